@@ -1,9 +1,9 @@
-// One replica of one group. It connects the Raft core to its log, its state machine and the peers. All work happens in
-// `turn`, which the host runs once at the end of an event-loop tick.
+// One replica of one group. It passes requests, ticks and peer messages to the Raft core; ReadyHandler carries out the
+// core's output. All work happens in `turn`, which the host runs once at the end of an event-loop tick.
 
 import type { PeerCall } from '../../../proto/gen/peer.js';
 import type { RoutingTable } from '../../../proto/gen/routing.js';
-import { errors, invariant } from '../../errors.js';
+import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import type { ApplyResult } from '../../mvcc/state-machine-types.js';
@@ -17,11 +17,8 @@ import {
   type ProposeResult,
   type RaftCore,
   type RaftStatus,
-  type Ready,
-  type SnapshotMeta,
 } from '../../raft/raft-types.js';
 import { beginWait } from '../../rpc/call-record.js';
-import { poll } from '../../runtime/poll.js';
 import { type GroupHandle, type Leadership, type OpenWork, PeerMethod } from '../group-handle.js';
 import { ticksUntilCampaign } from '../leadership/election-order.js';
 import { FirstElection } from '../leadership/first-election.js';
@@ -31,19 +28,19 @@ import { ReadServer } from '../remote/read-server.js';
 import { ReplicaReader } from '../remote/replica-reader.js';
 import { ReplicaTiming } from '../timing/replica-timing.js';
 import { LeaderClient } from '../transport/leader-client.js';
-import type { Peer, ReplyFn } from '../transport/peer.js';
+import type { ReplyFn } from '../transport/peer.js';
 import type { GroupMessage } from '../transport/wire.js';
 import type { ClosedRevision } from './closed-revision.js';
 import { ForcedLog } from './forced-log.js';
 import type { GroupHost } from './group-host.js';
 import { screenWrite } from './placed-writes.js';
+import { Presence } from './presence.js';
 import { Proposals, Proposer } from './propose.js';
 import { GroupReads } from './read.js';
-import type { GroupParts } from './replica-context.js';
-import { Appender, Applier } from './replicate.js';
+import { ReadyHandler } from './ready-handler.js';
+import type { GroupParts, ReplicaShared } from './replica-context.js';
 import { retryTimer } from './retry-timer.js';
 import { RevisionAssigner } from './revision-assigner.js';
-import { Installer, SnapshotSender } from './snapshot.js';
 
 export class Group implements GroupHandle {
   readonly id: number;
@@ -58,26 +55,18 @@ export class Group implements GroupHandle {
   readonly assigner: RevisionAssigner | undefined;
   readonly reads: GroupReads;
   readonly closed: ClosedRevision;
-  readonly #applier: Applier;
-  readonly #appender: Appender;
-  readonly #snapshots: SnapshotSender;
-  readonly #installer: Installer;
+  readonly #ready: ReadyHandler;
+  readonly #presence: Presence;
   readonly #quiescence: Quiescence;
   readonly #leader: LeaderClient;
   readonly reader: ReplicaReader;
   readonly forced: ForcedLog;
   readonly timing: ReplicaTiming;
-  /** Whether the local replica is active and serves this node's services. */
-  #here = true;
-  #dormant = false;
   /** The reasons for which this replica does not lead. */
   readonly #abstains = new Set<string>();
-  readonly #movedListeners: (() => void)[] = [];
   readonly #leadershipListeners: ((l: Leadership) => void)[] = [];
-  readonly #visibleListeners: (() => void)[] = [];
   #openWork: OpenWork | undefined;
   #leadership: Leadership = { term: 0, leader: NO_NODE, isLeader: false, ready: false };
-  #appliedTerm: number;
   #closed = false;
   leaderChanges = 0;
   readonly firstElection: FirstElection;
@@ -96,7 +85,6 @@ export class Group implements GroupHandle {
     this.#host = host;
     this.#parts = parts;
     this.#raft = parts.raft;
-    this.#appliedTerm = parts.store.appliedTerm;
     this.firstElection = new FirstElection(parts, host);
     const { requestRevisions: ask } = parts;
     const { rounds } = host;
@@ -106,11 +94,6 @@ export class Group implements GroupHandle {
     this.#leader = new LeaderClient(parts.id, parts.raft, host);
     this.callLeader = this.#leader.call;
     this.setLeaderHandler = this.#leader.setHandler;
-    this.reader = new ReplicaReader(this, host.seen);
-    if (ask !== undefined) {
-      const { self, seen, runtime, disks } = host;
-      new ReadServer({ group: this, self, seen, runtime, disks, groups: () => host.groups });
-    }
     const append = (term: number, data: readonly Uint8Array[]): ProposeResult => {
       if (parts.raft.term !== term) return { ok: false, reason: 'notLeader' };
       if (host.disks.stall !== undefined) return { ok: false, reason: 'diskStalled' };
@@ -136,35 +119,15 @@ export class Group implements GroupHandle {
       schedule: () => host.schedule(this),
       retryLater: retryTimer(host.runtime.timers, () => host.schedule(this)),
     };
-    this.#proposer = new Proposer({ ...replica, proposals: this.proposals, rounds, append, isHere: () => this.#here });
+    this.#proposer = new Proposer({ ...replica, proposals: this.proposals, rounds, append, isHere: () => this.isHere });
     this.reads = new GroupReads({ ...replica, openWork: () => this.#openWork });
     this.closed = this.reads.closed;
-    this.#applier = new Applier(parts.raft, parts.store, host.runtime.timers, {
-      visible: () => this.#applied(),
-      // Synced, so that the new voters can elect a leader even if all of them crash and lose the commit index.
-      configured: () => parts.state.sync(),
-      failed: (error) => host.fail(error),
-    });
-    this.#snapshots = new SnapshotSender(parts.id, parts.store, host.runtime);
-    this.#appender = new Appender(parts, {
-      timing: this.timing,
-      send: (message) => this.#send(message),
-      stepped: () => this.#scheduleIfDue(),
-      fail: (error) => host.fail(error),
-    });
-    const take = (message: Message): void => {
-      this.#step(message, 0);
-      this.turn();
-    };
-    const local = { self: host.self, timers: host.runtime.timers, logger: host.runtime.logger, take };
-    this.#installer = new Installer(parts, { ...local, drain: () => this.#applier.drain() });
-    this.forced = new ForcedLog(parts, { ...local, isClosed: () => this.#closed });
     this.#quiescence = new Quiescence({
       group: parts.id,
       raft: parts.raft,
       liveness: (node) => host.peer(node)?.liveness,
       hasWork: () => this.proposals.size + this.reads.size + (this.assigner?.size ?? 0) > 0,
-      isInstalling: () => this.#installer.busy,
+      isInstalling: () => this.#ready.installer.busy,
       ticks: () => host.ticks,
       needsTicks: (needed) => host.needsTicks(this, needed),
       respondToLeader: (leader, term) => {
@@ -173,6 +136,37 @@ export class Group implements GroupHandle {
       },
       idleBeats: host.beatsPerElection,
     });
+    const shared: ReplicaShared = {
+      proposals: this.proposals,
+      reads: this.reads,
+      quiescence: this.#quiescence,
+      isClosed: () => this.#closed,
+      take: (message) => {
+        this.#step(message, 0);
+        this.turn();
+      },
+      needsTicks: (needed) => host.needsTicks(this, needed),
+    };
+    this.#ready = new ReadyHandler(parts, host, {
+      ...shared,
+      timing: this.timing,
+      isAbstaining: () => this.#abstains.size > 0,
+      updateLeadership: () => this.#updateLeadership(),
+      scheduleIfDue: () => this.#scheduleIfDue(),
+    });
+    this.#presence = new Presence(parts, host, {
+      ...shared,
+      leader: this.#leader,
+      ready: this.#ready,
+      schedule: replica.schedule,
+    });
+    this.forced = new ForcedLog(parts, { ...shared, self: host.self, timers: host.runtime.timers });
+    // These get the whole group, so they come after its other components.
+    this.reader = new ReplicaReader(this, host.seen);
+    if (ask !== undefined) {
+      const { self, seen, runtime, disks } = host;
+      new ReadServer({ group: this, self, seen, runtime, disks, groups: () => host.groups });
+    }
     parts.store.onApplied((command, result) => this.proposals.completed(command.request, result));
   }
 
@@ -189,10 +183,16 @@ export class Group implements GroupHandle {
 
   readIndex(timeoutMs: number = limits.requestTimeoutMs): Promise<number> {
     if (this.#closed) return Promise.reject(errors.stopped());
-    if (this.#isGone) return Promise.reject(errors.replicaGone());
+    if (this.#presence.isGone) return Promise.reject(errors.replicaGone());
     this.#host.schedule(this);
     const nowMs = this.#now();
     return this.reads.add(nowMs + timeoutMs, beginWait('readIndex', this.id, nowMs));
+  }
+
+  /** Like readIndex, but also works while services still read from the leader. */
+  async catchUp(): Promise<void> {
+    this.#host.schedule(this);
+    await this.reads.add(this.#now() + limits.requestTimeoutMs);
   }
 
   get leadership(): Leadership {
@@ -205,7 +205,7 @@ export class Group implements GroupHandle {
 
   /** Registers a listener for when the applied state may have advanced. */
   onVisible(fn: () => void): void {
-    this.#visibleListeners.push(fn);
+    this.#ready.onVisible(fn);
   }
 
   /** Makes the leader wait for `work` before it declares that no more writes come at or below a revision. */
@@ -241,82 +241,41 @@ export class Group implements GroupHandle {
     return outcome;
   }
 
-  // ---- replica placement ----
+  // ---- replica placement, which Presence documents ----
 
   get isHere(): boolean {
-    return this.#here;
+    return this.#presence.isHere;
+  }
+
+  get isQuiet(): boolean {
+    return this.#presence.isQuiet;
   }
 
   onMoved(fn: () => void): void {
-    this.#movedListeners.push(fn);
+    this.#presence.onMoved(fn);
   }
 
-  /** Sets the members known to have a replica. Pass undefined once the local replica is active and has caught up. */
   setElsewhere(members: readonly NodeId[] | undefined): void {
-    this.#leader.elsewhere = members;
-    if (this.#here === (members === undefined)) return;
-    this.#here = members === undefined;
-    if (this.#isGone) this.reads.fail(errors.replicaGone);
-    this.#host.schedule(this);
-    for (const listener of this.#movedListeners) listener();
+    this.#presence.setElsewhere(members);
   }
 
-  /** Like readIndex, but also works while services still read from the leader. */
-  async catchUp(): Promise<void> {
-    this.#host.schedule(this);
-    await this.reads.add(this.#now() + limits.requestTimeoutMs);
+  setDormant(dormant: boolean): Promise<void> {
+    return this.#presence.setDormant(dormant);
   }
 
-  /**
-   * A dormant replica ignores all messages, so the group cannot count it towards new commits or votes. With `dormant`
-   * true, resolves when the writes and responses for earlier messages are done.
-   */
-  async setDormant(dormant: boolean): Promise<void> {
-    this.#dormant = dormant;
-    this.#host.needsTicks(this, !this.isQuiet);
-    // A leader without messages or ticks would never step down, so depose it with a higher term.
-    if (dormant && this.#raft.role === 'leader') {
-      this.#step(message(MessageType.heartbeatResponse, this.#host.self, this.#raft.term + 1, { from: NO_NODE }), 0);
-      this.turn();
-    }
-    const isIdle = (): boolean => (this.#appender.isIdle && this.#installer.isIdle) || this.#closed;
-    if (dormant) await poll(this.#host.runtime, isIdle, 1);
-  }
-
-  /** M14: makes an empty, dormant replica one of the first voters of a new group. Resolves when that is on disk. */
   found(term: number, voters: readonly NodeId[], routing: RoutingTable | undefined): Promise<void> {
-    const isEmpty = this.#raft.lastIndex === 0 && this.#raft.term < term;
-    invariant(this.#dormant && isEmpty, `group ${this.id}: only an empty, dormant replica can bootstrap the group`);
-    return this.#installer.installFirst(term, voters, routing);
+    return this.#presence.found(term, voters, routing);
   }
 
-  /** Removes this node's replica. The group must no longer depend on it (M10 of docs/design/rules.md). */
-  async discard(): Promise<void> {
-    const isIdle = this.#appender.isIdle && this.#installer.isIdle;
-    invariant(this.#dormant && this.#isGone && isIdle, `group ${this.id}: cannot discard a replica in use`);
-    this.#installer.busy = true;
-    this.#quiescence.wake();
-    const { term, vote } = this.#raft.status();
-    await this.#installer.discard({ term, vote, commit: 0 });
-    this.proposals.superseded(errors.timeoutConnectionLost);
-    this.#raft.forget();
-    this.#appender.forget();
-    this.#appliedTerm = 0;
-    this.#host.needsTicks(this, false);
-    this.#installer.installed();
-    this.#host.schedule(this);
-  }
-
-  /** A leader keeps reading its own state until it has transferred leadership. */
-  get #isGone(): boolean {
-    return !this.#here && this.#raft.role !== 'leader';
+  discard(): Promise<void> {
+    return this.#presence.discard();
   }
 
   // ---- called by the host ----
 
   /** Not called while the group is quiescent. */
   tick(): void {
-    if (!this.#dormant) this.#raft.tick();
+    if (!this.#presence.isDormant) this.#raft.tick();
     this.#scheduleIfDue();
   }
 
@@ -331,11 +290,6 @@ export class Group implements GroupHandle {
     this.#quiescence.beat();
   }
 
-  /** Whether the replica gets no ticks, because it is quiescent, empty or dormant. */
-  get isQuiet(): boolean {
-    return this.#dormant || this.#quiescence.isQuiet || this.store.confState.voters.length === 0;
-  }
-
   /** Fails the requests whose deadline has passed. */
   expire(): void {
     const now = this.#now();
@@ -348,7 +302,7 @@ export class Group implements GroupHandle {
 
   /** Called when more voters may be reachable: the node has started, a peer has connected, or the group is new. */
   connected(): void {
-    if (this.#dormant) return;
+    if (this.#presence.isDormant) return;
     this.firstElection.stand();
     this.#host.schedule(this);
   }
@@ -360,7 +314,7 @@ export class Group implements GroupHandle {
   }
 
   receive({ message, quiet, traces }: GroupMessage): void {
-    if (this.#dormant) return;
+    if (this.#presence.isDormant) return;
     if (traces !== undefined) this.timing.spans?.received(message.entries, traces);
     this.#step(message, quiet);
     this.#scheduleIfDue();
@@ -379,8 +333,8 @@ export class Group implements GroupHandle {
       case PeerMethod.readIndex:
         return this.reads.serve(call, reply);
       case PeerMethod.snapshotChunk:
-        if (this.#dormant) return reply(errors.replicaBeingRemoved());
-        return this.#installer.chunkFrom(from, call, reply);
+        if (this.#presence.isDormant) return reply(errors.replicaBeingRemoved());
+        return this.#ready.installer.chunkFrom(from, call, reply);
       default:
         if (this.#abstains.size > 0 && this.#raft.role === 'leader' && call.method !== PeerMethod.stateHash)
           return reply(errors.notLeaderOfTerm());
@@ -390,11 +344,11 @@ export class Group implements GroupHandle {
 
   /** Does all of this replica's pending work synchronously. Asynchronous work calls `schedule` when it completes. */
   turn(): void {
-    if (this.#closed || this.#installer.busy) return;
+    if (this.#closed || this.#ready.installer.busy) return;
     if (this.proposals.hasUnplaced) this.#proposer.place();
     this.reads.turn();
     const moreToCome = this.assigner?.hasRequestInFlight === true;
-    while (this.#raft.hasReady() && !this.#installer.busy) this.#handle(this.#raft.ready(moreToCome));
+    while (this.#raft.hasReady() && !this.#ready.installer.busy) this.#ready.handle(this.#raft.ready(moreToCome));
     this.#updateLeadership();
   }
 
@@ -402,79 +356,11 @@ export class Group implements GroupHandle {
     this.#closed = true;
     this.#leader.close();
     this.#quiescence.close();
-    this.#appender.close();
-    this.#installer.close();
+    this.#ready.close();
     this.proposals.close();
     this.reads.close();
-    await this.#applier.stop();
+    await this.#ready.stopApplying();
     await this.store.close();
-  }
-
-  // ---- output of the Raft core ----
-
-  /** Sends the messages of a Ready, appends its entries and applies its committed entries. */
-  #handle(rd: Ready): void {
-    this.#quiescence.handling(rd);
-    if (rd.softState !== undefined) this.#updateLeadership();
-    for (const message of rd.messages) this.#send(message);
-    if (rd.snapshot !== undefined) {
-      this.#installer.busy = true;
-      this.#install(rd, rd.snapshot).catch((error) => {
-        if (!this.#closed) this.#host.fail(error);
-      });
-      return;
-    }
-    this.#appender.append(rd);
-    this.#applier.add(rd.committed);
-    this.reads.ended(rd);
-  }
-
-  #send(message: Message): void {
-    const peer = this.#host.peer(message.to);
-    if (message.type === MessageType.snapshot) return this.#sendSnapshot(message.to, peer);
-    const traces = this.timing.spans?.tracesOf(message.entries);
-    const sent = peer?.sendRaft(this.id, message, this.#quiescence.numberFor(message), traces) ?? false;
-    if (!sent && message.type === MessageType.append) this.#raft.reportUnreachable(message.to);
-  }
-
-  #sendSnapshot(to: NodeId, peer: Peer | undefined): void {
-    this.#snapshots.send(this.#abstains.size > 0 ? undefined : peer, this.#raft.term).then(
-      (ok) => {
-        if (this.#closed) return;
-        this.#raft.reportSnapshot(to, ok);
-        this.#scheduleIfDue();
-      },
-      (error) => this.#host.fail(error),
-    );
-  }
-
-  /** Installs a snapshot: the state first, then the log. */
-  async #install(rd: Ready, meta: SnapshotMeta): Promise<void> {
-    await this.#installer.install(meta);
-    this.proposals.superseded(errors.timeoutConnectionLost);
-    this.#appender.restart(rd, meta, () => {
-      this.#host.needsTicks(this, true);
-      this.#installer.installed();
-      this.#applier.add(rd.committed);
-      this.reads.ended(rd);
-      this.#applied();
-    });
-  }
-
-  /** Called when the applied state may have advanced. */
-  #applied(): void {
-    const { appliedIndex, appliedTerm } = this.store;
-    this.#raft.applied(appliedIndex);
-    this.timing.applied(appliedIndex);
-    this.reads.applied(appliedIndex, appliedTerm);
-    this.#host.seen.learn(this.store.revision);
-    if (appliedTerm > this.#appliedTerm) {
-      this.#appliedTerm = appliedTerm;
-      this.proposals.termApplied(appliedTerm);
-    }
-    this.#appender.cut();
-    for (const listener of this.#visibleListeners) listener();
-    this.#scheduleIfDue();
   }
 
   #updateLeadership(): void {
@@ -494,6 +380,6 @@ export class Group implements GroupHandle {
     // E7: a partition that the log shows as locked for a two-phase commit stays locked under the new leader.
     if (ready) this.assigner?.open(raft.term, this.store.revision, this.store.txns.prepared !== undefined);
     for (const listener of this.#leadershipListeners) listener(this.#leadership);
-    if (this.#isGone) this.reads.fail(errors.replicaGone);
+    if (this.#presence.isGone) this.reads.fail(errors.replicaGone);
   }
 }
