@@ -10,7 +10,7 @@
 //
 //    format/          encodings of log entries and disk records, and scans over those records
 //    eval/            request validation, transaction evaluation, range responses
-//    apply/           command execution
+//    apply/           the apply loop, and command execution
 //    state/           in-memory state, cache and key index; flushing; mass deletions; background work
 //    history/         the versions on disk: segments, the layout of release 0.1.0, and the conversion between them
 //    tables/          everything besides keys: leases, transactions, idempotency records, members, users, routing
@@ -20,29 +20,21 @@
 import type { RoutingTable } from '../../proto/gen/routing.js';
 import type { Member } from '../../proto/gen/rpc.js';
 import { invariant } from '../errors.js';
-import { limits } from '../limits.js';
-import { type ConfState, type Entry, EntryType, type NodeId } from '../raft/raft-types.js';
+import type { ConfState, Entry } from '../raft/raft-types.js';
 import type { Logger } from '../runtime/ports.js';
 import type { StateReplacement } from '../storage/storage-types.js';
-import { DiskReadNeeded, Executor } from './apply/executor.js';
-import { decodeCommand } from './format/command.js';
+import { ApplyLoop } from './apply/apply-loop.js';
+import { Executor } from './apply/executor.js';
 import { readConf } from './format/state-records.js';
 import type { ConversionHost, ConversionPace } from './history/conversion.js';
-import { type Layout, layoutOf, newHistory } from './history/open-history.js';
+import { type Layout, layoutOf } from './history/open-history.js';
 import { importRecords } from './history/segments/segment-transfer.js';
 import { type MvccOptions, MvccReads } from './read/state-reader.js';
 import { BackgroundWork } from './state/background-work.js';
-import { sweep } from './state/deletion-sweep.js';
+import { KeyWork } from './state/key-work.js';
 import { loadTables } from './state/memory.js';
 import type { StateView } from './state/state-view.js';
-import type {
-  ApplyResult,
-  Command,
-  ExportedSnapshot,
-  MayChange,
-  Outcome,
-  RevisionEvents,
-} from './state-machine-types.js';
+import type { ApplyResult, Command, ExportedSnapshot, MayChange, RevisionEvents } from './state-machine-types.js';
 import { decodeChunk, exportChunks } from './state-transfer.js';
 import type { StandbyView } from './tables/standby-table.js';
 
@@ -54,34 +46,32 @@ export async function openMvcc(options: MvccOptions): Promise<MvccStore> {
 }
 
 export class MvccStore extends MvccReads {
-  readonly #self: NodeId;
   readonly #logger: Logger | undefined;
   readonly #executor: Executor;
   readonly #background: BackgroundWork;
-  readonly #mayUseSegments: () => boolean;
+  readonly #keyWork: KeyWork;
+  readonly #loop: ApplyLoop;
   readonly #appliedListeners: ((command: Command, result: ApplyResult) => void)[] = [];
   readonly #eventListeners: ((events: RevisionEvents) => void)[] = [];
   readonly #moveListeners: ((events: RevisionEvents) => void)[] = [];
   readonly #compactListeners: ((revision: number) => void)[] = [];
   readonly #resetListeners: (() => void)[] = [];
   readonly #massDeletionListeners: ((mayChange: MayChange) => void)[] = [];
-  #indexBuild: Promise<unknown> = Promise.resolve();
   #generation = 0;
-  /** Defined while commands must wait, and while a task waits for the end of an apply batch. */
-  #exclusive: Promise<unknown> | undefined;
-  #applyEnded: (() => void) | undefined;
-  #isApplying = false;
 
   constructor(options: MvccOptions) {
     super(options);
     const { self, logger } = options;
-    this.#self = self;
+    const { memory, writes } = this;
     this.#logger = logger;
-    this.#mayUseSegments = options.mayUseSegments ?? (() => false);
-    this.#background = new BackgroundWork(this.memory, this.writes, logger);
+    this.#background = new BackgroundWork(memory, writes, logger);
+    const announce = (part: RevisionEvents): void => {
+      for (const listener of this.#eventListeners) listener(part);
+    };
+    this.#keyWork = new KeyWork({ memory, writes, logger, announce });
     this.#executor = new Executor({
       self,
-      memory: this.memory,
+      memory,
       sequenced: this.sequenced,
       logger,
       read: (scan) => this.scan(scan),
@@ -94,13 +84,21 @@ export class MvccStore extends MvccReads {
         return this.#background.removeHistory();
       },
     });
+    this.#loop = new ApplyLoop(this.#executor, {
+      self,
+      memory,
+      writes,
+      appliedListeners: this.#appliedListeners,
+      mayUseSegments: options.mayUseSegments ?? (() => false),
+      startSweeps: () => this.#keyWork.startSweeps(),
+    });
   }
 
   async load(): Promise<void> {
     this.memory.switchToLoaded(await loadTables(this.state));
     if (!this.memory.deletions.isEmpty) {
       this.#logger?.info({ revision: this.revision }, 'finishing an interrupted deletion of many keys');
-      this.#startSweeps();
+      this.#keyWork.startSweeps();
       await this.memory.deletions.swept;
     }
     this.#startBackgroundWork();
@@ -109,42 +107,10 @@ export class MvccStore extends MvccReads {
   }
 
   #startBackgroundWork(): void {
-    this.#buildKeyIndex();
-    this.#background.correct(this.#conversionHost(), this.#indexBuild);
+    this.#keyWork.buildIndex();
+    this.#background.correct(this.#conversionHost(), this.#keyWork.indexBuild);
     if (this.memory.hasLeftovers) this.#background.removeLeftovers();
     this.#background.removeHistory(true);
-  }
-
-  /** Sweeps run one after another, in revision order. */
-  #startSweeps(): void {
-    const { memory, writes } = this;
-    const announce = (part: RevisionEvents): void => {
-      for (const listener of this.#eventListeners) listener(part);
-    };
-    const { all } = memory.deletions;
-    for (const [at, deletion] of all.entries()) {
-      deletion.start(async () => {
-        try {
-          // An index that is being built would have to buffer every deleted name.
-          await (all[at - 1]?.swept ?? this.#indexBuild);
-          await sweep({ memory, writes, announce }, deletion);
-          if (memory.deletions.isEmpty) writes.flushed().catch(() => {});
-        } catch (error) {
-          writes.failed(error);
-          throw error;
-        }
-      });
-    }
-  }
-
-  #buildKeyIndex(): void {
-    const { versions, counters } = this.memory;
-    const logged = (error: unknown): void =>
-      this.#logger?.error(
-        { error: String(error) },
-        'could not build the in-memory key index; ranges and counts will be slower',
-      );
-    this.#indexBuild = versions.learnKeys(counters).then((problem) => problem && logged(problem), logged);
   }
 
   /** Whether this group copies another cluster, and its position. */
@@ -205,45 +171,8 @@ export class MvccStore extends MvccReads {
    * and `onApplied` listeners are called, before anything is on disk. Changes are flushed after a delay, or when a scan
    * needs them. Rejects if a flush has failed; the node must then stop.
    */
-  async apply(entries: readonly Entry[], conf?: ConfState): Promise<void> {
-    const { memory } = this;
-    while (this.#exclusive !== undefined) await this.#exclusive;
-    this.#isApplying = true;
-    try {
-      const writing = this.writes.begin();
-      if (writing !== undefined) await writing;
-      if (memory.counters.sizeBytes === 0) this.#startWithSegments();
-      this.#executor.hasShortQueue = entries.length <= limits.shortApplyQueueEntries;
-      for (const entry of entries) {
-        invariant(
-          entry.index === memory.appliedIndex + 1,
-          `entry ${entry.index} applied out of order, after ${memory.appliedIndex}`,
-        );
-        if (entry.type === EntryType.normal && entry.data.length > 0) {
-          const command = decodeCommand(entry.data);
-          // Await only if the disk must be read, so that a typical command completes synchronously.
-          for (let unread = this.#run(entry, command); unread !== undefined; unread = this.#run(entry, command)) {
-            await unread.read();
-          }
-        }
-        // No flush may come between the two: a restart or a snapshot's receiver would apply the change a second time.
-        if (conf !== undefined) memory.registry.conf = conf;
-        memory.appliedIndex = entry.index;
-        memory.appliedTerm = entry.term;
-        memory.midway = false;
-        if (memory.deletions.isEmpty) continue;
-        this.#startSweeps();
-        // Release 0.1.0 would take the keys of later commands for deleted ones, if it found the sweep unfinished. [compat:data]
-        if (this.layout === 'records' || memory.deletions.delaysCommands) await memory.deletions.swept;
-      }
-      await this.writes.end();
-    } catch (error) {
-      this.writes.failed(error);
-      throw error;
-    } finally {
-      this.#isApplying = false;
-      this.#applyEnded?.();
-    }
+  apply(entries: readonly Entry[], conf?: ConfState): Promise<void> {
+    return this.#loop.apply(entries, conf);
   }
 
   /** Resolves when no history is being removed, collected or converted. */
@@ -262,16 +191,14 @@ export class MvccStore extends MvccReads {
     return layoutOf(this.memory.history);
   }
 
+  /** Whether the history has files besides the ordered store, which only a defragmentation of this group rewrites. */
+  get hasOwnFiles(): boolean {
+    return this.memory.history.hasOwnFiles === true;
+  }
+
   /** Whether parts of the other layout are still to be removed. */
   get hasLeftovers(): boolean {
     return this.memory.hasLeftovers;
-  }
-
-  /** A state without versions needs no conversion. */
-  #startWithSegments(): void {
-    const { memory } = this;
-    if (this.layout === 'segments' || memory.hasLeftovers || this.keyCount > 0 || !this.#mayUseSegments()) return;
-    memory.useHistory(newHistory('segments', memory.disk));
   }
 
   /**
@@ -284,40 +211,10 @@ export class MvccStore extends MvccReads {
 
   #conversionHost(pace?: ConversionPace): ConversionHost {
     const { memory } = this;
-    const exclusively = async <T>(task: () => Promise<T>): Promise<T> => {
-      const ended = this.#isApplying ? new Promise<void>((resolve) => (this.#applyEnded = resolve)) : undefined;
-      const done = Promise.resolve(ended).then(task);
-      const reset = (): void => (this.#exclusive = this.#applyEnded = undefined);
-      this.#exclusive = done.then(reset, reset);
-      return done;
-    };
-    return { memory, pace, wholeView: () => this.wholeView(), exclusively };
+    return { memory, pace, wholeView: () => this.wholeView(), exclusively: (task) => this.#loop.exclusively(task) };
   }
 
-  /** Executes a command atomically. If it needs a disk read first, changes nothing and returns that read. */
-  #run(entry: Entry, command: Command): DiskReadNeeded | undefined {
-    const { memory } = this;
-    memory.midway = true;
-    this.#executor.term = entry.term;
-    try {
-      const outcome = this.#executor.execute(command);
-      // C2: a command with a sequencer revision advances the store's revision even if it changed nothing.
-      if (command.revision > memory.counters.revision) memory.counters.revision = command.revision;
-      this.#finish(entry, command, outcome);
-      return undefined;
-    } catch (error) {
-      if (!(error instanceof DiskReadNeeded)) throw error;
-      memory.midway = false;
-      return error;
-    }
-  }
-
-  #finish({ index, term }: Entry, command: Command, outcome: Outcome): void {
-    if (command.origin !== this.#self) return;
-    const { revision = this.revision, error, response } = outcome;
-    const result: ApplyResult = { index, term, revision, error, response };
-    for (const listener of this.#appliedListeners) listener(command, result);
-  }
+  // ---- the first start ----
 
   /** Sets the initial members of a group that starts for the first time. */
   seedMembers(members: readonly Member[]): void {
@@ -391,7 +288,7 @@ export class MvccStore extends MvccReads {
   async close(): Promise<void> {
     this.memory.pins.releaseAll();
     this.memory.versions.dropKeyIndex();
-    await this.#indexBuild;
+    await this.#keyWork.indexBuild;
     // A failed sweep has been reported.
     await this.memory.deletions.swept?.catch(() => {});
     await this.writes.close();

@@ -247,8 +247,7 @@ export class Executor {
     const request = memory.registry.routing.admitPut(PutRequest.decode(payload));
     const name = toName(request.key);
     const isPlain = request.lease === 0n && !request.ignoreValue && !request.ignoreLease && !request.prevKv;
-    // A plain put reads no segment.
-    const isQuick = isPlain && memory.history.keys.isLinked;
+    const isQuick = isPlain && memory.history.overwritesUnread;
     if (!isQuick && this.#shouldPrefetch && memory.versions.isUnread(name)) this.#suspendForRead([[name]]);
     if (!isPlain) {
       const txn = new WriteTxn(memory, stamped);

@@ -112,6 +112,12 @@ export interface History {
   open(view?: StateSnapshot): HistoryReader;
   /** Whether a reader without a view sees all changes, also unflushed ones. If not, it cannot read any. */
   readonly isAlwaysReadable: boolean;
+  /** Whether a put can replace a version without reading its value. */
+  readonly overwritesUnread?: boolean;
+  /** Whether later commands may be applied while the keys of a mass deletion are swept. */
+  readonly sweepsBesideCommands?: boolean;
+  /** Whether it has files besides the ordered store. */
+  readonly hasOwnFiles?: boolean;
   /** Removes what no read at or above revision `to` can see. */
   remove(to: number, work: Maintenance): Promise<void>;
   /** Frees the disk space of removed changes: of all of them with `isThorough`. It may end early once `mustYield`. */

@@ -38,6 +38,10 @@ const ALL = [{ revision: 0, sub: 0 }, Number.MAX_SAFE_INTEGER - 1] as const;
 export class RecordHistory implements History {
   readonly keys = historyRecords;
   readonly isAlwaysReadable = false;
+  readonly overwritesUnread = false;
+  /** Release 0.1.0 would take the keys of later commands for deleted ones, if it found the sweep unfinished. [compat:data] */
+  readonly sweepsBesideCommands = false;
+  readonly hasOwnFiles = false;
   readonly isUnwritten = false;
   readonly #disk: StateGeneration;
   readonly #readers = new HistoryPins();

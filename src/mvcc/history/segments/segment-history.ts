@@ -32,6 +32,9 @@ const DELETED_KEYS_MAX = 100_000;
 export class SegmentHistory implements History {
   readonly keys = anchorRecords;
   readonly isAlwaysReadable = true;
+  readonly overwritesUnread = true;
+  readonly sweepsBesideCommands = true;
+  readonly hasOwnFiles = true;
   readonly list: SegmentList;
   /** The segments that receive new changes, and those of the mass deletion `#filled`. */
   #tail: Segment | undefined;
