@@ -1,15 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import {
-  durationMs,
-  formatBytes,
-  formatDuration,
-  hex16,
-  parseBool,
-  parseInt64,
-  parseUint64,
-  quote,
-  unquote,
-} from './go-format.js';
+import { durationMs, formatBytes, formatDuration, hex16, parseBool, parseInt64, quote, unquote } from './go-format.js';
 import { fromUtf8 } from './text.js';
 
 describe('numbers', () => {
@@ -37,12 +27,6 @@ describe('numbers', () => {
     ['9223372036854775808', 10, 'parsing "9223372036854775808": value out of range'],
   ] as const)('%s in base %i is refused', (text, base, reason) => {
     expect(() => parseInt64(text, base)).toThrow(`strconv.ParseInt: ${reason}`);
-  });
-
-  test('parses unsigned integers', () => {
-    expect(parseUint64('ffffffffffffffff', 16)).toBe(2n ** 64n - 1n);
-    expect(() => parseUint64('-1', 16)).toThrow('strconv.ParseUint: parsing "-1": invalid syntax');
-    expect(() => parseUint64('10000000000000000', 16)).toThrow('value out of range');
   });
 
   test("parses Go's spellings of booleans", () => {

@@ -5,7 +5,6 @@ import { toBytes } from './text.js';
 
 const INT64_MIN = -(2n ** 63n);
 const INT64_MAX = 2n ** 63n - 1n;
-const UINT64_MAX = 2n ** 64n - 1n;
 
 /** Thrown by the parsers, with the message that Go would give. */
 export class SyntaxProblem extends Error {
@@ -33,14 +32,6 @@ export function parseInt64(text: string, base: 0 | 10 | 16): bigint {
   if (signed < INT64_MIN || signed > INT64_MAX)
     throw new SyntaxProblem(`strconv.ParseInt: parsing ${quote(text)}: value out of range`);
   return signed;
-}
-
-/** strconv.ParseUint for 64 bits. Throws SyntaxProblem. */
-export function parseUint64(text: string, base: 10 | 16): bigint {
-  const value = magnitude(text, base);
-  if (value === undefined) throw new SyntaxProblem(`strconv.ParseUint: parsing ${quote(text)}: invalid syntax`);
-  if (value > UINT64_MAX) throw new SyntaxProblem(`strconv.ParseUint: parsing ${quote(text)}: value out of range`);
-  return value;
 }
 
 /** strconv.ParseBool. Throws SyntaxProblem. */

@@ -1,9 +1,9 @@
 // Reads and writes the records of one key space in the shared LevelDB, and verifies their checksums.
 
 import { asBuffer, encodeDoubles } from '../bytes.js';
+import type { Holders } from '../runtime/holders.js';
 import type { KeyRange, OrderedStore, StoreBatch, StoreIterator } from '../runtime/ports.js';
 import { type KeySpace, PREFIX_BYTES } from './key-space.js';
-import type { OpenViews } from './open-views.js';
 import type { StateBatch, StateSnapshot } from './storage-types.js';
 
 /** What readers need: the path for errors, and where to report them. */
@@ -113,7 +113,12 @@ class PrefixIterator implements StoreIterator {
   }
 }
 
-export function prefixSnapshot(source: Source, store: OrderedStore, space: KeySpace, views: OpenViews): StateSnapshot {
+export function prefixSnapshot(
+  source: Source,
+  store: OrderedStore,
+  space: KeySpace,
+  views: Holders<object>,
+): StateSnapshot {
   const inner = store.snapshot([space.key(APPLIED_KEY)]);
   const applied = decodePosition(readRecord(source, { getSync: (key) => inner.preloaded(key) }, space, APPLIED_KEY));
   views.add(inner);
@@ -128,7 +133,7 @@ export function prefixSnapshot(source: Source, store: OrderedStore, space: KeySp
     getLatest: (key) => readRecord(source, store, space, key),
     iterate: (range) => prefixIterator(source, inner, space, range),
     close: () => {
-      views.delete(inner);
+      views.release(inner);
       return inner.close();
     },
   };

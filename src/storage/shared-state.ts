@@ -5,11 +5,11 @@
 import { asBuffer } from '../bytes.js';
 import { CorruptionError, invariant } from '../errors.js';
 import { limits } from '../limits.js';
+import { Holders } from '../runtime/holders.js';
 import type { KeyRange, Logger, OrderedStore, Runtime, StoreBatch, StoreIterator } from '../runtime/ports.js';
 import { SerialQueue } from '../runtime/serial.js';
 import { generationFiles, removeGenerationFiles } from './generation-files.js';
 import { KeySpace, prefixOf } from './key-space.js';
-import { OpenViews } from './open-views.js';
 import {
   APPLIED_KEY,
   decodePosition,
@@ -220,7 +220,8 @@ class StoredGroupState implements GroupState {
   readonly #pointer: KeySpace;
   #applied: Position = { index: 0, term: 0 };
   #committing = false;
-  #views = new OpenViews();
+  /** The open views of the active generation. They read the live store, so its removal must wait for them. */
+  #views = new Holders<object>();
   /**
    * Invariant: only a task of this queue writes, clears or activates an inactive generation. So a late removal cannot
    * hit the records of the next replacement, which has the same generation number as an aborted one.
@@ -290,7 +291,7 @@ class StoredGroupState implements GroupState {
 
   #use(generation: number): void {
     this.#generation = generation;
-    this.#views = new OpenViews();
+    this.#views = new Holders();
     this.#space = new KeySpace(this.group, generation);
   }
 
@@ -366,7 +367,7 @@ class StoredGroupState implements GroupState {
         writer.fail(error);
         return error;
       },
-      release: () => views.delete(generation),
+      release: () => views.release(generation),
     };
     views.add(generation);
     return generation;
