@@ -123,7 +123,7 @@ describe('--auth-token', () => {
     ['jwt', 'jwt needs a sign-method'],
     ['jwt,sign-method=none', '"none" is not a sign-method'],
     ['jwt,sign-method=RS256', 'needs a priv-key'],
-    ['jwt,sign-method=RS256,priv-key=@none', 'ENOENT'],
+    ['jwt,sign-method=RS256,priv-key=@none', 'no such file'],
     ['jwt,sign-method=RS256,priv-key=@secret', 'not a key in PEM'],
     ['jwt,sign-method=RS256,priv-key=@ec.key', 'needs a key of type rsa'],
     ['jwt,sign-method=RS256,priv-key=@rsa.key,ttl=0', 'ttl must be positive'],

@@ -10,9 +10,9 @@ import {
   timingSafeEqual,
   verify,
 } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import type { JwtSigner, NodeConfig } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
+import { readUserFile } from '../../src/runtime/user-file.js';
 import { decodeTextFile, hasBomOrUtf16 } from '../../src/text-file.js';
 import { durationFlagMs } from './duration.js';
 
@@ -87,12 +87,7 @@ function signerOf(options: ReadonlyMap<string, string>, warn: Warn): JwtSigner {
     ALGORITHMS.get(name) ?? fail(`"${name}" is not a sign-method: use one of ${[...ALGORITHMS.keys()].join(', ')}`);
   const read = (option: string): Buffer | undefined => {
     const file = options.get(option);
-    if (file === undefined) return undefined;
-    try {
-      return readFileSync(file);
-    } catch (error) {
-      return fail(`${option}: ${(error as Error).message}`);
-    }
+    return file === undefined ? undefined : readUserFile(`--auth-token: ${option}`, file).bytes;
   };
   const [secret, publicPem] = [read('priv-key'), read('pub-key')];
   if (algorithm.key === 'secret') return hmacSigner(name, algorithm, secret ?? fail(`${name} needs a priv-key`), warn);

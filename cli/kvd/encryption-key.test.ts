@@ -96,7 +96,7 @@ describe('an encryption key', () => {
     ];
     for (const [values, message] of refused) expect(() => encryptionOf(flags(values))).toThrow(message);
     const troubles: [string, string, string][] = [
-      ['encryption-key-file', '/nowhere/key', 'encryption key file /nowhere/key cannot be read: ENOENT'],
+      ['encryption-key-file', '/nowhere/key', 'encryption key file /nowhere/key: there is no such file'],
       ['encryption-key-command', 'echo vault is sealed >&2; exit 3', 'failed (exit code 3): vault is sealed'],
     ];
     for (const [name, value, message] of troubles) {

@@ -1,12 +1,12 @@
 // Loads the keys for encryption at rest: --encryption-key-file, --encryption-key-command and --encryption-off.
 
 import { exec } from 'node:child_process';
-import { statSync, watchFile } from 'node:fs';
-import { readFile } from 'node:fs/promises';
-import { relative, resolve } from 'node:path';
+import { existsSync, statSync, watchFile } from 'node:fs';
+import { relative } from 'node:path';
 import { promisify } from 'node:util';
 import type { EncryptionConfig } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
+import { readUserFileAsync } from '../../src/runtime/user-file.js';
 import { decodeTextFile } from '../../src/text-file.js';
 import type { Reader } from './tls.js';
 
@@ -61,13 +61,8 @@ export function keysIn(content: Buffer, from: string): readonly Buffer[] {
 
 /** Reads the keys in a file, the current key first. Rejects with ConfigError. */
 export async function keysInFile(path: string): Promise<readonly Buffer[]> {
-  let content: Buffer;
-  try {
-    content = await readFile(resolve(path));
-  } catch (error) {
-    throw new ConfigError(`encryption key file ${path} cannot be read: ${(error as Error).message}`);
-  }
-  return keysIn(content, `encryption key file ${path}`);
+  const { bytes, name } = await readUserFileAsync('encryption key file', path);
+  return keysIn(bytes, name);
 }
 
 async function fromCommand(command: string): Promise<readonly Buffer[]> {
@@ -132,7 +127,8 @@ export function encryptionWarnings(
       `--encryption-key-file: ${file} is inside the data directory, so anyone who obtains the data also has the key`,
     );
   }
-  const found = statSync(file, { throwIfNoEntry: false });
+  // An unusable path is reported when the key is read.
+  const found = existsSync(file) ? statSync(file) : undefined;
   // Do not suggest chmod 400 if the path is a directory, which was given by mistake.
   const isOpenToOthers = found?.isDirectory() === false && exposesKey(found, process.getuid?.());
   if (isOpenToOthers) warnings.push(`--encryption-key-file: ${file} is accessible to other users: chmod 400 ${file}`);

@@ -4,12 +4,20 @@ import { ConfigError, CorruptionError, RemovedError } from '../../src/errors.js'
 import { systemCodeOf } from '../../src/runtime/io-errors.js';
 import { escapeControlCharacters } from '../../src/terminal-text.js';
 
+const WRONG_PATH = 'check this path, and the flag that names it, such as --data-dir, --wal-dir or --log-outputs';
+
 const REMEDIES: Readonly<Record<string, string>> = {
   ENOSPC: 'no space is left on the disk of --data-dir; free some and start again. No acknowledged write is lost',
   EDQUOT: 'the disk quota of --data-dir is used up; raise it and start again. No acknowledged write is lost',
   EROFS: 'the file system of --data-dir is read-only; mount it for writing or choose another --data-dir',
   EACCES: 'permission denied; run as the owner of --data-dir or correct its permissions',
   EPERM: 'permission denied; run as the owner of --data-dir or correct its permissions',
+  ENOENT: WRONG_PATH,
+  ENOTDIR: WRONG_PATH,
+  EISDIR: WRONG_PATH,
+  EEXIST: WRONG_PATH,
+  ELOOP: WRONG_PATH,
+  ENAMETOOLONG: WRONG_PATH,
   EMFILE: 'too many open files; raise the limit (ulimit -n) and start again',
   EIO: 'the disk reports an error; check it (dmesg) before this member is started again',
 };

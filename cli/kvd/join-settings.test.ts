@@ -58,7 +58,7 @@ describe('automatic membership', () => {
     [{ ...JOIN, join: ',' }, '--join needs at least one URL'],
     [{ ...JOIN, 'initial-cluster': 'kvd-0=http://10.0.0.1:2380' }, 'conflicts with --initial-cluster'],
     [{ ...JOIN, 'join-token-file': file('short', 'secret') }, 'at least 16 characters'],
-    [{ ...JOIN, 'join-token-file': join(folder, 'absent') }, 'ENOENT'],
+    [{ ...JOIN, 'join-token-file': join(folder, 'absent') }, 'no such file'],
     [{ ...JOIN, 'bootstrap-expect': '-1' }, 'not a number from 0'],
     [{ ...JOIN, 'cluster-size-file': file('zero', '0') }, 'one number from 1'],
     [{ ...JOIN, 'cluster-size-file': file('three', '3'), name: 'kvd' }, 'ends in an ordinal'],

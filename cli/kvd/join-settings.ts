@@ -1,14 +1,13 @@
 // Converts the flags of automatic membership and DNS discovery to settings.
 
-import { readFileSync } from 'node:fs';
 import { isSecure, type NodeConfig } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
 import { type Dns, resolveSeeds, SYSTEM_DNS, srvPeerUrls } from '../../src/net/peer/seeds.js';
 import { type JoinSettings, ordinalOf, type Seeds } from '../../src/placement/members/automatic/settings.js';
 import type { Logger } from '../../src/runtime/ports.js';
+import { readUserFile } from '../../src/runtime/user-file.js';
 import { requiresPeerCertificates, toNodeConfig } from './config.js';
 import { durationFlagMs } from './duration.js';
-import { textOf } from './file-text.js';
 import { flagByName } from './flags.js';
 import { checkResolvedOwnUrls } from './own-urls.js';
 import type { Settings } from './settings.js';
@@ -95,10 +94,12 @@ function watchedFile<T>(
   cacheMs = 0,
 ): () => T {
   const read = (): T => {
+    const file = readUserFile(`--${flag}`, path);
+    const text = file.text();
     try {
-      return parse(textOf(path, readFileSync(path)));
+      return parse(text);
     } catch (error) {
-      throw new ConfigError(`--${flag}: ${path}: ${(error as Error).message}`);
+      return file.fail((error as Error).message);
     }
   };
   let value = read();

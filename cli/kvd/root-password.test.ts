@@ -22,7 +22,7 @@ it('reads the first line of the file', () => {
 });
 
 it('refuses an empty password, a missing file and a standby', () => {
-  expect(() => read(flagFor('\nsecret'))).toThrow(/first line .* is empty/);
-  expect(() => read(`--auth-root-password-file=${join(folder, 'missing')}`)).toThrow(/password-file: ENOENT/);
+  expect(() => read(flagFor('\nsecret'))).toThrow(/first line is empty/);
+  expect(() => read(`--auth-root-password-file=${join(folder, 'missing')}`)).toThrow(/password-file .*no such file/);
   expect(() => read(flagFor('secret'), '--standby-of=http://127.0.0.1:1')).toThrow(/conflicts with --standby-of/);
 });

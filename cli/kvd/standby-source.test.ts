@@ -25,5 +25,5 @@ it.each([
 it('needs the password file only when it connects', async () => {
   expect(sourceOf()).toBeUndefined();
   const source = sourceOf(OF, '--partitions=1', '--standby-user=root', '--standby-password-file=no-such-file');
-  await expect(source?.open(new AbortController().signal)).rejects.toThrow(/^--standby-password-file: ENOENT/);
+  await expect(source?.open(new AbortController().signal)).rejects.toThrow(/^--standby-password-file .*no such file/);
 });

@@ -1,11 +1,10 @@
 // Connects a standby to the cluster that --standby-of names.
 
-import { readFile } from 'node:fs/promises';
 import type { StandbySource } from '../../src/backup/standby/follower.js';
 import type { ConnectionOptions } from '../../src/client/connection/options.js';
 import { isSecure, type NodeConfig } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
-import { decodeTextFile } from '../../src/text-file.js';
+import { readUserFileAsync, type UserFile } from '../../src/runtime/user-file.js';
 import type { Settings } from './settings.js';
 import { STANDBY_FLAGS } from './standby-flags.js';
 import { parseUrls } from './urls.js';
@@ -52,16 +51,12 @@ export function standbySourceOf(settings: Settings, config: NodeConfig): Standby
 
 /** The files are read for each connection, so they can be replaced, and deleted after promotion. */
 async function connectionOptions(settings: Settings, endpoints: readonly string[]): Promise<ConnectionOptions> {
-  const read = async (name: string): Promise<string | undefined> => {
+  const read = async (name: string): Promise<UserFile | undefined> => {
     const path = settings.get(name) ?? '';
-    try {
-      return path === '' ? undefined : decodeTextFile(await readFile(path));
-    } catch (error) {
-      throw new ConfigError(`--${name}: ${(error as Error).message}`);
-    }
+    return path === '' ? undefined : readUserFileAsync(`--${name}`, path);
   };
-  const [ca, cert, key] = await Promise.all(TLS_FLAGS.map(read));
-  const password = (await read('standby-password-file'))?.replace(/\r?\n$/, '');
+  const [ca, cert, key] = await Promise.all(TLS_FLAGS.map(async (name) => (await read(name))?.bytes));
+  const password = (await read('standby-password-file'))?.firstLine();
   const tls = { ...(ca !== undefined && { ca }), ...(cert !== undefined && key !== undefined && { cert, key }) };
   return {
     endpoints,

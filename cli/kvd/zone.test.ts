@@ -20,6 +20,6 @@ it('reads the zone from the flag or from the file', () => {
 
 it('refuses both flags together, a missing file and several lines', () => {
   expect(() => zoneOf(withFile('a').set('zone', 'b'))).toThrow('--zone conflicts with --zone-file');
-  expect(() => zoneOf(new Map([['zone-file', join(folder, 'missing')]]))).toThrow('--zone-file: ENOENT');
+  expect(() => zoneOf(new Map([['zone-file', join(folder, 'missing')]]))).toThrow(/^--zone-file .*no such file/);
   expect(() => zoneOf(withFile('a\nb\n'))).toThrow('several lines');
 });

@@ -4,10 +4,10 @@ import fc, { type Arbitrary } from 'fast-check';
 import { expect } from 'vitest';
 import { stringify } from 'yaml';
 import { toLogSettings, toNodeConfig } from '../../cli/kvd/config.js';
-import { textOf } from '../../cli/kvd/file-text.js';
 import { envName, FLAGS } from '../../cli/kvd/flags.js';
 import { parseArguments, parseConfigFile, parseEnvironment, type Settings } from '../../cli/kvd/settings.js';
 import { ConfigError } from '../../src/errors.js';
+import { UserFile } from '../../src/runtime/user-file.js';
 import { damaged, holds, orRefusal } from './property.js';
 
 const NAMES = FLAGS.map(({ name }) => name);
@@ -118,6 +118,9 @@ const file = fc
   .map(([all, encoding]) => Buffer.from(all, encoding));
 
 export const readConfigFile = holds(file, (bytes) => {
-  const settings = orRefusal(() => parseConfigFile('kvd.yml', textOf('kvd.yml', bytes)), isRefusal);
+  const settings = orRefusal(
+    () => parseConfigFile('kvd.yml', new UserFile('kvd.yml', Buffer.from(bytes)).text()),
+    isRefusal,
+  );
   if (settings !== undefined) take(settings);
 });

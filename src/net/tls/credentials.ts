@@ -1,12 +1,13 @@
 // A listener's certificate, key, trusted CAs and revocation list: the files of a TlsConfig, reloaded when they change.
 
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { dirname, isAbsolute } from 'node:path';
+import { existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
 import type { TlsConfig } from '../../config.js';
 import { ConfigError } from '../../errors.js';
 import type { Logger } from '../../runtime/ports.js';
+import { readUserFile } from '../../runtime/user-file.js';
 import { Certificate } from '../../x509/certificate.js';
 import { isForHost, isForHostInNode } from '../../x509/hosts.js';
 import { chainIn, privateKeyIn } from '../../x509/pem.js';
@@ -35,16 +36,7 @@ interface Contents {
   readonly warnings: readonly string[];
 }
 
-function read(path: string, what: string): Buffer {
-  try {
-    return readFileSync(path);
-  } catch (error) {
-    const { code, message } = error as NodeJS.ErrnoException;
-    const missing = `there is no such file${isAbsolute(path) ? '' : ` in ${process.cwd()}`}`;
-    const why = code === 'ENOENT' ? missing : code === 'EACCES' ? 'permission denied' : message;
-    throw new ConfigError(`${what} ${path}: ${why}`);
-  }
-}
+const read = (path: string, what: string): Buffer => readUserFile(what, path).bytes;
 
 function noCertificate(what: string, path: string, file: Buffer): ConfigError {
   const instead = privateKeyIn(file) === 'missing' ? '' : ', but a private key';
