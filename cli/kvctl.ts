@@ -1,9 +1,20 @@
 #!/usr/bin/env node
+import { isCommon } from './kvctl/common-commands.js';
+import { Exit } from './kvctl/exit.js';
 import { main } from './kvctl/main.js';
+import { flushOutput } from './kvctl/text.js';
 
-const code = await main(process.argv.slice(2), process.env);
-// A pipe buffers only 64 KiB. Wait until all output is flushed, or the rest would be lost on exit.
-const isWritten = (stream: NodeJS.WriteStream): Promise<void> => new Promise((done) => stream.write('', () => done()));
-await Promise.all([process.stdout, process.stderr].map(isWritten));
-// Exit now instead of waiting for connections that are still closing.
-process.exit(code);
+/** The path is computed, so that the bundle of the common commands loads these modules and does not contain them. */
+const loadAll = (): Promise<{ readonly main: typeof main }> => import(new URL('./kvctl/main.js', import.meta.url).href);
+
+async function start(args: readonly string[]): Promise<void> {
+  const run = isCommon(args) ? main : (await loadAll()).main;
+  const code = await run(args, process.env);
+  await flushOutput();
+  // Exit now instead of waiting for connections that are still closing.
+  process.exit(code);
+}
+
+// If the event loop runs out of work before the command has finished, the command has failed.
+process.exitCode = Exit.error;
+void start(process.argv.slice(2));

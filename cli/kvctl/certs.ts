@@ -2,10 +2,12 @@
 // old file, and running servers reload it. The old certificate stays valid, so a copy is kept for revoking it later.
 
 import { X509Certificate } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { CertificateRequest, Issued } from '../../src/net/tls/issue.js';
 import { Revocations, revocableOf } from '../../src/net/tls/revocations.js';
+import { isMissing } from '../../src/runtime/io-errors.js';
+import { readUserFile } from '../../src/runtime/user-file.js';
 import { Certificate } from '../../src/x509/certificate.js';
 import { chainIn, privateKeyIn } from '../../src/x509/pem.js';
 import type { Run } from './command-spec.js';
@@ -58,10 +60,11 @@ function save(folder: string, name: string, { cert, key }: Issued): { readonly c
 
 function authorityIn(folder: string, name: Authority): Issued {
   try {
-    const cert = chainIn(readFileSync(join(folder, `${name}.pem`)));
-    const key = privateKeyIn(readFileSync(join(folder, `${name}-key.pem`)));
+    const cert = chainIn(readUserFile('CA certificate', join(folder, `${name}.pem`)).bytes);
+    const key = privateKeyIn(readUserFile('CA key', join(folder, `${name}-key.pem`)).bytes);
     if (cert !== undefined && typeof key === 'object') return { cert, key: key.pem };
-  } catch {
+  } catch (error) {
+    if (!isMissing(error)) throw error;
     throw new Error(`there is no CA in ${folder}: create one with "kvctl certs ca", or name its folder with --dir`);
   }
   throw new Error(
@@ -71,7 +74,7 @@ function authorityIn(folder: string, name: Authority): Issued {
 
 /** Reads a certificate in PEM or DER. Returns undefined if the file contains none; throws if it cannot be read. */
 function certificateAt(path: string): Certificate | undefined {
-  const file = readFileSync(path);
+  const file = readUserFile('certificate', path).bytes;
   try {
     return new Certificate(new X509Certificate(chainIn(file) ?? file).raw);
   } catch {
@@ -95,7 +98,7 @@ const revocationListPath = (folder: string, name: Authority): string =>
 function revocationsOf(folder: string, name: Authority): Revocations {
   const list = revocationListPath(folder, name);
   try {
-    return existsSync(list) ? Revocations.parse(readFileSync(list)) : new Revocations();
+    return existsSync(list) ? Revocations.parse(readUserFile('file', list).bytes) : new Revocations();
   } catch (error) {
     throw new Error(`${list} cannot be read as a revocation list: ${(error as Error).message}`);
   }

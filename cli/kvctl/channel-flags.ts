@@ -6,9 +6,9 @@ import type { GlobalOptions } from './flag.js';
 
 export type ChannelFlags = Pick<GlobalOptions, 'authJwtToken' | 'maxRecvBytes' | 'maxRequestBytes'>;
 
-/** Returns the error that Go's gRPC library would give if `message` is too large. A limit of 0 means unlimited. */
+/** Returns the error that Go's gRPC library would give if `message` is too large. 0 or less means unlimited. */
 function sizeError(action: string, message: Uint8Array, bytesMax: number): RpcError | undefined {
-  if (bytesMax === 0 || message.length <= bytesMax) return undefined;
+  if (bytesMax <= 0 || message.length <= bytesMax) return undefined;
   return clientErrors.messageTooLarge(action, message.length, bytesMax);
 }
 

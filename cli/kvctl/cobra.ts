@@ -110,10 +110,10 @@ export function optionsOf(flags: readonly Flag[], given: ReadonlyMap<Flag, strin
   return Object.fromEntries(flags.map((flag) => [flag.property, flag.parse(given.get(flag) ?? flag.fallback)]));
 }
 
-/** Whether `word` is a flag that takes the next word as its value. */
+/** Whether `word` is a flag that takes the next word as its value. An unknown flag is assumed to, as in cobra. */
 export function takesNext(flags: readonly Flag[], word: string): boolean {
   if (word.includes('=')) return false;
-  if (word.startsWith('--')) return flags.find((flag) => flag.title === word.slice(2))?.kind !== 'bool';
-  if (!/^-.$/s.test(word)) return false;
-  return [...flags, HELP].find((flag) => flag.letter === word[1])?.kind !== 'bool';
+  const known = [...flags, HELP];
+  if (word.startsWith('--')) return known.find((flag) => flag.title === word.slice(2))?.kind !== 'bool';
+  return /^-.$/s.test(word) && known.find((flag) => flag.letter === word[1])?.kind !== 'bool';
 }

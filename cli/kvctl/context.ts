@@ -1,14 +1,16 @@
 // The context in which a command runs: its flags, its clients and its printer.
 
 import type { MethodDescriptor } from '../../proto/wire.js';
+import { hostOf, isLoopback } from '../../src/client/connection/address.js';
 import type { Connection } from '../../src/client/connection/connection.js';
-import type { CallMetadata } from '../../src/client/connection/environment.js';
+import type { CallMetadata, ClientEnvironment } from '../../src/client/connection/environment.js';
 import type { CallKind, ConnectionOptions } from '../../src/client/connection/options.js';
 import type { Client, Credentials, Session, TlsOptions } from '../../src/client/index.js';
 import { errors } from '../../src/errors.js';
 import { startTimer } from '../../src/timer.js';
 import { withChannelFlags } from './channel-flags.js';
 import type { ParsedFlags } from './cobra.js';
+import { cleanEndpoints } from './endpoint-list.js';
 import { Exit, ExitError, refuse } from './exit.js';
 import type { GlobalOptions } from './flag.js';
 import { credentials, tlsOptions } from './identity.js';
@@ -26,12 +28,24 @@ const INTERRUPTED_TIMEOUT_MS = 1_000;
  * (--grpc-keepalive-min-time).
  */
 const KEEPALIVE_MS_MIN = 10_000;
+/** The timeout that Go's gRPC library uses for --keepalive-timeout=0. */
+const KEEPALIVE_TIMEOUT_MS_DEFAULT = 20_000;
 
 interface CallSettings {
   readonly metadata?: CallMetadata | undefined;
   /** The exit code if the request fails. */
   readonly exit?: number;
   readonly text?: (reason: string) => string;
+}
+
+/** grpc-js reads these variables, and decides whether the proxy applies. */
+const mayUseProxy = (endpoint: string): boolean =>
+  ['grpc_proxy', 'https_proxy', 'http_proxy'].some((name) => process.env[name]) &&
+  !isLoopback(hostOf(endpoint.replace(/^https?:\/\//, '')));
+
+async function lightEnvironment(needsTls: boolean): Promise<ClientEnvironment> {
+  const tls = needsTls ? await import('../../src/client/connection/tls.js') : undefined;
+  return (await import('./http2-channel.js')).http2Environment(tls?.createSecurer);
 }
 
 export class Context {
@@ -67,7 +81,7 @@ export class Context {
 
   /** The endpoints that --discovery-srv finds, or else --endpoints. Throws ExitError. */
   async endpoints(): Promise<readonly string[]> {
-    if (this.global.discoverySrv === '') return this.global.endpoints;
+    if (this.global.discoverySrv === '') return cleanEndpoints(this.global.endpoints);
     this.#discovered ??= import('./discovery.js').then(({ discoverEndpoints }) => discoverEndpoints(this.global, warn));
     return this.#discovered;
   }
@@ -76,7 +90,9 @@ export class Context {
   async printer(): Promise<Printer> {
     if (this.#printer === undefined) {
       const { createPrinter } = await import('./printers/create-printer.js');
-      this.#printer = await createPrinter(this.global.writeOut, this.global.hex);
+      const { writeOut, hex, outputVersion } = this.global;
+      if (outputVersion !== '3.4' && outputVersion !== '3.6') refuse('--output-version must be 3.4 or 3.6');
+      this.#printer = await createPrinter(writeOut, { hex, version: outputVersion });
       if (this.#printer === undefined) throw new ExitError(Exit.badFeature, 'unsupported output format');
     }
     return this.#printer;
@@ -86,7 +102,8 @@ export class Context {
   async connection(endpoints?: readonly string[]): Promise<Connection> {
     await this.#check();
     const { EndpointsConnection } = await import('../../src/client/connection/connection.js');
-    const settings = await this.#settings(endpoints ?? (await this.endpoints()), this.global.commandTimeout);
+    const all = endpoints ?? (await this.endpoints());
+    const settings = await this.#settings(all, this.global.commandTimeout, !all.some(mayUseProxy));
     return this.#keep(() => new EndpointsConnection(settings));
   }
 
@@ -116,29 +133,29 @@ export class Context {
   }
 
   async #check(): Promise<void> {
-    const { authJwtToken, maxRecvBytes, maxRequestBytes } = this.global;
-    if (maxRecvBytes < 0 || maxRequestBytes < 0) refuse('--max-recv-bytes and --max-request-bytes must be 0 or more');
-    if (/[^!-~]/.test(authJwtToken))
+    if (/[^!-~]/.test(this.global.authJwtToken))
       refuse('--auth-jwt-token contains whitespace, a byte-order mark or another character that no token has');
     await this.printer();
   }
 
-  async #settings(endpoints: readonly string[], callTimeoutMs: number): Promise<ConnectionOptions> {
+  async #settings(endpoints: readonly string[], callTimeoutMs: number, isLight = false): Promise<ConnectionOptions> {
     const { authJwtToken, dialTimeout, keepaliveTime, keepaliveTimeout } = this.global;
-    const { grpcEnvironment } = await import('../../src/client/connection/grpc-environment.js');
     const tls = this.#tls(endpoints);
+    const environment = isLight
+      ? await lightEnvironment(tls !== undefined || endpoints.some((endpoint) => /^(https|unixs):/.test(endpoint)))
+      : (await import('../../src/client/connection/grpc-environment.js')).grpcEnvironment;
     // A token takes precedence over --user, as in etcdctl.
     if (authJwtToken === '') this.#credentials ??= credentials(this.global);
     const who = await this.#credentials;
     return {
       endpoints,
-      environment: withChannelFlags(grpcEnvironment, this.global, (error) => this.#fatal.abort(error)),
+      environment: withChannelFlags(environment, this.global, (error) => this.#fatal.abort(error)),
       callTimeoutMs,
       // Most commands send a single request, so batching requests on a shared stream would not help.
       pipelining: false,
       connectTimeoutMs: Math.max(callTimeoutMs, dialTimeout),
       keepaliveTimeMs: Math.max(KEEPALIVE_MS_MIN, keepaliveTime),
-      keepaliveTimeoutMs: keepaliveTimeout,
+      keepaliveTimeoutMs: keepaliveTimeout > 0 ? keepaliveTimeout : KEEPALIVE_TIMEOUT_MS_DEFAULT,
       ...(tls !== undefined && { tls }),
       ...(who !== undefined && { credentials: who }),
     };

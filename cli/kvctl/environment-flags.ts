@@ -1,6 +1,7 @@
 // Reads global flags from the environment, such as `KVCTL_WRITE_OUT` or, if that is unset, `ETCDCTL_WRITE_OUT`.
 
 import type { ParsedFlags } from './cobra.js';
+import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { refuse } from './exit.js';
 import { type Flag, GLOBAL_FLAGS } from './flag.js';
 import type { SyntaxProblem } from './go-format.js';
@@ -9,6 +10,8 @@ import { fromUtf8, writeError } from './text.js';
 const PREFIXES = ['KVCTL', 'ETCDCTL'] as const;
 /** Variables that are not flags but cause no warning: `watch` reads two of them, and API is ignored. */
 const OTHERS = new Set(['API', 'WATCH_KEY', 'WATCH_RANGE_END']);
+/** etcdctl reads no variables for these commands, so a flag does not conflict with one. */
+const OFFLINE = new Set(['snapshot restore', 'snapshot status', 'version']);
 
 const variable = (prefix: string, flag: Flag): string => `${prefix}_${flag.title.toUpperCase().replaceAll('-', '_')}`;
 
@@ -38,19 +41,24 @@ function fromVariable(name: string, flag: Flag, value: string): string {
 }
 
 /**
- * Adds the global flags that environment variables set. As in etcdctl, setting both a flag and its variable throws
- * EnvironmentConflict, and unknown variables cause a warning.
+ * Adds the global flags, and `endpoint --cluster`, that environment variables set. As in etcdctl, setting both a flag
+ * and its variable throws EnvironmentConflict, and unknown variables cause a warning.
  */
-export function withEnvironment(parsed: ParsedFlags, env: NodeJS.ProcessEnv): ParsedFlags {
+export function withEnvironment(
+  parsed: ParsedFlags,
+  env: NodeJS.ProcessEnv,
+  spec: CommandSpec,
+  group: GroupSpec | undefined,
+): ParsedFlags {
   const given = new Map(parsed.given);
   const known = new Set<string>();
-  for (const flag of GLOBAL_FLAGS) {
+  for (const flag of [...GLOBAL_FLAGS, ...(group?.path === 'endpoint' ? group.flags : [])]) {
     for (const prefix of PREFIXES) {
       const name = variable(prefix, flag);
       known.add(name);
       const value = env[name];
       if (value === undefined || value === '') continue;
-      if (parsed.given.has(flag)) throw new EnvironmentConflict(conflict(name));
+      if (parsed.given.has(flag) && !OFFLINE.has(spec.path)) throw new EnvironmentConflict(conflict(name));
       if (!given.has(flag)) given.set(flag, fromVariable(name, flag, value));
     }
   }

@@ -1,5 +1,7 @@
 // Exit codes, and the errors that end the program.
 
+import { warn } from './text.js';
+
 /** etcdctl's exit codes. */
 export const Exit = {
   ok: 0,
@@ -50,6 +52,11 @@ export function onlyArgument(args: readonly string[], missing: string): string {
   const [argument] = args;
   if (argument === undefined || args.length !== 1) refuse(missing);
   return argument;
+}
+
+/** Warns of the arguments of a command that takes only flags, where etcdctl accepts them. */
+export function ignoreArguments(args: readonly string[]): void {
+  if (args.length > 0) warn('this command takes no arguments; they are ignored, as in etcdctl');
 }
 
 /** Throws ExitError if a command that takes only flags has an argument. */

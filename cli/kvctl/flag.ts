@@ -10,13 +10,17 @@ function parseCount(text: string): number {
   return value;
 }
 
+/** Saturates, because 2^63 - 1, which scripts use for "no limit", would round to a number that is encoded as negative. */
+const parseInteger = (text: string): number =>
+  Math.max(Number.MIN_SAFE_INTEGER, Math.min(Number.MAX_SAFE_INTEGER, Number(parseInt64(text, 0))));
+
 const PARSERS: Readonly<Record<FlagKind, (text: string) => unknown>> = {
   string: (text) => text,
   bool: parseBool,
   count: parseCount,
   'count or auto': (text) => (text.toLowerCase() === 'auto' ? 'auto' : parseCount(text)),
-  int: (text) => Number(parseInt64(text, 0)),
-  'int or auto': (text) => (text.toLowerCase() === 'auto' ? 'auto' : Number(parseInt64(text, 0))),
+  int: parseInteger,
+  'int or auto': (text) => (text.toLowerCase() === 'auto' ? 'auto' : parseInteger(text)),
   duration: durationMs,
   list: (text) => (text === '' ? [] : text.split(',')),
 };
@@ -81,6 +85,12 @@ export const GLOBAL_FLAGS: readonly Flag[] = [
   new Flag('key', 'string', '', 'PEM file with the private key for --cert'),
   new Flag('max-recv-bytes', 'int', '0', 'fail if a response is larger than this; 0 sets no limit'),
   new Flag('max-request-bytes', 'int', '0', 'do not send a request larger than this; 0 leaves the limit to the server'),
+  new Flag(
+    'output-version',
+    'string',
+    '3.4',
+    '3.6: use the columns and streams of etcdctl 3.6 where they differ from 3.4',
+  ),
   new Flag('password', 'string', '', 'the password of --user, whose whole value is then the name'),
   new Flag('user', 'string', '', 'log in as NAME or NAME:PASSWORD; kvctl asks for a missing password'),
   new Flag('write-out', 'string', 'simple', 'how to print results: simple, table, json, fields or protobuf', 'w'),
@@ -105,6 +115,7 @@ export interface GlobalOptions {
   readonly key: string;
   readonly maxRecvBytes: number;
   readonly maxRequestBytes: number;
+  readonly outputVersion: string;
   readonly password: string;
   readonly user: string;
   readonly writeOut: string;

@@ -77,7 +77,13 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '"': '\\"',
   '\\': '\\\\',
 };
-const PRINTABLE = /^[\p{L}\p{M}\p{N}\p{P}\p{S}]$/u;
+let printable: RegExp | undefined;
+/** The expression is compiled on first use, because its Unicode classes would add milliseconds to every command. */
+function isPrintable(character: string): boolean {
+  // biome-ignore lint/complexity/useRegexLiterals: a literal is compiled when the module is parsed.
+  printable ??= new RegExp('^[\\p{L}\\p{M}\\p{N}\\p{P}\\p{S}]$', 'u');
+  return printable.test(character);
+}
 const UTF8_LENGTHS = [1, 2, 3, 4] as const;
 
 /** The valid UTF-8 character at byte offset `at`, with its length in bytes, or undefined if there is none. */
@@ -95,7 +101,7 @@ function escapeCharacter(text: string): string {
   const code = text.codePointAt(0) ?? 0;
   const known = ESCAPES[text];
   if (known !== undefined) return known;
-  if (text === ' ' || PRINTABLE.test(text)) return Buffer.from(text).toString('latin1');
+  if (text === ' ' || isPrintable(text)) return Buffer.from(text).toString('latin1');
   if (code < 0x80) return `\\x${code.toString(16).padStart(2, '0')}`;
   return code < 0x10000 ? `\\u${code.toString(16).padStart(4, '0')}` : `\\U${code.toString(16).padStart(8, '0')}`;
 }

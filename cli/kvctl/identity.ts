@@ -1,12 +1,12 @@
 // Derives the credentials and TLS options from the global flags, as etcdctl does.
 
-import { readFileSync } from 'node:fs';
-import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
 import type { Credentials, TlsOptions } from '../../src/client/index.js';
+import { readUserFile, type UserFile } from '../../src/runtime/user-file.js';
 import { refuse } from './exit.js';
 import type { GlobalOptions } from './flag.js';
-import { fromUtf8, toUtf8, writeError } from './text.js';
+import { readStdinLine } from './input.js';
+import { fromUtf8, toUtf8, warn, writeError } from './text.js';
 
 /**
  * Returns undefined if no flag enables TLS; then only `https://` endpoints use it. As in etcdctl,
@@ -18,50 +18,56 @@ export function tlsOptions(options: GlobalOptions, endpoints: readonly string[])
   const isWanted = [cacert, cert, key].some((file) => file !== '') || !insecureTransport || isSkipped;
   if (!isWanted) return undefined;
   return {
-    ...(cacert !== '' && { ca: readFlagFile('cacert', cacert) }),
-    ...(cert !== '' && { cert: readFlagFile('cert', cert) }),
-    ...(key !== '' && { key: readFlagFile('key', key) }),
+    ...(cacert !== '' && { ca: readFlagFile('cacert', cacert, bytesOf) }),
+    ...(cert !== '' && { cert: readFlagFile('cert', cert, bytesOf) }),
+    ...(key !== '' && { key: readFlagFile('key', key, bytesOf) }),
     insecureSkipVerify: insecureSkipTlsVerify,
   };
 }
 
-/** Throws ExitError, which names the flag. */
-export function readFlagFile(flag: string, file: string): Buffer {
+/** Returns what `parse` makes of the file of a flag. `path` is a byte string. Throws ExitError, which names the flag. */
+export function readFlagFile<T>(flag: string, path: string, parse: (file: UserFile) => T): T {
   try {
-    return readFileSync(toUtf8(file));
+    return parse(readUserFile(`--${flag}`, toUtf8(path)));
   } catch (error) {
-    refuse(fromUtf8(`--${flag}: ${(error as Error).message}`));
+    refuse(fromUtf8((error as Error).message));
   }
 }
 
+export const bytesOf = ({ bytes }: UserFile): Buffer => bytes;
+
 /**
- * Returns undefined without --user. Prompts for a missing password on a terminal, and throws ExitError if there is no
- * terminal.
+ * Returns undefined without --user. Asks for a missing password, and throws ExitError if standard input has none.
  */
 export async function credentials(options: GlobalOptions): Promise<Credentials | undefined> {
   const [user, password] = [toUtf8(options.user), toUtf8(options.password)];
   if (user === '') {
-    if (password !== '') refuse('--password needs --user');
+    if (password !== '') warn('--password is ignored without --user, as in etcdctl');
     return undefined;
   }
   if (password !== '') return { username: user, password };
   const colon = user.indexOf(':');
   if (colon >= 0) return { username: user.slice(0, colon), password: user.slice(colon + 1) };
-  if (!process.stdin.isTTY) refuse('--user: give its password with --password');
-  return { username: user, password: await askPassword('Password: ') };
+  const typed = await askPassword('Password: ');
+  return { username: user, password: typed ?? refuse('--user: give its password with --password') };
 }
 
 /** Prompts twice for a new password. `name` is a byte string. Throws ExitError. */
 export async function askNewPassword(name: string): Promise<string> {
-  if (!process.stdin.isTTY)
+  const ask = async (prompt: string): Promise<string> =>
+    (await askPassword(prompt)) ??
     refuse('there is no terminal to ask for a password: --interactive=false reads it from the standard input');
-  const password = await askPassword(`Password of ${toUtf8(name)}: `);
+  const password = await ask(`Password of ${toUtf8(name)}: `);
   if (password === '') refuse('empty password');
-  const again = await askPassword(`Type password of ${toUtf8(name)} again for confirmation: `);
+  const again = await ask(`Type password of ${toUtf8(name)} again for confirmation: `);
   return password === again ? password : refuse('given passwords are different');
 }
 
-async function askPassword(prompt: string): Promise<string> {
+/** Prompts on a terminal. Otherwise it takes a line of standard input, as etcdctl does, and is undefined at its end. */
+async function askPassword(prompt: string): Promise<string | undefined> {
+  // `process.stdin` would make a pipe non-blocking.
+  if (!(await import('node:tty')).isatty(0)) return readStdinLine();
+  const { createInterface } = await import('node:readline/promises');
   // Discard the echo, so that the password is not displayed.
   const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
   const terminal = createInterface({ input: process.stdin, output: nowhere, terminal: true });

@@ -1,7 +1,7 @@
 // Reads standard input: scripts, passwords and values, whichever editor or shell wrote them.
 
 import { isUtf8 } from 'node:buffer';
-import { readFileSync } from 'node:fs';
+import { readFileSync, readSync } from 'node:fs';
 import { decodeTextFile, detectEncoding, hasBomOrUtf16 } from '../../src/text-file.js';
 import { refuse } from './exit.js';
 import { fromBytes, fromUtf8, type Warn } from './text.js';
@@ -9,6 +9,7 @@ import { fromBytes, fromUtf8, type Warn } from './text.js';
 /** The byte-order marks of UTF-8, UTF-16LE and UTF-16BE, as byte strings. */
 const UTF8_BOM = '\xef\xbb\xbf';
 const BOMS = [UTF8_BOM, '\xff\xfe', '\xfe\xff'];
+const NEWLINE = 0x0a;
 
 /** Returns all of standard input; empty if it is closed. */
 export function readStdin(): Buffer {
@@ -17,6 +18,20 @@ export function readStdin(): Buffer {
   } catch {
     return Buffer.alloc(0);
   }
+}
+
+/** Returns the next line of standard input as text, or undefined at its end. Later lines stay unread, for `txn`. */
+export function readStdinLine(): string | undefined {
+  const bytes: number[] = [];
+  const byte = Buffer.alloc(1);
+  try {
+    while (bytes.at(-1) !== NEWLINE && readSync(0, byte) === 1) bytes.push(...byte);
+    // In UTF-16LE, a zero byte follows the newline.
+    if (detectEncoding(Buffer.from(bytes)) === 'utf-16le' && readSync(0, byte) === 1) bytes.push(...byte);
+  } catch {
+    // Standard input is closed.
+  }
+  return bytes.length === 0 ? undefined : decodeTextFile(Buffer.from(bytes)).replace(/\r?\n$/, '');
 }
 
 /** Returns a value as a byte string. Values may be binary, so a byte-order mark is reported and never removed. */

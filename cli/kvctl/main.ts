@@ -1,68 +1,15 @@
 // The kvctl program: finds the command, parses its flags and runs it. Syntax and exit codes are etcdctl's.
 
 import { RpcError } from '../../src/errors.js';
-import { optionsOf, type ParsedFlags, parseFlags, takesNext, UsageError } from './cobra.js';
-import type { CommandSpec, GroupSpec } from './command-spec.js';
-import { COMMANDS, GROUPS, REFUSED } from './commands.js';
+import { optionsOf, type ParsedFlags, parseFlags, UsageError } from './cobra.js';
 import { Context } from './context.js';
 import { EnvironmentConflict, withEnvironment } from './environment-flags.js';
-import { Exit, ExitError, refuse, refuseFormat, SilentExit } from './exit.js';
+import { Exit, ExitError, refuseFormat, SilentExit } from './exit.js';
+import { type Found, findCommand, UnknownCommand } from './find-command.js';
 import { type Flag, GLOBAL_FLAGS } from './flag.js';
 import { commandHelp, groupHelp, rootHelp } from './help.js';
 import { errorText } from './rpc-error.js';
-import { unknownCommand } from './suggest.js';
 import { fromUtf8, rawArguments, write, writeError } from './text.js';
-
-interface Found {
-  /** Undefined if the arguments name only a group, or nothing. */
-  readonly spec: CommandSpec | undefined;
-  readonly group: GroupSpec | undefined;
-  /** The arguments without the words that name the command. */
-  readonly rest: readonly string[];
-}
-
-const FIRST_WORDS: ReadonlySet<string> = new Set([
-  ...COMMANDS.map((spec) => spec.path.split(' ')[0] ?? ''),
-  ...Object.keys(REFUSED).map((path) => path.split(' ')[0] ?? ''),
-  'help',
-]);
-
-/**
- * Returns the indexes of the words that may name a command: those before `--` that are neither flags nor flag values.
- */
-function nameIndexes(args: readonly string[]): number[] {
-  const indexes: number[] = [];
-  for (let i = 0; i < args.length && args[i] !== '--'; i++) {
-    const word = args[i] ?? '';
-    if (!word.startsWith('-') || word === '-') indexes.push(i);
-    else if (takesNext(GLOBAL_FLAGS, word)) i++;
-  }
-  return indexes;
-}
-
-/**
- * Finds the command that `args` name. Throws UnknownCommand if it does not exist, and ExitError if it is unsupported.
- */
-function find(args: readonly string[]): Found {
-  const [first, second] = nameIndexes(args);
-  const without = (...indexes: readonly (number | undefined)[]): string[] =>
-    args.filter((_, i) => !indexes.includes(i));
-  if (first === undefined) return { spec: undefined, group: undefined, rest: args };
-  const word = args[first] ?? '';
-  const both = second === undefined ? word : `${word} ${args[second]}`;
-  const reason = REFUSED[word] ?? REFUSED[both];
-  if (reason !== undefined) refuse(`${word in REFUSED ? word : both}: ${reason}`);
-  const spec = COMMANDS.find((each) => each.path === word);
-  if (spec !== undefined) return { spec, group: undefined, rest: without(first) };
-  const group = GROUPS.find((each) => each.path === word);
-  if (group === undefined) throw new UnknownCommand(unknownCommand(word, [...FIRST_WORDS].sort()));
-  const inGroup = COMMANDS.find((each) => each.path === both);
-  return { spec: inGroup, group, rest: inGroup === undefined ? without(first) : without(first, second) };
-}
-
-class UnknownCommand extends Error {
-  override readonly name = 'UnknownCommand';
-}
 
 function helpOf({ spec, group }: Found): string {
   if (spec !== undefined) return commandHelp(spec, group);
@@ -77,30 +24,30 @@ const flagsOf = ({ spec, group }: Found): Flag[] => [
 
 /** Runs the `help` command: `help lease grant` is the same as `lease grant --help`. */
 function help(words: readonly string[]): void {
-  let found: Found;
-  try {
-    found = find(words);
-  } catch (error) {
-    if (!(error instanceof UnknownCommand)) throw error;
-    writeError(`Unknown help topic [${words.map((word) => `\`${word}\``).join(' ')}]\n`);
-    found = { spec: undefined, group: undefined, rest: [] };
-  }
+  const found = findCommand(words);
+  if (found.spec === undefined && found.rest.length > 0)
+    throw new UnknownCommand(`unknown help topic "${words.join(' ')}"`);
   write(helpOf(found));
 }
 
+/** Throws UsageError unless the line asks for help. etcdctl exits with 0 here, so a misspelt health check would pass. */
+function checkAsksForHelp({ group, rest }: Found, parsed: ParsedFlags): void {
+  const [word] = parsed.positionals;
+  if (word !== undefined && word !== 'help')
+    throw new UsageError(`unknown ${group === undefined ? 'command' : 'subcommand'} "${word}"`);
+  const isBare = rest.length === 0 && group?.isLocal !== true;
+  if (word === undefined && !parsed.help && !isBare)
+    throw new UsageError(`a ${group === undefined ? 'command' : 'subcommand'} is missing`);
+}
+
 async function run(found: Found, env: NodeJS.ProcessEnv): Promise<void> {
-  const { spec } = found;
+  const { spec, group } = found;
   const flags = flagsOf(found);
   const parsed = parseFlags(flags, found.rest);
-  const isLocal = found.group?.isLocal === true;
-  const [word] = parsed.positionals;
-  if (isLocal && spec === undefined && !parsed.help && word !== 'help')
-    throw new UsageError(word === undefined ? 'a subcommand is missing' : `unknown subcommand "${word}"`);
-  if (parsed.help || spec === undefined) {
-    write(helpOf(found));
-    return;
-  }
-  const complete = isLocal ? parsed : withEnvironment(parsed, env);
+  if (found.isHelp === true) return help(parsed.positionals);
+  if (spec === undefined) checkAsksForHelp(found, parsed);
+  if (parsed.help || spec === undefined) return write(helpOf(found));
+  const complete = group?.isLocal === true ? parsed : withEnvironment(parsed, env, spec, group);
   const context = new Context(optionsOf(flags, complete.given), env, parsed);
   if (context.global.debug) writeError(settings(complete));
   if (spec.refusesProtobuf === true && context.global.writeOut === 'protobuf') refuseFormat('protobuf');
@@ -135,7 +82,7 @@ function report(error: unknown, found: Found | undefined): number {
   }
   if (error instanceof UsageError) {
     writeError(`Error: ${error.message}\n`);
-    write(helpOf(found ?? { spec: undefined, group: undefined, rest: [] }));
+    write(helpOf(found ?? { rest: [] }));
     writeError(`\nError: ${error.message}\n`);
     // Commands that also exist in etcdctl use etcdctl's exit code for usage errors.
     return found?.group?.isLocal === true ? Exit.badArguments : Exit.error;
@@ -171,12 +118,7 @@ export async function main(argv: readonly string[], env: NodeJS.ProcessEnv): Pro
   const args = rawArguments(argv);
   let found: Found | undefined;
   try {
-    const [first] = nameIndexes(args);
-    if (first !== undefined && args[first] === 'help') {
-      help(args.slice(first + 1));
-      return Exit.ok;
-    }
-    found = find(args);
+    found = findCommand(args);
     await run(found, env);
     return Exit.ok;
   } catch (error) {

@@ -93,7 +93,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
     usage: 'endpoint status [flags]',
     summary: 'Shows the version, size and Raft position of each endpoint',
     description:
-      'Columns: endpoint, member ID, version, database size, leader or not, learner or not, Raft term, Raft index,\napplied index, errors.',
+      'Columns: endpoint, member ID, version, database size, leader or not, learner or not, Raft term, Raft index,\napplied index, errors. --output-version=3.6 has the columns of etcdctl 3.6.',
     examples: ['kvctl endpoint status --cluster -w table'],
     flags: [],
     load: async () => (await endpoint()).status,

@@ -34,7 +34,8 @@ const ESCAPED = 'jürgen中\\u001b[2J\\u009b\\u000d\\u202e\\u000aforged';
 const bytes = Buffer.from(TEXT);
 const kv = { ...KeyValue.empty(), key: bytes, value: Buffer.from('a\x07\n\tb') };
 const header = undefined;
-const printer = async (format: string): Promise<Printer> => (await createPrinter(format, false)) as Printer;
+const printer = async (format: string): Promise<Printer> =>
+  (await createPrinter(format, { hex: false, version: '3.4' })) as Printer;
 const get = (each: Printer): void => each.get({ header, kvs: [kv], more: false, count: 1 });
 const members = (each: Printer): void => each.memberList({ header, members: [{ ...Member.empty(), name: TEXT }] });
 const report = (each: Printer): void => each.report({ header, title: 'x', records: [[['name', TEXT]]] });

@@ -50,6 +50,12 @@ function writeTo(stream: NodeJS.WriteStream, text: string): void {
   stream.write(toBytes(stream.isTTY ? text.replace(/[^\n\t]+/g, escapeBytes) : text));
 }
 
+/** A pipe buffers only 64 KiB. Resolves when all output is written, which an exit would otherwise lose. */
+export async function flushOutput(): Promise<void> {
+  const unwritten = [process.stdout, process.stderr].filter((stream) => stream.writableLength > 0);
+  await Promise.all(unwritten.map((stream) => new Promise((done) => stream.write('', done))));
+}
+
 export const write = (text: string): void => writeTo(process.stdout, text);
 export const writeError = (text: string): void => writeTo(process.stderr, text);
 

@@ -3,4 +3,4 @@
 export { VERSION } from '../../src/version.js';
 
 /** The version of the etcd API that kvctl reports. */
-export const API_VERSION = '3.4';
+export const API_VERSION = '3.6';

@@ -32,8 +32,8 @@ import { LockService } from '../../proto/gen/v3lock.js';
 import type { MethodDescriptor } from '../../proto/wire.js';
 import { checkMessage } from './arguments.js';
 import type { TlsOptions } from './connection/environment.js';
+import { createCredentials } from './connection/grpc-credentials.js';
 import { grpc } from './connection/grpc-js.js';
-import { createCredentials } from './connection/tls.js';
 import { resolveGuards } from './guard.js';
 import { messageWithToJson } from './json.js';
 

@@ -77,6 +77,7 @@ export const accessSteps: readonly Step[] = [
   step('--user=root:päss:#w@rd --dial-timeout=15s user passwd root --interactive=false', 'r00t\n'),
   step('--user=u:p --dial-timeout=15s role get r'),
   step('--user=u:p --dial-timeout=15s role list'),
+  step('--user=root:r00t --dial-timeout=15s role get root'),
   step('--user=root:r00t --dial-timeout=15s auth disable'),
   ...['root', 'u', 'typed', 'cert'].map((name) => step(`user delete ${name}`)),
   ...inFormats('role delete r').slice(0, 2),

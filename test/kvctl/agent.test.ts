@@ -194,7 +194,7 @@ it('names the flag whose value the library refuses', async () => {
 it.each([
   [['--user=a'], 'give its password with --password-file'],
   [['--password-file=p'], '--password-file needs --user'],
-  [['--user=a', '--password-file=/missing/p'], '--password-file: ENOENT'],
+  [['--user=a', '--password-file=/missing/p'], '--password-file /missing/p: there is no such file'],
   [['--password=b', '--auth-jwt-token-file=t'], 'give only one of'],
   [['--endpoints=a:1', '--standby-endpoints=http://a:1'], 'is in both'],
 ])('refuses %j', async (flags, text) => {

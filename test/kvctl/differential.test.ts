@@ -5,13 +5,16 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Cluster } from '../support/harness/cluster.js';
 import { requireProgram } from '../support/harness/programs.js';
 import { type Refusing, refusing } from '../support/harness/refusing.js';
-import { comparable, messages, type Outcome, ResidentKvctl, requireKvctl, run, type Tool } from './run.js';
+import { IS_3_4, OUTPUT_ENV, shown, withoutAdditions } from './reference.js';
+import { type Outcome, ResidentKvctl, requireKvctl, run, type Tool } from './run.js';
 import type { Step } from './step.js';
 import { SAME_BYTES, STEPS, UNREACHABLE } from './steps.js';
 
 /** One etcd per tool, so that both tools see the same history. */
 const clusters: Partial<Record<Tool, Cluster>> = {};
 const captured: Record<Tool, Map<string, string>> = { etcdctl: new Map(), kvctl: new Map() };
+
+const env = OUTPUT_ENV;
 
 let resident: ResidentKvctl;
 let closedPort: Refusing;
@@ -48,7 +51,8 @@ async function runStep(tool: Tool, { args, capture, ...options }: Step): Promise
   const utf8 = filled.map((word) => Buffer.from(word, 'latin1').toString('utf8'));
   const line = [...endpoints, ...utf8];
   const isPlain = options.stdin === undefined && options.until === undefined && !RUNS_PROGRAMS.test(args.join(' '));
-  const outcome = await (tool === 'kvctl' && isPlain ? resident.run(line, options) : run(tool, line, options));
+  const own = tool === 'kvctl' ? { ...options, env: { ...options.env, ...OUTPUT_ENV } } : options;
+  const outcome = await (tool === 'kvctl' && isPlain ? resident.run(line, own) : run(tool, line, own));
   for (const [name, pattern] of Object.entries(capture ?? {})) {
     const found = pattern.exec(outcome.stdout)?.[1];
     if (found === undefined) throw new Error(`${tool} ${args.join(' ')} did not tell its ${name}`);
@@ -57,21 +61,18 @@ async function runStep(tool: Tool, { args, capture, ...options }: Step): Promise
   return outcome;
 }
 
-const shown = ({ code, stdout, stderr }: Outcome) => ({
-  code,
-  stdout: comparable(stdout),
-  messages: comparable(messages(stderr)),
-});
-
 describe.each(Object.entries(STEPS))('%s', (_name, steps) => {
-  const named = steps.map((step): [string, Step] => {
-    const env = Object.entries(step.env ?? {}).map(([name, value]) => `${name}=${value} `);
-    const stdin = step.stdin === undefined ? '' : ` < ${JSON.stringify(step.stdin)}`;
-    return [`${env.join('')}${step.args.map((word) => word || "''").join(' ')}${stdin}`, step];
-  });
+  const named = steps
+    .filter((step) => IS_3_4 || step.isFor34 !== true)
+    .map((step): [string, Step] => {
+      const env = Object.entries(step.env ?? {}).map(([name, value]) => `${name}=${value} `);
+      const stdin = step.stdin === undefined ? '' : ` < ${JSON.stringify(step.stdin)}`;
+      return [`${env.join('')}${step.args.map((word) => word || "''").join(' ')}${stdin}`, step];
+    });
   test.each(named)('%s', async (_line, step) => {
     const [theirs, ours] = await Promise.all([runStep('etcdctl', step), runStep('kvctl', step)]);
-    expect(shown(ours)).toEqual({ ...shown(theirs), code: step.code ?? theirs.code });
+    if (step.refusal === undefined) expect(shown(ours)).toEqual({ ...shown(theirs), code: step.code ?? theirs.code });
+    else expect([theirs.code, ours.code, ours.stderr]).toEqual([0, 1, expect.stringContaining(step.refusal)]);
   });
 });
 
@@ -94,11 +95,11 @@ describe('output is byte-identical on one three-member cluster', () => {
     const args = [`--endpoints=${cluster.endpoints[0]}`, ...line.replace('{lease}', lease).split(' ')];
     const until = line.startsWith('watch') ? /again|value of a/ : undefined;
     const theirs = await run('etcdctl', args, { ...(until && { until }) });
-    const ours = await (until ? run('kvctl', args, { until }) : resident.run(args));
+    const ours = await (until ? run('kvctl', args, { until, env }) : resident.run(args, { env }));
     // A lease's remaining TTL changes between the two runs.
     const withoutTtl = (text: string): string =>
       text.replace(/remaining\(\d+s\)|"ttl":\d+|"TTL" : \d+/g, '<remaining>');
-    expect({ code: ours.code, stdout: withoutTtl(ours.stdout) }).toEqual({
+    expect({ code: ours.code, stdout: withoutTtl(withoutAdditions(ours.stdout)) }).toEqual({
       code: theirs.code,
       stdout: withoutTtl(theirs.stdout),
     });
@@ -108,7 +109,7 @@ describe('output is byte-identical on one three-member cluster', () => {
     for (const line of ['endpoint status', 'endpoint hashkv', 'defrag', 'get a']) {
       const endpoints = `--endpoints=${cluster.endpoints[1]},${closedPort.address}`;
       const args = [endpoints, '--command-timeout=500ms', ...line.split(' ')];
-      const [theirs, ours] = await Promise.all([run('etcdctl', args), resident.run(args)]);
+      const [theirs, ours] = await Promise.all([run('etcdctl', args), resident.run(args, { env })]);
       expect(shown(ours)).toEqual(shown(theirs));
     }
   });
@@ -118,7 +119,7 @@ describe('output is byte-identical on one three-member cluster', () => {
     const status = await run('etcdctl', [all, 'endpoint', 'status']);
     const rows = status.stdout.trim().split('\n');
     const ids = rows.map((row) => row.split(', ')[1] ?? '');
-    const leader = rows.findIndex((row) => row.split(', ')[4] === 'true');
+    const leader = rows.findIndex((row) => row.split(', ')[IS_3_4 ? 4 : 8] === 'true');
     const follower = (leader + 1) % 3;
     const args = (endpoint: number, target: string): string[] => [
       `--endpoints=${cluster.endpoints[endpoint]}`,
@@ -142,7 +143,7 @@ describe('output is byte-identical on one three-member cluster', () => {
 describe('with no server at the address', () => {
   test.each(UNREACHABLE)('%s', async (line) => {
     const args = [`--endpoints=${closedPort.address}`, ...line.split(' ')];
-    const [theirs, ours] = await Promise.all([run('etcdctl', args), resident.run(args)]);
+    const [theirs, ours] = await Promise.all([run('etcdctl', args), resident.run(args, { env })]);
     expect(shown(ours)).toEqual(shown(theirs));
   });
 });

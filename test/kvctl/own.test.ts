@@ -40,9 +40,8 @@ const kvctlAlone = (line: string): Promise<Outcome> => run('kvctl', line.split('
 
 describe('invalid connection flags are rejected with a one-line error', () => {
   test.each([
-    ['--cacert=x get a', "Error: --cacert: ENOENT: no such file or directory, open 'x'\n"],
+    ['--cacert=/no/ca get a', 'Error: --cacert /no/ca: there is no such file\n'],
     ['--user=root get a', 'Error: --user: give its password with --password\n'],
-    ['--password=x get a', 'Error: --password needs --user\n'],
   ])('%s', async (line, message) => {
     expect(await kvctl(line)).toEqual({ code: 128, stdout: '', stderr: message });
   });

@@ -4,6 +4,7 @@ import { fork, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { ETCDCTL_PROGRAM } from '../support/harness/paths.js';
 import { cleanEnvironment } from '../support/harness/programs.js';
 
 /** Path of the compiled kvctl, in `dist` or in HEXKEEP_DIST. */
@@ -43,7 +44,7 @@ export function requireKvctl(): void {
 
 /** Runs one command line. Input and output are byte strings (latin1). */
 export function run(tool: Tool, args: readonly string[], options: RunOptions = {}): Promise<Outcome> {
-  const [file, before] = tool === 'etcdctl' ? ['etcdctl', []] : [process.execPath, [KVCTL]];
+  const [file, before] = tool === 'etcdctl' ? [ETCDCTL_PROGRAM, []] : [process.execPath, [KVCTL]];
   return new Promise((done, reject) => {
     const child = spawn(file, [...before, ...args], {
       env: { ...cleanEnvironment(), ...options.env },
@@ -106,7 +107,7 @@ export function comparable(text: string): string {
     text
       .replaceAll('etcdctl', 'kvctl')
       // Help has its own wording and more flags; help.test.ts checks it.
-      .replace(/^NAME:\n\t(.*?) - [\s\S]*/m, '<help of $1>')
+      .replace(/^NAME:\n\s+(.*?) - [\s\S]*/m, '<help of $1>')
       // kvctl adds the cause to these errors.
       .replace(/^(Error: EOF): .*/m, '$1')
       .replace(/(context deadline exceeded): [^")\n]+/g, '$1')
@@ -116,7 +117,12 @@ export function comparable(text: string): string {
       .replace(/\b\d+(\.\d+)? [kM]?B\b/g, '<size>')
       .replace(/("(?:hash|dbSize|dbSizeInUse|raftIndex|raftAppliedIndex|raftTerm|raft_term)":)\d+/g, '$1<n>')
       .replace(/("(?:Hash|DBSize|RaftIndex|RaftAppliedIndex|RaftTerm)" : )\d+/g, '$1<n>')
+      .replace(/("DBSizeInUse" : )\d+/g, '$1<n>')
+      .replace(/("(?:ClusterID|MemberID|ID|Lease)" : )[0-9a-f]{12,}/g, '$1<id>')
       // Rows of endpoint status and hashkv.
+      .replace(/\b\d+%/g, '<percent>')
+      .replace(/, \d+, \d+, , , false$/gm, ', <n>, <n>, , , false')
+      .replace(/\| +\d+ \| +\d+ \| +\| +\| +false \|$/gm, '| <n> | <n> | | | false |')
       .replace(/, \d+, \d+, $/gm, ', <n>, <n>, ')
       .replace(/\| +\d+ +\| +\d+ +\| +\|$/gm, '| <n> | <n> | |')
       .replace(/(<address>(?:, | +\| +))\d{5,10}\b/g, '$1<hash>')

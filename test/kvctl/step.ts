@@ -7,6 +7,10 @@ export interface Step extends RunOptions {
   readonly args: readonly string[];
   /** kvctl's exit code, if it differs from etcdctl's. */
   readonly code?: number;
+  /** kvctl's error for a line that names no command, where etcdctl prints help and exits with 0. */
+  readonly refusal?: string;
+  /** etcdctl 3.6 lacks the command, or means something else by the line than 3.4 and kvctl. */
+  readonly isFor34?: boolean;
   /** Patterns for standard output, by name. The first group of a match becomes `{name}`. */
   readonly capture?: Readonly<Record<string, RegExp>>;
 }

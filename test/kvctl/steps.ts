@@ -312,18 +312,18 @@ const upkeep: Step[] = [
   step('snapshot save'),
   step('snapshot save a b'),
   step('snapshot save /no/such/folder/file'),
-  step('snapshot restore'),
-  step('snapshot restore a b'),
-  step('snapshot restore /no/such/file --data-dir=/no/such/folder'),
+  step('snapshot restore', { isFor34: true }),
+  step('snapshot restore a b', { isFor34: true }),
+  step('snapshot restore /no/such/file --data-dir=/no/such/folder', { isFor34: true }),
 ];
 
 const usage: Step[] = [
   step('bogus'),
   step('snapshto k'),
-  step('endpoint bogus'),
-  step('lease'),
-  step('lease bogus'),
-  step('endpoint'),
+  step('endpoint bogus', { refusal: 'unknown subcommand "bogus"' }),
+  step('lease', { refusal: 'a subcommand is missing' }),
+  step('lease bogus', { refusal: 'unknown subcommand "bogus"' }),
+  step('endpoint', { refusal: 'a subcommand is missing' }),
   step('alarm --help'),
   ...['get', 'put', 'del', 'txn', 'watch', 'lock', 'elect', 'compaction', 'defrag', 'move-leader', 'version'].map(
     (name) => step(`${name} --help`),
@@ -341,7 +341,7 @@ const usage: Step[] = [
   step('get a -w json', { env: { ETCDCTL_WRITE_OUT: 'fields' } }),
   step('get a --command-timeout=2s', { env: { ETCDCTL_COMMAND_TIMEOUT: '1s' } }),
   step('get a', { env: { ETCDCTL_NO_SUCH_FLAG: '1' } }),
-  step('get a --insecure-skip-tls-verify --insecure-transport=true --insecure-discovery=false'),
+  step('get a --insecure-skip-tls-verify --insecure-transport=true --insecure-discovery=false', { isFor34: true }),
   step('get a --keepalive-time=3s --keepalive-timeout=9s'),
   step('get a --endpoints={nobody} --command-timeout=300ms'),
 ];
@@ -400,6 +400,9 @@ export const SAME_BYTES: readonly string[] = [
     `endpoint status --cluster --write-out=${format}`,
     `compaction 99999 --write-out=${format}`,
   ]),
+  ...['get k2', 'member list', 'lease list', 'lease timetolive {lease}', 'endpoint status'].map(
+    (line) => `${line} --hex -w fields`,
+  ),
   'get k --prefix --hex --write-out=protobuf',
   'watch a --rev=2 --write-out=protobuf',
 ];

@@ -105,6 +105,6 @@ describe('problems with client settings are reported before anything is sent', (
       return `${code} ${stderr}`;
     };
     expect(await said(`--cert=${certFile}`)).toBe('128 Error: --cert needs its key: give --key, too\n');
-    expect(await said('--cacert=/nowhere/ca.pem')).toMatch(/^128 Error: --cacert: ENOENT: no such file or directory/);
+    expect(await said('--cacert=/nowhere/ca.pem')).toMatch(/^128 Error: --cacert .*: there is no such file/);
   });
 });

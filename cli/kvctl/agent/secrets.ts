@@ -1,13 +1,13 @@
 // The agent's password, token and certificates. Their files are read again for each login or connection.
 
-import { readFileSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { messageOf } from '../../../src/client/callbacks.js';
 import type { CredentialsSource } from '../../../src/client/connection/credentials.js';
 import type { TlsOptions } from '../../../src/client/index.js';
-import { detectEncoding } from '../../../src/text-file.js';
+import { readUserFile, type UserFile } from '../../../src/runtime/user-file.js';
 import { refuse } from '../exit.js';
 import type { GlobalOptions } from '../flag.js';
-import { readFlagFile } from '../identity.js';
+import { bytesOf, readFlagFile } from '../identity.js';
 import { fromUtf8, toUtf8, warn } from '../text.js';
 
 export interface SecretFiles {
@@ -16,30 +16,27 @@ export interface SecretFiles {
 }
 
 /** Returns a function that reads the file again. It keeps the last contents of a pipe, or of a file that is being replaced. */
-function rereading(flag: string, file: string, first: string | Uint8Array): () => string | Uint8Array {
+function rereading<T>(flag: string, path: string, first: T, parse: (file: UserFile) => T): () => T {
   let last = first;
   let isFailing = false;
   return () => {
     try {
-      const contents = statSync(toUtf8(file)).isFile() ? readFileSync(toUtf8(file)) : last;
-      if (contents.length === 0) throw new Error('the file is empty');
-      [last, isFailing] = [contents, false];
+      if (statSync(toUtf8(path), { throwIfNoEntry: false })?.isFile() !== false) {
+        const file = readUserFile(`--${flag}`, toUtf8(path));
+        last = file.bytes.length === 0 ? file.fail('it is empty') : parse(file);
+      }
+      isFailing = false;
     } catch (error) {
-      if (!isFailing) warn(fromUtf8(`--${flag}: ${messageOf(error)}; using its previous contents`));
+      if (!isFailing) warn(fromUtf8(`${messageOf(error)}; using its previous contents`));
       isFailing = true;
     }
     return last;
   };
 }
 
-function firstLineOf(flag: string, file: string): () => string {
-  const first = readFlagFile(flag, file);
-  if (first.length === 0) refuse(`--${flag}: ${file} is empty`);
-  const read = rereading(flag, file, first);
-  return () => {
-    const bytes = Buffer.from(read());
-    return new TextDecoder(detectEncoding(bytes)).decode(bytes).split(/\r?\n/, 1)[0] ?? '';
-  };
+function firstLineOf(flag: string, path: string): () => string {
+  const parse = (file: UserFile): string => file.firstLine();
+  return rereading(flag, path, readFlagFile(flag, path, parse), parse);
 }
 
 /** Undefined unless a flag names a file. Throws ExitError. */
@@ -64,8 +61,8 @@ export function credentialsFromFile(global: GlobalOptions, files: SecretFiles): 
 
 /** `tls` has the first contents of the files. */
 export function withRenewal(tls: TlsOptions, global: GlobalOptions): TlsOptions {
-  const ca = tls.ca && rereading('cacert', global.cacert, tls.ca);
-  const cert = tls.cert && rereading('cert', global.cert, tls.cert);
-  const key = tls.key && rereading('key', global.key, tls.key);
+  const ca = tls.ca && rereading('cacert', global.cacert, tls.ca, bytesOf);
+  const cert = tls.cert && rereading('cert', global.cert, tls.cert, bytesOf);
+  const key = tls.key && rereading('key', global.key, tls.key, bytesOf);
   return { ...tls, load: () => ({ ...(ca && { ca: ca() }), ...(cert && key && { cert: cert(), key: key() }) }) };
 }

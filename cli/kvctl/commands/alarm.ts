@@ -9,8 +9,9 @@ function checkNone(command: string, args: readonly string[]): void {
 export const list: Run = async (context, args) => {
   checkNone('list', args);
   const request = { action: AlarmAction.GET };
-  const { alarms } = await context.ask(MaintenanceService.alarm, request, 'read');
-  (await context.printer()).alarms({ header: undefined, alarms });
+  const { header, alarms } = await context.ask(MaintenanceService.alarm, request, 'read');
+  // Scripts for 3.4 compare the JSON with `{}`.
+  (await context.printer()).alarms({ header: context.global.outputVersion === '3.6' ? header : undefined, alarms });
 };
 
 /** Sends one request per alarm and member, because the API cannot clear several at once. */

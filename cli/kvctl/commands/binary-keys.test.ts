@@ -20,7 +20,7 @@ async function printed(run: typeof list, args: readonly string[], format: string
     out += Buffer.from(chunk as Uint8Array).toString('latin1');
     return true;
   });
-  const context = { ask: async () => answer, printer: () => createPrinter(format, hex) };
+  const context = { ask: async () => answer, printer: () => createPrinter(format, { hex, version: '3.4' }) };
   await run(context as unknown as Context, args);
   return out;
 }

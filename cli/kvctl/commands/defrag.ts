@@ -1,21 +1,26 @@
 import { MaintenanceService } from '../../../proto/gen/rpc.js';
 import type { Run } from '../command-spec.js';
-import { Exit, refuse, SilentExit } from '../exit.js';
+import { Exit, ignoreArguments, refuse, SilentExit } from '../exit.js';
+import { formatDuration } from '../go-format.js';
 import { write, writeError } from '../text.js';
 import { endpointsOf } from './endpoints.js';
 
-export const defrag: Run = async (context) => {
+export const defrag: Run = async (context, args) => {
+  ignoreArguments(args);
   if (context.options<{ dataDir: string }>().dataDir !== '')
     refuse('--data-dir: only a running member can be defragmented: start it, and name it with --endpoints');
   let failed = false;
   for (const endpoint of await endpointsOf(context)) {
     const connection = await context.connection([endpoint]);
+    const startedMs = performance.now();
+    const took = (): string => `. took ${formatDuration(performance.now() - startedMs)}`;
     try {
       await connection.unary(MaintenanceService.defragment, {}, 'write');
-      write(`Finished defragmenting etcd member[${endpoint}]\n`);
+      write(`Finished defragmenting etcd member[${endpoint}]${took()}\n`);
     } catch (error) {
       failed = true;
-      writeError(`Failed to defragment etcd member[${endpoint}] (${await context.reasonAt(endpoint, error)})\n`);
+      const when = context.global.outputVersion === '3.6' ? `${took()}.` : '';
+      writeError(`Failed to defragment etcd member[${endpoint}]${when} (${await context.reasonAt(endpoint, error)})\n`);
     }
   }
   if (failed) throw new SilentExit(Exit.error);

@@ -2,7 +2,7 @@ import { AlarmAction, AlarmType, KVService, MaintenanceService } from '../../../
 import { Code, RpcError } from '../../../src/errors.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
-import { Exit, ExitError, SilentExit } from '../exit.js';
+import { Exit, ExitError, ignoreArguments, SilentExit } from '../exit.js';
 import type { EndpointHash, EndpointHealth, EndpointStatus } from '../printers/printer.js';
 import { writeError } from '../text.js';
 import { endpointsOf } from './endpoints.js';
@@ -35,7 +35,8 @@ async function healthOf(context: Context, endpoint: string): Promise<EndpointHea
   return { ...took, healthy: false, error: `Active Alarm(s): ${names.join('')}` };
 }
 
-export const health: Run = async (context) => {
+export const health: Run = async (context, args) => {
+  ignoreArguments(args);
   const printer = await context.printer();
   const endpoints = await endpointsOf(context);
   const list = await Promise.all(endpoints.map((endpoint) => healthOf(context, endpoint)));
@@ -43,7 +44,8 @@ export const health: Run = async (context) => {
   if (list.some((each) => !each.healthy)) throw new ExitError(Exit.error, 'unhealthy cluster');
 };
 
-export const status: Run = async (context) => {
+export const status: Run = async (context, args) => {
+  ignoreArguments(args);
   const list: EndpointStatus[] = [];
   let failed = false;
   for (const endpoint of await endpointsOf(context)) {
@@ -59,7 +61,8 @@ export const status: Run = async (context) => {
   if (failed) throw new SilentExit(Exit.error);
 };
 
-export const hashKv: Run = async (context) => {
+export const hashKv: Run = async (context, args) => {
+  ignoreArguments(args);
   const { rev } = context.options<{ rev: number }>();
   const list: EndpointHash[] = [];
   let failure: string | undefined;

@@ -1,6 +1,6 @@
 import { LeaseService } from '../../../proto/gen/rpc.js';
 import type { Run } from '../command-spec.js';
-import { Exit, onlyArgument, refuse } from '../exit.js';
+import { Exit, ignoreArguments, onlyArgument, refuse } from '../exit.js';
 import { parseInt64, type SyntaxProblem } from '../go-format.js';
 import { leaseId } from '../operations.js';
 
@@ -43,7 +43,8 @@ export const timeToLive: Run = async (context, args) => {
   (await context.printer()).timeToLive(response, keys);
 };
 
-export const list: Run = async (context) => {
+export const list: Run = async (context, args) => {
+  ignoreArguments(args);
   const response = await context.ask(LeaseService.leaseLeases, {}, 'read', { exit: Exit.badConnection });
   (await context.printer()).leases(response);
 };

@@ -2,7 +2,7 @@ import { PartitionsService } from '../../../proto/gen/hexkeep.js';
 import { ClusterService, KVService } from '../../../proto/gen/rpc.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
-import { Exit, ExitError, onlyArgument, refuse } from '../exit.js';
+import { Exit, ExitError, ignoreArguments, onlyArgument, refuse } from '../exit.js';
 import { quote } from '../go-format.js';
 import { resolveMemberId } from '../member-id.js';
 import { isSerializable } from '../operations.js';
@@ -45,7 +45,8 @@ function checkPeerUrl(url: string): void {
   if (path !== '') fail('URL must not contain a path');
 }
 
-export const list: Run = async (context) => {
+export const list: Run = async (context, args) => {
+  ignoreArguments(args);
   const linearizable = !isSerializable(context.options<{ consistency: string }>().consistency);
   const response = await context.ask(ClusterService.memberList, { linearizable }, 'read');
   (await context.printer()).memberList(response);

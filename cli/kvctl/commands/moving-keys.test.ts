@@ -84,7 +84,7 @@ it('"partition list -w json" includes the key move', async () => {
   vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   const written = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
   const ask = async () => ({ partitions: [], keyMove: { from: 2, to: 1, all: true, keysMoved: 7 } });
-  const printer = async () => createPrinter('json', false);
+  const printer = async () => createPrinter('json', { hex: false, version: '3.4' });
   await list({ ask, printer, global: { writeOut: 'json' } } as unknown as Context, []);
   expect(JSON.parse(String(written.mock.calls[0]?.[0])).key_move).toEqual({ from: 2, to: 1, all: true, keys_moved: 7 });
 });

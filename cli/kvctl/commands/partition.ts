@@ -15,7 +15,8 @@ import { reportKeyMove, untilMoved } from './moving-keys.js';
 export const isInUse = ({ number, slots, keys }: Pick<Partition, 'number' | 'slots' | 'keys'>): boolean =>
   number === SYSTEM_GROUP || slots > 0 || keys > 0;
 
-export const list: Run = async (context) => {
+export const list: Run = async (context, args) => {
+  noArguments(args, 'partition list');
   const response = await context.ask(PartitionsService.list, {}, 'read');
   await printList(context, response);
   reportKeyMove(response.keyMove);

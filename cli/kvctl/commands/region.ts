@@ -1,8 +1,9 @@
 // `region link`: copies the mirrored prefixes and the counters of the other regions into the local region's cluster.
 
-import { readFileSync } from 'node:fs';
 import { messageOf } from '../../../src/client/callbacks.js';
 import { type LinkedKeys, RegionalClient, type RegionalOptions } from '../../../src/client/index.js';
+import { ConfigError } from '../../../src/errors.js';
+import { readUserFile } from '../../../src/runtime/user-file.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { onlyArgument, refuse } from '../exit.js';
@@ -14,7 +15,7 @@ import { fromUtf8, toUtf8, write, writeError } from '../text.js';
 async function connect({ global }: Context, file: string): Promise<RegionalClient> {
   const who = await credentials(global);
   try {
-    const layout: RegionalOptions = JSON.parse(readFileSync(file, 'utf8'));
+    const layout = readUserFile('regions file', file).json() as RegionalOptions;
     // This checks the file, and opens no connection.
     new RegionalClient(layout).close();
     const regions = Object.entries(layout.regions).map(([name, region]) => {
@@ -27,7 +28,7 @@ async function connect({ global }: Context, file: string): Promise<RegionalClien
       throw new Error(`no counter or mirrored prefix needs copying into ${layout.local}`);
     return new RegionalClient({ ...layout, regions: Object.fromEntries(regions) });
   } catch (error) {
-    refuse(fromUtf8(`${file}: ${messageOf(error)}`));
+    refuse(fromUtf8(error instanceof ConfigError ? error.message : `${file}: ${messageOf(error)}`));
   }
 }
 

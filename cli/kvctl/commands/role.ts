@@ -49,11 +49,15 @@ function keysIn({ key, rangeEnd }: Permission): string {
 /** Prints a role's permissions, for `role get` and `user get --detail`. `role` is ordinary text, not a byte string. */
 export const printRole = (context: Context, role: string): Promise<void> =>
   requestAndPrint(context, AuthService.roleGet, { role }, 'read', ({ perm }) => {
+    // The root role may read and write every key without a permission.
+    const isImplicit = role === 'root' && perm.length === 0 && context.global.outputVersion === '3.6';
     const without = (type: PermissionType): string =>
-      perm
-        .filter(({ permType }) => permType !== type)
-        .map((permission) => `\t${inline(keysIn(permission))}\n`)
-        .join('');
+      isImplicit
+        ? '\t[, <open ended>\n'
+        : perm
+            .filter(({ permType }) => permType !== type)
+            .map((permission) => `\t${inline(keysIn(permission))}\n`)
+            .join('');
     const [reads, writes] = [without(PermissionType.WRITE), without(PermissionType.READ)];
     return `Role ${inline(fromUtf8(role))}\nKV Read:\n${reads}KV Write:\n${writes}`;
   });

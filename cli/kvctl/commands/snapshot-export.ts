@@ -1,7 +1,7 @@
 // `snapshot export`: converts a snapshot to etcd's format.
 
 import { existsSync } from 'node:fs';
-import { open, readFile, rename, rm } from 'node:fs/promises';
+import { open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { SnapshotBlock, SnapshotHead } from '../../../proto/gen/snapshot.js';
 import type { UserTable } from '../../../proto/gen/users.js';
@@ -13,8 +13,8 @@ import { RandomAccessFile } from '../../../src/disk/random-access-file.js';
 import { ConfigError, invariant } from '../../../src/errors.js';
 import { ROOT } from '../../../src/mvcc/tables/user-table.js';
 import { realHashBcrypt } from '../../../src/runtime/real.js';
+import { readUserFile } from '../../../src/runtime/user-file.js';
 import { escapeControlCharacters } from '../../../src/terminal-text.js';
-import { decodeTextFile } from '../../../src/text-file.js';
 import type { Run } from '../command-spec.js';
 import { Exit, ExitError, refuse, refuseFormat } from '../exit.js';
 import { withProgress } from '../progress.js';
@@ -80,12 +80,10 @@ async function convert(input: string, path: string, flags: ExportFlags, signal: 
 }
 
 async function hashOfFile(path: string): Promise<string> {
-  const [password = ''] = decodeTextFile(await readFile(path)).split(/\r?\n/);
-  if (password === '' || Buffer.byteLength(password) > BCRYPT_PASSWORD_BYTES_MAX) {
-    throw new ConfigError(
-      `--root-password-file: the first line of ${path} must have 1 to ${BCRYPT_PASSWORD_BYTES_MAX} bytes`,
-    );
-  }
+  const file = readUserFile('--root-password-file', path);
+  const password = file.firstLine();
+  if (Buffer.byteLength(password) > BCRYPT_PASSWORD_BYTES_MAX)
+    file.fail(`its first line must have 1 to ${BCRYPT_PASSWORD_BYTES_MAX} bytes`);
   return realHashBcrypt(password, BCRYPT_COST);
 }
 

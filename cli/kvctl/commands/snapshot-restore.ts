@@ -1,13 +1,13 @@
 // `snapshot restore`: creates the data directory for a member of a new cluster.
 
-import { readFile, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import type { SnapshotBlock } from '../../../proto/gen/snapshot.js';
 import { placementText } from '../../../src/backup/first-layout.js';
 import { type Restored, restore as restoreInto } from '../../../src/backup/restore.js';
 import type { SnapshotSource } from '../../../src/backup/snapshot-source.js';
 import { ConfigError } from '../../../src/errors.js';
 import { createRealRuntime } from '../../../src/node/real-runtime.js';
-import { decodeTextFile } from '../../../src/text-file.js';
+import { readUserFile } from '../../../src/runtime/user-file.js';
 import { toNodeConfig } from '../../kvd/config.js';
 import { flagByName } from '../../kvd/flags.js';
 import type { Run } from '../command-spec.js';
@@ -81,11 +81,8 @@ function bootstrapConfigOf(flags: RestoreFlags): ReturnType<typeof toNodeConfig>
 }
 
 /** Throws ConfigError if the first line, which holds the password, is empty. */
-export async function passwordIn(path: string): Promise<string> {
-  const [password = ''] = decodeTextFile(await readFile(path)).split(/\r?\n/);
-  if (password === '') throw new ConfigError(`--root-password-file: the first line of ${path} is empty`);
-  return password;
-}
+export const passwordIn = async (path: string): Promise<string> =>
+  readUserFile('--root-password-file', path).firstLine();
 
 function reportPlacement({ placement }: Restored, { dropPlacementRules }: RestoreFlags): void {
   const rules = fromUtf8(placementText(placement));

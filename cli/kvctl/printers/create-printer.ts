@@ -1,18 +1,18 @@
 // Loads the printer for a value of --write-out.
 
-import type { Printer } from './printer.js';
+import type { Printer, PrinterOptions } from './printer.js';
 
 /** Returns undefined for an unknown format. */
-export async function createPrinter(format: string, hex: boolean): Promise<Printer | undefined> {
+export async function createPrinter(format: string, options: PrinterOptions): Promise<Printer | undefined> {
   switch (format) {
     case 'simple':
-      return new (await import('./simple.js')).SimplePrinter(hex);
+      return new (await import('./simple.js')).SimplePrinter(options);
     case 'fields':
-      return new (await import('./fields.js')).FieldsPrinter();
+      return new (await import('./fields.js')).FieldsPrinter(options);
     case 'json':
-      return new (await import('./json.js')).JsonPrinter(hex);
+      return new (await import('./json.js')).JsonPrinter(options.hex);
     case 'table':
-      return new (await import('./table.js')).TablePrinter();
+      return new (await import('./table.js')).TablePrinter(options.version);
     case 'protobuf':
       return new (await import('./protobuf.js')).ProtobufPrinter();
     default:

@@ -17,13 +17,15 @@ import type {
   ResponseHeader,
   TxnResponse,
 } from '../../../proto/gen/rpc.js';
-import { formatDuration, quote } from '../go-format.js';
+import { formatDuration, hex16, quote } from '../go-format.js';
 import { fromBytes, fromUtf8, inline, write } from '../text.js';
 import {
   type AccessOutput,
   type EndpointHash,
   type EndpointHealth,
   type EndpointStatus,
+  type OutputVersion,
+  type PrinterOptions,
   type SnapshotSummary,
   Unsupported,
   type WatchOutput,
@@ -37,54 +39,64 @@ const line = (name: string, value: Value): void => write(`"${name}" : ${value}\n
 const quoted = (utf8: string): string => quote(fromUtf8(utf8));
 const quotedBytes = (bytes: Uint8Array): string => quote(fromBytes(bytes));
 
-function header(h: ResponseHeader | undefined): void {
-  line('ClusterID', h?.clusterId ?? 0n);
-  line('MemberID', h?.memberId ?? 0n);
-  line('Revision', h?.revision ?? 0);
-  line('RaftTerm', h?.raftTerm ?? 0);
-}
-
-function keyValue(prefix: '' | 'Prev', kv: KeyValue): void {
-  line(`${prefix}Key`, quotedBytes(kv.key));
-  line(`${prefix}CreateRevision`, kv.createRevision);
-  line(`${prefix}ModRevision`, kv.modRevision);
-  line(`${prefix}Version`, kv.version);
-  line(`${prefix}Value`, quotedBytes(kv.value));
-  line(`${prefix}Lease`, kv.lease);
-}
-
 const PERMISSIONS = ['READ', 'WRITE', 'READWRITE'] as const;
 
 export class FieldsPrinter extends Unsupported {
-  constructor() {
+  readonly #version: OutputVersion;
+  /** etcdctl 3.4 ignores --hex in this format. */
+  readonly #hex: boolean;
+
+  constructor({ hex, version }: PrinterOptions) {
     super('fields');
+    this.#version = version;
+    this.#hex = hex && version === '3.6';
+  }
+
+  readonly #id = (id: bigint): Value => (this.#hex ? id.toString(16) : id);
+  readonly #lease = (id: bigint): Value => (this.#hex ? hex16(id) : id);
+
+  #header(header: ResponseHeader | undefined): void {
+    const { clusterId = 0n, memberId = 0n, revision = 0, raftTerm = 0 } = header ?? {};
+    line('ClusterID', this.#id(clusterId));
+    line('MemberID', this.#id(memberId));
+    if (revision > 0 || this.#version === '3.4') line('Revision', revision);
+    line('RaftTerm', raftTerm);
+  }
+
+  #keyValue(prefix: '' | 'Prev', kv: KeyValue): void {
+    line(`${prefix}Key`, quotedBytes(kv.key));
+    line(`${prefix}CreateRevision`, kv.createRevision);
+    line(`${prefix}ModRevision`, kv.modRevision);
+    line(`${prefix}Version`, kv.version);
+    line(`${prefix}Value`, quotedBytes(kv.value));
+    line(`${prefix}Lease`, this.#lease(kv.lease));
   }
 
   override get(response: RangeResponse): void {
-    header(response.header);
-    for (const kv of response.kvs) keyValue('', kv);
+    this.#header(response.header);
+    for (const kv of response.kvs) this.#keyValue('', kv);
     line('More', response.more);
     line('Count', response.count);
   }
 
   override put(response: PutResponse): void {
-    header(response.header);
-    if (response.prevKv !== undefined) keyValue('Prev', response.prevKv);
+    this.#header(response.header);
+    if (response.prevKv !== undefined) this.#keyValue('Prev', response.prevKv);
   }
 
   override add(response: AddResponse): void {
-    header(response.header);
+    this.#header(response.header);
     line('Sum', response.sum);
   }
 
   override del(response: DeleteRangeResponse): void {
-    header(response.header);
+    this.#header(response.header);
     line('Deleted', response.deleted);
-    for (const kv of response.prevKvs) keyValue('Prev', kv);
+    for (const kv of response.prevKvs) this.#keyValue('Prev', kv);
   }
 
   override txn(response: TxnResponse): void {
-    header(response.header);
+    this.#header(response.header);
     line('Succeeded', response.succeeded);
     for (const { responseRange, responsePut, responseDeleteRange, responseAdd } of response.responses) {
       if (responseRange !== undefined) this.get(responseRange);
@@ -95,57 +107,57 @@ export class FieldsPrinter extends Unsupported {
   }
 
   override watch(output: WatchOutput): void {
-    header(output.header);
+    this.#header(output.header);
     for (const { type, kv, prevKv } of output.events ?? []) {
       line('Type', type === EventType.PUT ? 'PUT' : 'DELETE');
-      if (prevKv !== undefined) keyValue('Prev', prevKv);
-      if (kv !== undefined) keyValue('', kv);
+      if (prevKv !== undefined) this.#keyValue('Prev', prevKv);
+      if (kv !== undefined) this.#keyValue('', kv);
     }
   }
 
   override grant(response: LeaseGrantResponse): void {
-    header(response.header);
-    line('ID', response.ID);
+    this.#header(response.header);
+    line('ID', this.#lease(response.ID));
     line('TTL', response.TTL);
   }
 
   override revoke(_id: bigint, response: LeaseRevokeResponse): void {
-    header(response.header);
+    this.#header(response.header);
   }
 
   override keepAlive(response: LeaseKeepAliveResponse): void {
-    header(response.header);
-    line('ID', response.ID);
+    this.#header(response.header);
+    line('ID', this.#lease(response.ID));
     line('TTL', response.TTL);
   }
 
   override timeToLive(response: LeaseTimeToLiveResponse, _withKeys: boolean): void {
-    header(response.header);
-    line('ID', response.ID);
+    this.#header(response.header);
+    line('ID', this.#lease(response.ID));
     line('TTL', response.TTL);
     line('GrantedTTL', response.grantedTTL);
     for (const key of response.keys) line('Key', quotedBytes(key));
   }
 
   override leases(response: LeaseLeasesResponse): void {
-    header(response.header);
-    for (const { ID } of response.leases) line('ID', ID);
+    this.#header(response.header);
+    for (const { ID } of response.leases) line('ID', this.#lease(ID));
   }
 
   /** The header may be missing, in which case etcdctl 3.4 crashes. */
   override alarms(response: AlarmResponse): void {
-    if (response.header !== undefined) header(response.header);
+    if (response.header !== undefined) this.#header(response.header);
     for (const { memberID, alarm } of response.alarms) {
-      line('MemberID', memberID);
+      line('MemberID', this.#id(memberID));
       line('AlarmType', alarmName(alarm));
       write('\n');
     }
   }
 
   override memberList(response: MemberListResponse): void {
-    header(response.header);
+    this.#header(response.header);
     for (const member of response.members) {
-      line('ID', member.ID);
+      line('ID', this.#id(member.ID));
       line('Name', quoted(member.name));
       for (const url of member.peerURLs) line('PeerURL', quoted(url));
       for (const url of member.clientURLs) line('ClientURL', quoted(url));
@@ -166,9 +178,12 @@ export class FieldsPrinter extends Unsupported {
 
   override endpointStatus(list: readonly EndpointStatus[]): void {
     for (const { endpoint, status } of list) {
-      header(status.header);
+      this.#header(status.header);
       line('Version', quoted(status.version));
+      line('StorageVersion', quoted(status.storageVersion));
       line('DBSize', status.dbSize);
+      line('DBSizeInUse', status.dbSizeInUse);
+      line('DBSizeQuota', status.dbSizeQuota);
       line('Leader', status.leader);
       line('IsLearner', status.isLearner);
       line('RaftIndex', status.raftIndex);
@@ -176,21 +191,24 @@ export class FieldsPrinter extends Unsupported {
       line('RaftAppliedIndex', status.raftAppliedIndex);
       line('Errors', `[${status.errors.map(fromUtf8).join(' ')}]`);
       line('Endpoint', quote(endpoint));
+      line('DowngradeTargetVersion', quoted(status.downgradeInfo?.targetVersion ?? ''));
+      line('DowngradeEnabled', status.downgradeInfo?.enabled ?? false);
       write('\n');
     }
   }
 
   override endpointHashKv(list: readonly EndpointHash[]): void {
     for (const { endpoint, response } of list) {
-      header(response.header);
+      this.#header(response.header);
       line('Endpoint', quote(endpoint));
       line('Hash', response.hash);
+      line('HashRevision', response.hashRevision);
       write('\n');
     }
   }
 
   override partitionList(response: PartitionListResponse): void {
-    header(response.header);
+    this.#header(response.header);
     for (const p of response.partitions) {
       line('Number', p.number);
       line('Leader', p.leaderMemberId);
@@ -207,7 +225,7 @@ export class FieldsPrinter extends Unsupported {
   }
 
   override partitionWhere(key: string, response: LocateResponse): void {
-    header(response.header);
+    this.#header(response.header);
     line('Key', quote(key));
     line('Partition', response.partition);
     line('Slot', response.slot);
@@ -216,7 +234,7 @@ export class FieldsPrinter extends Unsupported {
   }
 
   override report(report: Report): void {
-    header(report.header);
+    this.#header(report.header);
     for (const record of [report, ...(report.more ?? [])].flatMap(({ records }) => records)) {
       for (const [name, value] of record) {
         const field = name.replace(/(^|_)([a-z])/g, (_, _before, letter: string) => letter.toUpperCase());
@@ -230,7 +248,7 @@ export class FieldsPrinter extends Unsupported {
 
   override access({ response, hasNoFields }: AccessOutput): void {
     if (hasNoFields === true) this.refuse();
-    header(response.header);
+    this.#header(response.header);
     for (const { permType, key, rangeEnd } of response.perm ?? []) {
       line('PermType', ` ${PERMISSIONS[permType]}`);
       line('Key', quotedBytes(key));

@@ -322,6 +322,7 @@ export class JsonPrinter implements Printer {
             header(response.header),
             ['hash', number(response.hash)],
             ['compact_revision', number(response.compactRevision)],
+            ['hash_revision', number(response.hashRevision)],
           ),
         ],
       ),

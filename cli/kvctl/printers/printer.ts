@@ -28,6 +28,17 @@ import type {
 import { refuseFormat } from '../exit.js';
 import type { Report } from './report.js';
 
+/**
+ * The etcdctl whose layout is printed. Both have what 3.6 only added: named fields, and text at the end of a message.
+ * Only 3.6 has the changes that would break a script for 3.4, such as new columns.
+ */
+export type OutputVersion = '3.4' | '3.6';
+
+export interface PrinterOptions {
+  readonly hex: boolean;
+  readonly version: OutputVersion;
+}
+
 export interface EndpointHealth {
   readonly endpoint: string;
   readonly healthy: boolean;

@@ -1,10 +1,10 @@
 // Rows shared by the simple and the table format.
 
 import type { LocateResponse, PartitionListResponse } from '../../../proto/gen/hexkeep.js';
-import type { MemberListResponse } from '../../../proto/gen/rpc.js';
+import type { MemberListResponse, StatusResponse } from '../../../proto/gen/rpc.js';
 import { formatBytes, formatDuration } from '../go-format.js';
 import { fromUtf8, toBytes } from '../text.js';
-import type { EndpointHash, EndpointHealth, EndpointStatus, SnapshotSummary } from './printer.js';
+import type { EndpointHash, EndpointHealth, EndpointStatus, OutputVersion, SnapshotSummary } from './printer.js';
 
 export interface Rows {
   readonly head: readonly string[];
@@ -29,37 +29,50 @@ export const healthRows = (list: readonly EndpointHealth[]): Rows => ({
   rows: list.map(({ endpoint, healthy, tookMs, error }) => [endpoint, String(healthy), formatDuration(tookMs), error]),
 });
 
-export const statusRows = (list: readonly EndpointStatus[]): Rows => ({
-  head: [
-    'endpoint',
-    'ID',
-    'version',
-    'db size',
-    'is leader',
-    'is learner',
-    'raft term',
-    'raft index',
-    'raft applied index',
-    'errors',
-  ],
-  rows: list.map(({ endpoint, status }) => [
-    endpoint,
-    (status.header?.memberId ?? 0n).toString(16),
-    fromUtf8(status.version),
-    formatBytes(status.dbSize),
-    String(status.leader === status.header?.memberId),
-    String(status.isLearner),
-    String(status.raftTerm),
-    String(status.raftIndex),
-    String(status.raftAppliedIndex),
-    fromUtf8(status.errors.join(', ')),
-  ]),
-});
+/** A column, and the version of etcdctl that added it if 3.4 lacks it. */
+type Column<T> = readonly [head: string, cell: (item: T) => string | number | boolean, since?: '3.6'];
 
-export const hashRows = (list: readonly EndpointHash[]): Rows => ({
-  head: ['endpoint', 'hash'],
-  rows: list.map(({ endpoint, response }) => [endpoint, String(response.hash)]),
-});
+function rowsOf<T>(all: readonly Column<T>[], list: readonly T[], version: OutputVersion): Rows {
+  const columns = all.filter(([, , since = version]) => since === version);
+  return {
+    head: columns.map(([head]) => head),
+    rows: list.map((item) => columns.map(([, cell]) => String(cell(item)))),
+  };
+}
+
+const unusedPercent = ({ dbSize, dbSizeInUse }: StatusResponse): number =>
+  dbSize === 0 ? 0 : 100 - Math.floor((dbSizeInUse * 100) / dbSize);
+
+const STATUS_COLUMNS: readonly Column<EndpointStatus>[] = [
+  ['endpoint', ({ endpoint }) => endpoint],
+  ['ID', ({ status }) => (status.header?.memberId ?? 0n).toString(16)],
+  ['version', ({ status }) => fromUtf8(status.version)],
+  ['storage version', ({ status }) => fromUtf8(status.storageVersion), '3.6'],
+  ['db size', ({ status }) => formatBytes(status.dbSize)],
+  ['in use', ({ status }) => formatBytes(status.dbSizeInUse), '3.6'],
+  ['percentage not in use', ({ status }) => `${unusedPercent(status)}%`, '3.6'],
+  ['quota', ({ status }) => formatBytes(status.dbSizeQuota), '3.6'],
+  ['is leader', ({ status }) => status.leader === status.header?.memberId],
+  ['is learner', ({ status }) => status.isLearner],
+  ['raft term', ({ status }) => status.raftTerm],
+  ['raft index', ({ status }) => status.raftIndex],
+  ['raft applied index', ({ status }) => status.raftAppliedIndex],
+  ['errors', ({ status }) => fromUtf8(status.errors.join(', '))],
+  ['downgrade target version', ({ status }) => fromUtf8(status.downgradeInfo?.targetVersion ?? ''), '3.6'],
+  ['downgrade enabled', ({ status }) => status.downgradeInfo?.enabled ?? false, '3.6'],
+];
+
+const HASH_COLUMNS: readonly Column<EndpointHash>[] = [
+  ['endpoint', ({ endpoint }) => endpoint],
+  ['hash', ({ response }) => response.hash],
+  ['hash revision', ({ response }) => response.hashRevision, '3.6'],
+];
+
+export const statusRows = (list: readonly EndpointStatus[], version: OutputVersion): Rows =>
+  rowsOf(STATUS_COLUMNS, list, version);
+
+export const hashRows = (list: readonly EndpointHash[], version: OutputVersion): Rows =>
+  rowsOf(HASH_COLUMNS, list, version);
 
 const memberOrNone = (member: bigint): string => (member === 0n ? 'none' : member.toString(16));
 

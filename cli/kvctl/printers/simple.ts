@@ -26,7 +26,9 @@ import type {
   EndpointHealth,
   EndpointStatus,
   MemberChangeOutput,
+  OutputVersion,
   Printer,
+  PrinterOptions,
   SnapshotSummary,
   WatchOutput,
 } from './printer.js';
@@ -37,9 +39,11 @@ export class SimplePrinter implements Printer {
   /** Set by `get --print-value-only`. */
   valueOnly = false;
   readonly #hex: boolean;
+  readonly #version: OutputVersion;
 
-  constructor(hex: boolean) {
+  constructor({ hex, version }: PrinterOptions) {
     this.#hex = hex;
+    this.#version = version;
   }
 
   readonly #bytes = (bytes: Uint8Array): string => (this.#hex ? hexOf(bytes) : fromBytes(bytes));
@@ -141,27 +145,32 @@ export class SimplePrinter implements Printer {
   memberChange({ change, id, response }: MemberChangeOutput): void {
     // Like Go's %16x: padded with spaces, not zeros.
     const hex = (value: bigint): string => value.toString(16).padStart(16);
-    const done = { add: 'added to', remove: 'removed from', update: 'updated in', promote: 'promoted in' };
+    const isLearner = change === 'add' && response.member?.isLearner === true && this.#version === '3.6';
+    const done = {
+      add: isLearner ? 'added as learner to' : 'added to',
+      remove: 'removed from',
+      update: 'updated in',
+      promote: 'promoted in',
+    };
     write(`Member ${hex(id)} ${done[change]} cluster ${hex(response.header?.clusterId ?? 0n)}\n`);
   }
 
-  /** etcdctl writes these lines to standard error, even for healthy endpoints. */
+  /** etcdctl 3.4 writes these lines to standard error, even for healthy endpoints. */
   endpointHealth(list: readonly EndpointHealth[]): void {
+    const writeHealthy = this.#version === '3.6' ? write : writeError;
     for (const { endpoint, tookMs, error } of list) {
-      writeError(
-        error === ''
-          ? `${endpoint} is healthy: successfully committed proposal: took = ${formatDuration(tookMs)}\n`
-          : `${endpoint} is unhealthy: failed to commit proposal: ${inline(error, process.stderr)}\n`,
-      );
+      if (error === '')
+        writeHealthy(`${endpoint} is healthy: successfully committed proposal: took = ${formatDuration(tookMs)}\n`);
+      else writeError(`${endpoint} is unhealthy: failed to commit proposal: ${inline(error, process.stderr)}\n`);
     }
   }
 
   endpointStatus(list: readonly EndpointStatus[]): void {
-    this.#rows(statusRows(list));
+    this.#rows(statusRows(list, this.#version));
   }
 
   endpointHashKv(list: readonly EndpointHash[]): void {
-    this.#rows(hashRows(list));
+    this.#rows(hashRows(list, this.#version));
   }
 
   partitionList(response: PartitionListResponse): void {

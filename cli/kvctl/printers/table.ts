@@ -9,6 +9,7 @@ import {
   type EndpointHash,
   type EndpointHealth,
   type EndpointStatus,
+  type OutputVersion,
   type SnapshotSummary,
   Unsupported,
 } from './printer.js';
@@ -33,8 +34,11 @@ function print({ head, rows }: Rows): void {
 }
 
 export class TablePrinter extends Unsupported {
-  constructor() {
+  readonly #version: OutputVersion;
+
+  constructor(version: OutputVersion = '3.4') {
     super('table');
+    this.#version = version;
   }
 
   override memberList(response: MemberListResponse): void {
@@ -46,11 +50,11 @@ export class TablePrinter extends Unsupported {
   }
 
   override endpointStatus(list: readonly EndpointStatus[]): void {
-    print(statusRows(list));
+    print(statusRows(list, this.#version));
   }
 
   override endpointHashKv(list: readonly EndpointHash[]): void {
-    print(hashRows(list));
+    print(hashRows(list, this.#version));
   }
 
   override partitionList(response: PartitionListResponse): void {

@@ -5,6 +5,7 @@ import { isIP } from 'node:net';
 import { HealthService } from '../../../proto/gen/health.js';
 import { Code, clientErrors, explainTlsError, type RpcError } from '../../errors.js';
 import { NODE_TIMER_MS_MAX, startTimer } from '../../timer.js';
+import { hostOf, isLoopback } from './address.js';
 import type {
   CallMetadata,
   CancellableCall,
@@ -14,8 +15,8 @@ import type {
   ChannelStreamHandlers,
   ClientEnvironment,
 } from './environment.js';
+import { createCredentials } from './grpc-credentials.js';
 import { grpc } from './grpc-js.js';
-import { createCredentials } from './tls.js';
 
 export const grpcEnvironment: Required<ClientEnvironment> = {
   nowMs: () => performance.now(),
@@ -81,12 +82,6 @@ function pushbackMs({ code, metadata }: grpc.ServiceError): number | undefined {
 /** The SNI name that is sent for an IP address, because SNI only allows host names. */
 const PLACEHOLDER_SNI = 'address.invalid';
 
-/** Returns the host of an address. For a Unix socket, that is the file name without a `:port`, as in etcd's client. */
-const hostOf = (address: string): string =>
-  address.startsWith('unix:')
-    ? address.replace(/^unix:(?:.*\/)?|:\d+$/g, '')
-    : address.slice(0, address.lastIndexOf(':')).replace(/^\[(.*)\]$/, '$1');
-
 const channelOptions = (settings: ChannelSettings): grpc.ChannelOptions => ({
   'grpc.max_receive_message_length': -1,
   'grpc.max_send_message_length': -1,
@@ -103,10 +98,6 @@ const channelOptions = (settings: ChannelSettings): grpc.ChannelOptions => ({
   // Clients do not share connections with each other.
   'grpc.use_local_subchannel_pool': 1,
 });
-
-/** Loopback hosts bypass a proxy that is set in the environment, as they do in Go. */
-const isLoopback = (host: string): boolean =>
-  host === 'localhost' || host === '::1' || /^127\.\d+\.\d+\.\d+$/.test(host);
 
 /** A connection attempt continues for this long after the last waiting request has timed out. */
 const CONNECT_LINGER_MS = 1_000;

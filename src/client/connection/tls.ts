@@ -10,7 +10,6 @@ import { TrustStore } from '../../x509/trust-store.js';
 import { checkOptions, pem } from '../arguments.js';
 import { messageOf, reporterOf } from '../callbacks.js';
 import type { Certificates, TlsOptions } from './environment.js';
-import { grpc } from './grpc-js.js';
 
 /** The name of a file in the place of what it holds is a common mistake. */
 const hintFor = (given: string | Uint8Array | undefined): string =>
@@ -115,41 +114,4 @@ function fixedSecurer(tls: TlsOptions, host: string, protocols: readonly string[
         .on('error', reject)
         .once('close', () => reject(new Error('the connection was closed during the TLS handshake')));
     });
-}
-
-/** The credentials of grpc-js cannot accept a chain that OpenSSL rejects, so these use its connector interface instead. */
-class VerifyingCredentials extends grpc.ChannelCredentials {
-  readonly #secure: Securer;
-
-  constructor(secure: Securer) {
-    super();
-    this.#secure = secure;
-  }
-
-  _isSecure(): boolean {
-    return true;
-  }
-
-  _equals(other: grpc.ChannelCredentials): boolean {
-    return other === this;
-  }
-
-  _createSecureConnector(
-    _target: unknown,
-    _options: unknown,
-    callCredentials = grpc.CallCredentials.createEmpty(),
-  ): grpc.experimental.SecureConnector {
-    return {
-      connect: async (socket) => ({ socket: await this.#secure(socket), secure: true }),
-      waitForReady: () => Promise.resolve(),
-      getCallCredentials: () => callCredentials,
-      destroy() {},
-    };
-  }
-}
-
-/** Undefined options: not encrypted. `name`: the server's certificate must be for it. Throws TypeError for unusable certificates and keys. */
-export function createCredentials(tls: TlsOptions | undefined, name: string): grpc.ChannelCredentials {
-  if (tls === undefined) return grpc.credentials.createInsecure();
-  return new VerifyingCredentials(createSecurer(tls, name, ['h2']));
 }
