@@ -56,7 +56,7 @@ describe('the backup settings', () => {
       (await read(flags, env))?.repository.catalogs(new AbortController().signal);
     await expect(list(ENV)).rejects.toThrow('unable to verify the first certificate');
     const env = { ...ENV, AWS_CA_BUNDLE: join(folder, 'ca.pem') };
-    await expect(list(env)).rejects.toThrow('AWS_CA_BUNDLE: cannot read');
+    await expect(list(env)).rejects.toThrow(/^AWS_CA_BUNDLE .*no such file/);
     writeFileSync(env.AWS_CA_BUNDLE, ca.cert);
     expect(await list(env)).toEqual([]);
 

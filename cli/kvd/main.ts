@@ -1,9 +1,8 @@
 // The kvd program: reads the settings, starts a node on the real runtime, and handles signals and exit codes.
 
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { isSecure, type NodeConfig } from '../../src/config.js';
 import { identityFileIn } from '../../src/data-directory/member-identity.js';
-import { ConfigError } from '../../src/errors.js';
 import { limits } from '../../src/limits.js';
 import { createFront } from '../../src/net/listener/listener.js';
 import { TlsIdentity } from '../../src/net/tls/credentials.js';
@@ -15,12 +14,12 @@ import { openRuntime } from '../../src/node/real-runtime.js';
 import { RotatingFile } from '../../src/runtime/logging/rotating-file.js';
 import { realInspector } from '../../src/runtime/process-inspector.js';
 import { processMemory, setMemoryLimit } from '../../src/runtime/process-memory.js';
+import { readUserFile } from '../../src/runtime/user-file.js';
 import { backupOf } from './backup-settings.js';
 import { securityWarnings, toAuditSettings, toLogSettings, toNodeConfig } from './config.js';
 import { pages } from './dashboard-files.js';
 import { isInstalledAsEtcd, lockOutEtcd, refuseSharedDirectory } from './etcd-guard.js';
 import { fatalLine } from './fatal.js';
-import { textOf } from './file-text.js';
 import { limitGarbage } from './garbage-limit.js';
 import { helpText, versionText } from './help.js';
 import { expandPath, expandPaths } from './home-paths.js';
@@ -38,15 +37,8 @@ import { slowThresholdsOf, tracingOf } from './tracing-settings.js';
 const OK = 0;
 const FAILED = 1;
 
-function readConfigFile(path: string, warn: Warn): Settings {
-  let bytes: Uint8Array;
-  try {
-    bytes = readFileSync(path);
-  } catch (error) {
-    throw new ConfigError(`configuration file ${path} cannot be read: ${(error as Error).message}`);
-  }
-  return parseConfigFile(path, textOf(path, bytes), warn);
-}
+const readConfigFile = (path: string, warn: Warn): Settings =>
+  parseConfigFile(path, readUserFile('configuration file', path).text(), warn);
 
 /** Merges the sources of settings. Flags override environment variables; a configuration file replaces both. */
 function mergeSettings(flags: Settings, env: NodeJS.ProcessEnv, warn: Warn): Settings {

@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 import { ConfigError } from '../../src/errors.js';
 import { EXAMPLE, RELEASES } from '../../test/support/fakes/etcd-flags.js';
 import { toLogSettings, toNodeConfig } from './config.js';
-import { textOf } from './file-text.js';
 import { FLAGS, findFlag } from './flags.js';
 import { helpText, versionText } from './help.js';
 import { parseArguments, parseConfigFile, parseEnvironment } from './settings.js';
@@ -152,29 +151,6 @@ describe("etcd's flags", () => {
     const settings = parseConfigFile('etcd.conf.yml', EXAMPLE);
     expect(toNodeConfig(settings)).toMatchObject({ name: 'default', autoCompaction: { retentionMs: 3_600_000 } });
     expect(toLogSettings(settings)).toEqual({ level: 'debug', outputs: ['stderr'], format: 'json' });
-  });
-});
-
-describe('textOf', () => {
-  const text = '# Größe\nname: n1\n';
-  const bytes = (encoding: 'utf8' | 'utf16le', from = text) => Buffer.from(from, encoding);
-  it.each([
-    ['UTF-8', bytes('utf8')],
-    ['UTF-8 with a mark', bytes('utf8', `\uFEFF${text}`)],
-    ['UTF-16', bytes('utf16le', `\uFEFF${text}`)],
-    ['UTF-16 without a mark', bytes('utf16le')],
-    ['UTF-16, big end first', bytes('utf16le', `\uFEFF${text}`).swap16()],
-    ['UTF-16, big end first, without a mark', bytes('utf16le').swap16()],
-    ['line ends of Windows', bytes('utf8', text.replaceAll('\n', '\r\n'))],
-    ['CR line endings', bytes('utf8', text.replaceAll('\n', '\r'))],
-  ])('decodes %s', (_, file) => expect(textOf('k.yml', file)).toBe(text));
-
-  it.each([
-    ['Latin-1', Buffer.from(text, 'latin1')],
-    ['a program', Buffer.from('\x7fELF\x02\x01\x01\0\0\0', 'latin1')],
-    ['half a character', bytes('utf16le', `\uFEFF${text}`).subarray(0, -1)],
-  ])('refuses %s', (_, file) => {
-    expect(() => textOf('k.yml', file)).toThrow('configuration file k.yml: it is not text in UTF-8 or UTF-16');
   });
 });
 

@@ -69,7 +69,7 @@ describe('the AWS configuration', () => {
     [{ AWS_MAX_ATTEMPTS: '0' }, 'AWS_MAX_ATTEMPTS: write a whole number, 1 or more'],
     [{ AWS_S3_ADDRESSING_STYLE: 'host' }, 'write auto, path or virtual'],
     [{ AWS_REGION: 'a\nb' }, 'AWS_REGION: write the name of a region'],
-    [{ AWS_CONFIG_FILE: '~/.aws' }, 'AWS_CONFIG_FILE: cannot read'],
+    [{ AWS_CONFIG_FILE: '~/.aws' }, 'it is a directory'],
     [{ AWS_CA_BUNDLE: '~/.aws/config' }, 'has no certificate in PEM'],
   ])('refuses %o', async (env, message) => {
     await expect(readAwsConfig({ HOME, ...env })).rejects.toThrow(message);

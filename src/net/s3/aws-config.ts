@@ -1,8 +1,9 @@
 // The settings of an S3 client, from the variables and files that the AWS CLI reads, with its order of precedence.
 
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ConfigError } from '../../errors.js';
+import { isMissing } from '../../runtime/io-errors.js';
+import { readUserFileAsync } from '../../runtime/user-file.js';
 import type { Environment } from '../../x509/system-store.js';
 
 export interface AwsConfig {
@@ -56,21 +57,17 @@ function inHome(path: string, env: Environment): string {
 /** A file that does not exist is empty. So is one in a home directory that a service may not read. */
 async function readSections(env: Environment, variable: string, fallback: string): Promise<Sections> {
   const path = inHome(env[variable] || fallback, env);
-  const text = await readFile(path, 'utf8').catch(({ code }: NodeJS.ErrnoException) => {
-    if (code === 'ENOENT' || !env[variable]) return '';
-    throw new ConfigError(`${variable}: cannot read ${path} (${code})`);
+  const file = await readUserFileAsync(variable, path).catch((error: unknown) => {
+    if (!isMissing(error) && env[variable]) throw error;
   });
-  return parseSections(text);
+  return parseSections(file?.text() ?? '');
 }
 
 async function readCa([value, name]: Setting, env: Environment): Promise<string | undefined> {
   if (value === '') return undefined;
-  const path = inHome(value, env);
-  const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
-    throw new ConfigError(`${name}: cannot read ${path} (${error.code})`);
-  });
-  if (!text.includes('BEGIN CERTIFICATE')) throw new ConfigError(`${name}: ${path} has no certificate in PEM`);
-  return text;
+  const file = await readUserFileAsync(name, inHome(value, env));
+  const text = file.text();
+  return text.includes('BEGIN CERTIFICATE') ? text : file.fail('it has no certificate in PEM');
 }
 
 function checked([value, name]: Setting, pattern: RegExp, advice: string): string {

@@ -1,0 +1,69 @@
+// Files that users write are read only by src/runtime/user-file.ts, so that all of them accept the same encodings.
+
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { ROOT } from '../support/harness/paths.js';
+import { scan } from './scan.js';
+
+/** The folders and files that read other files, by what they read. */
+const READERS: Readonly<Record<string, readonly string[]>> = {
+  "users' files": ['src/runtime/user-file.ts'],
+  'files that Hexkeep wrote or ships': [
+    'src/disk/',
+    'src/runtime/logging/',
+    'cli/kvd/dashboard-files.ts',
+    'cli/kvctl/cluster.ts',
+    'cli/kvctl/cluster/',
+    'cli/kvctl/commands/snapshot-export.ts',
+    'cli/kvctl/commands/snapshot-save.ts',
+    'cli/kvctl/restore-record.ts',
+    'cli/kvctl/snapshot-file.ts',
+  ],
+  "the operating system's files, or standard input": [
+    'src/runtime/cpu-quota.ts',
+    'src/runtime/event-loop.ts',
+    'src/x509/system-store.ts',
+    'cli/kvctl/family.ts',
+    'cli/kvctl/input.ts',
+    'cli/kvctl/text.ts',
+  ],
+};
+
+const READ_FUNCTIONS = new Set(['readFile', 'readFileSync', 'createReadStream', 'open', 'openSync', 'promises']);
+
+/** A default, namespace or dynamic import has no names, and counts. */
+const readsFiles = (text: string): boolean =>
+  text.includes('node:fs') &&
+  scan(text).imports.some(
+    ({ specifier, names }) =>
+      /^node:fs(\/promises)?$/.test(specifier) &&
+      (names.length === 0 || names.some((name) => READ_FUNCTIONS.has(name))),
+  );
+
+const readers = ['src', 'cli']
+  .flatMap((folder) =>
+    readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).map((name) =>
+      `${folder}/${name}`.replaceAll('\\', '/'),
+    ),
+  )
+  .filter((path) => path.endsWith('.ts') && !/\.test\.ts$|\/testing\//.test(path))
+  .filter((path) => readsFiles(readFileSync(join(ROOT, path), 'utf8')));
+const allowed = Object.values(READERS).flat();
+
+it('no other module opens a file: call readUserFile, or list the module if no user writes its files', () => {
+  expect(readers.filter((path) => !allowed.some((entry) => path.startsWith(entry)))).toEqual([]);
+});
+
+it('every listed module opens a file', () => {
+  expect(allowed.filter((entry) => !readers.some((path) => path.startsWith(entry)))).toEqual([]);
+});
+
+it.each([
+  ["import { readFile as read } from 'node:fs/promises';", true],
+  ["import * as fs from 'node:fs';", true],
+  ["const fs = await import('node:fs');", true],
+  ["import { existsSync } from 'node:fs';", false],
+])('%s', (text, expected) => {
+  expect(readsFiles(text)).toBe(expected);
+});
