@@ -41,7 +41,7 @@ for (const file of [...Object.values(bin), join('dist', 'cli', 'kvd.js')]) if (e
 
 const { dashboard } = await import('./build-dashboard.mjs');
 /** The results of all bundling steps, which tell the SBOM which packages were copied into dist/. */
-const bundles = [dashboard];
+const bundles = [dashboard, (await import('./bundle-kvctl.mjs')).kvctlBundle];
 const demoPage = join('examples', 'dispatch', 'page');
 for (const file of readdirSync(demoPage))
   if (/\.(html|css)$/.test(file)) copyFileSync(join(demoPage, file), join('dist', demoPage, file));
