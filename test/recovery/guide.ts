@@ -15,14 +15,30 @@ import { until } from '../support/harness/wait.js';
 const WAIT_MS = 60_000;
 const ADDRESS = /\b(?:127\.0\.0\.1|10\.0\.0\.\d):\d+/g;
 
+/** The commands that any shell has started. */
+const printed: Job[] = [];
+
+/** Without the numbers, times, IDs and member names that differ between runs. */
+const shapeOf = (line: string): string => line.replace(/[\w.:-]*\d[\w.:-]*/g, '#').trim();
+
 /** The commands in the `sh` blocks of a page. Each can be taken once, so a test can prove that it has run all of them. */
 export class Guide {
   readonly #commands: string[];
+  readonly #outputs: string[];
 
   constructor(page: string) {
     const text = readFileSync(join(ROOT, 'docs', 'guide', page), 'utf8');
     const blocks = [...text.matchAll(/```sh\n([\s\S]*?)```/g)].map(([, block = '']) => block.replace(/\\\n\s*/g, ''));
     this.#commands = blocks.flatMap((block) => block.split('\n').map((line) => line.trim())).filter(Boolean);
+    // A block that starts with a prompt shows a command that is not run.
+    const outputs = [...text.matchAll(/```text\n(?! *\$ )([\s\S]*?)```/g)];
+    this.#outputs = outputs.flatMap(([, block = '']) => block.split('\n'));
+  }
+
+  /** The lines of the `text` blocks that no command has printed. A line may end early, with an ellipsis. */
+  get unseenOutput(): readonly string[] {
+    const shapes = printed.flatMap(({ output }) => output.split('\n').map(shapeOf));
+    return this.#outputs.filter((line) => !shapes.some((shape) => shape.startsWith(shapeOf(line.replace(/…$/, '')))));
   }
 
   /** Returns the first remaining command that contains `part`. */
@@ -102,6 +118,7 @@ export class Shell {
       spawn('sh', ['-c', `exec ${line}`], { cwd: this.folder, env, stdio: ['ignore', 'pipe', 'pipe'] }),
     );
     this.#jobs.push(job);
+    printed.push(job);
     return job;
   }
 

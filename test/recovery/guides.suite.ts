@@ -121,6 +121,7 @@ describe('Backup and recovery', () => {
     });
     await Promise.all(members);
     expect(await shell.run(at(3, GET))).toBe('20');
+    expect(await shell.run(`${at(1, 'kvctl endpoint health --cluster')} 2>&1`)).toContain('is healthy');
   });
 
   it('promotes a standby whose source is gone', async () => {
@@ -220,6 +221,7 @@ describe('Backup and recovery', () => {
   });
 
   it('has no command that was not run', () => expect(guide.remaining).toEqual([]));
+  it('shows no output that was not printed', () => expect(guide.unseenOutput).toEqual([]));
 });
 
 describe('Migrating from etcd', () => {
