@@ -74,6 +74,8 @@ class Script {
   #plain(text: string): string {
     let plain = text;
     for (const [real, name] of this.#names) plain = plain.replaceAll(real, name);
+    // etcdctl 3.4 does not say that the new member is a learner.
+    if (ETCDCTL_MINOR < 5) plain = plain.replace('added as learner to', 'added to');
     // Remove the client library's log lines, and the spaces that pad short IDs.
     return plain.replace(/^\{"level".*\n/gm, '').replace(/(Member|cluster) +</g, '$1 <');
   }
