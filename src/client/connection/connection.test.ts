@@ -80,6 +80,15 @@ it('waits at least as long as the server asks before each retry', async () => {
   expect(Math.min(...pausesMs)).toBeGreaterThanOrEqual(retryAfterMs);
 });
 
+it.each([Code.unavailable, Code.failedPrecondition])(
+  'repeats a write that a learner refuses with code %i',
+  async (code) => {
+    const { connection, sentAtMs } = new Silent(new RpcError(code, 'etcdserver: rpc not supported for learner'));
+    await expect(connection.unary(KVService.put, {}, 'write')).rejects.toMatchObject({ retryable: true });
+    expect(sentAtMs.length).toBeGreaterThan(1);
+  },
+);
+
 it('recognises errors created by a custom channel', async () => {
   const channel: Pick<Channel, 'connect' | 'isUnreachable' | 'unary'> = {
     connect: () => true,

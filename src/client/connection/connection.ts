@@ -9,7 +9,7 @@ import {
   ROUTES_CAPABILITY,
 } from '../../../proto/metadata.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
-import { Code, clientErrors, RpcError, recognise } from '../../errors.js';
+import { Code, clientErrors, errors, RpcError, recognise } from '../../errors.js';
 import { check, checkOptions, texts } from '../arguments.js';
 import { withCallerStack } from '../caller-stack.js';
 import { messageWithToJson } from '../json.js';
@@ -273,7 +273,11 @@ export class EndpointsConnection implements OwnConnection {
         return response;
       } catch (error) {
         if (!(error instanceof RpcError)) throw error;
-        failure = error;
+        // A learner has applied nothing, whichever status code it sends, and another endpoint may be a voter.
+        const triesVoter = errors.learnerUnsupported.is(error) && this.#endpoints.all.length > 1;
+        failure = triesVoter
+          ? recognise(clientErrors.fromStatus(Code.unavailable, error.message, { notSent: true }))
+          : error;
       }
       if (identity !== undefined && login?.isOutdated(failure, identity) === true && renewals++ < RENEWALS_MAX)
         continue;
