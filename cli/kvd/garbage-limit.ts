@@ -5,30 +5,41 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 const CHECK_MS = 10;
-/** The fraction of the memory limit by which the heap and the buffers may grow between two full collections. */
-const GARBAGE_PART = 1 / 10;
-/** Below this fraction of the limit, V8's own collections suffice. They are incremental, so their pauses are shorter. */
-const RESIDENT_PART = 1 / 2;
+/**
+ * The fractions of the memory limit by which the heap and the buffers may grow between two collections. The smaller one
+ * applies near the limit, where the allocator's fragmentation has used up the margin.
+ */
+const GARBAGE_PART = { usual: 1 / 10, least: 1 / 24 };
+
+/** The garbage that may accumulate at a resident size, which includes about 50 MiB of Node's code. */
+function garbageBytesMax(residentBytes: number, limitBytes: number): number {
+  // V8's own collections suffice here. They are incremental, so their pauses are shorter.
+  if (residentBytes < limitBytes / 2) return Number.POSITIVE_INFINITY;
+  return limitBytes * (residentBytes < 0.8 * limitBytes ? GARBAGE_PART.usual : GARBAGE_PART.least);
+}
 
 function usedBytes(): number {
   const { used_heap_size, external_memory } = getHeapStatistics();
   return used_heap_size + external_memory;
 }
 
-/** Collects garbage whenever it has grown by a part of `limitBytes`, for as long as the process runs. */
+/** Collects garbage whenever it exceeds `garbageBytesMax`, for as long as the process runs. */
 export function limitGarbage(limitBytes: number): void {
   setFlagsFromString('--expose-gc');
   // Otherwise dead buffers would still count after a collection.
   setFlagsFromString('--no-concurrent-array-buffer-sweeping');
   const collect = runInNewContext('gc') as (options?: { type: 'minor' }) => void;
   let liveBytes = usedBytes();
-  const hasGrownBy = (part: number): boolean => usedBytes() > liveBytes + part * limitBytes;
   setInterval(() => {
-    liveBytes = Math.min(liveBytes, usedBytes());
-    if (!hasGrownBy(GARBAGE_PART) || process.memoryUsage.rss() < RESIDENT_PART * limitBytes) return;
+    const bytes = usedBytes();
+    liveBytes = Math.min(liveBytes, bytes);
+    // The resident size costs a system call.
+    if (bytes - liveBytes < GARBAGE_PART.least * limitBytes) return;
+    const allowedBytes = garbageBytesMax(process.memoryUsage.rss(), limitBytes);
+    if (bytes - liveBytes < allowedBytes) return;
     // This is much cheaper, and often enough.
     collect({ type: 'minor' });
-    if (!hasGrownBy(GARBAGE_PART * 0.75)) return;
+    if (usedBytes() - liveBytes < 0.75 * allowedBytes) return;
     collect();
     liveBytes = usedBytes();
   }, CHECK_MS).unref();
