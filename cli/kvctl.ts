@@ -15,6 +15,8 @@ async function start(args: readonly string[]): Promise<void> {
   process.exit(code);
 }
 
+// SIGUSR1 would open Node's debugger to every local user. etcdctl ignores both signals.
+for (const signal of ['SIGUSR1', 'SIGUSR2']) process.on(signal, () => {});
 // If the event loop runs out of work before the command has finished, the command has failed.
 process.exitCode = Exit.error;
 void start(process.argv.slice(2));
