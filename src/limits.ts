@@ -1,30 +1,30 @@
 // All limits and timeouts of the server, each with its unit in its name. For those that users can configure, the value here is
 // the default.
 
-import { accessLimits } from './limits/access.js';
-import { conversionLimits } from './limits/conversion.js';
-import { damageLimits } from './limits/damage.js';
-import { valuesOf } from './limits/declare.js';
-import { diskLimits } from './limits/disk.js';
-import { encryptionLimits } from './limits/encryption.js';
-import { growthLimits } from './limits/growth.js';
-import { hashCheckLimits } from './limits/hash-checks.js';
-import { keyStoreLimits } from './limits/key-store.js';
-import { leaseCheckpointLimits } from './limits/lease-checkpoints.js';
-import { leaseLimits } from './limits/leases.js';
-import { linkLimits } from './limits/links.js';
-import { moveLimits } from './limits/moves.js';
-import { placementLimits } from './limits/placement.js';
-import { readLimits } from './limits/reads.js';
-import { recordRemovalLimits } from './limits/record-removal.js';
-import { repairLimits } from './limits/repair.js';
-import { replicationLimits } from './limits/replication.js';
-import { requestLimits } from './limits/requests.js';
-import { tickLimits } from './limits/ticks.js';
-import { timelineLimits } from './limits/timelines.js';
-import { transactionLimits } from './limits/transactions.js';
-import { usageLimits } from './limits/usage.js';
-import { watchLimits } from './limits/watches.js';
+import { accessLimits } from './constants/access.js';
+import { conversionLimits } from './constants/conversion.js';
+import { damageLimits } from './constants/damage.js';
+import { valuesOf } from './constants/declare.js';
+import { diskLimits } from './constants/disk.js';
+import { encryptionLimits } from './constants/encryption.js';
+import { growthLimits } from './constants/growth.js';
+import { hashCheckLimits } from './constants/hash-checks.js';
+import { keyStoreLimits } from './constants/key-store.js';
+import { leaseCheckpointLimits } from './constants/lease-checkpoints.js';
+import { leaseLimits } from './constants/leases.js';
+import { linkLimits } from './constants/links.js';
+import { moveLimits } from './constants/moves.js';
+import { placementLimits } from './constants/placement.js';
+import { readLimits } from './constants/reads.js';
+import { recordRemovalLimits } from './constants/record-removal.js';
+import { repairLimits } from './constants/repair.js';
+import { replicationLimits } from './constants/replication.js';
+import { requestLimits } from './constants/requests.js';
+import { tickLimits } from './constants/ticks.js';
+import { timelineLimits } from './constants/timelines.js';
+import { transactionLimits } from './constants/transactions.js';
+import { usageLimits } from './constants/usage.js';
+import { watchLimits } from './constants/watches.js';
 
 export const declaredLimits = {
   ...timelineLimits,

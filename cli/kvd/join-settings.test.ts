@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import type { JoinSettings } from '../../src/membership/automatic/settings.js';
 import { type Dns, unpinned } from '../../src/net/peer/seeds.js';
-import type { JoinSettings } from '../../src/placement/members/automatic/settings.js';
 import { removeFolder, temporaryFolder } from '../../test/support/harness/cleanup.js';
 import { toNodeConfig } from './config.js';
 import { joinSettingsOf, withInitialCluster } from './join-settings.js';

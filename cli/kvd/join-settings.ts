@@ -2,8 +2,8 @@
 
 import { isSecure, type NodeConfig } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
+import { type JoinSettings, ordinalOf, type Seeds } from '../../src/membership/automatic/settings.js';
 import { type Dns, resolveSeeds, SYSTEM_DNS, srvPeerUrls } from '../../src/net/peer/seeds.js';
-import { type JoinSettings, ordinalOf, type Seeds } from '../../src/placement/members/automatic/settings.js';
 import type { Logger } from '../../src/runtime/ports.js';
 import { readUserFile } from '../../src/runtime/user-file.js';
 import { requiresPeerCertificates, toNodeConfig } from './config.js';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { MiB } from '../../src/limits/units.js';
+import { MiB } from '../../src/constants/units.js';
 import { declaredLimits, type LimitName } from '../../src/limits.js';
 import { FULL_BYTES, memoryLimitOf, SMALLEST_BYTES, SMALLEST_SIZES, sizesFor } from './memory-limit.js';
 

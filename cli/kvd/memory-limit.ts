@@ -1,7 +1,7 @@
 // Sizes a member's caches and buffers from one figure, its memory limit (docs/design/limits.md).
 
+import { MiB } from '../../src/constants/units.js';
 import { ConfigError } from '../../src/errors.js';
-import { MiB } from '../../src/limits/units.js';
 import { declaredLimits, type LimitName } from '../../src/limits.js';
 import type { Settings, Warn } from './settings.js';
 

@@ -1,7 +1,7 @@
 // A node's simulated disk. It survives the node's crashes, and can be slow, hung, full or failing, or return wrong data.
 
+import { openFileLog } from '../../src/disk/wal/file-log.js';
 import { findBatches } from '../../src/disk/wal/recovery.js';
-import { openSegmentLog } from '../../src/disk/wal/segment-log.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../../src/errors.js';
 import {
   DAMAGED_FOLDER,
@@ -16,7 +16,7 @@ import {
 import type { SimDiskBehaviour, WriteOutcome } from './disk-behaviour.js';
 import { DiskHoldups, type DiskPart } from './disk-holdups.js';
 import type { SimRandom } from './random.js';
-import { type SimSegmentData, SimSegmentFolder } from './sim-segments.js';
+import { SimLogFolder, type SimSegmentData } from './sim-log-files.js';
 import { SimStore } from './sim-store.js';
 import type { SimWorld } from './sim-world.js';
 import { SimStoreFile } from './store-file.js';
@@ -179,7 +179,7 @@ export class SimDisk implements Disk, SimDiskBehaviour {
   }
 
   openLog(path: string, replay: (data: Uint8Array, batch: number) => void): Promise<DiskLog> {
-    return openSegmentLog(this.#folderOf(path), this.#logRandom.below(2 ** 32), replay);
+    return openFileLog(this.#folderOf(path), this.#logRandom.below(2 ** 32), replay);
   }
 
   hasLog(path: string): Promise<boolean> {
@@ -193,14 +193,14 @@ export class SimDisk implements Disk, SimDiskBehaviour {
     return Promise.resolve();
   }
 
-  #folderOf(path: string): SimSegmentFolder {
+  #folderOf(path: string): SimLogFolder {
     let files = this.#logs.get(path);
     if (files === undefined) {
       files = new Set();
       this.#logs.set(path, files);
     }
     const life = this.#life;
-    return new SimSegmentFolder(path, files, {
+    return new SimLogFolder(path, files, {
       isAlive: () => life === this.#life,
       onData: (data) => this.onData?.(path, data),
       write: (bytes, sync, done) => this.write(path, 1, bytes, sync, done),

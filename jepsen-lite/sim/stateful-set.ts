@@ -2,9 +2,9 @@
 // for all of them, and a size that each node learns in its own time. Checks that there are never two clusters.
 
 import type { NodeConfig } from '../../src/config.js';
+import type { JoinSettings } from '../../src/membership/automatic/settings.js';
 import { runMember } from '../../src/node/managed-member.js';
 import type { Node } from '../../src/node/node.js';
-import type { JoinSettings } from '../../src/placement/members/automatic/settings.js';
 import type { Launcher, SimCluster } from './cluster.js';
 
 const LEAVE_TIMEOUT_MS = 30_000;

@@ -2,7 +2,7 @@
 // tighten them (FoundationDB's simulation calls such settings knobs).
 
 import { crc32 } from 'node:zlib';
-import type { Effect, VariedLimit } from '../../src/limits/declare.js';
+import type { Effect, VariedLimit } from '../../src/constants/declare.js';
 import { declaredLimits, type LimitName, limits } from '../../src/limits.js';
 import { setLimits, setMemberLimits, type TightLimits } from '../runtime/member-limits.js';
 import { SimRandom } from '../runtime/random.js';

@@ -2,7 +2,7 @@
 
 import { InvariantViolation } from '../../src/errors.js';
 import { features, NEWEST_CLUSTER_VERSION } from '../../src/features.js';
-import { proposeVersion } from '../../src/placement/members/version-proposer.js';
+import { proposeVersion } from '../../src/membership/version-proposer.js';
 import type { SimCluster } from './cluster.js';
 
 export const BEFORE_SEGMENTS = { firstClusterVersion: features.segments.since - 1 };

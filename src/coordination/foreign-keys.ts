@@ -3,7 +3,7 @@
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { limits } from '../limits.js';
-import { isForeignKey, quoteKey } from '../queue/foreign-key.js';
+import { isForeignKey, quoteKey } from '../lock-queue/foreign-key.js';
 import type { CoordinationServices } from './dependencies.js';
 
 export class ForeignKeyLog {

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { Coordinated, track, type Watched } from '../../test/support/fakes/coordination.js';
-import { type Admission, exclusive, permits, shared } from '../queue/candidate.js';
+import { type Admission, exclusive, permits, shared } from '../lock-queue/candidate.js';
 import type { Locks } from './lock.js';
 
 const NAME = Buffer.from('n');

@@ -2,10 +2,10 @@
 
 import { DeleteRangeRequest, RangeRequest } from '../../proto/gen/rpc.js';
 import { errors } from '../errors.js';
+import { type Admission, candidateKey, candidatePrefix, exclusive } from '../lock-queue/candidate.js';
+import { createdAt, leave } from '../lock-queue/place.js';
 import { authorized, SERVER } from '../multiraft/requester.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
-import { type Admission, candidateKey, candidatePrefix, exclusive } from '../queue/candidate.js';
-import { createdAt, leave } from '../queue/place.js';
 import { type CallerSignal, type CoordinationServices, withEtcdErrorCodes } from './dependencies.js';
 import { Queue } from './queue.js';
 import { commit, readNewestUnder } from './queue-store.js';

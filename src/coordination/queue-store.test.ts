@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { KeyValue } from '../../proto/gen/kv.js';
 import { RoutingTable } from '../../proto/gen/routing.js';
+import { candidatePrefix } from '../lock-queue/candidate.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { RoutingRecord } from '../mvcc/tables/routing-record.js';
 import { createRouter } from '../placement/routing/router.js';
-import { candidatePrefix } from '../queue/candidate.js';
 import type { CoordinationServices } from './dependencies.js';
 import { groupsUnder, onlyCandidate, readCandidates } from './queue-store.js';
 

@@ -1,12 +1,12 @@
-// The server side of the candidate queue (src/queue), used by requests to the Lock and Election services.
+// The server side of the candidate queue (src/lock-queue), used by requests to the Lock and Election services.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
+import { type Admission, candidateKey, candidatePrefix, exclusive, shared } from '../lock-queue/candidate.js';
+import { createdAt, enter, leave, write, writtenAt } from '../lock-queue/place.js';
+import { type Change, type QueueStore, takeTurn, type View } from '../lock-queue/turn.js';
 import { type Requester, SERVER } from '../multiraft/requester.js';
-import { type Admission, candidateKey, candidatePrefix, exclusive, shared } from '../queue/candidate.js';
-import { createdAt, enter, leave, write, writtenAt } from '../queue/place.js';
-import { type Change, type QueueStore, takeTurn, type View } from '../queue/turn.js';
 import type { CallerSignal, CoordinationServices } from './dependencies.js';
 import { ForeignKeyLog } from './foreign-keys.js';
 import { commit, commitIn, onlyCandidate, readCandidates, snapshotUnder } from './queue-store.js';

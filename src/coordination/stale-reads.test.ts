@@ -4,8 +4,8 @@ import { expect, it, vi } from 'vitest';
 import { DeleteRangeRequest, PutRequest } from '../../proto/gen/rpc.js';
 import { Coordinated, track } from '../../test/support/fakes/coordination.js';
 import { FakeCluster } from '../../test/support/fakes/group.js';
+import { exclusive } from '../lock-queue/candidate.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
-import { exclusive } from '../queue/candidate.js';
 
 const NAME = Buffer.from('n');
 const never = new AbortController().signal;

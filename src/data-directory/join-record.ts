@@ -3,7 +3,7 @@
 
 import { keyFileIn } from '../disk/encryption/open-disk.js';
 import { CorruptionError } from '../errors.js';
-import type { CandidateRecord } from '../placement/members/automatic/candidate.js';
+import type { CandidateRecord } from '../membership/automatic/candidate.js';
 import type { Disk } from '../runtime/ports.js';
 import { decodeJsonFile, encodeJsonFile } from '../storage/json-file.js';
 import { formsOf, type LockedDirectory } from '../storage/locked-directory.js';

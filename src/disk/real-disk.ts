@@ -32,8 +32,8 @@ import {
 } from './os/folders.js';
 import { deviceOf, type ReserveOf, Reserves } from './os/reserves.js';
 import { syncFolder } from './os/sync.js';
-import { isSegment, RealSegmentFolder } from './wal/segment-files.js';
-import { openSegmentLog } from './wal/segment-log.js';
+import { openFileLog } from './wal/file-log.js';
+import { isLogFile, RealLogFolder } from './wal/real-log-files.js';
 
 const explain = (path: string, error: unknown): Error =>
   error instanceof CorruptionError || error instanceof ConfigError ? error : explainIo(path, error);
@@ -172,12 +172,12 @@ export class RealDisk implements Disk {
 
   async openLog(path: string, replay: (data: Uint8Array, batch: number) => void): Promise<DiskLog> {
     await makeFolder(path);
-    const folder = new RealSegmentFolder(path, this.#sync, this.#workload, await this.#reserveOf(path));
-    return explained(path, openSegmentLog(folder, randomInt(2 ** 32), replay));
+    const folder = new RealLogFolder(path, this.#sync, this.#workload, await this.#reserveOf(path));
+    return explained(path, openFileLog(folder, randomInt(2 ** 32), replay));
   }
 
   async hasLog(path: string): Promise<boolean> {
-    return (await explained(path, namesIn(path))).some(isSegment);
+    return (await explained(path, namesIn(path))).some(isLogFile);
   }
 
   clear(path: string): Promise<void> {

@@ -12,9 +12,9 @@ import { CommandKind } from '../mvcc/state-machine-types.js';
 import { encodeIncarnation } from '../mvcc/tables/member-table.js';
 import { createApi } from '../server/api.js';
 import { effectsOfTxn } from '../server/audit/effects.js';
-import { additionsOf } from '../server/limits/additions.js';
 import { methodInfo } from '../server/method-info.js';
 import { createMethods } from '../server/methods.js';
+import { additionsOf } from '../server/quotas/additions.js';
 
 const TXN = KVService.txn.path;
 const key = Buffer.from('k');

@@ -37,12 +37,12 @@ import { onBehalfOf } from '../rpc/call-record.js';
 import type { CallContext } from '../rpc/handlers.js';
 import { highestRequestedRevision } from '../txn/evaluation.js';
 import { type Touched, throttleWrite } from '../txn/move-throttle.js';
+import { isReadOnly } from './evaluate-read-txn.js';
 import type { NodeServices } from './node-services.js';
-import { isReadOnly } from './read-txn.js';
 import type { Reads } from './reads.js';
 import { groupsOfTxn, WHOLE_NUMBER } from './request-helpers.js';
 import type { Encoded, ResponseEncoder } from './responses.js';
-import { WriteReads, type Written } from './write-reads.js';
+import { WriteReads, type Written } from './serve-write-reads.js';
 
 /** Bytes that a lease counts against the space quota, as in etcd. */
 export const LEASE_COST_BYTES = 64;

@@ -81,7 +81,7 @@ export const PeerMethod = {
   leaseIds: 67,
   standing: 68,
   readPart: 69,
-  /** Get the storage usage under a prefix; see server/limits/usage.ts. */
+  /** Get the storage usage under a prefix; see server/quotas/usage.ts. */
   usage: 70,
   /** A batch of `submit` requests. Requires `features.submitMany` at the receiver. */
   submitMany: 71,

@@ -12,7 +12,8 @@
 //    eval/            request validation, transaction evaluation, range responses
 //    apply/           the apply loop, and command execution
 //    state/           in-memory state, cache and key index; flushing; mass deletions; background work
-//    history/         the versions on disk: segments, the layout of release 0.1.0, and the conversion between them
+//    history/         the versions on disk, in segments
+//    compat/          the layout of release 0.1.0, and the conversion from and to it
 //    tables/          everything besides keys: leases, transactions, idempotency records, members, users, routing
 //    read/            the read interface, watch history and hashes
 //    state-transfer   export and import of whole states
@@ -25,8 +26,8 @@ import type { Logger } from '../runtime/ports.js';
 import type { StateReplacement } from '../storage/storage-types.js';
 import { ApplyLoop } from './apply/apply-loop.js';
 import { Executor } from './apply/executor.js';
+import type { ConversionHost, ConversionPace } from './compat/conversion.js';
 import { readConf } from './format/state-records.js';
-import type { ConversionHost, ConversionPace } from './history/conversion.js';
 import { type Layout, layoutOf } from './history/open-history.js';
 import { importRecords } from './history/segments/segment-transfer.js';
 import { type MvccOptions, MvccReads } from './read/state-reader.js';

@@ -4,14 +4,14 @@ import { addressOf, type NodeConfig } from '../config.js';
 import type { IdentityFile } from '../data-directory/identity-file.js';
 import { type Identity, markRefused, peerAddressesOf } from '../data-directory/member-identity.js';
 import { ConfigError } from '../errors.js';
+import { checkAddress } from '../membership/address-check.js';
+import { MembershipWatcher } from '../membership/membership-watcher.js';
+import { VersionProposer } from '../membership/version-proposer.js';
 import type { MultiRaft } from '../multiraft/host.js';
 import type { Group } from '../multiraft/replica/group.js';
 import { Admission, type Replicas } from '../multiraft/transport/admission.js';
 import { type MemberReport, queryStanding } from '../multiraft/transport/member-query.js';
 import { type Contradiction, ContradictionError, PlaceCheck } from '../multiraft/transport/place-check.js';
-import { checkAddress } from '../placement/members/address-check.js';
-import { MembershipWatcher } from '../placement/members/membership-watcher.js';
-import { VersionProposer } from '../placement/members/version-proposer.js';
 import type { Runtime } from '../runtime/ports.js';
 
 export interface ClusterMembershipOptions {

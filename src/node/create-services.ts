@@ -10,13 +10,13 @@ import { startTimeRecorder } from '../kv/time/recorder.js';
 import { createKeyMover } from '../lease/key-mover.js';
 import { createLessor } from '../lease/lessor.js';
 import { limits } from '../limits.js';
+import { hasCaughtUp, votesWhereNeeded } from '../membership/joining.js';
+import { Membership } from '../membership/membership.js';
+import { Upgrade } from '../membership/upgrade.js';
 import type { MultiRaft } from '../multiraft/host.js';
 import { Jobs } from '../multiraft/jobs.js';
 import type { Group } from '../multiraft/replica/group.js';
 import { EARLIER_RELEASE, type Lineage } from '../multiraft/transport/lineage.js';
-import { hasCaughtUp, votesWhereNeeded } from '../placement/members/joining.js';
-import { Membership } from '../placement/members/membership.js';
-import { Upgrade } from '../placement/members/upgrade.js';
 import { followRules } from '../placement/migration/follow-rules.js';
 import { RuleChanges } from '../placement/migration/rule-changes.js';
 import { Placement } from '../placement/placement.js';
@@ -27,7 +27,7 @@ import { Growth } from '../placement/splits/growth.js';
 import { type Revisions, Sequencer } from '../sequencer/sequencer.js';
 import { Transactions } from '../txn/coordinator.js';
 import { createWatchHub } from '../watch/hub.js';
-import { LayoutConversion } from './layout-conversion.js';
+import { LayoutConversion } from './compat/layout-conversion.js';
 
 export interface ServicesOptions {
   readonly config: NodeConfig;

@@ -7,12 +7,12 @@ import { foundingIdentity, type Identity } from '../data-directory/member-identi
 import { STARTING } from '../errors/waiting-reasons.js';
 import { invariant, RemovedError } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
+import { Candidate, type Entry, type FormerMember } from '../membership/automatic/candidate.js';
+import { JoinChannel } from '../membership/automatic/channel.js';
+import { MembershipManager } from '../membership/automatic/manager.js';
+import type { JoinSettings } from '../membership/automatic/settings.js';
 import type { MultiRaft } from '../multiraft/host.js';
 import { ContradictionError } from '../multiraft/transport/place-check.js';
-import { Candidate, type Entry, type FormerMember } from '../placement/members/automatic/candidate.js';
-import { JoinChannel } from '../placement/members/automatic/channel.js';
-import { MembershipManager } from '../placement/members/automatic/manager.js';
-import type { JoinSettings } from '../placement/members/automatic/settings.js';
 import type { Runtime } from '../runtime/ports.js';
 import { LockedDirectory } from '../storage/locked-directory.js';
 import { type JoinHooks, type Node, type NodeDeps, startNode } from './node.js';

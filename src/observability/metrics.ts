@@ -13,7 +13,7 @@ import { isSettled } from '../placement/replicas/planner.js';
 import type { CallObserver } from '../rpc/handlers.js';
 import type { RecordFile } from '../runtime/ports.js';
 import { Health } from '../server/health.js';
-import { hidesTenantNames } from '../server/limits/visibility.js';
+import { hidesTenantNames } from '../server/quotas/visibility.js';
 import { minorOf, reportedBy, VERSION } from '../version.js';
 import { addBackupMetrics } from './backup-metrics.js';
 import { CallMetrics } from './call-metrics.js';

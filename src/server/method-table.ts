@@ -8,7 +8,7 @@ import { EMPTY } from '../../proto/wire.js';
 import type { Access } from '../auth/permissions.js';
 import { effectsOfDeletion, effectsOfGrant, effectsOfSession, effectsOfTxn } from './audit/effects.js';
 import type { Effects } from './audit/record.js';
-import { type Put, putOfCandidate, putOfProclaim } from './limits/additions.js';
+import { type Put, putOfCandidate, putOfProclaim } from './quotas/additions.js';
 import * as named from './request-keys.js';
 
 /** Who may call a method when authentication is enabled. Keys and leases need their own permissions. */

@@ -5,8 +5,8 @@ import type { LeaderKey } from '../../proto/gen/v3election.js';
 import { prefixEnd } from '../../proto/slots.js';
 import { EMPTY } from '../../proto/wire.js';
 import type { Access } from '../auth/permissions.js';
+import { candidatePrefix } from '../lock-queue/candidate.js';
 import { putsOf } from '../mvcc/eval/request-checks.js';
-import { candidatePrefix } from '../queue/candidate.js';
 
 /** `rangeEnd` is as in a RangeRequest: empty for a single key, `\0` for all keys from `key` on. */
 export interface KeyRange {

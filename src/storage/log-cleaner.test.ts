@@ -1,12 +1,12 @@
-// Tests segment reuse in a log that is shared by many groups, most of them idle.
+// Tests log file reuse in a log that is shared by many groups, most of them idle.
 
 import { describe, expect, it, vi } from 'vitest';
 import { SimDisk } from '../../jepsen-lite/runtime/sim-disk.js';
-import { SimSegmentFolder } from '../../jepsen-lite/runtime/sim-segments.js';
+import { SimLogFolder } from '../../jepsen-lite/runtime/sim-log-files.js';
 import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
 import { EncryptedDisk } from '../disk/encryption/encrypted-disk.js';
 import { type DataKeys, Sealer } from '../disk/encryption/sealer.js';
-import type { SegmentFile } from '../disk/wal/segments.js';
+import type { LogFile } from '../disk/wal/log-files.js';
 import type { Entry, HardState } from '../raft/raft-types.js';
 import type { DiskLog, Timers } from '../runtime/ports.js';
 import { type LogStore, openLogStore } from './shared-log.js';
@@ -169,7 +169,7 @@ describe('re-encryption of the log', () => {
 
   it.each([1, 2, 3, 4])('loses nothing in a crash, and leaves no batch under an older key, seed %i', async (seed) => {
     const sealed = vi.spyOn(Sealer.prototype, 'seal');
-    const opened = vi.spyOn(SimSegmentFolder.prototype, 'open');
+    const opened = vi.spyOn(SimLogFolder.prototype, 'open');
     try {
       const { groups, work, rotate } = await filled(seed);
       const { world, disk } = groups;
@@ -190,7 +190,7 @@ describe('re-encryption of the log', () => {
       await world.wait(all, 1_000);
       disk.crash();
       await groups.open();
-      const files: SegmentFile[] = await opened.mock.results.at(-1)?.value;
+      const files: LogFile[] = await opened.mock.results.at(-1)?.value;
       const stored = Buffer.concat(files.map((file) => file.read(0, file.length)));
       expect([...older].filter((head) => stored.includes(head, 0, 'hex'))).toEqual([]);
       expect(stored.includes(sealed.mock.results.at(-1)?.value.subarray(0, 21))).toBe(true);
@@ -238,16 +238,16 @@ describe('after one group truncates a long log that is interleaved with the entr
     }
     const reads = vi.spyOn(file, 'read');
     cut(busy);
-    return { groups, world: groups.world, file, busy, quiet, reads, segments: () => file.segments.length };
+    return { groups, world: groups.world, file, busy, quiet, reads, logFiles: () => file.segments.length };
   }
 
   it('live entries are rewritten in paced steps until done, even without other writes', async () => {
-    const { world, quiet, reads, segments } = await justCut();
+    const { world, quiet, reads, logFiles } = await justCut();
     await world.advance(100);
     expect(reads.mock.calls.length).toBeGreaterThan(0);
     expect(reads.mock.calls.length).toBeLessThan(BATCHES / 5);
     await world.advance(5_000);
-    expect(segments()).toBeLessThan(10);
+    expect(logFiles()).toBeLessThan(10);
     expect(quiet.entries(1, BATCHES + 1, Number.POSITIVE_INFINITY)).toHaveLength(BATCHES);
   });
 
@@ -259,7 +259,7 @@ describe('after one group truncates a long log that is interleaved with the entr
   });
 
   it('steps do not pile up during a long write, and resume after it', async () => {
-    const { groups, world, file, busy, segments } = await justCut();
+    const { groups, world, file, busy, logFiles } = await justCut();
     await world.advance(10);
     const write = file.append.bind(file);
     vi.spyOn(file, 'append').mockImplementationOnce((data, sync, done) =>
@@ -270,29 +270,29 @@ describe('after one group truncates a long log that is interleaved with the entr
     await world.advance(900);
     expect(submitted).not.toHaveBeenCalled();
     await world.advance(5_000);
-    expect(segments()).toBeLessThan(10);
+    expect(logFiles()).toBeLessThan(10);
   });
 
   it('the log shrinks even if writes exceed what paced steps would clean', async () => {
-    const { world, busy, segments } = await justCut();
-    const before = segments();
+    const { world, busy, logFiles } = await justCut();
+    const before = logFiles();
     for (let i = 0; i < 1_500; i++) {
       append(busy, 3_000);
       cut(busy);
       await world.advance(1);
     }
-    expect(segments()).toBeLessThan(before / 2);
+    expect(logFiles()).toBeLessThan(before / 2);
   });
 
   it('entries that are truncated during cleaning are not read', async () => {
-    const { world, busy, quiet, reads, segments } = await justCut();
+    const { world, busy, quiet, reads, logFiles } = await justCut();
     // This runs after the truncation and before the first cleaning step.
     busy.submit({ entries: [], hardState: undefined, snapshot: undefined }, true, () => {
       cut(quiet);
     });
     await world.advance(100);
     expect(reads.mock.calls.length).toBeLessThan(3);
-    expect(segments()).toBeLessThan(4);
+    expect(logFiles()).toBeLessThan(4);
   });
 
   it('the log is not read after it is closed during a pause', async () => {

@@ -1,4 +1,4 @@
-// Reclaims log segments. The records in the oldest segment that idle groups still need are rewritten at the end of the
+// Reclaims log files. The records in the oldest log file that idle groups still need are rewritten at the end of the
 // log. So the log occupies about twice its live data, however few groups write.
 
 import { limits } from '../limits.js';
@@ -6,7 +6,7 @@ import type { DiskLog } from '../runtime/ports.js';
 import type { LiveBytes, LogLocations } from './log-index.js';
 import { entriesIn, RecordKind, type RecordWriter, recordsOf } from './log-records.js';
 
-const SEGMENTS_MIN = 3;
+const FILES_MIN = 3;
 
 /**
  * A live record in a batch: a group's run of entries that starts at `first`, or, if that is undefined, its hard state
@@ -21,9 +21,9 @@ export class LogCleaner {
   readonly #log: DiskLog;
   readonly #groups: ReadonlyMap<number, LogLocations>;
   readonly #live: LiveBytes;
-  /** The batches of the oldest segment that still hold live records. */
+  /** The batches of the oldest log file that still hold live records. */
   #work: (readonly [batch: number, needed: Needed[]])[] = [];
-  #segments = 0;
+  #logFiles = 0;
   /** Batches below this number are rewritten even if they hold little garbage. 0 if no rewrite is forced. */
   #forcedEnd = 0;
 
@@ -33,7 +33,7 @@ export class LogCleaner {
     this.#live = live;
   }
 
-  /** Forces a rewrite of all live records in batches below `end`, which must be the first batch of a segment. */
+  /** Forces a rewrite of all live records in batches below `end`, which must be the first batch of a log file. */
   force(end: number): void {
     this.#forcedEnd = end;
   }
@@ -46,18 +46,18 @@ export class LogCleaner {
   isDue(): boolean {
     if (this.#work.length > 0) return true;
     if (this.isForced) return this.#planForced();
-    const { segments } = this.#log;
-    if (segments.length !== this.#segments) this.#release();
-    if (segments.length < SEGMENTS_MIN || !this.#isWasteful()) return false;
+    const { logFiles } = this.#log;
+    if (logFiles.length !== this.#logFiles) this.#release();
+    if (logFiles.length < FILES_MIN || !this.#isWasteful()) return false;
     this.#release();
-    if (segments.length < SEGMENTS_MIN || !this.#isWasteful()) return false;
-    this.#plan((segments[1] as { first: number }).first);
+    if (logFiles.length < FILES_MIN || !this.#isWasteful()) return false;
+    this.#plan((logFiles[1] as { first: number }).first);
     return this.#work.length > 0;
   }
 
   /**
    * Plans the next step of a forced rewrite. Always returns true: the last step has nothing to rewrite, but its batch
-   * durably records that the old segments are no longer needed.
+   * durably records that the old log files are no longer needed.
    */
   #planForced(): boolean {
     this.#release();
@@ -67,11 +67,11 @@ export class LogCleaner {
     return true;
   }
 
-  /** Whether live data is less than half the size of the full segments. */
+  /** Whether live data is less than half the size of the full log files. */
   #isWasteful(): boolean {
-    const { segments } = this.#log;
+    const { logFiles } = this.#log;
     let bytes = 0;
-    for (let i = 0; i < segments.length - 1; i++) bytes += (segments[i] as { bytes: number }).bytes;
+    for (let i = 0; i < logFiles.length - 1; i++) bytes += (logFiles[i] as { bytes: number }).bytes;
     return bytes > 2 * this.#live.bytes;
   }
 
@@ -79,7 +79,7 @@ export class LogCleaner {
     let lowest = this.#log.next;
     for (const places of this.#groups.values()) lowest = Math.min(lowest, places.lowest);
     this.#log.release(lowest);
-    this.#segments = this.#log.segments.length;
+    this.#logFiles = this.#log.segments.length;
   }
 
   #plan(end: number): void {

@@ -70,7 +70,7 @@ export class StoredGroups {
       if (this.#owner === Owner.begins) this.#forget();
       return;
     }
-    // The record that marks this log as authoritative may have been in a segment that has since been reused.
+    // The record that marks this log as authoritative may have been in a log file that has since been reused.
     this.#owner ??= Owner.whole;
     const stored = this.#group(record.group);
     const { places, terms } = stored;

@@ -11,7 +11,7 @@ import {
   TxnStaged,
   TxnState,
 } from '../../proto/gen/txn.js';
-import { MiB } from '../limits/units.js';
+import { MiB } from '../constants/units.js';
 import { limits } from '../limits.js';
 import { PeerMethod } from '../multiraft/group-handle.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';

@@ -8,8 +8,8 @@ import { watchSpan } from '../mvcc/format/key-range.js';
 import type { MvccEvent } from '../mvcc/state-machine-types.js';
 import type { MemoryHold } from '../rpc/memory-budget.js';
 import type { Timer, Timers } from '../runtime/ports.js';
-import { Outbox, type Sink } from './outbox.js';
 import { response, type SharedEvents } from './response.js';
+import { SendQueue, type Sink } from './send-queue.js';
 import { type Feed, type Receiver, Watcher } from './watcher.js';
 
 /** The watch_id of responses that belong to no watch. */
@@ -61,7 +61,7 @@ interface Watch {
 export class Stream implements Receiver {
   readonly #host: StreamHost;
   readonly #sink: WatchSink;
-  readonly #outbox: Outbox;
+  readonly #sendQueue: SendQueue;
   readonly #byId = new Map<number, Watch>();
   readonly #byWatcher = new Map<Watcher, Watch>();
   #nextId = 0;
@@ -77,7 +77,7 @@ export class Stream implements Receiver {
    * request starves.
    */
   #progressNext: number | undefined;
-  /** Set while the outbox defers the events above `#progressAt`. It ends the deferral if that takes too long. */
+  /** Set while the send queue defers the events above `#progressAt`. It ends the deferral if that takes too long. */
   #deferral: Timer | undefined;
   #closed = false;
   #isScheduled = false;
@@ -88,7 +88,7 @@ export class Stream implements Receiver {
   constructor(host: StreamHost, sink: WatchSink) {
     this.#host = host;
     this.#sink = sink;
-    this.#outbox = new Outbox(sink);
+    this.#sendQueue = new SendQueue(sink);
   }
 
   /** Number of open watches. */
@@ -108,7 +108,7 @@ export class Stream implements Receiver {
   #requested(): void {
     // A client may create and cancel any number of watches faster than it reads the responses.
     this.#sizeMax = Math.max(this.#sizeMax, this.size);
-    if (this.#outbox.controls > limits.watchStreamControlsMax + 2 * this.#sizeMax) this.#giveUp();
+    if (this.#sendQueue.controls > limits.watchStreamControlsMax + 2 * this.#sizeMax) this.#giveUp();
     else this.#schedule();
   }
 
@@ -121,7 +121,7 @@ export class Stream implements Receiver {
 
   /** Call when the transport can accept more responses. */
   drained(): void {
-    this.#outbox.unblock();
+    this.#sendQueue.unblock();
     this.#blockedSinceMs = undefined;
     this.#send();
   }
@@ -150,12 +150,12 @@ export class Stream implements Receiver {
   }
 
   get hasRoom(): boolean {
-    return !this.#outbox.blocked && this.#outbox.bytes < limits.watchStreamBufferBytesMax / 2;
+    return !this.#sendQueue.blocked && this.#sendQueue.bytes < limits.watchStreamBufferBytesMax / 2;
   }
 
   get overflowing(): boolean {
-    const max = this.#outbox.blocked ? limits.watchBlockedStreamBufferBytesMax : limits.watchStreamBufferBytesMax;
-    return this.#outbox.bytes > max;
+    const max = this.#sendQueue.blocked ? limits.watchBlockedStreamBufferBytesMax : limits.watchStreamBufferBytesMax;
+    return this.#sendQueue.bytes > max;
   }
 
   get isEncoding(): boolean {
@@ -170,12 +170,12 @@ export class Stream implements Receiver {
   }
 
   events(watcher: Watcher, revision: number, shared: SharedEvents): void {
-    this.#outbox.events(watcher, revision, shared, this.#byWatcher.get(watcher)?.fragment ?? false);
+    this.#sendQueue.events(watcher, revision, shared, this.#byWatcher.get(watcher)?.fragment ?? false);
     this.#schedule();
   }
 
   event(watcher: Watcher, revision: number, event: MvccEvent): void {
-    this.#outbox.event(watcher, revision, event, this.#byWatcher.get(watcher)?.fragment ?? false);
+    this.#sendQueue.event(watcher, revision, event, this.#byWatcher.get(watcher)?.fragment ?? false);
     this.#schedule();
   }
 
@@ -185,7 +185,7 @@ export class Stream implements Receiver {
     message.canceled = true;
     message.compactRevision = compactRevision;
     message.cancelReason = reason;
-    this.#outbox.control(message);
+    this.#sendQueue.control(message);
     this.#schedule();
   }
 
@@ -216,19 +216,19 @@ export class Stream implements Receiver {
     if (this.#closed) return;
     this.#respondToProgressRequest();
     const now = this.#host.nowMs();
-    this.#outbox.flush((watcher) => {
+    this.#sendQueue.flush((watcher) => {
       const watch = this.#byWatcher.get(watcher);
       if (watch !== undefined) watch.lastSentMs = now;
     });
-    if (this.#outbox.blocked) this.#blockedSinceMs ??= now;
-    if (this.#outbox.controls === 0) this.#sizeMax = this.size;
+    if (this.#sendQueue.blocked) this.#blockedSinceMs ??= now;
+    if (this.#sendQueue.controls === 0) this.#sizeMax = this.size;
     if (this.lagging > 0 && this.hasRoom) this.#resume();
   }
 
   /** Sends a progress notification if the watch is synced and has been idle for the interval. */
   notifyProgress(watcher: Watcher, intervalMs: number): void {
     const watch = this.#byWatcher.get(watcher);
-    if (watch === undefined || watcher.state !== 'synced' || this.#outbox.blocked || this.#outbox.holds(watcher))
+    if (watch === undefined || watcher.state !== 'synced' || this.#sendQueue.blocked || this.#sendQueue.holds(watcher))
       return;
     const now = this.#host.nowMs();
     if (now - watch.lastSentMs < intervalMs || this.#deferral !== undefined) return;
@@ -237,7 +237,7 @@ export class Stream implements Receiver {
     if (this.#waitsFor(watcher, watch.progressAt)) return;
     watch.progressAt = undefined;
     watch.lastSentMs = now;
-    this.#outbox.progress(watcher.id, feed.lastRevision);
+    this.#sendQueue.progress(watcher.id, feed.lastRevision);
     this.#schedule();
   }
 
@@ -291,7 +291,7 @@ export class Stream implements Receiver {
     if (progressNotify) this.#host.opened(watcher);
     const created = response(watcher.id, feed.present);
     created.created = true;
-    this.#outbox.control(created);
+    this.#sendQueue.control(created);
     const resumesAt = this.#host.notAbandoned(startRevision);
     if (resumesAt > startRevision) return this.compacted(watcher, Math.max(resumesAt, feed.source.compactRevision));
     feed.add(watcher);
@@ -308,7 +308,7 @@ export class Stream implements Receiver {
     message.created = true;
     message.canceled = true;
     message.cancelReason = reason;
-    this.#outbox.control(message);
+    this.#sendQueue.control(message);
   }
 
   /** Cancels a watch. An unknown ID gets no response. */
@@ -318,7 +318,7 @@ export class Stream implements Receiver {
     this.#drop(watch.watcher);
     const message = response(id, this.#host.revision());
     message.canceled = true;
-    this.#outbox.control(message);
+    this.#sendQueue.control(message);
   }
 
   #drop(watcher: Watcher): void {
@@ -343,7 +343,7 @@ export class Stream implements Receiver {
 
   /**
    * Responds to the pending progress request if possible. All events up to the reported revision precede the response
-   * in the outbox, because all watches are synced and a feed queues a revision's events as soon as it advances to it.
+   * in the send queue, because all watches are synced and a feed queues a revision's events as soon as it advances to it.
    * No later event precedes it: etcd's Go client moves every watch to that revision, also backwards.
    */
   #respondToProgressRequest(): void {
@@ -352,7 +352,7 @@ export class Stream implements Receiver {
     if (this.#deferral !== undefined) return this.#respondBeforeDeferred(at);
     if (this.lagging > 0) return;
     let revision = this.size === 0 ? this.#host.revision() : Number.MAX_SAFE_INTEGER;
-    let furthest = this.#outbox.revision;
+    let furthest = this.#sendQueue.revision;
     let behind = false;
     for (const watcher of this.#byWatcher.keys()) {
       revision = Math.min(revision, watcher.feed.lastRevision);
@@ -365,7 +365,7 @@ export class Stream implements Receiver {
     // Under load, some partition is always ahead, so its events must wait for the others. That begins only now that
     // all have reached `at`, so that an unavailable partition does not delay them at every request.
     this.#progressAt = furthest;
-    this.#outbox.deferAbove(furthest);
+    this.#sendQueue.deferAbove(furthest);
     this.#deferral = this.#host.timers.after(limits.watchProgressDeferralMsMax, () => {
       this.#endDeferral();
       this.#schedule();
@@ -374,24 +374,24 @@ export class Stream implements Receiver {
   }
 
   #respondBeforeDeferred(at: number): void {
-    const behind = [...this.watchers].filter((watcher) => watcher.position <= at && !this.#outbox.defers(watcher));
+    const behind = [...this.watchers].filter((watcher) => watcher.position <= at && !this.#sendQueue.defers(watcher));
     for (const { feed } of behind) if (feed.lastRevision < at) feed.whenAt(at, this);
     if (behind.length === 0) this.#respond(at);
     // Deferred events must not fill the buffer, because the watches would lag and a compaction could cancel them.
-    if (behind.length === 0 || this.#outbox.bytes >= limits.watchStreamBufferBytesMax / 2) this.#endDeferral();
+    if (behind.length === 0 || this.#sendQueue.bytes >= limits.watchStreamBufferBytesMax / 2) this.#endDeferral();
   }
 
   #endDeferral(): void {
     this.#deferral?.cancel();
     this.#deferral = undefined;
-    this.#outbox.release();
+    this.#sendQueue.release();
   }
 
   #respond(revision: number): void {
     this.#progressAt = this.#progressNext;
     this.#progressNext = undefined;
     if (this.#progressAt !== undefined) this.#schedule();
-    this.#outbox.progress(NO_WATCH, revision);
+    this.#sendQueue.progress(NO_WATCH, revision);
   }
 
   #resume(): void {

@@ -62,7 +62,7 @@ export interface EventsItem {
   readonly watcher: Watcher;
   readonly fragment: boolean;
   readonly events: Event[];
-  /** The number of progress responses that the outbox had queued before this item. */
+  /** The number of progress responses that the send queue had queued before this item. */
   readonly progresses: number;
   /** The newest revision in this item. All the watch's events of that revision go into the same item. */
   revision: number;
@@ -100,7 +100,7 @@ export class Watcher {
    * knew the watcher's range. The watcher must read those from history. Maintained by WatchedRanges.
    */
   completeAfter = 0;
-  /** The queued response that further events may join. Maintained by Outbox, in which a map would cost more. */
+  /** The queued response that further events may join. Maintained by SendQueue, in which a map would cost more. */
   openItem: EventsItem | undefined;
   /** Revision of the newest event delivered. */
   #deliveredRevision = 0;

@@ -1,6 +1,15 @@
 // The constants of the server that look like thresholds but have no test range, by reason.
 
-import { CONTRACT, NO_BRANCH, POLICY, REAL_IO, REPORTING, SAFETY, SETTING, TIMEOUT } from '../../src/limits/declare.js';
+import {
+  CONTRACT,
+  NO_BRANCH,
+  POLICY,
+  REAL_IO,
+  REPORTING,
+  SAFETY,
+  SETTING,
+  TIMEOUT,
+} from '../../src/constants/declare.js';
 
 /** An entry is a folder or a file of src/. Names after a file restrict the entry to those constants. */
 export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
@@ -13,7 +22,7 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'disk/leveldb/',
     'disk/os/',
     'disk/wal/inline-writes.ts',
-    'disk/wal/segment-files.ts',
+    'disk/wal/real-log-files.ts',
     'lease/expiry.ts SLEEP_MS_MAX',
     'net/',
     'runtime/',
@@ -28,9 +37,9 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'multiraft/transport/admission.ts REPEATED_ERROR_MS',
     'multiraft/transport/handshakes.ts WARNINGS_KNOWN_MAX',
     'observability/',
-    'placement/members/automatic/admitter.ts REASONS_MAX',
-    'placement/members/automatic/candidate.ts REPEATED_LOG_MS',
-    'queue/foreign-key.ts',
+    'membership/automatic/admitter.ts REASONS_MAX',
+    'membership/automatic/candidate.ts REPEATED_LOG_MS',
+    'lock-queue/foreign-key.ts',
     'server/audit/',
   ],
   'Only an offline tool or the code for an old release uses it.': [
@@ -39,7 +48,7 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'data-directory/downgrade-data.ts',
     'disk/encryption/convert.ts',
     'node/paged-files.ts',
-    'storage/log-migration.ts',
+    'storage/compat/log-migration.ts',
     'storage/record-checksums.ts',
     'storage/shared-state.ts UPGRADE_BATCH_RECORDS',
   ],
@@ -74,7 +83,7 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
   [CONTRACT]: [
     'backup/changes/event-queue.ts BATCH_SPAN_MS',
     'mvcc/eval/request-checks.ts NESTED_MAX',
-    'queue/candidate.ts PERMITS_MAX',
+    'lock-queue/candidate.ts PERMITS_MAX',
     'server/leaderless-streams.ts',
     'server/memory/message-size.ts DEPTH_MAX',
   ],
@@ -92,7 +101,7 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'kv/shown-revisions.ts ROUTES_MAX',
     'kv/time/recorder.ts BEHIND_MS_MAX',
     'mvcc/history/segments/segment-history.ts DELETED_KEYS_MAX',
-    'placement/members/automatic/candidate.ts ADDRESSES_MAX',
+    'membership/automatic/candidate.ts ADDRESSES_MAX',
   ],
   [TIMEOUT]: [
     'backup/changes/member-source.ts UNAVAILABLE_MS_MAX',
@@ -104,7 +113,7 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'multiraft/transport/stream.ts KEEP_ALIVE_MS',
     'multiraft/transport/transport.ts SILENCE_MS_MIN',
     'node/node.ts STOP_GRACE_MS REMOVED_GRACE_MS',
-    'placement/members/automatic/candidate.ts FIRST_FRAME_TIMEOUT_MS',
+    'membership/automatic/candidate.ts FIRST_FRAME_TIMEOUT_MS',
   ],
   [POLICY]: [
     'multiraft/leadership/leader-balancer.ts',
@@ -120,7 +129,7 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'kv/writes.ts LEASE_COST_BYTES',
     'lease/expiry.ts RENEWING_MS',
     'multiraft/transport/dialer.ts',
-    'mvcc/history/records/record-removal.ts CHANGE_BYTES',
+    'mvcc/compat/records/record-removal.ts CHANGE_BYTES',
     'mvcc/state/cache.ts SLOT_BYTES',
     'mvcc/state/key-index.ts CHANGE_BYTES',
     'server/memory/message-size.ts VIEW_BYTES ELEMENT_BYTES',
@@ -132,7 +141,7 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'backup/partition-sources.ts ATTEMPTS_MAX',
     'backup/standby/own-trail.ts STEP_REVISIONS',
     'disk/encryption/changes.ts FIRST_BYTES',
-    'disk/wal/segment-log.ts FREE_MAX',
+    'disk/wal/file-log.ts FREE_MAX',
     'kv/response-bounds.ts CONCURRENT_MIN',
     'multiraft/closed-revision-broadcast.ts IN_FLIGHT_MAX',
     'multiraft/remote/replica-reader.ts ATTEMPTS_MAX',
@@ -146,15 +155,15 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'passing-map.ts SETS_MIN',
     'raft/replication.ts READ_APPENDS_MAX',
     'sequencer/sequencer.ts ATTEMPTS_MAX',
-    'server/limits/quotas.ts WATCHES_FRESH_MS',
-    'server/limits/usage.ts FRESH_MS',
+    'server/quotas/quotas.ts WATCHES_FRESH_MS',
+    'server/quotas/usage.ts FRESH_MS',
     'storage/key-space.ts SHORT_BYTES',
-    'storage/log-cleaner.ts SEGMENTS_MIN',
+    'storage/log-cleaner.ts FILES_MIN',
     'txn/read-retries.ts ATTEMPTS_MAX REREADS_MAX',
   ],
   'It only decides whether a buffer or a computed value is reused.': [
     'disk/encryption/sealer.ts DERIVED_MAX',
-    'disk/wal/segment-log.ts FIRST_BUFFER_BYTES KEPT_BUFFER_BYTES',
+    'disk/wal/file-log.ts FIRST_BUFFER_BYTES KEPT_BUFFER_BYTES',
     'placement/replicas/ring.ts RECENT_MAX',
     'storage/scratch.ts',
   ],

@@ -13,8 +13,8 @@ const IDENTITY_CODE = [
   'src/multiraft/transport/admission.ts',
   'src/multiraft/transport/lineage.ts',
   'src/mvcc/tables/member-table.ts',
-  'src/placement/members/automatic/candidate.ts',
-  'src/placement/members/automatic/channel.ts',
+  'src/membership/automatic/candidate.ts',
+  'src/membership/automatic/channel.ts',
   'src/server/incarnation-check.ts',
 ];
 

@@ -14,6 +14,7 @@ export const LAYERS = [
   'mvcc',
   'multiraft',
   'placement',
+  'membership',
   'divergence',
   'sequencer',
   'txn',
@@ -33,6 +34,7 @@ export const LAYERS = [
 export const COMMON = [
   'errors',
   'limits',
+  'constants',
   'bytes',
   'checksum',
   'collections',
@@ -47,7 +49,7 @@ export const COMMON = [
 ] as const;
 
 /** Outside the stack: the candidate queue for locks and elections, shared by the server and the client library. */
-const QUEUE = 'queue';
+const QUEUE = 'lock-queue';
 
 /** Outside the stack: PEM files and certificate verification, shared by net/ and the client library. */
 const X509 = 'x509';
@@ -128,8 +130,8 @@ export function forbidden(from: string, to: string): string | undefined {
   if (from === 'client')
     return isOneOf(CLIENT_MAY_IMPORT, to)
       ? undefined
-      : 'client/ imports collections, replica-balancer, queue, proto and errors only';
-  if (from === QUEUE) return isOneOf(['proto', 'errors'], to) ? undefined : 'queue/ imports proto and errors only';
+      : 'client/ imports collections, replica-balancer, lock-queue, proto and errors only';
+  if (from === QUEUE) return isOneOf(['proto', 'errors'], to) ? undefined : 'lock-queue/ imports proto and errors only';
   if (isOneOf(COMMON, from)) return isOneOf(COMMON, to) ? undefined : 'a common file imports common files only';
   if (to === 'proto' || isOneOf(COMMON, to)) return undefined;
   if (to === QUEUE && LAYERS.indexOf(from as never) >= LAYERS.indexOf('coordination')) return undefined;

@@ -8,7 +8,7 @@ import { limitsCopiedIn, thresholdsIn } from './thresholds.js';
 const sources = readdirSync('src', { recursive: true, encoding: 'utf8' })
   .filter((path) => path.endsWith('.ts') && !/\.test\.ts$|\/testing\/|^client\//.test(path))
   .map((path) => ({ path, text: readFileSync(`src/${path}`, 'utf8') }));
-const server = sources.filter(({ path }) => !path.startsWith('limits'));
+const server = sources.filter(({ path }) => !/^(limits\.ts|constants\/)/.test(path));
 const varied = Object.entries(declaredLimits).flatMap(([name, limit]) =>
   limit.scope === 'fixed' ? [] : [{ name, ...limit }],
 );
@@ -22,7 +22,7 @@ describe('a threshold of the server', () => {
       return names.length === 0 ? [path] : names.map((name) => `${path} ${name};`);
     });
 
-  it('is declared in src/limits/, or has a reason in fixed-constants.ts', () => {
+  it('is declared in src/constants/, or has a reason in fixed-constants.ts', () => {
     expect(found.filter((one) => !exempt.some((prefix) => one.startsWith(prefix)))).toEqual([]);
   });
 

@@ -1,4 +1,4 @@
-// Finds numeric constants of the server that look like thresholds. Those belong in src/limits/, with a test range.
+// Finds numeric constants of the server that look like thresholds. Those belong in src/constants/, with a test range.
 
 const NUMERIC_CONSTANT =
   /^\s*(?:export )?(?:const|static readonly) #?([A-Z][A-Z\d_]+)(?:: number)? = \(?(?:\d|[KM]iB\b)/gm;

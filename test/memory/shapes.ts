@@ -5,7 +5,7 @@ import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import { DeleteRangeRequest, KVService, RangeRequest, SortOrder, SortTarget, TxnRequest } from '../../proto/gen/rpc.js';
 import { IDEMPOTENCY_KEY } from '../../proto/metadata.js';
 import { Code } from '../../src/errors.js';
-import { isReadOnly } from '../../src/kv/read-txn.js';
+import { isReadOnly } from '../../src/kv/evaluate-read-txn.js';
 import { decodeDeletion, decodeTxn, encodeDeletion, encodeTxn } from '../../src/mvcc/format/long-responses.js';
 import { numberedKey, RequestShapes } from '../support/fakes/request-shapes.js';
 import { Cluster } from '../support/harness/cluster.js';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { Client } from '../../src/client/index.js';
 import { identityFileIn } from '../../src/data-directory/member-identity.js';
-import type { BasicDisk, BasicLog, BasicStore } from '../../src/node/basic-runtime.js';
+import type { BasicDisk, BasicLog, BasicStore } from '../../src/node/compat/basic-runtime.js';
 import {
   ConfigError,
   CorruptionError,

@@ -1,4 +1,4 @@
-// Who holds a lock or an election and who waits, by the rules of src/queue/candidate.ts.
+// Who holds a lock or an election and who waits, by the rules of src/lock-queue/candidate.ts.
 
 import type { Bytes } from './bytes.js';
 

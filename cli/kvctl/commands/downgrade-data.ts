@@ -1,6 +1,6 @@
 // `downgrade-data`: converts a data directory to a format that an earlier release can read.
 
-import { writeEarlierFormat } from '../../../src/data-directory/downgrade-data.js';
+import { writeEarlierFormat } from '../../../src/data-directory/compat/downgrade-data.js';
 import { createRealRuntime } from '../../../src/node/real-runtime.js';
 import type { Run } from '../command-spec.js';
 import { noArguments, refuse } from '../exit.js';

@@ -5,7 +5,7 @@ import { PlacementService } from '../../../proto/gen/hexkeep.js';
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { KVService, LeaseService } from '../../../proto/gen/rpc.js';
 import { errors } from '../../../src/errors.js';
-import type { KeyRange } from '../../../src/queue/candidate.js';
+import type { KeyRange } from '../../../src/lock-queue/candidate.js';
 import { isUnimplemented } from '../../changes/etcd-client.js';
 import { asBackupExit, openRepository } from '../backup-target.js';
 import type { Run } from '../command-spec.js';

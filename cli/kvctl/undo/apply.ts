@@ -10,7 +10,7 @@ import {
 } from '../../../proto/gen/rpc.js';
 import { readPages } from '../../../src/client/paged-range.js';
 import { Code, isBeyondMemoryBudget } from '../../../src/errors.js';
-import type { KeyRange } from '../../../src/queue/candidate.js';
+import type { KeyRange } from '../../../src/lock-queue/candidate.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError } from '../exit.js';
 import type { Progress } from '../progress.js';

@@ -2,7 +2,7 @@
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { startsWith } from '../../../proto/slots.js';
-import type { KeyRange } from '../../../src/queue/candidate.js';
+import type { KeyRange } from '../../../src/lock-queue/candidate.js';
 import { fromBytes } from '../text.js';
 import type { Spool, Stored } from './spool.js';
 
@@ -65,7 +65,7 @@ export interface PlanOptions {
 
 export const isAction = (verdict: Verdict): verdict is Action => !(verdict in SKIP_REASONS);
 
-/** The keys of locks, semaphores and elections end with their lease ID (src/queue/candidate.ts). */
+/** The keys of locks, semaphores and elections end with their lease ID (src/lock-queue/candidate.ts). */
 const isCandidate = (kv: KeyValue | undefined): boolean =>
   kv !== undefined && kv.lease !== 0n && fromBytes(kv.key).endsWith(kv.lease.toString(16));
 

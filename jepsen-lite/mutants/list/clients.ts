@@ -60,7 +60,7 @@ export const clientsMutants: readonly Mutant[] = [
     what: 'A candidate takes the lock as soon as its predecessor is gone, without checking for other candidates ahead of it.',
     patches: [
       {
-        file: 'src/queue/turn.ts',
+        file: 'src/lock-queue/turn.ts',
         find: '    await store.change(nextChange(prefix, beside, seen.ahead), seen);\n',
         replace:
           '    await store.change(nextChange(prefix, beside, seen.ahead), seen);\n    if (seen.ahead.length > 0) return { revision: undefined };\n',
@@ -74,7 +74,7 @@ export const clientsMutants: readonly Mutant[] = [
     what: 'A candidate for a shared lock ignores earlier candidates: it holds the lock together with an exclusive holder.',
     patches: [
       {
-        file: 'src/queue/candidate.ts',
+        file: 'src/lock-queue/candidate.ts',
         find: 'rangeEnd: Buffer.concat([prefix, Buffer.from(SHARED)])',
         replace: 'rangeEnd: Buffer.from(prefix)',
       },

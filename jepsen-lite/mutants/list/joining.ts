@@ -8,7 +8,7 @@ export const joiningMutants: readonly Mutant[] = [
     what: 'A majority of the expected members is enough to found a cluster: members that lost their volumes found a second one.',
     patches: [
       {
-        file: 'src/placement/members/automatic/founders.ts',
+        file: 'src/membership/automatic/founders.ts',
         find: 'if (founders.length < expected)',
         replace: 'if (founders.length <= expected / 2)',
       },

@@ -10,7 +10,7 @@ import {
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { UpgradeService } from '../../../proto/gen/upgrade.js';
 import { SnapshotReader } from '../../../src/backup/snapshot-file.js';
-import { writeEarlierFormat } from '../../../src/data-directory/downgrade-data.js';
+import { writeEarlierFormat } from '../../../src/data-directory/compat/downgrade-data.js';
 import { limits } from '../../../src/limits.js';
 import { shuffled } from '../../nemesis/partitions.js';
 import { peerUrlOf } from '../../sim/cluster.js';

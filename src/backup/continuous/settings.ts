@@ -1,6 +1,6 @@
 // The defaults and limits of a continuous backup, and the state that it reports.
 
-import { CONTRACT, fixed, NO_BRANCH, POLICY, SAFETY, SETTING, valuesOf } from '../../limits/declare.js';
+import { CONTRACT, fixed, NO_BRANCH, POLICY, SAFETY, SETTING, valuesOf } from '../../constants/declare.js';
 import type { Clock, Runtime } from '../../runtime/ports.js';
 
 const MiB = 1024 * 1024;

@@ -1,6 +1,6 @@
 // The times in a change log, whose writers' clocks may have stepped (docs/design/backup.md).
 
-import { timeLimits } from '../../limits/time.js';
+import { timeLimits } from '../../constants/time.js';
 import type { LogObject } from './names.js';
 
 /** The batches of a log object up to `to`. */

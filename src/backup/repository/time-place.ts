@@ -1,9 +1,9 @@
 // Finds a time in a change log whose clock has stepped.
 
 import type { ChangeBatch } from '../../../proto/gen/changes.js';
+import { timeLimits } from '../../constants/time.js';
 import { ConfigError } from '../../errors.js';
 import { placesOf } from '../../kv/time/lookup.js';
-import { timeLimits } from '../../limits/time.js';
 import { timeText } from '../time-text.js';
 import type { Slice } from './catalog.js';
 import { timesOf } from './log-times.js';

@@ -1,7 +1,7 @@
 // Reports keys that are stored under the name of a lock or election without being candidates (see queue/foreign-key.ts).
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
-import { explainForeignKey, isForeignKey } from '../../queue/foreign-key.js';
+import { explainForeignKey, isForeignKey } from '../../lock-queue/foreign-key.js';
 import { nameOf } from '../bytes.js';
 
 export type OnBlocked = (kv: KeyValue, explanation: string) => void;

@@ -10,9 +10,9 @@ import {
   type TxnRequestInit,
 } from '../../../proto/gen/rpc.js';
 import { clientErrors, RpcError } from '../../errors.js';
-import { type Admission, candidateKey, candidatePrefix, candidatesUnder } from '../../queue/candidate.js';
-import { createdAt, enter, foundBy, leave, write } from '../../queue/place.js';
-import { type QueueStore, takeTurn, type View } from '../../queue/turn.js';
+import { type Admission, candidateKey, candidatePrefix, candidatesUnder } from '../../lock-queue/candidate.js';
+import { createdAt, enter, foundBy, leave, write } from '../../lock-queue/place.js';
+import { type QueueStore, takeTurn, type View } from '../../lock-queue/turn.js';
 import { nameOf } from '../bytes.js';
 import type { Connection } from '../connection/connection.js';
 import type { ClientEnvironment } from '../connection/environment.js';

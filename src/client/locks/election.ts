@@ -3,10 +3,10 @@
 import { EventType, type KeyValue } from '../../../proto/gen/kv.js';
 import { KVService, type ResponseHeader } from '../../../proto/gen/rpc.js';
 import { clientErrors, errors } from '../../errors.js';
-import { candidatePrefix, exclusive, type Watched } from '../../queue/candidate.js';
-import { explainForeignKey } from '../../queue/foreign-key.js';
-import { type ObservedStore, observe, type Sighting } from '../../queue/observe.js';
-import { foundBy, write } from '../../queue/place.js';
+import { candidatePrefix, exclusive, type Watched } from '../../lock-queue/candidate.js';
+import { explainForeignKey } from '../../lock-queue/foreign-key.js';
+import { type ObservedStore, observe, type Sighting } from '../../lock-queue/observe.js';
+import { foundBy, write } from '../../lock-queue/place.js';
 import { signal as abortSignal, callback, checkOptions } from '../arguments.js';
 import { type Bytes, toBytes } from '../bytes.js';
 import { withCallerStack } from '../caller-stack.js';

@@ -1,6 +1,6 @@
 // Locks and semaphores. They admit candidates in order of arrival and provide fencing tokens.
 
-import { type Admission, exclusive, PERMITS_MAX, permits, shared } from '../../queue/candidate.js';
+import { type Admission, exclusive, PERMITS_MAX, permits, shared } from '../../lock-queue/candidate.js';
 import { check, type Fields, flag, type Kind } from '../arguments.js';
 import { type Bytes, toBytes } from '../bytes.js';
 import type { CallOptions } from '../connection/options.js';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { MiB } from '../../limits/units.js';
+import { MiB } from '../../constants/units.js';
 import { limits } from '../../limits.js';
 import { type Measure, VolumeReserve } from './volume-reserve.js';
 

@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, stat, statfs, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
-import { MiB } from '../../limits/units.js';
+import { MiB } from '../../constants/units.js';
 import { limits } from '../../limits.js';
 import { isFull } from '../../runtime/io-errors.js';
 import { SerialQueue } from '../../runtime/serial.js';

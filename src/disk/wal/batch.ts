@@ -1,6 +1,6 @@
 import { crc32 } from '../../checksum.js';
 // The on-disk format of a log batch. It lets recovery distinguish a complete batch, a batch torn by a power failure, a
-// batch that was damaged later, and stale bytes from an earlier use of the segment.
+// batch that was damaged later, and stale bytes from an earlier use of the log file.
 //
 // A batch starts at a sector boundary. Disks write each sector atomically, but in any order. So each sector ends with a
 // stamp that identifies its batch, and the bytes that the stamps displace are appended after the data.
@@ -36,13 +36,13 @@ export interface BatchHeader {
 export interface Batch extends BatchHeader {
   readonly checksum: number;
   readonly data: Buffer;
-  /** Bytes that the batch occupies in the segment. */
+  /** Bytes that the batch occupies in the log file. */
   readonly bytes: number;
 }
 
 const wordsOf = (dataBytes: number): number => (HEAD_BYTES + dataBytes + 3) >>> 2;
 
-/** Bytes that a batch with `dataBytes` of data occupies in a segment. */
+/** Bytes that a batch with `dataBytes` of data occupies in a log file. */
 export const bytesOf = (dataBytes: number): number => Math.ceil(wordsOf(dataBytes) / DATA_WORDS) * SECTOR_BYTES;
 
 const stampOf = (number: number, life: number): number => (Math.imul(number, 0x9e3779b1) ^ life) >>> 0;
@@ -111,19 +111,19 @@ function hasAllStamps(words: Uint32Array, value: number): boolean {
 }
 
 /** The batch header at offset `at`, or undefined if there is no valid one. */
-export function headAt(segment: Buffer, at: number): BatchHeader | undefined {
-  if (at + SECTOR_BYTES > segment.length) return undefined;
-  if (segment.readUInt32LE(at + 4) !== crc32(segment.subarray(at + HEAD_BEGINS, at + HEAD_BYTES))) return undefined;
+export function headAt(logFile: Buffer, at: number): BatchHeader | undefined {
+  if (at + SECTOR_BYTES > logFile.length) return undefined;
+  if (logFile.readUInt32LE(at + 4) !== crc32(logFile.subarray(at + HEAD_BEGINS, at + HEAD_BYTES))) return undefined;
   const head = {
-    number: segment.readDoubleLE(at + 8),
-    durable: segment.readDoubleLE(at + 16),
-    needed: segment.readDoubleLE(at + 24),
-    previous: segment.readUInt32LE(at + 32),
-    life: segment.readUInt32LE(at + 36),
+    number: logFile.readDoubleLE(at + 8),
+    durable: logFile.readDoubleLE(at + 16),
+    needed: logFile.readDoubleLE(at + 24),
+    previous: logFile.readUInt32LE(at + 32),
+    life: logFile.readUInt32LE(at + 36),
   };
   // User data cannot imitate a header, because the last word of a sector always holds the batch's stamp and never user
   // data.
-  const stamp = segment.readUInt32LE(at + SECTOR_BYTES - 4);
+  const stamp = logFile.readUInt32LE(at + SECTOR_BYTES - 4);
   return head.number > 0 && isStamp(stamp, stampOf(head.number, head.life)) ? head : undefined;
 }
 
@@ -133,30 +133,30 @@ export function headAt(segment: Buffer, at: number): BatchHeader | undefined {
  */
 export type Unreadable = 'none' | 'torn' | 'damaged';
 
-/** The batch at offset `at`, or the reason why it is unreadable. The batch's data shares the memory of `segment`. */
-export function batchAt(segment: Buffer, at: number): Batch | Unreadable {
-  const head = headAt(segment, at);
+/** The batch at offset `at`, or the reason why it is unreadable. The batch's data shares the memory of `logFile`. */
+export function batchAt(logFile: Buffer, at: number): Batch | Unreadable {
+  const head = headAt(logFile, at);
   if (head === undefined) return 'none';
-  const length = segment.readUInt32LE(at + 40);
+  const length = logFile.readUInt32LE(at + 40);
   const bytes = bytesOf(length);
-  if (at + bytes > segment.length) return 'damaged';
-  const words = wordsAt(segment, at, bytes);
+  if (at + bytes > logFile.length) return 'damaged';
+  const words = wordsAt(logFile, at, bytes);
   if (!hasAllStamps(words, stampOf(head.number, head.life))) return 'torn';
   unstamp(words, wordsOf(length));
   const end = at + HEAD_BYTES + length;
-  const checksum = segment.readUInt32LE(at);
-  if (checksum !== crc32(segment.subarray(at + 4, end))) return 'damaged';
-  return { ...head, checksum, data: segment.subarray(at + HEAD_BYTES, end), bytes };
+  const checksum = logFile.readUInt32LE(at);
+  if (checksum !== crc32(logFile.subarray(at + 4, end))) return 'damaged';
+  return { ...head, checksum, data: logFile.subarray(at + HEAD_BYTES, end), bytes };
 }
 
 /** Whether offset `at` holds a damaged header of batch `number`, whose predecessor has the checksum `previous`. */
-export function isDamagedHeader(segment: Buffer, at: number, number: number, previous: number): boolean {
-  if (at + SECTOR_BYTES > segment.length || headAt(segment, at) !== undefined) return false;
-  const life = segment.readUInt32LE(at + 36);
+export function isDamagedHeader(logFile: Buffer, at: number, number: number, previous: number): boolean {
+  if (at + SECTOR_BYTES > logFile.length || headAt(logFile, at) !== undefined) return false;
+  const life = logFile.readUInt32LE(at + 36);
   const signs = [
-    segment.readDoubleLE(at + 8) === number,
-    segment.readUInt32LE(at + 32) === previous,
-    isStamp(segment.readUInt32LE(at + SECTOR_BYTES - 4), stampOf(number, life)),
+    logFile.readDoubleLE(at + 8) === number,
+    logFile.readUInt32LE(at + 32) === previous,
+    isStamp(logFile.readUInt32LE(at + SECTOR_BYTES - 4), stampOf(number, life)),
   ];
   // Sectors are written atomically, so a header that was written and then damaged still matches at least two of these
   // signs.

@@ -3,7 +3,7 @@
 
 import type { WallRange } from '../../../proto/gen/users.js';
 import { WallReports } from '../../auth/token-clocks.js';
-import { timeLimits } from '../../limits/time.js';
+import { timeLimits } from '../../constants/time.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Clock, Runtime } from '../../runtime/ports.js';
 

@@ -2,8 +2,8 @@
 
 import type { TimeSample } from '../../../proto/gen/time.js';
 import { firstIndex } from '../../collections.js';
+import { timeLimits } from '../../constants/time.js';
 import { errors } from '../../errors.js';
-import { timeLimits } from '../../limits/time.js';
 
 /** The first sample that includes `revision`; undefined if it has not been recorded yet. */
 export const sampleOf = (samples: readonly TimeSample[], revision: number): TimeSample | undefined =>

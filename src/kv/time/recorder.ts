@@ -1,8 +1,8 @@
 // The system group's leader logs which revision the cluster has reached, once a second while that changes.
 
 import { RecordTime } from '../../../proto/gen/time.js';
+import { timeLimits } from '../../constants/time.js';
 import { features, isEnabled } from '../../features.js';
-import { timeLimits } from '../../limits/time.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';

@@ -27,9 +27,9 @@ import {
   responseOfDeletion,
 } from '../../mvcc/format/long-responses.js';
 import { type ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js';
+import { withWholeResponse } from '../compat/whole-response.js';
 import type { DiskStatus } from '../disk-policy.js';
 import { type GroupHandle, PeerMethod } from '../group-handle.js';
-import { withWholeResponse } from './whole-response.js';
 
 /**
  * Tags of SubmittedMany.outcomes, SubmitOutcome.applied, Submitted.delete_range and Submitted.txn. In a long message these

@@ -1,6 +1,7 @@
 // One other member: the Raft messages, requests and responses that this node exchanges with it.
 
 import type { BeatInit, Frame, PeerCall, PeerLineage, PeerTrace } from '../../../proto/gen/peer.js';
+import { timeLimits } from '../../constants/time.js';
 import {
   decodePeerError,
   type ErrorStatus,
@@ -9,7 +10,6 @@ import {
   type RpcError,
   statusOfError,
 } from '../../errors.js';
-import { timeLimits } from '../../limits/time.js';
 import { limits } from '../../limits.js';
 import { PassingMap } from '../../passing-map.js';
 import { type Message, MessageType, type NodeId } from '../../raft/raft-types.js';

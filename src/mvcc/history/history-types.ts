@@ -1,7 +1,7 @@
 // The two layouts in which a group stores the versions of its keys (docs/design/storage.md).
 //
-//    segments/    each change is appended once to a file; LevelDB has the keys and their small values
-//    records/     every change is a LevelDB record; only until the upgrade from release 0.1.0 is finished
+//    segments/          each change is appended once to a file; LevelDB has the keys and their small values
+//    compat/records/    every change is a LevelDB record; only until the upgrade from release 0.1.0 is finished
 //
 // Both identify a change by its position, so they show the same history, and one can be converted to the other.
 

@@ -4,10 +4,10 @@ import { limits } from '../../limits.js';
 import type { OrderedStore } from '../../runtime/ports.js';
 import { StateStore } from '../../storage/shared-state.js';
 import type { StateBatch, StateGeneration } from '../../storage/storage-types.js';
+import { RecordHistory } from '../compat/records/record-history.js';
 import { firstOf, unpinnedBatches } from '../format/feed.js';
 import { only, RECORD_LAYOUT_TAGS, SEGMENT_LAYOUT_TAGS } from '../format/state-records.js';
 import type { History, Maintenance } from './history-types.js';
-import { RecordHistory } from './records/record-history.js';
 import { SegmentHistory } from './segments/segment-history.js';
 import { SEGMENTS_KEY } from './segments/segment-list.js';
 

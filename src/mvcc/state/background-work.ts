@@ -5,7 +5,7 @@ import { InvariantViolation } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { Logger } from '../../runtime/ports.js';
 import { SerialQueue } from '../../runtime/serial.js';
-import { type ConversionHost, convert } from '../history/conversion.js';
+import { type ConversionHost, convert } from '../compat/conversion.js';
 import type { Maintenance } from '../history/history-types.js';
 import { type Layout, layoutOf, removeLeftovers } from '../history/open-history.js';
 import { damaged } from '../history/segments/segment.js';

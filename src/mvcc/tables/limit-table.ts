@@ -1,4 +1,4 @@
-// The limits configured for callers, stored in the system group's state. src/server/limits interprets and enforces
+// The limits configured for callers, stored in the system group's state. src/server/quotas interprets and enforces
 // them.
 
 import { type LimitChange, type NamedLimit, LimitTable as Record } from '../../../proto/gen/limits.js';

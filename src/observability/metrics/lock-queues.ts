@@ -4,9 +4,9 @@
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { asBuffer, fromName } from '../../bytes.js';
 import { limits } from '../../limits.js';
+import { PERMITS_MAX, permitsIn, shared } from '../../lock-queue/candidate.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { MayChange, MvccEvent } from '../../mvcc/state-machine-types.js';
-import { PERMITS_MAX, permitsIn, shared } from '../../queue/candidate.js';
 import type { Clock } from '../../runtime/ports.js';
 import type { Sources } from '../sources.js';
 import { BUCKETS, Distribution } from './distribution.js';

@@ -3,7 +3,7 @@
 import type { Principal } from '../../auth/permissions.js';
 import { Code, statusOfError } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
-import { FailedAfterWrite } from '../../kv/write-reads.js';
+import { FailedAfterWrite } from '../../kv/serve-write-reads.js';
 import type { RecordFile } from '../../runtime/ports.js';
 import { isAccessError } from '../access.js';
 import type { Caller } from '../caller.js';

@@ -3,7 +3,7 @@
 import { SessionGrantResponse } from '../../../proto/gen/hexkeep.js';
 import { LeaseGrantResponse, type TxnRequest, type TxnResponse } from '../../../proto/gen/rpc.js';
 import { type Codec, EMPTY } from '../../../proto/wire.js';
-import { FailedAfterWrite } from '../../kv/write-reads.js';
+import { FailedAfterWrite } from '../../kv/serve-write-reads.js';
 import { decodeDeletion, decodeTxn } from '../../mvcc/format/long-responses.js';
 import { LongMessage } from '../../rpc/handlers.js';
 import type { Deletion, Effects, Span } from './record.js';

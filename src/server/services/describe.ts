@@ -9,7 +9,7 @@ import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import { VERSION } from '../../version.js';
 import type { Api } from '../api.js';
 import { describeHistory } from '../incarnation-check.js';
-import { visibleRules } from '../limits/visibility.js';
+import { visibleRules } from '../quotas/visibility.js';
 
 export function createDescribeMethods({ interceptor, services }: Api): RpcMethod[] {
   const { router } = services;

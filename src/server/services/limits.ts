@@ -9,8 +9,8 @@ import { withCaller } from '../../mvcc/apply/authorization.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
-import { encodeLimit, hasQuota, LIMITED_VERBS } from '../limits/call-limits.js';
-import { limitsWrites } from '../limits/quotas.js';
+import { encodeLimit, hasQuota, LIMITED_VERBS } from '../quotas/call-limits.js';
+import { limitsWrites } from '../quotas/quotas.js';
 
 const NAME = /^[\w./-]{1,64}$/;
 const ADDRESS = /^(?:\d{1,3}(?:\.\d{1,3}){3}|[\da-f]*:[\da-f]*:[\da-f:.]*)$/i;

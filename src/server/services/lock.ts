@@ -3,7 +3,7 @@
 import { LockKind, LocksService } from '../../../proto/gen/hexkeep.js';
 import { LockResponse, LockService } from '../../../proto/gen/v3lock.js';
 import { createLockService, Locks } from '../../coordination/lock.js';
-import { type Admission, exclusive, permits, shared } from '../../queue/candidate.js';
+import { type Admission, exclusive, permits, shared } from '../../lock-queue/candidate.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
 import { callSignal } from '../streams.js';

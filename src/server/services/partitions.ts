@@ -9,7 +9,7 @@ import { currentKeyMove } from '../../placement/migration/key-move.js';
 import { confOf, queryStanding } from '../../placement/replicas/partition-status.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
-import { mayLocate } from '../limits/visibility.js';
+import { mayLocate } from '../quotas/visibility.js';
 import { RoutingEdits } from './routing-edits.js';
 
 export function createPartitionMethods(api: Api): RpcMethod[] {

@@ -9,7 +9,7 @@ import { listPlacements } from '../../placement/regions/placement-status.js';
 import { pinSequencer, sequencerStatus } from '../../placement/regions/sequencer-region.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
-import { visibleRules } from '../limits/visibility.js';
+import { visibleRules } from '../quotas/visibility.js';
 import { RoutingEdits } from './routing-edits.js';
 
 export function createPlacementMethods({ interceptor, answers, services }: Api): RpcMethod[] {

@@ -7,7 +7,7 @@ import { limits } from '../../limits.js';
 import { formatRule } from '../../placement/routing/routing-rules.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
-import { visibleRules } from '../limits/visibility.js';
+import { visibleRules } from '../quotas/visibility.js';
 import { RoutingEdits } from './routing-edits.js';
 
 /**

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { UpgradeService } from '../../../proto/gen/upgrade.js';
 import { SYSTEM_GROUP } from '../../../proto/slots.js';
-import { writeEarlierFormat } from '../../../src/data-directory/downgrade-data.js';
+import { writeEarlierFormat } from '../../../src/data-directory/compat/downgrade-data.js';
 import { identityFileIn } from '../../../src/data-directory/member-identity.js';
 import { NEWEST_CLUSTER_VERSION } from '../../../src/features.js';
 import { MemberTable } from '../../../src/mvcc/tables/member-table.js';

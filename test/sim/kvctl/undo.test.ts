@@ -10,7 +10,7 @@ import { RegionsScene } from '../../../jepsen-lite/sim/regions-scene.js';
 import { EventType, KeyValue } from '../../../proto/gen/kv.js';
 import { SnapshotBlock, SnapshotHead } from '../../../proto/gen/snapshot.js';
 import type { Client } from '../../../src/client/index.js';
-import type { KeyRange } from '../../../src/queue/candidate.js';
+import type { KeyRange } from '../../../src/lock-queue/candidate.js';
 
 const progress = { update: (): void => {} };
 let spool = new Spool();

@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { withLimits } from '../../../jepsen-lite/sim/tight-limits.js';
-import { writeEarlierFormat } from '../../../src/data-directory/downgrade-data.js';
+import { writeEarlierFormat } from '../../../src/data-directory/compat/downgrade-data.js';
 import { Scene } from '../backup/lost-quorum-scene.js';
 
 const LIMITS = { leaseCheckpointIntervalMs: 1_000, leaseCheckpointGraceMs: 100 };

@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import type { NodeConfig } from '../../../src/config.js';
-import { writeEarlierFormat } from '../../../src/data-directory/downgrade-data.js';
+import { writeEarlierFormat } from '../../../src/data-directory/compat/downgrade-data.js';
 import { hasCheckpoint } from '../../../src/mvcc/format/lease-checkpoints.js';
 
 /** These have the same home. */

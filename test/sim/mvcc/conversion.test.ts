@@ -11,7 +11,7 @@ import { restore } from '../../../src/backup/restore.js';
 import { SnapshotReader } from '../../../src/backup/snapshot-file.js';
 import type { Client } from '../../../src/client/index.js';
 import type { NodeConfig } from '../../../src/config.js';
-import { writeEarlierFormat } from '../../../src/data-directory/downgrade-data.js';
+import { writeEarlierFormat } from '../../../src/data-directory/compat/downgrade-data.js';
 import { formatOf, identityFileIn, readIdentity } from '../../../src/data-directory/member-identity.js';
 import { NEWEST_CLUSTER_VERSION as NEWEST } from '../../../src/features.js';
 import { hasLeftovers, layoutIn } from '../../../src/mvcc/history/open-history.js';

@@ -7,7 +7,7 @@ import { KVService, type RequestOpInit, TxnRequest } from '../../../proto/gen/rp
 import { cut } from '../../../src/backup/cluster-snapshot.js';
 import { limits } from '../../../src/limits.js';
 import { stateAt } from '../../../src/mvcc/state-transfer.js';
-import { Usage } from '../../../src/server/limits/usage.js';
+import { Usage } from '../../../src/server/quotas/usage.js';
 import { WatchClient } from '../../support/fakes/watch-client.js';
 
 const WAIT_MS = 60_000;

@@ -10,7 +10,7 @@ import { SimNode } from '../../../jepsen-lite/runtime/sim-node.js';
 import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
 import { EncryptedDisk } from '../../../src/disk/encryption/encrypted-disk.js';
 import { relocatedDisk } from '../../../src/disk/relocated-disk.js';
-import { completeRuntime, type OwnStore } from '../../../src/node/basic-runtime.js';
+import { completeRuntime, type OwnStore } from '../../../src/node/compat/basic-runtime.js';
 import { createRealRuntime } from '../../../src/node/real-runtime.js';
 import { blockCases, blockDamageCases } from './block-cases.js';
 import { diskCases, plainDiskCases } from './disk-cases.js';

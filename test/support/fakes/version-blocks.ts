@@ -1,10 +1,10 @@
-// Writes the version blocks of release 0.1.0, which later releases only read (src/mvcc/history/records/version-blocks.ts).
+// Writes the version blocks of release 0.1.0, which later releases only read (src/mvcc/compat/records/version-blocks.ts).
 
+import { historyRecordOf, historyRecords } from '../../../src/mvcc/compat/records/history-records.js';
+import { changeKey, decodeChangeRecord } from '../../../src/mvcc/compat/records/version-blocks.js';
 import type { Entry } from '../../../src/mvcc/format/feed.js';
 import { only, Tag } from '../../../src/mvcc/format/state-records.js';
 import type { StoredChange } from '../../../src/mvcc/history/history-types.js';
-import { historyRecordOf, historyRecords } from '../../../src/mvcc/history/records/history-records.js';
-import { changeKey, decodeChangeRecord } from '../../../src/mvcc/history/records/version-blocks.js';
 import type { GroupState } from '../../../src/storage/storage-types.js';
 
 const BLOCK_BYTES = 16 * 1024;

@@ -1,0 +1,40 @@
+// The cost of checking a batch of puts on a member without a replica.
+
+import { expect, it } from 'vitest';
+import { KeyValue } from '../../proto/gen/kv.js';
+import { RangeResponse, TxnRequest } from '../../proto/gen/rpc.js';
+import { numberedKey } from '../../test/support/fakes/request-shapes.js';
+import { MiB } from '../constants/units.js';
+import { realTimers } from '../runtime/real.js';
+import { ENCODED_READS, ReadSizes } from './limit-write-reads.js';
+import type { NodeServices } from './node-services.js';
+
+const PUTS = TxnRequest.decode(
+  TxnRequest.encode({ success: Array.from({ length: 128 }, (_, i) => ({ requestPut: { key: numberedKey(i) } })) }),
+);
+
+it.each([
+  { budgetMiB: 256, valueBytes: 10, fits: true, rounds: [] },
+  { budgetMiB: 128, valueBytes: 10, fits: true, rounds: [64] },
+  { budgetMiB: 64, valueBytes: 10, fits: true, rounds: [42, 42, 42] },
+  { budgetMiB: 64, valueBytes: MiB, fits: false, rounds: [42, 42] },
+])('128 puts over $valueBytes bytes with $budgetMiB MiB read $rounds keys at once', async (expected) => {
+  const kvs = [{ ...KeyValue.empty(), value: Buffer.alloc(expected.valueBytes) }];
+  const rounds: number[] = [];
+  let inFlight = 0;
+  const range = async () => {
+    if (inFlight++ === 0) rounds.push(0);
+    rounds[rounds.length - 1] = inFlight;
+    await new Promise(setImmediate);
+    inFlight--;
+    return { response: { ...RangeResponse.empty(), kvs } };
+  };
+  const services = {
+    router: { routes: { forRange: () => [{ isHere: false, store: {}, reader: { range } }] } },
+    config: { maxRequestBytes: 1.5 * MiB },
+    runtime: { timers: realTimers },
+  } as unknown as NodeServices;
+  const fits = await new ReadSizes(services, ENCODED_READS, expected.budgetMiB * MiB).fit(PUTS, { onCancel() {} });
+  expect(fits).toBe(expected.fits);
+  expect(rounds).toEqual(expected.rounds);
+});

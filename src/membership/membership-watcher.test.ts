@@ -1,0 +1,142 @@
+import { describe, expect, it } from 'vitest';
+import { Member } from '../../proto/gen/rpc.js';
+import { Scheduler } from '../../test/support/fakes/scheduler.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
+import type { PeerAddress, Transport } from '../multiraft/transport/transport.js';
+import { RoutingRecord } from '../mvcc/tables/routing-record.js';
+import { NO_CONF } from '../raft/conf-change.js';
+import type { Runtime } from '../runtime/ports.js';
+import { MembershipWatcher } from './membership-watcher.js';
+
+const CLUSTER = 0xc1n;
+const url = (n: number): string => `http://n${n}:2380`;
+
+function scene(initial: readonly PeerAddress[] = []) {
+  const member = (n: number, name = `n${n}`) => ({ ...Member.empty(), ID: BigInt(n), name, peerURLs: [url(n)] });
+  const table = {
+    members: new Map([member(1), member(2), member(4, '')].map((m) => [m.ID, m])),
+    leaving: new Set<bigint>(),
+    removed: new Set([3n]),
+    zones: new Map<bigint, string>(),
+    version: 1,
+  };
+  const routing = new RoutingRecord();
+  const store = { memberTable: table, confState: { ...NO_CONF, voters: [1n, 2n, 9n] }, routing };
+  const updates: PeerAddress[][] = [];
+  let removals = 0;
+  let changes = 0;
+  const following = new MembershipWatcher({
+    clusterId: CLUSTER,
+    self: 1n,
+    partitions: 4,
+    grows: false,
+    system: { store, leadership: { leader: 1n } } as unknown as GroupHandle,
+    transport: { update: (peers: PeerAddress[]) => void updates.push(peers) } as unknown as Transport,
+    runtime: new Scheduler().host().runtime as Runtime,
+    initial,
+    electionMs: 1_000,
+    onLeaving: () => {},
+    onChanged: () => void changes++,
+    onRemoved: () => void removals++,
+  });
+  const sendQuery = (query: object) =>
+    following.answer({
+      clusterId: 0n,
+      memberId: 0n,
+      peerUrls: [],
+      partitions: 0,
+      hasRoutingRules: false,
+      routingRules: [],
+      knowsGrowing: true,
+      join: undefined,
+      repair: undefined,
+      toMemberId: 0n,
+      ...query,
+    });
+  return { following, table, updates, sendQuery, removals: () => removals, changes: () => changes };
+}
+
+describe('a node that queries a member', () => {
+  it('gets its own ID and the member list', () => {
+    expect(scene().sendQuery({ peerUrls: [url(4)] })).toEqual({
+      clusterId: CLUSTER,
+      memberId: 4n,
+      partitions: 4,
+      grows: false,
+      members: [1, 2, 4].map((n) => ({ memberId: BigInt(n), peerUrls: [url(n)] })),
+    });
+    expect(scene().sendQuery({ peerUrls: [url(4)], partitions: 4 })).toMatchObject({ memberId: 4n });
+  });
+
+  it.each([
+    ['of another cluster', { clusterId: 5n, memberId: 4n }, 'cluster ID mismatch'],
+    ['that has not been added', { peerUrls: [url(5)] }, 'kvctl member add NAME --peer-urls=http://n5:2380'],
+    ['with only some of its URLs', { peerUrls: [url(4), url(5)] }, 'no member of the cluster has the peer URLs'],
+    ['with the URLs of the queried member', { peerUrls: [url(1)] }, 'no member of the cluster'],
+    [
+      'with other routing rules',
+      { peerUrls: [url(4)], hasRoutingRules: true, routingRules: ['cells/ +1'] },
+      'are none, not "cells/ +1": start this node without --routing-rules',
+    ],
+    [
+      'with a different number of partitions',
+      { peerUrls: [url(4)], partitions: 2 },
+      'start this node without --partitions 2',
+    ],
+    ['that ran before and has lost its data', { peerUrls: [url(2)] }, 'run "kvctl member remove 2" and add it again'],
+  ])('%s is refused', (_, query, why) => {
+    expect(scene().sendQuery(query).refused).toContain(why);
+  });
+
+  it('learns whether it has been removed', () => {
+    expect(scene().sendQuery({ clusterId: CLUSTER, memberId: 3n }).removed).toBe(true);
+    expect(scene().sendQuery({ clusterId: CLUSTER, memberId: 2n }).removed).toBe(false);
+  });
+});
+
+describe('a node that watches the member table', () => {
+  const first = [2, 3, 9, 8].map((n) => ({ id: BigInt(n), addresses: [`first${n}:1`] }));
+
+  it('uses the members and addresses in the table as its peers', () => {
+    const { following } = scene(first);
+    expect(following.peers()).toEqual([
+      { id: 2n, addresses: ['n2:2380'] },
+      // A voter that has not published itself keeps its initial address.
+      { id: 9n, addresses: ['first9:1'] },
+      { id: 4n, addresses: ['n4:2380'] },
+    ]);
+  });
+
+  it('detects when the table differs from its bootstrap flags', () => {
+    const founders = [1, 2, 4].map((n) => ({ id: BigInt(n), addresses: [`n${n}:2380`] }));
+    const same = scene(founders);
+    same.table.removed.clear();
+    same.following.follow();
+    expect(same.changes()).toBe(0);
+    for (const peers of [founders.slice(1), founders.map((p) => ({ ...p, addresses: ['x:1'] }))]) {
+      const { following, table, changes } = scene(peers);
+      table.removed.clear();
+      following.follow();
+      table.version++;
+      following.follow();
+      expect(changes()).toBe(1);
+    }
+    const one = scene(founders);
+    one.following.follow();
+    expect(one.changes()).toBe(1);
+  });
+
+  it('updates the transport when the table changes, and reports its own removal once', () => {
+    const { following, table, updates, removals } = scene();
+    following.follow();
+    following.follow();
+    expect(updates).toHaveLength(1);
+    table.version++;
+    table.removed.add(1n);
+    following.follow();
+    table.version++;
+    following.follow();
+    expect(updates).toHaveLength(3);
+    expect(removals()).toBe(1);
+  });
+});

@@ -1,0 +1,62 @@
+import { expect, it } from 'vitest';
+import { MemberChange } from '../../proto/gen/placement.js';
+import { ClusterVersionChange } from '../../proto/gen/upgrade.js';
+import { NEWEST_CLUSTER_VERSION as NEWEST } from '../features.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
+import { EARLIER_RELEASE, type Lineage } from '../multiraft/transport/lineage.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
+import { newIncarnation, VersionProposer } from './version-proposer.js';
+
+const RANDOM = 77n;
+const runtime = { random: { uint64: () => RANDOM, float: () => 0, below: () => 0 } };
+
+interface Scene {
+  readonly lineage?: Partial<Lineage>;
+  readonly stateVersion?: number;
+  readonly peer?: { up: boolean; clusterVersion: number };
+  readonly ready?: boolean;
+}
+
+it.each<[string, Scene, [version: number, incarnation: bigint][]]>([
+  ['a new cluster lacks a founder', {}, [[NEWEST, RANDOM]]],
+  ['a founder runs release 0.1.0', { peer: { up: true, clusterVersion: 5 } }, [[5, RANDOM]]],
+  ['another member leads', { ready: false }, []],
+  ['the cluster is being upgraded from version 4', { lineage: { legacy: true }, stateVersion: 4 }, []],
+  [
+    'the cluster is being upgraded from version 5',
+    { lineage: { incarnation: 9n, clusterVersion: 5 }, stateVersion: 5 },
+    [],
+  ],
+  ['a follower has lost the incarnation', { lineage: { incarnation: 9n, clusterVersion: 5 }, ready: false }, [[5, 9n]]],
+  ['the state has lost the version', { lineage: { incarnation: 9n, clusterVersion: 6 }, stateVersion: 5 }, [[6, 9n]]],
+])('the cluster version is proposed at most once when %s', async (_, scene, expected) => {
+  const { lineage, stateVersion = 0, peer = { up: false, clusterVersion: 0 }, ready = true } = scene;
+  const proposed: [number, bigint][] = [];
+  const system = {
+    store: { clusterVersion: stateVersion },
+    leadership: { ready, leader: ready ? 1n : 2n, term: 1 },
+    readIndex: async () => 0,
+    propose: async (kind: number, payload: Uint8Array) => {
+      if (kind === CommandKind.changeMember) proposed.push([5, MemberChange.decode(payload).incarnationId]);
+      else {
+        const { clusterVersion, incarnationId } = ClusterVersionChange.decode(payload);
+        proposed.push([clusterVersion, incarnationId]);
+      }
+      return {};
+    },
+  } as unknown as GroupHandle;
+  const proposer = new VersionProposer({
+    system,
+    runtime,
+    lineage: () => ({ ...EARLIER_RELEASE, legacy: false, ...lineage }),
+    peers: () => [peer],
+  });
+  proposer.propose();
+  proposer.propose();
+  await Promise.resolve();
+  expect(proposed).toEqual(expected);
+});
+
+it('a downgraded cluster gets its former incarnation back', () => {
+  expect(newIncarnation({ ...EARLIER_RELEASE, formerIncarnation: 8n }, runtime)).toBe(8n);
+});

@@ -1,0 +1,71 @@
+// Code that exists only for old releases is in compat/ folders, or has a tag (docs/design/structure.md).
+
+import { readdirSync, readFileSync } from 'node:fs';
+import { join, posix } from 'node:path';
+import { expect, it } from 'vitest';
+import { ROOT } from '../support/harness/paths.js';
+import { scan } from './scan.js';
+
+/** The only files outside a compat/ folder that may import from one. */
+const IMPORTERS = [
+  'cli/kvctl/commands/downgrade-data.ts',
+  'src/client/recipes/ownership/directory.ts',
+  'src/errors.ts',
+  'src/multiraft/remote/submit.ts',
+  'src/mvcc/history/open-history.ts',
+  'src/mvcc/state-machine.ts',
+  'src/mvcc/state/background-work.ts',
+  'src/node/create-services.ts',
+  'src/node/index.ts',
+  'src/node/node.ts',
+  'src/storage/shared-log.ts',
+];
+
+/** Files whose comments concern every upgrade or downgrade, or etcd's releases, and so name no version. */
+const ANY_RELEASE = [
+  'cli/changes/etcd-source.ts',
+  'cli/kvctl/commands/downgrade-data.ts',
+  'cli/kvctl/commands/upgrade.ts',
+  'src/backup/snapshot-file.ts',
+  'src/data-directory/compat/downgrade-data.ts',
+  'src/data-directory/member-identity.ts',
+  'src/features.ts',
+  'src/membership/version-proposer.ts',
+  'src/multiraft/transport/lineage.ts',
+  'src/mvcc/tables/member-table.ts',
+  'src/mvcc/tables/user-table.ts',
+];
+
+const sources = ['src', 'cli']
+  .flatMap((folder) =>
+    readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).map((name) =>
+      `${folder}/${name}`.replaceAll('\\', '/'),
+    ),
+  )
+  .filter((path) => path.endsWith('.ts') && !/\.test\.ts$|\/testing\//.test(path))
+  .sort()
+  .map((path) => ({ path, text: readFileSync(join(ROOT, path), 'utf8') }));
+
+const isCompat = (path: string): boolean => path.includes('/compat/');
+const commentsOf = (text: string): string =>
+  [...text.matchAll(/^\s*(?:\/\/|\/\*\*|\*)(.*)$/gm)].map(([, line]) => line).join(' ');
+
+it('only the listed files import from a compat/ folder', () => {
+  const importers = sources.filter(
+    ({ path, text }) =>
+      !isCompat(path) &&
+      text.includes('compat/') &&
+      scan(text).imports.some(({ specifier }) => isCompat(posix.join(posix.dirname(path), specifier))),
+  );
+  expect(importers.map(({ path }) => path)).toEqual(IMPORTERS);
+});
+
+it('a comment about an old release names its version', () => {
+  const vague = sources.filter(({ text }) => /(earlier|older|previous)\s+release/i.test(commentsOf(text)));
+  expect(vague.map(({ path }) => path)).toEqual(ANY_RELEASE);
+});
+
+it('a tag says that data, a peer or a program needs the code', () => {
+  const tags = sources.flatMap(({ text }) => text.match(/\[compat\b[^\]]*\]/g) ?? []);
+  expect(new Set(tags)).toEqual(new Set(['[compat:data]', '[compat:peer]', '[compat:program]']));
+});
