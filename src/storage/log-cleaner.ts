@@ -46,7 +46,7 @@ export class LogCleaner {
   isDue(): boolean {
     if (this.#work.length > 0) return true;
     if (this.isForced) return this.#planForced();
-    const { logFiles } = this.#log;
+    const { segments: logFiles } = this.#log;
     if (logFiles.length !== this.#logFiles) this.#release();
     if (logFiles.length < FILES_MIN || !this.#isWasteful()) return false;
     this.#release();
@@ -69,7 +69,7 @@ export class LogCleaner {
 
   /** Whether live data is less than half the size of the full log files. */
   #isWasteful(): boolean {
-    const { logFiles } = this.#log;
+    const { segments: logFiles } = this.#log;
     let bytes = 0;
     for (let i = 0; i < logFiles.length - 1; i++) bytes += (logFiles[i] as { bytes: number }).bytes;
     return bytes > 2 * this.#live.bytes;

@@ -67,7 +67,7 @@ function lastChecksumOf(bytes: Buffer): number | undefined {
 
 class FileLog implements DiskLog {
   readonly path: string;
-  readonly logFiles: UsedFile[];
+  readonly segments: UsedFile[];
   readonly #folder: LogFolder;
   readonly #life: number;
   /** Log files that hold no needed batches and can be reused. */

@@ -244,7 +244,7 @@ describe('a log in files', () => {
     const { log } = await open();
     while (log.segments.length < 7) await append(log, Buffer.alloc(3 * BATCH));
     const removals: (() => void)[] = [];
-    for (const { file } of (log as unknown as { logFiles: UsedFile[] }).segments) {
+    for (const { file } of (log as unknown as { segments: UsedFile[] }).segments) {
       const remove = file.remove.bind(file);
       vi.spyOn(file, 'remove').mockImplementation(() => remove().then(() => new Promise((go) => removals.push(go))));
     }
