@@ -280,7 +280,7 @@ class FileLog implements DiskLog {
 
   release(batch: number): void {
     this.#needed = Math.max(this.#needed, batch);
-    while (this.segments.length > 1 && (this.logFiles[1] as UsedFile).first <= this.#needed) {
+    while (this.segments.length > 1 && (this.segments[1] as UsedFile).first <= this.#needed) {
       this.#released.push(this.segments.shift() as UsedFile);
     }
   }
