@@ -255,7 +255,7 @@ export class FieldsPrinter extends Unsupported {
       line('RangeEnd', quotedBytes(rangeEnd));
     }
     if (response.version !== undefined) line('Version', quoted(response.version));
-    if (response.roles !== undefined) line('Roles', response.roles.map(quoted).join(' '));
+    if (response.roles !== undefined) write(`${['"Roles" :', ...response.roles.map(quoted)].join(' ')}\n`);
     if (response.enabled !== undefined) line('Enabled', response.enabled);
     if (response.authRevision !== undefined) line('AuthRevision', response.authRevision);
   }
