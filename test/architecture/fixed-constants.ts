@@ -45,11 +45,11 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
   'Only an offline tool or the code for an old release uses it.': [
     'backup/etcd/',
     'backup/offline/',
-    'data-directory/downgrade-data.ts',
+    'data-directory/compat/downgrade-data.ts',
     'disk/encryption/convert.ts',
-    'node/paged-files.ts',
+    'node/compat/paged-files.ts',
     'storage/compat/log-migration.ts',
-    'storage/record-checksums.ts',
+    'storage/compat/record-checksums.ts',
     'storage/shared-state.ts UPGRADE_BATCH_RECORDS',
   ],
   'It is part of a stored format, a protocol or the replicated state.': [

@@ -10,11 +10,11 @@ import { scan } from './scan.js';
 const IDENTITY_CODE = [
   'src/backup/standby/copier.ts',
   'src/client/connection/incarnation.ts',
+  'src/membership/automatic/candidate.ts',
+  'src/membership/automatic/channel.ts',
   'src/multiraft/transport/admission.ts',
   'src/multiraft/transport/lineage.ts',
   'src/mvcc/tables/member-table.ts',
-  'src/membership/automatic/candidate.ts',
-  'src/membership/automatic/channel.ts',
   'src/server/incarnation-check.ts',
 ];
 
