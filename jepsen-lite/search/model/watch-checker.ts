@@ -104,7 +104,8 @@ export class WatchChecker {
     const request = this.#creates.shift();
     if (request === undefined) return 'nobody has created it';
     const span = spanOf({ key: request.key.length > 0 ? request.key : EVERYTHING.key, rangeEnd: request.rangeEnd });
-    const isInvalid = span[0] >= span[1] || (request.watchId !== 0 && this.#watches.has(request.watchId));
+    const isTaken = request.watchId !== 0 && this.#watches.has(request.watchId);
+    const isInvalid = request.startRevision < 0 || span[0] >= span[1] || isTaken;
     if (canceled !== isInvalid) return `${show(request)} is ${isInvalid ? 'invalid' : 'valid'}`;
     if (canceled) return undefined;
     if (this.#watches.has(watchId) || watchId !== (request.watchId || watchId)) return 'it has the wrong ID';
