@@ -107,7 +107,8 @@ export class Generator {
 
   watch(): WatchCreateRequest {
     const dice = this.#dice;
-    const startRevision = dice.chance(0.5) ? this.#someRevision() : 0;
+    const drawn = dice.chance(0.5) ? this.#someRevision() : 0;
+    const startRevision = this.#profile.omitsNegativeStarts === true ? Math.max(0, drawn) : drawn;
     // Watches with the same range and options share their events.
     if (this.#recentWatch && dice.chance(0.4)) return { ...this.#recentWatch, startRevision };
     this.#recentWatch = {

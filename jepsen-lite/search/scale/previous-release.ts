@@ -23,6 +23,7 @@ export const PREVIOUS_COMMANDS: ReadonlySet<number> = new Set(
 export const withoutKnownBugs = (profile: Profile): Profile => ({
   ...profile,
   omitsProgressRequests: true,
+  omitsNegativeStarts: true,
   chances: { ...profile.chances, filter: 0, past: 0 },
 });
 
