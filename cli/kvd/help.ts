@@ -53,10 +53,11 @@ export function helpText(): string {
  * Returns the text of `--version`. It includes etcd's `etcd Version:` line, with the API version, for scripts that look
  * for it.
  */
-export function versionText(): string {
+/** Scripts take etcd's version from the first line, so that line comes first if kvd is installed as `etcd`. */
+export function versionText(replacesEtcd = false): string {
+  const [own, etcd] = [`kvd Version: ${VERSION}`, `etcd Version: ${ETCD_VERSION}`];
   return [
-    `kvd Version: ${VERSION}`,
-    `etcd Version: ${ETCD_VERSION}`,
+    ...(replacesEtcd ? [etcd, own] : [own, etcd]),
     `Node Version: ${process.version}`,
     `OS/Arch: ${process.platform}/${process.arch}`,
     `Newest Cluster Version: ${NEWEST_CLUSTER_VERSION}`,

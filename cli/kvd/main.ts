@@ -182,7 +182,7 @@ export async function main(args: readonly string[], env: NodeJS.ProcessEnv): Pro
       return OK;
     }
     if (request.kind === 'version') {
-      process.stdout.write(versionText());
+      process.stdout.write(versionText(isInstalledAsEtcd(process.argv[1])));
       return OK;
     }
     const settings = expandPaths(mergeSettings(flags, env, warn), env['HOME'], warn);

@@ -172,5 +172,6 @@ describe('help and version', () => {
 
   it("gives the version in etcd's form", () => {
     expect(versionText()).toMatch(/^kvd Version: \d+\.\d+\.\d+\netcd Version: 3\.6\.\d+\n/);
+    expect(versionText(true)).toMatch(/^etcd Version: 3\.6\.\d+\nkvd Version: \d+\.\d+\.\d+\n/);
   });
 });

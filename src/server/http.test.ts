@@ -41,6 +41,11 @@ async function request(
   return [response.status, String(response.body), response.headers['content-type']];
 }
 
+it('reports a size above 0 without any key, because etcdctl 3.6 divides by it', async () => {
+  const call = new FakeCaller(createMethods(createApi(node.services)));
+  expect(await call.unary('/etcdserverpb.Maintenance/Status')).toMatchObject({ dbSize: 1, dbSizeInUse: 1 });
+});
+
 it('reports history as in use, because a defragmentation does not free it', async () => {
   const call = new FakeCaller(createMethods(createApi(node.services)));
   for (let i = 0; i < 4; i++)

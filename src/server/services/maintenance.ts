@@ -158,7 +158,8 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
     }),
     interceptor.unary(MaintenanceService.status, async () => {
       const raft = await raftStatusOf(router.main);
-      const dbSize = countedBytes(router.groups);
+      // etcd never reports 0, and etcdctl divides by this size from 3.6 on.
+      const dbSize = Math.max(1, countedBytes(router.groups));
       const problems = activeAlarms(services).map(alarmText);
       return {
         header: answers.headerNow(),
