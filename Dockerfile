@@ -23,7 +23,7 @@ COPY --from=build /build/dist/src ./dist/src
 COPY --from=build /build/dist/ui ./dist/ui
 COPY --from=build /build/package.json /build/LICENSE ./
 RUN ln -s /opt/hexkeep/dist/cli/kvd.cjs /usr/local/bin/kvd \
-  && ln -s /opt/hexkeep/dist/cli/kvctl.js /usr/local/bin/kvctl
+  && ln -s /opt/hexkeep/dist/cli/kvctl.cjs /usr/local/bin/kvctl
 EXPOSE 2379 2380
 # On SIGTERM, kvd transfers its leaderships before it exits.
 STOPSIGNAL SIGTERM

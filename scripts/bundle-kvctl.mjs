@@ -26,7 +26,9 @@ const onlyCommon = {
     if (kind !== 'dynamic-import') return null;
     const isOtherCommand =
       /commands?$/.test(from) && !COMMON_COMMANDS.some((name) => specifier === `./commands/${name}.js`);
-    return isOtherCommand || to === 'revision-at' || specifier.endsWith('/client/index.js') ? UNUSED : null;
+    return isOtherCommand || ['revision-at', 'streamed-range'].includes(to) || specifier.endsWith('/client/index.js')
+      ? UNUSED
+      : null;
   },
   load: (id) => SOURCES[id] ?? null,
 };

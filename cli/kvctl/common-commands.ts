@@ -29,6 +29,7 @@ export function isCommon(args: readonly string[]): boolean {
     // `main` reports the error.
   }
   if (path === undefined) return true;
-  const needsClient = path === 'lease keep-alive' || (path === 'get' && args.some((word) => /^--at(=|$)/.test(word)));
+  const needsClient =
+    path === 'lease keep-alive' || (path === 'get' && args.some((word) => /^--(at|stream)(=|$)/.test(word)));
   return !needsClient && COMMON_COMMANDS.includes(path.split(' ')[0] ?? '');
 }

@@ -55,7 +55,11 @@ export const KV_COMMANDS: readonly CommandSpec[] = [
       'kvctl get jobs/ --prefix --keys-only --limit=10',
       "kvctl get greeting --at='10 minutes ago'",
     ],
-    flags: [new Flag('at', 'string', '', 'read the keys as they were at this time or revision'), ...GET_FLAGS],
+    flags: [
+      new Flag('at', 'string', '', 'read the keys as they were at this time or revision'),
+      switchFlag('stream', 'receive the range in chunks, which works for any size'),
+      ...GET_FLAGS,
+    ],
     load: async () => (await import('./commands/get.js')).get,
   },
   {

@@ -55,6 +55,7 @@ test.each([
   'txn',
   'get a -w json',
   'get a --at=1',
+  'get a --stream',
   'member list -w table',
   'lease list -w fields',
   'user list',
@@ -67,6 +68,15 @@ test('a large output reaches a pipe completely', async () => {
   const value = 'x'.repeat(1_000_000);
   await run('kvctl', [endpoints, 'put', 'large'], { stdin: value });
   expect((await run('kvctl', [endpoints, 'get', 'large', '--print-value-only'])).stdout).toHaveLength(value.length + 1);
+});
+
+test('get --stream prints what get prints, also for a range of many chunks', async () => {
+  for (const key of ['chunk/a', 'chunk/b', 'chunk/c', 'chunk/d', 'chunk/e'])
+    await resident.run([endpoints, 'put', key, key.repeat(100_000)]);
+  for (const flags of [[], ['-w', 'json'], ['--limit=3', '-w', 'fields'], ['--count-only'], ['--rev=999999']]) {
+    const get = [endpoints, 'get', 'chunk/', '--prefix', ...flags];
+    expect(await resident.run([...get, '--stream']), flags.join(' ')).toEqual(await resident.run(get));
+  }
 });
 
 test('region link reads its file in every encoding', async () => {

@@ -6,7 +6,7 @@ import { type GetOptions, getRequest } from '../operations.js';
 import { warn, write } from '../text.js';
 
 export const get: Run = async (context, args) => {
-  const options = context.options<GetOptions & { readonly at: string }>();
+  const options = context.options<GetOptions & { readonly at: string; readonly stream: boolean }>();
   let request = getRequest(args, options, warn);
   // An empty --at, as from an unset shell variable, must not read the present.
   if ([...context.commandLine.given.keys()].some(({ title }) => title === 'at')) {
@@ -16,8 +16,12 @@ export const get: Run = async (context, args) => {
     request = { ...request, revision: 'revision' in point ? point.revision : await revisionAt(context, point.timeMs) };
   }
   if (options.maxStaleness < 0) refuse('--max-staleness must not be negative');
+  if (options.stream && options.maxStaleness > 0)
+    refuse('--stream and --max-staleness are mutually exclusive: give one');
   const metadata = stalenessMetadata({ maxStalenessMs: Math.floor(options.maxStaleness) });
-  const response = await context.ask(KVService.range, request, 'read', { metadata });
+  const response = options.stream
+    ? await (await import('../streamed-range.js')).streamedRange(context, request)
+    : await context.ask(KVService.range, request, 'read', { metadata });
   const printer = await context.printer();
   if (options.printValueOnly) {
     const { SimplePrinter } = await import('../printers/simple.js');
