@@ -23,11 +23,10 @@ export class Holders<T> {
     for (const holder of this.#waiting.keys()) this.release(holder);
   }
 
-  /** Calls `fn` in the call that releases the last present holder, or now if there is none. */
+  /** Calls `fn` in the call that releases the last holder, also one that is added later, or now if there is none. */
   whenNone(fn: () => void): void {
-    let left = this.#waiting.size;
-    if (left === 0) fn();
-    else for (const holder of this.#waiting.keys()) this.#onRelease(holder, () => --left === 0 && fn());
+    for (const holder of this.#waiting.keys()) return this.#onRelease(holder, () => this.whenNone(fn));
+    fn();
   }
 
   /** Adds a holder, and returns the function that releases it. */

@@ -173,6 +173,20 @@ describe('the state of a group', () => {
     expect(view.getLatest(b('a'))).toBeUndefined();
   });
 
+  it('keeps a replaced generation for a view that its holder opens afterwards', async () => {
+    const m = await new Machine().open();
+    await m.put({ a: '1' }, 1);
+    const old = m.state.hold();
+    await m.run(m.state.replace().finish({ index: 5, term: 1 }));
+    const view = old.snapshot();
+    old.release();
+    await m.run(m.state.compact());
+    expect(view.getLatest(b('a'))).toBeDefined();
+    await view.close();
+    await m.run(m.state.compact());
+    expect(view.getLatest(b('a'))).toBeUndefined();
+  });
+
   it('stays replaced, even if a sync was in flight during the replacement', async () => {
     for (let seed = 1; seed <= 20; seed++) {
       const m = await new Machine(seed).open();

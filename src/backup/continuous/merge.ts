@@ -35,7 +35,7 @@ export function mergeGroups({ log }: Catalog, isUsable: (key: string) => boolean
   return groups.map(({ slices }) => slices).filter(({ length }) => length > 1);
 }
 
-/** Writes the merged log object. The small ones are removed a round later, so that no listing misses both. */
+/** Writes the merged log object. The small ones are removed by a later pass, so that no listing misses both. */
 export function merge(
   repository: Repository,
   history: string,

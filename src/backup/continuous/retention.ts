@@ -1,7 +1,8 @@
 // Keeps the target small: removes the objects that have been merged or have expired, and merges small log objects.
 
 import { limits } from '../../limits.js';
-import { type Catalog, expired } from '../repository/catalog.js';
+import { sleep } from '../../runtime/sleep.js';
+import { type Catalog, expired, type Slice } from '../repository/catalog.js';
 import type { HistoryOptions } from './full-schedule.js';
 import { merge, mergeGroups } from './merge.js';
 import { backupLimits } from './settings.js';
@@ -13,6 +14,8 @@ export class Retention {
   readonly #signal: AbortSignal;
   #pass: Promise<void> | undefined;
   #nextSweepMs = 0;
+  /** Until this time, the objects that the last pass has merged must stay. */
+  #keptUntilMs = 0;
 
   /** `signal` ends the pass in progress. */
   constructor(options: HistoryOptions, timeline: Timeline, signal: AbortSignal) {
@@ -36,15 +39,16 @@ export class Retention {
   }
 
   async #run(catalog: Catalog, logTimeMs: number): Promise<void> {
-    const { repository, history, runtime, stats, retentionMs = backupLimits.retentionMsDefault } = this.#options;
+    const { runtime, stats, retentionMs = backupLimits.retentionMsDefault } = this.#options;
     const merged = new Set(catalog.merged.map(({ key }) => key));
     const old = (retentionMs === 0 ? [] : expired(catalog, retentionMs)).map(({ key }) => key);
+    const keptMs = this.#keptUntilMs - runtime.clock.monotonicMs();
+    if (keptMs > 0) await sleep(runtime.timers, keptMs, this.#signal);
+    this.#signal.throwIfAborted();
     const unremoved = await this.#remove(merged, old);
     const gone = new Set(old);
     const groups = mergeGroups(catalog, (key) => !gone.has(key) && !this.#timeline.isDamaged(key));
-    const unmerged = await this.#step(groups, 1, (group) =>
-      merge(repository, history, group, this.#signal).catch((error: unknown) => this.#timeline.noteDamage(error)),
-    );
+    const unmerged = await this.#step(groups, 1, (group) => this.#merge(group));
     stats.backlogObjects = unmerged.reduce((sum, { length }) => sum + length, unremoved);
     if (stats.backlogObjects > 0) {
       runtime.logger.warn(
@@ -53,6 +57,18 @@ export class Retention {
       );
     }
     await this.#sweep(logTimeMs);
+  }
+
+  async #merge(group: readonly Slice[]): Promise<void> {
+    const { repository, history, runtime } = this.#options;
+    try {
+      await merge(repository, history, group, this.#signal);
+    } catch (error) {
+      this.#timeline.noteDamage(error);
+    } finally {
+      // A write that has failed may still have taken effect.
+      this.#keptUntilMs = runtime.clock.monotonicMs() + backupLimits.mergedKeptMs;
+    }
   }
 
   /**

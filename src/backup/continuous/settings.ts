@@ -16,6 +16,8 @@ export const backupLimits = valuesOf({
   heartbeatMs: fixed(10_000, CONTRACT),
   /** The interval of merging, retention, and the checks for another writer and for a due full snapshot. */
   roundMs: fixed(30_000, POLICY),
+  /** Small log objects stay at least this long after their merge, so that a listing in progress does not miss both. */
+  mergedKeptMs: fixed(15_000, SAFETY),
   mergedBytesMax: fixed(256 * MiB, POLICY),
   /** An upload that has not finished after this time was left by a crashed writer. */
   unfinishedMsMax: fixed(24 * HOUR_MS, SAFETY),

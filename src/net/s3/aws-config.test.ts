@@ -64,6 +64,15 @@ describe('the AWS configuration', () => {
     expect(await readAwsConfig({ HOME, ...env })).toMatchObject(expected);
   });
 
+  it('may have comments in Latin-1, as in release 0.2.0', async () => {
+    const path = join(HOME, 'latin1');
+    writeFileSync(path, '# Zürich\n[default]\nregion = eu-central-2\n-----BEGIN CERTIFICATE-----\n', 'latin1');
+    expect(await readAwsConfig({ HOME, AWS_CONFIG_FILE: path, AWS_CA_BUNDLE: path })).toMatchObject({
+      region: 'eu-central-2',
+      ca: expect.stringContaining('BEGIN CERTIFICATE'),
+    });
+  });
+
   it.each([
     [{ AWS_PROFILE: 'broken' }, 'max_attempts in the AWS profile broken: write a whole number'],
     [{ AWS_MAX_ATTEMPTS: '0' }, 'AWS_MAX_ATTEMPTS: write a whole number, 1 or more'],

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { ConfigError } from '../../errors.js';
 import { isMissing } from '../../runtime/io-errors.js';
 import { readUserFileAsync } from '../../runtime/user-file.js';
+import { decodeTextFile } from '../../text-file.js';
 import type { Environment } from '../../x509/system-store.js';
 
 export interface AwsConfig {
@@ -28,7 +29,7 @@ function parseSections(text: string): Sections {
   const sections: Sections = new Map();
   let section: Record<string, string> = {};
   let parent: { readonly name: string; readonly indent: number } | undefined;
-  for (const line of text.split(/\r?\n/)) {
+  for (const line of text.split(/\r\n?|\n/)) {
     const content = line.replace(/(^|\s)[#;].*/, '').trim();
     const [, title] = /^\[(.*)\]$/.exec(content) ?? [];
     if (title !== undefined) {
@@ -60,13 +61,14 @@ async function readSections(env: Environment, variable: string, fallback: string
   const file = await readUserFileAsync(variable, path).catch((error: unknown) => {
     if (!isMissing(error) && env[variable]) throw error;
   });
-  return parseSections(file?.text() ?? '');
+  // Other tools own these files, so a comment in another encoding must not stop a member.
+  return parseSections(file === undefined ? '' : decodeTextFile(file.bytes));
 }
 
 async function readCa([value, name]: Setting, env: Environment): Promise<string | undefined> {
   if (value === '') return undefined;
   const file = await readUserFileAsync(name, inHome(value, env));
-  const text = file.text();
+  const text = decodeTextFile(file.bytes);
   return text.includes('BEGIN CERTIFICATE') ? text : file.fail('it has no certificate in PEM');
 }
 
