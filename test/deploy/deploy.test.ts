@@ -1,6 +1,6 @@
 // Tests the container files without a container engine: parses them as the engine would, and builds the image's files.
 
-import { execFile } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { promisify } from 'node:util';
@@ -180,6 +180,18 @@ describe('deploy/hexkeep.service', () => {
   it('waits for the notification that a child process of kvd sends', () => {
     const lines = read('deploy/hexkeep.service').split('\n');
     expect(lines).toEqual(expect.arrayContaining(['Type=notify', 'NotifyAccess=all', 'TimeoutStartSec=infinity']));
+  });
+
+  it("never reaches systemd's default limit of five starts in ten seconds", () => {
+    const [, pauseSeconds] = /^RestartSec=(\d+)$/m.exec(read('deploy/hexkeep.service')) ?? [];
+    expect(5 * Number(pauseSeconds)).toBeGreaterThanOrEqual(10);
+  });
+
+  it('may be masked while the Debian package is upgraded', () => {
+    const commands = 'getent() { :; }; systemctl() { [ "$1" = daemon-reload ]; }';
+    const script = read('scripts/release/linux/postinst.sh').replace('/run/systemd/system', '/');
+    const output = execFileSync('sh', ['-c', `${commands}\n${script}`, 'postinst', 'configure', '0.3.0']);
+    expect(String(output)).toContain('the service was not restarted');
   });
 });
 

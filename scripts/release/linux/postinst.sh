@@ -17,4 +17,5 @@ fi
 [ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload
 # The files of a running member have been replaced. It is ready only once it has a quorum, so this does not wait.
-if [ -n "$2" ]; then systemctl try-restart --no-block hexkeep.service; fi
+# systemctl refuses a masked unit, which must not leave the package half configured.
+if [ -n "$2" ]; then systemctl try-restart --no-block hexkeep.service || echo "hexkeep: the service was not restarted"; fi
