@@ -19,6 +19,7 @@ import { ElectionService } from '../../proto/gen/v3election.js';
 import { LockService } from '../../proto/gen/v3lock.js';
 import type { MethodDescriptor } from '../../proto/wire.js';
 import { CallError, type Caller } from '../support/harness/rpc.js';
+import { numbered, withOwnRevisions } from './first-revisions.js';
 import { ETCD_MINOR } from './releases.js';
 import { type Session, type Step, since } from './session.js';
 
@@ -46,7 +47,7 @@ export const call = <Req, ReqInit, Res, ResInit>(
   name,
   run: (session) => {
     const message = typeof request === 'function' ? (request as (s: Session) => ReqInit)(session) : request;
-    return outcome(caller(session, member).unary(method, message));
+    return outcome(caller(session, member).unary(method, withOwnRevisions(session, message)));
   },
 });
 
@@ -59,7 +60,9 @@ const all = { key: b('\0'), rangeEnd: b('\0') };
 const letters = { key: b('a'), rangeEnd: b('f') };
 
 const ranges: readonly Step[] = [
-  ...['a 1', 'b 2', 'c 3', 'd 4', 'e 5', 'a 6', 'c 0', 'a 3'].map((kv) => put(...(kv.split(' ') as [string, string]))),
+  ...['a 1', 'b 2', 'c 3', 'd 4', 'e 5', 'a 6', 'c 0', 'a 3'].map((kv, i) =>
+    numbered(2 + i, put(...(kv.split(' ') as [string, string]))),
+  ),
   range('everything', all),
   range('from a key', { key: b('c'), rangeEnd: b('\0') }),
   range('end before start', { key: b('c'), rangeEnd: b('a') }),
@@ -111,7 +114,7 @@ const ranges: readonly Step[] = [
 
 const writes: readonly Step[] = [
   call('put: no key', KVService.put, { value }),
-  call('put: no value', KVService.put, { key: b('novalue') }),
+  numbered(10, call('put: no value', KVService.put, { key: b('novalue') })),
   call('put: previous', KVService.put, { key: b('a'), value, prevKv: true }),
   call('put: value given and ignored', KVService.put, { key: b('a'), value, ignoreValue: true }),
   call('put: lease given and ignored', KVService.put, { key: b('a'), value, lease: 5n, ignoreLease: true }),
