@@ -88,6 +88,7 @@ const TLS_EXPLANATIONS: readonly (readonly [RegExp, (names: TlsNames, detail: st
     /alert (?:bad certificate|certificate required|handshake failure|certificate unknown|certificate revoked)/,
     ({ own }) => `it requires a valid client certificate: pass one with ${own}`,
   ],
+  [/alert no application protocol/, () => 'it serves another protocol: check the port, which may be a peer port'],
   [/alert protocol version|unsupported protocol/, () => 'it supports none of the offered TLS versions'],
   [
     /wrong version number|packet length too long/,

@@ -2,7 +2,10 @@
 // Needs: openssl
 
 import { execFileSync } from 'node:child_process';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { once } from 'node:events';
+import type { AddressInfo } from 'node:net';
+import { createServer } from 'node:tls';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Client, type TlsOptions } from '../../src/client/index.js';
 import type { TlsConfig } from '../../src/config.js';
 import type { Logger } from '../../src/runtime/ports.js';
@@ -70,6 +73,17 @@ describe('problems with the server are explained', () => {
     const secure = await open(authority.issue('server'));
     const { stderr } = await run('kvctl', [`--endpoints=http://${secure}`, '--command-timeout=500ms', 'get', 'k']);
     expect(stderr).toMatch(/this port is encrypted: write https:\/\/ before the address/);
+  });
+
+  it('a port that serves another protocol, as a peer port does', async () => {
+    const { cert, key } = authority.issue('server');
+    const server = createServer({ cert, key, ALPNProtocols: ['other'] }).listen(0, '127.0.0.1');
+    onTestFinished(() => void server.close());
+    await once(server, 'listening');
+    const endpoint = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const flags = [`--endpoints=${endpoint}`, `--cacert=${authority.caFile}`, '--command-timeout=500ms'];
+    const { stderr } = await run('kvctl', [...flags, 'get', 'k']);
+    expect(stderr).toContain('it serves another protocol: check the port, which may be a peer port');
   });
 });
 
