@@ -17,7 +17,8 @@ it('builds before `npm start` only if the build is missing, has failed, or is ol
   const folder = temporaryFolder('first-run');
   const at = (path: string): string => join(folder, path);
   for (const path of ['node_modules/typescript', 'src']) mkdirSync(at(path), { recursive: true });
-  cpSync(join(ROOT, 'scripts', 'prepare.mjs'), at('scripts/prepare.mjs'));
+  cpSync(join(ROOT, 'scripts'), at('scripts'), { recursive: true });
+  writeFileSync(at('package-lock.json'), JSON.stringify({ packages: {} }));
   const build = 'mkdir -p dist && touch built && test ! -e broken && if test -e b.ts; then mv b.ts src; fi';
   writeFileSync(at('package.json'), JSON.stringify({ scripts: { build } }));
   writeFileSync(at('src/a.ts'), 'one');
