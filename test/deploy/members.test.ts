@@ -179,6 +179,6 @@ describe('deploy/kvd.yml with the credential of deploy/hexkeep.service', { timeo
     const [, fallback = ''] = /^SetCredential=join-token:(.+)$/m.exec(unit) ?? [];
     expect(fallback).not.toBe('');
     const started = output(process.execPath, [KVD, ...configure(0, fallback)], { timeout: START_MS });
-    await expect(started).rejects.toThrow(/--join-token-file: .*openssl rand/);
+    await expect(started).rejects.toThrow(/--join-token-file \S+: .*openssl rand/);
   });
 });
