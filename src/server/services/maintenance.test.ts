@@ -45,7 +45,7 @@ it('defragments a partition that is no longer in use, if it has segments', async
   const node = await FakeNode.create();
   const defragmented: string[] = [];
   const groupOf = (layout: string): unknown => ({
-    store: { layout, defragment: async () => void defragmented.push(layout) },
+    store: { hasOwnFiles: layout === 'segments', defragment: async () => void defragmented.push(layout) },
   });
   vi.spyOn(node.store, 'defragment').mockResolvedValue();
   const call = new FakeCaller(createMethods(createApi(node.services)));
