@@ -5,6 +5,7 @@
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { freePorts } from '../../src/net/free-ports.js';
+import { OUTPUT_ENV } from '../kvctl/reference.js';
 import { type Outcome, run, type Tool } from '../kvctl/run.js';
 import { Cluster } from '../support/harness/cluster.js';
 import { type Kind, Member } from '../support/harness/member.js';
@@ -83,7 +84,7 @@ class Script {
   async #ctl(line: string, endpoint?: string): Promise<Outcome> {
     const endpoints = endpoint ?? this.#cluster.endpoints.join(',');
     const outcome = await run(this.#tool, [`--endpoints=${endpoints}`, ...line.split(' ')], {
-      env: { ETCDCTL_API: '3' },
+      env: { ETCDCTL_API: '3', ...OUTPUT_ENV },
     });
     for (const [, id] of outcome.stdout.matchAll(/Member +([0-9a-f]+) added/g))
       if (id !== undefined) this.#names.set(id, '<n4>');
