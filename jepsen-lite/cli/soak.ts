@@ -1,6 +1,7 @@
 import { appendFile } from 'node:fs/promises';
 import Table from 'cli-table3';
 import type { Command } from 'commander';
+import { MiB } from '../../src/constants/units.js';
 import { QUARTER_SAMPLES_MIN } from '../real/soak/flatness.js';
 import type { Judged } from '../real/soak/resources.js';
 import { type SoakRound, soak } from '../real/soak/soak.js';
@@ -26,7 +27,7 @@ export function addSoak(program: Command): void {
     .command('soak')
     .summary('test one real cluster for hours, with every feature enabled')
     .description(
-      'Starts three kvd processes with TLS, authentication, encryption, partitions and a continuous backup, and runs rounds\nof workloads and faults on them. Every round must be free of anomalies, restores must equal the recorded states, and\nmemory, open files and disk use must be flat in the second half. It stops at the first failure.',
+      'Starts three kvd processes with TLS, authentication, encryption, partitions and a continuous backup, and runs rounds\nof workloads and faults on them. They hold more data than their caches. Every round must be free of anomalies,\nrepairs and unexplained elections, restores must equal the recorded states, and memory, open files and disk use must\nbe flat in the second half. It stops at the first failure.',
     )
     .option('--minutes <number>', 'start no round after this time', whole(1), 120)
     .option('--round-seconds <number>', 'how long faults are injected in a round', whole(1), 60)
@@ -92,10 +93,12 @@ async function run(flags: SoakFlags): Promise<boolean> {
   return totals.isValid && growing.length === 0;
 }
 
-function roundText({ number, atMs, result, restored, resources }: SoakRound): string {
+function roundText({ number, atMs, result, elections, sizes, restored, resources }: SoakRound): string {
   const names = result.workloads.map(({ name }) => name).join(', ');
   const lines = [
     `round ${number} at ${duration(atMs)} (${names}): ${outcomeText(outcomes(result))}; ${counted(result.faults.length, 'fault')}`,
+    `new leaders: ${elections.transfers} by transfer, ${elections.afterFaults} after faults, ${elections.unexplained.length} unexplained`,
+    `${Math.round(sizes.valueBytes / MiB)} MiB of values; a member's caches hold ${Math.round(sizes.cacheBytes / MiB)} MiB`,
     Object.entries(resources)
       .map((entry) => entry.join(' '))
       .join(', '),
@@ -104,10 +107,12 @@ function roundText({ number, atMs, result, restored, resources }: SoakRound): st
   return lines.filter((line) => line !== '').join('\n  ');
 }
 
-const sampleOf = ({ number, atMs, result, restored, resources }: SoakRound): object => ({
+const sampleOf = ({ number, atMs, result, elections, sizes, restored, resources }: SoakRound): object => ({
   round: number,
   seconds: Math.round(atMs / 1_000),
   resources,
+  ...sizes,
+  elections,
   ownMemoryMiB: Math.round(process.memoryUsage.rss() / 2 ** 20),
   restored,
   faults: result.faults.map(({ kind, what }) => `${kind} ${what}`),

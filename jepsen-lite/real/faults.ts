@@ -3,7 +3,16 @@
 import type { FaultKind } from '../nemesis/types.js';
 
 /** The capability that a fault requires of the target. */
-export type Need = 'processes' | 'network' | 'delays' | 'doors' | 'disks' | 'machines' | 'partitions' | 'nothing';
+export type Need =
+  | 'processes'
+  | 'network'
+  | 'delays'
+  | 'links'
+  | 'doors'
+  | 'disks'
+  | 'machines'
+  | 'partitions'
+  | 'nothing';
 
 interface RealFault {
   readonly what: string;
@@ -37,6 +46,11 @@ export const REAL_FAULTS = {
   bridge: kind('bridge', 'network', 3, [1_000, 6_000], 'two halves that see each other only through one node'),
   oneWay: kind('oneWay', 'network', 4, [500, 5_000], 'traffic of one node is dropped in one direction'),
   delay: kind('delay', 'delays', 4, [500, 5_000], 'messages of one node are delayed'),
+  repeatedResets: kind('repeatedResets', 'links', 5, [1_000, 6_000], 'connections of one node are reset repeatedly'),
+  narrowLinks: kind('narrowLinks', 'links', 5, [1_000, 8_000], 'links of one node carry only 0.5 to 4 MB/s'),
+  stalls: kind('stalls', 'network', 5, [1_000, 8_000], 'links of one node repeatedly stall for up to 2.5 s'),
+  cutLink: kind('cutLink', 'network', 5, [1_000, 12_000], 'two nodes cannot reach each other, but reach all others'),
+  oneSidedDials: kind('oneSidedDials', 'links', 5, [1_000, 6_000], 'a link is reset, and only one side can dial'),
   clientsCut: kind('clientsCut', 'doors', 4, [500, 5_000], 'some clients cannot reach some nodes'),
   slowDisk: kind('slowDisk', 'disks', 4, [500, 5_000], 'syncs of one disk are slow'),
   failSync: kind('failSync', 'disks', 3, [300, 3_000], 'syncs of one disk fail; the node may exit'),
@@ -85,6 +99,21 @@ export const REAL_FAULTS = {
 export type RealFaultKind = keyof typeof REAL_FAULTS;
 
 export const REAL_FAULT_KINDS = Object.keys(REAL_FAULTS) as readonly RealFaultKind[];
+
+/**
+ * The faults that must cause no election among three or more members, although leadership may be transferred. One-sided
+ * dialing is not among them, because the first refused dial cannot be told from a crash.
+ */
+export const CALM_FAULTS: readonly RealFaultKind[] = [
+  'repeatedResets',
+  'narrowLinks',
+  'cutLink',
+  'clientsCut',
+  'moveLeader',
+  'compact',
+  'moveSlots',
+  'reroute',
+];
 
 /** One fault of a schedule. */
 export interface PlannedFault {

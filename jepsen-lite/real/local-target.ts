@@ -5,7 +5,8 @@ import type { ClientEnvironment } from '../../src/client/index.js';
 import { RealCluster } from './cluster.js';
 import { diskShim, ShimDisk } from './disk/shim.js';
 import type { NodeDisk } from './disk/types.js';
-import { namespacesAvailable } from './network/namespaces.js';
+import { NamespaceNetwork, namespacesAvailable } from './network/namespaces.js';
+import { PeerLinks } from './network/peer-links.js';
 import type { NetworkKind } from './network/types.js';
 import type { Disks, Target } from './target.js';
 
@@ -51,6 +52,8 @@ export async function localTarget(options: LocalOptions): Promise<LocalTarget> {
     onEnded: (name, how, lastLines) => endedListener(name, how, lastLines),
   });
   if (!cluster.network.faults.canDelay) limits.push('no message delays: they need --network proxies');
+  const links = await linksOf(cluster);
+  if (typeof links === 'string') limits.push(`no resets, narrow links or one-sided dials: ${links}`);
   const { doors } = cluster.network;
   const { security } = cluster;
   return {
@@ -66,6 +69,7 @@ export async function localTarget(options: LocalOptions): Promise<LocalTarget> {
       return cluster.pids;
     },
     network: cluster.network.faults,
+    ...(typeof links !== 'string' && { links }),
     doors,
     machines: {
       peerUrl: async (name) => `${cluster.scheme}://${await cluster.peerAddress(name)}`,
@@ -105,6 +109,14 @@ function describe({ nodes, partitions, grows, secure }: LocalOptions, network: N
   const parts =
     grows === true ? ` that begin with one partition` : partitions > 1 ? ` with ${partitions} partitions` : '';
   return `${nodes} processes${parts}${secure === true ? ', TLS, users and encrypted disks' : ''}, ${where}`;
+}
+
+/** Resolves to the reason if the network cannot have such faults. */
+async function linksOf({ network, names: [first = ''] }: RealCluster): Promise<PeerLinks | string> {
+  if (!(network instanceof NamespaceNetwork)) return 'they need network namespaces';
+  const links = new PeerLinks(network);
+  const possible = await links.available(first);
+  return possible.ok ? links : possible.why;
 }
 
 function disksOf(cluster: RealCluster): Disks {

@@ -10,6 +10,7 @@ import type { PlannedFault, RealFaultKind } from './faults.js';
 import { isMembershipFault, type Membership, type MembershipFault } from './membership.js';
 import type { Release } from './network/faults.js';
 import type { Observer } from './observer.js';
+import { isPartialFault, PartialFaults, type PartialKind } from './partial.js';
 import type { Target } from './target.js';
 import { becomes, sleep } from './wait.js';
 
@@ -50,6 +51,7 @@ export class Nemesis {
   readonly bands: FaultBand[] = [];
   readonly #options: NemesisOptions;
   readonly #target: Target;
+  readonly #partial: PartialFaults;
   readonly #open = new Set<Open>();
   /** Nodes whose disk is failing. They may exit, and are restarted when the fault ends. */
   readonly #failingDisks = new Set<string>();
@@ -61,6 +63,7 @@ export class Nemesis {
   constructor(options: NemesisOptions) {
     this.#options = options;
     this.#target = options.target;
+    this.#partial = new PartialFaults(options.target);
     this.#founders = new Set(options.target.names);
     options.target.onEnded((name, how, lastLines) => this.#ended(name, how, lastLines));
   }
@@ -155,10 +158,11 @@ export class Nemesis {
 
   async #begin({ kind, seed }: PlannedFault): Promise<Begun | undefined> {
     const random = new SimRandom(seed);
+    if (isPartialFault(kind)) return this.#partial.begin(kind, random);
     return isMembershipFault(kind) ? this.#options.membership?.begin(kind, random) : this.#disturb(kind, random);
   }
 
-  #disturb(kind: Exclude<RealFaultKind, MembershipFault>, random: SimRandom): Promise<Begun | undefined> {
+  #disturb(kind: Exclude<RealFaultKind, MembershipFault | PartialKind>, random: SimRandom): Promise<Begun | undefined> {
     const { names } = this.#target;
     switch (kind) {
       case 'kill':

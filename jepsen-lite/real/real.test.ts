@@ -110,8 +110,11 @@ describe('a run against real processes', () => {
   it.runIf(namespaces.ok)(
     'is valid in network namespaces',
     async () => {
-      const faults = ['kill', 'halves', 'isolateLeader', 'oneWay', 'clientsCut'] as const;
-      expectValid(await run(10, 50, faults, 'namespaces'), faults);
+      const partial = ['repeatedResets', 'narrowLinks', 'stalls', 'cutLink', 'oneSidedDials'] as const;
+      const faults = ['kill', 'halves', 'isolateLeader', 'oneWay', 'clientsCut', ...partial] as const;
+      const result = await run(10, 376_246, faults, 'namespaces');
+      expectValid(result, faults);
+      expect(result.faults.find((f) => f.kind === 'repeatedResets')?.what).toMatch(/: [1-9]\d* resets?$/);
     },
     90_000,
   );

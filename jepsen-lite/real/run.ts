@@ -52,6 +52,8 @@ interface Pace {
 interface RoundOptions {
   /** Length of the fault phase. */
   readonly seconds: number;
+  /** The first part of the fault phase, which has only faults that must cause no election. */
+  readonly calmMs?: number;
   /** Delays faults until the cluster has recovered from earlier ones, and extends the fault phase to match. */
   readonly completesSchedule?: boolean;
   readonly workloads: readonly Workload[];
@@ -64,6 +66,8 @@ interface RoundOptions {
   readonly pace?: Pace;
   /** A node that no fault ends or defragments. */
   readonly spared?: string | undefined;
+  /** Called at the moment from which the times of the result count. */
+  readonly onBegin?: () => void;
   readonly onProgress?: (progress: RealProgress) => void;
 }
 
@@ -212,6 +216,7 @@ class RealRun {
     const faults: PlannedFault[] = schedule({
       seed: this.#options.seed,
       lengthMs,
+      calmMs: this.#options.calmMs,
       kinds: this.#kinds,
       pauseMs: this.#options.pace?.faultMs ?? FAULT_PAUSE_MS,
     });
@@ -236,6 +241,7 @@ class RealRun {
   async #prepare(): Promise<Driver[]> {
     const faults: ReadonlySet<FaultKind> = new Set(this.#kinds.map((kind) => REAL_FAULTS[kind].like));
     const random = new SimRandom(this.#options.seed);
+    this.#options.onBegin?.();
     this.#beginMs = performance.now();
     const onEvent = (event: { readonly type: string }): void => {
       if (event.type === 'invoke') this.#operations++;

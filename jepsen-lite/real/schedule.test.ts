@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { partition } from '../nemesis/partitions.js';
 import { SimRandom } from '../runtime/random.js';
-import { REAL_FAULT_KINDS } from './faults.js';
+import { CALM_FAULTS, REAL_FAULT_KINDS } from './faults.js';
 import { schedule } from './schedule.js';
 
-const options = { seed: 7, lengthMs: 120_000, kinds: REAL_FAULT_KINDS, pauseMs: 1_500 };
+const options = { seed: 7, lengthMs: 240_000, kinds: REAL_FAULT_KINDS, pauseMs: 1_500 };
 
 describe('a schedule', () => {
   it('is determined by its seed', () => {
@@ -22,6 +22,14 @@ describe('a schedule', () => {
     }
     const overlaps = faults.filter((f, i) => i > 0 && f.atMs < faults[i - 1]!.atMs + faults[i - 1]!.forMs);
     expect(overlaps.length).toBeGreaterThan(2);
+  });
+
+  it('has only faults that must cause no election in its calm part, and all kinds afterwards', () => {
+    const faults = schedule({ ...options, lengthMs: 300_000, calmMs: 60_000 });
+    const kindsOf = (isCalm: boolean) => new Set(faults.filter((f) => f.atMs <= 60_000 === isCalm).map((f) => f.kind));
+    expect(kindsOf(true)).toEqual(new Set(CALM_FAULTS));
+    expect(kindsOf(false)).toEqual(new Set(REAL_FAULT_KINDS));
+    expect(Math.max(...faults.map((f) => f.atMs + f.forMs))).toBeLessThanOrEqual(300_001);
   });
 
   it('is empty without kinds', () => {

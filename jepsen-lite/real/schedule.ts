@@ -2,7 +2,7 @@
 // run.
 
 import { SimRandom } from '../runtime/random.js';
-import { type PlannedFault, REAL_FAULTS, type RealFaultKind } from './faults.js';
+import { CALM_FAULTS, type PlannedFault, REAL_FAULTS, type RealFaultKind } from './faults.js';
 
 /** Delay before the first fault, so that the cluster does some work first. */
 const FIRST_MS = 1_000;
@@ -14,11 +14,20 @@ interface ScheduleOptions {
   readonly kinds: readonly RealFaultKind[];
   /** Mean gap between the end of a fault and the start of the next, unless they overlap. */
   readonly pauseMs: number;
+  /** Length of a first part that has only faults which must cause no election. Default 0. */
+  readonly calmMs?: number | undefined;
+}
+
+export function schedule({ calmMs = 0, ...options }: ScheduleOptions): PlannedFault[] {
+  const random = new SimRandom(options.seed);
+  const rest = draw({ ...options, lengthMs: options.lengthMs - calmMs }, random);
+  const kinds = options.kinds.filter((kind) => CALM_FAULTS.includes(kind));
+  const calm = draw({ ...options, kinds, lengthMs: calmMs }, random);
+  return [...calm, ...rest.map((fault) => ({ ...fault, atMs: calmMs + fault.atMs }))];
 }
 
 /** Uses every kind once before repeating any, so that short runs cover many kinds. */
-export function schedule(options: ScheduleOptions): PlannedFault[] {
-  const random = new SimRandom(options.seed);
+function draw(options: ScheduleOptions, random: SimRandom): PlannedFault[] {
   const faults: PlannedFault[] = [];
   if (options.kinds.length === 0) return faults;
   const left: RealFaultKind[] = [];

@@ -5,6 +5,7 @@ import type { NodeDisk } from './disk/types.js';
 import { type Need, REAL_FAULT_KINDS, REAL_FAULTS, type RealFaultKind } from './faults.js';
 import type { ClientProxies } from './network/client-proxies.js';
 import type { NetworkFaults } from './network/faults.js';
+import type { PeerLinks } from './network/peer-links.js';
 import type { Observed } from './observer.js';
 
 /** Controls the nodes' processes. */
@@ -45,6 +46,7 @@ export interface Target extends Observed {
   /** IDs of the nodes' local processes. */
   readonly pids?: readonly number[];
   readonly network?: NetworkFaults;
+  readonly links?: PeerLinks;
   readonly doors?: ClientProxies;
   readonly disks?: Disks;
   readonly machines?: Machines;
@@ -67,6 +69,7 @@ export function possibleFaults(target: Target): RealFaultKind[] {
     processes: target.processes !== undefined,
     network: target.network !== undefined,
     delays: target.network?.canDelay === true,
+    links: target.links !== undefined,
     doors: target.doors !== undefined,
     disks: target.disks !== undefined,
     machines: target.machines !== undefined,

@@ -11,7 +11,7 @@ import type { Availability, Network } from './types.js';
 
 const PREFIX = 'jl';
 const CLIENT_PORT = 2379;
-const PEER_PORT = 2380;
+export const PEER_PORT = 2380;
 /** Number of /24 subnets in 198.18.0.0/15, which is reserved for network testing. */
 const SUBNETS = 512;
 const OBSERVER_HOST = 1;

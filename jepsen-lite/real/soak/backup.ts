@@ -20,6 +20,8 @@ const CATCH_UP_MS = 120_000;
 const POLL_MS = 500;
 const START_MS = 60_000;
 const CALL_MS = 20_000;
+/** A page must fit in the memory budget of a small member. */
+const PAGE_KEYS = 200;
 const SHOWN_KEYS_MAX = 5;
 
 /** All keys with their metadata and a checksum of their value, and all leases with their TTL. */
@@ -32,7 +34,10 @@ export interface Recorded {
 
 async function stateOf({ kv, lease }: Client, revision = 0): Promise<State> {
   const state = new Map<string, string>();
-  for await (const { key, value, createRevision, modRevision, version, lease } of kv.scan('', { revision })) {
+  for await (const { key, value, createRevision, modRevision, version, lease } of kv.scan('', {
+    revision,
+    pageKeys: PAGE_KEYS,
+  })) {
     const checksum = createHash('sha1').update(value).digest('base64');
     state.set(`key ${textOf(key)}`, `${createRevision} ${modRevision} ${version} ${lease} ${checksum}`);
   }

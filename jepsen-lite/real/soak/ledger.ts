@@ -23,6 +23,11 @@ export class Ledger {
   revisions: number[] = [];
   readonly #versions = new Map<string, Version[]>();
 
+  /** The total size of the current values. */
+  get bytes(): number {
+    return [...this.#versions.values()].reduce((sum, versions) => sum + (versions.at(-1)?.live?.size ?? 0), 0);
+  }
+
   put(key: string, recipe: Recipe, revision: number): void {
     const { createRevision = revision, version = 0 } = this.#versions.get(key)?.at(-1)?.live ?? {};
     this.#add(key, { modRevision: revision, live: { ...recipe, createRevision, version: version + 1 } });

@@ -2,9 +2,11 @@
 // that the memory of this process does not grow. Between rounds it checks the backup and samples the resources.
 
 import { cpSync, statSync } from 'node:fs';
-import { basename } from 'node:path';
+import { basename, join } from 'node:path';
+import { SMALLEST_BYTES, SMALLEST_SIZES } from '../../../cli/kvd/memory-limit.js';
 import { Client, prefixEnd } from '../../../src/client/index.js';
 import { errors } from '../../../src/errors.js';
+import { limits } from '../../../src/limits.js';
 import type { RunResult } from '../../report/types.js';
 import { SimRandom } from '../../runtime/random.js';
 import { backup } from '../../workloads/backup.js';
@@ -20,10 +22,13 @@ import { runRound } from '../run.js';
 import { possibleFaults } from '../target.js';
 import { sleep } from '../wait.js';
 import { RETENTION_MS, type Recorded, SoakBackup } from './backup.js';
+import { type Elections, Incidents } from './incidents.js';
 import { type Judged, Resources } from './resources.js';
 import { lastingValues, VALUES_PREFIX } from './values.js';
 
 const FLAGS = [
+  // The smallest caches, which a small machine can exceed with data.
+  `--memory-limit-bytes=${SMALLEST_BYTES}`,
   '--auto-compaction-retention=30s',
   // A short Raft log reaches its final size early, and members that were down catch up from snapshots.
   '--snapshot-count=1000',
@@ -32,6 +37,8 @@ const FLAGS = [
 /** After the first quarter this member is never restarted or defragmented, so that its leaks add up. */
 const SPARED = 'n1';
 const FAULT_PAUSE_MS = 7_000;
+/** The first part of each round, in which no fault may cause an election. */
+const CALM_SHARE = 1 / 3;
 const STATUS_EVERY_MS = 500;
 const RESTORE_EVERY_ROUNDS = 5;
 /** Shorter leases could expire while a state is recorded or compared. */
@@ -47,10 +54,23 @@ const keepsReplicas = (kind: RealFaultKind): boolean =>
   kind === 'maintain' ||
   !(REAL_FAULTS[kind].needs === 'machines' || ['refactor', 'moveReplica', 'moveBoth'].includes(kind));
 
+/** The most that a member's caches and write buffers can hold of the partitions' values. */
+function cacheBytes(partitions: number): number {
+  const { stateCacheBytes, stateWriteBufferBytes, mvccCacheBytesMax, logCacheBytesMax } = SMALLEST_SIZES;
+  const shared = stateCacheBytes + 2 * stateWriteBufferBytes + limits.spareCacheFactor * mvccCacheBytesMax;
+  return shared + partitions * (mvccCacheBytesMax + logCacheBytesMax);
+}
+
+/** Proxies run in this process, so the links between members stall whenever it is busy with a check. */
+const judgesElections = ({ cluster }: LocalTarget): boolean => cluster.network.kind === 'namespaces';
+
 export interface SoakRound {
   readonly number: number;
   readonly atMs: number;
   readonly result: RunResult;
+  readonly elections: Elections;
+  /** The size of the lasting values, and how much of them a member can keep in memory. */
+  readonly sizes: { readonly valueBytes: number; readonly cacheBytes: number };
   /** The revisions that were restored and compared after this round. */
   readonly restored: readonly number[];
   /** Empty if the round failed. */
@@ -81,7 +101,8 @@ export async function soak(options: SoakOptions): Promise<Judged[]> {
   const flags = [...FLAGS, ...continuous.flags];
   const target = await localTarget({ nodes: 3, partitions: options.partitions, secure: true, flags });
   try {
-    options.onLimits(target.limits);
+    const unjudged = judgesElections(target) ? [] : ['unexplained elections are no failure without network namespaces'];
+    options.onLimits([...target.limits, ...unjudged]);
     const run = new Soak(options, target, continuous);
     const isValid = await run.rounds();
     const judged = run.resources.judge();
@@ -102,8 +123,11 @@ class Soak {
   readonly #target: LocalTarget;
   readonly #backup: SoakBackup;
   readonly #random: SimRandom;
+  readonly #incidents: Incidents;
   readonly #values = lastingValues();
   readonly #beginMs = performance.now();
+  /** When the current round's workloads began, by the wall clock. */
+  #roundBeginMs = 0;
   /** The recorded states that the backup's retention still covers. */
   #recorded: (Recorded & { readonly atMs: number })[] = [];
 
@@ -112,6 +136,7 @@ class Soak {
     this.#target = target;
     this.#backup = continuous;
     this.#random = new SimRandom(options.seed);
+    this.#incidents = new Incidents(new Map(target.names.map((n) => [n, join(target.cluster.folder, `${n}.log`)])));
   }
 
   get #nowMs(): number {
@@ -129,15 +154,18 @@ class Soak {
       let [restored, resources]: [number[], Record<string, number>] = [[], {}];
       try {
         if (result.valid) {
-          await this.#recordAndClear();
+          await this.#recordAndClear(number === 1);
           if (isLast || number % RESTORE_EVERY_ROUNDS === 1) restored = await this.#restore(isLast);
           resources = this.resources.sample(this.#nowMs, this.#target.cluster, SPARED, this.#backup.target);
         }
       } catch (error) {
         failures.push(`after the round: ${(error as Error).message}`);
       }
-      if (failures.length > 0) result = { ...result, failures, valid: false };
-      await this.#options.onRound({ number, atMs: this.#nowMs, result, restored, resources });
+      const { elections, damage } = this.#incidents.judge(result.faults, this.#roundBeginMs);
+      failures.push(...damage, ...(judgesElections(this.#target) ? elections.unexplained : []));
+      if (failures.length > 0) result = { ...result, failures: [...result.failures, ...failures], valid: false };
+      const sizes = { valueBytes: this.#values.bytes(), cacheBytes: cacheBytes(this.#options.partitions) };
+      await this.#options.onRound({ number, atMs: this.#nowMs, result, elections, sizes, restored, resources });
       if (isLast || !result.valid) return result.valid;
     }
   }
@@ -149,20 +177,25 @@ class Soak {
     const others = workloads ?? [inTurn(GENERAL, turn), inTurn(RECIPES, turn)];
     const options = {
       seconds: roundSeconds,
+      calmMs: Math.round(CALM_SHARE * roundSeconds * 1_000),
       workloads: [this.#values, ...others],
       seed: this.#random.below(2 ** 31),
       clusterKind: 'processes',
       pace: { operationMs: pauseMs, faultMs: FAULT_PAUSE_MS, statusMs: STATUS_EVERY_MS },
       spared,
+      onBegin: () => {
+        this.#roundBeginMs = Date.now();
+      },
     } as const;
     return runRound(options, this.#target, possibleFaults(this.#target).filter(keepsReplicas));
   }
 
   /** Records the state, then removes the round's keys and leases, because workloads expect an empty store. */
-  async #recordAndClear(): Promise<void> {
+  async #recordAndClear(isFirst: boolean): Promise<void> {
     const target = this.#target;
     const client = new Client({ callTimeoutMs: CALL_MS, ...target.access('operator'), ...target.security?.operator });
     try {
+      if (isFirst) await this.#values.preload(client, this.#random);
       await settled({ sleep }, () => revokeLeases(client, KEPT_TTL_SECONDS_MIN));
       const atMs = this.#nowMs;
       this.#recorded.push({ atMs, ...(await this.#backup.record(client)) });

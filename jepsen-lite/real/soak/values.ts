@@ -8,6 +8,7 @@ import { pair } from '../../history/pair.js';
 import type { History } from '../../history/types.js';
 import { lastWorker, observed, operate, settled, workload } from '../../workloads/operate.js';
 import type { Random, Worker, Workload, World } from '../../workloads/types.js';
+import { sleep } from '../wait.js';
 import { bytesOf, Ledger, type Recipe } from './ledger.js';
 
 export const VALUES_PREFIX = 'values-';
@@ -17,6 +18,10 @@ const KEYS = 600;
 const BULK_KEYS = 2_400;
 const BULK_SHARE = 0.001;
 const TXN_KEYS = 120;
+/** Keys that are written once and then only read. Those of all writers hold 70 MiB, which no cache can keep. */
+const COLD_KEYS = 1_500;
+const COLD_TXN_KEYS = 30;
+const coldSize = (random: Random): number => 8_192 + random.below(16_384);
 const SHOWN_KEYS_MAX = 5;
 
 interface Write {
@@ -46,13 +51,13 @@ class Writer {
   }
 
   /** No key is a prefix of another. */
-  key(group: 'kept' | 'bulk', index: number): string {
+  key(group: 'kept' | 'bulk' | 'cold', index: number): string {
     return `${this.prefix}${group}/${String(index).padStart(4, '0')}`;
   }
 
-  planPuts(random: Random, keys: readonly string[], sizeOf = anySize): void {
+  planPuts(random: Random, keys: readonly string[], sizeOf = anySize, txnKeys = TXN_KEYS): void {
     const puts = keys.map((key) => [key, { seed: random.below(2 ** 32), size: sizeOf(random) }] as const);
-    for (let at = 0; at < puts.length; at += TXN_KEYS) this.pending.push({ puts: puts.slice(at, at + TXN_KEYS) });
+    for (let at = 0; at < puts.length; at += txnKeys) this.pending.push({ puts: puts.slice(at, at + txnKeys) });
   }
 
   /** Afterwards it writes to the deleted range, while the server may still be removing the keys. */
@@ -87,6 +92,10 @@ class Writer {
     return revision;
   }
 
+  async drain(world: Pick<World, 'sleep'>, client: Client): Promise<void> {
+    while (this.pending.length > 0) await settled(world, () => this.write(client));
+  }
+
   async read({ kv }: Client, { prefix, revision }: Read): Promise<Compared> {
     const found: KeyValue[] = [];
     for await (const one of kv.scan(prefix, { revision, pageKeys: 200 })) found.push(one);
@@ -111,11 +120,15 @@ function step(world: World, worker: Worker, client: Client, writer: Writer): Pro
   }
   const { revisions } = writer.ledger;
   const key = random.float() < 0.5 ? hotKey() : writer.key('kept', random.below(KEYS));
+  // One key, ten keys, a hundred keys of the deleted range, or ten cold keys.
+  const prefixes = [
+    key,
+    key.slice(0, -1),
+    writer.key('bulk', random.below(BULK_KEYS)).slice(0, -2),
+    writer.key('cold', random.below(COLD_KEYS)).slice(0, -1),
+  ];
   const read: Read = {
-    // One key, ten keys or a hundred keys of the deleted range.
-    prefix: [key, key.slice(0, -1), writer.key('bulk', random.below(BULK_KEYS)).slice(0, -2)][
-      random.below(3)
-    ] as string,
+    prefix: prefixes[random.below(prefixes.length)] as string,
     revision: random.float() < 0.3 ? 0 : (revisions[random.below(revisions.length)] as number),
   };
   return operate(world, worker, 'read', read, 'read', () => writer.read(client, read));
@@ -138,22 +151,26 @@ function check(history: History): Verdict {
   });
 }
 
+export interface LastingValues extends Workload {
+  /** The total size of the values that the store holds now. */
+  bytes(): number;
+  /** Writes the cold keys. Call it once, between two rounds, because it takes longer than a round may prepare. */
+  preload(client: Client, random: Random): Promise<void>;
+}
+
 /** Returns a workload for consecutive rounds on one cluster. */
-export function lastingValues(): Workload {
+export function lastingValues(): LastingValues {
   const writers = Array.from({ length: WRITERS }, (_, i) => new Writer(i));
   const what =
     'values of up to 64 KiB and mass deletions: every read, also at an old revision, returns what was written';
-  return workload('values', what, WRITERS, (world, [client]) => {
-    const drain = async (writer: Writer): Promise<void> => {
-      while (writer.pending.length > 0) await settled(world, () => writer.write(client));
-    };
+  const values = workload('values', what, WRITERS, (world, [client]) => {
     return {
       async prepare() {
         for (const writer of writers) {
           if (writer.ledger.revisions.length === 0) {
             const keys = Array.from({ length: KEYS }, (_, i) => writer.key('kept', i));
             writer.planPuts(world.random, keys);
-            await drain(writer);
+            await writer.drain(world, client);
             // Even a short run has a mass deletion.
             if (writer === writers[0]) writer.planBulk(world.random);
           }
@@ -163,7 +180,7 @@ export function lastingValues(): Workload {
       step: (worker, own) => step(world, worker, own, writers[worker.number] as Writer),
       async finish() {
         for (const writer of writers) {
-          await drain(writer);
+          await writer.drain(world, client);
           const all = await settled(world, () => writer.read(client, { prefix: writer.prefix, revision: 0 }));
           observed(world, lastWorker().process, 'read', all);
         }
@@ -171,4 +188,16 @@ export function lastingValues(): Workload {
       check: (history) => [check(history)],
     };
   });
+  return {
+    ...values,
+    bytes: () => writers.reduce((sum, { ledger }) => sum + ledger.bytes, 0),
+    async preload(client, random) {
+      const load = async (writer: Writer): Promise<void> => {
+        const keys = Array.from({ length: COLD_KEYS }, (_, i) => writer.key('cold', i));
+        writer.planPuts(random, keys, coldSize, COLD_TXN_KEYS);
+        await writer.drain({ sleep }, client);
+      };
+      await Promise.all(writers.map(load));
+    },
+  };
 }

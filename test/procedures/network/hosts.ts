@@ -4,7 +4,9 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { output } from '../../../jepsen-lite/real/network/command.js';
-import { NamespaceNetwork } from '../../../jepsen-lite/real/network/namespaces.js';
+import type { Release } from '../../../jepsen-lite/real/network/faults.js';
+import { NamespaceNetwork, PEER_PORT } from '../../../jepsen-lite/real/network/namespaces.js';
+import { PeerLinks } from '../../../jepsen-lite/real/network/peer-links.js';
 import { removeFolder, temporaryFolder, track } from '../../support/harness/cleanup.js';
 import { ROOT } from '../../support/harness/paths.js';
 import type { Address } from '../deployment.js';
@@ -12,19 +14,19 @@ import type { Address } from '../deployment.js';
 export const SOURCES = join(ROOT, 'test', 'procedures', 'network');
 const NAMES = ['n1', 'n2', 'n3'];
 const CLIENT_PORT = 2379;
-const PEER_PORT = 2380;
-/** The buffer in front of a narrow link holds this much traffic, and drops the rest. */
-const QUEUE_SECONDS = 0.2;
 
 const peersOf = (name: string): string[] => NAMES.filter((other) => other !== name);
 
 export class Hosts {
   readonly folder: string;
   readonly #network: NamespaceNetwork;
+  readonly #links: PeerLinks;
+  readonly #refusals: Release[] = [];
 
   private constructor(folder: string, network: NamespaceNetwork) {
     this.folder = folder;
     this.#network = network;
+    this.#links = new PeerLinks(network);
   }
 
   static async create(): Promise<Hosts> {
@@ -63,13 +65,17 @@ export class Hosts {
         child.once('exit', () => reject(new Error(`the packets of ${name} cannot be delayed`)));
       });
       // Packets to a peer are routed to one interface, and its replies arrive at another.
-      await this.#run(name, 'sh', ['for file in /proc/sys/net/ipv4/conf/*/rp_filter; do echo 0 >$file; done']);
+      await this.#links.run(name, 'sh', ['for file in /proc/sys/net/ipv4/conf/*/rp_filter; do echo 0 >$file; done']);
       const peers = this.#peerAddresses(name);
-      await this.#run(name, 'ip -batch -', [
+      await this.#links.run(name, 'ip -batch -', [
         'link set delay up txqueuelen 10000',
         ...peers.map((peer) => `route add ${peer} dev delay src ${this.#network.host(name)}`),
       ]);
-      await this.#filter(name, 'loss', `ip saddr { ${peers} } numgen random mod 100 < ${lossPercent} counter drop`);
+      await this.#links.filter(
+        name,
+        'loss',
+        `ip saddr { ${peers} } numgen random mod 100 < ${lossPercent} counter drop`,
+      );
     }
   }
 
@@ -82,22 +88,15 @@ export class Hosts {
   /** Limits each direction of each link, or only of the links of the host `end`. */
   async narrow(bytesPerSecond: number, end?: string): Promise<void> {
     for (const name of NAMES) {
-      const device = `dev ${this.#network.device(name)}`;
       const peers = peersOf(name).filter((peer) => end === undefined || end === name || end === peer);
-      const classes = peers.flatMap((peer, i) => [
-        `class add ${device} parent 1: classid 1:${i + 1} htb rate ${bytesPerSecond}bps burst 16k cburst 16k`,
-        `qdisc add ${device} parent 1:${i + 1} bfifo limit ${bytesPerSecond * QUEUE_SECONDS}`,
-        `filter add ${device} parent 1: protocol ip u32 match ip dst ${this.#network.host(peer)} flowid 1:${i + 1}`,
-      ]);
-      await this.#run(name, 'tc -batch -', [`qdisc add ${device} root handle 1: htb`, ...classes]);
+      await this.#links.narrow(name, peers, bytesPerSecond);
     }
   }
 
   /** Resets the host's connections to its peers, or to one of them. New connections work at once. */
   async reset(name: string, peers = peersOf(name)): Promise<void> {
-    const filter = peers.map((peer) => `dst ${this.#network.host(peer)}`).join(' or ');
-    const closed = await this.#run(name, `ss --kill --tcp --numeric --no-header state established ${filter}`);
-    if (closed === '') throw new Error(`${name} has no peer connection, or the kernel lacks CONFIG_INET_DIAG_DESTROY`);
+    if (!(await this.#links.reset(name, peers)))
+      throw new Error(`${name} has no peer connection, or the kernel lacks CONFIG_INET_DIAG_DESTROY`);
   }
 
   /** Drops all packets between the host and its peers, or one of them, until `heal`. */
@@ -106,14 +105,13 @@ export class Hosts {
   }
 
   /** Until `heal`, a firewall refuses the connections that `from` opens to `to`. */
-  refuse(from: string, to: string): Promise<void> {
-    const rule = `ip saddr ${this.#network.host(from)} tcp dport ${PEER_PORT} tcp flags == syn reject with tcp reset`;
-    return this.#filter(to, 'refuse', rule);
+  async refuse(from: string, to: string): Promise<void> {
+    this.#refusals.push(await this.#links.refuse(from, to));
   }
 
   async heal(): Promise<void> {
     await this.#network.faults.heal();
-    await Promise.all(NAMES.map((name) => this.#filter(name, 'refuse', '')));
+    await Promise.all(this.#refusals.splice(0).map((release) => release()));
   }
 
   /** Close all clients first: afterwards, the hosts' addresses are no longer local. */
@@ -126,21 +124,7 @@ export class Hosts {
     return peersOf(name).map((peer) => this.#network.host(peer));
   }
 
-  /** Replaces the rule of a table that filters incoming packets. */
-  async #filter(name: string, table: string, rule: string): Promise<void> {
-    await this.#run(name, 'nft -f -', [
-      `table ip ${table} { chain input { type filter hook input priority 0; }; }`,
-      `flush table ip ${table}`,
-      rule && `add rule ip ${table} input ${rule}`,
-    ]);
-  }
-
   async #matches(name: string, table: string): Promise<number> {
-    return Number(/packets (\d+)/.exec(await this.#run(name, `nft list table ip ${table}`))?.[1]);
-  }
-
-  #run(name: string, command: string, input: readonly string[] = []): Promise<string> {
-    const [program = '', ...args] = this.#network.place(name, command.split(' '));
-    return output(program, args, `${input.join('\n')}\n`);
+    return Number(/packets (\d+)/.exec(await this.#links.run(name, `nft list table ip ${table}`))?.[1]);
   }
 }
