@@ -392,7 +392,7 @@ describe('with authentication', () => {
   });
 
   it('asks for a login', async () => {
-    await page.getByRole('button', { name: 'Refresh' }).dispatchEvent('click');
+    // The page's own poll notices it, possibly before this test begins.
     await tab.sees('Authentication is enabled on this cluster.');
     await tab.expectReadable();
     await tab.logIn(MARKUP, 'wrong');
