@@ -44,6 +44,8 @@ const collect = runInNewContext('gc') as () => void;
 async function usedBytes(): Promise<number> {
   await new Promise(setImmediate);
   collect();
+  // Another thread frees dead buffers after a collection, and only the next one waits for it.
+  collect();
   const { heapUsed, external } = process.memoryUsage();
   return heapUsed + external;
 }
