@@ -1,9 +1,8 @@
 // Code that exists only for old releases is in compat/ folders, or has a tag (docs/design/structure.md).
 
-import { readdirSync, readFileSync } from 'node:fs';
-import { join, posix } from 'node:path';
+import { posix } from 'node:path';
 import { expect, it } from 'vitest';
-import { ROOT } from '../support/harness/paths.js';
+import { productSources } from './product-sources.js';
 import { scan } from './scan.js';
 
 /** The only files outside a compat/ folder that may import from one. */
@@ -36,15 +35,7 @@ const ANY_RELEASE = [
   'src/mvcc/tables/user-table.ts',
 ];
 
-const sources = ['src', 'cli']
-  .flatMap((folder) =>
-    readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).map((name) =>
-      `${folder}/${name}`.replaceAll('\\', '/'),
-    ),
-  )
-  .filter((path) => path.endsWith('.ts') && !/\.test\.ts$|\/testing\//.test(path))
-  .sort()
-  .map((path) => ({ path, text: readFileSync(join(ROOT, path), 'utf8') }));
+const sources = productSources();
 
 const isCompat = (path: string): boolean => path.includes('/compat/');
 const commentsOf = (text: string): string =>

@@ -1,9 +1,7 @@
 // Files that users write are read only by src/runtime/user-file.ts, so that all of them accept the same encodings.
 
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { ROOT } from '../support/harness/paths.js';
+import { productSources } from './product-sources.js';
 import { scan } from './scan.js';
 
 /** The folders and files that read other files, by what they read. */
@@ -42,14 +40,9 @@ const readsFiles = (text: string): boolean =>
       (names.length === 0 || names.some((name) => READ_FUNCTIONS.has(name))),
   );
 
-const readers = ['src', 'cli']
-  .flatMap((folder) =>
-    readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).map((name) =>
-      `${folder}/${name}`.replaceAll('\\', '/'),
-    ),
-  )
-  .filter((path) => path.endsWith('.ts') && !/\.test\.ts$|\/testing\//.test(path))
-  .filter((path) => readsFiles(readFileSync(join(ROOT, path), 'utf8')));
+const readers = productSources()
+  .filter(({ text }) => readsFiles(text))
+  .map(({ path }) => path);
 const allowed = Object.values(READERS).flat();
 
 it('no other module opens a file: call readUserFile, or list the module if no user writes its files', () => {

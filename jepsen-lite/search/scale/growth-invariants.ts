@@ -2,6 +2,7 @@
 
 import { AlarmType } from '../../../proto/gen/rpc.js';
 import { limits } from '../../../src/limits.js';
+import { movedBytesOf } from '../../../src/mvcc/eval/request-checks.js';
 import { sizeOf } from '../../../src/placement/replicas/partition-status.js';
 import { isSettled } from '../../../src/placement/replicas/planner.js';
 import type { Router } from '../../../src/placement/routing/router-types.js';
@@ -51,10 +52,7 @@ function fitsIfSpread(scene: Scene): boolean {
 /** Whether `kvctl doctor` would ask for a compaction, because earlier moves have left too many copies on a member. */
 function awaitsCompaction({ cluster, scenario }: Scene): boolean {
   const bytesMax = (limits.movedCopiesQuotasMax - 0.25) * (scenario.config.quotaBytes ?? 0);
-  return cluster.names.some((name) => {
-    const groups = cluster.node(name)?.services.router.groups ?? [];
-    return sumOf(groups, ({ isHere, store }) => (isHere ? store.movedBytes : 0)) > bytesMax;
-  });
+  return cluster.names.some((name) => movedBytesOf(cluster.node(name)?.services.router.groups ?? []) > bytesMax);
 }
 
 /** Compacts at the current revision, which key moves have raised above that of the last write. */

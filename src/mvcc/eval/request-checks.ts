@@ -178,11 +178,15 @@ interface HostedGroup {
 const countedCopies = (movedBytes: number, quotaBytes: number): number =>
   quotaBytes > 0 ? Math.max(0, movedBytes - limits.movedCopiesQuotasMax * quotaBytes) : 0;
 
+/** The copies that moved keys have left on the member that hosts `groups`. */
+export const movedBytesOf = (groups: readonly HostedGroup[]): number =>
+  groups.reduce((sum, { isHere, store }) => sum + (isHere ? store.movedBytes : 0), 0);
+
 /** The size that the member that hosts `groups` reports, for comparison with its quota. */
 export function countedBytes(groups: readonly HostedGroup[]): number {
   const stores = groups.filter(({ isHere }) => isHere).map(({ store }) => store);
   const size = stores.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-  const moved = stores.reduce((sum, { movedBytes }) => sum + movedBytes, 0);
+  const moved = movedBytesOf(groups);
   return size - moved + countedCopies(moved, stores[0]?.quotaBytes ?? 0);
 }
 

@@ -13,7 +13,7 @@ import { CODE_NAMES } from '../../errors.js';
 import { NEWEST_CLUSTER_VERSION } from '../../features.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
-import { countedBytes } from '../../mvcc/eval/request-checks.js';
+import { countedBytes, movedBytesOf } from '../../mvcc/eval/request-checks.js';
 import type { ProcessInspector } from '../../runtime/ports.js';
 import { within } from '../../runtime/within.js';
 import { VERSION } from '../../version.js';
@@ -107,7 +107,7 @@ export class Reporter {
         revision,
         compactRevision,
         hasAutoCompaction,
-        movedBytes: router.groups.reduce((sum, { isHere, store }) => sum + (isHere ? store.movedBytes : 0), 0),
+        movedBytes: movedBytesOf(router.groups),
         ...this.sampler.growth(),
       },
       alarms: alarms.map(({ memberID, alarm }) => ({ memberId: memberID, alarm: alarmName(alarm) })),
