@@ -211,11 +211,16 @@ export class Context {
     try {
       return await connection.unary(method, request, kind, { metadata: options.metadata });
     } catch (error) {
-      const reason = await this.reason(error);
-      // etcdctl logs in while connecting, so a failed login has the exit code of a failed connection.
-      if (errors.authFailed.is(error)) throw new ExitError(Exit.badConnection, reason, { cause: error });
-      throw new ExitError(options.exit ?? Exit.error, options.text?.(reason) ?? reason, { cause: error });
+      throw await this.failure(error, options);
     }
+  }
+
+  /** Gives the error of a request etcdctl's message and exit code. */
+  async failure(error: unknown, options: CallSettings = {}): Promise<ExitError> {
+    const reason = await this.reason(error);
+    // etcdctl logs in while connecting, so a failed login has the exit code of a failed connection.
+    if (errors.authFailed.is(error)) return new ExitError(Exit.badConnection, reason, { cause: error });
+    return new ExitError(options.exit ?? Exit.error, options.text?.(reason) ?? reason, { cause: error });
   }
 
   /**

@@ -20,7 +20,7 @@ export async function streamedRange(context: Context, request: RangeRequestInit)
     for await (const { rangeResponse } of responsesOf(connection, KVService.rangeStream, request, waiting))
       if (rangeResponse !== undefined) chunks.push(rangeResponse);
   } catch (error) {
-    throw new ExitError(Exit.error, await context.reason(error), { cause: error });
+    throw await context.failure(error);
   }
   // Only the last chunk has the header and the count.
   const last = chunks.at(-1);

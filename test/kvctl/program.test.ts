@@ -114,3 +114,13 @@ test('without a terminal, passwords are lines of standard input, as in etcdctl',
   expect((await kvctl('--user=root get none', utf16)).code).toBe(0);
   expect((await kvctl('--user=root txn', 'two words\n\nput a 1\n\n\n')).stdout).toBe('SUCCESS\n\nOK\n');
 });
+
+test('get --stream reports a failed login as get does', async () => {
+  await using secured = await Cluster.start({ kind: 'hexkeep', size: 1 });
+  const kvctl = (line: string) => resident.run([`--endpoints=${secured.endpoints[0]}`, ...line.split(' ')]);
+  await kvctl('user add root:right');
+  await kvctl('auth enable');
+  const refused = await kvctl('--user=root:wrong get a');
+  expect(refused.code).toBe(2);
+  expect(await kvctl('--user=root:wrong get a --stream')).toEqual(refused);
+});
