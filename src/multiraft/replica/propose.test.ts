@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { type ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js';
-import { type Pending, Proposals, Proposer, type ProposerHost } from './propose.js';
+import { type Pending, Proposals } from './proposals.js';
+import { Proposer, type ProposerHost } from './propose.js';
 
 const result: ApplyResult = { index: 7, term: 2, revision: 3, error: undefined, response: { kind: 'none' } };
 

@@ -5,7 +5,7 @@ import type { Message, RaftCore } from '../../raft/raft-types.js';
 import type { GroupLog, GroupState } from '../../storage/storage-types.js';
 import type { FirstElectionParts } from '../leadership/first-election.js';
 import type { Quiescence } from '../quiescence/quiescence.js';
-import type { Proposals } from './propose.js';
+import type { Proposals } from './proposals.js';
 import type { GroupReads } from './read.js';
 import type { RequestRevisions } from './revision-assigner.js';
 

@@ -8,7 +8,7 @@ import type { Renewal } from '../../lease/lessor.js';
 import { carried } from '../../rpc/call-record.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
-import { InterceptedStream } from '../interceptor.js';
+import { InterceptedStream } from '../intercepted-streams.js';
 import { PendingResponses } from '../streams.js';
 import { leaseHomeOf } from './placement.js';
 

@@ -9,7 +9,7 @@ import { errors } from '../../errors.js';
 import { NO_END } from '../../mvcc/format/key-range.js';
 import type { CallContext, RpcMethod, ServerStream, ServerStreamHandler } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
-import { InterceptedStream } from '../interceptor.js';
+import { InterceptedStream } from '../intercepted-streams.js';
 import { encodedBytes } from '../memory/message-size.js';
 import type { StreamClient, UsageReports } from '../usage-reports.js';
 
