@@ -75,6 +75,8 @@ const serverBundle = await bundle.write({
   file: server,
   format: 'esm',
   codeSplitting: false,
+  // V8 would keep a megabyte of them in memory.
+  comments: { jsdoc: false },
   sourcemap: true,
   sourcemapExcludeSources: true,
 });
