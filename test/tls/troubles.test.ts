@@ -12,6 +12,7 @@ import type { Logger } from '../../src/runtime/ports.js';
 import { rejection } from '../client/locks.js';
 import { run } from '../kvctl/run.js';
 import { type CertificateFiles, day, TestAuthority } from '../support/fakes/certificates.js';
+import { until } from '../support/harness/wait.js';
 import { serve } from '../support/listener.js';
 
 const logger: Logger = { debug() {}, info() {}, warn() {}, error() {}, child: () => logger };
@@ -27,6 +28,13 @@ afterAll(() => {
 });
 
 const open = (tls: TlsConfig): Promise<string> => serve([], { listen: ['https://127.0.0.1:0'], tls, logger });
+
+/** A client knows the cause only once a handshake has failed, which can take longer than a request on a busy machine. */
+const errorOf = (client: Client): Promise<string> =>
+  until('the first handshake to fail', async () => {
+    const { message } = await rejection(client.kv.get('k'));
+    return !/^no connection to \S+$/.test(message) && message;
+  });
 
 describe('problems with the server are explained', () => {
   it.each<[what: string, make: () => CertificateFiles, trouble: RegExp]>([
@@ -58,7 +66,7 @@ describe('problems with the server are explained', () => {
   ])('a certificate %s', async (_, make, trouble) => {
     const address = await open(make());
     using client = new Client({ endpoints: [address], tls: { ca: authority.ca.cert }, connectTimeoutMs: 500 });
-    expect((await rejection(client.kv.get('k'))).message).toMatch(trouble);
+    expect(await errorOf(client)).toMatch(trouble);
     const flags = [`--endpoints=https://${address}`, `--cacert=${authority.caFile}`, '--command-timeout=500ms'];
     const { code, stderr } = await run('kvctl', [...flags, 'get', 'k']);
     expect([code, stderr]).toEqual([1, expect.stringMatching(trouble)]);
@@ -67,9 +75,7 @@ describe('problems with the server are explained', () => {
   it('a mismatch between TLS and plain text, in either direction', async () => {
     const plain = await serve([]);
     using client = new Client({ endpoints: [`https://${plain}`], connectTimeoutMs: 500 });
-    expect((await rejection(client.kv.get('k'))).message).toMatch(
-      /does not use TLS: prefix the address with http:\/\//,
-    );
+    expect(await errorOf(client)).toMatch(/does not use TLS: prefix the address with http:\/\//);
     const secure = await open(authority.issue('server'));
     const { stderr } = await run('kvctl', [`--endpoints=http://${secure}`, '--command-timeout=500ms', 'get', 'k']);
     expect(stderr).toMatch(/this port is encrypted: write https:\/\/ before the address/);
