@@ -1,9 +1,8 @@
-// Tests the container files without a container engine: parses them as the engine would, and builds the image's files.
+// Tests the container files without a container engine, by parsing them. test/release/image.suite.ts builds the image.
 
-import { execFile, execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { existsSync, readdirSync } from 'node:fs';
 import { join, posix } from 'node:path';
-import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { toNodeConfig } from '../../cli/kvd/config.js';
@@ -11,14 +10,11 @@ import { IMAGE_VOLUME } from '../../cli/kvd/image-defaults.js';
 import { withInitialCluster } from '../../cli/kvd/join-settings.js';
 import { parseArguments, parseConfigFile } from '../../cli/kvd/settings.js';
 import { scan } from '../architecture/scan.js';
-import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { ROOT } from '../support/harness/paths.js';
 import { compose, read, services } from './compose-file.js';
 import { instructionsOf, stagesOf } from './dockerfile.js';
 import { contextPaths } from './image-replay.js';
 import { RULE_FILES } from './monitoring-files.js';
-
-const output = promisify(execFile);
 
 /** TypeScript files of a folder that go into the build. */
 const sourcesOf = (folder: string): string[] =>
@@ -124,38 +120,6 @@ describe('Dockerfile', () => {
       .map(({ path, specifier }) => posix.join(posix.dirname(path), specifier))
       .filter((target) => !allowed.some((folder) => target.startsWith(`${folder}/`)));
     expect(outside).toEqual([]);
-  });
-
-  it('builds from the files that .dockerignore allows, and runs without jepsen-lite or the benchmarks', {
-    timeout: 120_000,
-  }, async () => {
-    const folder = temporaryFolder('image');
-    const [build, installed] = [join(folder, 'build'), join(folder, 'installed')];
-    const allowed = contextPaths();
-    for (const path of allowed) cpSync(join(ROOT, path), join(build, path), { recursive: true });
-    symlinkSync(join(ROOT, 'node_modules'), join(build, 'node_modules'));
-    await output('npm', ['run', 'build'], { cwd: build });
-    mkdirSync(installed);
-    for (const { rest } of last.filter(({ name, rest }) => name === 'COPY' && rest.startsWith('--from=build '))) {
-      const paths = rest.split(' ').slice(1, -1);
-      for (const path of paths) {
-        const name = posix.relative('/build', path);
-        if (name === 'node_modules') symlinkSync(join(ROOT, name), join(installed, name));
-        else cpSync(join(build, name), join(installed, name), { recursive: true });
-      }
-    }
-    for (const program of ['kvd', 'kvctl']) {
-      const args = [join(installed, 'dist', 'cli', `${program}.js`), program === 'kvd' ? '--version' : 'version'];
-      expect((await output(process.execPath, args)).stdout).toMatch(/version: /i);
-    }
-    expect(existsSync(join(installed, 'dist', 'ui', 'files.json'))).toBe(true);
-    expect(readdirSync(join(installed, 'dist')).filter((name) => /^(jepsen-lite|bench|test)$/.test(name))).toEqual([]);
-    // The demo uses jepsen-lite's fault proxies, which the build must inline.
-    const demo = join(installed, 'dist', 'examples', 'dispatch');
-    for (const file of readdirSync(demo).filter((name) => name.endsWith('.js')))
-      expect(readFileSync(join(demo, file), 'utf8'), file).not.toMatch(/from ['"].*jepsen-lite/);
-    await output(process.execPath, [join(demo, 'demo.js')]);
-    removeFolder(folder);
   });
 
   it('links kvd and kvctl, runs as a non-root user, and has no flags or ETCD_ variables that would hide a setting', () => {

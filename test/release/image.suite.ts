@@ -4,7 +4,7 @@
 
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, chownSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { compose, type Service, services } from '../deploy/compose-file.js';
@@ -69,6 +69,17 @@ describe.runIf(canReplay)('the image', () => {
   afterAll(() => {
     for (const holder of networks.values()) holder.kill('SIGKILL');
     removeFolder(folder);
+  });
+
+  it('has the dashboard and the demo, but neither jepsen-lite nor the benchmarks', async () => {
+    const dist = join(image.root, 'opt', 'hexkeep', 'dist');
+    expect(readdirSync(join(dist, 'ui'))).toContain('files.json');
+    expect(readdirSync(dist).filter((name) => /^(jepsen-lite|bench|test)$/.test(name))).toEqual([]);
+    // The demo uses jepsen-lite's fault proxies, which the build must inline.
+    const demo = join(dist, 'examples', 'dispatch');
+    for (const file of readdirSync(demo).filter((name) => name.endsWith('.js')))
+      expect(readFileSync(join(demo, file), 'utf8'), file).not.toMatch(/from ['"].*jepsen-lite/);
+    await image.output(['node', '/opt/hexkeep/dist/examples/dispatch/demo.js'], on('alone'));
   });
 
   it("runs Compose's services as an unprivileged user, and keeps their data across a restart", async () => {
