@@ -1,5 +1,6 @@
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { SHORT_RUN_OPTIONS } from './test/support/harness/short-runs.js';
 
 /** Take longest, the longest first: begun last, one of them would run alone in the end. */
 const LONG = [
@@ -11,13 +12,8 @@ const LONG = [
   'test/demo/demo.test.ts',
   'test/browser/dashboard.test.ts',
   'test/compat/etcdctl.test.ts',
-  'test/cluster/placement.test.ts',
-  'test/cluster/rollback.test.ts',
   'test/compat/membership.test.ts',
-  'test/cluster/snapshot.test.ts',
   'test/compat/raw.test.ts',
-  'test/cluster/quiet.test.ts',
-  'test/faults/kill-loop.test.ts',
   'jepsen-lite/real/cluster.test.ts',
   'test/compat/auth.test.ts',
 ];
@@ -46,7 +42,10 @@ export default defineConfig({
     testTimeout: 30_000,
     // Hooks start clusters and remove their data directories.
     hookTimeout: 30_000,
-    maxWorkers: 2,
+    // One more than two cores, because tests with real members mostly wait.
+    maxWorkers: 3,
+    // Simulations produce much short-lived garbage.
+    execArgv: [...SHORT_RUN_OPTIONS, '--max-semi-space-size=64'],
     // To load the sources anew for each file would be a quarter of the work.
     isolate: false,
     setupFiles: ['test/support/harness/each-file.ts'],

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { INHERITED_OPTIONS } from '../../test/support/harness/short-runs.js';
 import { FAULT_KINDS } from '../nemesis/generate.js';
 import { REAL_FAULT_KINDS } from '../real/faults.js';
 import type { Totals } from '../sim/summary.js';
@@ -22,7 +23,7 @@ const folder = mkdtempSync(join(tmpdir(), 'jepsen-lite-cli-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 function call(...args: string[]): { code: number | null; out: string; err: string } {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [COMMAND, ...args], {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [...INHERITED_OPTIONS, COMMAND, ...args], {
     encoding: 'utf8',
     maxBuffer: 64 * 1024 * 1024,
   });

@@ -30,8 +30,17 @@ function blank(text: string, spans: Span[]): string {
   return code + text.slice(code.length);
 }
 
+/** Several rules read every file. */
+const scanned = new Map<string, Source>();
+
 /** Throws on a syntax error. */
 export function scan(text: string): Source {
+  const source = scanned.get(text) ?? parse(text);
+  scanned.set(text, source);
+  return source;
+}
+
+function parse(text: string): Source {
   const { program, comments, errors } = parseSync('source.ts', text);
   if (errors[0] !== undefined) throw new SyntaxError(errors[0].message);
   const spans: Span[] = [...comments];

@@ -3,6 +3,8 @@
 import { type Exit, MemberProcess, memberFlags } from '../../../cli/kvctl/cluster/member-process.js';
 import { track } from './cleanup.js';
 import { ETCD_PROGRAM, KVD } from './paths.js';
+import { cleanEnvironment } from './programs.js';
+import { INHERITED_OPTIONS } from './short-runs.js';
 import { until } from './wait.js';
 
 export type Kind = 'etcd' | 'hexkeep';
@@ -74,10 +76,9 @@ export class Member extends MemberProcess {
   start(): void {
     if (this.isRunning) throw new Error(`${this.name} is already running`);
     const { kind, nodeOptions, launcher = [] } = this.options;
-    const server = kind === 'etcd' ? [ETCD_PROGRAM] : [process.execPath, ...nodeOptions, this.kvd];
-    const env = { ...process.env };
-    for (const name of Object.keys(env)) if (name.startsWith('ETCD_') || name.startsWith('VITEST')) delete env[name];
-    Object.assign(env, this.environment);
+    const server =
+      kind === 'etcd' ? [ETCD_PROGRAM] : [process.execPath, ...INHERITED_OPTIONS, ...nodeOptions, this.kvd];
+    const env = { ...cleanEnvironment(), ...this.environment };
     this.#readyAfter = this.#log.length;
     const output = (chunk: Buffer): void => {
       this.#log += chunk.toString();

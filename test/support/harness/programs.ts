@@ -10,8 +10,12 @@ export function requireProgram(program: 'etcd' | 'etcdctl'): void {
   throw new Error(`${program} is needed for this test: apt-get install ${debianPackage}`);
 }
 
-/** The process environment without the developer's own etcd and kvctl settings. */
+/**
+ * The process environment without the developer's own etcd and kvctl settings, and without additional CAs, which can
+ * triple the time that Node.js needs to start.
+ */
 export function cleanEnvironment(): NodeJS.ProcessEnv {
-  const foreign = ([name]: [string, unknown]): boolean => !/^(ETCD|ETCDCTL|KVCTL)_/.test(name);
+  const foreign = ([name]: [string, unknown]): boolean =>
+    !/^((ETCD|ETCDCTL|KVCTL)_|VITEST|NODE_EXTRA_CA_CERTS$)/.test(name);
   return { ...Object.fromEntries(Object.entries(process.env).filter(foreign)), ETCDCTL_API: '3' };
 }
