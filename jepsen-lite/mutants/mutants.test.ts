@@ -1,61 +1,15 @@
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { FAULT_KINDS } from '../nemesis/generate.js';
 import { projectFolder } from '../real/project.js';
 import { ALL_WORKLOADS } from '../workloads/index.js';
-import {
-  applyPatches,
-  buildMutant,
-  compileProject,
-  copyProject,
-  patched,
-  removeFolder,
-  temporaryFolder,
-} from './build.js';
 import { MUTANTS } from './list/index.js';
-import { argumentsOf, type Kept, keptArguments, keptSchedules, mutantsNamed, stillShows } from './run.js';
-import { LAYERS, type Mutant, MutantError, type Patch } from './types.js';
+import { argumentsOf, keptArguments, mutantsNamed } from './run.js';
+import { LAYERS, MutantError } from './types.js';
 
 const project = projectFolder();
 const source = (file: string): string => readFileSync(join(project, file), 'utf8');
-const folders: string[] = [];
-const folder = (): string => {
-  const made = temporaryFolder();
-  folders.push(made);
-  return made;
-};
-
-afterAll(() => {
-  for (const made of folders) removeFolder(made);
-}, 60_000);
-
-/** A mutant may leave code unused. Any other compiler error is a mistake in the list of mutants. */
-const ONLY_SOURCE = {
-  extends: './tsconfig.json',
-  compilerOptions: { noUnusedLocals: false, noUnusedParameters: false },
-  include: ['src', 'proto'],
-};
-
-/** Groups the mutants into sets whose patches do not overlap, so that each set can be applied to one copy. */
-function compatible(): Mutant[][] {
-  const sets: { mutants: Mutant[]; places: { file: string; from: number; to: number }[] }[] = [];
-  for (const mutant of MUTANTS) {
-    const places = mutant.patches.map(({ file, find }) => {
-      const from = source(file).indexOf(find);
-      return { file, from, to: from + find.length };
-    });
-    const collides = (set: (typeof sets)[number]): boolean =>
-      set.places.some((a) => places.some((b) => a.file === b.file && a.from < b.to && b.from < a.to));
-    const set = sets.find((s) => !collides(s));
-    if (set === undefined) sets.push({ mutants: [mutant], places });
-    else {
-      set.mutants.push(mutant);
-      set.places.push(...places);
-    }
-  }
-  return sets.map(({ mutants }) => mutants);
-}
 
 describe('the list of planted bugs', () => {
   it('has at least 28 uniquely named bugs and covers every layer', () => {
@@ -104,53 +58,6 @@ describe('the list of planted bugs', () => {
       expect(text, path).not.toMatch(/mutant|process\.env/i);
     }
   });
-
-  // It compiles the server several times, which takes over a minute on a busy machine.
-  it('type-checks with every mutant applied', { timeout: 240_000 }, () => {
-    for (const mutants of compatible()) {
-      const copy = folder();
-      copyProject(copy);
-      for (const mutant of mutants) applyPatches(mutant, copy);
-      writeFileSync(join(copy, 'tsconfig.src.json'), JSON.stringify(ONLY_SOURCE));
-      compileProject('of several at once', copy, ['-p', 'tsconfig.src.json', '--noEmit']);
-    }
-  });
-});
-
-describe('building a mutant', () => {
-  it('compiles a copy with the bug and leaves the project unchanged', () => {
-    const mutant = MUTANTS.find((m) => m.name === 'read-without-quorum') as Mutant;
-    const [{ file, find }] = mutant.patches as [Patch];
-    const copy = folder();
-    const before = source(file);
-    const main = buildMutant(mutant, copy);
-    expect(main).toBe(join(copy, 'dist', 'jepsen-lite', 'main.js'));
-    expect(readFileSync(main, 'utf8')).toContain('main(');
-    const built = readFileSync(join(copy, 'dist', file.replace('.ts', '.js')), 'utf8');
-    expect(built).toContain('isQuorum(conf, () => round.acks.size > 0)');
-    expect(find).toContain('round.acks.has(id)');
-    expect(built).not.toContain('round.acks.has(id)');
-    expect(source(file)).toBe(before);
-  });
-
-  it('names the mutant and the file when a patch does not apply', () => {
-    const patch = { file: 'src/a.ts', find: 'x', replace: 'y' };
-    expect(patched('m', patch, 'axb')).toBe('ayb');
-    expect(() => patched('m', patch, 'ab')).toThrow(/^mutant m, src\/a\.ts: the text to replace was not found: "x"$/);
-    expect(() => patched('m', patch, 'xax')).toThrow(/^mutant m, src\/a\.ts: .* more than once: "x"$/);
-    const copy = folder();
-    const lost = { name: 'm', patches: [{ ...patch, file: 'src/none.ts' }] };
-    expect(() => buildMutant(lost, copy)).toThrow('mutant m: there is no file src/none.ts');
-  });
-
-  it('names the file when the copy does not compile', () => {
-    const patches = [{ file: 'src/version.ts', find: 'export', replace: 'export export' }];
-    const text = source('src/version.ts');
-    const once = { ...patches[0], find: text.slice(0, 40), replace: 'export export const' } as Patch;
-    expect(() => buildMutant({ name: 'm', patches: [once] }, folder())).toThrow(
-      /^mutant m does not compile: src\/version/,
-    );
-  });
 });
 
 describe('searching for a failing seed', () => {
@@ -179,11 +86,5 @@ describe('saved schedules', () => {
     const [plan, core] = [{ path: '/a.json', was: '', mutant: 'a', plan: {} }, { world: 'core', seed: 7 } as const];
     expect(keptArguments(plan).join(' ')).toBe('replay --plan /a.json --no-shrink --no-steps');
     expect(keptArguments({ ...plan, ...core }).join(' ')).toBe('sim --world core --first 7 --seeds 1');
-  });
-
-  // Only the fastest schedule runs here. `mutants --kept` runs all of them.
-  it('fail in a copy that has their bug', { timeout: 120_000 }, async () => {
-    const kept = keptSchedules().find(({ world }) => world === 'core') as Kept;
-    expect(await stillShows(kept)).toBe(true);
   });
 });

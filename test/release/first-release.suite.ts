@@ -6,13 +6,13 @@ import { NEWEST_CLUSTER_VERSION } from '../../src/features.js';
 import { VERSION } from '../../src/version.js';
 import { expectWritesDurable } from '../faults/checks.js';
 import { Load } from '../faults/load.js';
-import { kvctlOf, returnBySnapshot } from '../release/return-by-snapshot.js';
 import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
 import { KVD } from '../support/harness/paths.js';
 import { buildRelease, FIRST_RELEASE, hasRelease, REMOVE_RELEASE_MS } from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
+import { kvctlOf, returnBySnapshot } from './return-by-snapshot.js';
 
 /** Number of acknowledged writes to wait for with each mix of releases. */
 const PROGRESS = 40;

@@ -4,10 +4,10 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { VERSION } from '../../src/version.js';
+import { expectDispatcherWorks } from '../package/dispatcher.js';
+import { expectCompiles, install, output, RELEASED_IMPORTS } from '../package/project.js';
 import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { ROOT } from '../support/harness/paths.js';
-import { expectDispatcherWorks } from './dispatcher.js';
-import { expectCompiles, install, output, RELEASED_IMPORTS } from './project.js';
 
 /** Prints what the two entry points of the client library export, as ES modules and as CommonJS. */
 const exportsOf = (name: string): string => `

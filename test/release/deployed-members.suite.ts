@@ -8,10 +8,10 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../src/net/free-ports.js';
+import { compose, read, type Service, services } from '../deploy/compose-file.js';
 import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
 import { KVD, ROOT } from '../support/harness/paths.js';
 import { until } from '../support/harness/wait.js';
-import { compose, read, type Service, services } from './compose-file.js';
 
 interface Member {
   readonly ID: string;

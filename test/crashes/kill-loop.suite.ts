@@ -2,10 +2,10 @@
 // rounds; long runs find bugs that short ones miss.
 
 import { describe, expect, it } from 'vitest';
+import { expectWritesDurable } from '../faults/checks.js';
+import { Load } from '../faults/load.js';
 import { Cluster } from '../support/harness/cluster.js';
 import { sleep, until } from '../support/harness/wait.js';
-import { expectWritesDurable } from './checks.js';
-import { Load } from './load.js';
 
 const ROUNDS = Number(process.env['HEXKEEP_KILL_ROUNDS'] ?? 6);
 const ROUND_MS_MAX = 40_000;
