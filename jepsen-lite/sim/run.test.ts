@@ -103,7 +103,8 @@ describe('a simulated run', () => {
   const fault = (kind: FaultKind, atMs: number, seed: number): Fault => ({ kind, atMs, forMs: 1_500, seed });
 
   /** These depend on the state of the cluster, so another fault of the same run could prevent them. */
-  const ALONE = [
+  const ALONE: readonly FaultKind[] = [
+    ...(['fullDisk', 'failSync', 'flipBit', 'misdirect'] as const),
     ...MEMBER_FAULTS,
     ...GROWTH_FAULTS,
     ...JOIN_FAULTS,
@@ -118,8 +119,8 @@ describe('a simulated run', () => {
   ];
 
   // The search tries each fault at many moments. This checks that none of them does nothing.
-  it.each(runs.map((kinds) => ({ kinds })))(
-    'injects $kinds and survives them',
+  it.each(runs.map((kinds) => ({ kinds, names: [...new Set(kinds)].join(', ') })))(
+    'survives $names',
     { timeout: 60_000 },
     async ({ kinds }) => {
       const has = (some: readonly FaultKind[]): boolean => kinds.some((kind) => some.includes(kind));
