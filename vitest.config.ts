@@ -2,29 +2,38 @@ import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { SHORT_RUN_OPTIONS } from './test/support/harness/short-runs.js';
 
-/** Take longest, the longest first: begun last, one of them would run alone in the end. */
-const LONG = [
-  'jepsen-lite/cli/cli.test.ts',
-  'jepsen-lite/sim/run.test.ts',
-  'test/kvctl/differential.test.ts',
-  'test/client/client.test.ts',
-  'jepsen-lite/real/real.test.ts',
-  'test/demo/demo.test.ts',
-  'test/browser/dashboard.test.ts',
-  'test/compat/etcdctl.test.ts',
-  'test/compat/membership.test.ts',
-  'test/compat/raw.test.ts',
-  'jepsen-lite/real/cluster.test.ts',
-  'test/compat/auth.test.ts',
+/**
+ * The order of the files, by the longest of these prefixes that a path has. A worker becomes slower with the variety of
+ * code that it has run, so files that compute come before those that wait. Long files come early in their group, or one
+ * would run alone at the end.
+ */
+const ORDER = [
+  // It collects garbage many times, which is quick in a new worker.
+  'test/fuzz/',
+  'jepsen-lite/cli/',
+  'jepsen-lite/sim/',
+  'jepsen-lite/search/',
+  'test/sim/',
+  'jepsen-lite/',
+  '',
+  'jepsen-lite/real/',
+  'test/compat/',
+  'test/client/',
+  'test/kvctl/',
+  'test/demo/',
+  'test/',
+  // Playwright uses AsyncLocalStorage, which on Node 20 slows every later promise of the process.
+  'test/browser/dashboard',
+  'test/browser/',
+  'jepsen-lite/report/browser',
 ];
 
-class LongestFirst extends BaseSequencer {
+class InOrder extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const place = ({ moduleId }: TestSpecification): number => {
-      const found = LONG.findIndex((name) => moduleId.endsWith(name));
-      return found < 0 ? LONG.length : found;
-    };
-    return [...files].sort((a, b) => place(a) - place(b));
+    const longestFirst = ORDER.toSorted((a, b) => b.length - a.length);
+    const place = ({ moduleId }: TestSpecification): number =>
+      ORDER.indexOf(longestFirst.find((prefix) => moduleId.startsWith(`${this.ctx.config.root}/${prefix}`)) ?? '');
+    return files.toSorted((a, b) => place(a) - place(b) || a.moduleId.localeCompare(b.moduleId));
   }
 }
 
@@ -49,6 +58,6 @@ export default defineConfig({
     // To load the sources anew for each file would be a quarter of the work.
     isolate: false,
     setupFiles: ['test/support/harness/each-file.ts'],
-    sequence: { sequencer: LongestFirst },
+    sequence: { sequencer: InOrder },
   },
 });

@@ -2,8 +2,8 @@
 
 import { compilation } from '../../../cli/kvd/v8-flags.js';
 
-/** By default, V8's optimising compiler uses almost half of the CPU time of such a process. */
-export const SHORT_RUN_OPTIONS: readonly string[] = [compilation(process.versions.v8, 8), '--no-turbo-inlining'];
+/** Optimises only the hottest functions. By default, the compiler uses almost half of such a process's CPU time. */
+export const SHORT_RUN_OPTIONS: readonly string[] = [compilation(process.versions.v8, 12)];
 
 /** For child processes. Empty in the slow suites and the benchmarks, whose members run as in production. */
 export const INHERITED_OPTIONS: readonly string[] = SHORT_RUN_OPTIONS.filter((one) => process.execArgv.includes(one));
