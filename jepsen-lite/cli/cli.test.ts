@@ -1,5 +1,4 @@
-// Tests the command as users run it: real processes, exit codes and output. These seeds are the simulation that is part
-// of every test run.
+// Tests the command as users run it: real processes, exit codes and output.
 
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,8 +14,8 @@ import { ALL_WORKLOADS } from '../workloads/index.js';
 
 const COMMAND = 'dist/jepsen-lite/main.js';
 const PROGRAM = 'dist/jepsen-lite/cli/program.js';
-/** Number of whole-cluster seeds. In a third of them, the seed chooses the number of partitions. */
-const SEEDS = Number(process.env['HEXKEEP_SIM_SEEDS'] ?? 18);
+/** Number of whole-cluster seeds. `npm run test:seeds` and the search run many more. */
+const SEEDS = Number(process.env['HEXKEEP_SIM_SEEDS'] ?? 6);
 const FIRST = Number(process.env['HEXKEEP_SIM_FIRST'] ?? 1);
 
 const folder = mkdtempSync(join(tmpdir(), 'jepsen-lite-cli-'));
@@ -34,29 +33,18 @@ function call(...args: string[]): { code: number | null; out: string; err: strin
 const sim = (...args: string[]): ReturnType<typeof call> => call('sim', '--jobs', '1', ...args);
 
 describe('sim', () => {
-  const varied = Math.ceil(SEEDS / 3);
-  it.each([
-    { which: 'chosen by the seed', first: FIRST, seeds: varied, more: [] },
-    // One partition simulates several times faster than eight.
-    { which: 'one', first: FIRST + varied, seeds: SEEDS - varied, more: ['--partitions', '1'] },
-  ])(
-    'finds no anomaly in $seeds seeds and prints a summary; partitions: $which',
-    {
-      timeout: 600_000,
-    },
-    ({ first, seeds, more }) => {
-      const { code, out } = sim('--first', String(first), '--seeds', String(seeds), '--safety', '3', '--json', ...more);
-      expect(out.match(/^seed \d+ failed[\s\S]*?again: .*$/gm) ?? []).toEqual([]);
-      expect(code).toBe(0);
-      const totals = JSON.parse(out.trim().split('\n').at(-1) ?? '') as Totals;
-      expect(totals).toMatchObject({ seeds, failed: 0, anomalies: [] });
-      // The runs had many operations and kinds of faults and lasted for the whole fault phase.
-      expect(Object.keys(totals.faults).length).toBeGreaterThan(20);
-      expect(Object.values(totals.operations).reduce((sum, o) => sum + o.ok, 0)).toBeGreaterThan(seeds * 100);
-      expect(totals.simulatedMs).toBeGreaterThan(seeds * 3_000);
-      expect(out).toMatch(/ simulated in .*: [\d.,]+ times as fast as real time/);
-    },
-  );
+  it(`finds no anomaly in ${SEEDS} seeds and prints a summary`, { timeout: 600_000 }, () => {
+    const { code, out } = sim('--first', String(FIRST), '--seeds', String(SEEDS), '--safety', '3', '--json');
+    expect(out.match(/^seed \d+ failed[\s\S]*?again: .*$/gm) ?? []).toEqual([]);
+    expect(code).toBe(0);
+    const totals = JSON.parse(out.trim().split('\n').at(-1) ?? '') as Totals;
+    expect(totals).toMatchObject({ seeds: SEEDS, failed: 0, anomalies: [] });
+    // The runs had many operations and kinds of faults and lasted for the whole fault phase.
+    expect(Object.keys(totals.faults).length).toBeGreaterThan(20);
+    expect(Object.values(totals.operations).reduce((sum, o) => sum + o.ok, 0)).toBeGreaterThan(SEEDS * 100);
+    expect(totals.simulatedMs).toBeGreaterThan(SEEDS * 3_000);
+    expect(out).toMatch(/ simulated in .*: [\d.,]+ times as fast as real time/);
+  });
 
   it('finds no anomaly in the Raft core with membership changes', { timeout: 120_000 }, () => {
     const { code, out } = call('sim', '--jobs', '2', '--world', 'core', '--seeds', '200', '--json');
