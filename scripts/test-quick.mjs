@@ -42,6 +42,8 @@ const counter = {
 };
 const vitest = await createVitest('test', {
   watch: false,
+  // This order mixes the stages of `npm test`, each change of which would start a new worker.
+  pool: 'forks',
   reporters: ['dot', counter],
   sequence: { sequencer: ChangedThenFastest },
 });
