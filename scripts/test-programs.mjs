@@ -38,7 +38,7 @@ const SUITE_PACKAGES = {
 export const SUITES = {
   workflows: [],
   site: ['chromium'],
-  runner: [],
+  runner: ['ip', 'nft'],
   release: ['ip'],
   install: ['mmdebstrap', 'zsh'],
   crashes: ['cc'],

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { RealCluster } from '../../jepsen-lite/real/cluster.js';
+import { namespacesAvailable } from '../../jepsen-lite/real/network/namespaces.js';
+import { type Observed, Observer } from '../../jepsen-lite/real/observer.js';
+import { becomes } from '../../jepsen-lite/real/wait.js';
 import { grpcEnvironment } from '../../src/client/connection/grpc-environment.js';
 import { Client } from '../../src/client/index.js';
-import { RealCluster } from './cluster.js';
-import { namespacesAvailable } from './network/namespaces.js';
-import { type Observed, Observer } from './observer.js';
-import { becomes } from './wait.js';
 
 const possible = await namespacesAvailable();
 const kinds = possible.ok ? (['proxies', 'namespaces'] as const) : (['proxies'] as const);
