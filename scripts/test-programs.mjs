@@ -41,7 +41,7 @@ export const SUITES = {
   runner: ['ip', 'nft'],
   release: ['ip'],
   install: ['mmdebstrap', 'zsh'],
-  crashes: ['cc'],
+  crashes: ['cc', 'ip', 'nft'],
   go: ['etcd', 'go', GO_CLIENT, PYTHON_CLIENT],
   procedures: ['etcd', 'etcdctl', 'ip', 'nft', 'cc', 'openssl'],
   recovery: ['etcd', 'etcdctl'],

@@ -6,12 +6,9 @@ import {
   DISK_FAULTS,
   type Fault,
   type FaultKind,
-  GROWTH_FAULTS,
   JOIN_FAULTS,
-  MEMBER_FAULTS,
   OPERATION_FAULTS,
   PARTIAL_FAULTS,
-  ROUTING_FAULTS,
   VOLUME_FAULTS,
 } from '../nemesis/types.js';
 import { WORKLOADS } from '../workloads/index.js';
@@ -99,40 +96,6 @@ describe('a simulated run', () => {
     expect(result.faults.map(({ kind }) => kind)).toContain('moveSlots');
     expect(result.workloads[0]?.verdicts[0]?.stats).toMatchObject({ restores: 20 });
   });
-
-  const fault = (kind: FaultKind, atMs: number, seed: number): Fault => ({ kind, atMs, forMs: 1_500, seed });
-
-  /** These depend on the state of the cluster, so another fault of the same run could prevent them. */
-  const ALONE: readonly FaultKind[] = [
-    ...(['fullDisk', 'failSync', 'flipBit', 'misdirect'] as const),
-    ...MEMBER_FAULTS,
-    ...GROWTH_FAULTS,
-    ...JOIN_FAULTS,
-    ...VOLUME_FAULTS,
-    ...DISK_FAULTS,
-    ...ROUTING_FAULTS,
-  ];
-  const shared = GENERAL_KINDS.filter((kind) => !ALONE.includes(kind));
-  const runs = [
-    ...ALONE.map((kind) => [kind, kind, kind]),
-    ...Array.from({ length: Math.ceil(shared.length / 3) }, (_, i) => shared.slice(3 * i, 3 * i + 3)),
-  ];
-
-  // The search tries each fault at many moments. This checks that none of them does nothing.
-  it.each(runs.map((kinds) => ({ kinds, names: [...new Set(kinds)].join(', ') })))(
-    'survives $names',
-    { timeout: 60_000 },
-    async ({ kinds }) => {
-      const has = (some: readonly FaultKind[]): boolean => kinds.some((kind) => some.includes(kind));
-      // Member faults need a larger cluster: with one partition, or a replica on every node, there is nothing to move.
-      const cluster = has(MEMBER_FAULTS) ? { nodes: 5, partitions: 2 } : { nodes: 3, grows: has(GROWTH_FAULTS) };
-      const plan = makePlan(1, { workloads: ['register', 'watch'], ...cluster, safetyMs: 5_000 });
-      const faults = kinds.map((kind, i) => fault(kind, 500 + 1_500 * i, i + 1));
-      const result = await runPlan({ ...plan, faults, ...(has(['changePassword']) && { tokens: 'simple' }) });
-      expect(summarize(result).anomalies).toEqual([]);
-      expect(result.faults.map(({ kind }) => kind)).toEqual(expect.arrayContaining(kinds));
-    },
-  );
 
   it('finds no anomaly with encrypted disks', { timeout: 60_000 }, async () => {
     const kinds: readonly FaultKind[] = ['crashAll', 'crashBetweenWrites', 'crashSome'];

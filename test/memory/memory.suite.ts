@@ -1,5 +1,4 @@
-// Floods a member with every request in ROWS, which takes minutes: npm run test:memory. memory.test.ts runs only the
-// most expensive ones.
+// Floods a member with every request in ROWS, which takes minutes: npm run test:memory.
 
 import { it } from 'vitest';
 import { ROWS } from './rows.js';

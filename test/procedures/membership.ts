@@ -112,7 +112,7 @@ const minoritiesWhileShrinking: Scenario = {
 };
 
 /** Short enough for `npm test`. */
-export const replaceDeadFounder: Scenario = {
+const replaceDeadFounder: Scenario = {
   name: 'grow from one member and replace the dead first member',
   async run(procedure) {
     const { cluster } = procedure;

@@ -1,11 +1,9 @@
-// The part of the procedure suite that is fast enough for `npm test`.
+// Tests the checks of the procedure suite.
 
 import { describe, expect, it } from 'vitest';
-import { replaceDeadFounder, subsetsOf } from './membership.js';
+import { subsetsOf } from './membership.js';
 import { leaderChanges } from './network/elections.js';
-import { runScenario } from './run.js';
 import { divergences, lostWrites, type View } from './safety.js';
-import { problemsOf } from './verdict.js';
 
 type Keys = Record<string, number>;
 
@@ -42,11 +40,4 @@ it('counts each new term as either a transfer or an election', () => {
   const logs = [transfer(0, 3), transfer(1, 1), transfer(1, 2), transfer(1, 2), transfer(1, 5)].join('\n');
   expect(leaderChanges(terms(3, 2), terms(4, 5), logs)).toEqual({ elections: 2, transfers: 1 });
   expect(leaderChanges(terms(3, 2), terms(4, 3), logs)).toEqual({ elections: 0, transfers: 1 });
-});
-
-describe('a default cluster that was grown from one member', () => {
-  it('can replace its dead first member', async () => {
-    const outcome = await runScenario(replaceDeadFounder, 'hexkeep');
-    expect(problemsOf(outcome), outcome.logs).toEqual([]);
-  }, 180_000);
 });

@@ -4,16 +4,16 @@
 import { readdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { describe, expect, it } from 'vitest';
-import type { Verdict } from '../checkers/types.js';
-import { pair } from '../history/pair.js';
-import type { History } from '../history/types.js';
-import type { RunResult } from '../report/types.js';
-import { operate } from '../workloads/operate.js';
-import type { Workload } from '../workloads/types.js';
-import { diskShim } from './disk/shim.js';
-import type { RealFaultKind } from './faults.js';
-import { namespacesAvailable } from './network/namespaces.js';
-import { runReal } from './run.js';
+import type { Verdict } from '../../jepsen-lite/checkers/types.js';
+import { pair } from '../../jepsen-lite/history/pair.js';
+import type { History } from '../../jepsen-lite/history/types.js';
+import { diskShim } from '../../jepsen-lite/real/disk/shim.js';
+import type { RealFaultKind } from '../../jepsen-lite/real/faults.js';
+import { namespacesAvailable } from '../../jepsen-lite/real/network/namespaces.js';
+import { runReal } from '../../jepsen-lite/real/run.js';
+import type { RunResult } from '../../jepsen-lite/report/types.js';
+import { operate } from '../../jepsen-lite/workloads/operate.js';
+import type { Workload } from '../../jepsen-lite/workloads/types.js';
 
 const WORKERS = 6;
 // The tests below use seeds whose schedules include every requested kind of fault within the run time.
