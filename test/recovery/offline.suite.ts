@@ -153,13 +153,10 @@ it('saves the rest only with --accept-data-loss if a partition is in no director
   for (let i = 0; i < 12; i++) await ok(`put k${i} v --endpoints=${n1.endpoint}`);
   const save = `snapshot save ${cluster.folder}/rescue.db`;
   const [first, ...others] = cluster.members.map(({ options }) => `--data-dir=${options.dataDir}`);
-  // Replicas leave a member one at a time, so stop the cluster until the first member lacks a partition.
-  const hasGivenUp = async (): Promise<true | undefined> => {
-    await cluster.startAll();
-    await Promise.all(cluster.members.map((member) => member.stop()));
-    return /^1 .*no directory has partition .*--accept-data-loss/s.test(await kvctl(`${save} ${first}`)) || undefined;
-  };
-  await until('a partition has left the first member', hasGivenUp, 120_000);
+  const removals = (): number => n1.log.split('removed the local replica').length - 1;
+  await until('four partitions to leave the first member', () => removals() >= 4, 120_000);
+  await Promise.all(cluster.members.map((member) => member.stop()));
+  expect(await kvctl(`${save} ${first}`)).toMatch(/^1 .*no directory has partition .*--accept-data-loss/s);
   const keysAfter = async (flags: string, name: string): Promise<number> => {
     await ok(`${save} ${flags}`);
     const output = await ok(`snapshot restore ${cluster.folder}/rescue.db --data-dir=${cluster.folder}/${name}`);
