@@ -27,7 +27,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # The upgrade tests build earlier releases from the history.
+          fetch-depth: 0
           persist-credentials: false
       - run: npm ci
       - run: npm test
