@@ -111,7 +111,6 @@ const minoritiesWhileShrinking: Scenario = {
   },
 };
 
-/** Short enough for `npm test`. */
 const replaceDeadFounder: Scenario = {
   name: 'grow from one member and replace the dead first member',
   async run(procedure) {

@@ -49,8 +49,7 @@ function split(procedure: Procedure): Promise<void> {
   );
 }
 
-/** Short enough for `npm test`. */
-export const rollingUpgrade: Scenario = {
+const rollingUpgrade: Scenario = {
   name: 'upgrade a static cluster of 3, then split it',
   pace: LOAD,
   async run(procedure) {

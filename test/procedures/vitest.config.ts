@@ -1,13 +1,5 @@
-import { defineConfig } from 'vitest/config';
+import { mergeConfig } from 'vitest/config';
+import { suiteConfig } from '../support/harness/suite-config.js';
 
-export default defineConfig({
-  test: {
-    include: ['test/procedures/*.suite.ts'],
-    // The network suite counts timeouts, so it must not share the CPUs with another file.
-    fileParallelism: false,
-    // Scenarios mostly wait, so several run at once. Every command has its own deadline; the test timeout only ends a
-    // hang.
-    maxConcurrency: 6,
-    testTimeout: 900_000,
-  },
-});
+// The network suite counts timeouts, so files run one at a time. A file's scenarios mostly wait, so several run at once.
+export default mergeConfig(suiteConfig('procedures'), { test: { maxConcurrency: 6 } });

@@ -18,7 +18,7 @@ const STAGES: readonly (readonly string[])[] = [
   ['test/fuzz/', 'jepsen-lite/cli/', 'jepsen-lite/sim/', 'jepsen-lite/search/', 'test/sim/', 'jepsen-lite/'],
   [''],
   // Long files come early, or one would run alone at the end.
-  ['jepsen-lite/real/', 'test/compat/', 'test/client/', 'test/kvctl/', 'test/demo/'],
+  ['test/compat/', 'test/client/', 'test/kvctl/', 'test/demo/', 'jepsen-lite/real/'],
   // Playwright uses AsyncLocalStorage, which on Node 20 slows every later promise of its process.
   ['test/browser/', 'jepsen-lite/report/browser'],
   ['test/'],
