@@ -18,7 +18,7 @@ env:
 
 jobs:
   pack:
-    timeout-minutes: 60
+    timeout-minutes: 120
     runs-on: ubuntu-latest
     # No test may be skipped, so the tests need Debian's packages, and root with mounts and network namespaces.
     container:
