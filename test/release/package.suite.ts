@@ -170,7 +170,8 @@ describe('the package', () => {
     writeFileSync(join(project, 'package.json'), '{ "private": true }');
     const script = `set -e
       cd ${checkout}; npm ci --prefer-offline; git diff --exit-code; npm pack --ignore-scripts --loglevel=error
-      cd ${project}; yarn add --cache-folder=cache --registry=${registry} ${checkout}/hexkeep-${VERSION}.tgz
+      cd ${project}; export TMPDIR=${project}
+      yarn add --cache-folder=cache --registry=${registry} ${checkout}/hexkeep-${VERSION}.tgz
       node_modules/.bin/kvctl certs ca
       node -p "typeof require('./node_modules/hexkeep/dist/cjs/src/net/tls/issue.js').issue + process.version"`;
     expect(await output(folder, 'npx', '--yes', ...tools, '--call', script)).toContain(`functionv${oldest}\n`);
