@@ -12,8 +12,6 @@ const PACKAGES = {
   etcd: 'etcd-server',
   etcdctl: 'etcd-client',
   h2load: 'nghttp2-client',
-  ip: 'iproute2',
-  nft: 'nftables',
   chromium: 'chromium',
   openssl: 'openssl',
   curl: 'curl',
@@ -25,6 +23,8 @@ const GO_CLIENT = '/usr/share/gocode/src/go.etcd.io/etcd/clientv3';
 const PYTHON_CLIENT = '/usr/lib/python3/dist-packages/etcd3';
 /** Programs and folders that only suites need. */
 const SUITE_PACKAGES = {
+  ip: 'iproute2',
+  nft: 'nftables',
   prometheus: 'prometheus',
   promtool: 'prometheus',
   go: 'golang-go',
