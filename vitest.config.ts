@@ -1,5 +1,5 @@
 import { defineConfig } from 'vitest/config';
-import { SHORT_RUN_OPTIONS } from './test/support/harness/short-runs.js';
+import { SHORT_RUN_OPTION } from './test/support/harness/short-runs.js';
 import { InOrder, workersByStage } from './test/support/harness/stages.js';
 
 export default defineConfig({
@@ -19,7 +19,7 @@ export default defineConfig({
     // One more than two cores, because tests with real members mostly wait.
     maxWorkers: 3,
     // Simulations produce much short-lived garbage.
-    execArgv: [...SHORT_RUN_OPTIONS, '--max-semi-space-size=64'],
+    execArgv: [SHORT_RUN_OPTION, '--max-semi-space-size=64'],
     // To load the sources anew for each file would be a quarter of the work.
     isolate: false,
     pool: workersByStage,

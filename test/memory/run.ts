@@ -15,6 +15,7 @@ import { Flood } from './flood.js';
 import { DATA_KEYS, LEASE, type Row, VALUE_BYTES } from './rows.js';
 
 const CALLS = 1_000;
+const FLOOD_MS = 10_000;
 const MEMORY_BYTES = 2 ** 30;
 /**
  * A test may not be allowed to create a cgroup. This heap limit gives the same default memory budget as a 1 GiB cgroup;
@@ -69,10 +70,10 @@ async function work(caller: Caller): Promise<void> {
 }
 
 /**
- * Runs one flood and returns a summary. Once a call has finished, the open ones are cancelled `floodMs` after the start,
+ * Runs one flood and returns a summary. Once a call has finished, the open ones are cancelled FLOOD_MS after the start,
  * or after no progress for REFUSAL_MS_MAX.
  */
-export async function runRow(row: Row, floodMs: number): Promise<string> {
+export async function runRow(row: Row): Promise<string> {
   const flags = ['--quota-backend-bytes=-1'];
   await using cluster = await Cluster.start({ kind: 'hexkeep', size: 1, flags, nodeOptions: NODE_OPTIONS });
   const member = cluster.members[0] as Member;
@@ -91,7 +92,7 @@ export async function runRow(row: Row, floodMs: number): Promise<string> {
   const isOver = (): boolean => {
     const [tookMs, isSilent] = [performance.now() - startMs, flood.silenceMs() >= REFUSAL_MS_MAX];
     if (outcomes.length === 0) return row.reads ? tookMs > FIRST_OUTCOME_MS_MAX : isSilent;
-    return outcomes.length === CALLS || tookMs > floodMs || isSilent;
+    return outcomes.length === CALLS || tookMs > FLOOD_MS || isSilent;
   };
   let slowestMs = 0;
   try {
