@@ -12,6 +12,8 @@ RUN npm run build && npm prune --omit=dev --ignore-scripts && chmod -R a+rX .
 
 FROM node:24-slim AS runtime
 ENV NODE_ENV=production
+# Otherwise glibc keeps freed memory for each thread (docs/design/limits.md).
+ENV MALLOC_ARENA_MAX=2
 WORKDIR /opt/hexkeep
 COPY --from=build /build/node_modules ./node_modules
 # Everything in dist/ except jepsen-lite, the benchmarks and test helpers.

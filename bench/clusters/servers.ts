@@ -1,9 +1,8 @@
 // Derives the server configurations to compare from the command-line options.
 
-import { join } from 'node:path';
 import type { ClusterOptions } from '../../test/support/harness/cluster.js';
 import type { Kind } from '../../test/support/harness/member.js';
-import { ROOT } from '../../test/support/harness/paths.js';
+import { INSTALLED_KVD } from '../../test/support/harness/paths.js';
 import { OTHER_BUILD, OURS, OURS_ENCRYPTED, PEER } from '../measure/result-table.js';
 import type { BenchOptions } from '../options.js';
 import type { Row } from '../rows/row.js';
@@ -18,9 +17,6 @@ export interface Server {
   readonly isEncrypted?: boolean;
   readonly isGuarded?: boolean;
 }
-
-/** The program that the package installs as `kvd`, unless HEXKEEP_KVD selects another. */
-const INSTALLED_KVD = process.env['HEXKEEP_KVD'] ?? join(ROOT, 'dist', 'cli', 'kvd.cjs');
 
 /** Starts the members as a user would: through the installed program, and without Node.js options. */
 export const clusterOptions = ({ kind, flags, kvd = INSTALLED_KVD }: Server): ClusterOptions => ({

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { MiB } from '../../src/constants/units.js';
 import { declaredLimits, type LimitName } from '../../src/limits.js';
-import { FULL_BYTES, memoryLimitOf, SMALLEST_BYTES, SMALLEST_SIZES, sizesFor } from './memory-limit.js';
+import { FULL_BYTES, memoryLimitOf, SMALLEST_BYTES, SMALLEST_SIZES, sizesFor, warnOfArenas } from './memory-limit.js';
 
 const NAMES = Object.keys(SMALLEST_SIZES) as LimitName[];
 
@@ -38,4 +38,16 @@ it('too little memory stops a new member, but not one that has data or the flag'
   expect(outcome(192, false)).toEqual([192, warning]);
   expect(outcome(128, true)).toEqual([128, warning]);
   expect(outcome(128, false, 192)).toEqual([192, warning]);
+});
+
+it.each([
+  [383, {}, 'linux', true],
+  [256, { MALLOC_ARENA_MAX: '' }, 'linux', true],
+  [256, { MALLOC_ARENA_MAX: '2' }, 'linux', false],
+  [384, {}, 'linux', false],
+  [256, {}, 'darwin', false],
+] as const)('a limit of %i MiB with %j on %s warns of the arenas: %s', (limitMiB, env, platform, warns) => {
+  const warnings: string[] = [];
+  warnOfArenas(limitMiB * MiB, env, platform, (text) => warnings.push(text));
+  expect(warnings).toEqual(warns ? [expect.stringMatching(`limit of ${limitMiB} MiB: .* MALLOC_ARENA_MAX=2`)] : []);
 });

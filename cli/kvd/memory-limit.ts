@@ -11,6 +11,8 @@ const FLAG = 'memory-limit-bytes';
 export const SMALLEST_BYTES = 256 * MiB;
 /** Between this and `SMALLEST_BYTES`, a member serves light loads. */
 const REFUSED_BELOW_BYTES = 192 * MiB;
+/** From this limit on, a member has room for the freed memory that glibc keeps for each thread. */
+const ANY_ARENAS_BYTES = 384 * MiB;
 /** From this limit on, everything has its full size. */
 export const FULL_BYTES = 1024 * MiB;
 
@@ -71,4 +73,12 @@ export function memoryLimitOf(settings: Settings, availableBytes: number, hasDat
   if (least < SMALLEST_BYTES) warn(`under load, this member may exceed its memory limit of ${inMiB(least)}: ${advice}`);
   else if (given > availableBytes) warn(`--${FLAG} exceeds the available memory of ${inMiB(availableBytes)}`);
   return limitBytes;
+}
+
+/** glibc reads its settings before Node.js starts, so a member cannot limit the arenas itself. */
+export function warnOfArenas(limitBytes: number, env: NodeJS.ProcessEnv, platform: NodeJS.Platform, warn: Warn): void {
+  if (platform !== 'linux' || limitBytes >= ANY_ARENAS_BYTES || env['MALLOC_ARENA_MAX']) return;
+  warn(
+    `freed memory that glibc keeps may take this member over its limit of ${inMiB(limitBytes)}: set the environment variable MALLOC_ARENA_MAX=2, or give it at least ${inMiB(ANY_ARENAS_BYTES)}`,
+  );
 }

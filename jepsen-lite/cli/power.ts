@@ -22,7 +22,7 @@ export function addPower(program: Command): void {
     .addHelpText(
       'after',
       `
-To test another build of the server, set HEXKEEP_KVD to its dist/cli/kvd.js.
+To test another build of the server, set HEXKEEP_KVD to its dist/cli/kvd.cjs.
 
 Examples:
   npx jepsen-lite power --rounds 100

@@ -266,7 +266,7 @@ function cleanEnvironment(): NodeJS.ProcessEnv {
 
 /** Path of the built server. HEXKEEP_KVD overrides it. */
 function kvd(): string {
-  const file = process.env['HEXKEEP_KVD'] ?? join(projectFolder(), 'dist', 'cli', 'kvd.js');
+  const file = process.env['HEXKEEP_KVD'] ?? join(projectFolder(), 'dist', 'cli', 'kvd.cjs');
   if (!existsSync(file)) throw new Error(`${file} does not exist: build it with "npm run build"`);
   return file;
 }

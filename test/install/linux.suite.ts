@@ -149,6 +149,7 @@ describe('the Debian package', () => {
     await configure('backup-target: /var/backups/hexkeep\n');
     await run('systemctl enable --now hexkeep; kvctl put key first');
     expect(await run(`stat -c '%U %a' /proc/${await mainPid()} /var/lib/hexkeep`)).toBe('hexkeep 555\nhexkeep 700');
+    expect(await run(`xargs -0 -n1 </proc/${await mainPid()}/environ`)).toMatch(/^MALLOC_ARENA_MAX=2$/m);
   });
 
   it('outlives a reload and signals, and is restarted after a crash', async () => {
