@@ -47,7 +47,7 @@ const options = {
   first: '1',
   minutes: '60',
   safety: '',
-  only: 'features,sim,sim4,keys4,sim8,moves8,operations,core,real,realKeys,real8,realOperations,mutants,coverage',
+  only: 'features,sim,sim4,keys4,sim8,moves8,operations,core,components,real,realKeys,real8,realOperations,mutants,coverage',
 };
 
 function refuse(why) {
@@ -133,6 +133,9 @@ const parts = {
   moves8: () => simulate('moves8', ['--partitions', '8', '--faults', MOVES.join(','), '--all-faults', ...safety]),
   operations: () => simulate('operations', ['--profile', 'operations', ...safety]),
   core: () => simulate('core', ['--world', 'core']),
+  components() {
+    for (const world of ['quiet', 'calls', 'rules', 'placement']) simulate(world, ['--world', world]);
+  },
   real: () => real('real', ['--partitions', '1']),
   realKeys: () => real('realKeys', ['--partitions', '4', '--faults', REAL_KEY_MOVES]),
   real8: () => real('real8', ['--partitions', '8']),

@@ -53,27 +53,27 @@ describe('sim', () => {
   });
 
   it('finds no anomaly in a group that quiesces and wakes', { timeout: 120_000 }, () => {
-    const { code, out } = sim('--world', 'quiet', '--seeds', '150', '--json');
+    const { code, out } = sim('--world', 'quiet', '--seeds', '50', '--json');
     expect(code, out).toBe(0);
-    expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').seeds).toBe(150);
+    expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').seeds).toBe(50);
   });
 
   it('finds no anomaly in RPCs between nodes', { timeout: 120_000 }, () => {
-    const { code, out } = sim('--world', 'calls', '--seeds', '60', '--json');
+    const { code, out } = sim('--world', 'calls', '--seeds', '20', '--json');
     expect(code, out).toBe(0);
-    expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').operations.calls.ok).toBeGreaterThan(20_000);
+    expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').operations.calls.ok).toBeGreaterThan(6_000);
   });
 
   it('finds no anomaly in routing rule changes', { timeout: 120_000 }, () => {
-    const { code, out } = sim('--world', 'rules', '--seeds', '20', '--json');
+    const { code, out } = sim('--world', 'rules', '--seeds', '7', '--json');
     expect(code, out).toBe(0);
-    expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').faults.reroute).toBeGreaterThan(600);
+    expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').faults.reroute).toBeGreaterThan(200);
   });
 
   it('finds no anomaly in replica placement', { timeout: 120_000 }, () => {
-    const { code, out } = sim('--world', 'placement', '--seeds', '90', '--json');
+    const { code, out } = sim('--world', 'placement', '--seeds', '30', '--json');
     expect(code, out).toBe(0);
-    expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').faults.loseMember).toBeGreaterThan(120);
+    expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').faults.loseMember).toBeGreaterThan(30);
   });
 
   it('writes the same trace in another process', { timeout: 60_000 }, () => {
@@ -89,13 +89,14 @@ describe('sim', () => {
 
 describe('an anomaly', () => {
   // Locks without tokens are expected to fail.
-  const failing = ['--workloads', 'lock-unfenced', '--faults', 'freezeClient', '--nodes', '3', '--safety', '8'];
+  const small = ['--nodes', '3', '--partitions', '1', '--features', 'none'];
+  const failing = ['--workloads', 'lock-unfenced', '--faults', 'freezeClient', '--safety', '8', ...small];
 
   it('gives exit code 1, and replay shrinks it and writes a report', { timeout: 300_000 }, () => {
     const found = sim('--seeds', '40', '--stop', ...failing);
     expect(found.code, found.out).toBe(1);
     const seed = /^seed (\d+) failed/m.exec(found.out)?.[1] as string;
-    expect(found.out).toContain(`npx jepsen-lite replay ${seed} --workloads lock-unfenced`);
+    expect(found.out).toContain(`npx jepsen-lite replay ${seed} --features none --workloads lock-unfenced`);
     const [html, stored, edn] = [join(folder, 'r.html'), join(folder, 'r.json'), join(folder, 'r.edn')];
     const [plan, log] = [join(folder, 'plan.json'), join(folder, 'r.log')];
     const files = ['--html', html, '--store', stored, '--history', edn, '--save-plan', plan];

@@ -103,15 +103,6 @@ describe('a simulated run', () => {
     expect(await problems(makePlan(3, { ...options, encrypted: true }))).toEqual([]);
   });
 
-  it('detects that locks without fencing tokens are unsafe', { timeout: 60_000 }, async () => {
-    const found = new Set<string>();
-    for (let seed = 1; seed < 60 && found.size === 0; seed++) {
-      const plan = makePlan(seed, { workloads: ['lock-unfenced'], faults: ['freezeClient'], nodes: 3 });
-      for (const { name } of await problems(plan)) found.add(name);
-    }
-    expect([...found]).toEqual(['unfenced-overwrite']);
-  });
-
   it('restarts crashed nodes when the faults are healed', { timeout: 60_000 }, async () => {
     const plan = makePlan(1, { workloads: ['register'], nodes: 3, safetyMs: 3_000 });
     const result = await runPlan({

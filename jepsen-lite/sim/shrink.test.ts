@@ -43,7 +43,7 @@ describe('shrinking a plan', () => {
   it('keeps only the faults that matter', { timeout: 120_000 }, async () => {
     // An unfenced lock fails when its holder is paused; other faults may shift the timing. Every remaining fault must
     // be needed.
-    const options = { workloads: ['lock-unfenced'], safetyMs: 6_000, nodes: 3 };
+    const options = { workloads: ['lock-unfenced'], safetyMs: 6_000, nodes: 3, partitions: 1 };
     const faults = ['freezeClient', 'clockJump', 'compact', 'moveLeader'] as const;
     let shrunk: Awaited<ReturnType<typeof shrink>>;
     for (let seed = 1; seed < 200 && shrunk === undefined; seed++) {

@@ -163,7 +163,7 @@ export function compareSessions(title: string, steps: readonly Step[], options: 
     beforeAll(async () => {
       const flags = ours === 'hexkeep' && partitions > 1 ? [`--partitions=${partitions}`] : [];
       [expected, actual] = await Promise.all([
-        play(steps, stepMs, { kind: 'etcd', size }),
+        play(steps, stepMs, { kind: 'etcd', size, flags: ['--bcrypt-cost=4'] }),
         play(steps, stepMs, { kind: ours, size, flags }),
       ]);
       if (partitions > 1) [expected, actual] = [withRanks(expected), withRanks(actual)];

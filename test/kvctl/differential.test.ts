@@ -26,7 +26,8 @@ beforeAll(async () => {
   for (const tool of ['etcdctl', 'kvctl'] as const) captured[tool].set('nobody', closedPort.address);
   requireProgram('etcd');
   requireProgram('etcdctl');
-  const start = (): Promise<Cluster> => Cluster.start({ kind: 'etcd', size: 1, flags: ['--unsafe-no-fsync'] });
+  const flags = ['--unsafe-no-fsync', '--bcrypt-cost=4'];
+  const start = (): Promise<Cluster> => Cluster.start({ kind: 'etcd', size: 1, flags });
   [clusters.etcdctl, clusters.kvctl] = await Promise.all([start(), start()]);
 }, 40_000);
 

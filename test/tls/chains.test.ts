@@ -21,13 +21,13 @@ import { CHAINS, type Chain } from './chain-table.js';
 const logger: Logger = { debug() {}, info() {}, warn() {}, error() {}, child: () => logger };
 let authority: TestAuthority;
 let member: CertificateFiles;
-let trusted: string;
 let trustedCaFile: string;
+const anchorsOf = (chains: readonly Chain[]): string =>
+  authority.ca.cert + bundle(chains.flatMap((chain) => chain.trusted));
 beforeAll(() => {
   authority = new TestAuthority();
   member = authority.issue('member');
-  trusted = authority.ca.cert + bundle(CHAINS.flatMap((chain) => chain.trusted));
-  trustedCaFile = authority.write('trusted.pem', trusted);
+  trustedCaFile = authority.write('trusted.pem', anchorsOf(CHAINS));
 });
 afterAll(() => authority.remove());
 
@@ -64,13 +64,25 @@ describe.each(['etcd', 'hexkeep'] as const)('%s as the server', (kind) => {
   });
 });
 
+/** Connects to the endpoints, trusting the certificates in `ca`. Returns a function that stops the caller. */
+type Call = (endpoints: readonly string[], ca: string) => () => unknown;
+
+/** A client parses its CAs for each endpoint, so all chains at once would take quadratic time. */
+const GROUP_CHAINS = 20;
+
+async function verdictsOf(call: Call): Promise<boolean[]> {
+  const verdicts: boolean[] = [];
+  for (let at = 0; at < CHAINS.length; at += GROUP_CHAINS)
+    verdicts.push(...(await verdictsOfGroup(CHAINS.slice(at, at + GROUP_CHAINS), call)));
+  return verdicts;
+}
+
 /**
- * Starts a server for each chain and lets `call` connect to them. A chain counts as accepted if the caller sends any
- * byte after the handshake, and as rejected if it disconnects without sending. `call` returns a function that stops the
- * caller.
+ * Starts a server for each chain. A chain counts as accepted if the caller sends any byte after the handshake, and as
+ * rejected if it disconnects without sending.
  */
-async function verdictsOf(call: (endpoints: readonly string[]) => () => unknown): Promise<boolean[]> {
-  const servers: Server[] = CHAINS.map((chain) => createServer({ ...showing(chain), ca: [], ALPNProtocols: ['h2'] }));
+async function verdictsOfGroup(chains: readonly Chain[], call: Call): Promise<boolean[]> {
+  const servers: Server[] = chains.map((chain) => createServer({ ...showing(chain), ca: [], ALPNProtocols: ['h2'] }));
   const verdicts = servers.map(
     (server) =>
       new Promise<boolean>((resolve) => {
@@ -84,7 +96,8 @@ async function verdictsOf(call: (endpoints: readonly string[]) => () => unknown)
   await Promise.all(servers.map((server) => once(server.listen(0, '127.0.0.1'), 'listening')));
   // Callers retry. One connection to each server is enough.
   for (const server of servers) server.once('connection', () => server.close());
-  const end = call(servers.map((server) => `https://127.0.0.1:${(server.address() as AddressInfo).port}`));
+  const endpoints = servers.map((server) => `https://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  const end = call(endpoints, anchorsOf(chains));
   try {
     return await Promise.all(verdicts);
   } finally {
@@ -97,10 +110,10 @@ describe('servers are accepted as the table says, and the others receive nothing
     ['etcdctl', 'etcdctl', []],
     ['kvctl', process.execPath, [KVCTL]],
   ])('by %s', async (name, program, before) => {
-    const verdicts = await verdictsOf((endpoints) => {
+    const verdicts = await verdictsOf((endpoints, ca) => {
       const flags = [
         `--endpoints=${endpoints}`,
-        `--cacert=${trustedCaFile}`,
+        `--cacert=${authority.write('group.pem', ca)}`,
         '--dial-timeout=30s',
         '--command-timeout=30s',
       ];
@@ -115,11 +128,10 @@ describe('servers are accepted as the table says, and the others receive nothing
   });
 
   it('by the client library, which has a password to send', async () => {
-    const verdicts = await verdictsOf((endpoints) => {
+    const verdicts = await verdictsOf((endpoints, ca) => {
       const credentials = { username: 'alice', password: 'secret' };
       const clients = endpoints.map(
-        (endpoint) =>
-          new Client({ endpoints: [endpoint], tls: { ca: trusted }, credentials, connectTimeoutMs: 30_000 }),
+        (endpoint) => new Client({ endpoints: [endpoint], tls: { ca }, credentials, connectTimeoutMs: 30_000 }),
       );
       for (const client of clients) client.kv.get('k').catch(() => {});
       return () => clients.map((client) => client.close());
