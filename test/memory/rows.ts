@@ -68,7 +68,8 @@ const times = <T>(count: number, make: (i: number) => T): T[] => Array.from({ le
 function padded(request: Uint8Array): Uint8Array {
   const missing = VALUE_BYTES - request.length;
   if (missing <= 0) return request;
-  const padding = Writer.create().uint32((1_000 << 3) | 2);
+  // Protobuf reserves this field number, so no request can ever declare it.
+  const padding = Writer.create().uint32((19_000 << 3) | 2);
   return Buffer.concat([request, padding.bytes(value.subarray(0, missing)).finish()]);
 }
 
