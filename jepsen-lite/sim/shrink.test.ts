@@ -51,7 +51,8 @@ describe('shrinking a plan', () => {
       if (plan.faults.some((f) => f.kind === 'freezeClient') && plan.faults.length > 4)
         shrunk = await shrink(plan, 150);
     }
-    expect(shrunk?.anomalies[0]).toMatchObject({ workload: 'lock-unfenced', name: 'unfenced-overwrite' });
+    const kinds = new Set(shrunk?.anomalies.map(({ workload, name }) => `${workload}: ${name}`));
+    expect([...kinds]).toEqual(['lock-unfenced: unfenced-overwrite']);
     expect(shrunk?.plan.faults.map((f) => f.kind)).toContain('freezeClient');
     const left = shrunk?.plan as Plan;
     for (const fault of left.faults) {

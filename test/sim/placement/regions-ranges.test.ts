@@ -5,7 +5,6 @@ import type { RegionsScene } from '../../../jepsen-lite/sim/regions-scene.js';
 import { RoutingEdit } from '../../../proto/gen/routing.js';
 import { type Client, op, textOf } from '../../../src/client/index.js';
 import { PeerMethod } from '../../../src/multiraft/group-handle.js';
-import { sleep } from '../../../src/runtime/sleep.js';
 import { FIVE, regionsTest, VIENNA } from '../../support/harness/regions-test.js';
 
 /** No region has a quorum of all members. */
@@ -79,7 +78,6 @@ regionsTest('a watch of several partitions misses nothing while rules come and g
       const key = KEYS[i % 3] as string;
       await near.kv.put(key, String(i));
       written.push(`${key}=${i}`);
-      await sleep(world, 25);
     }
   })();
   for (const change of [
