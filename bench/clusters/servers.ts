@@ -2,7 +2,7 @@
 
 import type { ClusterOptions } from '../../test/support/harness/cluster.js';
 import type { Kind } from '../../test/support/harness/member.js';
-import { INSTALLED_KVD } from '../../test/support/harness/paths.js';
+import { KVD } from '../../test/support/harness/paths.js';
 import { OTHER_BUILD, OURS, OURS_ENCRYPTED, PEER } from '../measure/result-table.js';
 import type { BenchOptions } from '../options.js';
 import type { Row } from '../rows/row.js';
@@ -19,7 +19,7 @@ export interface Server {
 }
 
 /** Starts the members as a user would: through the installed program, and without Node.js options. */
-export const clusterOptions = ({ kind, flags, kvd = INSTALLED_KVD }: Server): ClusterOptions => ({
+export const clusterOptions = ({ kind, flags, kvd = KVD }: Server): ClusterOptions => ({
   kind,
   flags,
   kvd,

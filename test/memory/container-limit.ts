@@ -2,7 +2,6 @@
 
 import { readFileSync } from 'node:fs';
 import { Member, type MemberOptions } from '../support/harness/member.js';
-import { INSTALLED_KVD } from '../support/harness/paths.js';
 
 const CHECK_MS = 5;
 
@@ -30,7 +29,6 @@ export class LimitedMember extends Member {
 
   constructor(options: MemberOptions, limitBytes: number) {
     super({ ...options, launcher: launcherOf(limitBytes) });
-    this.kvd = INSTALLED_KVD;
     this.#timer = setInterval(() => {
       const bytes = this.#heldBytes();
       this.#peakBytes = Math.max(this.#peakBytes, bytes);

@@ -17,10 +17,8 @@ function findRoot(): string {
 /** The project's root folder, whether this file runs from the source tree or from the build output. */
 export const ROOT = findRoot();
 
-/** The built server; HEXKEEP_KVD selects another build. */
-export const KVD = process.env['HEXKEEP_KVD'] ?? join(ROOT, 'dist', 'cli', 'kvd.js');
-/** Like KVD, but the entry point that users run, which has a larger thread pool. */
-export const INSTALLED_KVD = process.env['HEXKEEP_KVD'] ?? join(ROOT, 'dist', 'cli', 'kvd.cjs');
+/** The program that the package installs as `kvd`; HEXKEEP_KVD selects another build. */
+export const KVD = process.env['HEXKEEP_KVD'] ?? join(ROOT, 'dist', 'cli', 'kvd.cjs');
 
 /** The etcd server that clusters run; HEXKEEP_ETCD selects another than the one on the PATH. */
 export const ETCD_PROGRAM = process.env['HEXKEEP_ETCD'] ?? 'etcd';
