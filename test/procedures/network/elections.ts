@@ -31,12 +31,18 @@ export async function groupsOf(cluster: Deployment): Promise<{ group: number; te
   return (await Promise.all(views)).flat();
 }
 
+/** Skips members that do not respond, as one that still waits for a snapshot. That can only lower etcd's count. */
+async function etcdGroupsOf(cluster: Deployment): Promise<{ group: number; term: number }[]> {
+  const statuses = await Promise.allSettled(
+    cluster.running.map((member) => cluster.caller(member).unary(MaintenanceService.status, {})),
+  );
+  const terms = statuses.flatMap((one) => (one.status === 'fulfilled' ? [Number(one.value.raftTerm)] : []));
+  if (terms.length === 0) throw new Error('no member reports its term');
+  return terms.map((term) => ({ group: 0, term }));
+}
+
 export async function termsOf(cluster: Deployment): Promise<Terms> {
-  const etcdGroup = async (member: Member) => ({
-    group: 0,
-    term: Number((await cluster.caller(member).unary(MaintenanceService.status, {})).raftTerm),
-  });
-  const groups = await (cluster.kind === 'hexkeep' ? groupsOf(cluster) : Promise.all(cluster.running.map(etcdGroup)));
+  const groups = await (cluster.kind === 'hexkeep' ? groupsOf(cluster) : etcdGroupsOf(cluster));
   const terms = new Map<number, number>();
   for (const { group, term } of groups) terms.set(group, Math.max(term, terms.get(group) ?? 0));
   return terms;
