@@ -72,7 +72,7 @@ export function testKeys(given: () => { readonly client: Client; readonly cluste
   });
 
   test('a cache has all keys under a prefix, and their changes', async () => {
-    const { client } = given();
+    const { client, cluster } = given();
     await client.kv.put('cache/a', '1');
     using cache = await client.cache('cache/');
     expect([text(cache.get('cache/a')?.value), cache.size]).toEqual(['1', 1]);
@@ -80,10 +80,16 @@ export function testKeys(given: () => { readonly client: Client; readonly cluste
     cache.onChange((all) => {
       for (const { key, kv } of all) changes.push(`${text(key)}=${kv === undefined ? '-' : text(kv.value)}`);
     });
+    // In Debian's etcd, a progress notification can overtake events (etcd issue 15220).
+    const awaitEtcd = async (count: number): Promise<void> => {
+      if (cluster.kind === 'etcd') await expect.poll(() => changes.length, { timeout: 10_000 }).toBe(count);
+    };
     const { revision } = await client.kv.put('cache/b', '2');
+    await awaitEtcd(1);
     await cache.caughtUp(revision);
     expect(text(cache.get('cache/b')?.value)).toBe('2');
     await client.kv.delete('cache/a');
+    await awaitEtcd(2);
     // The write is outside the prefix, and the cache must still catch up with its revision.
     const elsewhere = await client.kv.put('elsewhere', '3');
     await cache.caughtUp(elsewhere.revision);
