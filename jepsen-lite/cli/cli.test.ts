@@ -61,19 +61,19 @@ describe('sim', () => {
   it('finds no anomaly in RPCs between nodes', { timeout: 120_000 }, () => {
     const { code, out } = sim('--world', 'calls', '--seeds', '20', '--json');
     expect(code, out).toBe(0);
-    expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').operations.calls.ok).toBeGreaterThan(6_000);
+    expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').operations.calls.ok).toBeGreaterThan(6_666);
   });
 
   it('finds no anomaly in routing rule changes', { timeout: 120_000 }, () => {
     const { code, out } = sim('--world', 'rules', '--seeds', '7', '--json');
     expect(code, out).toBe(0);
-    expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').faults.reroute).toBeGreaterThan(200);
+    expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').faults.reroute).toBeGreaterThan(210);
   });
 
   it('finds no anomaly in replica placement', { timeout: 120_000 }, () => {
     const { code, out } = sim('--world', 'placement', '--seeds', '30', '--json');
     expect(code, out).toBe(0);
-    expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').faults.loseMember).toBeGreaterThan(30);
+    expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').faults.loseMember).toBeGreaterThan(40);
   });
 
   it('writes the same trace in another process', { timeout: 60_000 }, () => {
