@@ -243,11 +243,15 @@ export class Replication {
     this.#send(message(MessageType.snapshot, to.id, this.#term, { snapshot }));
   }
 
-  /** Skips followers that recently acknowledged an append, unless a read is pending (`context` is not 0). */
+  /**
+   * Skips followers that recently acknowledged an append, unless a read is pending (`context` is not 0), or the appends
+   * that carry the commit index wait behind others.
+   */
   heartbeat(commit: number, context: number): void {
     this.#releaseToLearners(commit);
     for (const to of this.followers.values()) {
-      if (context === 0 && this.#ticks - to.acknowledgedAtTick < this.#config.heartbeatTicks) continue;
+      const hasAcknowledged = this.#ticks - to.acknowledgedAtTick < this.#config.heartbeatTicks;
+      if (context === 0 && hasAcknowledged && this.#config.hasQueuedAppends?.(to.id) !== true) continue;
       this.#heartbeat(to, commit, context);
     }
   }
