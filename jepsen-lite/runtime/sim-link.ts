@@ -63,6 +63,8 @@ export class SimLink implements Link {
   /** Payload bytes of the frames before `#queueStart`. */
   #deliveredBytes = 0;
   #isTransmitting = false;
+  /** A lost packet holds up all later ones until its retransmission, at this time. */
+  #retransmitsAtMs = 0;
   #full = false;
   /** Frames that arrived before `onFrame` registered a listener. */
   readonly #early: Uint8Array[] = [];
@@ -151,14 +153,16 @@ export class SimLink implements Link {
     this.#isTransmitting = true;
     world.after(path.transmit(world.nowMs, end - this.#transmitted), () => {
       this.#isTransmitting = false;
+      const heldMs = Math.max(this.#retransmitsAtMs - world.nowMs, path.retransmissionMs(end - this.#transmitted));
+      this.#retransmitsAtMs = world.nowMs + heldMs;
       this.#transmitted = end;
-      this.#afterDelay(other, () => this.#deliverUpTo(other, end));
+      this.#afterDelay(other, () => this.#deliverUpTo(other, end), heldMs);
       this.#continueSending();
     });
   }
 
-  #afterDelay(other: SimLink, fn: () => void): void {
-    this.#network.world.after(this.#network.delay(this.machine.name, other.machine.name), fn);
+  #afterDelay(other: SimLink, fn: () => void, extraMs = 0): void {
+    this.#network.world.after(extraMs + this.#network.delay(this.machine.name, other.machine.name), fn);
   }
 
   #continueSending(): void {

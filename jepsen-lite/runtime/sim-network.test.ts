@@ -66,6 +66,19 @@ it('a narrow link delivers at its bandwidth, pays its latency once, and has a bu
   expect(far.receivedBytes).toBe(20_001);
 });
 
+it('a lost packet holds up later frames for one to three round trips', async () => {
+  const { world, network, link, far } = await connected();
+  network.shape('n1', 'n2', { latencyMs: 50, lossShare: 1 });
+  link.send(Buffer.alloc(1));
+  await world.advance(1);
+  network.shape('n1', 'n2', { latencyMs: 50 });
+  link.send(Buffer.alloc(2));
+  await world.advance(148);
+  expect(far.receivedBytes).toBe(0);
+  await world.advance(205);
+  expect(far.receivedBytes).toBe(3);
+});
+
 it.each([
   [5_000, '7 bytes at 3050'],
   [2_500, 'keep-alive timed out at 2500'],

@@ -163,7 +163,7 @@ export class SimNetwork implements LinkNetwork {
   /** Limits the bandwidth from `from` to `to`, or adds latency. Without a shape, it restores the local network. */
   shape(from: string, to: string, shape?: PathShape): void {
     if (shape === undefined) this.#paths.delete(`${from}>${to}`);
-    else this.#paths.set(`${from}>${to}`, new SimPath(shape));
+    else this.#paths.set(`${from}>${to}`, new SimPath(shape, this.#random));
   }
 
   /** Makes the dials of `from` to `to` fail, or work again without a `block`. Existing streams are not affected. */

@@ -15,8 +15,8 @@ const GROWTH_MAX = 4;
 /** Growing takes longer on a long path, so there an unused window is up to six times the first. */
 const IDLE = { stepMs: 17, factorMax: 6 } as const;
 const PACKET_BYTES = 1_500;
-/** A lost packet holds up all later frames for a round trip or two, which is no queue. Up to this much is allowed for. */
-const RETRANSMISSION_MS_MAX = 250;
+/** The time for which a lost packet may hold up all later frames, which is no queue. */
+const RETRANSMISSION = { roundTrips: 3, mostMs: 350 } as const;
 /** The share of the first window that remains on a very narrow link, and during a drain. */
 const SMALLEST_SHARE = 0.5;
 /** The highest rate that the window allows for on a long path: 2 Gbit/s. */
@@ -61,19 +61,21 @@ export class SendWindow {
     this.#inFlight -= bytes;
   }
 
-  /** Adapts the size to the round trip of a frame that was sent with `inFlight` bytes, including its own. */
-  measured(inFlight: number, roundTripMs: number): void {
+  /** Adapts the size to the round trip of a frame that ended `inFlight` bytes, which were sent within `sendingMs`. */
+  measured(inFlight: number, roundTripMs: number, sendingMs: number): void {
     const { peerWindowBytesMax, peerQueueDelayMs, peerFrameBytesMax } = limits;
     // A larger frame could not tell a long path from a narrow one.
     if (this.#baseMs === Number.POSITIVE_INFINITY && inFlight <= PACKET_BYTES) this.#size = idleSize(roundTripMs);
     const isDrained = this.#isDraining && inFlight <= this.size;
     this.#baseMs = isDrained ? roundTripMs : Math.min(this.#baseMs, roundTripMs);
-    const allowedMs = peerQueueDelayMs + Math.min(2 * this.#baseMs, RETRANSMISSION_MS_MAX);
+    const allowedMs = peerQueueDelayMs + Math.min(RETRANSMISSION.roundTrips * this.#baseMs, RETRANSMISSION.mostMs);
     const hasQueue = roundTripMs - this.#baseMs > allowedMs / 2;
     this.#queuedMs = hasQueue ? (this.#queuedMs ?? 0) : undefined;
     // A nearly empty window says nothing about the capacity.
     if (!hasQueue && GROWTH_MAX * inFlight < this.#size) return;
-    const ratio = Math.min(GROWTH_MAX, (this.#baseMs + allowedMs) / roundTripMs);
+    // A retransmission releases at once all that has arrived behind the lost packet. That says nothing about the
+    // capacity, so the bytes count as delivered no faster than they were sent, as in BBR.
+    const ratio = Math.min(GROWTH_MAX, (this.#baseMs + allowedMs) / Math.max(roundTripMs, sendingMs));
     // A short path needs little, and a large window would take long to drain if the path suddenly slowed down.
     const most = Math.min(peerWindowBytesMax, peerFrameBytesMax + this.#baseMs * BYTES_PER_MS_MAX);
     this.#best = Math.max(this.#best, Math.floor(Math.min(inFlight * ratio, most)));

@@ -77,9 +77,9 @@ async function connected(seed: number, prepare: (network: SimNetwork) => void = 
   return { world, network, a, b, random: world.randomOf('test') };
 }
 
-function shape(network: SimNetwork, bytesPerSecond: number, latencyMs: number): void {
-  network.shape('n1', 'n2', { bytesPerSecond, latencyMs, bufferBytes: 8e6 });
-  network.shape('n2', 'n1', { bytesPerSecond, latencyMs, bufferBytes: 8e6 });
+function shape(network: SimNetwork, bytesPerSecond: number, latencyMs: number, lossShare = 0): void {
+  network.shape('n1', 'n2', { bytesPerSecond, latencyMs, lossShare, bufferBytes: 8e6 });
+  network.shape('n2', 'n1', { bytesPerSecond, latencyMs, lossShare, bufferBytes: 8e6 });
 }
 
 /** Neither side sees the fields that releases before 0.3.0 lack in a handshake. */
@@ -141,6 +141,19 @@ describe('a stream', () => {
     const last = (await world.wait(Promise.all(large), 20_000)).at(-1);
     expect(last?.ms).toBeLessThan(5_200 + 16 * latencyMs);
     expect(a.peer.reconnects).toBe(0);
+  });
+
+  it('does not take the data that a retransmission releases for a faster link', async () => {
+    const slowestMs: number[] = [];
+    for (let seed = 1; seed <= 12; seed++) {
+      const { world, a } = await connected(seed, (network) => shape(network, 1e6, 50, 0.005));
+      const large = Array.from({ length: 5 }, () => a.call(PeerMethod.propose, 1e6));
+      const control: ReturnType<Side['call']>[] = [];
+      for (; control.length < 50; await world.advance(100)) control.push(a.call(PeerMethod.leaseKeepAlive, 16));
+      slowestMs.push(Math.max(...(await world.wait(Promise.all(control), 10_000)).map(({ ms }) => ms)));
+      expect((await world.wait(Promise.all(large), 10_000)).at(-1)?.ms).toBeLessThan(6_000);
+    }
+    expect(Math.max(...slowestMs)).toBeLessThan(1_100);
   });
 
   it.each([50, 150])('recovers its throughput after the latency has risen to %i ms', async (latencyMs) => {

@@ -25,8 +25,15 @@ export interface Resumable {
 interface SentFrame {
   readonly bytes: Uint8Array;
   readonly dataBytes: number;
-  /** Set if the peer acknowledges the frame at once. */
-  readonly sample: { readonly atMs: number; readonly inFlight: number } | undefined;
+}
+
+/** A frame that the peer acknowledges at once, so that it measures the path. */
+interface Sample {
+  readonly sequence: number;
+  readonly atMs: number;
+  readonly inFlight: number;
+  /** The time over which the bytes in flight were sent. */
+  readonly sendingMs: number;
 }
 
 export class Stream implements Capacity {
@@ -38,6 +45,7 @@ export class Stream implements Capacity {
   #isCongested = false;
   /** The newest frames, up to number `#sent`. */
   readonly #unacknowledged: SentFrame[] = [];
+  readonly #samples: Sample[] = [];
   #sent = 0;
   #received = 0;
   /** The frames up to this number arrived on earlier connections. */
@@ -144,12 +152,17 @@ export class Stream implements Capacity {
       hearsNothing: this.#hearsNothing,
       wantsAck,
     });
-    const sample = wantsAck ? { atMs: resumable.clock.monotonicMs(), inFlight: this.#window.inFlight } : undefined;
-    if (resumable !== undefined) this.#unacknowledged.push({ bytes, dataBytes, sample });
+    if (resumable !== undefined) this.#unacknowledged.push({ bytes, dataBytes });
+    if (wantsAck) this.#addSample(resumable.clock.monotonicMs());
     this.#owesFrame = false;
     this.#idleMs = 0;
     this.#write(bytes);
     return bytes.length;
+  }
+
+  #addSample(atMs: number): void {
+    const sendingMs = atMs - (this.#samples[0]?.atMs ?? atMs);
+    this.#samples.push({ sequence: this.#sent, atMs, inFlight: this.#window.inFlight, sendingMs });
   }
 
   #write(bytes: Uint8Array): void {
@@ -173,9 +186,10 @@ export class Stream implements Capacity {
     const count = this.#unacknowledged.length - (this.#sent - acknowledged);
     if (count <= 0) return;
     this.#unacknowledgedMs = 0;
-    for (const { dataBytes, sample } of this.#unacknowledged.splice(0, count)) {
-      this.#window.acknowledged(dataBytes);
-      if (sample !== undefined) this.#window.measured(sample.inFlight, clock.monotonicMs() - sample.atMs);
+    for (const { dataBytes } of this.#unacknowledged.splice(0, count)) this.#window.acknowledged(dataBytes);
+    while (this.#samples[0] !== undefined && this.#samples[0].sequence <= acknowledged) {
+      const { atMs, inFlight, sendingMs } = this.#samples.shift() as Sample;
+      this.#window.measured(inFlight, clock.monotonicMs() - atMs, sendingMs);
     }
   }
 
