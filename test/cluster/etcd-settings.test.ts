@@ -122,7 +122,7 @@ it.each(['SIGTERM', 'SIGINT'])('handles %s while it is still loading', (signal) 
   writeFileSync(at('signal.cjs'), `setImmediate(() => process.kill(process.pid, '${signal}'));`);
   const flags = [`--data-dir=${at('early')}`, `--listen-client-urls=unix://${at('early-client')}`];
   flags.push(`--advertise-client-urls=unix://${at('early-client')}`, `--listen-peer-urls=unix://${at('early-peer')}`);
-  const args = ['--require', at('signal.cjs'), join(ROOT, 'dist', 'cli', 'kvd.cjs'), ...flags];
+  const args = ['--require', at('signal.cjs'), KVD, ...flags];
   const { status } = spawnSync(process.execPath, args, { timeout: 20_000, killSignal: 'SIGKILL' });
   expect([status, existsSync(at('early'))]).toEqual([0, false]);
 });

@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { Client } from '../../src/client/index.js';
 import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
-import { ROOT } from '../support/harness/paths.js';
+import { KVD, ROOT } from '../support/harness/paths.js';
 import { until } from '../support/harness/wait.js';
 
 it('a member ignores SIGUSR1, SIGUSR2 and SIGHUP, and kvctl the first two', { timeout: 60_000 }, async () => {
   const folder = temporaryFolder('signals');
   const url = `unix://${join(folder, 'client')}`;
   const flags = [`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`, '--listen-peer-urls=unix://peer:0'];
-  const args = ['--inspect-port=127.0.0.1:0', join(ROOT, 'dist', 'cli', 'kvd.cjs'), '--data-dir=data', ...flags];
+  const args = ['--inspect-port=127.0.0.1:0', KVD, '--data-dir=data', ...flags];
   const child = spawn(process.execPath, args, { cwd: folder, stdio: ['ignore', 'ignore', 'pipe'] });
   track(child);
   const closed = once(child, 'close');

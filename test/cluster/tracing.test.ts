@@ -10,7 +10,7 @@ import { Client } from '../../src/client/index.js';
 import { Cluster } from '../support/harness/cluster.js';
 import { type CollectedSpan, Collector } from '../support/harness/collector.js';
 import type { Member } from '../support/harness/member.js';
-import { ROOT } from '../support/harness/paths.js';
+import { KVD, ROOT } from '../support/harness/paths.js';
 import { loadsSdk } from '../support/harness/sdk-loading.js';
 import { until } from '../support/harness/wait.js';
 
@@ -152,8 +152,7 @@ it('logs slow gRPC, pipelined and JSON requests without secrets, and counts span
 
 it('loads the OpenTelemetry SDK only if tracing is enabled, and does not bundle it', async () => {
   using collector = await Collector.start();
-  const kvd = join(ROOT, 'dist', 'cli', 'kvd.cjs');
-  expect(await Promise.all([loadsSdk(kvd, []), loadsSdk(kvd, collector.flags)])).toEqual([false, true]);
+  expect(await Promise.all([loadsSdk(KVD, []), loadsSdk(KVD, collector.flags)])).toEqual([false, true]);
   expect(readFileSync(join(ROOT, 'dist', 'cli', 'kvd', 'main.js'), 'utf8').includes('BatchSpanProcessorBase')).toBe(
     false,
   );
