@@ -61,7 +61,10 @@ export class SendWindow {
     this.#inFlight -= bytes;
   }
 
-  /** Adapts the size to the round trip of a frame that ended `inFlight` bytes, which were sent within `sendingMs`. */
+  /**
+   * Adapts the size to the round trip of a frame that was sent with `inFlight` bytes, including its own. Sending these
+   * bytes took at least `sendingMs`.
+   */
   measured(inFlight: number, roundTripMs: number, sendingMs: number): void {
     const { peerWindowBytesMax, peerQueueDelayMs, peerFrameBytesMax } = limits;
     // A larger frame could not tell a long path from a narrow one.
@@ -73,9 +76,11 @@ export class SendWindow {
     this.#queuedMs = hasQueue ? (this.#queuedMs ?? 0) : undefined;
     // A nearly empty window says nothing about the capacity.
     if (!hasQueue && GROWTH_MAX * inFlight < this.#size) return;
-    // A retransmission releases at once all that has arrived behind the lost packet. That says nothing about the
-    // capacity, so the bytes count as delivered no faster than they were sent, as in BBR.
-    const ratio = Math.min(GROWTH_MAX, (this.#baseMs + allowedMs) / Math.max(roundTripMs, sendingMs));
+    const targetMs = this.#baseMs + allowedMs;
+    // A retransmission releases at once all that has arrived behind the lost packet, which looks like a faster link. So
+    // the rate of sending limits growth, as in BBR. It causes no shrinking, since it is also low after a stall.
+    const growthMax = Math.min(GROWTH_MAX, Math.max(1, targetMs / sendingMs));
+    const ratio = Math.min(growthMax, targetMs / roundTripMs);
     // A short path needs little, and a large window would take long to drain if the path suddenly slowed down.
     const most = Math.min(peerWindowBytesMax, peerFrameBytesMax + this.#baseMs * BYTES_PER_MS_MAX);
     this.#best = Math.max(this.#best, Math.floor(Math.min(inFlight * ratio, most)));

@@ -153,6 +153,7 @@ describe('a stream', () => {
       slowestMs.push(Math.max(...(await world.wait(Promise.all(control), 10_000)).map(({ ms }) => ms)));
       expect((await world.wait(Promise.all(large), 10_000)).at(-1)?.ms).toBeLessThan(6_000);
     }
+    // The window's 500 ms, and a retransmission in each direction.
     expect(Math.max(...slowestMs)).toBeLessThan(1_100);
   });
 

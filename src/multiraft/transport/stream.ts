@@ -32,7 +32,7 @@ interface Sample {
   readonly sequence: number;
   readonly atMs: number;
   readonly inFlight: number;
-  /** The time over which the bytes in flight were sent. */
+  /** The age of the oldest unacknowledged sample when this one was sent. */
   readonly sendingMs: number;
 }
 
