@@ -1,5 +1,6 @@
-// `npm test`: static checks, the build, then all tests. The last line is `N passed, N failed`, and the exit code is 1
-// if anything failed. Arguments are passed to vitest (a file, `-t name`).
+// `npm test`: static checks, the build, then the tests. The last line is `N passed, N failed`, and the exit code is 1
+// if anything failed. Arguments are passed to vitest (a file, `-t name`). Without any, the *.long.test.ts files are left
+// to `npm run test:long`.
 //
 // Programs that tests need are installed first. If that is not possible, the affected tests are skipped. Every skipped
 // test is listed, and the last line then ends with `, N skipped`. With CI set, a skip is a failure.
@@ -22,6 +23,7 @@ const isSuite = suite !== undefined;
 const vitestArgs = isSuite
   ? ['--config', join('test', suite, 'vitest.config.ts'), ...process.argv.slice(3)]
   : process.argv.slice(2);
+if (vitestArgs.length === 0) vitestArgs.push('--exclude=**/*.long.test.ts');
 const patternOption = { testNamePattern: { type: 'string', short: 't' } };
 const { testNamePattern = '' } = parseArgs({ args: vitestArgs, options: patternOption, strict: false }).values;
 /** vitest also reports the tests that `-t` does not select as skipped. */

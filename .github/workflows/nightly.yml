@@ -24,6 +24,7 @@ jobs:
       fail-fast: false
       matrix:
         script:
+          - test:long
           - test:workflows
           - test:site
           - test:runner

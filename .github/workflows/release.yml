@@ -31,6 +31,7 @@ jobs:
           persist-credentials: false
       - run: npm ci
       - run: npm test
+      - run: npm run test:long
       - run: npm run test:crashes
       - run: npm run test:release
       - run: npm run packages

@@ -1,18 +1,17 @@
 // Tests the command as users run it: real processes, exit codes and output.
 
-import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { INHERITED_OPTIONS } from '../../test/support/harness/short-runs.js';
+import { call, sim } from '../../test/support/harness/jepsen-lite.js';
 import { FAULT_KINDS } from '../nemesis/generate.js';
 import { REAL_FAULT_KINDS } from '../real/faults.js';
 import type { Totals } from '../sim/summary.js';
 import { ALL_WORKLOADS } from '../workloads/index.js';
 
-const COMMAND = 'dist/jepsen-lite/main.js';
 const PROGRAM = 'dist/jepsen-lite/cli/program.js';
 /** Number of whole-cluster seeds. `npm run test:seeds` and the search run many more. */
 const SEEDS = Number(process.env['HEXKEEP_SIM_SEEDS'] ?? 6);
@@ -20,17 +19,6 @@ const FIRST = Number(process.env['HEXKEEP_SIM_FIRST'] ?? 1);
 
 const folder = mkdtempSync(join(tmpdir(), 'jepsen-lite-cli-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
-
-function call(...args: string[]): { code: number | null; out: string; err: string } {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [...INHERITED_OPTIONS, COMMAND, ...args], {
-    encoding: 'utf8',
-    maxBuffer: 64 * 1024 * 1024,
-  });
-  return { code: status, out: stdout, err: stderr };
-}
-
-/** Uses one worker process, because each worker spends its first seeds on compiling the same code. */
-const sim = (...args: string[]): ReturnType<typeof call> => call('sim', '--jobs', '1', ...args);
 
 describe('sim', () => {
   it(`finds no anomaly in ${SEEDS} seeds and prints a summary`, { timeout: 600_000 }, () => {
@@ -44,76 +32,6 @@ describe('sim', () => {
     expect(Object.values(totals.operations).reduce((sum, o) => sum + o.ok, 0)).toBeGreaterThan(SEEDS * 100);
     expect(totals.simulatedMs).toBeGreaterThan(SEEDS * 3_000);
     expect(out).toMatch(/ simulated in .*: [\d.,]+ times as fast as real time/);
-  });
-
-  it('finds no anomaly in the Raft core with membership changes', { timeout: 120_000 }, () => {
-    const { code, out } = call('sim', '--jobs', '2', '--world', 'core', '--seeds', '200', '--json');
-    expect(code, out).toBe(0);
-    expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').faults.membership).toBeGreaterThan(130);
-  });
-
-  it('finds no anomaly in a group that quiesces and wakes', { timeout: 120_000 }, () => {
-    const { code, out } = sim('--world', 'quiet', '--seeds', '50', '--json');
-    expect(code, out).toBe(0);
-    expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').seeds).toBe(50);
-  });
-
-  it('finds no anomaly in RPCs between nodes', { timeout: 120_000 }, () => {
-    const { code, out } = sim('--world', 'calls', '--seeds', '20', '--json');
-    expect(code, out).toBe(0);
-    expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').operations.calls.ok).toBeGreaterThan(6_666);
-  });
-
-  it('finds no anomaly in routing rule changes', { timeout: 120_000 }, () => {
-    const { code, out } = sim('--world', 'rules', '--seeds', '7', '--json');
-    expect(code, out).toBe(0);
-    expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').faults.reroute).toBeGreaterThan(210);
-  });
-
-  it('finds no anomaly in replica placement', { timeout: 120_000 }, () => {
-    const { code, out } = sim('--world', 'placement', '--seeds', '30', '--json');
-    expect(code, out).toBe(0);
-    expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').faults.loseMember).toBeGreaterThan(40);
-  });
-
-  it('writes the same trace in another process', { timeout: 60_000 }, () => {
-    const [one, two] = [join(folder, 'one'), join(folder, 'two')];
-    for (const file of [one, two]) {
-      expect(call('sim', '--first', '11', '--seeds', '1', '--safety', '2', '--trace', file).code).toBe(0);
-    }
-    const trace = readFileSync(one);
-    expect(trace.length).toBeGreaterThan(100_000);
-    expect(trace.equals(readFileSync(two))).toBe(true);
-  });
-});
-
-describe('an anomaly', () => {
-  // Locks without tokens are expected to fail.
-  const small = ['--nodes', '3', '--partitions', '1', '--features', 'none'];
-  const failing = ['--workloads', 'lock-unfenced', '--faults', 'freezeClient', '--safety', '8', ...small];
-
-  it('gives exit code 1, and replay shrinks it and writes a report', { timeout: 300_000 }, () => {
-    const found = sim('--seeds', '40', '--stop', ...failing);
-    expect(found.code, found.out).toBe(1);
-    const seed = /^seed (\d+) failed/m.exec(found.out)?.[1] as string;
-    expect(found.out).toContain(`npx jepsen-lite replay ${seed} --features none --workloads lock-unfenced`);
-    const [html, stored, edn] = [join(folder, 'r.html'), join(folder, 'r.json'), join(folder, 'r.edn')];
-    const [plan, log] = [join(folder, 'plan.json'), join(folder, 'r.log')];
-    const files = ['--html', html, '--store', stored, '--history', edn, '--save-plan', plan];
-    const replayed = call('replay', seed, ...failing, ...files);
-    expect(replayed.code, replayed.err).toBe(1);
-    expect(replayed.out).toMatch(/shrunk in \d+ runs: \d+ faults to \d+/);
-    expect(replayed.out).toMatch(/fault freezeClient/);
-    for (const file of [html, stored, edn, plan]) expect(replayed.out).toContain(`: ${file}\n`);
-    expect(readFileSync(html, 'utf8')).toContain('unfenced-overwrite');
-    expect(readFileSync(edn, 'utf8')).toMatch(/^\{:index 0, :type :invoke, :process/);
-    const again = call('report', stored, '--html', join(folder, 'again.html'));
-    expect(again.code, again.err).toBe(0);
-    expect(readFileSync(join(folder, 'again.html'), 'utf8')).toBe(readFileSync(html, 'utf8'));
-    const planned = call('replay', '--plan', plan, '--no-shrink', '--history', log);
-    expect(planned.code, planned.err).toBe(1);
-    expect(planned.out).toContain(`again: npx jepsen-lite replay --plan ${plan}`);
-    expect(planned.err).toContain('porcupine logs need the register workload');
   });
 });
 

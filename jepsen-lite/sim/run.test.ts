@@ -16,7 +16,7 @@ import { makePlan, type Plan } from './plan.js';
 import { runPlan } from './run.js';
 import { summarize } from './summary.js';
 
-/** `OPERATION_FAULTS` are tested in operations.test.ts. */
+/** `OPERATION_FAULTS` are tested in operations.long.test.ts. */
 const GENERAL_KINDS = FAULT_KINDS.filter((kind) => !OPERATION_FAULTS.includes(kind));
 
 const problems = async (plan: Plan) => summarize(await runPlan(plan)).anomalies;

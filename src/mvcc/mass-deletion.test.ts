@@ -131,7 +131,7 @@ async function compare(seed: number): Promise<number> {
       data = stamp(data, revision);
     }
     for (const store of [atOnce, sliced]) await store.apply([{ term: 1, index, type: EntryType.normal, data }]);
-    // history/layouts.random.test.ts applies commands during a sweep.
+    // history/layouts.random.long.test.ts applies commands during a sweep.
     await sliced.massDeletion;
     await Promise.all(views.splice(0));
   }

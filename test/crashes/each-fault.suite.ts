@@ -1,4 +1,4 @@
-// Injects each simulated fault by itself. Those of `OPERATION_FAULTS` are in jepsen-lite/sim/operations.test.ts.
+// Injects each simulated fault by itself. Those of `OPERATION_FAULTS` are in jepsen-lite/sim/operations.long.test.ts.
 
 import { expect, it } from 'vitest';
 import { FAULT_KINDS } from '../../jepsen-lite/nemesis/generate.js';

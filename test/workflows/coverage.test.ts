@@ -50,7 +50,7 @@ describe('the workflows', () => {
 
   it('pack a release only after its tests', () => {
     expect(commandsOn('release').filter((command) => command.startsWith('npm '))).toEqual([
-      ...['npm test', 'npm run test:crashes', 'npm run test:release', 'npm run packages'],
+      ...['npm test', 'npm run test:long', 'npm run test:crashes', 'npm run test:release', 'npm run packages'],
       ...['npm run test:install', 'npm run packages:linux'],
     ]);
     const { attach, ...builds } = workflows.find(({ on }) => 'release' in on)?.jobs ?? {};
