@@ -3,6 +3,7 @@
 
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { setUnlessGiven } from './v8-flags.js';
 
 const CHECK_MS = 10;
 /**
@@ -11,16 +12,28 @@ const CHECK_MS = 10;
  */
 const GARBAGE_PART = { usual: 1 / 10, least: 1 / 24 };
 
+const isNearLimit = (residentBytes: number, limitBytes: number): boolean => residentBytes >= 0.8 * limitBytes;
+
 /** The garbage that may accumulate at a resident size, which includes about 50 MiB of Node's code. */
 function garbageBytesMax(residentBytes: number, limitBytes: number): number {
   // V8's own collections suffice here. They are incremental, so their pauses are shorter.
   if (residentBytes < limitBytes / 2) return Number.POSITIVE_INFINITY;
-  return limitBytes * (residentBytes < 0.8 * limitBytes ? GARBAGE_PART.usual : GARBAGE_PART.least);
+  return limitBytes * (isNearLimit(residentBytes, limitBytes) ? GARBAGE_PART.least : GARBAGE_PART.usual);
 }
 
 function usedBytes(): number {
   const { used_heap_size, external_memory } = getHeapStatistics();
   return used_heap_size + external_memory;
+}
+
+/**
+ * V8 usually compacts only pages that are mostly empty, so over time the heap takes far more memory than its objects.
+ * With this flag, each collection also moves a few MiB out of fuller pages.
+ */
+function collectAndCompact(collect: () => void): void {
+  setUnlessGiven(['--optimize-for-size']);
+  collect();
+  setUnlessGiven(['--no-optimize-for-size']);
 }
 
 /** Collects garbage whenever it exceeds `garbageBytesMax`, for as long as the process runs. */
@@ -35,12 +48,14 @@ export function limitGarbage(limitBytes: number): void {
     liveBytes = Math.min(liveBytes, bytes);
     // The resident size costs a system call.
     if (bytes - liveBytes < GARBAGE_PART.least * limitBytes) return;
-    const allowedBytes = garbageBytesMax(process.memoryUsage.rss(), limitBytes);
+    const residentBytes = process.memoryUsage.rss();
+    const allowedBytes = garbageBytesMax(residentBytes, limitBytes);
     if (bytes - liveBytes < allowedBytes) return;
     // This is much cheaper, and often enough.
     collect({ type: 'minor' });
     if (usedBytes() - liveBytes < 0.75 * allowedBytes) return;
-    collect();
+    if (isNearLimit(residentBytes, limitBytes)) collectAndCompact(collect);
+    else collect();
     liveBytes = usedBytes();
   }, CHECK_MS).unref();
 }

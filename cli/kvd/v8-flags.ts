@@ -57,19 +57,19 @@ const nameOf = (flag: string): string => flag.replace(/^--(no[-_]?)?|=.*/g, '').
 export const unlessGiven = (flags: readonly string[], execArgv: readonly string[]): string[] =>
   flags.filter((flag) => !execArgv.map(nameOf).includes(nameOf(flag)));
 
-function set(flags: readonly string[]): void {
+export function setUnlessGiven(flags: readonly string[]): void {
   for (const flag of unlessGiven(flags, process.execArgv)) setFlagsFromString(flag);
 }
 
 /** Applies the settings to this process. None of them needs an option on Node's command line. */
 export function setV8Flags(): void {
   const [share, cores] = [processorShare(), availableParallelism()];
-  set(flagsFor(process.versions.v8, share, cores));
+  setUnlessGiven(flagsFor(process.versions.v8, share, cores));
   if (!isPoolSizeSet(process.execArgv, process.env['NODE_OPTIONS'])) lowerHelperPriority(cores);
   if (share === 1) return;
   const timer = setInterval(() => {
     if (process.cpuUsage().user < WARM_AFTER_US) return;
     clearInterval(timer);
-    set([compilation(process.versions.v8)]);
+    setUnlessGiven([compilation(process.versions.v8)]);
   }, WARM_POLL_MS).unref();
 }
