@@ -34,7 +34,8 @@ function misplacement(path: string, text: string): string | undefined {
   return text.includes('/jepsen-lite/sim/cluster.js') ? 'a simulated cluster belongs in test/sim/AREA' : undefined;
 }
 
-const isSubjectOf = (test: string, file: string): boolean => file.replace(/(-plan)?\.ts$/, '.test.ts') === test;
+const isSubjectOf = (test: string, file: string): boolean =>
+  file.replace(/(-plan)?\.ts$/, '') === test.replace(/(\.long)?\.test\.ts$/, '');
 
 it('every test is in its place', () => {
   expect(files.filter(isTest).length).toBeGreaterThan(500);
