@@ -12,8 +12,10 @@ RUN npm run build && npm prune --omit=dev --ignore-scripts && chmod -R a+rX .
 
 FROM node:24-slim AS runtime
 ENV NODE_ENV=production
-# Otherwise glibc keeps freed memory for each thread (docs/design/limits.md).
+# Otherwise glibc keeps much freed memory (docs/design/limits.md).
 ENV MALLOC_ARENA_MAX=2
+ENV MALLOC_MMAP_THRESHOLD_=4194304
+ENV MALLOC_TRIM_THRESHOLD_=8388608
 WORKDIR /opt/hexkeep
 COPY --from=build /build/node_modules ./node_modules
 # Everything in dist/ except jepsen-lite, the benchmarks and test helpers.

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { MiB } from '../../src/constants/units.js';
 import { declaredLimits, type LimitName } from '../../src/limits.js';
+import { ALLOCATOR_ENVIRONMENT } from './allocator.js';
 import { FULL_BYTES, memoryLimitOf, SMALLEST_BYTES, SMALLEST_SIZES, sizesFor, warnOfArenas } from './memory-limit.js';
 
 const NAMES = Object.keys(SMALLEST_SIZES) as LimitName[];
@@ -42,8 +43,8 @@ it('too little memory stops a new member, but not one that has data or the flag'
 
 it.each([
   [383, {}, 'linux', true],
-  [256, { MALLOC_ARENA_MAX: '' }, 'linux', true],
-  [256, { MALLOC_ARENA_MAX: '2' }, 'linux', false],
+  [256, { ...ALLOCATOR_ENVIRONMENT, MALLOC_ARENA_MAX: '' }, 'linux', true],
+  [256, ALLOCATOR_ENVIRONMENT, 'linux', false],
   [384, {}, 'linux', false],
   [256, {}, 'darwin', false],
 ] as const)('a limit of %i MiB with %j on %s warns of the arenas: %s', (limitMiB, env, platform, warns) => {

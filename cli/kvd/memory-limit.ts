@@ -3,6 +3,7 @@
 import { MiB } from '../../src/constants/units.js';
 import { ConfigError } from '../../src/errors.js';
 import { declaredLimits, type LimitName } from '../../src/limits.js';
+import { ALLOCATOR_ENVIRONMENT } from './allocator.js';
 import type { Settings, Warn } from './settings.js';
 
 const FLAG = 'memory-limit-bytes';
@@ -75,10 +76,11 @@ export function memoryLimitOf(settings: Settings, availableBytes: number, hasDat
   return limitBytes;
 }
 
-/** glibc reads its settings before Node.js starts, so a member cannot limit the arenas itself. */
 export function warnOfArenas(limitBytes: number, env: NodeJS.ProcessEnv, platform: NodeJS.Platform, warn: Warn): void {
-  if (platform !== 'linux' || limitBytes >= ANY_ARENAS_BYTES || env['MALLOC_ARENA_MAX']) return;
+  const missing = Object.entries(ALLOCATOR_ENVIRONMENT).filter(([name]) => !env[name]);
+  if (platform !== 'linux' || limitBytes >= ANY_ARENAS_BYTES || missing.length === 0) return;
+  const assignments = missing.map(([name, value]) => `${name}=${value}`).join(' ');
   warn(
-    `freed memory that glibc keeps may take this member over its limit of ${inMiB(limitBytes)}: set the environment variable MALLOC_ARENA_MAX=2, or give it at least ${inMiB(ANY_ARENAS_BYTES)}`,
+    `freed memory that glibc keeps may take this member over its limit of ${inMiB(limitBytes)}: set ${assignments} in its environment, or give it at least ${inMiB(ANY_ARENAS_BYTES)}`,
   );
 }

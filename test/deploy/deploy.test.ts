@@ -5,7 +5,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { DEFAULT_ENVIRONMENT } from '../../cli/kvctl/cluster/member-process.js';
+import { ALLOCATOR_ENVIRONMENT } from '../../cli/kvd/allocator.js';
 import { toNodeConfig } from '../../cli/kvd/config.js';
 import { IMAGE_VOLUME } from '../../cli/kvd/image-defaults.js';
 import { withInitialCluster } from '../../cli/kvd/join-settings.js';
@@ -29,7 +29,7 @@ const lastOf = (name: string): string | undefined => last.findLast((i) => i.name
 
 it('the image has the environment with which members are tested', () => {
   const variables = last.filter(({ name }) => name === 'ENV').map(({ rest }) => rest.split('='));
-  expect(Object.fromEntries(variables)).toMatchObject(DEFAULT_ENVIRONMENT);
+  expect(Object.fromEntries(variables)).toMatchObject(ALLOCATOR_ENVIRONMENT);
 });
 
 describe('docker-compose.yml', () => {

@@ -2,6 +2,7 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
+import { ALLOCATOR_ENVIRONMENT } from '../../kvd/allocator.js';
 
 export interface MemberSettings {
   readonly name: string;
@@ -37,15 +38,12 @@ export interface Launch {
   readonly isDetached?: boolean;
 }
 
-/** What the image and the Linux archive set (docs/design/limits.md). */
-export const DEFAULT_ENVIRONMENT = { MALLOC_ARENA_MAX: '2' } as const;
-
 export function launch({ command: [program = '', ...args], env, output, isDetached = false }: Launch): ChildProcess {
   const log = typeof output === 'string' ? openSync(output, 'a') : 'pipe';
   const child = spawn(program, args, {
     detached: isDetached,
     stdio: ['ignore', log, log],
-    env: { ...DEFAULT_ENVIRONMENT, ...env },
+    env: { ...ALLOCATOR_ENVIRONMENT, ...env },
   });
   if (log !== 'pipe') closeSync(log);
   if (typeof output === 'function') for (const stream of [child.stdout, child.stderr]) stream?.on('data', output);
