@@ -32,7 +32,7 @@ class ChangedThenFastest extends BaseSequencer {
   }
 }
 
-const files = projectFiles().filter(isTest).filter(isInProcess);
+const files = projectFiles().filter((file) => isTest(file) && !file.endsWith('.long.test.ts') && isInProcess(file));
 let isTimeUp = false;
 let finished = 0;
 const counter = {
