@@ -28,7 +28,7 @@ function usedBytes(): number {
 
 /**
  * V8 usually compacts only pages that are mostly empty, so over time the heap takes far more memory than its objects.
- * With this flag, each collection also moves a few MiB out of fuller pages.
+ * With this flag, a collection also moves a few MiB out of fuller pages, unless V8 has already begun it.
  */
 function collectAndCompact(collect: () => void): void {
   setUnlessGiven(['--optimize-for-size']);

@@ -42,13 +42,21 @@ it('too little memory stops a new member, but not one that has data or the flag'
 });
 
 it.each([
-  [383, {}, 'linux', true],
+  [511, {}, 'linux', true],
   [256, { ...ALLOCATOR_ENVIRONMENT, MALLOC_ARENA_MAX: '' }, 'linux', true],
   [256, ALLOCATOR_ENVIRONMENT, 'linux', false],
-  [384, {}, 'linux', false],
+  [512, {}, 'linux', false],
   [256, {}, 'darwin', false],
 ] as const)('a limit of %i MiB with %j on %s warns of the arenas: %s', (limitMiB, env, platform, warns) => {
   const warnings: string[] = [];
   warnOfArenas(limitMiB * MiB, env, platform, (text) => warnings.push(text));
   expect(warnings).toEqual(warns ? [expect.stringMatching(`limit of ${limitMiB} MiB: .* MALLOC_ARENA_MAX=2`)] : []);
+});
+
+it('names only the variables of glibc that are missing', () => {
+  const warnings: string[] = [];
+  warnOfArenas(256 * MiB, { MALLOC_ARENA_MAX: '2' }, 'linux', (text) => warnings.push(text));
+  expect(warnings).toEqual([
+    expect.stringContaining('set MALLOC_MMAP_THRESHOLD_=4194304 MALLOC_TRIM_THRESHOLD_=8388608 in'),
+  ]);
 });

@@ -12,8 +12,8 @@ const FLAG = 'memory-limit-bytes';
 export const SMALLEST_BYTES = 256 * MiB;
 /** Between this and `SMALLEST_BYTES`, a member serves light loads. */
 const REFUSED_BELOW_BYTES = 192 * MiB;
-/** From this limit on, a member has room for the freed memory that glibc keeps for each thread. */
-const ANY_ARENAS_BYTES = 384 * MiB;
+/** From this limit on, a member has room for the freed memory that glibc keeps by default. */
+const ANY_ARENAS_BYTES = 512 * MiB;
 /** From this limit on, everything has its full size. */
 export const FULL_BYTES = 1024 * MiB;
 

@@ -1,5 +1,5 @@
-// Computes scrypt on a few threads of its own. glibc keeps the 16 MiB of a hash in the arena of the thread that computed
-// it, so on libuv's pool of 16 threads, logins would leave 16 such blocks behind.
+// Computes scrypt on a few threads of its own. By default, glibc keeps the 16 MiB of a hash in the arena of the thread
+// that computed it, so on libuv's pool of 16 threads, logins would leave 16 such blocks behind.
 
 import { Worker } from 'node:worker_threads';
 import type { Scrypt } from './ports.js';

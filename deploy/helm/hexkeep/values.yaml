@@ -25,7 +25,8 @@ persistence:
   # The default is the cluster's default class.
   storageClass: ''
 
-# A member uses little more than one core. It sizes itself to limits.memory, which should be at least 256Mi.
+# A member uses little more than one core. It sizes itself to limits.memory, which should be at least 256Mi,
+# and 384Mi with logins, encryption and backups.
 resources:
   requests:
     cpu: 500m
