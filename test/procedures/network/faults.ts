@@ -58,6 +58,7 @@ async function timed({ procedure }: Trial, what: string, action: () => Promise<u
 
 const largePuts: Fault = {
   name: '32 puts of 1 MB over links of 4 MB/s',
+  runsAlone: true,
   async run(trial) {
     const [leader] = await trial.start();
     await trial.hosts.narrow(4 * MB);
