@@ -2,7 +2,7 @@
 // duplicates, under slow clients, compactions, snapshots and cancels.
 
 import { describe, expect, it } from 'vitest';
-import { FilterType } from '../../proto/gen/rpc.js';
+import { FilterType, type WatchResponse } from '../../proto/gen/rpc.js';
 import { FakeCluster } from '../../test/support/fakes/group.js';
 import { seeded, turn } from '../../test/support/fakes/scheduler.js';
 import type { FakeStore } from '../../test/support/fakes/store.js';
@@ -121,6 +121,10 @@ describe('every watch gets the history of its range', () => {
     for (let i = 0; i < 3_000; i++) run.watch();
     for (let i = 0; i < 30; i++) run.write();
     await run.cluster.scheduler.advance(100);
-    for (const { client, watches } of run.clients) for (const w of watches) checkWatch(run.store, w, client.received);
+    for (const { client, watches } of run.clients) {
+      const byWatch = new Map(watches.map(({ id }): [number, WatchResponse[]] => [id, []]));
+      for (const response of client.received) byWatch.get(response.watchId)!.push(response);
+      for (const w of watches) checkWatch(run.store, w, byWatch.get(w.id)!);
+    }
   });
 });

@@ -1,6 +1,8 @@
 // Checks that a watch received the full history of its range, from its start revision until its cancellation, without
-// gaps or duplicates, and that its progress notifications are correct.
+// gaps or duplicates, and that its progress notifications are correct. Checks of single responses use `assert`, because
+// `expect` would take most of a test's time.
 
+import assert from 'node:assert/strict';
 import { expect } from 'vitest';
 import { EventType } from '../../../proto/gen/kv.js';
 import { FilterType, type WatchResponse } from '../../../proto/gen/rpc.js';
@@ -74,12 +76,15 @@ function checkShape(w: ExpectedWatch, own: readonly WatchResponse[]): void {
   let inFragments = false;
   for (const r of own) {
     const revisions = r.events.map((e) => e.kv!.modRevision);
-    for (const e of r.events) if (e.prevKv !== undefined) expect(w.prevKv).toBe(true);
     if (revisions.length === 0) continue;
-    expect(revisions).toEqual([...revisions].sort((a, b) => a - b));
-    if (!inFragments) expect(revisions[0]).toBeGreaterThan(before);
-    if (r.fragment) expect(w.fragment).toBe(true);
-    else expect(revisions.at(-1)).toBe(r.header!.revision);
+    assert(w.prevKv || r.events.every((e) => e.prevKv === undefined), 'prev_kv was not requested');
+    assert.deepEqual(
+      revisions,
+      revisions.toSorted((a, b) => a - b),
+    );
+    assert(inFragments || revisions[0]! > before, `revision ${revisions[0]} follows ${before}`);
+    if (r.fragment) assert(w.fragment, 'fragments were not requested');
+    else assert.equal(revisions.at(-1), r.header!.revision);
     inFragments = r.fragment;
     before = revisions.at(-1)!;
   }
@@ -94,13 +99,18 @@ export function checkProgress(watches: readonly ExpectedWatch[], responses: read
   for (const r of responses) {
     delivered = Math.max(delivered, r.events.at(-1)?.kv?.modRevision ?? 0);
     if (r.created) open.add(r.watchId);
-    for (const e of r.events) expect(e.kv!.modRevision).toBeGreaterThan(told.get(r.watchId) ?? 0);
+    const progress = told.get(r.watchId) ?? 0;
+    for (const { kv } of r.events)
+      assert(kv!.modRevision > progress, `event ${kv!.modRevision} follows progress ${progress}`);
     if (r.created || r.canceled || r.events.length > 0) continue;
     const revision = r.header!.revision;
     if (r.watchId === -1) expect(revision).toBeGreaterThanOrEqual(Math.max(delivered, ...told.values()));
     if (r.watchId === -1) for (const id of open) told.set(id, Math.max(told.get(id) ?? 0, revision));
     else {
-      expect(watches.some((w) => w.id === r.watchId)).toBe(true);
+      assert(
+        watches.some((w) => w.id === r.watchId),
+        `progress for unknown watch ${r.watchId}`,
+      );
       told.set(r.watchId, revision);
     }
   }
