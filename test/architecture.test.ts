@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { importCycles } from './architecture/cycles.js';
 import { checkRpcPaths } from './architecture/rpc-paths.js';
 import { check, checkErrors, forbidden, LAYERS } from './architecture/rules.js';
-import { scan } from './architecture/scan.js';
+import { importsOf } from './architecture/scan.js';
 
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..');
 const FOLDERS = ['src', 'proto', 'cli', 'examples', 'bench', 'test', 'scripts', 'jepsen-lite'];
@@ -28,12 +28,13 @@ const files = FOLDERS.filter((folder) => existing.has(folder)).flatMap(filesOf);
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 const isTest = (path: string): boolean => path.endsWith('.test.ts');
 
-describe('the sources', () => {
+// The first rule reads the syntax tree of every source file, which takes 20 s on a busy machine.
+describe('the sources', { timeout: 120_000 }, () => {
   const sources = files.filter((path) => /^(src|proto)\//.test(path) && !isTest(path));
 
   it('are found', () => {
     expect(sources.length).toBeGreaterThan(100);
-    expect(sources.flatMap((path) => scan(read(path)).imports).length).toBeGreaterThan(300);
+    expect(sources.flatMap((path) => importsOf(read(path))).length).toBeGreaterThan(300);
   });
 
   it('respect the layer order and use side effects only where allowed', () => {

@@ -3,7 +3,7 @@
 import { posix } from 'node:path';
 import { expect, it } from 'vitest';
 import { productSources } from './product-sources.js';
-import { scan } from './scan.js';
+import { importsOf } from './scan.js';
 
 /** The only files outside a compat/ folder that may import from one. */
 const IMPORTERS = [
@@ -46,7 +46,7 @@ it('only the listed files import from a compat/ folder', () => {
     ({ path, text }) =>
       !isCompat(path) &&
       text.includes('compat/') &&
-      scan(text).imports.some(({ specifier }) => isCompat(posix.join(posix.dirname(path), specifier))),
+      importsOf(text).some(({ specifier }) => isCompat(posix.join(posix.dirname(path), specifier))),
   );
   expect(importers.map(({ path }) => path)).toEqual(IMPORTERS);
 });

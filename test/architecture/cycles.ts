@@ -1,7 +1,7 @@
 // Finds import cycles. Type-only and dynamic imports count.
 
 import { posix } from 'node:path';
-import { scan } from './scan.js';
+import { importsOf } from './scan.js';
 
 /** `files` maps paths to their text. Returns one cycle for each import that closes one, as `a -> b -> a`. */
 export function importCycles(files: ReadonlyMap<string, string>): string[] {
@@ -14,7 +14,7 @@ export function importCycles(files: ReadonlyMap<string, string>): string[] {
     if (text === undefined || visited.has(path)) return;
     visited.add(path);
     stack.push(path);
-    const specifiers = new Set(scan(text).imports.map(({ specifier }) => specifier));
+    const specifiers = new Set(importsOf(text).map(({ specifier }) => specifier));
     for (const specifier of specifiers)
       if (specifier.startsWith('.')) visit(posix.join(posix.dirname(path), specifier).replace(/\.js$/, '.ts'));
     stack.pop();

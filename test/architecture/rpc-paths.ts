@@ -1,7 +1,7 @@
 // Only the rows of src/server/method-table.ts may tell RPCs apart.
 
 import { RPCS } from '../../proto/gen/rpcs.js';
-import { scan } from './scan.js';
+import { importsOf, scan } from './scan.js';
 
 const TABLE = ['src/server/method-table.ts', 'src/server/method-info.ts'];
 /** These name the RPCs that they call. */
@@ -29,7 +29,8 @@ const SELECTIONS = new RegExp(
 /** Reports where a file of src/ names an RPC or selects behaviour by one, as `path:line: what`. */
 export function checkRpcPaths(path: string, text: string): string[] {
   const isIn = (places: readonly string[]): boolean => places.some((place) => path.startsWith(place));
-  const { code, imports, literals } = scan(text);
+  const { code, literals } = scan(text);
+  const imports = importsOf(text);
   const lineAt = (offset: number): number => text.slice(0, offset).split('\n').length;
   const found: string[] = [];
   const report = (line: number, what: string): void => void found.push(`${path}:${line}: ${what}`);

@@ -1,7 +1,7 @@
 // The architecture rules (docs/design/structure.md), and a checker that finds violations in a source file.
 
 import { posix } from 'node:path';
-import { scan } from './scan.js';
+import { importsOf, scan } from './scan.js';
 
 /** The layers of src/, from the bottom up. A layer may import itself and the layers listed before it. */
 export const LAYERS = [
@@ -165,7 +165,8 @@ export function checkErrors(path: string, text: string): string[] {
  */
 export function check(path: string, text: string): string[] {
   const unit = unitOf(path);
-  const { code, imports } = scan(text);
+  const { code } = scan(text);
+  const imports = importsOf(text);
   const found: string[] = [];
   for (const { specifier, names, line } of imports) {
     const why = specifier.startsWith('.')

@@ -1,6 +1,6 @@
 // Parses a source file for the architecture rules: its imports, and its code without comments and string contents.
 
-import { parseSync, Visitor } from 'rolldown/utils';
+import { type ParseResult, parseSync, Visitor } from 'rolldown/utils';
 
 export interface Import {
   readonly specifier: string;
@@ -13,7 +13,6 @@ export interface Import {
 export interface Source {
   /** The text with comments, strings and regular expressions replaced by spaces, so that rules match only code. */
   readonly code: string;
-  readonly imports: readonly Import[];
   /** The strings, template parts and regular expressions, as they are written. */
   readonly literals: readonly { readonly text: string; readonly start: number }[];
 }
@@ -31,40 +30,51 @@ function blank(text: string, spans: Span[]): string {
 }
 
 /** Several rules read every file. */
-const scanned = new Map<string, Source>();
-
-/** Throws on a syntax error. */
-export function scan(text: string): Source {
-  const source = scanned.get(text) ?? parse(text);
-  scanned.set(text, source);
-  return source;
+function cached<T>(read: (text: string, parsed: ParseResult) => T): (text: string) => T {
+  const results = new Map<string, T>();
+  return (text) => {
+    const result = results.get(text) ?? read(text, parse(text));
+    results.set(text, result);
+    return result;
+  };
 }
 
-function parse(text: string): Source {
-  const { program, comments, errors } = parseSync('source.ts', text);
-  if (errors[0] !== undefined) throw new SyntaxError(errors[0].message);
-  const spans: Span[] = [...comments];
-  const imports: Import[] = [];
-  const add = (source: (Span & { readonly value?: unknown }) | null, names: string[] = []): void => {
-    if (typeof source?.value !== 'string') return;
-    imports.push({ specifier: source.value, names, line: text.slice(0, source.start).split('\n').length });
-  };
+function parse(text: string): ParseResult {
+  const parsed = parseSync('source.ts', text);
+  if (parsed.errors[0] !== undefined) throw new SyntaxError(parsed.errors[0].message);
+  return parsed;
+}
+
+/** Throws on a syntax error. */
+export const scan = cached((text, { program, comments }): Source => {
+  const spans: Span[] = [];
   new Visitor({
-    ImportDeclaration({ source, specifiers }) {
-      const names = specifiers.flatMap((one) =>
-        one.type === 'ImportSpecifier' && one.imported.type === 'Identifier' ? one.imported.name : [],
-      );
-      add(source, names.length === specifiers.length ? names : []);
-    },
-    ExportNamedDeclaration: ({ source }) => add(source),
-    ExportAllDeclaration: ({ source }) => add(source),
-    ImportExpression: ({ source }) => add(source),
-    TSImportType: ({ source }) => add(source),
     TemplateElement: (element) => void spans.push(element),
     Literal(literal) {
       if (typeof literal.value === 'string' || 'regex' in literal) spans.push(literal);
     },
   }).visit(program);
-  const literals = spans.slice(comments.length).map(({ start, end }) => ({ text: text.slice(start, end), start }));
-  return { code: blank(text, spans), imports, literals };
-}
+  const literals = spans.map(({ start, end }) => ({ text: text.slice(start, end), start }));
+  return { code: blank(text, [...comments, ...spans]), literals };
+});
+
+/** Throws on a syntax error. */
+export const importsOf = cached((text, parsed): readonly Import[] => {
+  const byStart = new Map<number, Import>();
+  const add = (source: (Span & { readonly value?: unknown }) | null, names: string[] = []): void => {
+    if (typeof source?.value !== 'string' || byStart.has(source.start)) return;
+    byStart.set(source.start, { specifier: source.value, names, line: text.slice(0, source.start).split('\n').length });
+  };
+  for (const { moduleRequest, entries } of parsed.module.staticImports) {
+    const names = entries.flatMap(({ importName }) => importName.name ?? []);
+    add(moduleRequest, names.length === entries.length ? names : []);
+  }
+  for (const { entries } of parsed.module.staticExports) for (const { moduleRequest } of entries) add(moduleRequest);
+  // Reading the syntax tree takes several times as long as parsing.
+  if (/\bimport\s*\(/.test(text))
+    new Visitor({
+      ImportExpression: ({ source }) => add(source),
+      TSImportType: ({ source }) => add(source),
+    }).visit(parsed.program);
+  return [...byStart.values()];
+});

@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { productSources } from './product-sources.js';
-import { scan } from './scan.js';
+import { importsOf } from './scan.js';
 
 /** The folders and files that read other files, by what they read. */
 const READERS: Readonly<Record<string, readonly string[]>> = {
@@ -34,7 +34,7 @@ const READ_FUNCTIONS = new Set(['readFile', 'readFileSync', 'createReadStream', 
 /** A default, namespace or dynamic import has no names, and counts. */
 const readsFiles = (text: string): boolean =>
   text.includes('node:fs') &&
-  scan(text).imports.some(
+  importsOf(text).some(
     ({ specifier, names }) =>
       /^node:fs(\/promises)?$/.test(specifier) &&
       (names.length === 0 || names.some((name) => READ_FUNCTIONS.has(name))),

@@ -10,7 +10,7 @@ import { toNodeConfig } from '../../cli/kvd/config.js';
 import { IMAGE_VOLUME } from '../../cli/kvd/image-defaults.js';
 import { withInitialCluster } from '../../cli/kvd/join-settings.js';
 import { parseArguments, parseConfigFile } from '../../cli/kvd/settings.js';
-import { scan } from '../architecture/scan.js';
+import { importsOf } from '../architecture/scan.js';
 import { ROOT } from '../support/harness/paths.js';
 import { compose, read, services } from './compose-file.js';
 import { instructionsOf, stagesOf } from './dockerfile.js';
@@ -121,7 +121,7 @@ describe('Dockerfile', () => {
     for (const folder of built) expect(allowed).toContain(folder);
     const outside = built
       .flatMap((folder) => sourcesOf(folder))
-      .flatMap((path) => scan(read(path)).imports.map(({ specifier }) => ({ path, specifier })))
+      .flatMap((path) => importsOf(read(path)).map(({ specifier }) => ({ path, specifier })))
       .filter(({ specifier }) => specifier.startsWith('.'))
       .map(({ path, specifier }) => posix.join(posix.dirname(path), specifier))
       .filter((target) => !allowed.some((folder) => target.startsWith(`${folder}/`)));

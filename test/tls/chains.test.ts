@@ -105,7 +105,8 @@ async function verdictsOfGroup(chains: readonly Chain[], call: Call): Promise<bo
   }
 }
 
-describe('servers are accepted as the table says, and the others receive nothing', () => {
+// Each test starts a client for every group of servers, which takes kvctl 15 s on a busy machine.
+describe('servers are accepted as the table says, and the others receive nothing', { timeout: 90_000 }, () => {
   it.each([
     ['etcdctl', 'etcdctl', []],
     ['kvctl', process.execPath, [KVCTL]],
