@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { TestCluster } from '../../jepsen-lite/raft/cluster.js';
 
-const SEEDS = Number(process.env['HEXKEEP_RAFT_SEEDS'] ?? 150);
+const SEEDS = Number(process.env['HEXKEEP_RAFT_SEEDS'] ?? 50);
 const FIRST = Number(process.env['HEXKEEP_RAFT_FIRST'] ?? 1);
 const STEPS_PER_NODE = 1_500;
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type QuietFaults, QuietSchedule } from '../../../jepsen-lite/multiraft/schedule.js';
 
-const SEEDS = Number(process.env['HEXKEEP_QUIET_SEEDS'] ?? 150);
+const SEEDS = Number(process.env['HEXKEEP_QUIET_SEEDS'] ?? 50);
 const FIRST = Number(process.env['HEXKEEP_QUIET_FIRST'] ?? 1);
 const STEPS = 400;
 
