@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { ALLOCATOR_ENVIRONMENT } from '../../cli/kvd/allocator.js';
 import { VERSION } from '../../src/version.js';
 import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { ROOT } from '../support/harness/paths.js';
@@ -149,7 +150,8 @@ describe('the Debian package', () => {
     await configure('backup-target: /var/backups/hexkeep\n');
     await run('systemctl enable --now hexkeep; kvctl put key first');
     expect(await run(`stat -c '%U %a' /proc/${await mainPid()} /var/lib/hexkeep`)).toBe('hexkeep 555\nhexkeep 700');
-    expect(await run(`xargs -0 -n1 </proc/${await mainPid()}/environ`)).toMatch(/^MALLOC_ARENA_MAX=2$/m);
+    const variables = (await run(`xargs -0 -n1 </proc/${await mainPid()}/environ`)).split('\n');
+    for (const [name, value] of Object.entries(ALLOCATOR_ENVIRONMENT)) expect(variables).toContain(`${name}=${value}`);
   });
 
   it('outlives a reload and signals, and is restarted after a crash', async () => {

@@ -18,8 +18,9 @@ it.runIf(process.platform === 'linux')('the memory of password hashes is returne
   expect(Number(execFileSync(process.execPath, ['--input-type=module', '-e', SCRIPT], { env }))).toBeLessThan(12 * MiB);
 });
 
-it.each(Object.entries(ALLOCATOR_ENVIRONMENT))('the launcher and the docs set %s=%s', (name, value) => {
+it.each(Object.entries(ALLOCATOR_ENVIRONMENT))('the launcher, the unit and the docs set %s=%s', (name, value) => {
   const text = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
   expect(text('scripts/release/linux/launcher.sh')).toContain(`export ${name}="\${${name}:-${value}}"`);
+  expect(text('deploy/hexkeep.service')).toMatch(new RegExp(`^Environment=.*${name}=${value}\\b`, 'm'));
   expect(text('docs/design/limits.md')).toContain(`${name}=${value}`);
 });
