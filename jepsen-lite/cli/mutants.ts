@@ -64,7 +64,7 @@ async function tryKept(names: readonly string[]): Promise<boolean> {
 function list(): void {
   const table = new Table({
     head: ['name', 'layer', 'what'],
-    colWidths: [34, 14, 80],
+    colWidths: [null, null, 80],
     wordWrap: true,
     style: { head: [], border: [] },
   });
