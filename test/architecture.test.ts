@@ -188,6 +188,7 @@ describe('the cycle check', () => {
     "import { x } from './0.js';",
     "import type { X } from './0.js';",
     "export * from './0.js';",
+    "export {} from './0.js';",
     "await import('./0.js');",
     "type X = import('./0.js').X;",
   ])('finds a cycle that is closed by %s', (last) => {

@@ -70,9 +70,10 @@ export const importsOf = cached((text, parsed): readonly Import[] => {
     add(moduleRequest, names.length === entries.length ? names : []);
   }
   for (const { entries } of parsed.module.staticExports) for (const { moduleRequest } of entries) add(moduleRequest);
-  // Reading the syntax tree takes several times as long as parsing.
-  if (/\bimport\s*\(/.test(text))
+  // The other forms are only in the syntax tree, which takes several times as long to read as to parse.
+  if (/\bimport\s*[(/]|\{\s*\}\s*from/.test(text))
     new Visitor({
+      ExportNamedDeclaration: ({ source }) => add(source),
       ImportExpression: ({ source }) => add(source),
       TSImportType: ({ source }) => add(source),
     }).visit(parsed.program);
