@@ -3,6 +3,7 @@ import { runSeed } from './run.js';
 
 it.each([
   ['large puts over narrow links', 12],
+  ['an expiry across partitions beside forwarded large puts', 291252909],
   ['resets with one-sided dials', 98],
   ['a broken link', 29],
   ['leader balancing beside a member that catches up', 2085],

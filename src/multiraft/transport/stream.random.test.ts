@@ -143,6 +143,18 @@ describe('a stream', () => {
     expect(a.peer.reconnects).toBe(0);
   });
 
+  it.each(['propose', 'submit', 'submitMany', 'txnExecute'] as const)(
+    'lets other requests, but no write, pass a large %s',
+    async (name) => {
+      const { world, a } = await connected(1, (network) => shape(network, 1e6, 1));
+      void a.call(PeerMethod[name], 2e6);
+      const write = a.call(PeerMethod.propose, 100);
+      for (const method of [PeerMethod.txnPrepare, PeerMethod.txnOutcome, PeerMethod.readRange])
+        expect((await world.wait(a.call(method, 100), 5_000)).ms).toBeLessThan(400);
+      expect((await world.wait(write, 5_000)).ms).toBeGreaterThan(2_000);
+    },
+  );
+
   it('does not take the data that a retransmission releases for a faster link', async () => {
     const slowestMs: number[] = [];
     for (let seed = 1; seed <= 12; seed++) {

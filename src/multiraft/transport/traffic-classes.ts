@@ -5,7 +5,7 @@ import { PeerMethod } from '../group-handle.js';
 /** The flow of messages that precede all data. */
 export const CONTROL = 0;
 
-const Kind = { appends: 1, requests: 2, responses: 3, snapshot: 4 } as const;
+const Kind = { appends: 1, requests: 2, responses: 3, writes: 4, snapshot: 5 } as const;
 const flowOf = (group: number, kind: number): number => group * Kind.snapshot + kind;
 
 /** A request that only measures the round trip. */
@@ -23,6 +23,14 @@ const CONTROL_METHODS: ReadonlySet<number> = new Set([
   PeerMethod.usersPermit,
 ]);
 
+/** Forwarded writes keep their order. Other requests, such as those that unlock a partition, must not wait for them. */
+const WRITE_METHODS: ReadonlySet<number> = new Set([
+  PeerMethod.propose,
+  PeerMethod.submit,
+  PeerMethod.submitMany,
+  PeerMethod.txnExecute,
+]);
+
 /** Requests of operators, which a leader may refuse just because it has already started or applied them. */
 const OPERATOR_METHODS: ReadonlySet<number> = new Set([
   PeerMethod.changeMember,
@@ -36,6 +44,7 @@ export const appendFlow = (group: number): number => flowOf(group, Kind.appends)
 
 export function requestFlow(group: number, method: number): number {
   if (CONTROL_METHODS.has(method)) return CONTROL;
+  if (WRITE_METHODS.has(method)) return flowOf(group, Kind.writes);
   return flowOf(group, method === PeerMethod.snapshotChunk ? Kind.snapshot : Kind.requests);
 }
 
