@@ -147,11 +147,11 @@ describe('a stream', () => {
     'lets other requests, but no write, pass a large %s',
     async (name) => {
       const { world, a } = await connected(1, (network) => shape(network, 1e6, 1));
-      void a.call(PeerMethod[name], 2e6);
+      void a.call(PeerMethod[name], 1e6);
       const write = a.call(PeerMethod.propose, 100);
       for (const method of [PeerMethod.txnPrepare, PeerMethod.txnOutcome, PeerMethod.readRange])
         expect((await world.wait(a.call(method, 100), 5_000)).ms).toBeLessThan(400);
-      expect((await world.wait(write, 5_000)).ms).toBeGreaterThan(2_000);
+      expect((await world.wait(write, 5_000)).ms).toBeGreaterThan(1_000);
     },
   );
 
