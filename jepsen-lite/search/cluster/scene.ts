@@ -91,6 +91,14 @@ export class Scene {
     return (await this.#parts.workload.send(request)).response !== undefined;
   }
 
+  /** Waits for the model first. Its watch would otherwise be cancelled if it had to reconnect, as in etcd. */
+  async compact(revision: number): Promise<boolean> {
+    await this.until(`the watch of all keys reaches revision ${revision}`, () =>
+      this.#parts.workload.hasObserved(revision),
+    );
+    return this.send({ method: 'compact', request: { revision, physical: false } });
+  }
+
   get haveFaultsEnded(): boolean {
     return this.cluster.world.nowMs >= this.#endMs;
   }

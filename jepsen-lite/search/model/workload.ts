@@ -59,6 +59,8 @@ export class Workload {
   readonly #allStreams: WatchClient[] = [];
   readonly #streams: WatchClient[] = [];
   #observer: WatchConnection | undefined;
+  /** The revision of the observer's last progress notification. */
+  #progress = 0;
   #isFinished = false;
   #ticks = 0;
 
@@ -94,6 +96,17 @@ export class Workload {
   send(request: Request): Promise<Call> {
     // A caller declares its earlier writes settled, so concurrent requests need different callers.
     return this.#call(request, this.#options.profile.callers + this.#ticks);
+  }
+
+  /** Whether the history is known to be complete up to `revision`. If it is not, this sends a progress request. */
+  hasObserved(revision: number): boolean {
+    if (this.#observedRevision >= revision) return true;
+    this.#observer?.send({ ...WatchRequest.empty(), progressRequest: {} });
+    return false;
+  }
+
+  get #observedRevision(): number {
+    return Math.max(this.history.revision, this.#progress);
   }
 
   /** Reads the final state, waits for the watches, and checks everything. Call it when the faults have ended. */
@@ -241,11 +254,12 @@ export class Workload {
       response: (response) => {
         if (response.canceled) this.anomalies.push(`the watch of all keys is cancelled: ${show(response)}`);
         for (const event of response.events) this.#observed(event);
+        if (response.watchId === -1) this.#progress = Math.max(this.#progress, response.header?.revision ?? 0);
         return true;
       },
       ended: () => void world.after(RETRY_MS, () => this.#watchEverything()),
     });
-    const createRequest = { ...WatchCreateRequest.empty(), ...EVERYTHING, startRevision: this.history.revision + 1 };
+    const createRequest = { ...WatchCreateRequest.empty(), ...EVERYTHING, startRevision: this.#observedRevision + 1 };
     this.#observer.send({ ...WatchRequest.empty(), createRequest });
   }
 }

@@ -59,7 +59,7 @@ function awaitsCompaction({ cluster, scenario }: Scene): boolean {
 export function compactAll(scene: Scene): Promise<boolean> {
   const groups = scene.cluster.names.flatMap((name) => scene.cluster.node(name)?.services.router.groups ?? []);
   const revision = Math.max(scene.history.revision, ...groups.map(({ store }) => store.revision));
-  return scene.send({ method: 'compact', request: { revision, physical: false } });
+  return scene.compact(revision);
 }
 
 function areReplicasSettled(scene: Scene): boolean {
