@@ -209,11 +209,24 @@ export const partitionsMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/txn/read-snapshots.ts',
-        find: 'sequenced ?? (await highestHeader(groups, revisions))',
-        replace: 'Math.max(0, revisions.known)',
+        find: 'const sequenced = await askSequencer(revisions);',
+        replace: 'const sequenced = revisions.hasSequencer ? revisions.known : undefined;',
       },
     ],
     hint: { workloads: ['append', 'set'], faults: ['delay', 'isolate', 'clientsCut'], partitions: 4 },
+  },
+  {
+    name: 'stale-without-sequencer',
+    layer: 'sequencer',
+    what: 'A node that cannot reach the sequencer reads several partitions at the highest revision that it has seen, without asking their leaders (C3): it misses writes acknowledged elsewhere.',
+    patches: [
+      {
+        file: 'src/txn/read-snapshots.ts',
+        find: 'sequenced ?? (await highestHeader(groups, revisions))',
+        replace: 'sequenced ?? revisions.known',
+      },
+    ],
+    hint: { workloads: ['append'], faults: ['isolate', 'clientsCut', 'cutLink'], allFaults: true, partitions: 2 },
   },
   {
     name: 'own-state-mixes-revisions',
