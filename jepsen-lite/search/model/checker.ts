@@ -4,7 +4,9 @@
 // trusted: each revision must be exactly what the model makes of one request, or of the end of leases, given the
 // revisions before it. By induction the history is the model's. Revisions order the requests, so no search is needed.
 
+import { EventType } from '../../../proto/gen/kv.js';
 import type { RequestOp, ResponseOp } from '../../../proto/gen/rpc.js';
+import { toName } from '../../../src/bytes.js';
 import { difference, show } from './difference.js';
 import { deletionOf, Evaluation } from './evaluation.js';
 import { contains, countWhile, type History, type Revision } from './history.js';
@@ -150,9 +152,8 @@ export class Checker {
       );
     const { ID } = call.request;
     if (call.method === 'leaseKeepAlive') return this.#checkGrantedTtl(call, ID, call.response.TTL);
-    const { TTL, grantedTTL } = call.response;
+    const { TTL, grantedTTL, keys } = call.response;
     if (TTL > grantedTTL || (TTL === -1) !== (grantedTTL === 0)) return `${TTL} of ${grantedTTL} seconds are left`;
-    const keys = call.response.keys.toSorted(Buffer.compare);
     const hasKeys = call.request.keys && TTL >= 0;
     return (
       this.#checkGrantedTtl(call, ID, grantedTTL) ??
@@ -217,15 +218,26 @@ export class Checker {
   }
 
   #mayBeAttached(call: Call<'leaseTimeToLive'>, keys: readonly Uint8Array[]): boolean {
-    const keysAt = (revision: number): Uint8Array[] => this.#history.keysOfLease(call.request.ID, revision);
-    const isExact = (attached: Uint8Array[]): boolean => attached.length === keys.length && !difference(keys, attached);
-    if (this.#states(call).some((revision) => isExact(keysAt(revision)))) return true;
-    if (this.#isOnePartition) return false;
+    const { ID } = call.request;
+    const names = new Set(keys.map((key) => toName(key)));
+    if (names.size < keys.length) return false;
+    const first = new Set(this.#history.keysOfLease(ID, call.floor).map((key) => toName(key)));
+    // The keys in which the response differs from the current state, and from every state so far.
+    const wrong = new Set([...names, ...first].filter((name) => names.has(name) !== first.has(name)));
+    const alwaysWrong = new Set(wrong);
+    for (const { changes } of this.#history.between(call.floor + 1, this.#ceiling(call))) {
+      if (wrong.size === 0) break;
+      for (const { name, type, kv } of changes) {
+        const isAttached = type === EventType.PUT && kv.lease === ID;
+        if (isAttached === names.has(name)) wrong.delete(name);
+        else wrong.add(name);
+      }
+      for (const { name } of changes) if (!wrong.has(name)) alwaysWrong.delete(name);
+    }
+    if (this.#isOnePartition) return wrong.size === 0;
     // Each partition is read at its own time, and none is read once the lease is gone.
-    const states = this.#states(call).map((revision) => new Set(keysAt(revision).map((key) => key.join())));
-    const names = new Set(keys.map((key) => key.join()));
-    const required = this.#timeline.mustExist(call.request.ID, call) ? (states[0] ?? []) : [];
-    return [...names, ...required].every((name) => states.some((state) => state.has(name) === names.has(name)));
+    const mustExist = this.#timeline.mustExist(ID, call);
+    return ![...alwaysWrong].some((name) => mustExist || names.has(name));
   }
 
   #endsLeases({ revision, changes }: Revision): boolean {

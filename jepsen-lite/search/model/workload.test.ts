@@ -1,7 +1,7 @@
 // The workload must accept a correct store, and report one that misbehaves.
 
 import { expect, it } from 'vitest';
-import type { RangeResponse, WatchResponse } from '../../../proto/gen/rpc.js';
+import type { LeaseTimeToLiveResponse, RangeResponse, WatchResponse } from '../../../proto/gen/rpc.js';
 import { errors } from '../../../src/errors.js';
 import { SimWorld } from '../../runtime/sim-world.js';
 import { ReplicaPair } from '../machine/replica-pair.js';
@@ -10,6 +10,7 @@ import type { Method, Request, Response, Target } from './target.js';
 import { Workload } from './workload.js';
 
 interface Fault {
+  readonly isOnePartition?: boolean;
   call?(request: Request, send: (request: Request) => Promise<Response>): Promise<Response>;
   watch?(response: WatchResponse): WatchResponse;
 }
@@ -17,12 +18,13 @@ interface Fault {
 async function anomaliesWith({
   call = (request, send) => send(request),
   watch = (same) => same,
+  isOnePartition = true,
 }: Fault): Promise<string> {
   const [world, dice] = [new SimWorld(1), new Dice(1)];
   const pair = new ReplicaPair(world, dice);
   await world.wait(pair.start(), 10_000);
   const target: Target = {
-    isOnePartition: true,
+    isOnePartition,
     call: (request, metadata, caller) => call(request, (one) => pair.call(one, metadata, caller)),
     tolerates: (error) => pair.tolerates(error),
     observe: (listener) => pair.observe(listener),
@@ -32,7 +34,7 @@ async function anomaliesWith({
   const profile = {
     ...drawProfile(dice),
     ...{ callers: 4, pauseMsMax: 0, keys: 8, leases: 2, watchStreams: 3, watchActionChance: 0.05 },
-    weights: { ...REQUEST_WEIGHTS, revoke: 3 },
+    weights: { ...REQUEST_WEIGHTS, revoke: 3, timeToLive: 8 },
     chances: { ...OPTION_CHANCES, shortTtl: 0, slowWatch: 0 },
   };
   const workload = new Workload({ world, target, dice, profile });
@@ -80,4 +82,19 @@ it.each<[string, Fault, RegExp]>([
   ['a lost event', { watch: (one) => ({ ...one, events: one.events.slice(-1) }) }, /^watch .*events\[\d+\]/],
 ])('reports %s', async (_, fault, anomaly) => {
   expect(await anomaliesWith(fault)).toMatch(anomaly);
+});
+
+it.each([true, false])('checks the keys of a lease (one partition: %s)', async (isOnePartition) => {
+  const anomaliesIf = (change: (keys: Uint8Array[]) => Uint8Array[]): Promise<string> =>
+    anomaliesWith({
+      isOnePartition,
+      ...on('leaseTimeToLive', async (send) => {
+        const response = (await send()) as LeaseTimeToLiveResponse;
+        return response.keys.length === 0 ? response : { ...response, keys: change(response.keys) };
+      }),
+    });
+  expect(await anomaliesIf((keys) => keys.toReversed())).toBe('');
+  expect(await anomaliesIf((keys) => keys.slice(1))).toMatch(/wrong keys/);
+  expect(await anomaliesIf((keys) => [...keys, ...keys])).toMatch(/wrong keys/);
+  expect(await anomaliesIf((keys) => [...keys, Buffer.from('never written')])).toMatch(/wrong keys/);
 });

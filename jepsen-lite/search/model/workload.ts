@@ -254,7 +254,8 @@ export class Workload {
       response: (response) => {
         if (response.canceled) this.anomalies.push(`the watch of all keys is cancelled: ${show(response)}`);
         for (const event of response.events) this.#observed(event);
-        if (response.watchId === -1) this.#progress = Math.max(this.#progress, response.header?.revision ?? 0);
+        if (response.watchId === -1 && !response.canceled)
+          this.#progress = Math.max(this.#progress, response.header?.revision ?? 0);
         return true;
       },
       ended: () => void world.after(RETRY_MS, () => this.#watchEverything()),
