@@ -13,6 +13,8 @@ import type { Scene } from '../cluster/scene.js';
 
 /** The layout has settled if it stays the same for this many samples, which is more than most steps need. */
 const SAMPLES_AT_REST = 8;
+/** How often a split may follow a merge after the faults. Late requests of the operator can cause a few. */
+const REVERSALS_MAX = 2;
 
 /** The router of the system group's leader. */
 export const leaderOf = ({ cluster }: Scene): Router | undefined => cluster.node(cluster.leader ?? '')?.services.router;
@@ -70,6 +72,17 @@ function areReplicasSettled(scene: Scene): boolean {
   });
 }
 
+/** Returns a check to poll. Splits and merges that alternate would also end, but only at the limit of moved copies. */
+function reversalCheck(scene: Scene): () => void {
+  let [before, hasMerged, reversals] = [0, false, 0];
+  return () => {
+    const owners = leaderOf(scene)?.routes.view.slots.owners.length ?? before;
+    if (!scene.haveFaultsEnded || owners === before) return;
+    if (hasMerged && owners > before && ++reversals > REVERSALS_MAX) throw new Error('splits and merges alternate');
+    [before, hasMerged] = [owners, owners < before];
+  };
+}
+
 /** Keys stop moving, and NOSPACE ends if the members have space. */
 export async function untilSettled(scene: Scene, changes: MemberChanges): Promise<void> {
   const { world } = scene.cluster;
@@ -81,7 +94,9 @@ export async function untilSettled(scene: Scene, changes: MemberChanges): Promis
     return false;
   });
   let [last, sinceMs] = [layoutOf(scene), world.nowMs];
+  const checkReversals = reversalCheck(scene);
   await scene.until('keys and replicas stop moving', () => {
+    checkReversals();
     const layout = areReplicasSettled(scene) ? layoutOf(scene) : undefined;
     if (layout === undefined || layout !== last) [last, sinceMs] = [layout, world.nowMs];
     return world.nowMs - sinceMs >= SAMPLES_AT_REST * limits.growthSampleMs;
