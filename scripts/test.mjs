@@ -30,6 +30,12 @@ const { testNamePattern = '' } = parseArgs({ args: vitestArgs, options: patternO
 const isSelected = ({ fullName }) => new RegExp(testNamePattern).test(fullName);
 
 const bin = (name) => join('node_modules', '.bin', name);
+if (!existsSync(bin('vitest'))) {
+  process.stdout.write(
+    `The test packages are missing. Run "npm ci" first.\n${countsLine({ passed: 0, failed: 1, skipped: 0 })}\n`,
+  );
+  process.exit(1);
+}
 const folder = mkdtempSync(join(tmpdir(), 'hexkeep-test-'));
 /** TMPDIR of the tests. It is private to this run, so that leaked files can be detected. */
 const temporary = join(folder, 'tmp');
