@@ -106,10 +106,9 @@ function escapeCharacter(text: string): string {
   return code < 0x10000 ? `\\u${code.toString(16).padStart(4, '0')}` : `\\U${code.toString(16).padStart(8, '0')}`;
 }
 
-/** strconv.Quote: the `%q` of a byte string, as a byte string. */
-export function quote(text: string): string {
+function escapeAll(text: string): string {
   const bytes = toBytes(text);
-  let quoted = '"';
+  let quoted = '';
   for (let at = 0; at < bytes.length; ) {
     const character = characterAt(bytes, at);
     quoted +=
@@ -118,7 +117,15 @@ export function quote(text: string): string {
         : escapeCharacter(character.text);
     at += character?.length ?? 1;
   }
-  return `${quoted}"`;
+  return quoted;
+}
+
+/** Quotes, backslashes and everything but printable ASCII. Decoding the rest too would take seconds for a large value. */
+const MAY_NEED_ESCAPES = /[^ !#-[\]-~]+/g;
+
+/** strconv.Quote: the `%q` of a byte string, as a byte string. */
+export function quote(text: string): string {
+  return `"${text.replace(MAY_NEED_ESCAPES, escapeAll)}"`;
 }
 
 const SIMPLE: Readonly<Record<string, string>> = {
