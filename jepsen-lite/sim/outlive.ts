@@ -89,13 +89,16 @@ function silence(cluster: SimCluster, victim: string, others: readonly string[])
   cluster.network.mangle = mangler(mangling, cluster.world.randomOf('outlive'), () => true);
 }
 
-/** Whether every group has one of `names` as its leader, in the newest term that any of them knows. */
+/** Whether every group has one of `names` as its leader, in the newest term of their replicas. */
 function isLedBy(cluster: SimCluster, names: readonly string[]): boolean {
   const count = groupsOf(cluster, names[0] as string).length;
   return Array.from({ length: count }, (_, i) => i).every((i) => {
-    const all = names.map((name) => groupsOf(cluster, name)[i]?.leadership);
-    const term = Math.max(...all.map((leadership) => leadership?.term ?? 0));
-    return all.some((leadership) => leadership?.term === term && leadership.ready);
+    // A member keeps the term of a removed replica, which may have campaigned without the group ever learning of it.
+    const all = names
+      .map((name) => groupsOf(cluster, name)[i])
+      .flatMap((group) => (group?.isHere ? group.leadership : []));
+    const term = Math.max(...all.map((leadership) => leadership.term));
+    return all.some((leadership) => leadership.term === term && leadership.ready);
   });
 }
 
