@@ -1,6 +1,7 @@
 // Parses a source file for the architecture rules: its imports, and its code without comments and string contents.
 
 import { type ParseResult, parseSync, Visitor } from 'rolldown/utils';
+import { getOrAdd } from '../../src/collections.js';
 
 export interface Import {
   readonly specifier: string;
@@ -32,11 +33,7 @@ function blank(text: string, spans: Span[]): string {
 /** Several rules read every file. */
 function cached<T>(read: (text: string, parsed: ParseResult) => T): (text: string) => T {
   const results = new Map<string, T>();
-  return (text) => {
-    const result = results.get(text) ?? read(text, parse(text));
-    results.set(text, result);
-    return result;
-  };
+  return (text) => getOrAdd(results, text, () => read(text, parse(text)));
 }
 
 function parse(text: string): ParseResult {
