@@ -1180,6 +1180,125 @@ export const FollowedRanges: Codec<FollowedRanges, FollowedRangesInit> = {
   },
 };
 
+export interface Gets {
+  known: number;
+  requests: Uint8Array[];
+}
+
+/** Gets as input to the encoder: omitted fields have their zero value. */
+export interface GetsInit {
+  known?: number | undefined;
+  requests?: readonly Uint8Array[] | undefined;
+}
+
+export const Gets: Codec<Gets, GetsInit> = {
+  name: 'hexkeep.remote.v1.Gets',
+  fields: { known: 'number', requests: ['bytes'] },
+  empty(): Gets {
+    return { known: 0, requests: [] };
+  },
+  encodeTo(m: GetsInit, w: Writer): Writer {
+    if (m.known !== undefined && m.known !== 0) writeNumber(w.uint32(8), m.known);
+    if (m.requests !== undefined) for (const v of m.requests) w.uint32(18).bytes(v);
+    return w;
+  },
+  encode(m: GetsInit): Uint8Array {
+    return encodeMessage(m, Gets.encodeTo);
+  },
+  decode(bytes: Uint8Array): Gets {
+    return Gets.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): Gets {
+    if (end > r.len) throw new RangeError('truncated hexkeep.remote.v1.Gets');
+    const m = Gets.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.known = readUint64(r);
+          break;
+        case 18:
+          m.requests.push(r.bytes());
+          break;
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.Gets');
+    return m;
+  },
+};
+
+export interface GetResults {
+  revision: number;
+  rulesRank: number;
+  memberIds: bigint[];
+  responses: Uint8Array[];
+}
+
+/** GetResults as input to the encoder: omitted fields have their zero value. */
+export interface GetResultsInit {
+  revision?: number | undefined;
+  rulesRank?: number | undefined;
+  memberIds?: readonly bigint[] | undefined;
+  responses?: readonly Uint8Array[] | undefined;
+}
+
+export const GetResults: Codec<GetResults, GetResultsInit> = {
+  name: 'hexkeep.remote.v1.GetResults',
+  fields: { revision: 'number', rulesRank: 'number', memberIds: ['bigint'], responses: ['bytes'] },
+  empty(): GetResults {
+    return { revision: 0, rulesRank: 0, memberIds: [], responses: [] };
+  },
+  encodeTo(m: GetResultsInit, w: Writer): Writer {
+    if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(8), m.revision);
+    if (m.rulesRank !== undefined && m.rulesRank !== 0) writeNumber(w.uint32(16), m.rulesRank);
+    if (m.memberIds !== undefined && m.memberIds.length > 0) {
+      w.uint32(26).fork();
+      for (const v of m.memberIds) w.uint64(fromUnsigned(v));
+      w.ldelim();
+    }
+    if (m.responses !== undefined) for (const v of m.responses) w.uint32(34).bytes(v);
+    return w;
+  },
+  encode(m: GetResultsInit): Uint8Array {
+    return encodeMessage(m, GetResults.encodeTo);
+  },
+  decode(bytes: Uint8Array): GetResults {
+    return GetResults.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): GetResults {
+    if (end > r.len) throw new RangeError('truncated hexkeep.remote.v1.GetResults');
+    const m = GetResults.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.revision = readUint64(r);
+          break;
+        case 16:
+          m.rulesRank = readUint64(r);
+          break;
+        case 24:
+          m.memberIds.push(toUnsigned(r.uint64()));
+          break;
+        case 26: {
+          const stop = r.uint32() + r.pos;
+          while (r.pos < stop) m.memberIds.push(toUnsigned(r.uint64()));
+          break;
+        }
+        case 34:
+          m.responses.push(r.bytes());
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.GetResults');
+    return m;
+  },
+};
+
 export interface StandingQuery {
   tablesIndex: number;
   unconfirmed: boolean;

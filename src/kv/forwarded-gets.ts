@@ -1,12 +1,12 @@
 // Forwards single-key reads in batches, from a member that has no replica of their partition. The replicas' side is
 // multiraft/remote/get-server.ts.
 
+import { GetResults, Gets } from '../../proto/gen/remote.js';
 import { RangeRequest } from '../../proto/gen/rpc.js';
 import { Code, errors, RpcError } from '../errors.js';
 import { features, isEnabled } from '../features.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
-import { type GetResults, packGets, unpackGetResults } from '../multiraft/remote/get-server.js';
 import { hasCorruptAlarm } from '../mvcc/apply/corrupt-alarm.js';
 import { hasFilters } from '../mvcc/eval/range-response.js';
 import { isSingle } from '../mvcc/format/key-range.js';
@@ -19,7 +19,7 @@ import { type ReadBatch, ReadBatches } from './read-batches.js';
 
 type Services = Pick<NodeServices, 'runtime' | 'router' | 'revisions' | 'peer'>;
 
-const UNSERVED: GetResults = { revision: 0, rulesRank: 0, followers: [], responses: [] };
+const UNSERVED: GetResults = { revision: 0, rulesRank: 0, memberIds: [], responses: [] };
 
 /** The gets of one partition. */
 export class ForwardedGets {
@@ -77,7 +77,7 @@ export class ForwardedGets {
 
   #read(requests: readonly Uint8Array[]): Promise<GetResults> {
     const { revisions, router } = this.#services;
-    const body = packGets(revisions?.known ?? 0, requests);
+    const body = Gets.encode({ known: revisions?.known ?? 0, requests });
     // This member may know of an alarm before the follower does.
     const followers = this.#followers.filter((id) => !hasCorruptAlarm(router.system.store.alarms, id));
     const wait = beginWait(PeerMethod.getMany, this.#group.id, this.#nowMs());
@@ -89,8 +89,8 @@ export class ForwardedGets {
   }
 
   async #atLeader(body: Uint8Array): Promise<GetResults> {
-    const results = unpackGetResults(await this.#group.callLeader(PeerMethod.getMany, body));
-    this.#followers = results.followers;
+    const results = GetResults.decode(await this.#group.callLeader(PeerMethod.getMany, body));
+    this.#followers = results.memberIds;
     return results;
   }
 
@@ -101,7 +101,7 @@ export class ForwardedGets {
       peer.call(this.#group.id, PeerMethod.getManyAtFollower, 0, body, (error, response) =>
         error === undefined ? resolve(response) : reject(error),
       );
-    }).then(unpackGetResults);
+    }).then((response) => GetResults.decode(response));
   }
 
   #nowMs(): number {
