@@ -1,5 +1,5 @@
 import { defineConfig } from 'vitest/config';
-import { SHORT_RUN_OPTION } from './test/support/harness/short-runs.js';
+import { SHORT_RUN_OPTION } from './cli/kvd/v8-flags.js';
 import { InOrder, workersByStage } from './test/support/harness/stages.js';
 
 export default defineConfig({

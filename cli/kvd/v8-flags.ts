@@ -19,6 +19,12 @@ export const compilation = (v8: string, part = 1): string =>
     : `--invocation-count-for-turbofan=${Math.round(3_000 * part)}`;
 
 /**
+ * Optimises only the hottest functions, for tests and simulations. Their code mostly runs for a few seconds, so by
+ * default the compiler uses a third to a half of the CPU time.
+ */
+export const SHORT_RUN_OPTION: string = compilation(process.versions.v8, 12);
+
+/**
  * CPU time after which hot code is optimised and a CPU-limited process returns to the default threshold. Otherwise
  * colder code would be compiled for many more minutes, using a tenth of the event loop's CPU quota.
  */

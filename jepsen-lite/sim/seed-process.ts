@@ -1,13 +1,11 @@
 // A child process that runs one seed at a time, and is ended if a seed gets stuck.
 
 import { type ChildProcess, fork } from 'node:child_process';
-import { compilation } from '../../cli/kvd/v8-flags.js';
+import { SHORT_RUN_OPTION } from '../../cli/kvd/v8-flags.js';
 import { whyStuck, workedMs } from './stuck.js';
 
 /** Enlarges the young generation, because simulation produces much short-lived garbage. */
 const YOUNG = '--max-semi-space-size=64';
-/** Seeds differ so much that V8 keeps optimising again. By default, its helper threads use a third of the CPU time. */
-const OPTIMISE_LESS = compilation(process.versions.v8, 12);
 /** Interval between checks for a stuck seed. */
 const CHECK_EVERY_MS = 1_000;
 
@@ -24,7 +22,7 @@ export class SeedProcess<Request extends object, Response> {
   #onExit: (exit: string) => void = () => {};
 
   constructor(program: URL) {
-    this.#child = fork(program, [], { execArgv: [OPTIMISE_LESS, ...process.execArgv, YOUNG] });
+    this.#child = fork(program, [], { execArgv: [SHORT_RUN_OPTION, ...process.execArgv, YOUNG] });
     this.#exited = new Promise((resolve) => {
       const end = (exit: string): void => {
         this.#exit = exit;

@@ -56,3 +56,10 @@ describe('skipped tests', () => {
     expect([status, lastLine]).toEqual([0, `${CHECKS + 1} passed, 0 failed`]);
   });
 });
+
+it('fails, and names the remedy, in a checkout without packages', () => {
+  expect(runIn(join(project, 'test'), 'test.mjs', [])).toMatchObject({
+    status: 1,
+    stdout: 'The test packages are missing. Run "npm ci" first.\n0 passed, 1 failed\n',
+  });
+});
