@@ -21,7 +21,7 @@ export async function revisionAt(context: Context, timeMs: number): Promise<numb
     if (!isUnimplemented(error)) throw error;
     throw new ExitError(
       Exit.error,
-      'the server is etcd or an older release, and does not record times: give a revision',
+      'the server is etcd or Hexkeep before 0.1.0, and does not record times: give a revision',
     );
   });
   const { revision, uncertaintyMs, oldestTimeMs, nowMs } = found;

@@ -36,7 +36,7 @@ async function* changesOf(context: Context, key: Buffer, since: number, until: n
     } while (revision >= since);
   } catch (error) {
     if (isUnimplemented(error))
-      warn('this server is etcd or an earlier release, and cannot list deletions or the versions before a deletion');
+      warn('this server is etcd or Hexkeep before 0.1.0, and cannot list deletions or the versions before a deletion');
     else if (errors.compacted.is(rpcCause(error))) warn(`the history at revision ${revision} and before is compacted`);
     else throw error;
   }

@@ -74,7 +74,7 @@ export class Handshakes {
     };
   }
 
-  /** An invitation is a query, because releases before 0.3.0 would take a Hello for a restart of this member. */
+  /** An invitation is a query, because releases before 0.3.0 would take a Hello for a restart. [compat:peer] */
   query(toMemberId: NodeId = 0n): MemberQueryInit {
     return { clusterId: this.clusterId, memberId: this.self, knowsGrowing: true, toMemberId };
   }

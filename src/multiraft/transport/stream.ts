@@ -3,6 +3,7 @@
 // processes each frame exactly once, in order.
 //
 // Releases before 0.3.0 acknowledge nothing, so a stream to one of them has no window and ends with its connection.
+// [compat:peer]
 
 import { type BeatInit, Frame } from '../../../proto/gen/peer.js';
 import { limits } from '../../limits.js';

@@ -4,8 +4,8 @@
 //    S, G id, I id, D id         the list of segments; see segments/segment.ts
 // or
 //    k key                       the current version of a key
-//    r, b revision, sub          changes; see records/version-blocks.ts
-//    h key', revision, sub       an old version or a tombstone; see records/history-records.ts
+//    r, b revision, sub          changes; see ../compat/records/version-blocks.ts
+//    h key', revision, sub       an old version or a tombstone; see ../compat/records/history-records.ts
 // The other records are the same in both:
 //    l lease u64                 a lease and its TTL
 //    s lease u64                 a lease stub and its incarnation

@@ -46,7 +46,7 @@ export class RepairClient {
     this.addresses = new Set([...peerAddressesOf(identity), ...named.map(addressOf)]);
   }
 
-  /** Releases before 0.3.0 offer nothing. Rejects with RemovedError. */
+  /** Rejects with RemovedError. Releases before 0.3.0 offer nothing. [compat:peer] */
   async query(): Promise<void> {
     const offers = await Promise.all([...this.addresses].map((address) => this.#offersAt(address)));
     this.offers = offers.flat().sort((a, b) => b.index - a.index);
