@@ -127,16 +127,18 @@ function explainCode(path: string, code: string | undefined, text: string): Conf
     case 'EACCES':
     case 'EPERM':
       return new ConfigError(
-        `${path} cannot be written (${text}): give this user write permission, or choose another --data-dir`,
+        `${path} cannot be written (${text}): give this user write permission, or choose another --data-dir or --wal-dir`,
       );
     case 'ENOSPC':
       return (
         explainNoInodes(path) ?? new DiskFullError(`${path}: no space left on the device: free some and start again`)
       );
     case 'EROFS':
-      return new ConfigError(`${path} is on a read-only file system: choose another --data-dir`);
+      return new ConfigError(`${path} is on a read-only file system: choose another --data-dir or --wal-dir`);
     case 'ENOTDIR':
-      return new ConfigError(`${path}: a part of this path is a file, not a folder: choose another --data-dir`);
+      return new ConfigError(
+        `${path}: a part of this path is a file, not a folder: choose another --data-dir or --wal-dir`,
+      );
     default:
       return new ConfigError(`${path}: ${text}`);
   }
