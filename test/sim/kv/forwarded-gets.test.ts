@@ -2,6 +2,7 @@
 
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { RegionsScene } from '../../../jepsen-lite/sim/regions-scene.js';
+import { GetResults } from '../../../proto/gen/remote.js';
 import { AlarmAction, AlarmRequest, AlarmType } from '../../../proto/gen/rpc.js';
 import type { Client } from '../../../src/client/index.js';
 import { clientErrors, errors } from '../../../src/errors.js';
@@ -10,6 +11,7 @@ import { limits } from '../../../src/limits.js';
 import { PeerMethod } from '../../../src/multiraft/group-handle.js';
 import { Peer } from '../../../src/multiraft/transport/peer.js';
 import { CommandKind } from '../../../src/mvcc/state-machine-types.js';
+import { rankOf } from '../../../src/mvcc/tables/routing-record.js';
 
 const KEY = 'a/key';
 const CALLERS = 12;
@@ -170,6 +172,20 @@ it('concurrent gets share a request, which goes only to the leader while that is
   cluster.machine(leader).workload.busy = 0;
   expect((await load(10, true)).servers).toEqual([leader]);
   expect([PeerMethod.getMany, PeerMethod.getManyAtFollower, PeerMethod.readRange].map(sent)).toEqual([10, 0, 0]);
+});
+
+it("a batch reports the replica's routing table, and is repeated get by get if that is newer", async () => {
+  const { leader, load, sent } = await start();
+  const rulesRank = rankOf(groupAt(leader).store.routing.table);
+  const { decode } = GetResults;
+  const decoded = vi.spyOn(GetResults, 'decode');
+  await load(1, true);
+  expect(decoded).toHaveLastReturnedWith(expect.objectContaining({ rulesRank }));
+  expect(sent(PeerMethod.readRange)).toBe(0);
+
+  decoded.mockImplementation((body) => ({ ...decode(body), rulesRank: rulesRank + 1 }));
+  await load(1, true);
+  expect(sent(PeerMethod.readRange)).toBe(CALLERS);
 });
 
 it('serializable gets do not go back in time at a lagging follower', async () => {
