@@ -19,7 +19,7 @@ import { type ReadBatch, ReadBatches } from './read-batches.js';
 
 type Services = Pick<NodeServices, 'runtime' | 'router' | 'revisions' | 'peer'>;
 
-const UNSERVED: GetResults = { revision: 0, rulesRank: 0, memberIds: [], responses: [] };
+const UNSERVED: GetResults = GetResults.empty();
 
 /** The gets of one partition. */
 export class ForwardedGets {
