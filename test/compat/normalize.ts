@@ -4,6 +4,9 @@
 const NUMBERS_ASIDE =
   /("?(?:raft_?term|raft_?index|raft_?applied_?index|db_?size(?:_?in_?use)?|hash|remaining_?bytes)"?\s*[:=]\s*)"?\d+"?/gi;
 
+/** A duration as Go prints it, read as UTF-8 or Latin-1. Its unit depends on the machine's speed, so mask that too. */
+export const DURATION = String.raw`(?:\d+h)?(?:\d+m)?\d+(?:\.\d+)?(?:Â?µ|m|n)?s\b`;
+
 const RULES: readonly (readonly [RegExp, string])[] = [
   [NUMBERS_ASIDE, '$1<n>'],
   // The remaining TTL of a live lease. Zero and an expired lease's -1 are kept.
@@ -13,7 +16,8 @@ const RULES: readonly (readonly [RegExp, string])[] = [
   [/endpoint:\/\/client-[0-9a-f-]{36}/g, 'endpoint://<client>'],
   [/etcd-endpoints:\/\/0x[0-9a-f]+/g, 'etcd-endpoints://<client>'],
   [/LocalAddr: '[^']*'/g, 'LocalAddr: <address>'],
-  [/("?took"?\s*[:= ]\s*"?)[0-9.]+(?:µ|Âµ|m|n)?s/gi, '$1<time>'],
+  // A measured duration, after its label or in a cell of a table.
+  [new RegExp(`("?took"?\\s*[:= ]\\s*"?|\\| +)${DURATION}`, 'gi'), '$1<time>'],
   [/\n\ngoroutine 1 \[running\][\s\S]*?(?=" *\n|$)/g, '\n<stack>'],
   // This warning appears only if a request happens to be in flight when the signal arrives.
   [/\{"level":"warn"[^\n]*code = Canceled desc = context canceled"\}\n/g, ''],

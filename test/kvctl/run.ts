@@ -4,6 +4,7 @@ import { fork, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { DURATION } from '../compat/normalize.js';
 import { ETCDCTL_PROGRAM } from '../support/harness/paths.js';
 import { cleanEnvironment } from '../support/harness/programs.js';
 
@@ -112,7 +113,7 @@ export function comparable(text: string): string {
       .replace(/^(Error: EOF): .*/m, '$1')
       .replace(/(context deadline exceeded): [^")\n]+/g, '$1')
       .replace(/127\.0\.0\.1:\d+/g, '<address>')
-      .replace(/\b\d+(\.\d+)?(ms|\xc2\xb5s|s)\b(?!\))/g, '<time>')
+      .replace(new RegExp(`\\b${DURATION}(?!\\))`, 'g'), '<time>')
       .replace(/-?\b\d{15,20}\b/g, '<id>')
       .replace(/\b\d+(\.\d+)? [kM]?B\b/g, '<size>')
       .replace(/("(?:hash|dbSize|dbSizeInUse|raftIndex|raftAppliedIndex|raftTerm|raft_term)":)\d+/g, '$1<n>')
