@@ -149,6 +149,8 @@ class RulesWorld implements PlainWorld {
       router,
       rerouting: new Rerouting(router, runtime),
       revisions,
+        isStill: false,
+        isSinglePartition: false,
       // A request spans partitions here only while a routing change is pending. Reject it as misrouted, so that it
       // waits until the change is activated or dropped.
       transactions: { execute: () => Promise.reject(errors.misrouted()) },

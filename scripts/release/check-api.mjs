@@ -13,6 +13,16 @@ const { options } = ts.convertCompilerOptionsFromJson(readJson('tsconfig.json').
 const program = ts.createProgram([...released.values(), ...current.values()], { ...options, skipLibCheck: false });
 const comparison = new Comparison(program);
 
+/** The server's classes are internal. One that its baseline reaches shows that an `@internal` tag was lost. */
+function frozenInternals(name, file) {
+  if (!name.endsWith('.server.d.mts')) return [];
+  return program
+    .getSourceFile(file)
+    .statements.filter(ts.isClassDeclaration)
+    .filter((node) => (ts.getCombinedModifierFlags(node) & ts.ModifierFlags.Export) === 0)
+    .map((node) => `${name}: reaches the unexported class ${node.name.text}; tag the member that exposes it @internal`);
+}
+
 /** @returns {string[]} */
 function problemsOf(name, file) {
   const built = current.get(name);
@@ -21,7 +31,7 @@ function problemsOf(name, file) {
   // A type that cannot be resolved is compatible with everything, so the baseline itself must compile.
   const errors = program.getSemanticDiagnostics(program.getSourceFile(file));
   if (errors.length > 0) return errors.map((e) => `${name}: ${ts.flattenDiagnosticMessageText(e.messageText, ' ')}`);
-  return comparison.modules(file, built);
+  return [...frozenInternals(name, file), ...comparison.modules(file, built)];
 }
 
 const problems = new Set([...released].flatMap(([name, file]) => problemsOf(name, file)));

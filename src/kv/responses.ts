@@ -80,9 +80,7 @@ export class ResponseEncoder {
    */
   newest(revision: number): number {
     const { revisions } = this.#services;
-    return revisions === undefined || revisions.isSinglePartition === true
-      ? revision
-      : Math.max(revision, this.revision);
+    return revisions === undefined || revisions.isSinglePartition ? revision : Math.max(revision, this.revision);
   }
 
   /**

@@ -53,7 +53,7 @@ export interface DiskStatus {
   /** This member can store nothing more, and its groups go on without it. */
   readonly isLeftBehind: boolean;
   /** The median duration of the last few log writes, to the nearest heartbeat interval. */
-  readonly typicalSyncMs?: number;
+  readonly typicalSyncMs: number;
   waitingMs(store: StoreName): number;
   /** Registers a listener for when `isLeftBehind` becomes true. */
   onLeftBehind(listener: () => void): void;

@@ -2,7 +2,7 @@
 
 import type { MvccStore } from '../mvcc/state-machine.js';
 import type { ApplyResult, CommandKind } from '../mvcc/state-machine-types.js';
-import type { Entry, LogReader, NodeId, RaftStatus } from '../raft/raft-types.js';
+import type { LogReader, NodeId, RaftStatus } from '../raft/raft-types.js';
 import type { TraceContext } from '../rpc/tracer.js';
 import type { GroupReader } from './remote/group-reader.js';
 import type { ClosedRevision } from './replica/closed-revision.js';
@@ -210,10 +210,8 @@ export interface GroupHandle {
   /**
    * Like confirmLeadership, and also waits until all writes acknowledged before this call are applied. Unlike
    * readIndex, it does not determine a revision up to which the group's writes are complete.
-   *
-   * `heldUp` is never called. It remains for callers that were written for release 0.2.0. [compat:program]
    */
-  confirmState(heldUp?: (entries: readonly Entry[]) => void): Promise<void>;
+  confirmState(): Promise<void>;
   /**
    * Runs the leader's handler for `method`, locally or on a peer, and retries across leader changes.
    * `once`: do not retry a request that may have started; its outcome is then unknown.

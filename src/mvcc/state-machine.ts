@@ -194,7 +194,7 @@ export class MvccStore extends MvccReads {
 
   /** Whether the history has files besides the ordered store, which only a defragmentation of this group rewrites. */
   get hasOwnFiles(): boolean {
-    return this.memory.history.hasOwnFiles === true;
+    return this.memory.history.hasOwnFiles;
   }
 
   /** Whether parts of the other layout are still to be removed. */

@@ -14,7 +14,7 @@ import { needsRepair, type StateRepair } from './repair/state-repair.js';
 import { whileServingProbes } from './waiting-listeners.js';
 
 export interface Node {
-  /** Replaced when the node reopens its stores after a full disk or a repair. */
+  /** Replaced when the node reopens its stores after a full disk or a repair. @internal */
   readonly services: NodeServices;
   /** Resolves when the node has joined its cluster and serves clients; rejects if it stops before that. */
   readonly ready: Promise<void>;

@@ -129,7 +129,7 @@ export interface StoreFiles extends BlockFiles {
    * one is before the file's declared end.
    */
   intactBlocks(file: string): Promise<Buffer[]>;
-  /** The intact blocks of a damaged file, by number. */
+  /** The intact blocks of a damaged file, by number. @internal */
   salvageBlocks?(file: string): Promise<(Buffer | undefined)[]>;
 }
 
@@ -182,7 +182,7 @@ export interface Salvage {
 }
 
 export interface StoreOptions {
-  /** Opens what is intact in a damaged store, and records here what is not. That destroys the store, so use a copy. */
+  /** Opens what is intact in a damaged store, and records here what is not. That destroys the store, so use a copy. @internal */
   readonly salvage?: Salvage;
   readonly cacheBytes?: number;
   readonly writeBufferBytes?: number;

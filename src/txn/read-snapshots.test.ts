@@ -91,6 +91,8 @@ class Cluster {
   sequencer: Error | undefined;
   asked = 0;
   readonly revisions: CurrentRevision & { known: number; hasSequencer: boolean } = {
+    isStill: false,
+    isSinglePartition: false,
     known: 0,
     hasSequencer: true,
     learn(revision) {

@@ -14,8 +14,10 @@ import type { Clock } from '../runtime/ports.js';
 import type { Revisions } from '../sequencer/sequencer.js';
 
 /** The source of snapshot revisions. */
-export type CurrentRevision = Pick<Revisions, 'current' | 'hasSequencer' | 'known' | 'learn'> &
-  Partial<Pick<Revisions, 'isStill' | 'isSinglePartition'>>;
+export type CurrentRevision = Pick<
+  Revisions,
+  'current' | 'hasSequencer' | 'known' | 'learn' | 'isStill' | 'isSinglePartition'
+>;
 
 /** A view of some partitions at one revision, up to which they have applied all writes. */
 export interface ReadSnapshot {
@@ -98,12 +100,12 @@ async function readNewest<T>(
   read: () => Promise<T>,
   revisionOf: (found: T) => number,
 ): Promise<T> {
-  if (revisions.isSinglePartition === true) {
+  if (revisions.isSinglePartition) {
     const found = await read();
     // I11: check again, because the sequencer may have taken over during the read.
     if (revisions.isSinglePartition) return found;
   }
-  if (revisions.isStill === true) {
+  if (revisions.isStill) {
     const [found, sequenced] = await Promise.all([read(), askSequencer(revisions)]);
     if (sequenced === undefined || sequenced <= revisionOf(found)) return found;
   } else await askSequencer(revisions);

@@ -89,6 +89,19 @@ describe('the API check', () => {
     expect(check(COMPATIBLE)).toEqual(PASSED);
   });
 
+  it('rejects a baseline of the server that reaches an unexported class', () => {
+    const server = 'declare class Store {}\nexport declare class Node { store: Store }\nexport {};';
+    const entry = (types: string): object => ({ import: { types } });
+    const files = {
+      'package.json': { name: 'p', exports: { '.': entry('./index.d.mts'), './server': entry('./server.d.mts') } },
+      'server.d.mts': server,
+      'test/release/baseline/api/p.server.d.mts': server,
+    };
+    expect(check(COMPATIBLE, files).problems).toEqual([
+      'p.server.d.mts: reaches the unexported class Store; tag the member that exposes it @internal',
+    ]);
+  });
+
   it('rejects a removed entry point, and a baseline that does not compile', () => {
     const files = { 'test/release/baseline/api/p.server.d.mts': 'export {};' };
     expect(check([['const a: Unknown', 'const a: 1']], files).problems).toEqual([

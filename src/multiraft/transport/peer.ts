@@ -152,10 +152,6 @@ export class Peer {
     }
   }
 
-  close(): void {
-    this.#stream?.link?.close();
-  }
-
   /**
    * Returns false if the message was dropped because the peer is unreachable or the queue is full. `quiet` is a
    * heartbeat's quiescence offer number.

@@ -102,7 +102,7 @@ export interface History {
   /** Returns a function that reads the value of a version later. It returns undefined if the version is removed by then. */
   later(stored: Current, replacedAt: Position): () => KeyValue | undefined;
   /** Whether the functions from `later` have stopped working, because another history has replaced this one. */
-  readonly isClosed?: () => boolean;
+  readonly isClosed: () => boolean;
   /** Whether `write` has anything to do. */
   readonly isUnwritten: boolean;
   /** Takes its part of a flush at once. `batch` may be written when this resolves, and `written` is called after that. */
@@ -113,11 +113,11 @@ export interface History {
   /** Whether a reader without a view sees all changes, also unflushed ones. If not, it cannot read any. */
   readonly isAlwaysReadable: boolean;
   /** Whether a put can replace a version without reading its value. */
-  readonly overwritesUnread?: boolean;
+  readonly overwritesUnread: boolean;
   /** Whether later commands may be applied while the keys of a mass deletion are swept. */
-  readonly sweepsBesideCommands?: boolean;
+  readonly sweepsBesideCommands: boolean;
   /** Whether it has files besides the ordered store. */
-  readonly hasOwnFiles?: boolean;
+  readonly hasOwnFiles: boolean;
   /** Removes what no read at or above revision `to` can see. */
   remove(to: number, work: Maintenance): Promise<void>;
   /** Frees the disk space of removed changes: of all of them with `isThorough`. It may end early once `mustYield`. */

@@ -42,6 +42,7 @@ export class RecordHistory implements History {
   /** Release 0.1.0 would take the keys of later commands for deleted ones, if it found the sweep unfinished. [compat:data] */
   readonly sweepsBesideCommands = false;
   readonly hasOwnFiles = false;
+  readonly isClosed = (): boolean => false;
   readonly isUnwritten = false;
   readonly #disk: StateGeneration;
   readonly #readers = new HistoryPins();

@@ -101,6 +101,7 @@ declare interface Candidate {
     readonly token: number;
 }
 declare type Candidates = any;
+export declare type Certificates = Pick<TlsOptions, "ca" | "cert" | "key">;
 export declare interface Channel {
     connect(): boolean;
     readonly isUnreachable: boolean;
@@ -280,11 +281,12 @@ declare interface Connection {
 export declare interface ConnectionOptions {
     readonly endpoints: readonly string[];
     readonly tls?: TlsOptions;
-    readonly credentials?: Credentials;
+    readonly credentials?: Credentials | CredentialsSource;
     readonly callTimeoutMs?: number;
     readonly connectTimeoutMs?: number;
     readonly keepaliveTimeMs?: number;
     readonly keepaliveTimeoutMs?: number;
+    readonly watchProgressIntervalMs?: number;
     readonly retryWrites?: boolean;
     readonly pipelining?: boolean;
     readonly routing?: boolean;
@@ -317,6 +319,11 @@ export declare interface Credentials {
     readonly username: string;
     readonly password: string;
 }
+export declare type CredentialsSource = () => Credentials | {
+    readonly token: string;
+} | Promise<Credentials | {
+    readonly token: string;
+}>;
 export declare interface DeadLetter<T = unknown> {
     readonly id: string;
     readonly value: T | undefined;
@@ -350,6 +357,7 @@ declare interface DeleteRangeResponseInit {
     deleted?: number | undefined;
     prevKvs?: readonly KeyValueInit[] | undefined;
 }
+export declare type Deliver<T> = (owner: Owner, signal: AbortSignal) => T | Promise<T>;
 declare interface DowngradeInfo {
     enabled: boolean;
     targetVersion: string;
@@ -364,8 +372,8 @@ export declare class Elections {
     constructor(connection: Connection, candidates: Candidates, watches: Watches);
     campaign(name: Bytes, value: Bytes, session: Session, options?: WaitOptions): Promise<Leadership>;
     leader(name: Bytes, options?: CallOptions): Promise<KeyValue | undefined>;
-    observe(name: Bytes, options?: Pick<WaitOptions, "signal" | "onBlocked">): AsyncGenerator<KeyValue>;
-    observations(name: Bytes, options?: Pick<WaitOptions, "signal" | "onBlocked">): AsyncGenerator<{
+    observe(name: Bytes, options?: Pick<WaitOptions, "signal" | "onBlocked"> & SyncOptions): AsyncGenerator<KeyValue>;
+    observations(name: Bytes, options?: Pick<WaitOptions, "signal" | "onBlocked"> & SyncOptions): AsyncGenerator<{
         readonly kv: KeyValue;
         readonly header: ResponseHeader | undefined;
     }>;
@@ -466,7 +474,9 @@ export declare interface GroupStatus {
 }
 declare interface Handling {
     readonly name: string;
-    readonly run: (resource: OwnedResource) => unknown;
+    readonly prepare?: ((resource: UpcomingResource) => unknown) | undefined;
+    readonly prepareTimeoutMs?: number | undefined;
+    readonly run: (resource: OwnedResource, prepared: unknown) => unknown;
     readonly handoverTimeoutMs: number;
 }
 declare interface HashKVResponse {
@@ -506,6 +516,7 @@ export declare class InstanceList<T = unknown> implements Disposable {
     #private;
     constructor(prefix: Uint8Array, cache: NearCache);
     get instances(): readonly Instance<T>[];
+    get sync(): Sync;
     get revision(): number;
     caughtUp(revision: number, options?: CallOptions): Promise<void>;
     onChange(fn: (instances: readonly Instance<T>[]) => void): () => void;
@@ -533,7 +544,7 @@ declare interface JobState {
     readonly attemptsMax: number;
     readonly error?: string | undefined;
 }
-export declare interface JoinOptions {
+export declare interface JoinOptions<Prepared = unknown> {
     readonly name: string;
     readonly session: () => Promise<Session>;
     readonly weight?: number;
@@ -544,6 +555,8 @@ export declare interface JoinOptions {
     readonly joinDelayMs?: number;
     readonly loadEveryMs?: number;
     readonly handoverTimeoutMs?: number;
+    readonly prepare?: (resource: UpcomingResource) => Prepared | Promise<Prepared>;
+    readonly prepareTimeoutMs?: number;
     readonly onError?: (error: unknown) => void;
 }
 export declare function jsonOf<T = unknown>(bytes: Uint8Array): T;
@@ -561,6 +574,7 @@ declare interface KeptLease {
     renewed(sentAtMs: number, ttlSeconds: number): void;
     gone(): void;
     disconnected(): void;
+    unconfirmed?(reason: RpcError): void;
 }
 declare interface KeyRange {
     readonly key: Uint8Array;
@@ -737,7 +751,9 @@ export declare class Maintenance {
     #private;
     constructor(connection: Connection);
     status(options?: CallOptions): Promise<StatusResponse>;
-    hashKv(revision?: number, options?: CallOptions): Promise<HashKVResponse>;
+    hashKv(revision?: number, options?: CallOptions & {
+        readonly withHistory?: boolean;
+    }): Promise<HashKVResponse>;
     alarms(options?: CallOptions): Promise<AlarmMember[]>;
     disarm(alarm: AlarmMember, options?: CallOptions): Promise<AlarmMember[]>;
     defragment(options?: CallOptions): Promise<void>;
@@ -769,6 +785,7 @@ export declare class MergeableCounter implements AsyncDisposable {
     #private;
     constructor(connection: Connection, prefix: Uint8Array, options: MergeableCounterOptions, onClosed: () => void);
     get value(): number;
+    get sync(): Sync;
     add(delta: number): void;
     flush(): Promise<number>;
     close(): Promise<void>;
@@ -785,13 +802,18 @@ declare class Meter {
     isUsed: boolean;
     counted: number;
     squares: number;
+    samples: number;
     constructor(nowMs: number);
     count(amount: number): void;
     set(level: number): void;
+    get load(): number;
+    get variance(): number;
+    get change(): number;
     sample(nowMs: number, leastMs: number, kept: number): {
         load: number;
         variance: number;
     } | undefined;
+    restart(): void;
 }
 declare interface MethodDescriptor<Req, ReqInit, Res, ResInit> {
     readonly path: string;
@@ -805,6 +827,7 @@ export declare class NearCache implements Disposable {
     private constructor();
     static open(connection: Connection, kv: Kv, watches: Watches, prefix: Bytes, options?: CacheOptions): Promise<NearCache>;
     get signal(): AbortSignal;
+    get sync(): Sync;
     get revision(): number;
     get size(): number;
     get(key: Bytes): KeyValue | undefined;
@@ -819,6 +842,7 @@ declare interface Offer extends Traits {
     readonly address: string;
     readonly resourcesMax: number | undefined;
     readonly restartDelayMs: number;
+    readonly prepares?: boolean;
 }
 export declare const op: {
     get: typeof getOp;
@@ -843,7 +867,7 @@ export declare class Outbox<T = unknown> {
     discard(id: string, options?: CallOptions): Promise<boolean>;
     consume(session: Session, handler: (message: OutboxMessage<T>) => unknown, options?: {
         readonly signal?: AbortSignal;
-    }): Promise<void>;
+    } & SyncOptions): Promise<void>;
 }
 export declare class Outboxes {
     #private;
@@ -887,10 +911,20 @@ export declare class OwnerDirectory implements Disposable {
     #private;
     private constructor();
     static open(access: GroupAccess, options: CacheOptions, closed: AbortSignal): Promise<OwnerDirectory>;
+    get sync(): Sync;
     get size(): number;
     lookup(id: string): Owner | undefined;
     waitFor(id: string, options?: OwnerWaitOptions): Promise<Owner>;
     onChange(fn: (ids: readonly string[]) => void): () => void;
+    close(): void;
+    [Symbol.dispose](): void;
+}
+export declare class OwnerRouter implements Disposable {
+    #private;
+    readonly directory: OwnerDirectory;
+    private constructor();
+    get sync(): Sync;
+    send<T>(id: string, deliver: Deliver<T>, options?: SendOptions): Promise<T>;
     close(): void;
     [Symbol.dispose](): void;
 }
@@ -905,11 +939,12 @@ export declare class OwnershipGroup {
     constructor(access: GroupAccess, closed: AbortSignal);
     add(resources: readonly (string | ResourceSpec)[], options?: CallOptions): Promise<void>;
     remove(ids: readonly string[], options?: CallOptions): Promise<void>;
-    join(options: JoinOptions, run: (resource: OwnedResource) => unknown): Promise<OwnershipWorker>;
+    join<Prepared = undefined>(options: JoinOptions<Prepared>, run: (resource: OwnedResource, prepared: Prepared) => unknown): Promise<OwnershipWorker>;
     drain(name: string, options?: CallOptions): Promise<void>;
     undrain(name: string, options?: CallOptions): Promise<void>;
     status(options?: CallOptions): Promise<GroupStatus>;
     directory(options?: CacheOptions): Promise<OwnerDirectory>;
+    router(options?: RouterOptions): Promise<OwnerRouter>;
     ownerOf(id: string, options?: CallOptions): Promise<{
         name: string;
         token: number;
@@ -926,6 +961,7 @@ export declare class OwnershipWorker {
     #private;
     private constructor();
     static start(access: GroupAccess, settings: WorkerSettings, closed: AbortSignal): Promise<OwnershipWorker>;
+    get sync(): Sync;
     get owned(): string[];
     get(id: string): OwnedResource | undefined;
     drain(options?: CallOptions): Promise<void>;
@@ -1129,6 +1165,7 @@ export declare interface RegionalOptions {
 export declare class RegionLink implements Disposable {
     #private;
     constructor(layout: RegionalOptions, connectionOf: (region: string) => Connection, options: LinkOptions);
+    get sync(): Sync;
     close(): void;
     [Symbol.dispose](): void;
 }
@@ -1146,6 +1183,7 @@ export declare class Registration<T = unknown> implements AsyncDisposable {
     private constructor();
     static open<T>(context: RegistryContext, key: Uint8Array, info: T, options: RegisterOptions): Promise<Registration<T>>;
     get registered(): boolean;
+    get sync(): Sync;
     update(info: T): Promise<boolean>;
     close(options?: CallOptions): Promise<void>;
     abandon(): void;
@@ -1238,6 +1276,9 @@ export declare class Roles extends Administration {
     grant(name: string, kind: PermissionKind, keys: KeysOfPermission, options?: CallOptions): Promise<void>;
     revoke(name: string, keys: KeysOfPermission, options?: CallOptions): Promise<void>;
 }
+export declare interface RouterOptions extends CacheOptions {
+    readonly requestsMax?: number;
+}
 export declare class RpcError extends Error {
     readonly name = "RpcError";
     readonly code: Code;
@@ -1309,7 +1350,7 @@ export declare interface SagaSummary<Input = unknown> {
     readonly ageMs: number | undefined;
     readonly firstStuck: readonly SagaStatus<Input>[];
 }
-export declare interface SagaWorkOptions {
+export declare interface SagaWorkOptions extends SyncOptions {
     readonly signal?: AbortSignal;
     readonly onError?: (error: unknown, id: string) => void;
 }
@@ -1318,6 +1359,9 @@ export declare class Semaphores {
     constructor(candidates: Candidates);
     acquire(name: Bytes, count: number, session: Session, options?: WaitOptions): Promise<HeldLock>;
     tryAcquire(name: Bytes, count: number, session: Session, options?: WaitOptions): Promise<HeldLock | undefined>;
+}
+export declare interface SendOptions extends CallOptions {
+    readonly shouldRepeat?: (error: unknown) => boolean;
 }
 export declare class Sequence {
     #private;
@@ -1341,6 +1385,7 @@ export declare class Session {
     constructor(connection: Connection, keepAlives: KeepAlives, granted: Granted, sentAtMs: number, onEnded: (session: Session) => void);
     get ttlSeconds(): number;
     get signal(): AbortSignal;
+    get sync(): Sync;
     get alive(): boolean;
     renewed(sentAtMs: number, ttlSeconds: number): void;
     disconnected(): void;
@@ -1456,6 +1501,18 @@ export declare interface SumBounds {
     readonly min?: number | bigint;
     readonly max?: number | bigint;
 }
+export declare interface Sync extends SyncStatus {
+    onChange(fn: (status: SyncStatus) => void): () => void;
+}
+export declare interface SyncOptions {
+    readonly onSync?: (status: SyncStatus) => void;
+}
+export declare type SyncState = "starting" | "current" | "stale" | "closed";
+export declare interface SyncStatus {
+    readonly resource: string;
+    readonly state: SyncState;
+    readonly error: RpcError | undefined;
+}
 export declare function textOf(bytes: Uint8Array): string;
 export declare class Times {
     #private;
@@ -1475,6 +1532,7 @@ export declare interface TlsOptions {
     readonly key?: string | Uint8Array;
     readonly serverName?: string;
     readonly insecureSkipVerify?: boolean;
+    readonly load?: () => Certificates | Promise<Certificates>;
 }
 declare interface Traits {
     readonly weight: number;
@@ -1518,6 +1576,10 @@ declare const TYPES: {
 };
 declare interface UnaryOptions extends WriteOptions {
     readonly metadata?: CallMetadata | undefined;
+}
+export declare interface UpcomingResource {
+    readonly id: string;
+    readonly signal: AbortSignal;
 }
 export declare class Users extends Administration {
     enable(options?: CallOptions): Promise<void>;
@@ -1563,6 +1625,7 @@ export declare class Watcher implements AsyncIterable<WatchBatch> {
     readonly ready: Promise<void>;
     constructor(owner: WatchOwner, request: WatchCreateRequestInit);
     get nextRevision(): number;
+    get sync(): Sync;
     get isSuspended(): boolean;
     receive(response: WatchResponse): boolean;
     progressed(header: ResponseHeader | undefined): void;
@@ -1657,7 +1720,7 @@ export declare interface WorkerStatus {
     readonly resources: number;
     readonly load: number | undefined;
 }
-export declare interface WorkOptions<T = unknown> {
+export declare interface WorkOptions<T = unknown> extends SyncOptions {
     readonly signal?: AbortSignal;
     readonly retryDelayMs?: number;
     readonly onError?: (error: unknown, job: Job<T>) => void;

@@ -557,6 +557,7 @@ declare interface CertificateReportInit {
     expiresMs?: number | undefined;
     file?: string | undefined;
 }
+declare type Certificates = Pick<TlsOptions, "ca" | "cert" | "key">;
 export declare const Changes: ServiceClientConstructor<{
     readonly status: {
         readonly path: "/hexkeep.changes.v1.Changes/Status";
@@ -1055,13 +1056,28 @@ declare interface GroupReportInit {
     votersOutgoing?: readonly bigint[] | undefined;
     isHere?: boolean | undefined;
 }
+declare interface GrowthReport {
+    replicationFactor: number;
+    splitsAutomatically: boolean;
+    indivisible: IndivisiblePartition[];
+    crossPartitionWritesPerSecond: number;
+}
+declare const GrowthReport: Codec<GrowthReport, GrowthReportInit>;
+declare interface GrowthReportInit {
+    replicationFactor?: number | undefined;
+    splitsAutomatically?: boolean | undefined;
+    indivisible?: readonly IndivisiblePartitionInit[] | undefined;
+    crossPartitionWritesPerSecond?: number | undefined;
+}
 export { grpc };
 declare interface HashKVRequest {
     revision: number;
+    withHistory?: boolean;
 }
 declare const HashKVRequest: Codec<HashKVRequest, HashKVRequestInit>;
 declare interface HashKVRequestInit {
     revision?: number | undefined;
+    withHistory?: boolean | undefined;
 }
 declare interface HashKVResponse {
     header: ResponseHeader | undefined;
@@ -1119,6 +1135,17 @@ declare interface HealthCheckResponse {
 declare const HealthCheckResponse: Codec<HealthCheckResponse, HealthCheckResponseInit>;
 declare interface HealthCheckResponseInit {
     status?: ServingStatus | undefined;
+}
+declare interface IndivisiblePartition {
+    partition: number;
+    isLarge: boolean;
+    reason: string;
+}
+declare const IndivisiblePartition: Codec<IndivisiblePartition, IndivisiblePartitionInit>;
+declare interface IndivisiblePartitionInit {
+    partition?: number | undefined;
+    isLarge?: boolean | undefined;
+    reason?: string | undefined;
 }
 declare interface KeyMove {
     from: number;
@@ -1538,6 +1565,17 @@ declare interface LimitUsageInit {
     refused?: number | undefined;
     incomplete?: boolean | undefined;
 }
+declare interface LinkQuality {
+    interruptions: number;
+    queuedBytes: number;
+    dialError: string;
+}
+declare const LinkQuality: Codec<LinkQuality, LinkQualityInit>;
+declare interface LinkQualityInit {
+    interruptions?: number | undefined;
+    queuedBytes?: number | undefined;
+    dialError?: string | undefined;
+}
 declare interface LocateRequest {
     key: Uint8Array;
 }
@@ -1866,6 +1904,9 @@ declare interface MemberReport {
     diskStall: string;
     isDiskFull: boolean;
     conversionProblem: string;
+    repair: RepairReport | undefined;
+    typicalSyncMs: number;
+    growth: GrowthReport | undefined;
 }
 declare const MemberReport: Codec<MemberReport, MemberReportInit>;
 declare interface MemberReportInit {
@@ -1894,6 +1935,9 @@ declare interface MemberReportInit {
     diskStall?: string | undefined;
     isDiskFull?: boolean | undefined;
     conversionProblem?: string | undefined;
+    repair?: RepairReportInit | undefined;
+    typicalSyncMs?: number | undefined;
+    growth?: GrowthReportInit | undefined;
 }
 declare interface MemberSamples {
     memberId: bigint;
@@ -2245,6 +2289,7 @@ declare interface PeerReport {
     isConnected: boolean;
     roundTripMicros: number;
     downMs: number;
+    quality: LinkQuality | undefined;
 }
 declare const PeerReport: Codec<PeerReport, PeerReportInit>;
 declare interface PeerReportInit {
@@ -2252,6 +2297,7 @@ declare interface PeerReportInit {
     isConnected?: boolean | undefined;
     roundTripMicros?: number | undefined;
     downMs?: number | undefined;
+    quality?: LinkQualityInit | undefined;
 }
 declare interface Permission {
     permType: Type;
@@ -2640,6 +2686,19 @@ declare const RecoveryPhase: {
     readonly RECOVERED: 3;
 };
 declare type RecoveryPhase = (typeof RecoveryPhase)[keyof typeof RecoveryPhase];
+declare interface RepairReport {
+    completed: number;
+    completedMs: number;
+    cause: string;
+    oldStatePath: string;
+}
+declare const RepairReport: Codec<RepairReport, RepairReportInit>;
+declare interface RepairReportInit {
+    completed?: number | undefined;
+    completedMs?: number | undefined;
+    cause?: string | undefined;
+    oldStatePath?: string | undefined;
+}
 declare interface Replica {
     memberId: bigint;
     name: string;
@@ -3263,6 +3322,8 @@ declare interface StandbyPromoteRequest {
     quietMs: number;
     timeoutMs: number;
     fenceSource: boolean;
+    bumpByClock: boolean;
+    switchover: boolean;
 }
 declare const StandbyPromoteRequest: Codec<StandbyPromoteRequest, StandbyPromoteRequestInit>;
 declare interface StandbyPromoteRequestInit {
@@ -3272,6 +3333,8 @@ declare interface StandbyPromoteRequestInit {
     quietMs?: number | undefined;
     timeoutMs?: number | undefined;
     fenceSource?: boolean | undefined;
+    bumpByClock?: boolean | undefined;
+    switchover?: boolean | undefined;
 }
 declare interface StandbyPromoteResponse {
     alreadyPromoted: boolean;
@@ -3293,6 +3356,7 @@ declare interface StandbyStatus {
     lagMs: number;
     problem: string;
     canFenceSource: boolean;
+    canSwitchOver: boolean;
 }
 declare const StandbyStatus: Codec<StandbyStatus, StandbyStatusInit>;
 declare interface StandbyStatusInit {
@@ -3304,6 +3368,7 @@ declare interface StandbyStatusInit {
     lagMs?: number | undefined;
     problem?: string | undefined;
     canFenceSource?: boolean | undefined;
+    canSwitchOver?: boolean | undefined;
 }
 declare interface StandbyStatusRequest {
 }
@@ -3444,6 +3509,7 @@ declare interface StoreReport {
     hasAutoCompaction: boolean;
     growthBytes: number;
     growthMs: number;
+    movedBytes: number;
 }
 declare const StoreReport: Codec<StoreReport, StoreReportInit>;
 declare interface StoreReportInit {
@@ -3456,6 +3522,7 @@ declare interface StoreReportInit {
     hasAutoCompaction?: boolean | undefined;
     growthBytes?: number | undefined;
     growthMs?: number | undefined;
+    movedBytes?: number | undefined;
 }
 declare interface SurvivingReplica {
     memberId: bigint;
@@ -3531,6 +3598,7 @@ export declare interface TlsOptions {
     readonly key?: string | Uint8Array;
     readonly serverName?: string;
     readonly insecureSkipVerify?: boolean;
+    readonly load?: () => Certificates | Promise<Certificates>;
 }
 declare interface TrafficCounts {
     reads: number;
