@@ -99,6 +99,12 @@ export const errors = {
   notLeader: etcd(Code.failedPrecondition, 'not leader'),
   badLeaderTransferee: etcd(Code.failedPrecondition, 'bad leader transferee'),
   noLeader: etcd(Code.unavailable, 'no leader', true),
+  /** Replaces an error that etcd's clients would take as final, although its cause will pass. */
+  interrupted: (cause: RpcError): RpcError =>
+    withRetryDelay(
+      new RpcError(Code.unavailable, `hexkeep: temporarily unavailable; retry (${cause.message})`, cause.retryable),
+      cause.retryAfterMs,
+    ),
   leaderChanged: etcd(Code.unavailable, 'leader changed'),
   authNotEnabled: etcd(Code.failedPrecondition, 'authentication is not enabled'),
   authFailed: etcd(Code.invalidArgument, 'authentication failed, invalid user ID or password'),

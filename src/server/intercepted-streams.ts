@@ -22,6 +22,8 @@ export class InterceptedStream extends DelegatingContext implements CallContext,
   caller: Principal | undefined;
   /** Leases that have passed the permission check on this stream. */
   readonly leases = new Set<bigint>();
+  /** Converts the error that ends the stream to the one that the client receives. */
+  reported: (error: unknown) => unknown = (error) => error;
   /** True if the client cancelled the stream, false if the server did, undefined if it has not been cancelled. */
   #cancelledByCaller: boolean | undefined;
 
@@ -73,7 +75,7 @@ export class InterceptedStream extends DelegatingContext implements CallContext,
 
   fail(error: unknown): void {
     this.#onEnd(this);
-    this.#out.fail(error);
+    this.#out.fail(this.reported(error));
   }
 
   cut(error: unknown): void {

@@ -130,7 +130,7 @@ describe('the interceptor sees the caller, method and keys', () => {
     expect(node.services.watch.watchers).toBe(2);
     refused = errors.noLeader();
     watch.write({ createRequest: { key } });
-    expect(watch.status?.message).toBe('etcdserver: no leader');
+    expect(watch.status?.message).toBe(errors.interrupted(errors.noLeader()).message);
     expect(node.services.watch.watchers).toBe(0);
     const path = `${from}  /etcdserverpb.Watch/Watch`;
     expect(seen).toEqual([`${path} read k`, `${path} read a..b`, `${path} read k`]);

@@ -25,6 +25,7 @@ import { IncarnationCheck } from './incarnation-check.js';
 import { AdmittedInput, InterceptedStream } from './intercepted-streams.js';
 import { LeaderlessStreams } from './leaderless-streams.js';
 import { type MethodInfo, methodInfo, routeInfo } from './method-info.js';
+import { forKeepAlive, forWatch, resumingLogin } from './passing-errors.js';
 import { CallLimits } from './quotas/call-limits.js';
 import { RecordedStream } from './recorded-stream.js';
 import type { RequestObserver } from './request-observer.js';
@@ -75,7 +76,8 @@ export class Interceptor {
 
   /** The request chain, in the order in which a request passes it. Each stage is applied once, at startup. */
   readonly #chain: readonly Stage[] = [
-    // First, so that permissions are checked after any wait for memory.
+    ifUnary((next, method) => (method.memory === 'login' ? resumingLogin(next) : next)),
+    // Before admission, so that permissions are checked after any wait for memory.
     (next) => this.metering?.meter(next) ?? next,
     // Before admission, so that refusals are recorded. A stream is audited where it is admitted.
     ifUnary((next, method) =>
@@ -268,10 +270,19 @@ export class Interceptor {
   }
 
   #admitMessages(handler: BidiHandler<unknown, unknown>, method: MethodInfo<unknown>): typeof handler {
+    const resumable = method.verb === 'renew' ? forKeepAlive : forWatch;
     return (input, out, context) => {
-      this.#checkServes(method);
+      // As in etcd, only a client that requires a leader is told that there is none.
+      const reported = (error: unknown): unknown =>
+        errors.noLeader.is(error) && requiresLeader(context) && !this.#leaderless.hasLeader ? error : resumable(error);
+      try {
+        this.#checkServes(method);
+      } catch (error) {
+        throw reported(error);
+      }
       if (this.isLearner) throw learnerRefusal(method, context);
       const call = this.#streamOf(method, context, out);
+      call.reported = reported;
       const admit = (message: unknown, known = call.caller): Promise<void> | undefined => {
         call.caller = this.admit(method, message, context, known);
         return this.#access.checkLeases(method, message, call);

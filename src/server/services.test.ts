@@ -65,7 +65,7 @@ describe('Lease', () => {
     node.broken = errors.noLeader();
     stream.write({ ID: 5n });
     await eventually(() => stream.status !== undefined);
-    expect(stream.status).toEqual({ code: 14, message: 'etcdserver: no leader' });
+    expect(stream.status).toEqual({ code: 14, message: errors.interrupted(errors.noLeader()).message });
   });
 });
 
