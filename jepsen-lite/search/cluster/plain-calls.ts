@@ -15,7 +15,7 @@ export const channelTo = (runtime: Runtime, name: string): Channel =>
   simEnvironment(runtime).channel(`${name}:2379`, SETTINGS, () => {});
 
 export function callOnce(
-  { clock, timers }: Runtime,
+  { clock, timers }: Pick<Runtime, 'clock' | 'timers'>,
   channel: Channel,
   one: { readonly method: Request['method']; readonly request: object },
   timeoutMs: number,

@@ -71,6 +71,10 @@ export class Generator {
     this.#ended = new Set(this.#leases);
   }
 
+  get keys(): readonly Uint8Array[] {
+    return this.#keys;
+  }
+
   /** A caller's next request, given its last one. */
   next(last: Call | undefined): Request {
     if (last?.method === 'range' && last.response?.more && this.uses('nextPage')) {

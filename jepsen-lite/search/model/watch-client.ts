@@ -10,7 +10,7 @@ import type { Target, WatchConnection, WatchListener } from './target.js';
 import { WatchChecker } from './watch-checker.js';
 
 export interface WatchClientParts {
-  readonly world: SimWorld;
+  readonly world: Pick<SimWorld, 'after'>;
   readonly target: Target;
   readonly dice: Dice;
   readonly generator: Generator;

@@ -38,7 +38,7 @@ const SETTLE_MS = 600_000;
 const REFUSAL_BY_MESSAGE = new Map(REFUSALS.map((name) => [errors[name]().message, name]));
 
 export interface WorkloadOptions {
-  readonly world: SimWorld;
+  readonly world: Pick<SimWorld, 'nowMs' | 'after'>;
   readonly target: Target;
   readonly dice: Dice;
   readonly profile: Profile;
@@ -70,6 +70,11 @@ export class Workload {
     this.#generator = new Generator(dice, profile, this.history, target.observe !== undefined);
     if (target.observe === undefined) this.#watchEverything();
     else target.observe((event) => this.#observed(event));
+  }
+
+  /** The keys that the requests use, in byte order. */
+  get keys(): readonly Uint8Array[] {
+    return this.#generator.keys;
   }
 
   /** The number of responses so far, including those of watches. */
