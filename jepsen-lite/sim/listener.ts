@@ -1,6 +1,8 @@
-// The client listener of a simulated node: serves its RPC methods over simulated streams.
+// The client listener of a simulated node: serves its RPC methods over simulated streams. It charges calls to the
+// member's memory budget as src/net/listener/grpc-call.ts does, except that a message is sent and received in one step.
 
-import { Code, RpcError } from '../../src/errors.js';
+import { Code, errors, RpcError } from '../../src/errors.js';
+import { limits } from '../../src/limits.js';
 import { CallRecord } from '../../src/rpc/call-record.js';
 import {
   type CallContext,
@@ -11,22 +13,36 @@ import {
   type RpcMethod,
   type ServerStream,
 } from '../../src/rpc/handlers.js';
+import { defaultBudgetBytes, isMemoryRefusal, MemoryBudget, type MemoryHold } from '../../src/rpc/memory-budget.js';
 import type { Link, Listener, Runtime, Timer } from '../../src/runtime/ports.js';
 import { sleep } from '../../src/runtime/sleep.js';
 import { decodeFrame, encodeFrame, Kind, type RpcFrame, splitMetadata } from './rpc-frames.js';
 
 const CLOSE_POLL_MS = 5;
 
-type BidiMethod = Extract<RpcMethod, { kind: 'bidi' }>;
-type StreamMethod = Extract<RpcMethod, { kind: 'serverStream' }>;
+export interface SimListener extends RpcListener {
+  readonly budget: MemoryBudget;
+  hasCalls(): boolean;
+}
+
+/** What the calls of one connection share. */
+interface Origin {
+  readonly runtime: Runtime;
+  readonly budget: MemoryBudget;
+  /** A link has no address, so each connection counts as a host with its own memory account. */
+  readonly peer: string;
+}
 
 /** For `startNode`: creates a listener on the simulated network of `runtime`. */
-export function simListener(runtime: Runtime): (options: RpcListenerOptions) => Promise<RpcListener> {
+export function simListener(runtime: Runtime): (options: RpcListenerOptions) => Promise<SimListener> {
   return async (options) => {
     const methods = new Map(options.methods.map((m) => [m.path, m]));
     const connections = new Set<Connection>();
+    const { budget = new MemoryBudget(defaultBudgetBytes(undefined), runtime.timers) } = options;
+    let accepted = 0;
     const accept = (link: Link): void => {
-      const connection = new Connection(link, methods, runtime, () => connections.delete(connection));
+      const origin = { runtime, budget, peer: `client${++accepted}:1` };
+      const connection = new Connection(link, methods, origin, () => connections.delete(connection));
       connections.add(connection);
     };
     let isClosed = false;
@@ -40,6 +56,8 @@ export function simListener(runtime: Runtime): (options: RpcListenerOptions) => 
     await listening;
     return {
       addresses: [...options.listen],
+      budget,
+      hasCalls: () => [...connections].some((c) => c.hasCalls),
       close: async (graceMs) => {
         isClosed = true;
         await Promise.all((await listening).map((l) => l.close()));
@@ -58,13 +76,13 @@ export function simListener(runtime: Runtime): (options: RpcListenerOptions) => 
 class Connection {
   readonly #link: Link;
   readonly #methods: ReadonlyMap<string, RpcMethod>;
-  readonly #runtime: Runtime;
+  readonly #origin: Origin;
   readonly #calls = new Map<number, ServedCall>();
 
-  constructor(link: Link, methods: ReadonlyMap<string, RpcMethod>, runtime: Runtime, onClose: () => void) {
+  constructor(link: Link, methods: ReadonlyMap<string, RpcMethod>, origin: Origin, onClose: () => void) {
     this.#link = link;
     this.#methods = methods;
-    this.#runtime = runtime;
+    this.#origin = origin;
     link.onFrame((bytes) => this.#receive(decodeFrame(bytes)));
     link.onDrain(() => {
       for (const call of [...this.#calls.values()]) call.drained();
@@ -73,6 +91,10 @@ class Connection {
       onClose();
       for (const call of [...this.#calls.values()]) call.cancel();
     });
+  }
+
+  get hasCalls(): boolean {
+    return this.#calls.size > 0;
   }
 
   /** Whether any call is in flight that will finish by itself. */
@@ -106,7 +128,7 @@ class Connection {
       send(encodeFrame(Kind.error, frame.call, `unknown method ${path}`, Code.unimplemented));
       return;
     }
-    const call = new ServedCall(method, frame, this.#runtime, send, () => this.#calls.delete(frame.call));
+    const call = new ServedCall(method, frame, this.#origin, send, () => this.#calls.delete(frame.call));
     this.#calls.set(frame.call, call);
     call.start();
   }
@@ -114,7 +136,8 @@ class Connection {
 
 class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unknown> {
   readonly raw: Uint8Array;
-  readonly peer = 'simulated';
+  readonly peer: string;
+  readonly memory: MemoryHold;
   readonly commonName = undefined;
   readonly metadata: ReadonlyMap<string, string>;
   /** Only traced calls have one, because the observers of requests make a simulation slower. */
@@ -126,6 +149,8 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
   readonly #send: (bytes: Uint8Array) => boolean;
   readonly #onEnd: () => void;
   #ended = false;
+  /** Undefined unless the call was cancelled. */
+  #isCancelledByCaller: boolean | undefined;
   #cancels: ((byCaller: boolean) => void)[] = [];
   /** True while the client has paused the stream. */
   #held = false;
@@ -134,12 +159,13 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
   #onHalfClose: (() => void) | undefined;
   #inbox: RpcFrame[] = [];
   #paused = false;
+  #waitsForMemory = false;
   #deadline: Timer | undefined;
 
   constructor(
     method: RpcMethod,
     frame: RpcFrame,
-    runtime: Runtime,
+    { runtime, budget, peer }: Origin,
     send: (bytes: Uint8Array) => boolean,
     onEnd: () => void,
   ) {
@@ -149,12 +175,14 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
     this.#send = send;
     this.#onEnd = onEnd;
     this.raw = frame.body;
+    this.peer = peer;
     const needsLeader = frame.kind === Kind.stream && frame.number === 1;
     const [, given] = splitMetadata(frame.text);
     this.metadata = needsLeader ? new Map([...given, ['hasleader', 'true']]) : given;
     if (method.kind === 'unary' && given.has('traceparent'))
       this.record = new CallRecord(method, this, runtime.clock.monotonicMs());
     this.#deadlineMs = frame.kind === Kind.unary ? runtime.clock.monotonicMs() + frame.number : Number.NaN;
+    this.memory = method.gate?.open(this) ?? budget.forAddress(peer);
   }
 
   get deadlineMs(): number | undefined {
@@ -177,35 +205,71 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
   }
 
   onCancel(fn: (byCaller: boolean) => void): void {
-    this.#cancels.push(fn);
+    if (this.#isCancelledByCaller === undefined) this.#cancels.push(fn);
+    else fn(this.#isCancelledByCaller);
   }
 
   start(): void {
     const method = this.#method;
+    if (!this.memory.take(method.kind === 'unary' ? limits.callOverheadBytes : limits.streamOverheadBytes))
+      this.#refuse(this.memory.budget.refusal());
+    else if (method.kind === 'bidi') this.#guard(() => method.handler(this, this, this));
+    else if (method.kind === 'unary') {
+      if (!Number.isNaN(this.#deadlineMs)) {
+        const expire = (): void => this.#refuse(new RpcError(Code.deadlineExceeded, 'Deadline exceeded'));
+        this.#deadline = this.#runtime.timers.after(this.#frame.number, expire);
+      }
+      this.#charge(this.raw, () => this.#runUnary(method));
+    }
+  }
+
+  /** Calls `use` when a message and its decoded form have been granted their `bytes`. Later messages wait until then. */
+  #charge(raw: Uint8Array, use: (bytes: number) => void): void {
     try {
-      if (method.kind === 'bidi') (method as BidiMethod).handler(this, this, this);
-      else if (method.kind === 'unary') this.#runUnary(method);
+      if (!this.memory.take(raw.length)) throw this.memory.budget.refusal();
+      const decodedBytes = this.#method.gate?.measure(this, raw) ?? 0;
+      const granted = decodedBytes === 0 ? undefined : this.memory.grow(decodedBytes);
+      const run = (): void => this.#guard(() => use(raw.length + decodedBytes));
+      if (granted === undefined) return run();
+      this.#waitsForMemory = true;
+      const resume = (): void => {
+        this.#waitsForMemory = false;
+        if (!this.#ended) run();
+        this.#deliver();
+      };
+      granted.then(resume, (error: unknown) => this.#refuse(error));
+    } catch (error) {
+      this.#refuse(error);
+    }
+  }
+
+  /** Ends the call from the listener's side. The handler sees a cancellation. */
+  #refuse(error: unknown): void {
+    if (this.#ended) return;
+    this.fail(error);
+    this.#runCancels(false);
+  }
+
+  #guard(fn: () => void): void {
+    try {
+      fn();
     } catch (error) {
       this.fail(error);
     }
   }
 
   #runUnary(method: Extract<RpcMethod, { kind: 'unary' }>): void {
-    if (!Number.isNaN(this.#deadlineMs)) {
-      this.#deadline = this.#runtime.timers.after(this.#frame.number, () => {
-        this.fail(new RpcError(Code.deadlineExceeded, 'Deadline exceeded'));
-        this.#runCancels(false);
-      });
-    }
     const respond = (result: unknown): void => {
-      if (this.#ended) return;
+      // Encoding releases a long message, even if nobody waits for it.
       const bytes = encodeRpcResponse(method, result);
+      if (this.#ended) return;
       this.#finish(Code.ok, bytes.length);
       this.#send(encodeFrame(Kind.end, this.#frame.call, '', 0, bytes));
     };
     const result = method.handler(method.request.decode(this.raw), this);
-    if (result instanceof Promise) result.then(respond, (error) => this.fail(error));
-    else respond(result);
+    if (!(result instanceof Promise)) return respond(result);
+    this.memory.retain();
+    void result.then(respond, (error) => this.fail(error)).then(() => this.memory.release());
   }
 
   receive(frame: RpcFrame): void {
@@ -222,21 +286,19 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
   }
 
   #deliver(): void {
-    while (!this.#paused && !this.#ended) {
+    while (!this.#paused && !this.#waitsForMemory && !this.#ended) {
       const frame = this.#inbox.shift();
       if (frame === undefined) return;
-      try {
-        if (this.#method.kind === 'serverStream') this.#runServerStream(this.#method, frame);
-        else if (frame.kind === Kind.halfClose) this.#onHalfClose?.();
-        else this.#onMessage?.(this.#method.request.decode(frame.body));
-      } catch (error) {
-        this.fail(error);
-      }
+      if (frame.kind === Kind.halfClose) this.#guard(() => this.#onHalfClose?.());
+      else this.#charge(frame.body, (bytes) => this.#handle(frame.body, bytes));
     }
   }
 
-  #runServerStream(method: StreamMethod, frame: RpcFrame): void {
-    if (frame.kind === Kind.message) method.handler(method.request.decode(frame.body), this, this);
+  #handle(raw: Uint8Array, chargedBytes: number): void {
+    const method = this.#method;
+    if (method.kind === 'serverStream') return method.handler(method.request.decode(raw), this, this);
+    this.#onMessage?.(method.request.decode(raw));
+    this.memory.add(-chargedBytes);
   }
 
   onMessage(fn: (request: unknown) => void): void {
@@ -276,8 +338,9 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
     this.#send(encodeFrame(Kind.end, this.#frame.call));
   }
 
-  fail(error: unknown): void {
+  fail(cause: unknown): void {
     if (this.#ended) return;
+    const error = this.#method.kind === 'bidi' && isMemoryRefusal(cause) ? errors.streamOutOfMemory() : cause;
     const code = error instanceof RpcError ? error.code : Code.unknown;
     this.#finish(code);
     const text = error instanceof Error ? error.message : String(error);
@@ -292,6 +355,7 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
   }
 
   #runCancels(byCaller: boolean): void {
+    this.#isCancelledByCaller = byCaller;
     const cancels = this.#cancels;
     this.#cancels = [];
     for (const fn of cancels) fn(byCaller);
@@ -302,6 +366,7 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
     this.record?.handled(code, this.#runtime.clock.monotonicMs(), this.raw.length, responseBytes);
     this.record?.complete(this.record.handledMs);
     this.#deadline?.cancel();
+    this.memory.close();
     this.#onEnd();
   }
 }
