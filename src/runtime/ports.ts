@@ -42,6 +42,11 @@ export interface KeyRange {
   readonly limit?: number;
   /** The caller does not need values, so the store may omit them. */
   readonly keysOnly?: boolean;
+  /**
+   * A hint that makes long scans cheaper: a key that is not below the range, and that no deleted records follow.
+   * @internal
+   */
+  readonly fence?: Uint8Array;
 }
 
 export interface StoreIterator {
@@ -153,7 +158,8 @@ export interface OrderedStore {
   batch(): StoreBatch;
   /** The iterator sees the state at the moment of this call, and no later write. */
   iterate(range: KeyRange): StoreIterator;
-  snapshot(preload?: readonly Uint8Array[]): StoreSnapshot;
+  /** `fence` is a hint: the caller reads no key above it but those of `preload`, and no deleted records follow it. */
+  snapshot(preload?: readonly Uint8Array[], fence?: Uint8Array): StoreSnapshot;
   /** Removes every key in [gte, lt). Not atomic; safe to repeat after a crash. */
   clear(gte: Uint8Array, lt: Uint8Array): Promise<void>;
   /**

@@ -14,6 +14,8 @@ export interface Source {
 
 /** The key of the applied position within a generation. Keys that start with 0xff are reserved for the store. */
 export const APPLIED_KEY = Buffer.from([0xff, 0x01]);
+/** Sorts after every name of a group, and directly before the applied position, which is never deleted. */
+const FENCE = Buffer.from([0xff]);
 const NO_VALUE = Buffer.alloc(0);
 
 export interface Position {
@@ -48,9 +50,16 @@ export function readRecord(
 function withPrefix(prefix: Buffer, range: KeyRange): KeyRange {
   const key = (bytes: Uint8Array): Buffer => Buffer.concat([prefix, bytes]);
   const lower = range.gt !== undefined ? { gt: key(range.gt) } : { gte: key(range.gte ?? Buffer.alloc(0)) };
-  const upper = range.lte !== undefined ? { lte: key(range.lte) } : { lt: key(range.lt ?? Buffer.from([0xff])) };
+  const upper = range.lte !== undefined ? { lte: key(range.lte) } : { lt: key(range.lt ?? FENCE) };
   const limit = range.limit === undefined ? {} : { limit: range.limit };
-  return { ...lower, ...upper, ...limit, reverse: range.reverse ?? false, keysOnly: range.keysOnly ?? false };
+  return {
+    ...lower,
+    ...upper,
+    ...limit,
+    reverse: range.reverse ?? false,
+    keysOnly: range.keysOnly ?? false,
+    fence: key(FENCE),
+  };
 }
 
 export class PrefixBatch implements StateBatch {
@@ -119,7 +128,7 @@ export function prefixSnapshot(
   space: KeySpace,
   views: Holders<object>,
 ): StateSnapshot {
-  const inner = store.snapshot([space.key(APPLIED_KEY)]);
+  const inner = store.snapshot([space.key(APPLIED_KEY)], space.key(FENCE));
   const applied = decodePosition(readRecord(source, { getSync: (key) => inner.preloaded(key) }, space, APPLIED_KEY));
   views.add(inner);
   return {

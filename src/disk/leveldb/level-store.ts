@@ -29,8 +29,9 @@ import { FrozenView } from './frozen-view.js';
 import { LevelBatch, NativeBatches, type Pace } from './level-batch.js';
 import { lookUp } from './lookup.js';
 import { cachedTablesMax } from './open-tables.js';
-import { type Db, READ_AHEAD_BYTES, withSnapshot } from './pinned.js';
+import { type Db, withSnapshot } from './pinned.js';
 import { checkedScan, ReadCheck } from './read-check.js';
+import { scanOf } from './scan.js';
 import { LevelScrub, scrubbedOpenMax, type UnverifiedTables } from './scrub.js';
 import { StoreWrites } from './write-order.js';
 
@@ -110,18 +111,6 @@ export async function refuseIfOpen(path: string): Promise<void> {
     (reason: unknown) => reason,
   );
   if ((error as { cause?: { code?: string } } | undefined)?.cause?.code === 'LEVEL_LOCKED') throw inUse(path);
-}
-
-function bounds(range: KeyRange): Record<string, unknown> {
-  const out: Record<string, unknown> = {};
-  if (range.gte !== undefined) out['gte'] = asBuffer(range.gte);
-  if (range.gt !== undefined) out['gt'] = asBuffer(range.gt);
-  if (range.lt !== undefined) out['lt'] = asBuffer(range.lt);
-  if (range.lte !== undefined) out['lte'] = asBuffer(range.lte);
-  if (range.reverse !== undefined) out['reverse'] = range.reverse;
-  if (range.limit !== undefined) out['limit'] = range.limit;
-  if (range.keysOnly === true) out['values'] = false;
-  return out;
 }
 
 /** The empty key, which no store uses. */
@@ -231,12 +220,11 @@ class LevelStore implements OrderedStore {
   };
 
   iterate(range: KeyRange): StoreIterator {
-    const scan = withSnapshot(this.#db, (snapshot) => new LevelIterator(this.path, this.#db, range, snapshot));
-    return checkedScan(scan, range, this.#check);
+    return checkedScan(scanOf(this.#db, range), range, this.#check);
   }
 
-  snapshot(preload: readonly Uint8Array[] = []): StoreSnapshot {
-    return new FrozenView(this.path, this.#db, preload, this.#check);
+  snapshot(preload: readonly Uint8Array[] = [], fence?: Uint8Array): StoreSnapshot {
+    return new FrozenView(this.path, this.#db, preload, this.#check, fence);
   }
 
   clear(gte: Uint8Array, lt: Uint8Array): Promise<void> {
@@ -325,28 +313,5 @@ class LevelStore implements OrderedStore {
       .then(() => {})
       .finally(() => this.#scrub.close());
     return this.#closing;
-  }
-}
-
-class LevelIterator implements StoreIterator {
-  readonly #path: string;
-  readonly #iterator: ReturnType<Db['iterator']>;
-
-  constructor(path: string, db: Db, range: KeyRange, snapshot: AbstractSnapshot) {
-    this.#path = path;
-    const options = bounds(range);
-    options['highWaterMarkBytes'] = READ_AHEAD_BYTES;
-    options['snapshot'] = snapshot;
-    this.#iterator = db.iterator(options) as ReturnType<Db['iterator']>;
-  }
-
-  nextMany(count: number): Promise<[Uint8Array, Uint8Array][]> {
-    return this.#iterator.nextv(count).catch((error: unknown) => {
-      throw explainRead(this.#path, error);
-    }) as Promise<[Uint8Array, Uint8Array][]>;
-  }
-
-  close(): Promise<void> {
-    return this.#iterator.close();
   }
 }

@@ -57,14 +57,15 @@ it('reads consecutive values that do not fit into one batch, and nothing after t
   await write(keys, READ_AHEAD_BYTES * 0.6);
   const batches = vi.spyOn(binding, 'iterator_nextv');
   expect(await read(keys)).toEqual(keys);
-  expect(batches.mock.calls.map(([, count]) => count)).toEqual([5, 3, 1]);
+  // The last call is aborted, and only fetches the status.
+  expect(batches.mock.calls.map(([, count]) => count)).toEqual([5, 3, 1, 1]);
 });
 
 it('seeks past the longer keys between two consecutive ones', async () => {
   await write(['p1', 'p2', ...Array.from({ length: 100 }, (_, i) => `p1/${i}`)]);
   const batches = vi.spyOn(binding, 'iterator_nextv');
   expect(await read(['p1', 'p2'])).toEqual(['p1', 'p2']);
-  expect(batches).toHaveBeenCalledTimes(2);
+  expect(batches).toHaveBeenCalledTimes(3);
 });
 
 it('lets the caller reuse its keys at once', async () => {

@@ -3,7 +3,8 @@
 
 import type { AbstractSnapshot } from 'abstract-level';
 import { toName } from '../../bytes.js';
-import { type Db, READ_AHEAD_BYTES, withSnapshot } from './pinned.js';
+import { type RawIterator, SingleUseIterator } from './iterators.js';
+import { type Db, withSnapshot } from './pinned.js';
 import type { ReadCheck } from './read-check.js';
 
 /** Consecutive keys, which share an iterator: opening one costs several times as much as reading a record. */
@@ -27,10 +28,10 @@ function runsOf(keys: readonly Buffer[]): Run[] {
   return runs;
 }
 
-const open = (db: Db, run: Run, snapshot: AbstractSnapshot) =>
-  db.iterator({ gte: run[0], lte: lastOf(run), fillCache: true, highWaterMarkBytes: READ_AHEAD_BYTES, snapshot });
+const open = (db: Db, run: Run, snapshot: AbstractSnapshot): SingleUseIterator =>
+  new SingleUseIterator(db, { gte: run[0], lte: lastOf(run), fillCache: true, snapshot });
 
-async function read(iterator: ReturnType<typeof open>, run: Run, found: Map<string, Buffer>): Promise<void> {
+async function read(iterator: RawIterator, run: Run, found: Map<string, Buffer>): Promise<void> {
   // Ask for no more records than are wanted. Reading on would skip over all deleted records that follow them.
   for (let wanted: Buffer[] = run; wanted.length > 0; ) {
     const entries = await iterator.nextv(wanted.length);
@@ -48,7 +49,7 @@ export async function lookUp(db: Db, keys: readonly Uint8Array[], check?: ReadCh
   const copies = keys.map((key) => Buffer.from(key));
   const found = new Map<string, Buffer>();
   const opened = withSnapshot(db, (snapshot) => runsOf(copies).map((run) => [run, open(db, run, snapshot)] as const));
-  await Promise.all(opened.map(([run, iterator]) => read(iterator, run, found).finally(() => iterator.close())));
+  await Promise.all(opened.map(([run, iterator]) => iterator.use((raw) => read(raw, run, found))));
   for (const [run] of opened) await check?.range(run[0], lastOf(run));
   return copies.map((key) => found.get(toName(key)));
 }

@@ -119,7 +119,7 @@ it('no operation leaves a snapshot open in the binding, or lets the binding take
   const values = store.getMany([b('b'), b('c'), b('a')]);
   const cleared = store.clear(b('a'), b('b'));
   // Nothing has been awaited: the native iterators exist, and their snapshots are gone.
-  expect([taken.length, released.length, iterators.length, clears.length]).toEqual([4, 4, 4, 1]);
+  expect([taken.length, released.length, iterators.length, clears.length]).toEqual([4, 4, 5, 1]);
   for (const call of [...iterators, ...clears]) expect(call.at(-1)).toBeDefined();
 
   await cleared;

@@ -1,0 +1,23 @@
+// The real LevelDB under single failed system calls.
+// Needs: cc
+
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { removeFolder, temporaryFolder } from '../../src/disk/os/temporary-folder.js';
+import { ROOT } from '../support/harness/paths.js';
+
+/** One line for each operation of a scenario in failed-reads.mjs. */
+async function outcomesOf(scenario: string): Promise<string[]> {
+  const folder = await temporaryFolder('failed-reads-');
+  onTestFinished(() => removeFolder(folder));
+  const library = join(folder, 'failing-call.so');
+  execFileSync('cc', ['-shared', '-fPIC', '-o', library, join(ROOT, 'test/disk/failing-call.c')]);
+  const env = { ...process.env, LD_PRELOAD: library, FAULT: '', FAILED: join(folder, 'failed') };
+  const script = join(ROOT, 'test/disk/failed-reads.mjs');
+  return execFileSync(process.execPath, [script, folder, scenario], { env, encoding: 'utf8' }).trim().split('\n');
+}
+
+it('a read is right or refused, whichever of its system calls fails', async () => {
+  expect(await outcomesOf('reads')).toEqual(Array(9).fill(expect.stringMatching(/: refused, right$/)));
+});
