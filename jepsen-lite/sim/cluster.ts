@@ -16,6 +16,7 @@ import { isSettled } from '../../src/placement/replicas/planner.js';
 import type { Router } from '../../src/placement/routing/router-types.js';
 import type { ConfState } from '../../src/raft/raft-types.js';
 import type { LogFields, Logger, Runtime } from '../../src/runtime/ports.js';
+import { SKIPS_REVISIONS } from '../../src/sequencer/sequencer.js';
 import { ClusterChecks } from '../checking/cluster.js';
 import { SimNetwork } from '../runtime/sim-network.js';
 import { SimNode } from '../runtime/sim-node.js';
@@ -285,6 +286,7 @@ export class SimCluster {
 
   #logger(name: string): Logger {
     return nodeLogger((level, message, fields) => {
+      if (message === SKIPS_REVISIONS && this.sick.size === 0) this.failures.push(`${name}: ${message}`);
       if (message === REPAIR_BEGINS && !this.sick.has(name))
         this.failures.push(`${name} began a repair without injected damage: ${fields['error']}`);
       this.#events.log?.(name, level, message, fields);

@@ -12,6 +12,8 @@ export const hashCheckLimits = {
   /** Pause after an inconclusive comparison of replicas' state hashes; it doubles up to the maximum. */
   hashCheckRetryMsMin: local(2_000, [200, 1_000]),
   hashCheckRetryMsMax: local(600_000, [2_000, 5_000]),
+  /** Minimum time between the comparisons that contradictory revisions start. */
+  hashCheckDoubtMs: local(60_000, [2_000, 10_000]),
   /** Hash mismatches without a majority, while a voter is missing, before the cluster-wide CORRUPT alarm is raised. */
   hashCheckUndecidedMax: fixed(4, SAFETY),
   /** How long a replica may take to apply the index of a hash request, and to respond to it. */

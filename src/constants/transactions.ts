@@ -34,6 +34,8 @@ export const transactionLimits = {
   sequencerProbeMs: local(100, [10, 50]),
   /** Revisions that the sequencer reserves with one entry in the system group's log. */
   revisionStride: local(100_000, [5, 500]),
+  /** How far a peer's revision may exceed the reserved ones. It allows for a system replica that is far behind. */
+  revisionSkipMax: fixed(2 ** 36, SAFETY),
   /** Pending requests for revisions on one node. */
   revisionRequestsPendingMax: local(10_000, [2, 16], 'rejects'),
 

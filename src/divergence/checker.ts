@@ -52,6 +52,8 @@ export class DivergenceChecker implements CheckCounters {
   readonly #schedules = new Map<GroupHandle, Schedule>();
   /** The alarms at the last poll. The store replaces the array whenever an alarm changes. */
   #alarms: readonly AlarmMember[] = [];
+  /** `SeenRevision.contradictions` when it last started comparisons, and the monotonic time of that. */
+  #doubt = { count: 0, atMs: Number.NEGATIVE_INFINITY };
   #isClosed = false;
 
   /** Starts serving hash requests from peers, even if this member's own checks are disabled. */
@@ -157,6 +159,11 @@ export class DivergenceChecker implements CheckCounters {
       }
     }
     this.#alarms = alarms;
+    const { contradictions } = this.#host.seen;
+    if (isEnabled && contradictions > this.#doubt.count && this.#nowMs - this.#doubt.atMs >= limits.hashCheckDoubtMs) {
+      this.#doubt = { count: contradictions, atMs: this.#nowMs };
+      for (const group of this.#groups) this.#scheduleOf(group).isOwed = true;
+    }
     for (const group of this.#groups) {
       const schedule = this.#scheduleOf(group);
       if (!this.#isClosed && this.#isDue(group, schedule)) await this.#check(group, schedule, isUrgent);

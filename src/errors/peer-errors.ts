@@ -22,6 +22,7 @@ export const peerErrors = {
   malformedPeerNumbers: malformed('has a list of numbers of the wrong length'),
   malformedPeerNode: malformed('has a member ID of the wrong length'),
   malformedPeerNotice: malformed('has a malformed list of closed revisions'),
+  implausiblePeerRevision: malformed('has a revision that cannot have been assigned'),
   malformedLeaseBody: malformed('has malformed lease data'),
   outcomesMissing: malformed('lacks the results of some forwarded writes'),
   snapshotChunkWithoutMetadata: define(

@@ -21,7 +21,7 @@ export interface BroadcastGroup {
   readonly id: number;
   readonly leadership: Leadership;
   readonly store: Pick<MvccStore, 'revision' | 'confState'>;
-  readonly reads: Pick<GroupReads, 'closesRevisions' | 'closeRevision' | 'isIn' | 'closed'>;
+  readonly reads: Pick<GroupReads, 'closesRevisions' | 'countsRevisions' | 'closeRevision' | 'isIn' | 'closed'>;
 }
 
 export interface BroadcastHost {
@@ -90,10 +90,19 @@ export class ClosedRevisionBroadcast {
     for (const group of this.#host.groups) if (group.reads.closesRevisions) this.#renew(group);
     const peers = [...this.#host.peers];
     const turns = Math.ceil(peers.length / limits.closedRevisionPeersPerBeat);
+    const known = this.#announced;
     this.#beats++;
     peers.forEach((peer, i) => {
-      if (i % turns === this.#beats % turns) this.#notify(peer);
+      if (i % turns === this.#beats % turns) this.#notify(peer, known);
     });
+  }
+
+  /** A5: while replicas count revisions themselves, members without one follow the count of the leader alone. */
+  get #announced(): number {
+    const { seen, groups } = this.#host;
+    const isFollower = ({ reads, leadership }: BroadcastGroup): boolean =>
+      reads.countsRevisions && !leadership.isLeader;
+    return !seen.believesPeers && [...groups].some(isFollower) ? 0 : seen.revision;
   }
 
   /**
@@ -153,12 +162,11 @@ export class ClosedRevisionBroadcast {
    * Sends newly closed revisions, and confirmation requests for those being closed, in the same frame as the
    * heartbeats.
    */
-  #notify(peer: NoticePeer): void {
+  #notify(peer: NoticePeer, known: number): void {
     const progress = this.#progressOf(peer);
     if (!peer.up || progress.inFlight === IN_FLIGHT_MAX) return;
     const newlyClosed = [...this.#closed].filter(([, { number }]) => number > progress.upTo);
     const toConfirm = [...this.#closing.values()].filter((closing) => needsConfirmationFrom(peer.id, closing));
-    const known = this.#host.seen.revision;
     if (newlyClosed.length === 0 && toConfirm.length === 0 && known <= progress.known) return;
     const before = { upTo: progress.upTo, known: progress.known };
     progress.inFlight++;
@@ -203,13 +211,13 @@ export class ClosedRevisionBroadcast {
     if (claims.length % CLOSED_NUMBERS !== 0 || led.length % LED_NUMBERS !== 0) {
       throw errors.malformedPeerNotice();
     }
-    this.#host.seen.learn(known);
+    this.#host.seen.hear(known);
     const progress = this.#progress.get(from);
     if (progress !== undefined) progress.known = Math.max(progress.known, known);
     const groups = new Map([...this.#host.groups].map((group) => [group.id, group.reads]));
     for (let at = 0; at < claims.length; at += CLOSED_NUMBERS) {
       const [group = 0, index = 0, revision = 0] = claims.slice(at, at + CLOSED_NUMBERS);
-      groups.get(group)?.closed.told(index, revision);
+      groups.get(group)?.closed.told(index, Math.min(revision, known));
     }
     const confirmed: number[] = [];
     for (let at = 0; at < led.length; at += LED_NUMBERS) {

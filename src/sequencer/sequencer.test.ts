@@ -6,7 +6,7 @@ import { SeenRevision } from '../multiraft/seen-revision.js';
 import { packNumbers, unpackNumbers } from '../multiraft/transport/wire.js';
 import { Numbering } from '../mvcc/tables/routing-record.js';
 import { realTimers } from '../runtime/real.js';
-import { Revisions, Sequencer } from './sequencer.js';
+import { Revisions, Sequencer, SKIPS_REVISIONS } from './sequencer.js';
 
 const settled = () => new Promise<void>((resolve) => setImmediate(resolve));
 
@@ -46,7 +46,7 @@ function setup() {
     callLeader: async (_method: PeerMethod, body: Uint8Array) => (handler as LeaderHandler)(body),
   } as unknown as GroupHandle;
   const seen = new SeenRevision();
-  new Sequencer({ system, seen, fail: (error) => failures.push((error as Error).message) });
+  new Sequencer({ system, seen, logger: { error: (_, message) => void failures.push(message) } });
   const notify = (leadership: Leadership): void => {
     group.leadership = leadership;
     for (const fn of listeners) fn(leadership);
@@ -158,14 +158,19 @@ describe('the sequencer', () => {
     await expect(request(1)).rejects.toThrow(errors.noLeader().message);
   });
 
-  it('A4: stops the node if a caller knows a revision above the counter', async () => {
-    const { lead, request, failures } = setup();
-    lead(3);
-    await expect(request(1, 900)).rejects.toThrow(/assigned by another sequencer/);
-    expect(failures).toEqual(['revision 900 was assigned by another sequencer: the counter is 1']);
-  });
+  it.each([900, 5 * limits.revisionStride])(
+    'A4: continues above revision %i, which a caller reports',
+    async (known) => {
+      const { group, lead, request, failures } = setup();
+      lead(3);
+      expect(await request(0, known)).toBe(known);
+      expect(group.store.revisionBound).toBeGreaterThanOrEqual(known);
+      expect(await request(1)).toBe(known + 1);
+      expect(failures).toEqual([SKIPS_REVISIONS]);
+    },
+  );
 
-  it('A4: does not stop the node if it learns of a higher revision during the confirmation', async () => {
+  it('A4: skips nothing if it learns of a higher revision during the confirmation', async () => {
     const { group, lead, request, seen, failures } = setup();
     lead(3);
     await settled();
@@ -202,7 +207,7 @@ describe('the sequencer client', () => {
     const table: { numbering: number } = { numbering: Numbering.first };
     const listeners: (() => void)[] = [];
     let closing = async (): Promise<number> => 7;
-    const first = { reader: { closedRevision: () => closing() } } as GroupHandle;
+    const first = { onMoved() {}, reader: { closedRevision: () => closing() } } as unknown as GroupHandle;
     revisions.follow({ routes: { view: { table } }, groups: [first], onChange: (fn) => void listeners.push(fn) });
     expect([await revisions.current(), seen.revision]).toEqual([7, 7]);
     closing = async () => {

@@ -3,18 +3,18 @@
 
 import type { RoutingTable } from '../../proto/gen/routing.js';
 import { SYSTEM_GROUP } from '../../proto/slots.js';
-import { errors, invariant } from '../errors.js';
+import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
-import type { SeenRevision } from '../multiraft/seen-revision.js';
+import type { RevisionEvidence, SeenRevision } from '../multiraft/seen-revision.js';
 import { packNumbers, unpackNumbers } from '../multiraft/transport/wire.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { Numbering } from '../mvcc/tables/routing-record.js';
 import { NO_NODE } from '../raft/raft-types.js';
 import { beginWait } from '../rpc/call-record.js';
 import type { TraceContext } from '../rpc/tracer.js';
-import type { Timers } from '../runtime/ports.js';
+import type { Logger, Timers } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
 
 interface RevisionRequest<T> {
@@ -70,9 +70,11 @@ class RequestQueue<T> {
 export interface SequencerOptions {
   readonly system: GroupHandle;
   readonly seen: SeenRevision;
-  /** Called when the node must stop because revisions would be assigned twice. */
-  readonly fail: (error: unknown) => void;
+  readonly logger: Pick<Logger, 'error'>;
 }
+
+export const SKIPS_REVISIONS =
+  'a member reports a revision that was never assigned; skipping it and comparing the replicas';
 
 /** The revision counter of one leader term. */
 interface Counter {
@@ -128,7 +130,7 @@ export class Sequencer {
 
   #onRequest(body: Uint8Array): Promise<Uint8Array> {
     const [known = 0, count = 0] = unpackNumbers(body, 2);
-    this.#options.seen.learn(known);
+    this.#options.seen.hear(known);
     return new Promise((resolve, reject) => {
       this.#requests.add({ count, resolve, reject });
       this.#requests.pump();
@@ -146,14 +148,14 @@ export class Sequencer {
     // Capture these before confirming leadership: if this node pauses afterwards, a new leader may assign higher
     // revisions.
     const known = this.#options.seen.revision;
-    const newest = counter.last;
+    const newest = Math.max(counter.last, known);
     if (this.#options.system.isLeased?.() !== true) {
       await this.#options.system.confirmLeadership();
       counter.term.check();
     }
+    if (known > counter.last) await this.#skipTo(counter, known);
     const count = batch.reduce((sum, request) => sum + request.count, 0);
     while (counter.last + count > counter.bound) await this.#raise(counter, count);
-    this.#checkKnown(counter, known);
     for (const request of batch) {
       // A read-only batch gets the earlier value, which suffices: its callers cannot have seen revisions assigned since
       // then.
@@ -166,14 +168,14 @@ export class Sequencer {
   }
 
   /**
-   * A4: a revision known before leadership was confirmed cannot be above the counter. If it is, another node assigned
-   * it.
+   * A4: a revision that was known before leadership was confirmed is above the counter only if a replica has diverged.
+   * Partitions may have closed it already, so no write may get it or a lower one.
    */
-  #checkKnown(counter: Counter, known: number): void {
-    if (known <= counter.last) return;
-    const error = new Error(`revision ${known} was assigned by another sequencer: the counter is ${counter.last}`);
-    this.#options.fail(error);
-    invariant(false, error.message);
+  async #skipTo(counter: Counter, known: number): Promise<void> {
+    this.#options.logger.error({ revision: known, counter: counter.last }, SKIPS_REVISIONS);
+    this.#options.seen.contradictions++;
+    while (known > counter.bound) await this.#raise(counter, known - counter.bound);
+    counter.last = Math.max(counter.last, known);
   }
 
   #raise(counter: Counter, count: number): Promise<void> {
@@ -251,11 +253,21 @@ export class Revisions {
    * Follows the routing table, and switches from the first partition to the sequencer when the sequencer takes over.
    */
   follow(router: FirstPartition): void {
+    const [first] = router.groups;
+    const evidence: RevisionEvidence = {
+      isCountedHere: () => router.routes.view.table.numbering === Numbering.first && first?.isHere === true,
+      bound: () => {
+        const store = this.#system?.store;
+        return store?.routing.table.numbering === Numbering.settled ? store.revisionBound : Number.POSITIVE_INFINITY;
+      },
+    };
     const update = (): void => {
       const { numbering } = router.routes.view.table;
-      this.#soleNumberer = numbering === Numbering.settled ? undefined : router.groups[0];
+      this.#soleNumberer = numbering === Numbering.settled ? undefined : first;
+      this.#seen.judgeBy(evidence);
     };
     router.onChange(update);
+    first?.onMoved(update);
     update();
   }
 

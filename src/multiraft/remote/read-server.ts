@@ -114,8 +114,11 @@ export class ReadServer {
    * the requesting node knows to be assigned.
    */
   async #closedRevision(revision: number): Promise<number> {
-    this.#seen.learn(revision);
+    const isBelieved = this.#seen.believesPeers;
+    this.#seen.hear(revision);
     const closed = await this.#group.readIndex();
+    // I11: this replica has only now learned that the sequencer has taken over, so the round did not cover `revision`.
+    if (!isBelieved && this.#seen.believesPeers) return this.#closedRevision(revision);
     return Math.max(closed, this.#group.store.revision);
   }
 
@@ -148,7 +151,7 @@ export class ReadServer {
    * [compat:peer]
    */
   async *#partsOf({ request = RangeRequest.empty(), at, known, streams }: ReadRange): RangeParts {
-    this.#seen.learn(known);
+    this.#seen.hear(known);
     let summary: RangePartInit = {};
     const scan = pulled(async (take) => {
       const { response, revision } = await atLeader(this.#group, () =>

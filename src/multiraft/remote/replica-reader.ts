@@ -73,7 +73,7 @@ export class ReplicaReader implements GroupReader {
         // its writes are complete.
         const body = await this.#group.callLeader(PeerMethod.closedRevision, packNumbers(this.#seen.revision));
         const [revision = 0, rulesRank = 0] = unpackNumbers(body, 2);
-        this.#seen.learn(revision);
+        this.#seen.hear(revision);
         this.#seen.learnRules(rulesRank);
         return revision;
       },
@@ -135,7 +135,7 @@ export class ReplicaReader implements GroupReader {
     const { memberId } = part;
     for (;;) {
       // A leader of a release before 0.2.0 sends these with the first part. [compat:peer]
-      this.#seen.learn(part.revision);
+      this.#seen.hear(part.revision);
       this.#seen.learnRules(part.rulesRank);
       [revision, count, more] = [revision || part.revision, count || part.count, more || part.more];
       try {

@@ -19,12 +19,15 @@ export type ClosedRevision = Pick<ClosedRevisionTracker, 'revision' | 'asOfMs' |
 /** Neither `revision` nor `asOfMs` decreases while the node runs. */
 export class ClosedRevisionTracker {
   readonly #store: Pick<MvccStore, 'revision' | 'appliedIndex'>;
+  readonly #accept: (revision: number) => number;
   #closed = 0;
   #waiting: Closing[] = [];
   #asOfMs = Number.NEGATIVE_INFINITY;
   readonly #advanceListeners: (() => void)[] = [];
 
-  constructor(store: Pick<MvccStore, 'revision' | 'appliedIndex'>) {
+  /** `accept` returns how much of a closed revision holds for this replica, once its index is applied. */
+  constructor(store: Pick<MvccStore, 'revision' | 'appliedIndex'>, accept = (revision: number): number => revision) {
+    this.#accept = accept;
     this.#store = store;
   }
 
@@ -76,7 +79,7 @@ export class ClosedRevisionTracker {
     const { appliedIndex } = this.#store;
     this.#waiting = this.#waiting.filter(({ index, revision }) => {
       if (index > appliedIndex) return true;
-      this.#close(revision);
+      this.#close(this.#accept(revision));
       return false;
     });
   }

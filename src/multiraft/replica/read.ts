@@ -5,6 +5,7 @@
 // of docs/design/rules.md). The steps are marked below; omitting any of them lets a read miss an acknowledged write.
 
 import type { PeerCall } from '../../../proto/gen/peer.js';
+import { FIRST_PARTITION } from '../../../proto/slots.js';
 import { errors, type RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
@@ -137,15 +138,17 @@ export class Reads {
     this.#confirmed = waiting;
   }
 
-  /** Hook that is called when a round's read point has been applied locally. */
-  protected reached(_revision: number, _beganMs: number): void {}
+  /** Hook that is called when a round's read point has been applied locally. Returns the revision of its reads. */
+  protected reached(revision: number, _beganMs: number): number {
+    return revision;
+  }
 
   #finish({ waiters, revision, beganMs }: Confirmed, nowMs: number): void {
-    this.reached(revision, beganMs);
+    const closed = this.reached(revision, beganMs);
     this.#size -= waiters.length;
     for (const { wait, resolve } of waiters) {
       if (wait !== undefined) wait.endedMs = nowMs;
-      resolve(revision);
+      resolve(closed);
     }
   }
 
@@ -220,11 +223,26 @@ export class GroupReads extends Reads {
   constructor(host: GroupReadsHost) {
     super(() => host.now());
     this.#host = host;
-    this.closed = new ClosedRevisionTracker(host.store);
+    this.closed = new ClosedRevisionTracker(host.store, (revision) => this.#accept(revision));
   }
 
-  protected override reached(revision: number, beganMs: number): void {
-    this.closed.reached(revision, beganMs);
+  protected override reached(revision: number, beganMs: number): number {
+    const closed = this.#accept(revision);
+    this.closed.reached(closed, beganMs);
+    return closed;
+  }
+
+  /** Whether each replica of this group numbers the writes itself, as it applies them (I11). */
+  get countsRevisions(): boolean {
+    return this.#host.group === FIRST_PARTITION && this.#host.store.routing.numbersItself;
+  }
+
+  /** A5: a replica that counts revisions gives its next write the next one, whatever its leader has closed. */
+  #accept(closed: number): number {
+    const { store, seen } = this.#host;
+    if (closed <= store.revision || !this.countsRevisions) return closed;
+    seen.contradictions++;
+    return store.revision;
   }
 
   /**
@@ -232,7 +250,7 @@ export class GroupReads extends Reads {
    * the sequencer, unless it is queried only for past revisions.
    */
   get closesRevisions(): boolean {
-    return this.#host.assigner !== undefined && !this.#host.store.routing.isInReserve;
+    return this.#host.assigner !== undefined && !this.#host.store.routing.isInReserve && !this.countsRevisions;
   }
 
   /** Whether this replica is in `term`, and so has not voted in a later one. */
@@ -313,7 +331,8 @@ export class GroupReads extends Reads {
     const onResponse: PeerResponseFn = (error, body) => {
       if (error !== undefined) return this.#retry(context);
       const [index = 0, revision = 0] = unpackNumbers(body, 2);
-      seen.learn(revision);
+      if (!seen.isPlausible(revision)) return this.#retry(context);
+      seen.hear(revision);
       this.#confirm(context, { index, term, revision });
     };
     peer.call(group, PeerMethod.readIndex, term, packNumbers(seen.revision), onResponse, toPeerTraces(this.traces));
@@ -322,9 +341,11 @@ export class GroupReads extends Reads {
   /** Runs a round for another node that addresses this one as the leader of a term. */
   serve(call: PeerCall, reply: ReplyFn): void {
     const refuse = (): void => reply(errors.notLeaderOfTerm());
-    const { raft, seen } = this.#host;
-    seen.learn(unpackNumbers(call.body, 1)[0] as number);
+    const { raft, seen, store, assigner } = this.#host;
+    const [known = 0] = unpackNumbers(call.body, 1);
+    if (assigner !== undefined) seen.hear(known);
     if (raft.role !== 'leader' || raft.term !== call.term) return refuse();
+    if (known > store.revision && this.countsRevisions && store.appliedIndex === raft.lastIndex) seen.contradictions++;
     const made = ({ index, revision }: ReadPoint): void => reply(undefined, packNumbers(index, revision));
     if (!this.closeRevision({ made, failed: refuse })) refuse();
   }
@@ -346,7 +367,7 @@ export class GroupReads extends Reads {
     if (!raft.leaderReady) return false;
     // B4.2: atomically capture an assigned revision, the end of the log, the pending revision request and the open
     // transactions.
-    const revision = seen.revision;
+    const revision = this.countsRevisions ? store.revision : seen.revision;
     // In a sole partition that has applied this revision, all later entries get higher ones (B3, I11). Its reads need
     // not wait for uncommitted writes, which take seconds on a narrow link.
     let reached = store.routing.numbersItself && store.revision >= revision ? raft.commit : raft.lastIndex;

@@ -1,0 +1,53 @@
+// A replica with a wrong revision neither stops nor misleads the healthy members (A4 and A5 of docs/design/rules.md).
+
+import { describe, expect, it } from 'vitest';
+import type { NodeConfig } from '../../../src/config.js';
+import { KEY, Scenario } from './scenario.js';
+
+const NO_CHECKS = { initialCorruptCheck: false, corruptCheckMs: 0, compactHashCheckMs: 0 };
+const GROWING = { partitions: 0, grows: true };
+
+/** Returns the names of the changed member and of the others. */
+function shiftRevision(cluster: Scenario, role: string, by: number): [string, string[]] {
+  const bad = cluster.names.find((name) => (name === cluster.keyLeader) === (role === 'leader')) ?? '';
+  const { store } = cluster.servicesOf(bad).router.forKey(KEY);
+  (store as unknown as { memory: { counters: { revision: number } } }).memory.counters.revision += by;
+  cluster.sick.add(bad);
+  return [bad, cluster.names.filter((name) => name !== bad)];
+}
+
+describe.each<[string, Partial<NodeConfig>]>([
+  ['the default layout', GROWING],
+  ['four partitions', { partitions: 4 }],
+])('with %s', (_, layout) => {
+  it.each([
+    ['follower', 1],
+    ['follower', 500_000],
+    ['leader', 1],
+    ['leader', 500_000],
+  ])('healthy members order reads and writes beside a %s that is %i ahead', async (role, by) => {
+    const cluster = await Scenario.begin({ ...layout, ...NO_CHECKS });
+    const [bad, healthy] = shiftRevision(cluster, role, by);
+    for (const name of [...healthy, ...healthy]) {
+      await cluster.wait(cluster.via(bad).kv.get(KEY));
+      await cluster.world.advance(300);
+      const { kv } = cluster.via(name);
+      const read = await cluster.wait(kv.range(KEY, ''));
+      const put = await cluster.wait(kv.put(KEY, name));
+      expect(put.revision).toBeGreaterThan(read.header?.revision ?? Number.NaN);
+      expect((await cluster.wait(kv.get(KEY)))?.modRevision).toBe(put.revision);
+    }
+    expect(cluster.failures).toEqual([]);
+    cluster.closeClients();
+  });
+});
+
+it.each(['follower', 'leader'])('the wrong revision of a %s starts a comparison', async (role) => {
+  const cluster = await Scenario.begin(GROWING);
+  const [bad, [good = '']] = shiftRevision(cluster, role, 1);
+  await cluster.wait(cluster.via(good).kv.put(KEY, 'next'));
+  for (const name of cluster.names) await cluster.wait(cluster.via(name).kv.get(KEY));
+  await cluster.untilAlarm(good, 3_000);
+  expect(cluster.alarmsAt(good)).toEqual([cluster.servicesOf(bad).memberId]);
+  cluster.closeClients();
+});
