@@ -80,7 +80,7 @@ export const MEMBER_FLAGS = [
     'snapshot-catchup-entries',
     'int',
     '5000',
-    'Keep this many entries when truncating the log, so that slow followers can catch up without a snapshot.',
+    'Keep this many entries when truncating the log, so that slow followers can catch up without a snapshot. Fewer are kept if the logs exceed 256 MiB, which a higher value raises in proportion, or if disk space is short.',
   ],
   [
     'quota-backend-bytes',

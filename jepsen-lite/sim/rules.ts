@@ -136,6 +136,8 @@ class RulesWorld implements PlainWorld {
         return plain.revision;
       },
       learn: () => {},
+      isStill: false,
+      isSinglePartition: false,
     };
     const watch = createWatchHub({ router, runtime, known: () => this.revision });
     const lessor: Partial<NodeServices['lessor']> = {
@@ -149,8 +151,6 @@ class RulesWorld implements PlainWorld {
       router,
       rerouting: new Rerouting(router, runtime),
       revisions,
-        isStill: false,
-        isSinglePartition: false,
       // A request spans partitions here only while a routing change is pending. Reject it as misrouted, so that it
       // waits until the change is activated or dropped.
       transactions: { execute: () => Promise.reject(errors.misrouted()) },

@@ -23,6 +23,9 @@ export const replicationLimits = {
    * catches up cannot fill the disk.
    */
   logRetentionFactorMax: local(10, [1, 3]),
+  /** The bounds of the budget for the logs of all groups of a node. Between them, it follows the free space. */
+  logBytesMin: local(2 * MiB, [5_000, 20_000]),
+  logBytesMax: local(256 * MiB, [20_000, 200_000]),
   /** Bytes of recent log entries cached in memory, in total for all groups of a node. */
   logCacheBytesMax: local(16 * MiB, [500, 5_000]),
 

@@ -10,6 +10,7 @@ import { MessageType, type NodeId } from '../raft/raft-types.js';
 import type { Tracer } from '../rpc/tracer.js';
 import type { Random, Runtime, Timer } from '../runtime/ports.js';
 import type { DiskMonitor } from '../storage/disk-monitor.js';
+import type { LogBudget } from '../storage/log-budget.js';
 import { ClosedRevisionBroadcast } from './closed-revision-broadcast.js';
 import { DiskPolicy } from './disk-policy.js';
 import { PeerMethod } from './group-handle.js';
@@ -40,6 +41,7 @@ export interface HostOptions {
   readonly runtime: Runtime;
   readonly config: NodeConfig;
   readonly disk: DiskMonitor;
+  readonly logBudget: LogBudget;
   /** Undefined unless tracing is enabled. */
   readonly tracer?: Tracer | undefined;
   /** Called once, on a fatal error. */
@@ -356,6 +358,7 @@ export class MultiRaft implements GroupHost<Group> {
       this.transport.tick(this.#tickMs);
       const interval = this.#ticks % TICKS_PER_HEARTBEAT === 0;
       if (interval) this.disks.beat();
+      if (interval) this.#limitLogs();
       if (interval) this.links.beat();
       if (interval) this.#linkFailover.beat();
       // Node heartbeats replace those of idle groups. A node with one group sends none: between all nodes they would
@@ -374,6 +377,11 @@ export class MultiRaft implements GroupHost<Group> {
     } catch (error) {
       this.fail(error);
     }
+  }
+
+  #limitLogs(): void {
+    const shareOf = this.#options.logBudget.check();
+    if (shareOf !== undefined) for (const group of this.#groups.values()) group.limitLog(shareOf);
   }
 
   get #hasCongestedLink(): boolean {

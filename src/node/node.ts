@@ -43,6 +43,7 @@ import { Revisions } from '../sequencer/sequencer.js';
 import { Health } from '../server/health.js';
 import { type ListenerDeps, type Server, startServer } from '../server/server.js';
 import { DiskMonitor, ReopenError } from '../storage/disk-monitor.js';
+import { LogBudget } from '../storage/log-budget.js';
 import { minorOf, reportedBy } from '../version.js';
 import { watchMembership } from './cluster-membership.js';
 import { type BasicRuntime, completeRuntime, type OwnRuntime } from './compat/basic-runtime.js';
@@ -195,6 +196,7 @@ class RunningNode implements Node {
       runtime,
       config,
       disk,
+      logBudget: new LogBudget(stores.log, data.reserve, config.catchUpEntries),
       tracer: deps.tracer,
       onFailure: (error) => this.#failed(error),
       onQuery: (query, link) => this.#respond(query, link),

@@ -104,6 +104,14 @@ export class StoredGroupLog implements GroupLog {
     return this.#lastIndex;
   }
 
+  get bytes(): number {
+    return this.#places.bytes;
+  }
+
+  indexLeaving(bytes: number): number {
+    return this.#places.indexLeaving(bytes);
+  }
+
   snapshot(): LogPoint {
     return this.#snapshot;
   }

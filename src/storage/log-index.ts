@@ -15,6 +15,7 @@ const [FIRST, LAST, BATCH, BYTES] = [0, 1, 2, 3] as const;
 
 export class LogLocations {
   readonly #live: LiveBytes;
+  #bytes = 0;
   /** The runs in entry order, flattened into numbers to save memory: there may be one run per entry. */
   #runs: number[] = [];
   /** Offset of the first live run in `#runs`. Earlier runs have been dropped. */
@@ -29,6 +30,21 @@ export class LogLocations {
 
   constructor(live: LiveBytes) {
     this.#live = live;
+  }
+
+  /** Bytes of the group's live records. A run counts in full until its last entry is dropped. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** The index up to which entries must be dropped to leave at most `bytes`; 0 if none must. */
+  indexLeaving(bytes: number): number {
+    let index = 0;
+    for (let at = this.#begin, left = this.#bytes; left > bytes && at < this.#runs.length; at += RUN) {
+      left -= this.#at(at, BYTES);
+      index = this.#at(at, LAST);
+    }
+    return index;
   }
 
   get hardState(): number {
@@ -56,11 +72,13 @@ export class LogLocations {
   }
 
   #added(batch: number, bytes: number): void {
+    this.#bytes += bytes;
     this.#live.bytes += bytes;
     if (this.#lowest !== undefined && batch < this.#lowest) this.#lowest = batch;
   }
 
   #removed(batch: number, bytes: number): void {
+    this.#bytes -= bytes;
     this.#live.bytes -= bytes;
     if (batch === this.#lowest) this.#lowest = undefined;
   }

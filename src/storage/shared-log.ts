@@ -93,6 +93,11 @@ export class LogStore implements WriteProgress {
     return [...this.#groups.places.keys()];
   }
 
+  /** Bytes of the records that the groups still keep. */
+  get liveBytes(): number {
+    return this.#groups.live.bytes;
+  }
+
   /** Opens a group's log, and checks that it is complete and contiguous. */
   async openGroup(group: number): Promise<GroupLog> {
     return new StoredGroupLog(group, this, this.#groups.take(group), this.#cache);
@@ -224,7 +229,17 @@ export class LogStore implements WriteProgress {
   /** Submits a cleaning step if one is due. `written` is the bytes that groups wrote in the last batch. */
   #clean(written: number): void {
     const { isForced } = this.#cleaner;
-    if (this.#isClosing || this.#failure !== undefined || !this.#cleaner.isDue()) return;
+    if (this.#isClosing || this.#failure !== undefined) return;
+    const logFiles = this.#log.segments.length;
+    const isDue = this.#cleaner.isDue();
+    // Released files are removed only after the next synced batch, and on a full disk no client may write one.
+    if (this.#log.segments.length < logFiles)
+      this.submit(
+        () => {},
+        true,
+        () => {},
+      );
+    if (!isDue) return;
     // An operator waits for a forced rewrite, so it takes no pauses.
     const bytes = Math.max(this.#pace.step(written), isForced ? STEP_BYTES : 0);
     if (bytes === 0) return;

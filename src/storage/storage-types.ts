@@ -37,6 +37,10 @@ export interface GroupLog extends LogReader {
   /** Whether this node's replica of the group was discarded. The log is then empty, but not new. */
   readonly isDiscarded: boolean;
   readonly hardState: HardState;
+  /** Bytes of the group's records on disk. */
+  readonly bytes: number;
+  /** The index up to which the log must be truncated to leave at most `bytes`; 0 if it is small enough. */
+  indexLeaving(bytes: number): number;
   snapshot(): LogPoint;
   /** Queues a write. `done` runs once this write and all earlier ones are on disk. */
   submit(write: LogWrite, sync: boolean, done: () => void): void;

@@ -15,10 +15,11 @@ const NO_SPACE = /database space exceeded/;
 let close: (() => Promise<void>) | undefined;
 afterEach(() => close?.());
 
-/** Waits for the reserve, which a member writes in the background. On volumes this small, it is a fixed share. */
+/** Waits for the reserve of an empty member, which writes it in the background. */
 async function untilReserved(volume: Volume, reserve: string): Promise<void> {
   const { blocks, bsize } = statfsSync(volume.path);
-  const files = Math.ceil((limits.diskReserveShareMax * blocks * bsize) / limits.diskReserveFileBytes);
+  const bytes = Math.min(limits.diskReserveBytesMin, limits.diskReserveShareMax * blocks * bsize);
+  const files = Math.ceil(bytes / limits.diskReserveFileBytes);
   const last = join(reserve, String(files - 1));
   await until('the reserve', () => statSync(last, { throwIfNoEntry: false })?.size === limits.diskReserveFileBytes);
 }
@@ -87,6 +88,26 @@ describe.skipIf(!canMountVolumes)('a member', { timeout: 60_000 }, () => {
     const health = await fetch(`http://${member.endpoint}/health`);
     expect(await health.json()).toEqual({ health: 'false', reason: 'ALARM NOSPACE' });
     expect((await caller.unary(KVService.deleteRange, { key: Buffer.from('k0') })).deleted).toBe(1);
+  });
+
+  it('that overwrites and compacts one large key never fills its disk with the log', async () => {
+    const { caller } = await start('128M');
+    const request = { key: Buffer.from('map'), value: randomBytes(256 * 1024) };
+    for (let i = 1; i <= 600; i++) {
+      const { header } = await caller.unary(KVService.put, request, 10_000);
+      if (i % 20 === 0) await caller.unary(KVService.compact, { revision: header?.revision, physical: true }, 10_000);
+    }
+    expect((await caller.unary(KVService.range, { key: request.key })).kvs[0]?.version).toBe(600);
+  });
+
+  it('gives up its log when another program fills the disk, and so resumes by itself', async () => {
+    const { volume, caller, put } = await start('1G');
+    const request = { key: Buffer.from('map'), value: Buffer.alloc(1_000_000) };
+    for (let i = 0; i < 180; i++) await caller.unary(KVService.put, request, 10_000);
+    volume.fill();
+    const freeBytes = ({ bfree, bsize } = statfsSync(volume.path)): number => bfree * bsize;
+    await until('the removal of log files', () => freeBytes() > 130e6 || undefined, 30_000);
+    await until('a write', () => put().catch(() => undefined));
   });
 
   it.each([

@@ -76,6 +76,7 @@ export class Group implements GroupHandle {
   readonly #now = (): number => this.#host.runtime.clock.monotonicMs();
   readonly isLeased = (): boolean => this.reads.isLeased();
   readonly confirmLeadership: GroupHandle['confirmLeadership'] = (fn) => this.reads.confirmLeadership(fn);
+  readonly limitLog: ReadyHandler['limitLog'] = (shareOf) => this.#ready.limitLog(shareOf);
   readonly confirmState: GroupHandle['confirmState'] = () => this.reads.confirmState();
   readonly whenApplied = (index: number): Promise<void> => this.reads.whenApplied(index);
 

@@ -10,6 +10,7 @@ import {
   type Ready,
   type SnapshotMeta,
 } from '../../raft/raft-types.js';
+import type { LogShare } from '../../storage/log-budget.js';
 import type { GroupHandle } from '../group-handle.js';
 import type { ReplicaTiming } from '../timing/replica-timing.js';
 import type { Peer } from '../transport/peer.js';
@@ -79,6 +80,11 @@ export class ReadyHandler {
   forget(): void {
     this.#appender.forget();
     this.#appliedTerm = 0;
+  }
+
+  limitLog(shareOf: (bytes: number) => LogShare): void {
+    // While a snapshot is installed or the replica is discarded, the log does not continue from the state.
+    if (!this.installer.busy && !this.#replica.isClosed()) this.#appender.cutToShare(shareOf);
   }
 
   /** Ends appending and installing. */

@@ -13,6 +13,7 @@ import {
   type SnapshotMeta,
 } from '../../raft/raft-types.js';
 import { type TickQueue, type TickTimers, tickBudgetOf } from '../../runtime/tick-budget.js';
+import type { LogShare } from '../../storage/log-budget.js';
 import type { ReplicaTiming } from '../timing/replica-timing.js';
 import type { GroupParts } from './replica-context.js';
 
@@ -113,21 +114,30 @@ export class Appender {
     };
   }
 
-  /**
-   * Call when the applied state has advanced. Truncates the log some distance before the applied index, after syncing
-   * the state.
-   */
+  /** Call when the applied state has advanced. Truncates the log if it has too many entries. */
   cut(): void {
     const { log, raft, state, store, catchUpEntries, truncateEveryEntries } = this.#parts;
     // Release cached entries early, because long-lived objects add to every garbage collection.
     log.release(Math.min(store.appliedIndex, raft.needs?.deliveredTo ?? Number.POSITIVE_INFINITY));
     const keptMax = catchUpEntries + truncateEveryEntries;
-    if (this.#isCutting || store.appliedIndex - this.#cutAt < keptMax) return;
-    const { appliedIndex } = state;
-    const neededAfter = raft.needs?.neededAfter ?? Number.POSITIVE_INFINITY;
-    const needed = Math.max(neededAfter, appliedIndex - limits.logRetentionFactorMax * keptMax);
+    if (store.appliedIndex - this.#cutAt < keptMax) return;
+    this.#truncate(state.appliedIndex - catchUpEntries, state.appliedIndex - limits.logRetentionFactorMax * keptMax);
+  }
+
+  /** Call when the node's logs have too many bytes. Truncates the log to its share. */
+  cutToShare(shareOf: (bytes: number) => LogShare): void {
+    const { log } = this.#parts;
+    const { bytes, neededBytes } = shareOf(log.bytes);
+    this.#truncate(log.indexLeaving(bytes), log.indexLeaving(neededBytes));
+  }
+
+  /** Syncs the state, and drops the entries up to `wanted`. Those that a follower needs go only up to `forced`. */
+  #truncate(wanted: number, forced: number): void {
+    if (this.#isCutting) return;
+    const { log, raft, state, store } = this.#parts;
+    const needed = Math.max(raft.needs?.neededAfter ?? Number.POSITIVE_INFINITY, forced);
     // Keep the entries that the state machine has not written yet; they are replayed after a crash.
-    const index = Math.min(appliedIndex - catchUpEntries, needed);
+    const index = Math.min(wanted, needed, state.appliedIndex);
     const term = log.term(index);
     if (term === undefined || index <= this.#cutAt) return;
     this.#isCutting = true;

@@ -4,12 +4,14 @@ import { describe, expect, it } from 'vitest';
 import { disksHaveRecovered } from '../../../jepsen-lite/nemesis/disks.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { holdLease } from '../../../jepsen-lite/sim/renewals.js';
+import { withLimits } from '../../../jepsen-lite/sim/tight-limits.js';
 import { AlarmType } from '../../../proto/gen/rpc.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { activeAlarms } from '../../../src/kv/alarms.js';
 import type { Group } from '../../../src/multiraft/replica/group.js';
 import { createMetrics } from '../../../src/observability/metrics.js';
 import { Health } from '../../../src/server/health.js';
+import type { GroupLog } from '../../../src/storage/storage-types.js';
 
 const ENCRYPTED = { encryption: { keys: async () => [Buffer.alloc(32, 1)] } };
 const PARTITIONED = { partitions: 4, sequencerLease: true };
@@ -267,4 +269,33 @@ describe('a full disk', () => {
     await scene.wait(node!.stop());
     expect(await node?.stopped).toBeUndefined();
   });
+});
+
+describe.each([
+  ['one partition', {}],
+  ['quiescent partitions', PARTITIONED],
+])('the logs of %s', (_, config) => {
+  const budget = { logBytesMin: 20_000, logBytesMax: 200_000 };
+
+  it('stay within their budget, which shrinks while the disk is full', () =>
+    withLimits(budget, async () => {
+      const scene = await start(3, config);
+      const { cluster, world, leader, others } = scene;
+      const bytes = (name: string): number =>
+        scene.groups(name).reduce((sum, { raftLog }) => sum + (raftLog as GroupLog).bytes, 0);
+      const client = scene.clientOf(leader);
+      const terms = scene.terms();
+      for (let i = 0; i < 60; i++) await scene.wait(client.kv.put(`${i % 7}/key`, Buffer.alloc(10_000, i)));
+      await world.advance(5_000);
+      for (const name of cluster.names) {
+        expect(bytes(name)).toBeGreaterThan(budget.logBytesMax / 4);
+        expect(bytes(name)).toBeLessThanOrEqual(budget.logBytesMax);
+      }
+      expect(scene.terms()).toEqual(terms);
+      scene.disk(others[0]).holdups.fill({ reserveBytes: 1e6, fails: false });
+      await world.advance(1_000);
+      expect(bytes(others[0])).toBeLessThanOrEqual(budget.logBytesMin);
+      expect(bytes(others[1])).toBeGreaterThan(budget.logBytesMax / 4);
+      await scene.recover();
+    }));
 });
