@@ -9,13 +9,16 @@ import {
 } from '../../../proto/gen/hexkeep.js';
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { UpgradeService } from '../../../proto/gen/upgrade.js';
+import { EtcdSnapshot } from '../../../src/backup/etcd/etcd-snapshot.js';
 import { SnapshotReader } from '../../../src/backup/snapshot-file.js';
+import type { SnapshotSource } from '../../../src/backup/snapshot-source.js';
 import { writeEarlierFormat } from '../../../src/data-directory/compat/downgrade-data.js';
 import { limits } from '../../../src/limits.js';
 import { shuffled } from '../../nemesis/partitions.js';
 import { peerUrlOf } from '../../sim/cluster.js';
 import { restoreInPlace } from '../../sim/restore-in-place.js';
 import { outdatedFounder, secondProcess, wrongMemberChanges, wrongSettings } from './mistakes.js';
+import { rescue } from './rescue.js';
 import type { Scene } from './scene.js';
 
 /** Time for all replicas to apply the last entries. */
@@ -31,17 +34,38 @@ function lose({ cluster }: Scene, names: readonly string[]): void {
   }
 }
 
-async function restore(scene: Scene): Promise<void> {
-  const { cluster, dice } = scene;
+async function saveSnapshot(scene: Scene, name?: string): Promise<Uint8Array[]> {
   const file: Uint8Array[] = [];
-  for await (const piece of scene.client().maintenance.snapshot()) file.push(piece);
+  for await (const piece of scene.client(scene.cluster, name).maintenance.snapshot()) file.push(piece);
+  return file;
+}
+
+async function restore(scene: Scene): Promise<void> {
+  const file = await saveSnapshot(scene);
   async function* pieces(): AsyncGenerator<Uint8Array> {
     yield* file;
   }
+  await restoreFrom(scene, () => new SnapshotReader('the snapshot', pieces()));
+}
+
+async function restoreEtcdFormat(scene: Scene): Promise<void> {
+  const { cluster, dice } = scene;
+  const name = dice.pick(cluster.names);
+  cluster.reconfigure({ snapshotFormat: 'etcd' });
+  await scene.stop(name);
+  await cluster.start(name);
+  await scene.until(`${name} is ready with etcd's snapshot format`, () => cluster.isReady(name));
+  await scene.read(scene.client(cluster, name));
+  const file = Buffer.concat(await saveSnapshot(scene, name));
+  const read = async (at: number, length: number): Promise<Buffer> => Buffer.from(file.subarray(at, at + length));
+  await restoreFrom(scene, () => new EtcdSnapshot({ path: 'the snapshot', size: file.length, read }));
+}
+
+async function restoreFrom({ cluster, dice }: Scene, open: () => SnapshotSource): Promise<void> {
   const partitions = dice.below(4);
   const initialCluster = cluster.names.map((name) => ({ name, peerUrls: [peerUrlOf(name)] }));
   cluster.reconfigure({ initialCluster, ...(partitions > 0 && { partitions, grows: false }) });
-  await restoreInPlace(cluster, () => new SnapshotReader('the snapshot', pieces()), {
+  await restoreInPlace(cluster, open, {
     partitions,
     bumpRevision: dice.pick([0, 1_000]),
   });
@@ -154,9 +178,14 @@ export async function runProcedure(scene: Scene): Promise<void> {
     scene.trace?.(`procedure: recover the partitions of ${lost}`);
     return recoverPartitions(scene, lost);
   }
+  if (!encrypted && dice.chance(0.2)) {
+    scene.trace?.('procedure: rescue');
+    return rescue(scene);
+  }
   const haveAllKeys = cluster.names.every((name) => scene.router(name).inUse.every(({ isHere }) => isHere));
   const procedure = dice.pick([
     restore,
+    restoreEtcdFormat,
     ...(cluster.names.length === 1 ? [outdatedFounder, outdatedFounder] : []),
     ...(cluster.names.length >= 3 ? [wrongSettings, dice.pick([secondProcess, wrongMemberChanges])] : [idle]),
     ...(haveAllKeys ? [forceNewCluster] : []),
