@@ -1,12 +1,17 @@
 // The search world "cluster": the model's workload on a simulated cluster, while keys and replicas move and members fail.
 
 import { features } from '../../../src/features.js';
+import type { SimCluster } from '../../sim/cluster.js';
 import { Dice, drawProfile } from '../model/profile.js';
 import type { SeedResult } from '../types.js';
+import { AuditLogs } from './audit.js';
 import { forwardAsEarlierRelease } from './earlier-peers.js';
+import { useGateway } from './gateway.js';
+import { MemoryAccounts } from './memory.js';
 import { operator } from './operator.js';
 import { runProcedure } from './procedures.js';
 import { quotas } from './quotas.js';
+import { regionLinks } from './region-links.js';
 import { runScenario } from './run-scenario.js';
 import { drawScenario } from './scenario.js';
 import type { Activity, Scene } from './scene.js';
@@ -48,17 +53,29 @@ export async function runSeed(
     pauseMsMax: dice.pick([0, 0, 5]),
     ...focus?.profile,
   };
+  const memory = new MemoryAccounts();
+  const audit = dice.chance(0.3) ? new AuditLogs() : undefined;
+  const prepare = (cluster: SimCluster): void => {
+    // A call through the gateway is charged twice, and could wait for its own memory.
+    if (dice.chance(0.2) && config.memoryBudgetBytes === undefined) useGateway(cluster, dice);
+    audit?.prepare(cluster);
+    memory.prepare(cluster);
+  };
   const activities = (scene: Scene): Activity[] => [
     ...((config.firstClusterVersion ?? Infinity) < features.deferredReads.since
       ? [{ run: async () => forwardAsEarlierRelease(scene.cluster, plan.upgradeAtMs ?? 0) }]
       : []),
+    ...(audit === undefined ? [] : [audit.activity(scene)]),
+    // A world has only one other cluster.
+    ...(dice.chance(0.2) && !scenario.hasStandby ? [regionLinks(scene)] : []),
     operator(scene),
     ...(scenario.hasSessions ? [sessions(scene)] : []),
     ...(dice.chance(0.3) ? [userChanges(scene)] : []),
     ...(dice.chance(0.3) ? [quotas(scene)] : []),
     ...(scenario.hasStandby ? [standby(scene)] : []),
+    memory.activity(scene),
     { check: () => runProcedure(scene) },
   ];
   const requests = Math.min(scenario.requests, requestsMax);
-  return runScenario({ ...scenario, requests }, { dice, profile, activities, trace });
+  return runScenario({ ...scenario, requests }, { dice, profile, activities, prepare, trace });
 }

@@ -12,7 +12,7 @@ import type { SimCluster } from '../../sim/cluster.js';
 import { difference } from '../model/difference.js';
 import { EVERYTHING, type History, spanOf } from '../model/history.js';
 import type { Dice } from '../model/profile.js';
-import type { Request } from '../model/target.js';
+import type { Call, Request } from '../model/target.js';
 import { Timeline } from '../model/timeline.js';
 import type { Workload } from '../model/workload.js';
 import type { ClusterTarget } from './cluster-target.js';
@@ -62,6 +62,11 @@ export class Scene {
     this.target = parts.target;
     this.#parts = parts;
     this.#endMs = this.cluster.world.nowMs + this.scenario.plan.safetyMs;
+  }
+
+  /** The finished requests of the workload. */
+  get calls(): readonly Call[] {
+    return this.#parts.workload.calls;
   }
 
   /** Reports an anomaly unless `actual` has the fields of `expected`. */
