@@ -52,9 +52,11 @@ export interface OpenCalls {
   recheck(): Promise<void>;
   /**
    * Called when this member's authorization lease (the time for which it may trust its copy of the user table) has
-   * expired, so it must stop serving.
+   * expired, and was not renewed within the grace period.
    */
   lapsed(): void;
+  /** @internal Called when that lease is valid again. */
+  renewed?(): void;
 }
 
 /** The context of a request that was admitted for a user. */
@@ -88,6 +90,7 @@ export class Auth {
     this.#permits.onLapse = () => {
       if (this.enabled && !this.#permits.isValid) this.#open?.lapsed();
     };
+    this.#permits.onRenewal = () => this.#open?.renewed?.();
     const { ttlSeconds = TOKEN_TTL_SECONDS, jwt } = config.authToken ?? {};
     const nowMs = (): number => (jwt === undefined ? this.#permits.nowMs : this.#permits.agreedWallMs);
     const ttlMs = ttlSeconds * 1_000;
@@ -136,6 +139,11 @@ export class Auth {
    */
   checkPermit(): void {
     if (!this.#permits.isValid) throw errors.noLeader();
+  }
+
+  /** @internal If the authorization lease has only just expired, returns a promise to await before `checkPermit`. */
+  renewal(): Promise<void> | undefined {
+    return this.enabled ? this.#permits.renewal() : undefined;
   }
 
   /**
@@ -206,6 +214,7 @@ export class Auth {
     if (this.#table.secret.length === 0) await this.enable();
     const user = this.#table.users.get(name);
     const isCorrect = await this.#passwords.isRight(user?.password, password, isWanted);
+    await this.renewal();
     if (!this.enabled) throw errors.authNotEnabled();
     this.checkPermit();
     // The user may have been deleted, or have got a new password, during the verification.

@@ -39,6 +39,7 @@ it('reports the expiry of a permit after it has happened, although the timer fir
   const after = runtime.timers.after.bind(runtime.timers);
   vi.spyOn(runtime.timers, 'after').mockImplementation((ms, fn) => after(ms > 1 ? ms - 1 : ms, fn));
   const permits = new Permits({ system, self: 1n, runtime, electionMs: ELECTION_MS });
+  Object.defineProperty(system.store.users, 'enabled', { value: true });
   const validity: boolean[] = [];
   permits.onLapse = () => validity.push(permits.isValid);
   permits.follow(1, false);

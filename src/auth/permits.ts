@@ -26,6 +26,8 @@ export interface PermitsOptions {
  */
 const PERMIT_TIMEOUTS = 4;
 const RENEWALS_PER_PERMIT = 4;
+/** How long requests wait for an expired permit, in election timeouts. After a pause, a member must first reconnect. */
+const GRACE_TIMEOUTS = 3;
 
 export class Permits {
   readonly #options: PermitsOptions;
@@ -48,8 +50,13 @@ export class Permits {
   #isClosed = false;
   /** The permit's state according to the log; undefined before the first permit. */
   #logged: 'valid' | 'expired' | undefined;
-  /** Called when the permit expires. */
+  /** The wait for a renewal, from when this member noticed that it has no permit. Undefined while it has one. */
+  #grace: Promise<void> | 'over' | undefined;
+  readonly #renewals = new Waiters();
+  /** Called when the permit has expired and was not renewed within the grace period. */
   onLapse: () => void = () => {};
+  /** Called when the permit is valid again. */
+  onRenewal: () => void = () => {};
 
   constructor(options: PermitsOptions) {
     const { system, runtime, electionMs } = options;
@@ -73,6 +80,7 @@ export class Permits {
         }),
     );
     this.#granter = granter;
+    system.onLeadership(() => this.#onLeadership());
     system.store.users.onChange(() => granter.now?.changed());
     system.setLeaderHandler(PeerMethod.usersPermit, (body) => granter.get().grant(PermitRequest.decode(body)));
     system.setLeaderHandler(PeerMethod.usersSettled, async (body) => {
@@ -94,6 +102,30 @@ export class Permits {
    */
   get isValid(): boolean {
     return this.#options.runtime.clock.monotonicMs() < this.#untilMs;
+  }
+
+  /** Resolves at the renewal or the end of the grace period. Undefined if the permit is valid, or that period is over. */
+  renewal(): Promise<void> | undefined {
+    if (this.isValid || this.#isClosed) return undefined;
+    this.#grace ??= this.#beginGrace();
+    return this.#grace === 'over' ? undefined : this.#grace;
+  }
+
+  /** A member that finds a leader again can finish a call, such as a wait for a lock, just before it gets its permit. */
+  #onLeadership(): void {
+    if (this.#grace === undefined || this.#isClosed || this.#options.system.leadership.leader === 0n) return;
+    if (this.#grace === 'over') this.#grace = this.#beginGrace();
+    void this.#renew();
+  }
+
+  #beginGrace(): Promise<void> {
+    const { runtime, electionMs } = this.#options;
+    const grace = this.#renewals.wait(runtime.timers, GRACE_TIMEOUTS * electionMs).then(() => {
+      if (this.#grace !== grace || this.#isClosed) return;
+      this.#grace = 'over';
+      this.onLapse();
+    });
+    return grace;
   }
 
   /** The time for simple tokens. */
@@ -176,6 +208,10 @@ export class Permits {
     if (!this.isValid) return;
     if (this.#logged === 'expired') this.#options.runtime.logger?.info({}, 'renewed the authorization lease');
     this.#logged = 'valid';
+    if (this.#grace === undefined) return;
+    this.#grace = undefined;
+    this.#renewals.wake();
+    this.onRenewal();
   }
 
   #awaitExpiry(): void {
@@ -188,15 +224,17 @@ export class Permits {
 
   #lapse(): void {
     const { system, runtime } = this.#options;
-    if (system.store.users.enabled && this.#logged === 'valid') {
+    if (!system.store.users.enabled) return;
+    if (this.#logged === 'valid') {
       this.#logged = 'expired';
-      runtime.logger?.warn({}, 'the authorization lease has expired; clients get "no leader" until it is renewed');
+      runtime.logger?.warn({}, 'the authorization lease has expired; this member serves no users until it is renewed');
     }
-    this.onLapse();
+    void this.renewal();
   }
 
   close(): void {
     this.#isClosed = true;
+    this.#renewals.wake();
     this.#timer?.cancel();
     this.#expiryTimer?.cancel();
     this.#granter.close();

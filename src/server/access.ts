@@ -31,6 +31,9 @@ interface AuthorizedStream extends Pick<Caller, 'metadata'> {
   readonly isPublic: boolean;
   readonly caller: Principal | undefined;
   readonly leases: Set<bigint>;
+  readonly outlastsLapse: boolean;
+  readonly isAllowed: ((who: Principal) => boolean) | undefined;
+  release(): void;
   cut(error: unknown): void;
 }
 
@@ -97,12 +100,22 @@ export class Access implements OpenCalls {
     return who;
   }
 
-  /**
-   * Throws if authentication is enabled and this member's authorization lease has expired. Call it before sending a
-   * response.
-   */
-  checkMayRespond(): void {
-    if (this.#auth.enabled) this.#auth.checkPermit();
+  /** Returns a promise to await before admission, if the request needs the authorization lease and that has just expired. */
+  renewalFor<Req>(method: MethodInfo<Req>, request: Req): Promise<void> | undefined {
+    const renewal = this.#auth.renewal();
+    if (renewal === undefined || method.loginOf(request) !== undefined) return renewal;
+    return method.callersOf(request, this.#protectsStatus) === 'everybody' ? undefined : renewal;
+  }
+
+  /** Call it before sending a response (U1). If it returns false, `renewed` is called once responses may be sent. */
+  mayRespond(): boolean {
+    try {
+      if (this.#auth.enabled) this.#auth.checkPermit();
+      return true;
+    } catch {
+      void this.#auth.renewal();
+      return false;
+    }
   }
 
   // ---- leases: renewing a lease, revoking it or attaching a key requires permission for all its keys ----
@@ -203,15 +216,7 @@ export class Access implements OpenCalls {
       (response) => {
         this.#calls.delete(id);
         call.ended();
-        try {
-          this.checkMayRespond();
-        } catch (error) {
-          if (response instanceof LongMessage) response.release();
-          // This member's authorization lease expired, so the response is withheld. A write has already taken effect,
-          // so it reports a timeout (unknown outcome) instead of an error that implies failure.
-          throw method.isWrite(request) ? errors.timeout() : error;
-        }
-        return response;
+        return this.mayRespond() ? response : this.#afterRenewal(response, call, method.isWrite(request));
       },
       (error: unknown) => {
         this.#calls.delete(id);
@@ -228,6 +233,16 @@ export class Access implements OpenCalls {
         throw error;
       },
     );
+  }
+
+  /** Holds a response until the authorization lease is renewed. The renewal waits for `recheck`, so the call has left `#calls`. */
+  async #afterRenewal<Res>(response: Res, call: RunningCall, isWrite: boolean): Promise<Res> {
+    await this.#auth.renewal();
+    if (this.mayRespond() && call.isAllowed()) return response;
+    if (response instanceof LongMessage) response.release();
+    // A write has already taken effect, so it reports an unknown outcome instead of an error that implies failure.
+    if (isWrite) throw errors.timeout();
+    throw call.isAllowed() ? errors.noLeader() : errors.permissionsChanged();
   }
 
   /**
@@ -271,9 +286,11 @@ export class Access implements OpenCalls {
   // ---- open calls and streams when permissions change ----
 
   async recheck(): Promise<void> {
+    if (!this.#auth.enabled) this.renewed();
     for (const stream of [...this.streams]) {
       if (stream.isPublic || !this.#auth.enabled) continue;
       const now = stream.caller && this.#auth.now(stream.caller);
+      if (now !== undefined && stream.isAllowed?.(now) === true) continue;
       // The client opens a new stream, on which each request is authorized again.
       if (now?.keeps(stream.caller as Principal) !== true) stream.cut(errors.permissionsChanged());
     }
@@ -287,11 +304,16 @@ export class Access implements OpenCalls {
   }
 
   lapsed(): void {
-    for (const stream of [...this.streams]) if (!stream.isPublic) stream.cut(errors.noLeader());
+    for (const stream of [...this.streams])
+      if (!stream.isPublic && !stream.outlastsLapse) stream.cut(errors.noLeader());
+  }
+
+  renewed(): void {
+    for (const stream of [...this.streams]) stream.release();
   }
 }
 
-function allows<Req>(who: Principal, method: MethodInfo<Req>, request: Req): boolean {
+export function allows<Req>(who: Principal, method: MethodInfo<Req>, request: Req): boolean {
   if (who.isRoot) return true;
   if (method.callersOf(request, true) === 'root') return method.isOpenTo(who.user, request);
   return method.keys(request).every(({ access, key, rangeEnd }) => who.may(access, key, rangeEnd));

@@ -11,7 +11,7 @@ import { DelegatingContext } from './passed-context.js';
 export class InterceptedStream extends DelegatingContext implements CallContext, ServerStream<unknown> {
   readonly #out: ServerStream<unknown>;
   readonly #onEnd: (call: InterceptedStream) => void;
-  readonly #access: Pick<Access, 'checkMayRespond'>;
+  readonly #access: Pick<Access, 'mayRespond'>;
   readonly #cancels: ((byCaller: boolean) => void)[] = [];
   /** The method needs no authentication, so changes to users do not affect the stream. */
   readonly isPublic: boolean;
@@ -22,6 +22,14 @@ export class InterceptedStream extends DelegatingContext implements CallContext,
   caller: Principal | undefined;
   /** Leases that have passed the permission check on this stream. */
   readonly leases = new Set<bigint>();
+  /** Whether a user may make the stream's only request. Undefined if the stream has many. */
+  isAllowed: ((who: Principal) => boolean) | undefined;
+  /** The stream stays open, and silent, for as long as this member has no authorization lease. */
+  outlastsLapse = false;
+  /** Responses that wait for the authorization lease. The handler sees backpressure meanwhile, which bounds them. */
+  #held: unknown[] = [];
+  #endsAfterHeld = false;
+  #onDrain = (): void => {};
   /** Converts the error that ends the stream to the one that the client receives. */
   reported: (error: unknown) => unknown = (error) => error;
   /** True if the client cancelled the stream, false if the server did, undefined if it has not been cancelled. */
@@ -31,7 +39,7 @@ export class InterceptedStream extends DelegatingContext implements CallContext,
     context: CallContext,
     out: ServerStream<unknown>,
     isPublic: boolean,
-    access: Pick<Access, 'checkMayRespond'>,
+    access: Pick<Access, 'mayRespond'>,
     onEnd: (call: InterceptedStream) => void,
   ) {
     super(context);
@@ -48,6 +56,7 @@ export class InterceptedStream extends DelegatingContext implements CallContext,
   }
 
   #cancel(byCaller: boolean): void {
+    this.#held = [];
     this.#onEnd(this);
     if (this.#cancelledByCaller !== undefined) return;
     this.#cancelledByCaller = byCaller;
@@ -55,25 +64,37 @@ export class InterceptedStream extends DelegatingContext implements CallContext,
   }
 
   send(response: unknown): boolean {
-    try {
-      if (!this.isPublic) this.#access.checkMayRespond();
-    } catch (error) {
-      this.cut(error);
-      return true;
-    }
-    return this.#out.send(response);
+    if (this.#held.length === 0 && (this.isPublic || this.#access.mayRespond())) return this.#out.send(response);
+    if (this.#cancelledByCaller !== undefined) return true;
+    this.#held.push(response);
+    return false;
+  }
+
+  /** Sends the held responses. A stream whose caller has lost a permission was cut before the renewal (U2, U3). */
+  release(): void {
+    if (this.#held.length === 0) return;
+    let hasRoom = true;
+    for (const response of this.#held.splice(0)) hasRoom = this.send(response);
+    if (this.#endsAfterHeld) this.end();
+    else if (hasRoom) this.#onDrain();
   }
 
   onDrain(fn: () => void): void {
-    this.#out.onDrain(fn);
+    this.#onDrain = fn;
+    this.#out.onDrain(() => {
+      if (this.#held.length === 0) fn();
+    });
   }
 
   end(): void {
+    this.#endsAfterHeld = this.#held.length > 0;
+    if (this.#endsAfterHeld) return;
     this.#onEnd(this);
     this.#out.end();
   }
 
   fail(error: unknown): void {
+    this.#held = [];
     this.#onEnd(this);
     this.#out.fail(this.reported(error));
   }
@@ -86,13 +107,18 @@ export class InterceptedStream extends DelegatingContext implements CallContext,
 
 /**
  * A client stream whose messages are admitted one by one. Later messages may overtake one whose admission is
- * asynchronous.
+ * asynchronous, but not one that is delayed.
  */
 export class AdmittedInput<Req> implements ClientStream<Req> {
   readonly #input: ClientStream<Req>;
   /** Throws or rejects if the message is not admitted. */
   readonly #admit: (message: Req) => Promise<void> | undefined;
   readonly #cut: (error: unknown) => void;
+  /** Returns when to try a refused message again, or undefined if the refusal stands. Rejects if the stream has ended. */
+  readonly #delayAfter: (error: unknown) => Promise<void> | undefined;
+  /** A delayed message and those after it. The input is paused while there are any. */
+  readonly #delayed: Req[] = [];
+  #isInputPaused = false;
   #reportRefusal: (message: Req, error: unknown) => boolean = () => false;
   #waiting = 0;
   #isPaused = false;
@@ -103,22 +129,38 @@ export class AdmittedInput<Req> implements ClientStream<Req> {
     input: ClientStream<Req>,
     admit: (message: Req) => Promise<void> | undefined,
     cut: (error: unknown) => void,
+    delayAfter: (error: unknown) => Promise<void> | undefined,
   ) {
+    this.#delayAfter = delayAfter;
     this.#input = input;
     this.#admit = admit;
     this.#cut = cut;
   }
 
   onMessage(fn: (message: Req) => void): void {
-    this.#input.onMessage((message) => {
-      try {
-        const admitted = this.#admit(message);
-        if (admitted === undefined) fn(message);
-        else void this.#wait(admitted, message, fn);
-      } catch (error) {
-        this.#refused(error, message);
-      }
-    });
+    this.#input.onMessage((message) => this.#receive(message, fn));
+  }
+
+  #receive(message: Req, fn: (message: Req) => void): void {
+    if (this.#delayed.length > 0) return void this.#delayed.push(message);
+    try {
+      const admitted = this.#admit(message);
+      if (admitted === undefined) fn(message);
+      else void this.#wait(admitted, message, fn);
+    } catch (error) {
+      const delay = this.#delayAfter(error);
+      if (delay === undefined) this.#refused(error, message);
+      else this.#retry(delay, message, fn).catch(this.#cut);
+    }
+  }
+
+  async #retry(delay: Promise<void>, message: Req, fn: (message: Req) => void): Promise<void> {
+    this.#delayed.push(message);
+    this.#waiting++;
+    this.#pace();
+    await delay;
+    for (const delayed of this.#delayed.splice(0)) this.#receive(delayed, fn);
+    this.#settled();
   }
 
   /**
@@ -135,15 +177,28 @@ export class AdmittedInput<Req> implements ClientStream<Req> {
   }
 
   async #wait(admitted: Promise<void>, message: Req, fn: (message: Req) => void): Promise<void> {
-    if (++this.#waiting === limits.keepAlivesPerStreamPendingMax) this.#input.pause();
+    this.#waiting++;
+    this.#pace();
     try {
       await admitted;
       fn(message);
     } catch (error) {
       this.#refused(error, message);
     }
-    if (this.#waiting-- === limits.keepAlivesPerStreamPendingMax && !this.#isPaused) this.#input.resume();
-    if (this.#waiting === 0 && this.#hasEnded) this.#onEnd();
+    this.#settled();
+  }
+
+  #settled(): void {
+    if (--this.#waiting === 0 && this.#hasEnded) this.#onEnd();
+    this.#pace();
+  }
+
+  #pace(): void {
+    const pauses = this.#isPaused || this.#delayed.length > 0 || this.#waiting >= limits.keepAlivesPerStreamPendingMax;
+    if (pauses === this.#isInputPaused) return;
+    this.#isInputPaused = pauses;
+    if (pauses) this.#input.pause();
+    else this.#input.resume();
   }
 
   onEnd(fn: () => void): void {
@@ -156,11 +211,11 @@ export class AdmittedInput<Req> implements ClientStream<Req> {
 
   pause(): void {
     this.#isPaused = true;
-    this.#input.pause();
+    this.#pace();
   }
 
   resume(): void {
     this.#isPaused = false;
-    if (this.#waiting < limits.keepAlivesPerStreamPendingMax) this.#input.resume();
+    this.#pace();
   }
 }

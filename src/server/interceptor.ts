@@ -2,7 +2,7 @@
 
 import type { MethodDescriptor } from '../../proto/wire.js';
 import type { Principal } from '../auth/permissions.js';
-import { errors } from '../errors.js';
+import { errors, statusOfError } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { CallRecord, onBehalfOf } from '../rpc/call-record.js';
 import type {
@@ -15,7 +15,8 @@ import type {
   ServerStreamHandler,
   UnaryHandler,
 } from '../rpc/handlers.js';
-import { Access } from './access.js';
+import { sleep } from '../runtime/sleep.js';
+import { Access, allows } from './access.js';
 import type { Audit } from './audit/audit.js';
 import type { Caller } from './caller.js';
 import { learnerRefusal } from './client-version.js';
@@ -29,6 +30,7 @@ import { forKeepAlive, forWatch, resumingLogin } from './passing-errors.js';
 import { CallLimits } from './quotas/call-limits.js';
 import { RecordedStream } from './recorded-stream.js';
 import type { RequestObserver } from './request-observer.js';
+import { untilCancelled } from './streams.js';
 import { checkMayEndWait, checkNotSwitchedOver, onSwitchover } from './switchover.js';
 
 /** Metadata with which a client refuses to be served by a member that knows no leader. */
@@ -79,6 +81,7 @@ export class Interceptor {
     ifUnary((next, method) => (method.memory === 'login' ? resumingLogin(next) : next)),
     // Before admission, so that permissions are checked after any wait for memory.
     (next) => this.metering?.meter(next) ?? next,
+    (next, method) => this.#awaitingRenewal(next, method),
     // Before admission, so that refusals are recorded. A stream is audited where it is admitted.
     ifUnary((next, method) =>
       this.#audit ? (request, call) => this.#audited(method, request, call, () => next(request, call)) : next,
@@ -138,7 +141,7 @@ export class Interceptor {
       throw errors.memberDiskFull();
     if (!method.learnerServes(request) && this.isLearner) throw learnerRefusal(method, caller);
     // A stream instead waits a while for a leader (see LeaderlessStreams).
-    if (!method.isStream && requiresLeader(caller) && !this.#leaderless.hasLeader) throw errors.noLeader();
+    if (!method.isStream && this.#missesLeader(caller)) throw errors.noLeader();
     const who = this.#access.authorize(method, request, caller, known);
     if (this.limits.isActive) this.limits.take(method, request, caller, who);
     return who;
@@ -225,6 +228,38 @@ export class Interceptor {
     return this.#chain.reduceRight<RpcMethod>((next, stage) => stage(next, method), { ...bare, completed });
   }
 
+  /** Delays a request that arrives just after the authorization lease has expired, as it has after a pause. */
+  #awaitingRenewal(next: RpcMethod, method: MethodInfo<unknown>): RpcMethod {
+    const renewalFor = (request: unknown, context: CallContext): Promise<void> | undefined => {
+      const renewal = this.#access.renewalFor(method, request);
+      return renewal === undefined || this.#missesLeader(context) ? undefined : untilCancelled(renewal, context);
+    };
+    if (next.kind === 'bidi') return next;
+    if (next.kind === 'unary') {
+      const handler: Unary = (request, context) =>
+        renewalFor(request, context)?.then(() => next.handler(request, context)) ?? next.handler(request, context);
+      return { ...next, handler };
+    }
+    const handler: typeof next.handler = (request, out, context) => {
+      const renewal = renewalFor(request, context);
+      if (renewal === undefined) next.handler(request, out, context);
+      else renewal.then(() => next.handler(request, out, context)).catch((error: unknown) => out.fail(error));
+    };
+    return { ...next, handler };
+  }
+
+  #missesLeader(caller: Caller): boolean {
+    return requiresLeader(caller) && !this.#leaderless.hasLeader;
+  }
+
+  /** When a stream's message is tried again. A rate limit only delays a watch, because no client of etcd would retry it. */
+  #delayAfter(error: unknown, method: MethodInfo<unknown>): Promise<void> | undefined {
+    const { auth, runtime } = this.#services;
+    if (errors.noLeader.is(error)) return auth.renewal();
+    const { retryAfterMs } = statusOfError(error);
+    return retryAfterMs === undefined || method.verb === 'renew' ? undefined : sleep(runtime.timers, retryAfterMs);
+  }
+
   #admitUnary(handler: Unary, method: MethodInfo<unknown>): Unary {
     // Enabling authentication waits for calls in flight. Auth RPCs are exempt, or AuthEnable would wait for itself.
     const isAwaited = method.callers !== 'everybody' && method.verb !== 'auth';
@@ -265,6 +300,7 @@ export class Interceptor {
       }
       const call = this.#streamOf(method, context, record ? new RecordedStream(out, context, record, clock) : out);
       call.caller = who;
+      call.isAllowed = (now) => allows(now, method, message);
       this.#open(call, () => onBehalfOf(record, () => next.handler(message, call, call), undefined, undefined));
     };
   }
@@ -274,7 +310,7 @@ export class Interceptor {
     return (input, out, context) => {
       // As in etcd, only a client that requires a leader is told that there is none.
       const reported = (error: unknown): unknown =>
-        errors.noLeader.is(error) && requiresLeader(context) && !this.#leaderless.hasLeader ? error : resumable(error);
+        errors.noLeader.is(error) && this.#missesLeader(context) ? error : resumable(error);
       try {
         this.#checkServes(method);
       } catch (error) {
@@ -289,7 +325,11 @@ export class Interceptor {
       };
       const audited: typeof admit = (message) =>
         this.#audited(method, message, context, (known) => admit(message, known), call.caller);
-      const admitted = new AdmittedInput(input, this.#audit ? audited : admit, (error) => call.cut(error));
+      const delayAfter = (error: unknown): Promise<void> | undefined =>
+        this.#delayAfter(error, method)?.then(() => {
+          if (!this.#access.streams.has(call)) throw errors.contextCanceled();
+        });
+      const admitted = new AdmittedInput(input, this.#audit ? audited : admit, (error) => call.cut(error), delayAfter);
       this.#open(call, () => handler(admitted, call, call));
     };
   }
@@ -322,6 +362,7 @@ export class Interceptor {
   #streamOf(method: MethodInfo<never>, context: CallContext, out: ServerStream<unknown>): InterceptedStream {
     const call = new InterceptedStream(context, out, method.callers === 'everybody', this.#access, this.#forget);
     if (requiresLeader(context)) this.#leaderless.add(call);
+    else call.outlastsLapse = method.isSubscription;
     this.#access.streams.add(call);
     for (const observer of this.#observers) observer.opened?.(context);
     if (needsCurrentData(method)) this.#dataStreams.add(call);

@@ -47,6 +47,8 @@ export interface Traits<Req> {
   readonly metrics: 'reads' | 'writes' | 'common' | 'rare';
   /** A stream that is timed like a unary call. Other streams last as long as their clients want. */
   readonly isFiniteStream: boolean;
+  /** A stream of events. As in etcd, it stays open on an isolated member, unless its client requires a leader. */
+  readonly isSubscription: boolean;
   /** It is left out of the traffic report, so that a monitoring tool does not report itself. */
   readonly isStatus: boolean;
   /** It waits for members that do not respond. In the slow-request log it would hide what it is meant to explain. */
@@ -75,7 +77,7 @@ const PLAIN: Traits<unknown> = {
   learnerServes: never, isServedInQuarantine: false, standby: 'serves',
   verb: undefined, waits: false, isBulk: false, memory: 'response', adds: nothing, opensWatch: never,
   effects: nothing, releases: nothing, mayDelete: false,
-  metrics: 'rare', isFiniteStream: false, isStatus: false, asksAllMembers: false,
+  metrics: 'rare', isFiniteStream: false, isSubscription: false, isStatus: false, asksAllMembers: false,
 };
 const COMMON: Traits<unknown> = { ...PLAIN, metrics: 'common' };
 const BULK: Traits<unknown> = { ...PLAIN, isBulk: true, metrics: 'writes' };
@@ -109,7 +111,7 @@ export const ROWS: { readonly [Name in keyof Rpcs]: Row<ReturnType<Rpcs[Name]['r
     { ...DELETING, memory: 'txn', effects: effectsOfTxn, adds: (txn) => txn }],
   'KV.compact': ['root', 'write', none, none, 'kv/compaction', WAITS],
   'Watch.watch': ['users', 'read', keysOfWatch, none, 'watch',
-    { ...COMMON, opensWatch: ({ createRequest }) => createRequest !== undefined }],
+    { ...COMMON, isSubscription: true, opensWatch: ({ createRequest }) => createRequest !== undefined }],
   'Lease.leaseGrant': ['users', 'write', none, none, 'lease/grant', { ...COMMON, effects: effectsOfGrant }],
   'Lease.leaseRevoke': ['users', 'write', none, ({ ID }) => uses(ID), ['lease/revoke', 'kv/lease/revoke'],
     { ...COMMON, releases: ({ ID }) => ID }],
@@ -129,7 +131,7 @@ export const ROWS: { readonly [Name in keyof Rpcs]: Row<ReturnType<Rpcs[Name]['r
   'Election.proclaim': ['users', 'write', keyOfLeader, leaseOfLeader, 'election/proclaim',
     { ...PLAIN, adds: putOfProclaim }],
   'Election.leader': ['users', 'read', readsQueue, none, 'election/leader', PLAIN],
-  'Election.observe': ['users', 'read', readsQueue, none, 'election/observe', ENDLESS],
+  'Election.observe': ['users', 'read', readsQueue, none, 'election/observe', { ...ENDLESS, isSubscription: true }],
   'Election.resign': ['users', 'write', keyOfLeader, none, 'election/resign',
     { ...PLAIN, releases: ({ leader }) => leader?.key ?? EMPTY }],
   'Cluster.memberList': ['users', 'read', none, none, 'cluster/member/list', { ...STATUS, isPublicStatus: always }],

@@ -3,6 +3,7 @@
 
 import { Code, errors, RpcError } from '../errors.js';
 import type { UnaryHandler } from '../rpc/handlers.js';
+import { isMemoryRefusal } from '../rpc/memory-budget.js';
 import { clientVersionOf } from './client-version.js';
 
 const isPassing = (error: unknown): error is RpcError =>
@@ -10,6 +11,7 @@ const isPassing = (error: unknown): error is RpcError =>
 
 /** The Go and Java clients reopen a watch stream after UNAVAILABLE, unless its message is that of noLeader. */
 export function forWatch(error: unknown): unknown {
+  if (isMemoryRefusal(error)) return errors.streamOutOfMemory();
   return isPassing(error) && error.code !== Code.unavailable ? errors.interrupted(error) : forKeepAlive(error);
 }
 

@@ -19,10 +19,12 @@ const NO_WATCH = -1;
 export interface WatchSink extends Sink {
   /** See Receiver. */
   isEncoding?(): boolean;
-  /** Ends the stream with this error. Called when the client keeps sending requests without reading the responses. */
+  /** Ends the stream with this error. */
   fail?(error: RpcError): void;
   /** The hold on the member's memory budget to which the stream's watches are charged. */
   readonly memory?: MemoryHold | undefined;
+  /** @internal Whether memory is short because of requests, which will end, rather than because of watches. */
+  isShortagePassing?(): boolean;
   readonly client?: Receiver['client'];
   readonly without?: Receiver['without'];
 }
@@ -108,7 +110,8 @@ export class Stream implements Receiver {
   #requested(): void {
     // A client may create and cancel any number of watches faster than it reads the responses.
     this.#sizeMax = Math.max(this.#sizeMax, this.size);
-    if (this.#sendQueue.controls > limits.watchStreamControlsMax + 2 * this.#sizeMax) this.#giveUp();
+    if (this.#sendQueue.controls > limits.watchStreamControlsMax + 2 * this.#sizeMax)
+      this.#giveUp(errors.tooManyRequests());
     else this.#schedule();
   }
 
@@ -266,7 +269,11 @@ export class Stream implements Receiver {
     const { memory } = this.#sink;
     // The range bounds are stored both as bytes and as strings.
     const heldBytes = limits.watchOverheadBytes + 3 * (request.key.length + request.rangeEnd.length);
-    if (memory?.take(heldBytes) === false) return this.#refuse(memory.budget.refusal().message);
+    if (memory?.take(heldBytes) === false) {
+      // etcd's clients reopen a stream that has failed, but never a watch that was cancelled.
+      const refusal = memory.budget.refusal();
+      return this.#sink.isShortagePassing?.() === true ? this.#giveUp(refusal) : this.#refuse(refusal.message);
+    }
     // Copy the keys, because the originals would keep the whole request in memory.
     const key = request.key.length === 0 ? Buffer.of(0) : Buffer.from(request.key);
     const feed = this.#host.feedFor(key, Buffer.from(request.rangeEnd), startRevision, this.without);
@@ -403,8 +410,8 @@ export class Stream implements Receiver {
     }
   }
 
-  #giveUp(): void {
+  #giveUp(error: RpcError): void {
     this.close();
-    this.#sink.fail?.(errors.tooManyRequests());
+    this.#sink.fail?.(error);
   }
 }

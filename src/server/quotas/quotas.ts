@@ -35,8 +35,8 @@ export class Quotas {
   readonly #reserved = new WeakMap<Limit, Reserved>();
   /** All groups whose data counts against this member's space quota. */
   readonly #groups: readonly GroupHandle[];
-  /** Cached number of watches by prefix, including watches admitted since the count. */
-  readonly #watches = new Map<string, { countedMs: number; count: number }>();
+  /** Cached number of watches by prefix and of all watches. Both include the prefix's watches admitted since the count. */
+  readonly #watches = new Map<string, { countedMs: number; count: number; total: number }>();
 
   constructor(services: Pick<NodeServices, 'router' | 'runtime' | 'watch'>) {
     this.#services = services;
@@ -162,11 +162,15 @@ export class Quotas {
     const nowMs = this.#services.runtime.clock.monotonicMs();
     const at = toName(prefix);
     let known = this.#watches.get(at);
-    if (known === undefined || nowMs - known.countedMs > WATCHES_FRESH_MS) {
-      known = { countedMs: nowMs, count: this.#services.watch.countBelow(at) };
+    const { watch } = this.#services;
+    // A refusal is final for etcd's clients, so it must not count the watches that a reconnecting client has just lost.
+    const isDoubtful = known !== undefined && known.count >= watches && known.total !== watch.watchers;
+    if (known === undefined || isDoubtful || nowMs - known.countedMs > WATCHES_FRESH_MS) {
+      known = { countedMs: nowMs, count: watch.countBelow(at), total: watch.watchers };
       this.#watches.set(at, known);
     }
     if (known.count >= watches) throw errors.quotaReached(name, watches, 'watches at each member', known.count);
     known.count++;
+    known.total++;
   }
 }

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { eventually, FakeContext, FakeStream } from '../../../test/support/fakes/call.js';
 import { FakeNode } from '../../../test/support/fakes/node.js';
+import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { MemoryBudget } from '../../rpc/memory-budget.js';
 import { realTimers } from '../../runtime/real.js';
@@ -24,10 +25,10 @@ describe('watches that a stream creates while its response overdraws the memory 
     const create = async (key: Buffer): Promise<boolean> => {
       const responses = stream.sent.length;
       stream.write({ createRequest: { key } });
-      await eventually(() => stream.sent.length > responses);
-      return !stream.sent.at(-1).canceled;
+      await eventually(() => stream.sent.length > responses || stream.status !== undefined);
+      return stream.status === undefined && !stream.sent.at(-1).canceled;
     };
-    return { budget, otherCalls, memory, context, create };
+    return { budget, otherCalls, memory, context, create, stream };
   }
 
   it('do not keep the overdraft once that response is sent', async () => {
@@ -43,11 +44,22 @@ describe('watches that a stream creates while its response overdraws the memory 
   });
 
   it("are limited by the caller's share", async () => {
-    const { otherCalls, context, create } = await overdrawnStream();
+    const { otherCalls, context, create, stream } = await overdrawnStream();
     // The share is 217 MiB, so 4 MiB remain. A watch is charged three times the size of its key.
     otherCalls.add(53 * MiB);
     const key = Buffer.alloc(MiB, 'k');
     expect([await create(key), await create(key)]).toEqual([true, false]);
+    // Other calls cause the shortage, so the client must come back.
+    expect(stream.status).toEqual({ code: 14, message: errors.streamOutOfMemory().message });
+    context.cancel();
+  });
+
+  it('are cancelled one by one if watches have used up that share', async () => {
+    const { otherCalls, context, create, stream } = await overdrawnStream();
+    otherCalls.add(-20 * MiB);
+    const key = Buffer.alloc(MiB, 'k');
+    while (await create(key));
+    expect([stream.sent.length, stream.sent.at(-1).canceled, stream.status]).toEqual([26, true, undefined]);
     context.cancel();
   });
 });

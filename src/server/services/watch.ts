@@ -2,6 +2,7 @@
 
 import { WatchService } from '../../../proto/gen/rpc.js';
 import { CODE_NAMES, statusOfError } from '../../errors.js';
+import { limits } from '../../limits.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
 import type { WatchClient } from '../usage-reports.js';
@@ -12,6 +13,9 @@ import { WatchSender } from './watch-sender.js';
 /** Formats a cancel reason as a Go gRPC error string. etcd sends this form, and Go clients parse it. */
 const toGoErrorText = ({ code, message }: ReturnType<typeof statusOfError>): string =>
   `rpc error: code = ${CODE_NAMES[code]} desc = ${message}`;
+
+/** Watches that hold this part of the memory budget count as the cause of a shortage. */
+const WATCHES_PART = 1 / 4;
 
 export function createWatchMethods(api: Api): RpcMethod[] {
   const { interceptor } = api;
@@ -40,6 +44,10 @@ export function createWatchMethods(api: Api): RpcMethod[] {
       });
       const stream = watch.open({
         memory: watchesMemory,
+        isShortagePassing: () =>
+          watchesMemory !== undefined &&
+          Math.max(watchesMemory.bytes, watch.watchers * limits.watchOverheadBytes) <
+            watchesMemory.budget.bytesMax * WATCHES_PART,
         client,
         send: (response) => sender.send(response),
         isEncoding: () => sender.isEncoding,
