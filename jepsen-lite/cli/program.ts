@@ -10,6 +10,7 @@ import { addRun } from './run.js';
 import { addSearch } from './search.js';
 import { addSim } from './sim.js';
 import { addSoak } from './soak.js';
+import { addSyscalls } from './syscalls.js';
 
 const ABOUT =
   'Tries to break Hexkeep: injects faults into clusters under client load, records every request and response, and checks the history for consistency violations.';
@@ -31,7 +32,18 @@ export async function main(argv: readonly string[]): Promise<void> {
     .version(VERSION)
     .exitOverride()
     .showHelpAfterError('(use --help to list the commands)');
-  for (const add of [addSim, addSearch, addRun, addSoak, addPower, addRestores, addReplay, addMutants, addReport])
+  for (const add of [
+    addSim,
+    addSearch,
+    addRun,
+    addSoak,
+    addPower,
+    addSyscalls,
+    addRestores,
+    addReplay,
+    addMutants,
+    addReport,
+  ])
     add(program);
   for (const command of program.commands) command.exitOverride().showHelpAfterError('(use --help for usage)');
   try {

@@ -17,10 +17,14 @@ interface ClusterOptions {
   readonly size?: number;
   /** Default: namespaces if available. */
   readonly network?: NetworkKind;
+  /** Peers bypass the proxies of this process, so that its work cannot delay them. Their links cannot be cut then. */
+  readonly isDirect?: boolean;
   /** Flags for every node. */
   readonly flags?: readonly string[];
   /** Enables TLS and encryption at rest. Clients must log in once authentication is enabled. */
   readonly secure?: boolean;
+  /** False leaves encryption at rest out of `secure`. */
+  readonly encrypts?: boolean;
   /** Creates a node's fault-injecting disk. */
   readonly disk?: (dataDir: string, folder: string) => NodeDisk;
   /** Called when a node exits unexpectedly. */
@@ -53,19 +57,19 @@ export class RealCluster {
     this.seats = [...names];
     this.#folder = folder;
     this.folder = folder.path;
-    if (options.secure === true) this.security = new Security(folder.path);
+    if (options.secure === true) this.security = new Security(folder.path, options.encrypts);
     this.network = network;
     for (const name of names) this.#make(name, 'new');
   }
 
   #make(name: string, clusterState: 'new' | 'existing'): void {
-    const { disk: diskOf, flags: more = [], onEnded } = this.#options;
+    const { disk: diskOf, flags: more = [], isDirect, onEnded } = this.#options;
     const dataDir = this.dataDir(name);
     const disk = diskOf?.(dataDir, join(this.folder, `disk-${name}`));
     if (disk !== undefined) this.#disks.set(name, disk);
     const command = [
       'env',
-      ...variables({ ...this.network.environment(name), ...disk?.environment }),
+      ...variables({ ...(isDirect ? {} : this.network.environment(name)), ...disk?.environment }),
       process.execPath,
       kvd(),
       ...this.#flags(name, dataDir, clusterState),
@@ -74,10 +78,9 @@ export class RealCluster {
     const ended = (how: string): void => {
       if (!this.#closing) onEnded?.(name, how, node.lastLines());
     };
-    const log = join(this.folder, `${name}.log`);
     const node = new NodeProcess(
       name,
-      { command: this.network.place(name, command), env: cleanEnvironment(), output: log },
+      { command: this.network.place(name, command), env: cleanEnvironment(), output: this.logFile(name) },
       ended,
     );
     this.#nodes.set(name, node);
@@ -170,6 +173,10 @@ export class RealCluster {
 
   dataDir(name: string): string {
     return join(this.folder, 'data', name);
+  }
+
+  logFile(name: string): string {
+    return join(this.folder, `${name}.log`);
   }
 
   lastLines(name: string): string {

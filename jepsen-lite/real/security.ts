@@ -4,6 +4,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { AuthService } from '../../proto/gen/auth.js';
 import type { Client, ConnectionOptions } from '../../src/client/index.js';
 import { type CertificateRequest, type Issued, issue } from '../../src/net/tls/issue.js';
 
@@ -22,11 +23,13 @@ type Identity = Pick<ConnectionOptions, 'tls' | 'credentials'>;
 export class Security {
   readonly #folder: string;
   readonly #ca: Issued;
+  readonly #encrypts: boolean;
   /** Newest first. Older keys stay listed for members that are down during a rotation. */
   readonly #dataKeys: string[] = [];
   #hasUsers = false;
 
-  constructor(folder: string) {
+  constructor(folder: string, encrypts = true) {
+    this.#encrypts = encrypts;
     this.#folder = join(folder, 'certificates');
     mkdirSync(this.#folder);
     this.#ca = issue(this.#request({ commonName: 'jepsen-lite', usages: ['ca'] }));
@@ -70,7 +73,7 @@ export class Security {
       '--peer-client-cert-auth',
       // Peer connections may pass through fault-injecting proxies, which change the source address.
       '--peer-skip-client-san-verification',
-      `--encryption-key-file=${this.dataKeyFile}`,
+      ...(this.#encrypts ? [`--encryption-key-file=${this.dataKeyFile}`] : []),
     ];
   }
 
@@ -85,6 +88,13 @@ export class Security {
 
   get operator(): Identity {
     return this.#as(OPERATOR);
+  }
+
+  /** Enables authentication, and logs in as root. */
+  async operatorToken(client: Client): Promise<string> {
+    await this.enableUsers(client);
+    const login = { name: OPERATOR, password: OPERATOR };
+    return (await client.call(AuthService.authenticate, login, 'read', { timeoutMs: CALL_MS })).token;
   }
 
   /** Creates the users and enables authentication, unless it has done so before. */

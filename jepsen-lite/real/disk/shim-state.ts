@@ -2,8 +2,14 @@
 // lengths, laid out as `struct state` in shim.c.
 
 import { closeSync, ftruncateSync, mkdirSync, openSync, readFileSync, readSync, writeSync } from 'node:fs';
+import { constants } from 'node:os';
+import { CALLS, type CallCounts, type CallFault, FILE_KINDS, SITES, type Site } from './call-sites.js';
 
-const HEADER_BYTES = 24;
+const RULES_AT = 24;
+const RULE_BYTES = 20;
+/** Byte offsets within `struct rule`. */
+const RULE = { seen: 0, failed: 4, first: 8, last: 12, error: 16 } as const;
+const HEADER_BYTES = RULES_AT + SITES.length * RULE_BYTES;
 const SLOTS = 1 << 16;
 const SLOT_BYTES = 16;
 
@@ -21,6 +27,9 @@ export interface Undo {
 export const FIELDS = { syncDelayMs: 0, failSyncs: 4, full: 8, cutAfter: 20 } as const;
 const LOADED_AT = 12;
 const FAILED_SYNCS_AT = 16;
+
+const ruleAt = ({ call, file }: Site): number =>
+  RULES_AT + (CALLS.indexOf(call) * FILE_KINDS.length + FILE_KINDS.indexOf(file)) * RULE_BYTES;
 
 export class ShimState {
   readonly path: string;
@@ -74,11 +83,42 @@ export class ShimState {
   }
 
   set(field: keyof typeof FIELDS, value: number): void {
+    this.#write(FIELDS[field], value);
+  }
+
+  /** Replaces the rules for single calls. */
+  failCalls(faults: readonly CallFault[]): void {
+    for (const site of SITES) this.#write(ruleAt(site) + RULE.error, 0);
+    for (const fault of faults) {
+      const [at, first] = [ruleAt(fault), this.callCounts()(fault).seen + fault.nth];
+      this.#write(at + RULE.first, first);
+      this.#write(at + RULE.last, fault.isLasting ? 2 ** 32 - 1 : first);
+      // This enables the rule, so it comes last.
+      this.#write(at + RULE.error, constants.errno[fault.error]);
+    }
+  }
+
+  /** The counts at the time of this call. */
+  callCounts(): (site: Site) => CallCounts {
+    const header = Buffer.alloc(HEADER_BYTES);
+    const file = openSync(this.path, 'r');
+    try {
+      readSync(file, header);
+    } finally {
+      closeSync(file);
+    }
+    return (site) => ({
+      seen: header.readUInt32LE(ruleAt(site) + RULE.seen),
+      failed: header.readUInt32LE(ruleAt(site) + RULE.failed),
+    });
+  }
+
+  #write(at: number, value: number): void {
     const bytes = Buffer.alloc(4);
     bytes.writeUInt32LE(value);
     const file = openSync(this.path, 'r+');
     try {
-      writeSync(file, bytes, 0, 4, FIELDS[field]);
+      writeSync(file, bytes, 0, 4, at);
     } finally {
       closeSync(file);
     }

@@ -1,7 +1,7 @@
 /*
  * Loaded into a server with LD_PRELOAD. Tracks the synced length of each file under JEPSEN_DISK_DIR, and can
- * delay syncs, fail syncs, or fail writes as on a full disk. The table and the settings are in a shared file
- * mapping, so they survive kill -9 and another process can change the settings.
+ * delay syncs, fail syncs, fail writes as on a full disk, or fail single calls (failed-calls.h). The table and the
+ * settings are in a shared file mapping, so they survive kill -9 and another process can change the settings.
  *
  * For in-place overwrites, the old bytes are kept in a second mapped file until the overwrite is synced.
  *
@@ -14,6 +14,8 @@
  * process dies.
  */
 #define _GNU_SOURCE
+/* Some compilers set this by default, and the headers then define the read functions themselves. */
+#undef _FORTIFY_SOURCE
 #include <dirent.h>
 #include <dlfcn.h>
 #include <errno.h>
@@ -24,6 +26,7 @@
 #include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdio_ext.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -32,9 +35,13 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "failed-calls.h"
+
 #define SLOTS (1u << 16)
 #define UNDO_BYTES (64u << 20)
 #define FDS 65536
+/* The buffer of a stream. A write that fits into it makes no system call. */
+#define STREAM_BYTES 4096
 
 /* The layout must match shim-state.ts. */
 struct slot {
@@ -50,6 +57,7 @@ struct state {
   uint32_t failed_syncs;
   /* If non-zero, kill the process when the next log of the LevelDB named "state" has this many records. */
   uint32_t cut_after;
+  struct rule rules[CALLS][KINDS];
   struct slot slots[SLOTS];
 };
 
@@ -73,8 +81,9 @@ static char undos_taken;
 static const char *folder;
 static size_t folder_length;
 static char names[PATH_MAX / 2];
-/* Per descriptor, whether its file is under the tracked directory. */
-static volatile char ours[FDS];
+/* Per descriptor, the inode of its file if that is under the tracked directory, and otherwise 0. */
+static volatile uint64_t ours[FDS];
+static volatile unsigned char kinds[FDS];
 /* The newest log of the applied state; a process creates its first log when it opens the database. */
 static FILE *state_log;
 static uint32_t state_logs;
@@ -82,7 +91,8 @@ static uint32_t state_records;
 /* Type of the record fragment being written: 1 is a full record, 4 is the last fragment. */
 static char part_type;
 
-/* The C library's headers define this as a macro. */
+/* The C library's headers define these as macros. */
+#undef fread_unlocked
 #undef fwrite_unlocked
 
 /* The C library's function that this library overrides under the same name. */
@@ -121,7 +131,21 @@ __attribute__((constructor)) static void load(void) {
   __atomic_store_n(&state->loaded, 1, __ATOMIC_SEQ_CST);
 }
 
-static int is_ours(int fd) { return state != NULL && fd >= 0 && fd < FDS && ours[fd]; }
+/* libuv closes files with a raw system call, so the descriptor may since have become a socket's. */
+static int is_ours(int fd) {
+  if (state == NULL || fd < 0 || fd >= FDS || ours[fd] == 0) return 0;
+  struct stat info;
+  return fstat(fd, &info) == 0 && info.st_ino == ours[fd] && (S_ISREG(info.st_mode) || S_ISDIR(info.st_mode));
+}
+
+static int fails(enum call call, int fd) { return is_ours(fd) && breaks(&state->rules[call][kinds[fd]]); }
+
+/* The C library's own writes cannot be overridden. When one of them fails, it drops the stream's buffer. */
+static int fails_to_flush(FILE *file) {
+  if (!fails(CALL_WRITE, fileno(file))) return 0;
+  __fpurge(file);
+  return 1;
+}
 
 /* The slot of an inode. A new slot has a synced length of 0. */
 static struct slot *slot_of(uint64_t inode) {
@@ -165,6 +189,8 @@ static void raise_synced(uint64_t inode, uint64_t length) {
 static int is_tracked(const char *path) {
   return state != NULL && path != NULL && strncmp(path, folder, folder_length) == 0 && path[folder_length] == '/';
 }
+
+static int fails_to_open(const char *path) { return is_tracked(path) && breaks(&state->rules[CALL_OPEN][kind_of(path)]); }
 
 /* Writes the path of the entry of this kind to `entry`. Returns 0 unless `path` is a block file's. */
 static int entry_of(const char *path, char kind, char entry[PATH_MAX]) {
@@ -222,19 +248,17 @@ static void opened(int fd, const char *path) {
   if (!is_tracked(path)) return;
   struct stat info;
   if (fstat(fd, &info) != 0) return;
-  if (!S_ISREG(info.st_mode)) {
-    ours[fd] = S_ISDIR(info.st_mode);
-    return;
-  }
+  kinds[fd] = kind_of(path);
+  ours[fd] = info.st_ino;
+  if (!S_ISREG(info.st_mode)) return;
   int saved = errno;
   /* Data that existed before the first start counts as synced. */
   if (info.st_size == 0) set_synced(info.st_ino, 0);
   else if (!knows(info.st_ino)) set_synced(info.st_ino, (uint64_t)info.st_size);
-  ours[fd] = 1;
   errno = saved;
 }
 
-static int is_full(int fd) { return is_ours(fd) && __atomic_load_n(&state->full, __ATOMIC_SEQ_CST) != 0; }
+static int is_full(int fd) { return state != NULL && __atomic_load_n(&state->full, __ATOMIC_SEQ_CST) != 0 && is_ours(fd); }
 
 #define OPEN(name)                                         \
   int name(const char *path, int flags, ...) {             \
@@ -242,6 +266,7 @@ static int is_full(int fd) { return is_ours(fd) && __atomic_load_n(&state->full,
     va_start(list, flags);                                 \
     mode_t mode = va_arg(list, mode_t);                    \
     va_end(list);                                          \
+    if (fails_to_open(path)) return -1;                    \
     note_creation(path, flags);                            \
     int fd = REAL(name)(path, flags, mode);                \
     opened(fd, path);                                      \
@@ -256,6 +281,7 @@ OPEN(open64)
     va_start(list, flags);                                 \
     mode_t mode = va_arg(list, mode_t);                    \
     va_end(list);                                          \
+    if (fails_to_open(path)) return -1;                    \
     note_creation(path, flags);                            \
     int fd = REAL(name)(at, path, flags, mode);            \
     opened(fd, path);                                      \
@@ -286,6 +312,7 @@ static void cut_power(FILE *file) {
 
 #define FOPEN(name)                                        \
   FILE *name(const char *path, const char *mode) {         \
+    if (fails_to_open(path)) return NULL;                  \
     FILE *file = REAL(name)(path, mode);                   \
     if (file == NULL) return NULL;                         \
     opened(fileno(file), path);                            \
@@ -294,6 +321,24 @@ static void cut_power(FILE *file) {
   }
 FOPEN(fopen)
 FOPEN(fopen64)
+
+#define FAILING(type, name, declared, passed, condition, failure) \
+  type name declared { return (condition) ? failure : REAL(name) passed; }
+FAILING(DIR *, opendir, (const char *path), (path), fails_to_open(path), NULL)
+FAILING(int, scandir64,
+        (const char *path, struct dirent64 ***list, int (*filter)(const struct dirent64 *),
+         int (*order)(const struct dirent64 **, const struct dirent64 **)),
+        (path, list, filter, order), fails_to_open(path), -1)
+FAILING(size_t, fread_unlocked, (void *data, size_t size, size_t count, FILE *file), (data, size, count, file),
+        fails(CALL_READ, fileno(file)), 0)
+
+#define READ(name, declared, passed) FAILING(ssize_t, name, declared, passed, fails(CALL_READ, fd), -1)
+READ(read, (int fd, void *data, size_t length), (fd, data, length))
+READ(readv, (int fd, const struct iovec *parts, int count), (fd, parts, count))
+READ(pread, (int fd, void *data, size_t length, off_t at), (fd, data, length, at))
+READ(pread64, (int fd, void *data, size_t length, off64_t at), (fd, data, length, at))
+READ(preadv, (int fd, const struct iovec *parts, int count, off_t at), (fd, parts, count, at))
+READ(preadv64, (int fd, const struct iovec *parts, int count, off64_t at), (fd, parts, count, at))
 
 int close(int fd) {
   if (fd >= 0 && fd < FDS) ours[fd] = 0;
@@ -348,7 +393,7 @@ static struct undo *keep(int fd, uint64_t at, size_t length) {
   undo->inode = info.st_ino;
   undo->at = at;
   undo->length = length;
-  if (pread(fd, undo + 1, length, (off_t)at) != (ssize_t)length) give_up("what is written over can not be read\n");
+  if (REAL(pread)(fd, undo + 1, length, (off_t)at) != (ssize_t)length) give_up("what is written over can not be read\n");
   undo->pending = 1;
   __atomic_store_n(&undos->end, place + undo_bytes(length), __ATOMIC_SEQ_CST);
   give_undos();
@@ -401,7 +446,7 @@ static size_t sum(const struct iovec *parts, int count) {
       errno = ENOSPC;                                      \
       return -1;                                           \
     }                                                      \
-    return REAL(name) passed;                              \
+    return fails(CALL_WRITE, fd) ? -1 : REAL(name) passed; \
   }
 WRITE(write, (int fd, const void *data, size_t length), (fd, data, length))
 WRITE(writev, (int fd, const struct iovec *parts, int count), (fd, parts, count))
@@ -413,13 +458,14 @@ WRITE(writev, (int fd, const struct iovec *parts, int count), (fd, parts, count)
       return -1;                                           \
     }                                                      \
     if (!is_ours(fd)) return REAL(name) passed;            \
+    if (fails(CALL_WRITE, fd)) return -1;                  \
     int is_synced = (fcntl(fd, F_GETFL) & O_DSYNC) != 0;   \
     struct undo *undo = keep(fd, (uint64_t)at, bytes);     \
     if (is_synced && fails_to_sync()) return -1;           \
     ssize_t written = REAL(name) passed;                   \
     if (is_synced && written == (ssize_t)(bytes)) settle(undo); \
     if (is_synced && written > 0) extend(fd, (uint64_t)at, (uint64_t)written); \
-    return written;                                        \
+    return is_synced && fails(CALL_SYNC, fd) ? -1 : written; \
   }
 PWRITE(pwrite, (int fd, const void *data, size_t length, off_t at), (fd, data, length, at), length)
 PWRITE(pwrite64, (int fd, const void *data, size_t length, off64_t at), (fd, data, length, at), length)
@@ -432,6 +478,8 @@ PWRITE(pwritev64, (int fd, const struct iovec *parts, int count, off64_t at), (f
       errno = ENOSPC;                                                       \
       return 0;                                                             \
     }                                                                       \
+    int overflows = __fpending(file) + size * count > STREAM_BYTES;         \
+    if (overflows && fails_to_flush(file)) return 0;                        \
     if (state_log != NULL) note_part(data, size * count, file);             \
     return REAL(name)(data, size, count, file);                             \
   }
@@ -444,6 +492,7 @@ FWRITE(fwrite_unlocked)
       errno = ENOSPC;                                      \
       return EOF;                                          \
     }                                                      \
+    if (file != NULL && __fpending(file) > 0 && fails_to_flush(file)) return EOF; \
     int result = REAL(name)(file);                         \
     if (file != NULL) cut_power(file);                     \
     return result;                                         \
@@ -456,7 +505,7 @@ FFLUSH(fflush_unlocked)
     if (!is_ours(fd)) return REAL(name)(fd);                                            \
     struct stat info;                                                                   \
     int known = fstat(fd, &info) == 0;                                                  \
-    if (fails_to_sync()) return -1;                                                     \
+    if (fails_to_sync() || fails(CALL_SYNC, fd)) return -1;                             \
     if (known && S_ISDIR(info.st_mode)) return sync_folder(fd, info.st_ino, REAL(name)); \
     int result = REAL(name)(fd);                                                        \
     if (result == 0 && known) raise_synced(info.st_ino, (uint64_t)info.st_size);        \

@@ -9,6 +9,7 @@ import { onExit } from '../leftovers.js';
 import { output } from '../network/command.js';
 import type { Availability } from '../network/types.js';
 import { projectFolder } from '../project.js';
+import type { CallCounts, CallFault, Site } from './call-sites.js';
 import { loseUnsynced, olderLogsOf } from './power-loss.js';
 import { ShimState } from './shim-state.js';
 import type { NodeDisk } from './types.js';
@@ -87,6 +88,14 @@ export class ShimDisk implements NodeDisk {
 
   full(full: boolean): void {
     this.#state.set('full', full ? 1 : 0);
+  }
+
+  failCalls(faults: readonly CallFault[]): void {
+    this.#state.failCalls(faults);
+  }
+
+  callCounts(): (site: Site) => CallCounts {
+    return this.#state.callCounts();
   }
 
   loseUnsynced(random: () => number): string {

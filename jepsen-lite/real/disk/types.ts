@@ -1,3 +1,5 @@
+import type { CallCounts, CallFault, Site } from './call-sites.js';
+
 /** Faults of one node's disk. */
 export interface NodeDisk {
   /** Environment variables that the node's process must be started with. */
@@ -10,6 +12,10 @@ export interface NodeDisk {
   readonly failedSyncs: number;
   /** Writes fail with ENOSPC. */
   full(full: boolean): void;
+  /** Makes single calls fail, also in later processes. Replaces the earlier faults; a site can have only one. */
+  failCalls(faults: readonly CallFault[]): void;
+  /** The counts at the time of this call. */
+  callCounts(): (site: Site) => CallCounts;
   /**
    * Discards unsynced writes from a point that `random` (uniform in [0, 1)) chooses for each file. The process must be
    * dead. Returns a description of what was lost.
