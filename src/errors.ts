@@ -1,6 +1,7 @@
 // The entry point for errors. Every RpcError comes from a table in errors/, which fixes its gRPC code, its message and whether
 // it is retryable. This file adds the errors that stop a process, and helpers for error messages.
 
+import { isFailedRead } from './errors/failed-reads.js';
 import { Code, RpcError } from './errors/rpc-error.js';
 
 export { clientErrors } from './errors/client.js';
@@ -34,13 +35,14 @@ export interface ErrorStatus {
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 /**
- * Converts any thrown value to the status for the response. Damage to this member's own data is Unavailable, so that clients
- * repeat a read at another member. Anything else but an RpcError gets the code Unknown.
+ * Converts any thrown value to the status for the response. Damaged or unreadable data of this member is Unavailable, so
+ * that clients repeat a read at another member. Anything else but an RpcError gets the code Unknown.
  */
 export function statusOfError(error: unknown): ErrorStatus {
   if (!(error instanceof RpcError)) {
     const isMemberDamaged = error instanceof CorruptionError && error.remedy === DAMAGE_REMEDY;
-    return { code: isMemberDamaged ? Code.unavailable : Code.unknown, message: truncated(messageOf(error)) };
+    const code = isMemberDamaged || isFailedRead(error) ? Code.unavailable : Code.unknown;
+    return { code, message: truncated(messageOf(error)) };
   }
   const message = truncated(error.message);
   return message === error.message ? error : { code: error.code, message, retryAfterMs: error.retryAfterMs };

@@ -21,6 +21,12 @@ export const diskLimits = {
   slowDiskRatio: fixed(4, POLICY),
   /** The longest sync time that a member reports to its peers, so that it fits into the heartbeat's field. */
   reportedSyncMsMax: fixed(8_000_000, POLICY),
+  /** The pause before background work, or the opening of the stores, is repeated after a failed read. */
+  readRetryMs: fixed(500, POLICY),
+  /** For how long one place in a file must be unreadable to count as damage. */
+  unreadableAfterMs: fixed(10_000, REAL_IO),
+  /** How often in a row the stores may fail to open because of a failed read, before the process exits. */
+  readRetriesMax: fixed(120, POLICY),
   /** How long the disk must have had space before a member reopens a store that failed for lack of it. */
   diskReopenAfterMs: fixed(2_000, POLICY),
   /** The same if the file system has reported free space all along, so that nothing shows when it has recovered. */

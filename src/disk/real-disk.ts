@@ -32,6 +32,7 @@ import {
 } from './os/folders.js';
 import { deviceOf, type ReserveOf, Reserves } from './os/reserves.js';
 import { syncFolder } from './os/sync.js';
+import { forgetUnreadable } from './os/unreadable-files.js';
 import { openFileLog } from './wal/file-log.js';
 import { isLogFile, RealLogFolder } from './wal/real-log-files.js';
 
@@ -167,7 +168,7 @@ export class RealDisk implements Disk {
   }
 
   moveStore(from: string, to: string): Promise<void> {
-    return explained(from, moveStoreFiles(from, to));
+    return explained(from, moveStoreFiles(from, to)).then(() => forgetUnreadable(from));
   }
 
   async openLog(path: string, replay: (data: Uint8Array, batch: number) => void): Promise<DiskLog> {

@@ -14,6 +14,7 @@ import { IdentityFile } from '../data-directory/identity-file.js';
 import { foundersOf, type Identity, layoutFor } from '../data-directory/member-identity.js';
 import { DivergenceChecker } from '../divergence/checker.js';
 import { followCorruptAlarm } from '../divergence/quarantine.js';
+import { isFailedRead } from '../errors/failed-reads.js';
 import { ConfigError, REMOVED, RemovedError } from '../errors.js';
 import { type Feature, features, isEnabled } from '../features.js';
 import { startCompaction } from '../kv/compaction.js';
@@ -439,6 +440,7 @@ class RunningNode implements Node {
     if (error instanceof RemovedError && this.#deps.joinHooks?.rejoins) logger.info({}, 'stopping the removed node');
     else if (error instanceof ReopenError)
       logger.warn({}, 'reopening the stores after a write failed on the full disk');
+    else if (isFailedRead(error)) logger.warn({}, 'stopping the node: it cannot continue after a failed read');
     else if (needsRepair(error, this.#config.dataDir)) logger.warn({}, 'stopping the node: its state needs a repair');
     else if (error instanceof ConfigError || error instanceof RemovedError)
       logger.error(

@@ -1,8 +1,11 @@
-// Starts a node again, in the same process, when a store that failed on a full disk can be reopened, and after the
-// repair of a damaged state.
+// Starts a node again, in the same process, when a store that failed on a full disk can be reopened, after a failed
+// read that the node needed, and after the repair of a damaged state.
 
 import type { NodeConfig } from '../config.js';
-import { REPAIRING, WAITING_FOR_SPACE } from '../errors/waiting-reasons.js';
+import { UnreadableError, unreadableIn } from '../disk/os/unreadable-files.js';
+import { isFailedRead } from '../errors/failed-reads.js';
+import { REPAIRING, WAITING_FOR_READS, WAITING_FOR_SPACE } from '../errors/waiting-reasons.js';
+import { messageOf } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
 import { isFull } from '../runtime/io-errors.js';
@@ -14,7 +17,7 @@ import { needsRepair, type StateRepair } from './repair/state-repair.js';
 import { whileServingProbes } from './waiting-listeners.js';
 
 export interface Node {
-  /** Replaced when the node reopens its stores after a full disk or a repair. @internal */
+  /** Replaced when the node reopens its stores after a full disk, a failed read or a repair. @internal */
   readonly services: NodeServices;
   /** Resolves when the node has joined its cluster and serves clients; rejects if it stops before that. */
   readonly ready: Promise<void>;
@@ -48,7 +51,7 @@ export interface ReopeningDeps extends Pick<ListenerDeps, 'createFront'> {
   readonly signal?: AbortSignal;
 }
 
-/** Rejects as the first call of `open` does, unless a repair removes the cause. */
+/** Rejects as the first call of `open` does, unless the cause is a failed read that ends, or a repair removes it. */
 export async function startReopening(
   given: NodeConfig,
   { timers, logger }: Pick<Runtime, 'timers' | 'logger'>,
@@ -59,23 +62,34 @@ export async function startReopening(
   const stopping = new AbortController();
   const stop = signal === undefined ? stopping.signal : AbortSignal.any([signal, stopping.signal]);
   const reopensAfter = (reason: unknown): boolean =>
-    reason instanceof ReopenError || needsRepair(reason, config.dataDir);
+    reason instanceof ReopenError || isFailedRead(reason) || needsRepair(reason, config.dataDir);
   // A restart after a failed liveness probe would free no space, and would begin a repair again.
   const probed = (reason: string, wait: () => Promise<void>): Promise<void> =>
     whileServingProbes(config, { createFront, logger }, reason, wait);
   const waitForSpace = (): Promise<void> => probed(WAITING_FOR_SPACE, () => sleep(timers, limits.diskReopenAfterMs));
 
-  /** The limit on repairs bounds the recursion. */
-  const openRepaired = async (reason?: unknown): Promise<Node> => {
+  const recoverFrom = async (reason: unknown): Promise<void> => {
+    // A node that keeps failing may never run long enough for its scrub to report an unreadable file.
+    const cause = (isFailedRead(reason) && unreadableIn(config.dataDir)) || reason;
+    if (needsRepair(cause, config.dataDir)) {
+      const over = cause instanceof UnreadableError ? AbortSignal.any([stop, cause.ended]) : stop;
+      await probed(REPAIRING, () => repair.run(cause, over));
+    } else if (isFailedRead(reason)) {
+      logger.error({ error: messageOf(reason) }, 'a read of the disk failed; reopening the stores');
+      await probed(WAITING_FOR_READS, () => sleep(timers, limits.readRetryMs, stop));
+    } else return;
+    stop.throwIfAborted();
+  };
+
+  /** The limits on repairs and on retries bound the recursion. */
+  const openRepaired = async (reason?: unknown, retries = 0): Promise<Node> => {
     detach();
-    if (needsRepair(reason, config.dataDir)) {
-      await probed(REPAIRING, () => repair.run(reason, stop));
-      stop.throwIfAborted();
-    }
+    await recoverFrom(reason);
     // With the same flags: a start without --force-new-cluster would make the next one with it force again.
-    return open(config).catch((error) =>
-      needsRepair(error, config.dataDir) ? openRepaired(error) : Promise.reject(error),
-    );
+    return open(config).catch((error) => {
+      const isRetried = needsRepair(error, config.dataDir) || (isFailedRead(error) && retries < limits.readRetriesMax);
+      return isRetried ? openRepaired(error, retries + 1) : Promise.reject(error);
+    });
   };
 
   let node = await openRepaired();

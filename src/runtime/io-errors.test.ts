@@ -45,7 +45,7 @@ it.each([
   expect(systemCodeOf(failedOpen(ioCode, broken))).toBe('EIO');
   expect(explainIo(path, coded('EIO', `EIO: open '${path}'`)).message).toBe(`${path}: EIO: open '${path}'`);
   expect(systemCodeOf(new Error(`cannot use ${path}`))).toBeUndefined();
-  expect(explainRead(path, coded('LEVEL_IO_ERROR', broken))).toMatchObject({ name: 'CorruptionError' });
+  expect(explainRead(path, coded('LEVEL_IO_ERROR', broken))).toMatchObject({ name: 'ConfigError', code: 'EIO' });
   const exhausted = `IO error: ${path}/000005.ldb: Too many open files`;
   expect(explainRead(path, coded('LEVEL_IO_ERROR', exhausted))).toMatchObject({ name: 'ConfigError' });
   expect(explainRead(path, coded(undefined, `IO error: ${path}/000005.ldb: Invalid argument`))).toMatchObject({

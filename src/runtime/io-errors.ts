@@ -4,6 +4,7 @@
 import { statfsSync } from 'node:fs';
 import { readdir, stat, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { isFailedRead } from '../errors/failed-reads.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
 
 const MiB = 1024 * 1024;
@@ -25,6 +26,17 @@ const ERRNO_BY_TEXT: ReadonlyMap<string, string> = new Map([
   ['Invalid argument', 'EINVAL'],
   ['Too many open files', 'EMFILE'],
   ['No file descriptors available', 'EMFILE'],
+  ['Too many open files in system', 'ENFILE'],
+  ['Cannot allocate memory', 'ENOMEM'],
+  ['Out of memory', 'ENOMEM'],
+  ['Resource temporarily unavailable', 'EAGAIN'],
+  ['Interrupted system call', 'EINTR'],
+  ['Stale file handle', 'ESTALE'],
+  ['Stale NFS file handle', 'ESTALE'],
+  ['Connection timed out', 'ETIMEDOUT'],
+  ['Operation timed out', 'ETIMEDOUT'],
+  ['No such device or address', 'ENXIO'],
+  ['No data available', 'ENODATA'],
   ['No locks available', 'ENOLCK'],
   ['Input/output error', 'EIO'],
   ['I/O error', 'EIO'],
@@ -95,7 +107,15 @@ export function explainOpenFailure(path: string, error: unknown): Error {
   if (isLockHeld(path, error)) return inUse(path);
   const status = statusOf(error);
   if (status.code === 'LEVEL_CORRUPTION') return new CorruptionError(path, -1, status.message, DAMAGE_REMEDY);
-  return explainIo(path, status);
+  // LevelDB does not say why it could not access the file CURRENT, which was there just before.
+  const code = reasonOf(status.message).startsWith('does not exist') ? 'EIO' : systemCodeOf(status);
+  return failedRead(path, code, status.message);
+}
+
+/** Gives a failed read of LevelDB the fields of a system error, if a later attempt may succeed. */
+export function failedRead(path: string, code: string | undefined, text: string): ConfigError {
+  const error = Object.assign(new ConfigError(`${path}: ${text}`), { code, syscall: 'read', path });
+  return isFailedRead(error) ? error : explainCode(path, code, text);
 }
 
 /** Converts the error of a failed read. A truncated table shows up as a read beyond the end of the file. */
@@ -106,11 +126,10 @@ export function explainRead(path: string, error: unknown): unknown {
   const [, file = path, what = message] =
     /^(?:IO error|Corruption): (.*\/\d+\.(?:ldb|sst|log)): (.*)$/s.exec(message) ?? [];
   const errno = systemCodeOf(error);
-  const isUnreadable = errno === 'EIO' && /\/\d+\.(?:ldb|sst)$/.test(file);
-  const isDamage = code === 'LEVEL_CORRUPTION' || isUnreadable || errno === 'EINVAL' || errno === 'ENOENT';
+  const isDamage = code === 'LEVEL_CORRUPTION' || errno === 'EINVAL' || errno === 'ENOENT';
   return isDamage
     ? new CorruptionError(file, -1, `the file is damaged (${what})`, DAMAGE_REMEDY)
-    : explainCode(file, errno, what);
+    : failedRead(file, errno, what);
 }
 
 export const inUse = (path: string): ConfigError =>
@@ -119,8 +138,10 @@ export const inUse = (path: string): ConfigError =>
   );
 
 /** Converts an I/O error into a message that includes the remedy. */
-export const explainIo = (path: string, error: unknown): ConfigError =>
-  explainCode(path, systemCodeOf(error), error instanceof Error ? error.message : String(error));
+export function explainIo(path: string, error: unknown): ConfigError {
+  const explain = isFailedRead(error) ? failedRead : explainCode;
+  return explain(path, systemCodeOf(error), error instanceof Error ? error.message : String(error));
+}
 
 function explainCode(path: string, code: string | undefined, text: string): ConfigError {
   switch (code) {

@@ -6,6 +6,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { ClassicLevel } from 'classic-level';
 import { openLevel } from '../../dist/src/disk/leveldb/level-store.js';
 import { avoidMappings } from '../../dist/src/disk/leveldb/no-mmap.js';
+import { RealDisk } from '../../dist/src/disk/real-disk.js';
+import { isFailedRead } from '../../dist/src/errors/failed-reads.js';
 
 const [root, scenario] = process.argv.slice(2);
 const [original, folder] = [`${root}/original`, `${root}/store`];
@@ -64,7 +66,7 @@ async function eachCall(name, part, attempt) {
 }
 
 const judge = (found, wanted) => (isDeepStrictEqual(found, wanted) ? 'right' : `wrong ${JSON.stringify(found)}`);
-const refusal = () => 'refused';
+const refusal = (error) => (isFailedRead(error) ? 'refused' : String(error));
 
 async function reads() {
   const db = new ClassicLevel(original, { compression: false });
@@ -103,5 +105,36 @@ async function reads() {
   }
 }
 
+/** Two logs, as after a crash while a memtable was being flushed. Each takes LevelDB several reads. */
+async function recovery() {
+  const db = new ClassicLevel(original);
+  await write(db, 'abcdz', 'table');
+  await db.compactRange('\0', '\0');
+  await write(db, `${'a'.repeat(16)}bce`, 'first log');
+  await db.close();
+  fs.cpSync(original, folder, { recursive: true });
+  const later = new ClassicLevel(folder);
+  await write(later, 'a'.repeat(16), 'second log');
+  await write(later, 'cd', undefined);
+  await later.close();
+  const log = fs.readdirSync(folder).find((name) => name.endsWith('.log'));
+  fs.copyFileSync(`${folder}/${log}`, `${original}/${log}`);
+  await eachCall('recovery', '/store/', async (underFault) => {
+    const outcome = await underFault(openStore).then(judgeStore, refusal);
+    const afterwards = await judgeStore(await openStore());
+    return afterwards === 'right' ? outcome : afterwards;
+  });
+}
+
+const openStore = () => new RealDisk(false).openStore(folder);
+
+async function judgeStore(store) {
+  const keys = [...model.keys()].sort();
+  const found = [await take(store.iterate({}), 99, 99), keys.map((key) => [key, versionOf(store.getSync(b(key)))])];
+  await store.close();
+  const leftovers = fs.readdirSync(folder).filter((name) => /replay|damaged/.test(name));
+  return judge([...found, leftovers], [expected(keys), expected(keys), []]);
+}
+
 await avoidMappings();
-await { reads }[scenario]();
+await { reads, recovery }[scenario]();

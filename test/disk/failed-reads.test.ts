@@ -21,3 +21,7 @@ async function outcomesOf(scenario: string): Promise<string[]> {
 it('a read is right or refused, whichever of its system calls fails', async () => {
   expect(await outcomesOf('reads')).toEqual(Array(9).fill(expect.stringMatching(/: refused, right$/)));
 });
+
+it('no failed call during recovery loses a write, or counts as damage', async () => {
+  expect(await outcomesOf('recovery')).toEqual(['recovery: refused, right']);
+});

@@ -32,9 +32,11 @@ function run(folder: string, body: string, env: NodeJS.ProcessEnv = {}): string 
     import { limits } from './dist/src/limits.js';
     Object.assign(limits, { startVerifiedBytesMax: 0, scrubFirstRoundBytes: 0, scrubRoundMs: 10 });
     const [disk, folder] = [new RealDisk(false), process.argv[1]];
+    Object.assign(limits, { readRetryMs: 5, unreadableAfterMs: 50 });
+    let damage;
     await disk.openReserve([]);
     try {
-      const store = await disk.openStore(folder, { writeBufferBytes: 65_536, onDamage() {} });
+      const store = await disk.openStore(folder, { writeBufferBytes: 65_536, onDamage: (error) => (damage = error) });
       ${body}
       await store.close();
     } catch (error) {
@@ -93,9 +95,18 @@ it.each([
   ['a lookup', `store.getSync(Buffer.from('1000-c'));`],
   ['a scan', 'for (const scan = store.iterate({}); (await scan.nextMany(100)).length > 0; );'],
   ['a compaction', OVERWRITE],
-])('an unreadable sector that %s meets counts as damage', async (_, body) => {
+])('an unreadable sector that %s meets fails it, and counts as damage while it lasts', async (_, operation) => {
   const { folder, table } = await storeWith(1);
   const library = join(folder, 'unreadable.so');
   execFileSync('cc', ['-shared', '-fPIC', '-o', library, join(ROOT, 'test/disk/unreadable.c')]);
-  expect(run(folder, body, { LD_PRELOAD: library, UNREADABLE: table })).toBe(`CorruptionError ${table}`);
+  const body = `
+    try { ${operation} } catch (error) { console.log(error.code, error.syscall); }
+    while (damage === undefined) await sleep(10);
+    console.log(damage.name, damage.file, damage.ended.aborted);
+    process.env.UNREADABLE = '';
+    while (!damage.ended.aborted) await sleep(10);`;
+  expect(run(folder, body, { LD_PRELOAD: library, UNREADABLE: table })).toBe(
+    `EIO read\nCorruptionError ${table} false`,
+  );
+  expect(readdirSync(folder).filter((name) => name.endsWith('.damaged'))).toEqual([]);
 });

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { CorruptionError, DAMAGE_REMEDY, errors } from '../../errors.js';
 import { limits } from '../../limits.js';
-import { isFull, isMissing, systemCodeOf } from '../../runtime/io-errors.js';
+import { isFull, isMissing } from '../../runtime/io-errors.js';
 import { openFilesMax } from '../../runtime/open-file-limit.js';
 import { SerialQueue } from '../../runtime/serial.js';
 import { pause } from '../../timer.js';
@@ -14,6 +14,7 @@ import { blockFilesIn, knownSizes, makeFolders } from '../os/folders.js';
 import type { ReserveOf } from '../os/reserves.js';
 import { isDsyncDurable, syncFolder } from '../os/sync.js';
 import { blockReads, blockWrites } from '../os/thread-pool.js';
+import { noteReadError } from '../os/unreadable-files.js';
 import { type Descriptor, Descriptors } from './descriptors.js';
 import { BLOCKS_FOLDER, type RawFiles, type Span } from './framed-files.js';
 import { LoopReads } from './inline-reads.js';
@@ -109,7 +110,7 @@ export class RealFiles implements RawFiles {
       }
       return data;
     } catch (error) {
-      return this.#readFailed(file, at, error);
+      return this.#readFailed(file, error);
     } finally {
       if (descriptor !== undefined) this.#descriptors.release(descriptor);
     }
@@ -146,16 +147,15 @@ export class RealFiles implements RawFiles {
       }
       return data;
     } catch (error) {
-      return this.#readFailed(file, at, error);
+      return this.#readFailed(file, error);
     } finally {
       if (descriptor !== undefined) this.#descriptors.release(descriptor);
     }
   }
 
-  #readFailed(file: string, at: number, error: unknown): undefined {
+  #readFailed(file: string, error: unknown): undefined {
     if (isMissing(error)) return undefined;
-    if (systemCodeOf(error) !== 'EIO') throw error;
-    throw new CorruptionError(join(this.path, file), at, 'part of the file is unreadable', DAMAGE_REMEDY);
+    throw noteReadError(join(this.path, file), error);
   }
 
   reopen(file: string): void {

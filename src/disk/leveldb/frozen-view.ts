@@ -4,8 +4,8 @@
 import type { AbstractSnapshot } from 'abstract-level';
 import { asBuffer } from '../../bytes.js';
 import { invariant } from '../../errors.js';
-import { explainRead } from '../../runtime/io-errors.js';
 import type { KeyRange, StoreIterator, StoreSnapshot } from '../../runtime/ports.js';
+import { levelReadError } from '../os/unreadable-files.js';
 import { SeekingIterator } from './iterators.js';
 import { type Db, withSnapshot } from './pinned.js';
 import { checkedScan, type ReadCheck } from './read-check.js';
@@ -36,7 +36,7 @@ export class FrozenView implements StoreSnapshot {
         new SeekingIterator(db, { snapshot, reverse: true }),
       ]);
     } catch (error) {
-      throw explainRead(path, error);
+      throw levelReadError(path, error);
     }
   }
 
@@ -62,7 +62,7 @@ export class FrozenView implements StoreSnapshot {
           };
           return await shared.read(first, count);
         } catch (error) {
-          throw explainRead(this.#path, error);
+          throw levelReadError(this.#path, error);
         }
       },
       range,

@@ -5,8 +5,9 @@ import { dirname } from 'node:path';
 import type { AbstractSnapshot } from 'abstract-level';
 import { ClassicLevel } from 'classic-level';
 import { asBuffer } from '../../bytes.js';
+import { isFailedRead, SHORTAGES } from '../../errors/failed-reads.js';
 import { CorruptionError, errors } from '../../errors.js';
-import { explainFull, explainOpenFailure, explainRead, inUse, isFull, systemCodeOf } from '../../runtime/io-errors.js';
+import { explainFull, explainIo, explainOpenFailure, inUse, isFull, systemCodeOf } from '../../runtime/io-errors.js';
 import { openFilesMax } from '../../runtime/open-file-limit.js';
 import type {
   KeyRange,
@@ -23,10 +24,12 @@ import { blockFilesIn } from '../os/folders.js';
 import type { ReserveOf } from '../os/reserves.js';
 import { syncFolder, syncOlderLogs } from '../os/sync.js';
 import { backgroundWrites, longWork } from '../os/thread-pool.js';
+import { levelReadError } from '../os/unreadable-files.js';
 import { LevelFiles } from './background-io.js';
 import { cutsOf, type LevelTable, tablesIn, unusedKeyIn } from './defragment.js';
 import { FrozenView } from './frozen-view.js';
 import { LevelBatch, NativeBatches, type Pace } from './level-batch.js';
+import { checkReplay, protectLogs, releaseLogs } from './log-replay.js';
 import { lookUp } from './lookup.js';
 import { cachedTablesMax } from './open-tables.js';
 import { type Db, withSnapshot } from './pinned.js';
@@ -67,7 +70,12 @@ export async function openLevel(
   reserve: ReserveOf = () => undefined,
   unverified: UnverifiedTables['tables'] = [],
 ): Promise<OrderedStore> {
+  const logs = await protectLogs(path, sync).catch(async (error: unknown) => {
+    throw isFull(error) ? await explainFull(path) : explainIo(path, error);
+  });
   const db: Db = new ClassicLevel(path, {
+    // LevelDB takes any failure to access CURRENT for its absence, and would delete all tables.
+    createIfMissing: logs === undefined,
     keyEncoding: 'buffer',
     valueEncoding: 'buffer',
     cacheSize: options.cacheBytes ?? DEFAULT_CACHE_BYTES,
@@ -78,11 +86,19 @@ export async function openLevel(
   try {
     await db.open();
   } catch (error) {
+    await releaseLogs(path).catch(() => {});
     throw isFull(error) ? await explainFull(path) : explainOpenFailure(path, error);
   }
-  // LevelDB has synced the recovered log data and the manifest, but not the manifest's directory entry.
-  if (sync) await syncFolder(path);
-  return new LevelStore(path, db, sync, options, reserve, unverified);
+  try {
+    if (logs !== undefined) await checkReplay(path, logs);
+    // LevelDB has synced the recovered log data and the manifest, but not the manifest's directory entry.
+    if (sync) await syncFolder(path);
+    if ((await releaseLogs(path)) && sync) await syncFolder(path);
+    return new LevelStore(path, db, sync, options, reserve, unverified);
+  } catch (error) {
+    await db.close();
+    throw error;
+  }
 }
 
 /** Files that indicate a LevelDB. LOCK and LOG do not: they may be left over from a removed database. */
@@ -97,6 +113,7 @@ export async function hasLevel(path: string): Promise<boolean> {
 }
 
 export async function removeLevel(path: string): Promise<void> {
+  await releaseLogs(path);
   await ClassicLevel.destroy(path);
   // LevelDB also removes the folder if it is empty. Then the parent is synced instead.
   await syncFolder(path).catch(() => syncFolder(dirname(path)));
@@ -105,7 +122,7 @@ export async function removeLevel(path: string): Promise<void> {
 /** Rejects with ConfigError if a process has the existing LevelDB in `path` open. Does not change the database. */
 export async function refuseIfOpen(path: string): Promise<void> {
   // This open takes the lock, fails because the database exists, and releases the lock.
-  const db = new ClassicLevel(path, { errorIfExists: true });
+  const db = new ClassicLevel(path, { createIfMissing: false, errorIfExists: true });
   const error = await db.open().then(
     () => db.close(),
     (reason: unknown) => reason,
@@ -170,7 +187,7 @@ class LevelStore implements OrderedStore {
     });
     if (onDamage === undefined) return;
     this.#check = new ReadCheck(db, this.#scrub);
-    this.#check.follow();
+    this.#written();
     this.#scrub.start();
   }
 
@@ -180,7 +197,7 @@ class LevelStore implements OrderedStore {
       this.#check?.key(asBuffer(key));
       return value;
     } catch (error) {
-      throw explainRead(this.path, error);
+      throw levelReadError(this.path, error);
     }
   }
 
@@ -188,7 +205,7 @@ class LevelStore implements OrderedStore {
     const lookup = lookUp(this.#db, keys, this.#check)
       .catch((error: unknown) => {
         this.#refuseIfClosing();
-        throw explainRead(this.path, error);
+        throw levelReadError(this.path, error);
       })
       .finally(() => this.#lookups.delete(lookup));
     this.#lookups.add(lookup);
@@ -208,15 +225,21 @@ class LevelStore implements OrderedStore {
 
   /** Under heavy writes a table may live for less than a round of the scrub. */
   readonly #written = (): void => {
-    if (this.#closing === undefined) this.#check?.follow();
+    try {
+      if (this.#closing === undefined) this.#check?.follow();
+    } catch (error) {
+      // The write has succeeded, and the next read follows the manifest first.
+      if (!isFailedRead(error)) throw error;
+    }
   };
 
   /** LevelDB fails all writes once a compaction has met a damaged, unreadable or missing table. */
   readonly #writeFailed = (error: unknown): never => {
-    const explained = explainRead(this.path, error);
-    if (!(explained instanceof CorruptionError)) throw error;
-    // A table that is not in use was being written, so no stored data is damaged.
-    throw systemCodeOf(error) === 'EIO' && !this.#check?.isInUse(explained.file) ? error : explained;
+    const explained = levelReadError(this.path, error);
+    if (explained instanceof CorruptionError || SHORTAGES.includes(systemCodeOf(error))) throw explained;
+    // A file that is not a table in use was being written.
+    const { path = '' } = explained as NodeJS.ErrnoException;
+    throw isFailedRead(explained) && this.#check?.isInUse(path) ? explained : error;
   };
 
   iterate(range: KeyRange): StoreIterator {

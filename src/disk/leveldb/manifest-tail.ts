@@ -2,11 +2,12 @@
 
 import { closeSync, fstatSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { systemCodeOf } from '../../runtime/io-errors.js';
+import { noteReadError } from '../os/unreadable-files.js';
 import { applyEdit, emptyManifest, type ListedTable, records } from './manifest.js';
 import { damaged } from './table-format.js';
 
 const PROBE = Buffer.alloc(1);
-const NONE: readonly ListedTable[] = [];
 
 export class ManifestTail {
   readonly #file: string;
@@ -23,15 +24,16 @@ export class ManifestTail {
   /** The tables that were added since the last call, even if they were removed again. Throws CorruptionError. */
   added(): readonly ListedTable[] {
     const start = this.#end;
-    if (readSync(this.#fd, PROBE, 0, 1, start) === 0) return NONE;
     const added: ListedTable[] = [];
     try {
+      if (readSync(this.#fd, PROBE, 0, 1, start) === 0) return added;
       const data = Buffer.allocUnsafe(fstatSync(this.#fd).size - start);
       for (const [edit, end] of records(data.subarray(0, readSync(this.#fd, data, 0, data.length, start)), start)) {
         added.push(...applyEdit(edit, this.#manifest));
         this.#end = end;
       }
     } catch (error) {
+      if (systemCodeOf(error) !== undefined) throw noteReadError(this.#file, error);
       throw damaged(this.#file, this.#end, `the manifest cannot be read (${(error as Error).message})`);
     }
     return added;

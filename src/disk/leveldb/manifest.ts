@@ -61,9 +61,11 @@ export interface Manifest {
   readonly tables: Map<number, ListedTable>;
   /** Number of the first log whose records are not all flushed to tables. */
   log: number;
+  /** The sequence number of the last operation before the last edit. */
+  sequence: number;
 }
 
-export const emptyManifest = (): Manifest => ({ tables: new Map(), log: 0 });
+export const emptyManifest = (): Manifest => ({ tables: new Map(), log: 0, sequence: 0 });
 
 /** Throws RangeError for an edit that cannot be read. */
 export function readManifest(data: Buffer): Manifest {
@@ -100,8 +102,10 @@ export function applyEdit(edit: Buffer, manifest: Manifest): ListedTable[] {
       case 2:
         manifest.log = number();
         break;
-      case 3: // next file, last sequence, previous log
       case 4:
+        manifest.sequence = number();
+        break;
+      case 3: // next file, previous log
       case 9:
         number();
         break;

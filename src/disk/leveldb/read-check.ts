@@ -12,8 +12,9 @@ import { asBuffer, fromName, toName } from '../../bytes.js';
 import { firstIndex } from '../../collections.js';
 import { CorruptionError, errors } from '../../errors.js';
 import { limits } from '../../limits.js';
-import { explainRead, isMissing, systemCodeOf } from '../../runtime/io-errors.js';
+import { isMissing } from '../../runtime/io-errors.js';
 import type { KeyRange, StoreIterator } from '../../runtime/ports.js';
+import { levelReadError, noteReadError } from '../os/unreadable-files.js';
 import { type ListedTable, tableName } from './manifest.js';
 import { ManifestTail } from './manifest-tail.js';
 import type { Db } from './pinned.js';
@@ -158,9 +159,9 @@ export class ReadCheck {
     if (isMissing(error) && (error as NodeJS.ErrnoException).syscall === 'open') {
       if (!this.isInUse(table.file)) return;
       reason = damaged(table.file, -1, 'the file is missing');
-    } else if (systemCodeOf(error) === 'EIO') reason = damaged(table.file, -1, 'part of the table is unreadable');
+    }
     if (reason instanceof CorruptionError) this.#scrub.found(tableName(table.number), reason);
-    throw explainRead(this.#db.location, reason);
+    throw levelReadError(this.#db.location, noteReadError(table.file, reason));
   }
 
   close(): void {

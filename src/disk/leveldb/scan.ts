@@ -1,8 +1,8 @@
 // Scans of a key range, in parts whose status is known (iterators.ts).
 
 import { asBuffer } from '../../bytes.js';
-import { explainRead } from '../../runtime/io-errors.js';
 import type { KeyRange, StoreIterator } from '../../runtime/ports.js';
+import { levelReadError } from '../os/unreadable-files.js';
 import { type Bound, type Entry, SeekingIterator, SingleUseIterator } from './iterators.js';
 import { type Db, withSnapshot } from './pinned.js';
 
@@ -92,7 +92,7 @@ export function scanOf(db: Db, range: KeyRange): StoreIterator {
   };
   const scan = new Scan(read, range);
   return {
-    nextMany: (count) => scan.nextMany(count).catch((error) => Promise.reject(explainRead(db.location, error))),
+    nextMany: (count) => scan.nextMany(count).catch((error) => Promise.reject(levelReadError(db.location, error))),
     async close() {
       await firstRead?.catch(() => {});
       await first.close();

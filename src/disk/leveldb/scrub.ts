@@ -6,6 +6,7 @@
 import { fstatSync } from 'node:fs';
 import { type FileHandle, open, readdir, unlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { isFailedRead } from '../../errors/failed-reads.js';
 import { CorruptionError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { openFilesMax } from '../../runtime/open-file-limit.js';
@@ -13,6 +14,7 @@ import { SerialQueue } from '../../runtime/serial.js';
 import { startTimer } from '../../timer.js';
 import type { BlockScrub } from '../blocks/block-scrub.js';
 import { syncFolder } from '../os/sync.js';
+import { unreadableIn } from '../os/unreadable-files.js';
 import type { LevelTable } from './defragment.js';
 import { damaged, type OpenTable, openTableSync, verifyOpenTable, verifyTable } from './table-format.js';
 
@@ -65,6 +67,8 @@ export interface Tracked {
   handle: OpenTable | undefined;
   /** Set once LevelDB has deleted it and the scrub has verified it a last time, or the scrub is closed. */
   isReleased?: boolean;
+  /** The first round in which it could not be read after LevelDB had deleted it. */
+  failedRound?: number;
   /** Its modification time in the last round. */
   modifiedMs?: number;
   /** The round in which it was last verified, or first tracked. `UNVERIFIED` if the start left it to the scrub. */
@@ -110,6 +114,7 @@ export class LevelScrub {
   round(): Promise<void> {
     return this.#run(async (names) => {
       this.#round++;
+      this.#reportUnmarked(unreadableIn(this.#options.folder));
       await this.#releaseMerged(names);
       this.#track(names);
       await this.#verifyModified();
@@ -119,10 +124,10 @@ export class LevelScrub {
         const isDue = this.#round - table.round >= limits.scrubRestRounds;
         const bytesMax = table.round === UNVERIFIED ? limits.scrubFirstRoundBytes : limits.scrubRoundBytes;
         if (!isDue || this.#isClosed || bytes >= bytesMax) break;
+        await this.#verify(name, table);
         table.round = this.#round;
         this.#tables.delete(name);
         this.#tables.set(name, table);
-        await this.#verify(name, table);
         bytes += table.size;
       }
       await this.#unmarkIfVerified();
@@ -212,8 +217,12 @@ export class LevelScrub {
   /** This damage needs no marker, because every start checks these files. */
   #checkOtherFiles(): void {
     const file = this.#options.missingFile?.();
-    if (file === undefined) return;
-    this.#damage = damaged(file, -1, 'the file is missing or truncated');
+    if (file !== undefined) this.#reportUnmarked(damaged(file, -1, 'the file is missing or truncated'));
+  }
+
+  #reportUnmarked(error: CorruptionError | undefined): void {
+    if (error === undefined) return;
+    this.#damage = error;
     this.#isReported = true;
     this.#options.onDamage(this.#damage);
     throw this.#damage;
@@ -236,9 +245,18 @@ export class LevelScrub {
     for (const [name, table] of gone) {
       if (live.has(Number.parseInt(name, 10)))
         await this.#reportTable(name, damaged(join(folder, name), -1, 'the file is missing'));
-      if (table.handle !== undefined) await this.#verify(name, table);
+      if (table.handle !== undefined) await this.#verifyMerged(name, table);
       await this.#release(name, table);
     }
+  }
+
+  /** LevelDB has read the whole table without an error, so it is no damage if the table stays unreadable now. */
+  async #verifyMerged(name: string, table: Tracked): Promise<void> {
+    await this.#verify(name, table).catch((error: unknown) => {
+      table.failedRound ??= this.#round;
+      const failedMs = (this.#round - table.failedRound) * limits.scrubRoundMs;
+      if (!isFailedRead(error) || failedMs < limits.unreadableAfterMs) throw error;
+    });
   }
 
   async #release(name: string, table: Tracked): Promise<void> {

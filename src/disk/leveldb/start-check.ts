@@ -89,7 +89,7 @@ function manifestOf(file: string, edits: Buffer): Manifest {
 
 async function currentManifest(folder: string, manifests: readonly string[]): Promise<string> {
   const file = join(folder, 'CURRENT');
-  const text = await readFile(file, 'utf8');
+  const text = await readable(file, readFile(file, 'utf8'));
   const named = text.replace(/\n$/, '');
   if (!text.endsWith('\n') || !manifests.includes(named)) {
     throw damaged(file, 0, `it names ${JSON.stringify(named)}, which is not one of the manifests here`);
@@ -149,7 +149,7 @@ async function checkTables(
   for (const name of tables) await verifyTable(join(folder, name), live.get(numberOf(name)) as number);
   const opened = left.map(async (name) => {
     const [file, size] = [join(folder, name), live.get(numberOf(name)) as number];
-    const handle = await open(file, 'r');
+    const handle = await readable(file, open(file, 'r'));
     unverified?.tables.push({ name, size, handle });
     await checkLength(handle, file, size);
   });

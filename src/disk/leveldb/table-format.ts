@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { crc32c } from '@node-rs/crc32';
 import { uncompressSync } from 'snappy';
 import { CorruptionError, DAMAGE_REMEDY } from '../../errors.js';
+import { noteReadError } from '../os/unreadable-files.js';
 import { masked } from './log-format.js';
 import { varint } from './manifest.js';
 
@@ -40,19 +41,13 @@ export function damaged(file: string, offset: number, what: string): CorruptionE
   return new CorruptionError(file, offset, what, DAMAGE_REMEDY);
 }
 
-/** Settles as `read` does, but reports an I/O error (EIO) as corruption. */
-export async function readable<T>(file: string, read: Promise<T>): Promise<T> {
-  try {
-    return await read;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EIO') throw error;
-    throw damaged(file, -1, 'part of the table is unreadable');
-  }
-}
+/** Settles as `read` does, and notes its error. */
+export const readable = <T>(file: string, read: Promise<T>): Promise<T> =>
+  read.catch((error: unknown) => Promise.reject(noteReadError(file, error)));
 
 /** `size`: the length that the manifest records. Rejects with CorruptionError, or with the error of opening the file. */
 export async function verifyTable(file: string, size: number): Promise<void> {
-  const handle = await open(file, 'r');
+  const handle = await readable(file, open(file, 'r'));
   await verifyOpenTable(handle, file, size).finally(() => handle.close());
 }
 

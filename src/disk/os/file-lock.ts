@@ -6,7 +6,7 @@
 import { readdir, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
-import { explainIo, inUse, isLockHeld } from '../../runtime/io-errors.js';
+import { failedRead, inUse, isLockHeld, systemCodeOf } from '../../runtime/io-errors.js';
 import type { DiskLock } from '../../runtime/ports.js';
 
 const LOCK_FILE = 'LOCK';
@@ -29,7 +29,8 @@ export async function lockFolder(path: string): Promise<DiskLock> {
     return { release: () => (released ??= db.close().finally(() => held.delete(key))) };
   } catch (error) {
     held.delete(key);
-    throw isLockHeld(path, error) ? inUse(dirname(path)) : explainIo(dirname(path), (error as Error).cause ?? error);
+    const { message } = ((error as Error).cause ?? error) as Error;
+    throw isLockHeld(path, error) ? inUse(dirname(path)) : failedRead(dirname(path), systemCodeOf(error), message);
   }
 }
 

@@ -11,7 +11,7 @@ import { syncFolder } from './sync.js';
 
 /** The files of a LevelDB and of a log. */
 const DATA_FILE =
-  /^(?:CURRENT|UNVERIFIED|LOCK|LOG|LOG\.old|MANIFEST-\d+|\d+\.(?:log|ldb|sst|dbtmp|damaged|segment|segment\.new))$/;
+  /^(?:CURRENT|UNVERIFIED|LOCK|LOG|LOG\.old|MANIFEST-\d+|replay-\d+-\d+|\d+\.(?:log|ldb|sst|dbtmp|damaged|segment|segment\.new))$/;
 
 /** Holds the space that a member sets aside, which is not data (volume-reserve.ts). */
 export const RESERVE_FOLDER = 'reserve';

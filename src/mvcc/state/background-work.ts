@@ -54,13 +54,30 @@ export class BackgroundWork {
     const done = this.#queue.run(async () => {
       const work = this.#maintenance();
       try {
-        return work.isCancelled() ? undefined : await task(work);
+        return await this.#untilRead(what, task, work);
       } finally {
         this.#tasks--;
       }
     });
     done.catch((error) => this.#logger?.error({ error: String(error) }, `${what} failed`));
     return done;
+  }
+
+  /** Each task can start again, as it does after a crash. */
+  async #untilRead<T>(
+    what: string,
+    task: (work: Maintenance) => Promise<T>,
+    work: Maintenance,
+  ): Promise<T | undefined> {
+    for (let isFirst = true; !work.isCancelled(); isFirst = false) {
+      try {
+        return await task(work);
+      } catch (error) {
+        if (!(await this.#writes.mayRetry(error))) throw error;
+        if (isFirst) this.#logger?.warn({ error: String(error) }, `${what} failed; retrying`);
+      }
+    }
+    return undefined;
   }
 
   /** For tasks that change the history in use. After a failed assertion it cannot be trusted, so the node stops. */

@@ -27,14 +27,28 @@ export class KeyWork {
     return this.#indexBuild;
   }
 
-  buildIndex(): void {
+  buildIndex(isRetry = false): void {
     const { versions, counters } = this.#host.memory;
     const logged = (error: unknown): void =>
       this.#host.logger?.error(
         { error: String(error) },
         'could not build the in-memory key index; ranges and counts will be slower',
       );
-    this.#indexBuild = versions.learnKeys(counters).then((problem) => problem && logged(problem), logged);
+    const failed = (error: unknown): void => {
+      if (!isRetry) logged(error);
+      void this.#buildAgain(build, error);
+    };
+    const build: Promise<unknown> = versions.learnKeys(counters).then((problem) => problem && logged(problem), failed);
+    this.#indexBuild = build;
+  }
+
+  /** Sweeps do not wait for this, and a build must not begin during one. */
+  async #buildAgain(failed: Promise<unknown>, error: unknown): Promise<void> {
+    const { memory, writes } = this.#host;
+    if (failed === this.#indexBuild) memory.versions.dropKeyIndex();
+    while ((await writes.mayRetry(error)) && failed === this.#indexBuild) {
+      if (!writes.isStopped && memory.deletions.isEmpty) return this.buildIndex(true);
+    }
   }
 
   /** Sweeps run one after another, in revision order. */

@@ -2,9 +2,11 @@
 // taken when it holds everything that is visible. Long reads use such a view and its counters, so later writes,
 // compactions and snapshots do not affect them.
 
+import { isFailedRead } from '../../errors/failed-reads.js';
 import { errors, invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { Timer, Timers } from '../../runtime/ports.js';
+import { sleep } from '../../runtime/sleep.js';
 import type { History } from '../history/history-types.js';
 import type { Memory } from './memory.js';
 import type { PendingDeletions } from './pending-deletions.js';
@@ -67,6 +69,13 @@ export class WriteBehind {
   readonly pause = (): Promise<void> =>
     new Promise((resolve) => (this.#timers === undefined ? resolve() : this.#timers.defer(resolve)));
 
+  /** Resolves to whether background work should be repeated after this error, and then only after a pause. */
+  async mayRetry(error: unknown): Promise<boolean> {
+    if (!isFailedRead(error) || this.#timers === undefined || this.isStopped) return false;
+    await sleep(this.#timers, limits.readRetryMs);
+    return true;
+  }
+
   /** Like `pause`, for a sweep, for which commands may be waiting. It also flushes once enough has accumulated. */
   async pace(): Promise<void> {
     // Not a loop: under load, commands make the next flush due before this one has ended.
@@ -115,9 +124,15 @@ export class WriteBehind {
   }
 
   failed(error: unknown): void {
-    this.#failure ??= error;
+    this.#setFailure(error);
     this.#applying = false;
     this.#wakeReaders();
+  }
+
+  #setFailure(error: unknown): void {
+    this.#failure ??= error;
+    // The store reports damage and failed writes itself. It cannot know that this read was needed.
+    if (isFailedRead(error)) this.#memory.disk.failed(error as Error);
   }
 
   #flushLater(timers: Timers, areFew: boolean): void {
@@ -156,7 +171,7 @@ export class WriteBehind {
     this.#last = { moment, waiting };
     this.#waiting = [];
     const failed = (error: unknown): never => {
-      this.#failure ??= error;
+      this.#setFailure(error);
       throw error;
     };
     this.#writing = this.#write()

@@ -4,6 +4,7 @@
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { EMPTY } from '../../../../proto/wire.js';
 import { fromName, toName } from '../../../bytes.js';
+import { isFailedRead } from '../../../errors/failed-reads.js';
 import { limits } from '../../../limits.js';
 import type { StateBatch, StateGeneration, StateSnapshot } from '../../../storage/storage-types.js';
 import type { DeferredDeletion } from '../../format/deferred-deletions.js';
@@ -130,7 +131,12 @@ export class SegmentHistory implements History {
   later(stored: Current, replacedAt: Position): () => KeyValue | undefined {
     let kv: KeyValue | undefined;
     return () => {
-      if (!this.list.isClosed && isBefore(this.list.progress.replaced, replacedAt)) kv ??= this.withValue(stored).kv;
+      try {
+        if (!this.list.isClosed && isBefore(this.list.progress.replaced, replacedAt)) kv ??= this.withValue(stored).kv;
+      } catch (error) {
+        // The caller is halfway through the events of a revision, so its watches must not continue.
+        throw isFailedRead(error) ? this.list.disk.failed(error as Error) : error;
+      }
       return kv;
     };
   }
