@@ -7,6 +7,11 @@ import type { Profile } from '../model/profile.js';
 
 export interface Focus {
   readonly name: string;
+  readonly nodes?: readonly number[];
+  /** Whether all members report a high utilization. */
+  readonly isBusy?: boolean;
+  /** Whether the memory accounts of callers are often full. */
+  readonly fillsAccounts?: boolean;
   readonly partitions?: readonly number[];
   readonly replicationFactor?: number;
   readonly grows?: boolean;
@@ -99,6 +104,29 @@ export const FOCUSES: readonly Focus[] = [
     weights: { list: 20, putMany: 3, deleteMany: 3, compact: 3 },
     chances: { wide: 0.4, rangeInTxn: 0.5, prevKv: 0.5 },
     profile: MANY_WATCHES,
+  },
+  {
+    name: 'gets at the followers of busy leaders',
+    nodes: [5, 5, 6],
+    partitions: [2, 2, 3],
+    replicationFactor: 3,
+    grows: false,
+    isBusy: true,
+    limits: ['batchedReadsMax', 'unbatchedGetsMs'],
+    faults: ['moveLeader', 'moveReplica', 'slowDisk', 'delay'],
+    weights: { get: 250, put: 60, txn: 5 },
+    chances: { past: 0.01, filter: 0.01, recentKey: 0.5 },
+    profile: { folders: 4, keys: 20, callers: 150 },
+  },
+  {
+    name: 'waits for memory',
+    partitions: [1, 2, 3],
+    fillsAccounts: true,
+    limits: ['smallCallBytes', 'largeMessageBytes', 'memoryTickBytes'],
+    faults: ['moveSlots', 'moveReplica', 'moveReplica', 'moveLeader'],
+    weights: { get: 40, list: 20, readTxn: 10, put: 30, txn: 8 },
+    chances: { wide: 0.3, rangeInTxn: 0.4, prevKv: 0.5 },
+    profile: { keys: 40, valueBytesMax: 4_000, callers: 60 },
   },
   {
     name: 'key moves that fall behind',

@@ -56,8 +56,8 @@ export async function runSeed(
   const memory = new MemoryAccounts();
   const audit = dice.chance(0.3) ? new AuditLogs() : undefined;
   const prepare = (cluster: SimCluster): void => {
-    // A call through the gateway is charged twice, and could wait for its own memory.
-    if (dice.chance(0.2) && config.memoryBudgetBytes === undefined) useGateway(cluster, dice);
+    if (focus?.isBusy) for (const { workload } of cluster.nodes.values()) workload.busy = 0.9;
+    if (dice.chance(0.2)) useGateway(cluster, dice);
     audit?.prepare(cluster);
     memory.prepare(cluster);
   };

@@ -69,7 +69,7 @@ export interface Scenario {
 
 export function drawScenario(seed: number, dice: Dice): Scenario {
   const focus = dice.chance(0.5) ? dice.pick(FOCUSES) : undefined;
-  const nodes = dice.pick(focus ? [3, 3, 3, 4] : [1, 1, 2, 3, 3, 3, 4, 5]);
+  const nodes = dice.pick(focus ? (focus.nodes ?? [3, 3, 3, 4]) : [1, 1, 2, 3, 3, 3, 4, 5]);
   const partitions = dice.pick(focus?.partitions ?? [1, 2, 2, 3, 4, 1 + dice.below(8)]);
   const replicationFactor = focus?.replicationFactor ?? dice.pick([1, 1, 3, 3, 3]);
   const grows = focus?.grows ?? (partitions > 1 && dice.chance(0.3));
