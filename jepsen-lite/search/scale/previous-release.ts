@@ -1,6 +1,6 @@
-// Release 0.2.0: what its members understand, and its own code on the simulator's ports.
+// The previous two releases: what their members understand, and their own code on the simulator's ports.
 
-import { resolve } from 'node:path';
+import { delimiter, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { ConfigError, RemovedError } from '../../../src/errors.js';
 import { limits } from '../../../src/limits.js';
@@ -8,24 +8,42 @@ import type { SimCluster } from '../../sim/cluster.js';
 import type { simListener } from '../../sim/listener.js';
 import type { Profile } from '../model/profile.js';
 
-export const PREVIOUS_VERSION = 7;
+export interface PreviousRelease {
+  readonly name: string;
+  readonly clusterVersion: number;
+  /** The values of its `PeerMethod` and `CommandKind`. */
+  readonly methods: ReadonlySet<number>;
+  readonly commands: ReadonlySet<number>;
+  /** Omits the requests that its code gets wrong by itself; the changelog of the next release lists the fixes. */
+  withoutKnownBugs(profile: Profile): Profile;
+  /** Undefined without a build of the release. */
+  readonly startNode?: SimCluster['startNode'];
+}
 
 const span = (first: number, last: number): number[] => Array.from({ length: last - first + 1 }, (_, i) => first + i);
 
-export const PREVIOUS_METHODS: ReadonlySet<number> = new Set(
-  [span(1, 12), span(20, 26), span(30, 33), span(40, 45), span(60, 72), 75, span(85, 88), span(91, 97), 107].flat(),
-);
-export const PREVIOUS_COMMANDS: ReadonlySet<number> = new Set(
-  [span(1, 15), span(20, 36), span(40, 44), span(50, 53), span(55, 57)].flat(),
-);
+const OLDER: PreviousRelease = {
+  name: '0.2.0',
+  clusterVersion: 7,
+  methods: new Set(
+    [span(1, 12), span(20, 26), span(30, 33), span(40, 45), span(60, 72), 75, span(85, 88), span(91, 97), 107].flat(),
+  ),
+  commands: new Set([span(1, 15), span(20, 36), span(40, 44), span(50, 53), span(55, 57)].flat()),
+  withoutKnownBugs: (profile) => ({
+    ...profile,
+    omitsProgressRequests: true,
+    omitsNegativeStarts: true,
+    chances: { ...profile.chances, filter: 0, past: 0 },
+  }),
+};
 
-/** Omits the requests that 0.2.0 gets wrong by itself; the changelog of 0.3.0 lists the fixes. */
-export const withoutKnownBugs = (profile: Profile): Profile => ({
-  ...profile,
-  omitsProgressRequests: true,
-  omitsNegativeStarts: true,
-  chances: { ...profile.chances, filter: 0, past: 0 },
-});
+const NEWER: PreviousRelease = {
+  name: '0.3.0',
+  clusterVersion: 8,
+  methods: new Set([...OLDER.methods, 46, 73, 74, 78, 108]),
+  commands: new Set([...OLDER.commands, 45, 46]),
+  withoutKnownBugs: (profile) => profile,
+};
 
 /** The simulator tells by an error's class why a member has stopped, and each release has its own classes. */
 function adopt<T extends Error | undefined>(error: T): T {
@@ -33,18 +51,23 @@ function adopt<T extends Error | undefined>(error: T): T {
   return own === undefined ? error : Object.setPrototypeOf(error, own.prototype);
 }
 
-/** Loads the built checkout that HEXKEEP_PREVIOUS_RELEASE names. Resolves to undefined if that is not set. */
-export async function loadPreviousRelease(): Promise<SimCluster['startNode'] | undefined> {
-  const folder = process.env['HEXKEEP_PREVIOUS_RELEASE'];
-  if (!folder) return undefined;
+/**
+ * The release from which a seed upgrades. Seeds alternate between the built checkouts that HEXKEEP_PREVIOUS_RELEASE lists
+ * in the syntax of PATH.
+ */
+export async function loadPreviousRelease(seed: number): Promise<PreviousRelease> {
+  const folders = (process.env['HEXKEEP_PREVIOUS_RELEASE'] ?? '').split(delimiter);
+  const folder = folders[seed % folders.length];
+  if (!folder) return OLDER;
   const load = <T>(file: string): Promise<T> => import(pathToFileURL(resolve(folder, 'dist', file)).href);
-  const { NEWEST_CLUSTER_VERSION: version } = await load<{ NEWEST_CLUSTER_VERSION: number }>('src/features.js');
-  if (version !== PREVIOUS_VERSION)
-    throw new Error(`HEXKEEP_PREVIOUS_RELEASE: ${folder} has cluster version ${version}, not ${PREVIOUS_VERSION}`);
+  const { VERSION: version } = await load<{ VERSION: string }>('src/version.js');
+  const release = [OLDER, NEWER].find(({ name }) => name === version);
+  if (release === undefined)
+    throw new Error(`HEXKEEP_PREVIOUS_RELEASE: ${folder} has release ${version}, not ${OLDER.name} or ${NEWER.name}`);
   const server = await load<{ startNode: SimCluster['startNode'] }>('src/node/node.js');
   const simulator = await load<{ simListener: typeof simListener }>('jepsen-lite/sim/listener.js');
   const previous = await load<{ limits: object }>('src/limits.js');
-  return async (config, runtime, deps) => {
+  const startNode: SimCluster['startNode'] = async (config, runtime, deps) => {
     Object.assign(previous.limits, { partitionsGrownMax: limits.partitionsGrownMax });
     const node = await server
       .startNode(config, runtime, { ...deps, createFront: simulator.simListener(runtime) })
@@ -52,4 +75,5 @@ export async function loadPreviousRelease(): Promise<SimCluster['startNode'] | u
     void node.stopped.then(adopt);
     return node;
   };
+  return { ...release, startNode };
 }

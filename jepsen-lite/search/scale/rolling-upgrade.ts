@@ -9,7 +9,7 @@ import type { Activity, Scene } from '../cluster/scene.js';
 import type { Dice } from '../model/profile.js';
 import { report } from './invariants.js';
 import { observeCalls } from './peer-calls.js';
-import { PREVIOUS_COMMANDS, PREVIOUS_METHODS, PREVIOUS_VERSION } from './previous-release.js';
+import type { PreviousRelease } from './previous-release.js';
 
 /** A member that has not stopped this long after SIGTERM is killed. */
 const STOP_MS = 150;
@@ -18,17 +18,20 @@ const HELLO_TAG = 0x0a;
 
 export class RollingUpgrade {
   readonly #cluster: SimCluster;
+  readonly #release: PreviousRelease;
   /** The members that run the previous release. */
   readonly #previous: Set<string>;
   #isVersionRaised = false;
 
-  constructor(cluster: SimCluster, dice: Dice, startPrevious: SimCluster['startNode'] | undefined) {
+  constructor(cluster: SimCluster, dice: Dice, release: PreviousRelease) {
+    this.#release = release;
+    cluster.reconfigure({ firstClusterVersion: release.clusterVersion });
     this.#cluster = cluster;
     const share = dice.pick([0.3, 0.6, 1]);
     this.#previous = new Set(cluster.names.filter(() => dice.chance(share)));
     const { startNode } = cluster;
     cluster.startNode = async (config, runtime, deps) => {
-      const start = (this.#previous.has(config.name) && startPrevious) || startNode;
+      const start = (this.#previous.has(config.name) && release.startNode) || startNode;
       const node = await start(config, runtime, deps);
       this.#checkEntries(config.name, node);
       return node;
@@ -38,7 +41,7 @@ export class RollingUpgrade {
       cluster,
       (to) => this.#previous.has(to),
       ({ to, method, name }) => {
-        if (!PREVIOUS_METHODS.has(method)) report(cluster, `${to} runs the previous release, but received ${name}`);
+        if (!release.methods.has(method)) report(cluster, `${to} runs the previous release, but received ${name}`);
       },
     );
   }
@@ -47,8 +50,8 @@ export class RollingUpgrade {
   #checkEntries(name: string, { services: { router } }: Node): void {
     for (const { id, store } of [router.system, ...router.groups]) {
       store.onApplied(({ kind }) => {
-        this.#isVersionRaised ||= router.system.store.clusterVersion > PREVIOUS_VERSION;
-        if (!this.#isVersionRaised && !PREVIOUS_COMMANDS.has(kind))
+        this.#isVersionRaised ||= router.system.store.clusterVersion > this.#release.clusterVersion;
+        if (!this.#isVersionRaised && !this.#release.commands.has(kind))
           report(this.#cluster, `${name} applied command ${kind} in group ${id} before the upgrade was finished`);
       });
     }
@@ -61,7 +64,10 @@ export class RollingUpgrade {
       if (bytes[0] !== HELLO_TAG || !this.#previous.has(from) || !nodes.has(to)) return mangle?.(from, to, bytes);
       const whole = Frame.decode(bytes);
       return [
-        { frame: Frame.encode({ ...whole, hello: { ...whole.hello, logVersion: PREVIOUS_VERSION } }), lateMs: 0 },
+        {
+          frame: Frame.encode({ ...whole, hello: { ...whole.hello, logVersion: this.#release.clusterVersion } }),
+          lateMs: 0,
+        },
       ];
     };
   }
@@ -92,7 +98,7 @@ export class RollingUpgrade {
       scene.router(name).system.store.clusterVersion === NEWEST_CLUSTER_VERSION;
     return {
       run: async () => {
-        scene.trace?.(`the previous release runs on ${[...this.#previous]}`);
+        scene.trace?.(`release ${this.#release.name} runs on ${[...this.#previous]}`);
         // The nemesis has replaced the mangler.
         this.#announcePreviousVersion();
         await Promise.all(cluster.names.map(upgrade));

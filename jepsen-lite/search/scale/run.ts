@@ -10,7 +10,7 @@ import type { SeedResult } from '../types.js';
 import { aimedFaults } from './aimed-faults.js';
 import { automaticGrowth, resizes } from './growth.js';
 import { checkSystemLog, finalState } from './invariants.js';
-import { loadPreviousRelease, withoutKnownBugs } from './previous-release.js';
+import { loadPreviousRelease } from './previous-release.js';
 import { drawScaleProfile } from './profile.js';
 import { RollingUpgrade } from './rolling-upgrade.js';
 import { drawScenario } from './scenario.js';
@@ -20,14 +20,14 @@ export async function runSeed(seed: number, trace?: (line: string) => void): Pro
   const scenario = drawScenario(seed, dice);
   const { plan, aimedMs, resizesMs } = scenario;
   const { upgradeAtMs } = plan;
-  const startPrevious = upgradeAtMs === undefined ? undefined : await loadPreviousRelease();
+  const previous = upgradeAtMs === undefined ? undefined : await loadPreviousRelease(seed);
   const drawn = drawScaleProfile(dice, scenario.growsFor);
-  const profile = startPrevious === undefined ? drawn : withoutKnownBugs(drawn);
+  const profile = previous?.startNode === undefined ? drawn : previous.withoutKnownBugs(drawn);
   let upgrade: RollingUpgrade | undefined;
   const prepare = (cluster: SimCluster): void => {
     cluster.network.slowness = scenario.networkSlowness;
     checkSystemLog(cluster, upgradeAtMs !== undefined);
-    if (upgradeAtMs !== undefined) upgrade = new RollingUpgrade(cluster, dice, startPrevious);
+    if (previous !== undefined) upgrade = new RollingUpgrade(cluster, dice, previous);
   };
   const activities = (scene: Scene): Activity[] => [
     aimedFaults(scene, aimedMs),

@@ -7,7 +7,6 @@ import { type Fault, type FaultKind, PARTIAL_FAULTS } from '../../nemesis/types.
 import { drawLimits, type TightLimits } from '../../sim/tight-limits.js';
 import { EPOCH_MS, type Scenario, TOKEN_TTL_SECONDS } from '../cluster/scenario.js';
 import type { Dice } from '../model/profile.js';
-import { PREVIOUS_VERSION } from './previous-release.js';
 
 export const MEMBERS_MAX = 12;
 const REQUESTS = 250;
@@ -136,7 +135,6 @@ export function drawScenario(seed: number, dice: Dice): ScaleScenario {
       heartbeatMs: dice.pick([100, 200, 200]),
       authToken: { ttlSeconds: TOKEN_TTL_SECONDS },
       watchProgressIntervalMs: dice.scale(300, 5_000),
-      ...(upgrades && { firstClusterVersion: PREVIOUS_VERSION }),
       ...(growsFor === 'space' && { quotaBytes: dice.scale(60_000, 200_000) }),
     },
     aimedMs: times(dice.below(6)),
