@@ -7,7 +7,7 @@ import type { NodeConfig } from '../config.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import type { Jobs } from '../multiraft/jobs.js';
-import { WHOLE_CLUSTER } from '../mvcc/apply/corrupt-alarm.js';
+import { hasTieAlarm, tiedGroupOf, tieMarkOf } from '../mvcc/apply/corrupt-alarm.js';
 import type { Router } from '../placement/routing/router-types.js';
 import { AGAIN } from '../runtime/retry.js';
 import { sleep } from '../runtime/sleep.js';
@@ -36,6 +36,8 @@ interface Schedule {
   retryMs: number;
   /** Comparisons since the last conclusive one that found a mismatch without a majority. */
   undecided: number;
+  /** The voters and their connections when this member last led the group during a tie. */
+  witnesses: string;
 }
 
 const hasReplica = ({ isHere, store }: GroupHandle): boolean => isHere && store.appliedIndex > 0;
@@ -88,6 +90,7 @@ export class DivergenceChecker implements CheckCounters {
     for (const group of this.#groups) this.#scheduleOf(group).isOwed = this.#atStart !== false;
     if (this.#atStart === true) await this.#checkBeforeServing();
     jobs.onEveryMember('corruption-check', limits.hashCheckPollMs, async () => {
+      await this.#disarmObsolete();
       await this.#checkDue(false);
       // An inconclusive comparison is not a success.
       return this.#groups.some((group) => hasReplica(group) && this.#scheduleOf(group).isOwed) ? AGAIN : undefined;
@@ -115,6 +118,7 @@ export class DivergenceChecker implements CheckCounters {
       notBeforeMs: Number.NEGATIVE_INFINITY,
       retryMs: limits.hashCheckRetryMsMin,
       undecided: 0,
+      witnesses: '',
     };
     this.#schedules.set(group, schedule);
     return schedule;
@@ -137,7 +141,7 @@ export class DivergenceChecker implements CheckCounters {
     const deadlineMs = this.#nowMs + limits.requestTimeoutMs;
     const isOpen = (group: GroupHandle): boolean => {
       const { isOwed, undecided } = this.#scheduleOf(group);
-      return hasReplica(group) && isOwed && (undecided > 0 || this.#nowMs < deadlineMs);
+      return hasReplica(group) && isOwed && !this.#isTied(group) && (undecided > 0 || this.#nowMs < deadlineMs);
     };
     await this.#checkDue(true);
     while (!this.#isClosed && this.#groups.some(isOpen)) {
@@ -166,7 +170,33 @@ export class DivergenceChecker implements CheckCounters {
     }
     for (const group of this.#groups) {
       const schedule = this.#scheduleOf(group);
+      if (group.leadership.isLeader && this.#isTied(group)) this.#followTie(group, schedule);
       if (!this.#isClosed && this.#isDue(group, schedule)) await this.#check(group, schedule, isUrgent);
+    }
+  }
+
+  #isTied({ id }: GroupHandle): boolean {
+    return hasTieAlarm(this.#router.system.store.alarms, id);
+  }
+
+  /** The leader compares a tied group with growing pauses, and at once when a voter arrives or leaves. */
+  #followTie({ store }: GroupHandle, schedule: Schedule): void {
+    const witnesses = store.confState.voters.map((id) => `${id} ${this.#host.peer(id)?.upSinceMs}`).join();
+    schedule.isOwed = true;
+    if (witnesses === schedule.witnesses) return;
+    schedule.witnesses = witnesses;
+    schedule.notBeforeMs = Number.NEGATIVE_INFINITY;
+    schedule.retryMs = limits.hashCheckRetryMsMin;
+  }
+
+  /** Disarms the alarms of removed members and of partitions that are no longer in use, which would block key moves. */
+  async #disarmObsolete(): Promise<void> {
+    const { leadership, store } = this.#router.system;
+    if (!leadership.ready) return;
+    for (const { memberID } of store.alarms) {
+      const tied = tiedGroupOf(memberID);
+      const isUnused = tied !== undefined && !this.#groups.some(({ id }) => id === tied);
+      if (isUnused || store.memberTable.removed.has(memberID)) await this.#comparison.disarm(memberID);
     }
   }
 
@@ -191,22 +221,25 @@ export class DivergenceChecker implements CheckCounters {
     schedule.comparedMs = this.#nowMs;
     schedule.isOwed = !isSettled;
     if (isSettled) schedule.undecided = 0;
-    if (isSettled || verdict.kind !== 'inconclusive') schedule.retryMs = limits.hashCheckRetryMsMin;
-    if (isSettled) return;
+    const isTied = this.#isTied(group);
+    if (!isTied && verdict.kind !== 'inconclusive') schedule.retryMs = limits.hashCheckRetryMsMin;
+    if (isSettled && !isTied) return;
     schedule.notBeforeMs = this.#nowMs + schedule.retryMs * 2 ** schedule.undecided;
     schedule.retryMs = Math.min(2 * schedule.retryMs, limits.hashCheckRetryMsMax);
   }
 
   /** Resolves to false if the comparison has to be repeated. */
   async #handleVerdict(group: GroupHandle, verdict: Verdict, schedule: Schedule): Promise<boolean> {
+    const tie = tieMarkOf(group.id);
     if (verdict.kind === 'minority') {
       const raised = await Promise.all(verdict.members.map((member) => this.#comparison.raiseAlarm(group, member)));
-      return raised.every(Boolean);
+      return raised.every(Boolean) && this.#comparison.disarm(tie);
     }
-    if (verdict.kind !== 'noMajority') return verdict.kind === 'match';
-    // Retry before raising the alarm that stops all writes: a voter that is only restarting may still break the tie.
+    if (verdict.kind !== 'noMajority') return verdict.kind === 'match' && this.#comparison.disarm(tie);
+    if (this.#isTied(group)) return true;
+    // Retry before raising the alarm that stops writes: a voter that is only restarting may still break the tie.
     schedule.undecided = Math.min(schedule.undecided + 1, limits.hashCheckUndecidedMax);
     if (!verdict.isFinal && schedule.undecided < limits.hashCheckUndecidedMax) return false;
-    return this.#comparison.raiseAlarm(group, WHOLE_CLUSTER);
+    return this.#comparison.raiseAlarm(group, tie);
   }
 }

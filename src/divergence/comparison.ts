@@ -7,7 +7,7 @@ import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import type { MultiRaft } from '../multiraft/host.js';
 import type { Peer } from '../multiraft/transport/peer.js';
-import { hasCorruptAlarm, WHOLE_CLUSTER } from '../mvcc/apply/corrupt-alarm.js';
+import { hasCorruptAlarm, tieMarkOf } from '../mvcc/apply/corrupt-alarm.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { isJoint, membersOf } from '../raft/conf-change.js';
 import type { NodeId } from '../raft/raft-types.js';
@@ -42,21 +42,33 @@ export class Comparison {
     return members.length === 0 ? INCONCLUSIVE : { kind: 'minority', members };
   }
 
-  /**
-   * Resolves to whether the alarm is active. `member` is WHOLE_CLUSTER if no majority identifies the corrupt member.
-   */
+  /** Resolves to whether the alarm is active. `member` is the group's tie mark if no majority identifies a member. */
   async raiseAlarm(group: GroupHandle, member: NodeId): Promise<boolean> {
     if (hasCorruptAlarm(this.#system.store.alarms, member)) return true;
-    const { logger } = this.#host.runtime;
     const fields = { group: group.id, member: member.toString(16) };
     const subject =
-      member === WHOLE_CLUSTER ? 'the cluster, because no hash has a majority' : 'the member in the minority';
-    logger.error(fields, `replicas have diverged; raising the CORRUPT alarm for ${subject}`);
-    const request = AlarmRequest.encode({ action: AlarmAction.ACTIVATE, memberID: member, alarm: AlarmType.CORRUPT });
+      member === tieMarkOf(group.id) ? 'the group, because no hash has a majority' : 'the member in the minority';
+    this.#host.runtime.logger.error(fields, `replicas have diverged; raising the CORRUPT alarm for ${subject}`);
+    return this.#propose(AlarmAction.ACTIVATE, member);
+  }
+
+  /** Resolves to whether the alarm is inactive. */
+  async disarm(member: NodeId): Promise<boolean> {
+    if (!hasCorruptAlarm(this.#system.store.alarms, member)) return true;
+    this.#host.runtime.logger.info(
+      { member: member.toString(16) },
+      'the cause of a CORRUPT alarm has ended; disarming it',
+    );
+    return this.#propose(AlarmAction.DEACTIVATE, member);
+  }
+
+  async #propose(action: AlarmRequest['action'], memberID: NodeId): Promise<boolean> {
+    const request = AlarmRequest.encode({ action, memberID, alarm: AlarmType.CORRUPT });
     try {
       return (await this.#system.propose(CommandKind.alarm, request)).error === undefined;
     } catch (error) {
-      logger.warn({ ...fields, error: String(error) }, 'raising the CORRUPT alarm failed; retrying');
+      const fields = { member: memberID.toString(16), error: String(error) };
+      this.#host.runtime.logger.warn(fields, 'changing the CORRUPT alarm failed; retrying');
       return false;
     }
   }
@@ -69,7 +81,7 @@ export class Comparison {
     // Skip members that are known to be corrupt: they would turn every comparison into a mismatch.
     const isSound = (id: NodeId): boolean => !hasCorruptAlarm(this.#system.store.alarms, id);
     if (!isSound(self)) return INCONCLUSIVE;
-    if (replicas.size === 1) return { kind: 'match' };
+    if ([...replicas].filter(isSound).length === 1) return { kind: 'match' };
     const peers = [...replicas]
       .filter(isSound)
       .flatMap((id) => this.#host.peer(id) ?? [])

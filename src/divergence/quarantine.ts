@@ -6,7 +6,7 @@
 
 import type { MultiRaft } from '../multiraft/host.js';
 import type { Group } from '../multiraft/replica/group.js';
-import { hasCorruptAlarm } from '../mvcc/apply/corrupt-alarm.js';
+import { hasCorruptAlarm, hasTieAlarm } from '../mvcc/apply/corrupt-alarm.js';
 
 /**
  * Watches the alarms of `system` for the life of the node. Calls `onQuarantined` each time this member gets the alarm.
@@ -19,6 +19,7 @@ export function followCorruptAlarm(host: MultiRaft, system: Group, onQuarantined
     group.abstain(isQuarantined && hasSoundVoter());
   };
   const update = (): void => {
+    for (const group of host.groups) group.isTied = hasTieAlarm(system.store.alarms, group.id);
     const was = isQuarantined;
     isQuarantined = hasCorruptAlarm(system.store.alarms, host.self);
     if (!was && !isQuarantined) return;

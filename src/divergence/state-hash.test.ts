@@ -41,6 +41,19 @@ async function smallStore(state = new MemoryState(), layout: Layout = 'segments'
 }
 
 describe('the state hash', () => {
+  it("is equal on healthy replicas at different indexes that lack a diverged requester's revision", async () => {
+    const store = await smallStore();
+    const request = { ...requestOf(store), revision: store.revision + 10 };
+    const hashAfterPut = async (): Promise<StateHashResponse> => {
+      const put = encodeCommand(CommandKind.put, 2n, 0, PutRequest.encode({ key: Buffer.from('d') }));
+      await store.apply([entryOf(store.appliedIndex + 1, put)]);
+      return hashReplica(store, request, atOnce);
+    };
+    const first = await hashAfterPut();
+    expect(first.keys).not.toHaveLength(0);
+    expect(await hashAfterPut()).toEqual(first);
+  });
+
   it.each([false, true])(
     'is equal or missing on a replica that keeps applying entries (sequenced: %s)',
     async (sequenced) => {

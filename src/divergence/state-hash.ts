@@ -22,6 +22,12 @@ export const HASH_FORMAT = 1;
 
 export const NO_HASHES: StateHashResponse = { keys: EMPTY, history: EMPTY, tables: EMPTY };
 
+/**
+ * The response of a replica that has passed the requested index without reaching the requested revision. Either it or
+ * the requester has diverged. Healthy replicas must agree in that case, whatever each has applied since.
+ */
+const LACKS_REVISION: StateHashResponse = { ...NO_HASHES, keys: Buffer.from('lacks the revision') };
+
 /** Runs one slice of the work, pausing in proportion to its cost. */
 export type Pace = <T>(slice: () => Promise<T>) => Promise<T>;
 
@@ -122,14 +128,16 @@ export async function hashReplica(
   at: StateHashRequest,
   pace: Pace,
 ): Promise<StateHashResponse> {
+  let lacksRevision = false;
   // Each slice opens its own view. A view held during a pause would keep deleted data, and data under a retired
   // encryption key, on disk.
   const inView = <T>(read: (view: StateView) => Promise<T>): Promise<T | typeof UNAVAILABLE> =>
     pace(async () => {
       const view = await store.frozen();
       try {
+        lacksRevision ||= view.appliedIndex > at.index && (await readCounters(view)).revision < at.revision;
         // The replica is behind, or was discarded since the last slice.
-        return view.appliedIndex < at.index ? UNAVAILABLE : await read(view);
+        return lacksRevision || view.appliedIndex < at.index ? UNAVAILABLE : await read(view);
       } finally {
         await view.close();
       }
@@ -151,5 +159,6 @@ export async function hashReplica(
   const tables = await inView((view) => hashTables(view, at));
   const history = await inSlices(at.compactRevision + 1, historySlice);
   const keys = await inSlices<Buffer>(Buffer.alloc(0), keysSlice);
+  if (lacksRevision) return LACKS_REVISION;
   return { keys, history, tables: tables === UNAVAILABLE ? EMPTY : tables };
 }

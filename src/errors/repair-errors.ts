@@ -11,6 +11,11 @@ export class DivergedError extends Error {
   }
 }
 
+/** No peer has supplied a group in time. */
+export class NoSourceError extends Error {
+  override readonly name = 'NoSourceError';
+}
+
 export const repairObstacles = {
   noPeer: 'the cluster has no other member',
   forcing: 'the member was started with --force-new-cluster',
@@ -20,7 +25,7 @@ export const repairObstacles = {
     `no reachable member of release 0.3.0 or later has a healthy and recent replica of group ${group}; start the other members if they are down`,
   noSpace: 'the disk has no space for a second copy of the state; free some or enlarge it',
   tooMany: (count: number, file: string): string =>
-    `the member has begun ${count} repairs within a day, so its disk or memory is probably failing, or its disk is too small (to allow more, delete ${file})`,
+    `the member has begun ${count} repairs within a day, so its disk or memory is probably failing (to allow more, delete ${file})`,
 } as const;
 
 /** Replaces DAMAGE_REMEDY. The obstacle comes first, because removing it loses nothing. */

@@ -16,7 +16,7 @@ import { errors, invariant, type RpcError } from '../errors.js';
 import { features, isEnabled } from '../features.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
-import { corruptionStopsWrites, fenceForWrite } from '../mvcc/apply/corrupt-alarm.js';
+import { corruptionStopsWrites, fenceForWrite, hasTieAlarm } from '../mvcc/apply/corrupt-alarm.js';
 import {
   checkDelete,
   checkPut,
@@ -260,7 +260,9 @@ export class Writes {
     timeoutMs: number,
     rank = 0,
   ): Promise<Written> {
-    const { transactions } = this.#services;
+    const { transactions, router } = this.#services;
+    if (groups.some((group) => hasTieAlarm(router.system.store.alarms, group.id)))
+      return Promise.reject(errors.corrupt());
     invariant(transactions !== undefined, 'a cross-partition write has no transaction coordinator');
     const id = writeIdOf(context, this.#isolatesUsers);
     return transactions

@@ -7,7 +7,7 @@ import { errors } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
-import { corruptionStopsWrites, hasCorruptAlarm } from '../mvcc/apply/corrupt-alarm.js';
+import { corruptionStopsWrites, hasCorruptAlarm, hasTieAlarm } from '../mvcc/apply/corrupt-alarm.js';
 import { StandbyPhase } from '../mvcc/tables/standby-table.js';
 import { dependsOnOtherRegion } from '../placement/regions/region-dependence.js';
 import { NO_NODE } from '../raft/raft-types.js';
@@ -87,7 +87,9 @@ export class Health {
    * Whether a CORRUPT alarm affects this member's clients: the member is quarantined, or the alarm stops all writes.
    */
   get isCorrupt(): boolean {
-    return this.isQuarantined || corruptionStopsWrites(this.#services.router.system.store);
+    const { system, inUse } = this.#services.router;
+    const { store } = system;
+    return this.isQuarantined || corruptionStopsWrites(store) || inUse.every(({ id }) => hasTieAlarm(store.alarms, id));
   }
 
   /** Notifies the listeners that `isQuarantined` has become true. */

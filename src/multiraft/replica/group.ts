@@ -5,6 +5,7 @@ import type { PeerCall } from '../../../proto/gen/peer.js';
 import type { RoutingTable } from '../../../proto/gen/routing.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
+import { isBulkKind } from '../../mvcc/format/command-table.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import type { ApplyResult } from '../../mvcc/state-machine-types.js';
 import { message } from '../../raft/message.js';
@@ -69,6 +70,11 @@ export class Group implements GroupHandle {
   #openWork: OpenWork | undefined;
   #leadership: Leadership = { term: 0, leader: NO_NODE, isLeader: false, ready: false };
   #closed = false;
+  /**
+   * True while the replicas differ without a majority. They could evaluate a client's write differently, and the receiver
+   * of a snapshot would break the tie with a mere copy, so there are neither.
+   */
+  isTied = false;
   leaderChanges = 0;
   readonly firstElection: FirstElection;
   callLeader: GroupHandle['callLeader'];
@@ -152,7 +158,7 @@ export class Group implements GroupHandle {
     this.#ready = new ReadyHandler(parts, host, {
       ...shared,
       timing: this.timing,
-      isAbstaining: () => this.#abstains.size > 0,
+      withholdsState: () => this.#abstains.size > 0 || this.isTied,
       updateLeadership: () => this.#updateLeadership(),
       scheduleIfDue: () => this.#scheduleIfDue(),
     });
@@ -177,6 +183,7 @@ export class Group implements GroupHandle {
   propose(...args: Parameters<GroupHandle['propose']>): Promise<ApplyResult> {
     const [kind, payload, timeoutMs = limits.requestTimeoutMs, onlyInTerm, entry] = args;
     if (this.#closed) return Promise.reject(errors.stopped());
+    if (this.isTied && isBulkKind(kind)) return Promise.reject(errors.corrupt());
     this.#host.schedule(this);
     const nowMs = this.#now();
     const wait = beginWait('proposal', this.id, nowMs);

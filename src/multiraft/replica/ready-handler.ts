@@ -23,7 +23,7 @@ type Host = Pick<GroupHost<GroupHandle>, 'self' | 'runtime' | 'peer' | 'seen' | 
 
 interface Replica extends ReplicaShared {
   readonly timing: ReplicaTiming;
-  readonly isAbstaining: () => boolean;
+  readonly withholdsState: () => boolean;
   readonly updateLeadership: () => void;
   readonly scheduleIfDue: () => void;
 }
@@ -124,7 +124,7 @@ export class ReadyHandler {
   }
 
   #sendSnapshot(to: NodeId, peer: Peer | undefined): void {
-    this.#snapshots.send(this.#replica.isAbstaining() ? undefined : peer, this.#raft.term).then(
+    this.#snapshots.send(this.#replica.withholdsState() ? undefined : peer, this.#raft.term).then(
       (ok) => {
         if (this.#replica.isClosed()) return;
         this.#raft.reportSnapshot(to, ok);

@@ -19,6 +19,21 @@ export const isSwitchoverMark = (member: NodeId): boolean => member >= FIRST_MAR
 export const hasCorruptAlarm = (alarms: readonly AlarmMember[], member: NodeId): boolean =>
   alarms.length > 0 && alarms.some(({ alarm, memberID }) => alarm === AlarmType.CORRUPT && memberID === member);
 
+const FIRST_TIE_MARK = FIRST_MARK - MARKS;
+
+/**
+ * The member ID of the CORRUPT alarm for a group whose replicas differ without a majority. It is not WHOLE_CLUSTER, so
+ * that the end of a tie disarms no alarm of an operator or a standby.
+ */
+export const tieMarkOf = (group: number): bigint => FIRST_TIE_MARK + BigInt(group);
+
+/** Inverse of `tieMarkOf`; undefined for any other member ID. */
+export const tiedGroupOf = (member: NodeId): number | undefined =>
+  member >= FIRST_TIE_MARK && member < FIRST_MARK ? Number(member - FIRST_TIE_MARK) : undefined;
+
+export const hasTieAlarm = (alarms: readonly AlarmMember[], group: number): boolean =>
+  alarms.length > 0 && hasCorruptAlarm(alarms, tieMarkOf(group));
+
 type Alarms = Versioned & { readonly alarms: readonly AlarmMember[] };
 
 export const isSwitchedOver = (state: Alarms): boolean =>

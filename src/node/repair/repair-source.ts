@@ -43,7 +43,7 @@ export class RepairSource {
     // The member may still have the log of a replica that has moved away. It discards that replica once it runs.
     const mayReceive = ({ id, store }: Group): boolean =>
       membersOf(store.confState).has(memberId) || mayHold(placement.regions.get(id), memberTable.regions.get(memberId));
-    return [...this.#host.groups].filter((group) => group.store.appliedIndex > 0 && mayReceive(group));
+    return [...this.#host.groups].filter((group) => group.store.appliedIndex > 0 && !group.isTied && mayReceive(group));
   }
 
   /** Sends the requested snapshot, and closes the stream. Never rejects. */

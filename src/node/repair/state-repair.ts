@@ -17,7 +17,7 @@ import {
 } from '../../data-directory/repair-record.js';
 import { isWithin } from '../../disk/os/folders.js';
 import { relocatedDisk } from '../../disk/relocated-disk.js';
-import { DivergedError, notRepaired, repairObstacles } from '../../errors/repair-errors.js';
+import { DivergedError, NoSourceError, notRepaired, repairObstacles } from '../../errors/repair-errors.js';
 import { CorruptionError, DAMAGE_REMEDY, messageOf, RemovedError, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { isFull } from '../../runtime/io-errors.js';
@@ -49,6 +49,8 @@ export class StateRepair {
   /** Its disk does not encrypt. */
   readonly runtime: Runtime;
   #failedMs = Number.NEGATIVE_INFINITY;
+  /** While a repair copies: the record without that repair. */
+  #uncounted: RepairRecord | undefined;
 
   constructor(config: NodeConfig, runtime: Runtime) {
     const { encryption } = config;
@@ -90,6 +92,7 @@ export class StateRepair {
     } catch (error) {
       // This frees the space of an incomplete copy. If it fails too, the next start repeats it.
       await settleRepair(directory, disk).catch(() => {});
+      if (isFull(error) || error instanceof NoSourceError) await this.#uncount().catch(() => {});
       if (error instanceof RemovedError) throw error;
       if (signal.aborted) return;
       this.#failedMs = clock.monotonicMs();
@@ -99,8 +102,15 @@ export class StateRepair {
       cause.message = cause.message.replace(DAMAGE_REMEDY, () => notRepaired(obstacle, this.#config.dataDir));
       throw cause;
     } finally {
+      this.#uncounted = undefined;
       await directory.release();
     }
+  }
+
+  /** A lack of space or of a source says nothing about the hardware, and must not prevent a repair once it has ended. */
+  async #uncount(): Promise<void> {
+    if (this.#uncounted !== undefined)
+      await writeRepairRecord(this.#config.dataDir, this.runtime.disk, this.#uncounted);
   }
 
   async #repair(directory: LockedDirectory, cause: string, signal: AbortSignal): Promise<void> {
@@ -138,6 +148,7 @@ export class StateRepair {
       }
       // Waiting for peers changes nothing, so it does not count towards the limit.
       for (const log of logs) await this.#withSource(client, log, signal, async () => {});
+      this.#uncounted = record;
       record = { ...record, beganMs: [...this.#recent(record), clock.wallMs()] };
       await writeRepairRecord(dataDir, physical, record);
       await physical.clear(evidence);
@@ -151,6 +162,7 @@ export class StateRepair {
     } finally {
       await logStore.close();
     }
+    this.#uncounted = undefined;
     const completion = { completed: record.completed + 1, completedMs: clock.wallMs(), cause };
     await writeRepairRecord(dataDir, physical, { ...record, ...completion, isEncrypted, step: 'moveOld' });
     await settleRepair(directory, physical);
@@ -191,7 +203,7 @@ export class StateRepair {
       }
       if (deadlineMs === undefined) logger.warn({ group }, 'waiting for a peer with a healthy replica');
       deadlineMs ??= clock.monotonicMs() + limits.repairWaitMs;
-      if (clock.monotonicMs() >= deadlineMs) throw new Error(repairObstacles.noSource(group));
+      if (clock.monotonicMs() >= deadlineMs) throw new NoSourceError(repairObstacles.noSource(group));
     }
   }
 }

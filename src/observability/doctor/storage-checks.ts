@@ -1,7 +1,7 @@
 // Checks of what runs out or grows old: the quota, disk space, history, backups and certificates.
 
 import { type MemberReport, Severity, type StoreReport } from '../../../proto/gen/diagnostics.js';
-import { isSwitchoverMark, WHOLE_CLUSTER } from '../../mvcc/apply/corrupt-alarm.js';
+import { isSwitchoverMark, tiedGroupOf, WHOLE_CLUSTER } from '../../mvcc/apply/corrupt-alarm.js';
 import {
   type Check,
   type Evidence,
@@ -146,9 +146,20 @@ export const alarms: Check = (evidence) => {
       return {
         severity: Severity.CRITICAL,
         summary: 'The CORRUPT alarm is active for the whole cluster: writes are refused.',
-        cause: 'A standby has fenced this cluster to take over from it, or replicas differ and none has a majority.',
+        cause:
+          'A standby has fenced this cluster to take over from it, an operator has raised the alarm, or a release before 0.4.0 has found that replicas differ.',
         action:
           'If a standby was promoted, point the clients at it. Otherwise replace any member whose data the logs report as different, then run "kvctl alarm disarm".',
+      };
+    }
+    const tied = active.flatMap(({ memberId }) => tiedGroupOf(memberId) ?? []);
+    if (tied.length > 0) {
+      return {
+        severity: Severity.CRITICAL,
+        summary: `The CORRUPT alarm is active for group ${tied.join(', ')}: writes to its keys are refused.`,
+        cause: 'Its replicas differ, and none has a majority.',
+        action:
+          'Start the members that are down. The alarm ends when a majority agrees. If it stays, follow the runbook.',
       };
     }
     return {

@@ -95,7 +95,6 @@ describe('a corrupt follower', () => {
     await cluster.wait(client.cluster.add(['http://n4:2380']));
     cluster.addNode('n4');
     await cluster.restart('n4');
-    await cluster.wait(client.maintenance.disarm({ memberID: badId, alarm: AlarmType.CORRUPT }));
     await cluster.world.advance(15_000);
     expect(cluster.alarmsAt(good)).toEqual([]);
     expect(String((await cluster.wait(cluster.via('n4').kv.get(KEY)))?.value)).toBe('good');
@@ -138,21 +137,6 @@ describe('a corrupt follower', () => {
     await cluster.restart(behind);
     await cluster.wait(cluster.via(behind).kv.put('later', 'x'));
     expect([cluster.leadsAnything(behind), cluster.leadsAnything(bad)]).toEqual([true, false]);
-    cluster.closeClients();
-  });
-});
-
-describe('without a majority of equal hashes', () => {
-  it.each([
-    ['two members', 2, 5_000],
-    ['three members, of which one is down', 3, 45_000],
-  ])('all writes stop with %s', async (_, size, withinMs) => {
-    const cluster = await Scenario.begin({ corruptCheckMs: 2_000 }, size);
-    if (size === 3) cluster.crash('n3');
-    await cluster.setOnDisk('n2', 'evil');
-    await cluster.untilAlarm('n1', withinMs);
-    expect(cluster.alarmsAt('n1')).toEqual([0n]);
-    await expect(cluster.wait(cluster.via('n1').kv.put('k', 'x'))).rejects.toThrow('etcdserver: corrupt cluster');
     cluster.closeClients();
   });
 });

@@ -117,6 +117,19 @@ describe('a member with a damaged state', () => {
     }
   });
 
+  it('repairs itself once there is space, however often it has lacked it', async () => {
+    const cluster = await Scenario.begin();
+    const { disk } = cluster.machine('n1');
+    cluster.damage('n1');
+    disk.onData = (path) => {
+      if (path.includes('/state/repair')) throw new DiskFullError('no space left');
+    };
+    for (let i = 0; i <= limits.repairsMax; i++)
+      expect(await cluster.failedStart('n1')).toContain('no space for a second');
+    disk.onData = undefined;
+    await cluster.expectRepaired('n1');
+  });
+
   it('takes a configuration and a term that its log lacks, and is then needed for a quorum', async () => {
     const cluster = await Scenario.begin({ partitions: 2 }, 4);
     const { id } = cluster.node('n4')?.services.router.system.status() ?? expect.fail('it does not run');
