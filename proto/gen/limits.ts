@@ -147,3 +147,46 @@ export const LimitChange: Codec<LimitChange, LimitChangeInit> = {
     return m;
   },
 };
+
+export interface AlarmOrigin {
+  automatic: boolean;
+}
+
+/** AlarmOrigin as input to the encoder: omitted fields have their zero value. */
+export interface AlarmOriginInit {
+  automatic?: boolean | undefined;
+}
+
+export const AlarmOrigin: Codec<AlarmOrigin, AlarmOriginInit> = {
+  name: 'hexkeep.limits.v1.AlarmOrigin',
+  fields: { automatic: 'bool' },
+  empty(): AlarmOrigin {
+    return { automatic: false };
+  },
+  encodeTo(m: AlarmOriginInit, w: Writer): Writer {
+    if (m.automatic === true) w.uint32(8008).bool(m.automatic);
+    return w;
+  },
+  encode(m: AlarmOriginInit): Uint8Array {
+    return encodeMessage(m, AlarmOrigin.encodeTo);
+  },
+  decode(bytes: Uint8Array): AlarmOrigin {
+    return AlarmOrigin.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): AlarmOrigin {
+    if (end > r.len) throw new RangeError('truncated hexkeep.limits.v1.AlarmOrigin');
+    const m = AlarmOrigin.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8008:
+          m.automatic = r.bool();
+          break;
+        default:
+          skipField(r, tag, [1001]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.limits.v1.AlarmOrigin');
+    return m;
+  },
+};

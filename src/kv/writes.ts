@@ -29,6 +29,7 @@ import {
   putsOf,
   spansOf,
 } from '../mvcc/eval/request-checks.js';
+import { withOrigin } from '../mvcc/format/alarm-origin.js';
 import { responseOfDeletion } from '../mvcc/format/long-responses.js';
 import { txnOfDeletion } from '../mvcc/read/deferred-reads.js';
 import { type ApplyResult, CommandKind, hasDeferredReads } from '../mvcc/state-machine-types.js';
@@ -303,7 +304,7 @@ export class Writes {
   }
 
   // ---- space quota: a member that would exceed it raises the NOSPACE alarm, and all members reject writes until it is
-  // disarmed ----
+  // disarmed (placement/space-alarm.ts) ----
 
   /**
    * Returns undefined if a write of `bytes` may proceed at once; otherwise a promise that resolves if it may, or
@@ -344,7 +345,7 @@ export class Writes {
     if (router.system.store.hasAlarm(AlarmType.NOSPACE)) return Promise.resolve();
     const request = { action: AlarmAction.ACTIVATE, memberID: memberId, alarm: AlarmType.NOSPACE };
     this.#raising ??= router.system
-      .propose(CommandKind.alarm, AlarmRequest.encode(request))
+      .propose(CommandKind.alarm, withOrigin(AlarmRequest.encode(request), true))
       .then(
         () => runtime.logger.warn({}, 'space quota exceeded: raised the NOSPACE alarm'),
         (error: unknown) =>

@@ -23,6 +23,7 @@ import { Placement } from '../placement/placement.js';
 import { PartitionRecovery } from '../placement/recovery/partition-recovery.js';
 import { failuresTolerated } from '../placement/replicas/failure-tolerance.js';
 import { createRouter, Rerouting } from '../placement/routing/router.js';
+import { SpaceAlarm } from '../placement/space-alarm.js';
 import { Growth } from '../placement/splits/growth.js';
 import { type Revisions, Sequencer } from '../sequencer/sequencer.js';
 import { Transactions } from '../txn/coordinator.js';
@@ -121,6 +122,7 @@ export function createServices(options: ServicesOptions): {
   register(new RuleChanges({ groups, system, runtime, jobs, mover, creator, disks: host.disks }));
   const splits = grows && config.autoSplit !== false && creator !== undefined && driver !== undefined;
   const growth = splits ? new Growth({ router, creator, driver, self, runtime, jobs, isConnected }) : undefined;
+  new SpaceAlarm(router, jobs, runtime.logger);
   let crossPartitionWrites = 0;
   const membership = new Membership({
     system,

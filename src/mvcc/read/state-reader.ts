@@ -143,6 +143,10 @@ export class MvccReads {
     return this.memory.registry.alarms;
   }
 
+  get automaticAlarms(): readonly AlarmMember[] {
+    return this.memory.registry.automaticAlarms;
+  }
+
   hasAlarm(type: AlarmType): boolean {
     return this.memory.registry.hasAlarm(type);
   }

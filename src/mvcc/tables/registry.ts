@@ -21,6 +21,7 @@ import { NO_CONF } from '../../raft/conf-change.js';
 import type { ConfState, NodeId } from '../../raft/raft-types.js';
 import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import { callerIn, checkAdministrator } from '../apply/authorization.js';
+import { isAutomatic, withOrigin } from '../format/alarm-origin.js';
 import { getConf, metaKey, pack, putConf, unpack } from '../format/state-records.js';
 import { type Command, CommandKind } from '../state-machine-types.js';
 import { AbandonedRevisions } from './abandoned-revisions.js';
@@ -148,6 +149,8 @@ export class Registry {
   readonly abandoned = new AbandonedRevisions();
   readonly routing: RoutingRecord;
   alarms: AlarmMember[] = [];
+  /** Those of `alarms` that only members have raised. */
+  automaticAlarms: AlarmMember[] = [];
   #conf: ConfState = NO_CONF;
   #confChanged = false;
 
@@ -164,7 +167,9 @@ export class Registry {
     this.times.load(state);
     this.abandoned.load(state);
     this.standby.load(state);
-    this.alarms = unpack(state.getSync(ALARMS)).map(AlarmMember.decode);
+    const alarms = unpack(state.getSync(ALARMS));
+    this.alarms = alarms.map(AlarmMember.decode);
+    this.automaticAlarms = this.alarms.filter((_, i) => isAutomatic(alarms[i] as Uint8Array));
     this.#conf = getConf(state);
     this.#confChanged = false;
   }
@@ -256,7 +261,7 @@ export class Registry {
   }
 
   /** Applies an alarm request, and returns the alarms that it listed, cleared or raised, as etcd does. */
-  alarm(batch: StateBatch, r: AlarmRequest): AlarmMember[] {
+  alarm(batch: StateBatch, r: AlarmRequest, automatic = false): AlarmMember[] {
     const matches = (a: AlarmMember): boolean =>
       (r.memberID === 0n || a.memberID === r.memberID) && a.alarm === r.alarm;
     if (r.action === AlarmAction.GET) {
@@ -265,7 +270,8 @@ export class Registry {
     if (r.action === AlarmAction.DEACTIVATE) {
       const gone = this.alarms.filter(matches);
       this.alarms = this.alarms.filter((a) => !matches(a));
-      batch.put(ALARMS, pack(this.alarms.map(AlarmMember.encode)));
+      this.automaticAlarms = this.automaticAlarms.filter((a) => !matches(a));
+      this.#putAlarms(batch);
       return gone;
     }
     // A CORRUPT alarm for the whole cluster stops all writes, so one for a single member does not stand in for it.
@@ -273,7 +279,14 @@ export class Registry {
     const known = this.alarms.find((a) => matches(a) && (!isExact || a.memberID === r.memberID));
     const raised = known ?? { memberID: r.memberID, alarm: r.alarm };
     if (known === undefined && r.alarm !== AlarmType.NONE) this.alarms = [...this.alarms, raised];
-    batch.put(ALARMS, pack(this.alarms.map(AlarmMember.encode)));
+    if (!automatic) this.automaticAlarms = this.automaticAlarms.filter((a) => a !== raised);
+    else if (known === undefined) this.automaticAlarms = [...this.automaticAlarms, raised];
+    this.#putAlarms(batch);
     return [raised];
+  }
+
+  #putAlarms(batch: StateBatch): void {
+    const records = this.alarms.map((a) => withOrigin(AlarmMember.encode(a), this.automaticAlarms.includes(a)));
+    batch.put(ALARMS, pack(records));
   }
 }

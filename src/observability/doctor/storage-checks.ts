@@ -129,8 +129,8 @@ export const alarms: Check = (evidence) => {
       return {
         severity: Severity.CRITICAL,
         summary: 'The NOSPACE alarm is active: writes that add data are refused.',
-        cause: 'The store has reached its quota. The alarm stays until it is cleared.',
-        action: 'Free space, then run "kvctl alarm disarm".',
+        cause: 'The store has reached its quota, or an operator has raised the alarm.',
+        action: 'Free space. If the alarm does not end by itself, run "kvctl alarm disarm".',
       };
     }
     if (active.some((each) => each.alarm === alarm && isSwitchoverMark(each.memberId))) {

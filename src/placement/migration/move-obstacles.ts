@@ -1,9 +1,10 @@
 // The conditions under which no keys move between partitions.
 
-import { type AlarmMember, AlarmType } from '../../../proto/gen/rpc.js';
 import { errors } from '../../errors.js';
 import type { DiskPolicy } from '../../multiraft/disk-policy.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
+import { corruptionStopsWrites, hasCorruptAlarm, isSwitchedOver, tiedGroupOf } from '../../mvcc/apply/corrupt-alarm.js';
+import type { NodeId } from '../../raft/raft-types.js';
 
 export interface MoveConditions {
   readonly system: GroupHandle;
@@ -11,12 +12,21 @@ export interface MoveConditions {
   readonly disks?: Pick<DiskPolicy, 'isAnyFull'> | undefined;
 }
 
-/** NOSPACE does not block moves, because a full cluster gets space by moving keys to new members. */
-export const alarmBlocksMoves = (alarms: readonly AlarmMember[]): boolean =>
-  alarms.some(({ alarm }) => alarm !== AlarmType.NOSPACE);
+/**
+ * Keys are read at the partitions' leaders, and pass through the system group's. So a corrupt member blocks moves only
+ * while it leads that group, or if a partition has no sound voter to lead it (divergence/quarantine.ts). NOSPACE does not
+ * block them, because a full cluster gets space by moving keys to new members.
+ */
+export function alarmBlocksMoves({ store, leadership }: Pick<GroupHandle, 'store' | 'leadership'>): boolean {
+  if (corruptionStopsWrites(store) || isSwitchedOver(store)) return true;
+  if (store.alarms.some(({ memberID }) => tiedGroupOf(memberID) !== undefined)) return true;
+  const isCorrupt = (id: NodeId): boolean => hasCorruptAlarm(store.alarms, id);
+  const hasNoSoundVoter = (voters: readonly NodeId[]): boolean => voters.length > 0 && voters.every(isCorrupt);
+  return isCorrupt(leadership.leader) || [...store.placement.voters.values()].some(hasNoSoundVoter);
+}
 
 /** Throws RpcError if a move that began now would have to wait for an operator. */
 export function checkKeysCanMove({ system, disks }: MoveConditions): void {
-  if (alarmBlocksMoves(system.store.alarms)) throw errors.moveBlockedByAlarm();
+  if (alarmBlocksMoves(system)) throw errors.moveBlockedByAlarm();
   if (disks?.isAnyFull === true) throw errors.moveBlockedByDisk();
 }

@@ -265,7 +265,7 @@ export class RuleChanges {
       if (term.isOver) return;
       // I5: stop if another change began during the last pause, since not every partition knows of it yet.
       if (table.version !== version || !table.moving) break;
-      const hasAlarm = alarmBlocksMoves(system.store.alarms);
+      const hasAlarm = alarmBlocksMoves(system);
       if (hasAlarm && table.step === 0) return this.#drop(table, term);
       if (hasAlarm || disks?.isAnyFull === true) {
         await sleep(timers, limits.moveRetryMs);

@@ -62,7 +62,7 @@ const VERSION_OVERHEAD_BYTES = 38;
 
 type Stored = Pick<Standing, 'keys' | 'sizeBytes' | 'liveBytes' | 'copiesBytes'>;
 
-const storedIn = (store: GroupHandle['store']): Stored => ({
+export const storedIn = (store: GroupHandle['store']): Stored => ({
   keys: store.keyCount,
   sizeBytes: store.sizeBytes,
   liveBytes: store.sizeInUseBytes,

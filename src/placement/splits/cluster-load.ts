@@ -43,6 +43,16 @@ export interface ClusterLoad {
   readonly continues?: Goal | undefined;
 }
 
+export type StoredPartition = PartitionSize & Pick<PartitionLoad, 'voters'>;
+
+/** The part of the load that determines how full the members are. */
+interface StoredData extends Pick<ClusterLoad, 'quotaBytes' | 'exemptsCopies'> {
+  readonly partitions: readonly StoredPartition[];
+}
+
+/** NOSPACE is disarmed if all members are below this fraction of the quota, and urgent moves fill no member further. */
+export const DISARM_SHARE = 0.97;
+
 export const sumOf = <T>(items: readonly T[], value: (item: T) => number): number =>
   items.reduce((sum, item) => sum + value(item), 0);
 
@@ -52,24 +62,27 @@ export const ownersOf = ({ partitions }: ClusterLoad): PartitionLoad[] => partit
 export const nominalQuota = ({ quotaBytes }: Pick<ClusterLoad, 'quotaBytes'>): number =>
   quotaBytes > 0 ? quotaBytes : limits.quotaBytesDefault;
 
-const storedBy = ({ partitions }: ClusterLoad, id: NodeId, value: (partition: PartitionLoad) => number): number =>
+const storedBy = ({ partitions }: StoredData, id: NodeId, value: (partition: StoredPartition) => number): number =>
   sumOf(partitions, (partition) => (partition.voters.includes(id) ? value(partition) : 0));
 
 /** How many more bytes of copies the member exempts from its quota. Negative if it already counts some. */
-export function exemptBytesLeft(load: ClusterLoad, id: NodeId): number {
+export function exemptBytesLeft(load: StoredData, id: NodeId): number {
   const exempt = load.quotaBytes > 0 ? limits.movedCopiesQuotasMax * load.quotaBytes : Number.POSITIVE_INFINITY;
   return (load.exemptsCopies ? exempt : 0) - storedBy(load, id, ({ copiesBytes }) => copiesBytes);
 }
 
 /** The bytes that count against the member's quota. */
-export const heldBy = (load: ClusterLoad, id: NodeId): number =>
+export const heldBy = (load: StoredData, id: NodeId): number =>
   storedBy(load, id, ({ countedBytes }) => countedBytes) + Math.max(0, -exemptBytesLeft(load, id));
 
 /** The bytes that count against the quota of the fullest member. */
-export function fullestOf(load: ClusterLoad): number {
+export function fullestOf(load: StoredData): number {
   const holders = new Set(load.partitions.flatMap(({ voters }) => voters));
   return Math.max(0, ...[...holders].map((id) => heldBy(load, id)));
 }
+
+export const fitsQuota = (load: StoredData): boolean =>
+  load.quotaBytes <= 0 || fullestOf(load) <= DISARM_SHARE * load.quotaBytes;
 
 /** The sizes after keys of `bytes` have moved. The target counts as an owner of slots. */
 export function afterMove(load: ClusterLoad, from: number, to: number, bytes: number): ClusterLoad {

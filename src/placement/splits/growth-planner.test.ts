@@ -66,7 +66,7 @@ it.each<[string, ClusterLoad, string]>([
   ['uneven data with much space', cluster(6, sized(50, 20), CALM), 'nothing'],
 
   ['NOSPACE and new members', cluster(6, large({ countedBytes: 100 }), ALARM), 'split 1 2 space'],
-  ['NOSPACE after the data was spread', cluster(6, sized(50, 50), ALARM), 'disarm'],
+  ['NOSPACE after the data was spread', cluster(6, sized(50, 50), ALARM), 'nothing'],
   ['NOSPACE on full members', cluster(6, sized(99, 99), ALARM), 'nothing'],
   ['NOSPACE that an operator has raised', cluster(6, sized(5, 5), ALARM), 'nothing'],
   ['NOSPACE with one partition', cluster(6, large({ countedBytes: 10 }), { hasSpaceAlarm: true }), 'nothing'],

@@ -12,6 +12,7 @@ import { limits } from '../../limits.js';
 import {
   afterMove,
   type ClusterLoad,
+  DISARM_SHARE,
   exemptBytesLeft,
   fullestOf,
   type Goal,
@@ -32,8 +33,6 @@ const MERGE_SHARE = 0.7;
 const FILL_SHARE = 0.8;
 /** From here on, space is urgent: history counts in full, and a small gain is worth a move. */
 const URGENT_SHARE = 0.9;
-/** NOSPACE is disarmed if all members are below this, and urgent moves fill no member further. */
-const DISARM_SHARE = 0.97;
 
 /** Until space is urgent, history counts only up to this fraction of the current keys, because compaction removes it. */
 const HISTORY_SHARE_MAX = 0.5;
@@ -59,12 +58,11 @@ export interface Merge {
   readonly to: number;
 }
 
-/** `disarm` disarms the NOSPACE alarm. */
-export type GrowthStep = Transfer | Merge | { readonly kind: 'disarm' };
+export type GrowthStep = Transfer | Merge;
 
 /** Returns the next step, or undefined if none is needed. */
 export function nextGrowth(load: ClusterLoad): GrowthStep | undefined {
-  if (load.hasSpaceAlarm) return forSpace(load) ?? disarm(load);
+  if (load.hasSpaceAlarm) return forSpace(load);
   return forSpace(load) ?? forLoad(load) ?? merge(load);
 }
 
@@ -214,19 +212,6 @@ function forSpace(load: ClusterLoad): Transfer | undefined {
       ...to.voters.filter((id) => !from.voters.includes(id)).map((id) => bytesMax - heldBy(load, id)),
     ),
   );
-}
-
-/**
- * As in etcd, the alarm stays if an operator frees the space of a small cluster or raises the alarm. It is disarmed only
- * if the data would fill one member, and fits because it is spread.
- */
-function disarm(load: ClusterLoad): GrowthStep | undefined {
-  const { quotaBytes, members, replicationFactor, exemptsCopies } = load;
-  const owners = ownersOf(load);
-  if (!exemptsCopies || quotaBytes <= 0 || members.length <= replicationFactor || owners.length < 2) return undefined;
-  const [total, fullest] = [sumOf(owners, ({ countedBytes }) => countedBytes), fullestOf(load)];
-  const isSpread = total >= SPREAD_SHARE * quotaBytes && fullest <= (1 - GAIN_SHARE_MIN) * total;
-  return isSpread && fullest <= DISARM_SHARE * quotaBytes ? { kind: 'disarm' } : undefined;
 }
 
 // ---- load ----

@@ -3,14 +3,12 @@
 // successor needs.
 
 import { RoutingEdit, type RoutingEditInit, type RoutingTable } from '../../../proto/gen/routing.js';
-import { AlarmAction, AlarmRequest, AlarmType } from '../../../proto/gen/rpc.js';
 import { FIRST_PARTITION, type SlotMap } from '../../../proto/slots.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import type { Jobs } from '../../multiraft/jobs.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
 import { historyAtLeader } from '../../multiraft/remote/replica-reader.js';
-import { CommandKind } from '../../mvcc/state-machine-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { movedSlots } from '../migration/key-move.js';
 import { alarmBlocksMoves } from '../migration/move-obstacles.js';
@@ -76,11 +74,6 @@ export class Growth {
   /** Doubles whenever a split undoes a merge, so that a load that comes and goes moves keys ever more rarely. */
   #mergeDelayFactor = 1;
   #hasMerged = false;
-  /**
-   * Doubles with each disarming, until NOSPACE is raised for a reason that this member sees. It does not see that
-   * another member has a smaller quota.
-   */
-  #disarmDelayFactor = 1;
   /** The second cut of the latest split, and the routing that the first cut leads to. */
   #second: { readonly cut: Cut; readonly routing: string } | undefined;
   /** The term of the last sample. */
@@ -101,8 +94,8 @@ export class Growth {
 
   async #sample(term: LeaderTerm): Promise<void> {
     const { router, driver } = this.#options;
-    const { routing, alarms } = router.system.store;
-    const isBlocked = alarmBlocksMoves(alarms);
+    const { routing } = router.system.store;
+    const isBlocked = alarmBlocksMoves(router.system);
     if (term !== this.#term || isBlocked) [this.#second, this.#continues] = [undefined, undefined];
     if (term !== this.#term || routing.table.pending) this.#sampler.reset();
     if (term !== this.#term) this.#want(undefined);
@@ -117,12 +110,10 @@ export class Growth {
     const step = nextGrowth(load);
     if (!hasPrevious && goalOf(step) !== 'space') return this.#want(undefined);
     this.#want(step);
-    if (load.hasSpaceAlarm && step?.kind !== 'disarm') this.#disarmDelayFactor = 1;
     if (goalOf(step) !== this.#continues) this.#continues = undefined;
     if (step === undefined || this.#samples < this.#samplesNeeded(step)) return;
     this.#want(undefined);
-    if (step.kind === 'disarm') await this.#disarm(term);
-    else if (step.kind === 'merge') await this.#merge(step);
+    if (step.kind === 'merge') await this.#merge(step);
     else await this.#pauseIfFails(step, this.#divide(step, load));
   }
 
@@ -139,7 +130,6 @@ export class Growth {
   /** Sizes do not fluctuate like write rates, so a further move for space needs fewer samples. */
   #samplesNeeded(step: GrowthStep): number {
     const { growthSamplesToSplit, growthSamplesToMerge } = limits;
-    if (step.kind === 'disarm') return growthSamplesToSplit * this.#disarmDelayFactor;
     if (step.kind !== 'merge') return this.#continues === 'space' ? growthSamplesToSplit / 3 : growthSamplesToSplit;
     return this.#continues === 'merge' ? growthSamplesToSplit : growthSamplesToMerge * this.#mergeDelayFactor;
   }
@@ -253,23 +243,12 @@ export class Growth {
     this.#continues = goal;
     this.#sampler.reset();
   }
-
-  async #disarm(term: LeaderTerm): Promise<void> {
-    const { router, runtime } = this.#options;
-    for (const { memberID, alarm } of router.system.store.alarms) {
-      if (alarm !== AlarmType.NOSPACE) continue;
-      const request = AlarmRequest.encode({ action: AlarmAction.DEACTIVATE, memberID, alarm });
-      await term.log(CommandKind.alarm, request, limits.requestTimeoutMs);
-    }
-    this.#disarmDelayFactor = Math.min(2 * this.#disarmDelayFactor, limits.growthMergeDelayFactorMax);
-    runtime.logger.warn({}, 'every member is below its space quota again: disarmed the NOSPACE alarm');
-  }
 }
 
 type Source = Pick<Transfer, 'from' | 'goal'>;
 
 const goalOf = (step: GrowthStep | undefined): Goal | 'merge' | undefined =>
-  step === undefined || step.kind === 'disarm' ? undefined : step.kind === 'merge' ? step.kind : step.goal;
+  step === undefined ? undefined : step.kind === 'merge' ? step.kind : step.goal;
 
 const dataSharesOf = (division: Exclude<Division, { kind: 'none' }>, to: number): ReadonlyMap<number, number> =>
   division.kind === 'rule' ? division.dataShares : new Map([[to, division.first.dataShare]]);

@@ -100,7 +100,7 @@ export class RoutingEdits {
     const follow = (): void => {
       if (!isUnderWay(last)) return;
       last = store.routing.table;
-      hasAlarm = alarmBlocksMoves(store.alarms);
+      hasAlarm = alarmBlocksMoves(this.#services.router.system);
     };
     const isBegun = (): boolean => last.version === begun.version && last.step > 0;
     this.#tableListeners.add(follow);

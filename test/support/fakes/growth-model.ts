@@ -7,6 +7,7 @@ import { type Place, replicasPerMember, targetsOf } from '../../../src/placement
 import {
   afterMove,
   type ClusterLoad,
+  fitsQuota,
   fullestOf,
   type Goal,
   type PartitionLoad,
@@ -89,11 +90,15 @@ export class GrowthModel {
     for (let attempts = 0; attempts < STEPS_MAX * 3 && steps.length < STEPS_MAX; attempts++) {
       const load = { ...this.load(), continues };
       const step = nextGrowth(load);
+      if (step === undefined && this.hasAlarm && fitsQuota(load)) {
+        this.hasAlarm = false;
+        steps.push('disarm');
+        continue;
+      }
       if (step === undefined && continues === undefined) return steps;
       if (step === undefined || !('goal' in step) || step.goal !== continues) continues = undefined;
       if (step === undefined) continue;
-      if (step.kind === 'disarm') this.hasAlarm = false;
-      else if (step.kind === 'merge') this.#move(load, this.#slotsOf(step.from), step.to);
+      if (step.kind === 'merge') this.#move(load, this.#slotsOf(step.from), step.to);
       else if (this.#transfer(load, step)) continues = step.goal;
       else continue;
       steps.push(step.kind);
