@@ -6,7 +6,7 @@ import { etcdCaption } from '../../bench/clusters/etcd-version.js';
 import { namespacesAvailable } from '../../jepsen-lite/real/network/namespaces.js';
 import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { requireProgram } from '../support/harness/programs.js';
-import { buildRelease, hasRelease, LAST_RELEASE, REMOVE_RELEASE_MS } from '../support/harness/release.js';
+import { buildRelease, hasRelease, REMOVE_RELEASE_MS, SECOND_RELEASE } from '../support/harness/release.js';
 import { FAULTS, mixedReleases } from './network/faults.js';
 import { Hosts } from './network/hosts.js';
 import { DELAY_MS, LOSS_PERCENT, runTrial } from './network/trial.js';
@@ -36,10 +36,10 @@ describe.runIf((await namespacesAvailable()).ok)('partial failures', () => {
     }
   }
 
-  it.runIf(hasRelease(LAST_RELEASE))(mixedReleases.name, async () => {
+  it.runIf(hasRelease(SECOND_RELEASE))(mixedReleases.name, async () => {
     const folder = temporaryFolder('released');
     onTestFinished(() => removeFolder(folder), REMOVE_RELEASE_MS);
-    const released = await buildRelease(LAST_RELEASE, folder);
+    const released = await buildRelease(SECOND_RELEASE, folder);
     await using hosts = await Hosts.create();
     const { outcome, logs } = await runTrial(mixedReleases, 'hexkeep', hosts, false, released);
     comparisons.push({ scenario: mixedReleases.name, hexkeep: outcome });

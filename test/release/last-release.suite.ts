@@ -1,4 +1,4 @@
-// Upgrades a cluster from the last release under load, rolls it back, and upgrades it again.
+// Upgrades a cluster from each of the last two releases under load, rolls it back, and upgrades it again.
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { UpgradeService } from '../../proto/gen/upgrade.js';
@@ -11,7 +11,13 @@ import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
 import { KVD } from '../support/harness/paths.js';
-import { buildRelease, hasRelease, LAST_RELEASE, REMOVE_RELEASE_MS } from '../support/harness/release.js';
+import {
+  buildRelease,
+  hasRelease,
+  LAST_RELEASE,
+  REMOVE_RELEASE_MS,
+  SECOND_RELEASE,
+} from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
 import { returnBySnapshot } from './return-by-snapshot.js';
 
@@ -21,15 +27,19 @@ const WRITE_PAUSE_MS = 25;
 /** These keys lie in several partitions, and their values are stored only in segments. */
 const KEYS = ['a/x', 'b/x', 'c/x', 'd/x'];
 const VALUE_BYTES = 5_000;
-const RELEASED_VERSION = 7;
+const RELEASES = [
+  { release: '0.2.0', commit: SECOND_RELEASE, version: 7 },
+  { release: '0.3.0', commit: LAST_RELEASE, version: 8 },
+];
 
-describe.skipIf(!hasRelease(LAST_RELEASE))('a cluster of release 0.2.0', () => {
+describe.skipIf(!hasRelease(SECOND_RELEASE)).each(RELEASES)('a cluster of $release', ({ release, commit, version }) => {
+  const raisesVersion = version < NEWEST_CLUSTER_VERSION;
   let folder: string;
   let released: string;
 
   beforeAll(async () => {
     folder = temporaryFolder('released');
-    released = await buildRelease(LAST_RELEASE, folder);
+    released = await buildRelease(commit, folder);
   }, 120_000);
   afterAll(() => removeFolder(folder), REMOVE_RELEASE_MS);
 
@@ -40,7 +50,7 @@ describe.skipIf(!hasRelease(LAST_RELEASE))('a cluster of release 0.2.0', () => {
     const load = new Load(cluster, 4, WRITE_PAUSE_MS);
     const [first] = cluster.members as [Member];
     const finish = () => cluster.caller(first).unary(UpgradeService.finish, {});
-    let clusterVersion = RELEASED_VERSION;
+    let clusterVersion = version;
     let restarts = 0;
     const restart = async (member: Member, kvd: string): Promise<void> => {
       await member.stop();
@@ -57,14 +67,15 @@ describe.skipIf(!hasRelease(LAST_RELEASE))('a cluster of release 0.2.0', () => {
       await until('all members to connect', async () => (await status()).members.every(({ connected }) => connected));
       expect(await status()).toMatchObject({
         clusterVersion,
-        members: cluster.members.map((one) => ({ release: one.kvd === KVD ? VERSION : '0.2.0' })),
+        members: cluster.members.map((one) => ({ release: one.kvd === KVD ? VERSION : release })),
       });
       using own = new Client({ endpoints: [member.endpoint] });
       for (const key of KEYS) expect(await own.kv.get(key)).toMatchObject({ value, version: restarts, lease });
     };
     try {
       await restart(first, KVD);
-      await expect(finish()).rejects.toThrow('runs release 0.2.0, which supports cluster versions up to 7');
+      const refusal = `runs release ${release}, which supports cluster versions up to ${version}`;
+      if (raisesVersion) await expect(finish()).rejects.toThrow(refusal);
       for (const member of cluster.members.slice(1)) await restart(member, KVD);
       for (const kvd of [released, KVD]) for (const member of cluster.members) await restart(member, kvd);
       await finish();
@@ -76,6 +87,7 @@ describe.skipIf(!hasRelease(LAST_RELEASE))('a cluster of release 0.2.0', () => {
       await load.stop();
     }
     await expectWritesDurable(cluster, load);
+    if (!raisesVersion) return;
 
     const contents = ({ kv }: Client) => Promise.all(KEYS.map((key) => kv.get(key)));
     const before = await contents(client);

@@ -16,7 +16,10 @@ export const PREVIOUS_RELEASE = '36151dd';
 export const FIRST_RELEASE = 'a2d589eb';
 
 /** Release 0.2.0, to which a cluster can return until its upgrade is finished. */
-export const LAST_RELEASE = '34bdfbb2';
+export const SECOND_RELEASE = '34bdfbb2';
+
+/** Release 0.3.0. */
+export const LAST_RELEASE = '294a4baa';
 
 /** A built release has thousands of files, whose removal takes over ten seconds on a busy disk. */
 export const REMOVE_RELEASE_MS = 60_000;
