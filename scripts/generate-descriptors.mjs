@@ -20,6 +20,7 @@ const FILES = [
   'users',
   'limits',
   'snapshot',
+  'answers',
   'changes',
   'time',
   'standby',

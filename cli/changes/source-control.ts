@@ -1,5 +1,6 @@
 // Checks the leases of a standby's source, and fences it. Except for a switchover, the source may be etcd.
 
+import { ChangesService } from '../../proto/gen/changes.js';
 import { ServerService } from '../../proto/gen/hexkeep.js';
 import {
   AlarmAction,
@@ -89,6 +90,10 @@ export function sourceControl(options: ConnectionOptions, clusterId: bigint): So
         .catch(unlessUnimplemented);
       return described?.clusterId === clusterId ? described.incarnationId : undefined;
     },
+    records: (positions, signal) =>
+      connection
+        .unary(ChangesService.records, { clusterId, positions }, 'read', { signal })
+        .then(({ pages }) => pages, unlessUnimplemented),
     close: () => connection.close(),
   };
 }

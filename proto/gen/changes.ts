@@ -3,6 +3,7 @@ import { type Codec, EMPTY, encodeMessage, fromSigned, fromUnsigned, Reader, rea
 import { AbandonedRange, MissingPartition, SnapshotChange, SnapshotLease, SnapshotRouting, type AbandonedRangeInit, type MissingPartitionInit, type SnapshotChangeInit, type SnapshotLeaseInit, type SnapshotRoutingInit } from './snapshot.js';
 import { UserTable, type UserTableInit } from './users.js';
 import { LimitTable, type LimitTableInit } from './limits.js';
+import { DecidedAnswer, type DecidedAnswerInit } from './answers.js';
 
 export interface ChangeBatch {
   after: number;
@@ -320,6 +321,208 @@ export const ChangesRequest: Codec<ChangesRequest, ChangesRequestInit> = {
   },
 };
 
+export interface RecordsRequest {
+  clusterId: bigint;
+  positions: RecordPosition[];
+}
+
+/** RecordsRequest as input to the encoder: omitted fields have their zero value. */
+export interface RecordsRequestInit {
+  clusterId?: bigint | undefined;
+  positions?: readonly RecordPositionInit[] | undefined;
+}
+
+export const RecordsRequest: Codec<RecordsRequest, RecordsRequestInit> = {
+  name: 'hexkeep.changes.v1.RecordsRequest',
+  fields: { clusterId: 'bigint', positions: [() => RecordPosition] },
+  empty(): RecordsRequest {
+    return { clusterId: 0n, positions: [] };
+  },
+  encodeTo(m: RecordsRequestInit, w: Writer): Writer {
+    if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(8).uint64(fromUnsigned(m.clusterId));
+    if (m.positions !== undefined) for (const v of m.positions) RecordPosition.encodeTo(v, w.uint32(18).fork()).ldelim();
+    return w;
+  },
+  encode(m: RecordsRequestInit): Uint8Array {
+    return encodeMessage(m, RecordsRequest.encodeTo);
+  },
+  decode(bytes: Uint8Array): RecordsRequest {
+    return RecordsRequest.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): RecordsRequest {
+    if (end > r.len) throw new RangeError('truncated hexkeep.changes.v1.RecordsRequest');
+    const m = RecordsRequest.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.clusterId = toUnsigned(r.uint64());
+          break;
+        case 18:
+          m.positions.push(RecordPosition.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.changes.v1.RecordsRequest');
+    return m;
+  },
+};
+
+export interface RecordsResponse {
+  pages: RecordPage[];
+}
+
+/** RecordsResponse as input to the encoder: omitted fields have their zero value. */
+export interface RecordsResponseInit {
+  pages?: readonly RecordPageInit[] | undefined;
+}
+
+export const RecordsResponse: Codec<RecordsResponse, RecordsResponseInit> = {
+  name: 'hexkeep.changes.v1.RecordsResponse',
+  fields: { pages: [() => RecordPage] },
+  empty(): RecordsResponse {
+    return { pages: [] };
+  },
+  encodeTo(m: RecordsResponseInit, w: Writer): Writer {
+    if (m.pages !== undefined) for (const v of m.pages) RecordPage.encodeTo(v, w.uint32(10).fork()).ldelim();
+    return w;
+  },
+  encode(m: RecordsResponseInit): Uint8Array {
+    return encodeMessage(m, RecordsResponse.encodeTo);
+  },
+  decode(bytes: Uint8Array): RecordsResponse {
+    return RecordsResponse.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): RecordsResponse {
+    if (end > r.len) throw new RangeError('truncated hexkeep.changes.v1.RecordsResponse');
+    const m = RecordsResponse.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.pages.push(RecordPage.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        default:
+          skipField(r, tag, [1]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.changes.v1.RecordsResponse');
+    return m;
+  },
+};
+
+export interface RecordPosition {
+  group: number;
+  term: number;
+  index: number;
+}
+
+/** RecordPosition as input to the encoder: omitted fields have their zero value. */
+export interface RecordPositionInit {
+  group?: number | undefined;
+  term?: number | undefined;
+  index?: number | undefined;
+}
+
+export const RecordPosition: Codec<RecordPosition, RecordPositionInit> = {
+  name: 'hexkeep.changes.v1.RecordPosition',
+  fields: { group: 'number', term: 'number', index: 'number' },
+  empty(): RecordPosition {
+    return { group: 0, term: 0, index: 0 };
+  },
+  encodeTo(m: RecordPositionInit, w: Writer): Writer {
+    if (m.group !== undefined && m.group !== 0) w.uint32(8).uint32(m.group);
+    if (m.term !== undefined && m.term !== 0) writeNumber(w.uint32(16), m.term);
+    if (m.index !== undefined && m.index !== 0) writeNumber(w.uint32(24), m.index);
+    return w;
+  },
+  encode(m: RecordPositionInit): Uint8Array {
+    return encodeMessage(m, RecordPosition.encodeTo);
+  },
+  decode(bytes: Uint8Array): RecordPosition {
+    return RecordPosition.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): RecordPosition {
+    if (end > r.len) throw new RangeError('truncated hexkeep.changes.v1.RecordPosition');
+    const m = RecordPosition.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.group = r.uint32();
+          break;
+        case 16:
+          m.term = readUint64(r);
+          break;
+        case 24:
+          m.index = readUint64(r);
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.changes.v1.RecordPosition');
+    return m;
+  },
+};
+
+export interface RecordPage {
+  records: DecidedAnswer[];
+  next: RecordPosition | undefined;
+  isLast: boolean;
+}
+
+/** RecordPage as input to the encoder: omitted fields have their zero value. */
+export interface RecordPageInit {
+  records?: readonly DecidedAnswerInit[] | undefined;
+  next?: RecordPositionInit | undefined;
+  isLast?: boolean | undefined;
+}
+
+export const RecordPage: Codec<RecordPage, RecordPageInit> = {
+  name: 'hexkeep.changes.v1.RecordPage',
+  fields: { records: [() => DecidedAnswer], next: () => RecordPosition, isLast: 'bool' },
+  empty(): RecordPage {
+    return { records: [], next: undefined, isLast: false };
+  },
+  encodeTo(m: RecordPageInit, w: Writer): Writer {
+    if (m.records !== undefined) for (const v of m.records) DecidedAnswer.encodeTo(v, w.uint32(10).fork()).ldelim();
+    if (m.next !== undefined) RecordPosition.encodeTo(m.next, w.uint32(18).fork()).ldelim();
+    if (m.isLast === true) w.uint32(24).bool(m.isLast);
+    return w;
+  },
+  encode(m: RecordPageInit): Uint8Array {
+    return encodeMessage(m, RecordPage.encodeTo);
+  },
+  decode(bytes: Uint8Array): RecordPage {
+    return RecordPage.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): RecordPage {
+    if (end > r.len) throw new RangeError('truncated hexkeep.changes.v1.RecordPage');
+    const m = RecordPage.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.records.push(DecidedAnswer.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 18:
+          m.next = RecordPosition.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 24:
+          m.isLast = r.bool();
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.changes.v1.RecordPage');
+    return m;
+  },
+};
+
 export interface ChangesStatus {
   clusterId: bigint;
   incarnationId: bigint;
@@ -446,5 +649,12 @@ export const ChangesService = {
     response: ChangesFragment,
     requestStream: false,
     responseStream: true,
+  },
+  records: {
+    path: '/hexkeep.changes.v1.Changes/Records',
+    request: RecordsRequest,
+    response: RecordsResponse,
+    requestStream: false,
+    responseStream: false,
   },
 } as const;

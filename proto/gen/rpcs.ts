@@ -98,6 +98,7 @@ export const RPCS = {
   'Changes.status': ChangesService.status,
   'Changes.base': ChangesService.base,
   'Changes.follow': ChangesService.follow,
+  'Changes.records': ChangesService.records,
   'Time.revisionAt': TimeService.revisionAt,
   'Time.timeOf': TimeService.timeOf,
   'Time.lastDeletion': TimeService.lastDeletion,

@@ -16,6 +16,8 @@ export const timelineLimits = {
   verifiedKeysMax: fixed(500_000, SAFETY),
   /** A switchover stops the source once the standby is at most this far behind it. */
   switchoverLagMsMax: local(2_000, [100, 2_000]),
+  /** Approximate bytes of one group's idempotency records that a promotion copies at a time. */
+  standbyRecordPageBytes: local(MiB, [500, 5_000]),
   /** The start of 2026 in UTC. */
   clockEpochMs: fixed(1_767_225_600_000, SAFETY),
   /** The revisions that a recovery skips for each millisecond since 2026: more than any cluster issues. */

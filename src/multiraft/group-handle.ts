@@ -98,6 +98,8 @@ export const PeerMethod = {
   recoverReplicas: 88,
   /** To a partition: get the grants and ends of its leases since a log index; see proto/changes.proto. */
   leaseChanges: 75,
+  /** To a group: get a page of its idempotency records; see proto/changes.proto. */
+  idempotencyRecords: 115,
   /** To the leader, or a follower that it names: like `follow`, for some ranges. Requires `features.watchFilters`. */
   followRanges: 78,
   /** Like `hashKv`, without the history. Requires `features.keyHashes`. */

@@ -152,6 +152,7 @@ export const ROWS: { readonly [Name in keyof Rpcs]: Row<ReturnType<Rpcs[Name]['r
   'Changes.status': ['root', 'read', none, none, [], PLAIN],
   'Changes.base': ['root', 'read', everything, none, [], PLAIN],
   'Changes.follow': ['root', 'read', everything, none, [], ENDLESS],
+  'Changes.records': ['root', 'read', everything, none, [], PLAIN],
   'Time.revisionAt': ['users', 'read', none, none, 'hexkeep/time/revisionat', PLAIN],
   'Time.timeOf': ['users', 'read', none, none, 'hexkeep/time/timeof', PLAIN],
   'Time.lastDeletion': ['users', 'read', readOf, none, 'hexkeep/time/lastdeletion', PLAIN],

@@ -166,6 +166,7 @@ export const ROWS: readonly Row[] = [
   row(MaintenanceService.hashKV, 'root', {}, { needsData: true }),
   row(MaintenanceService.snapshot, 'root', {}, { needsData: true }),
   row(ChangesService.status, 'root', {}),
+  row(ChangesService.records, 'root', {}),
   row(ChangesService.base, 'root', {}, { needsData: true }),
   row(ChangesService.follow, 'root', {}, { needsData: true }),
   row(DiagnosticsService.doctor, 'root', {}),

@@ -3,6 +3,7 @@
 
 import { type Held, type NearCache, type OwnedResource, RegionalClient, textOf } from '../../../src/client/index.js';
 import type { Scene } from '../library/scene.js';
+import { Fares, LEDGERS } from './fares.js';
 
 const CELLS = ['a', 'b', 'c', 'd'];
 const GROUP = 'eu/cells';
@@ -15,6 +16,7 @@ type Holding = Pick<Held | OwnedResource, 'held' | 'token'>;
 export class Applications {
   /** The rides that were acknowledged, and the errors of the others. */
   readonly rides = { written: [] as string[], failures: [] as string[] };
+  readonly fares: Fares[] = [];
   readonly #scene: Scene;
   readonly #standby: readonly string[] | undefined;
   readonly #hasGrace: boolean;
@@ -41,14 +43,15 @@ export class Applications {
       pipelining: scene.chance(0.7),
       routing: scene.chance(0.5),
     });
-    const eu = { ...options, prefixes: ['eu/'], ...(this.#standby && { standby: this.#standby }) };
+    const eu = { ...options, prefixes: ['eu/', ...LEDGERS], ...(this.#standby && { standby: this.#standby }) };
     const client = new RegionalClient({ local: 'eu', regions: { eu } });
     this.#clients.push(client);
     return client;
   }
 
   async start(name: string): Promise<void> {
-    const { local } = this.connect(name);
+    const client = this.connect(name);
+    const { local } = client;
     const guarded = this.#scene.chance(0.5);
     const grace = this.#hasGrace ? { graceMs: 250 } : {};
     const session = () => local.lease.session(TTL_SECONDS, { guarded, ...grace });
@@ -64,15 +67,24 @@ export class Applications {
         await own.close();
       }
     });
-    void this.#repeat(async () => {
-      if (!this.#isWriting) return;
+    this.#keepWriting(() => {
       const key = `${RIDES}${this.#scene.nextId()}`;
-      this.#writes++;
-      await local.kv.put(key, '').then(
+      return local.kv.put(key, '').then(
         () => this.rides.written.push(key),
         (error: unknown) => this.rides.failures.push(String(error)),
       );
-      this.#writes--;
+    });
+    if (this.#standby === undefined) return;
+    const fares = new Fares(this.#scene, client);
+    this.fares.push(fares);
+    this.#keepWriting(() => fares.charge());
+  }
+
+  #keepWriting(write: () => Promise<unknown>): void {
+    void this.#repeat(async () => {
+      if (!this.#isWriting) return;
+      this.#writes++;
+      await write().finally(() => this.#writes--);
     });
   }
 

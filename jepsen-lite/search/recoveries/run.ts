@@ -1,5 +1,6 @@
 // The `recoveries` search world: applications keep running while their cluster goes back in time, several times in a row.
-// What they held must end, tokens must rise, and every cell must be served again. A switchover must lose and end nothing.
+// What they held must end, tokens must rise, and every cell must be served again. A switchover must lose, repeat and end
+// nothing.
 
 import { SimRandom } from '../../runtime/random.js';
 import { enableAuthentication } from '../../sim/authentication.js';
@@ -42,11 +43,13 @@ export async function runSeed(seed: number, trace?: (line: string) => void): Pro
     if (loses === 'tokens') apps.forgetTokens();
     await step(name, () => apps.whileWriting(run));
     if (loses === 'writes' || loses === 'tokens') {
+      for (const fares of apps.fares) fares.forget();
       const hasEnded = (): boolean => !held.some((one) => one.held);
       await cluster.world.until(`what was held ends after ${name}`, NOTICE_MS, hasEnded);
       return void (await step(`the recovery from ${name}`, () => apps.settle()));
     }
     const stored = await step(`the recovery from ${name}`, () => apps.settle());
+    await step('repeating fares', () => Promise.all(apps.fares.map((fares) => fares.repeat(name))));
     const lost = apps.rides.written.filter((key) => !stored.includes(key));
     scene.expect(lost.length === 0, `${name} has lost ${lost}`);
     scene.expect(

@@ -1,10 +1,12 @@
 // Writes a source's changes to the standby's Raft logs: keys and leases to the first partition, and users, limits, rules
 // and times to the system group. With --partitions 1 these are one group.
 
+import type { DecidedAnswer } from '../../../proto/gen/answers.js';
 import { ChangeBatch } from '../../../proto/gen/changes.js';
 import { RoutingEdit, type RoutingEditInit } from '../../../proto/gen/routing.js';
 import type { SnapshotHead } from '../../../proto/gen/snapshot.js';
 import { RecordTime } from '../../../proto/gen/time.js';
+import { TxnDecision, TxnName } from '../../../proto/gen/txn.js';
 import { SECRET_BYTES } from '../../auth/auth.js';
 import { randomBytes } from '../../auth/passwords.js';
 import { errors } from '../../errors.js';
@@ -32,6 +34,8 @@ export type StandbyServices = Pick<NodeServices, 'router' | 'runtime'> & Partial
 const SAMPLE_INTERVAL_MS = 1_000;
 /** Replaces the incarnation of a source that has gone back, so that `bind` rejects it from then on. */
 const DIVERGED = 1n;
+/** No coordinator has the term 0. */
+const NO_TRANSACTION: TxnName = { term: 0, number: 1 };
 
 export async function proposeTo(group: GroupHandle, kind: CommandKind, payload: Uint8Array): Promise<void> {
   const { error } = await group.propose(kind, payload);
@@ -122,6 +126,16 @@ export class Copier {
       if (routing !== undefined) await this.#copyRules(routing.rules);
       this.#recordTime(batch);
     });
+  }
+
+  /** Logs idempotency records as a decision without participants, which every release applies in the same way. */
+  storeRecords(answers: readonly DecidedAnswer[]): Promise<void> {
+    return this.#enqueue(() =>
+      Promise.all([
+        this.#term.log(CommandKind.txnDecide, TxnDecision.encode({ name: NO_TRANSACTION, answers })),
+        this.#term.log(CommandKind.txnForget, TxnName.encode(NO_TRANSACTION)),
+      ]),
+    );
   }
 
   /** Records by when the source had reached a revision, at most once per second of the source's clock. */

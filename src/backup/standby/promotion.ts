@@ -13,6 +13,7 @@ import type { ChangeSource } from '../changes/source.js';
 import { type AutomaticContinuation, automaticContinuation } from '../continuation.js';
 import type { Follower, StandbySource } from './follower.js';
 import { LeaseSample } from './lease-sample.js';
+import { RecordCopy } from './record-copy.js';
 import type { SourceControl } from './source-control.js';
 
 const TIMEOUT_MS_DEFAULT = 30_000;
@@ -120,6 +121,7 @@ class CatchUp {
   readonly #request: StandbyPromoteRequest;
   readonly #runtime: Runtime;
   readonly #store: MvccStore;
+  readonly #records: RecordCopy;
   /** The source's revision that the standby must reach. Undefined until the source has responded. */
   #target: number | undefined;
   #hasLeases = false;
@@ -136,6 +138,7 @@ class CatchUp {
     this.#request = request;
     this.#runtime = runtime;
     this.#store = follower.copier.partition.store;
+    this.#records = new RecordCopy(follower.copier);
   }
 
   get #lacking(): string[] {
@@ -198,6 +201,7 @@ class CatchUp {
       if (!isFinal) {
         const renewed = sample && (await this.#renewalSince(sample, signal));
         if (renewed !== undefined) return `a client still renews lease ${renewed.toString(16)} at the source`;
+        await this.#copyLastRecords(control, signal);
         // The stream may lag, so ask for the revision once more, and see what the changes up to it are.
         this.#target = (await source.status(signal)).revision;
       }
@@ -230,6 +234,7 @@ class CatchUp {
     if (control?.switchOver === undefined) throw errors.standbyRejected('this source cannot be switched over');
     const standbyId = this.#follower.copier.system.store.memberTable.incarnation;
     await control.checkSwitchover?.(standbyId, signal);
+    await this.#records.run(control, 'ahead', signal);
     await this.#copyBacklog(source, signal);
     this.#fence = 'requested';
     await control.switchOver(standbyId, signal);
@@ -251,6 +256,15 @@ class CatchUp {
       goal = { revision: (await source.status(signal)).revision, sinceMs: clock.monotonicMs() };
       if (batch.revision >= goal.revision) return;
     }
+  }
+
+  async #copyLastRecords(control: SourceControl | undefined, signal: AbortSignal): Promise<void> {
+    const isCopied = await this.#records.run(control, 'complete', signal);
+    // etcd has neither an incarnation nor idempotency records.
+    if (!isCopied && this.incarnationId !== undefined)
+      this.warnings.push(
+        "An earlier release has kept the source's idempotency records from being copied, so a write from before the promotion is applied again if it is repeated.",
+      );
   }
 
   /** Resolves to a lease that a client has renewed, if there is one. */

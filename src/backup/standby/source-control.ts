@@ -1,5 +1,7 @@
 // What a promotion needs of the source besides its changes (docs/design/recovery.md).
 
+import type { RecordPage, RecordPosition } from '../../../proto/gen/changes.js';
+
 export interface LeaseTimes {
   /** In whole seconds, rounded towards zero. */
   readonly leftSeconds: number;
@@ -20,5 +22,7 @@ export interface SourceControl {
   switchOver?(standbyId: bigint, signal: AbortSignal): Promise<void>;
   /** The incarnation ID that the source's clients see. Undefined for etcd. */
   incarnationId?(signal: AbortSignal): Promise<bigint | undefined>;
+  /** The next idempotency records of every group. Undefined for etcd and releases before 0.4.0. @internal */
+  records?(positions: readonly RecordPosition[], signal: AbortSignal): Promise<readonly RecordPage[] | undefined>;
   close(): void;
 }

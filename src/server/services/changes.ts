@@ -4,6 +4,7 @@ import { ChangeBatch, type ChangesRequest, ChangesService } from '../../../proto
 import { SnapshotBlock } from '../../../proto/gen/snapshot.js';
 import { serveLeaseChanges } from '../../backup/changes/lease-journal.js';
 import { memberSource } from '../../backup/changes/member-source.js';
+import { readRecordPages, serveRecordPages } from '../../backup/changes/record-pages.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
@@ -13,8 +14,9 @@ import { pacedSend } from '../streams.js';
 export function createChangeMethods({ interceptor, services }: Api): RpcMethod[] {
   const { router, clusterId } = services;
   for (const group of router.groups) serveLeaseChanges(group);
+  for (const group of new Set([router.system, ...router.groups])) serveRecordPages(group);
 
-  function checkIdentity(request: ChangesRequest): void {
+  function checkIdentity(request: Pick<ChangesRequest, 'clusterId' | 'incarnationId'>): void {
     const { incarnation } = router.system.store.memberTable;
     if (![0n, clusterId].includes(request.clusterId) || ![0n, incarnation].includes(request.incarnationId)) {
       throw errors.changesOfOtherCluster();
@@ -61,11 +63,18 @@ export function createChangeMethods({ interceptor, services }: Api): RpcMethod[]
   const source = memberSource(services);
   const skipping = memberSource(services, { skipsUnreachable: true });
   const sourceFor = ({ skipsUnreachable }: ChangesRequest) => (skipsUnreachable ? skipping : source);
+  let recordReads = 0;
   return [
     interceptor.unary(ChangesService.status, async (request) => {
       const { incarnation, revision } = await source.status(new AbortController().signal);
       checkIdentity(request);
       return { clusterId, incarnationId: incarnation ?? 0n, revision };
+    }),
+    interceptor.unary(ChangesService.records, async (request) => {
+      checkIdentity({ ...request, incarnationId: 0n });
+      if (recordReads >= limits.snapshotsForClientsMax) throw errors.tooManyRequests();
+      recordReads++;
+      return { pages: await readRecordPages(router, request.positions).finally(() => recordReads--) };
     }),
     streamOf(ChangesService.base, limits.snapshotsForClientsMax, SnapshotBlock.encode, (request, signal) =>
       sourceFor(request).base(signal),

@@ -113,6 +113,7 @@ export const REQUESTS: Readonly<Record<string, Sample>> = {
   '/etcdserverpb.Auth/RoleRevokePermission': ['root', { role: 'r', key }, 'writes'],
   '/hexkeep.changes.v1.Changes/Status': ['root', {}, 'reads'],
   '/hexkeep.changes.v1.Changes/Base': ['root', {}, 'reads', 'read \\0..\\0'],
+  '/hexkeep.changes.v1.Changes/Records': ['root', {}, 'reads', 'read \\0..\\0'],
   '/hexkeep.changes.v1.Changes/Follow': ['root', {}, 'reads', 'read \\0..\\0'],
   '/hexkeep.diagnostics.v1.Diagnostics/Doctor': ['root', {}, 'reads'],
   '/hexkeep.diagnostics.v1.Diagnostics/Report': ['root', {}, 'reads'],

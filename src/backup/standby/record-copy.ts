@@ -1,0 +1,48 @@
+// Copies the source's idempotency records during a promotion, so that no retried write is applied again at the standby.
+
+import type { DecidedAnswer } from '../../../proto/gen/answers.js';
+import type { RecordPosition } from '../../../proto/gen/changes.js';
+import { features, isEnabled } from '../../features.js';
+import type { Copier } from './copier.js';
+import type { SourceControl } from './source-control.js';
+
+/**
+ * Invariant (G5): the standby stores a record only once it has that write. Otherwise, if this promotion fails and a
+ * forced one follows, the retry of a lost write would be acknowledged.
+ */
+export class RecordCopy {
+  readonly #copier: Copier;
+  #positions: readonly RecordPosition[] = [];
+  /** The records that have been read but not stored, by page. */
+  readonly #waiting: (readonly DecidedAnswer[])[] = [];
+
+  constructor(copier: Copier) {
+    this.#copier = copier;
+  }
+
+  /**
+   * Continues where the last call has ended. A busy source always has more, so `until: 'ahead'` also ends at a write that
+   * the standby lacks. Resolves to false if either cluster does not support the copy.
+   */
+  async run(control: SourceControl | undefined, until: 'ahead' | 'complete', signal: AbortSignal): Promise<boolean> {
+    // Releases before 0.2.0 would take a response with deferred reads for a complete one. [compat:peer]
+    if (!isEnabled(this.#copier.system.store, features.deferredReads)) return false;
+    for (;;) {
+      const pages = await control?.records?.(this.#positions, signal);
+      if (pages === undefined) return false;
+      this.#positions = pages.flatMap(({ next }) => next ?? []);
+      for (const records of [...this.#waiting.splice(0), ...pages.map((page) => page.records)]) {
+        signal.throwIfAborted();
+        const ahead = records.filter(this.#isAhead);
+        if (ahead.length > 0) this.#waiting.push(ahead);
+        if (ahead.length < records.length)
+          await this.#copier.storeRecords(records.filter((record) => !this.#isAhead(record)));
+      }
+      if (pages.every(({ isLast, records }) => isLast || (until === 'ahead' && records.some(this.#isAhead))))
+        return true;
+    }
+  }
+
+  readonly #isAhead = ({ answer }: DecidedAnswer): boolean =>
+    (answer?.revision ?? 0) > this.#copier.partition.store.revision;
+}
