@@ -91,6 +91,10 @@ export const transactionLimits = {
   idempotencySmallResponseBytesMax: shared(1024, [50, 200], 'rejects'),
   /** Idempotency records are retained for at least this long, and at most about twice as long. Clients stop retrying a write sooner. */
   idempotencyRetentionMs: fixed(60_000, CONTRACT),
+  /** Clients retry a write for 50 s, so an attempt that a longer pause has delayed can outlast the write's record. */
+  pauseMsMax: fixed(10_000, SAFETY),
+  /** The time in which a member reads the requests that have arrived during such a pause. */
+  pauseDrainMs: fixed(2_000, SAFETY),
 
   /** Keys that the coordinator reads from a partition's leader at a time. */
   txnReadPageKeys: local(10_000, [1, 5]),

@@ -340,6 +340,8 @@ export const errors = {
     'hexkeep: corrupt cluster member: it has a CORRUPT alarm and serves no data; use another endpoint',
     true,
   ),
+  /** Only a write with an idempotency key gets it, for about two seconds. */
+  memberResumed: define(Code.unavailable, 'hexkeep: this member was paused, so the write may be outdated; retry', true),
   /** Unavailable, so that clients retry at the members that have space. */
   memberDiskFull: define(
     Code.unavailable,

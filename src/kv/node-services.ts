@@ -9,6 +9,7 @@ import type { Upgrade } from '../membership/upgrade.js';
 import type { DiskStatus } from '../multiraft/disk-policy.js';
 import type { Jobs } from '../multiraft/jobs.js';
 import type { Connectivity } from '../multiraft/leadership/connectivity.js';
+import type { Pauses } from '../multiraft/pauses.js';
 import type { Peer } from '../multiraft/transport/peer.js';
 import type { PlacementOperations } from '../placement/operator-requests.js';
 import type { PartitionRecovery } from '../placement/recovery/partition-recovery.js';
@@ -66,6 +67,8 @@ export interface NodeServices {
   diskBytes(): Promise<number>;
   /** Undefined if the member's disks are not monitored. */
   readonly disks?: DiskStatus;
+  /** Undefined if pauses of the process are not monitored. */
+  readonly pauses?: Pick<Pauses, 'checkArrival'>;
   /** Undefined if the links between members are not monitored. */
   readonly links?: Pick<Connectivity, 'partitionsWithoutSequencer' | 'cuts'>;
 }

@@ -5,9 +5,9 @@ import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, type LeaderHandler, PeerMethod } from '../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
+import { hasSwitchedOver, mayHaveSwitchedOver } from '../multiraft/switched-over.js';
 import { packNumbers } from '../multiraft/transport/wire.js';
 import { decodeCheck } from '../mvcc/apply/authorization.js';
-import { isSwitchedOver } from '../mvcc/apply/corrupt-alarm.js';
 import { decodeLeaseIds, encodeRegistration } from '../mvcc/format/command.js';
 import { CommandKind, type LeaseRecord } from '../mvcc/state-machine-types.js';
 import { versionOf } from '../mvcc/tables/lease-table.js';
@@ -177,9 +177,8 @@ export class LeaseHome {
     let commitIndex: number;
     try {
       commitIndex = await this.#confirmRenewals(leading, ids);
-      // A switchover raises every partition's fence after it has marked the cluster, which this member may not know yet.
-      if (system !== undefined && system.store.users.fence < this.#group.store.users.fence) await system.readIndex();
-      if (system !== undefined && isSwitchedOver(system.store)) throw errors.switchingOver();
+      if (system !== undefined && mayHaveSwitchedOver(system, [this.#group]) && (await hasSwitchedOver(system)))
+        throw errors.switchingOver();
     } finally {
       for (const lease of renewing) lease.renewals--;
     }

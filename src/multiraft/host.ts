@@ -19,6 +19,7 @@ import { LeaderBalancer, planHandOver } from './leadership/leader-balancer.js';
 import { logLeaders, logTransfer } from './leadership/leader-log.js';
 import { LinkFailover } from './leadership/link-failover.js';
 import type { SpareVoters } from './leadership/spare-voters.js';
+import { Pauses } from './pauses.js';
 import type { Liveness } from './quiescence/liveness.js';
 import { Group } from './replica/group.js';
 import type { GroupHost } from './replica/group-host.js';
@@ -60,6 +61,7 @@ export class MultiRaft implements GroupHost<Group> {
   readonly seen = new SeenRevision();
   readonly rounds: WriteRounds;
   readonly disks: DiskPolicy;
+  readonly pauses: Pauses;
   readonly links: Connectivity = new Connectivity(this);
   /** Set when the node's services are created. */
   spareVoters: SpareVoters | undefined;
@@ -98,6 +100,7 @@ export class MultiRaft implements GroupHost<Group> {
     this.runtime = options.runtime;
     this.tracer = options.tracer;
     this.#options = options;
+    this.pauses = new Pauses(options.runtime.clock);
     this.rounds = new WriteRounds(options.runtime);
     this.disks = new DiskPolicy(this, options.disk);
     this.electionTicks = electionTicks(options.config);
@@ -347,6 +350,7 @@ export class MultiRaft implements GroupHost<Group> {
     const wasIdle = this.#strideMax > 1;
     this.#strideMax = this.#stride;
     const ticks = Math.min(TICKS_PER_HEARTBEAT, (wasIdle ? Math.round : Math.floor)(passedMs / tickMs));
+    this.pauses.tick(Math.max(1, ticks) * tickMs, TICKS_PER_HEARTBEAT * tickMs);
     for (let i = 1; i < ticks; i++) this.#tick(wasIdle ? NO_GROUPS : this.#awake);
     this.#tick(this.#awake);
   }

@@ -197,6 +197,7 @@ export function createServices(options: ServicesOptions): {
     diskBytes: () => data.usedBytes(),
     disks: host.disks,
     links: host.links,
+    pauses: host.pauses,
   };
   if (config.recordsTimes !== false) startTimeRecorder(services);
   return { services, membership, conversion };

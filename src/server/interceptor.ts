@@ -1,5 +1,6 @@
 // Admission for every request, whatever its transport: health checks, authorization, limits and auditing.
 
+import { IDEMPOTENCY_KEY } from '../../proto/metadata.js';
 import type { MethodDescriptor } from '../../proto/wire.js';
 import type { Principal } from '../auth/permissions.js';
 import { errors, statusOfError } from '../errors.js';
@@ -31,7 +32,7 @@ import { CallLimits } from './quotas/call-limits.js';
 import { RecordedStream } from './recorded-stream.js';
 import type { RequestObserver } from './request-observer.js';
 import { untilCancelled } from './streams.js';
-import { checkMayEndWait, checkNotSwitchedOver, onSwitchover } from './switchover.js';
+import { checkNotSwitchedOver, mayBeOutdated, onSwitchover, unlessSwitchedOver } from './switchover.js';
 
 /** Metadata with which a client refuses to be served by a member that knows no leader. */
 const REQUIRE_LEADER = 'hasleader';
@@ -78,6 +79,11 @@ export class Interceptor {
 
   /** The request chain, in the order in which a request passes it. Each stage is applied once, at startup. */
   readonly #chain: readonly Stage[] = [
+    // G6. First, because the later stages can delay a request.
+    ifUnary((next) => (request, call) => {
+      if (call.metadata.get(IDEMPOTENCY_KEY) !== undefined) this.#services.pauses?.checkArrival();
+      return next(request, call);
+    }),
     ifUnary((next, method) => (method.memory === 'login' ? resumingLogin(next) : next)),
     // Before admission, so that permissions are checked after any wait for memory.
     (next) => this.metering?.meter(next) ?? next,
@@ -94,6 +100,7 @@ export class Interceptor {
       if (next.kind === 'bidi') return { ...next, handler: this.#admitMessages(next.handler, method) };
       return { ...next, handler: this.#admitStream(next, method) };
     },
+    ifUnary((next, method) => (mayBeOutdated(method) ? unlessSwitchedOver(this.#services.router, method, next) : next)),
   ];
 
   constructor(services: NodeServices, audit?: Audit, health = new Health(services)) {
@@ -264,10 +271,6 @@ export class Interceptor {
     // Enabling authentication waits for calls in flight. Auth RPCs are exempt, or AuthEnable would wait for itself.
     const isAwaited = method.callers !== 'everybody' && method.verb !== 'auth';
     const trackAnonymous = isAwaited ? this.#access.trackAnonymousCall : <Res>(result: Res): Res => result;
-    const unlessWithheld = <Res>(response: Res): Res => {
-      checkMayEndWait(this.#services.router.system, method);
-      return this.#unlessQuarantined(response);
-    };
     const run: Unary = (message, context) => onBehalfOf(context.record, handler, message, context);
     return (message, context) => {
       const { record } = context;
@@ -279,7 +282,7 @@ export class Interceptor {
       }
       if (who === undefined && !method.waits) return trackAnonymous(run(message, context));
       const result = this.#access.run(method, message, context, who, run);
-      return method.waits && result instanceof Promise ? result.then(unlessWithheld) : result;
+      return method.waits && result instanceof Promise ? result.then(this.#unlessQuarantined) : result;
     };
   }
 

@@ -20,6 +20,8 @@ export interface MethodInfo<Req> extends Traits<Req> {
   /** The key ranges that a request names, excluding keys attached to the leases that it names. */
   readonly keys: Keys<Req>;
   readonly leases: Leases<Req>;
+  /** Whether `isWrite` is false for some requests. */
+  readonly mayOnlyRead: boolean;
   /** Whether `request` may change data or the cluster's configuration. */
   isWrite(request: Req): boolean;
   verbOf(request: Req): Verb;
@@ -33,7 +35,7 @@ function infoOf<Req>(path: string, kind: MethodInfo<Req>['kind'], row: Row<Req>)
     traits.isPublicStatus(request) ? (protectsStatus ? 'users' : 'everybody') : callers;
   const isWrite = (request: Req): boolean => access === 'write' || keys(request).some((one) => one.access === 'write');
   const verbOf = (request: Req): Verb => verb ?? (isWrite(request) ? 'write' : 'read');
-  const derived = { isStream, gateway: [gateway].flat(), callersOf, isWrite, verbOf };
+  const derived = { isStream, gateway: [gateway].flat(), callersOf, mayOnlyRead: access === 'read', isWrite, verbOf };
   return { path, kind, callers, keys, leases, ...derived, ...traits };
 }
 

@@ -3,23 +3,50 @@
 
 import { errors } from '../errors.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
+import { hasSwitchedOver, mayHaveSwitchedOver } from '../multiraft/switched-over.js';
 import { isSwitchedOver } from '../mvcc/apply/corrupt-alarm.js';
+import type { Router } from '../placement/routing/router-types.js';
+import type { CallContext } from '../rpc/handlers.js';
 import type { MethodInfo } from './method-info.js';
+
+const isAlwaysServed = (method: MethodInfo<never>): boolean => method.isServedInQuarantine || method.isStatus;
 
 /** Throws RpcError. The standby's requests, status reports and the removal of the alarm are still served. */
 export function checkNotSwitchedOver<Req>({ store }: GroupHandle, method: MethodInfo<Req>, request: Req): void {
-  if (!isSwitchedOver(store) || method.isServedInQuarantine || method.isStatus) return;
+  if (!isSwitchedOver(store) || isAlwaysServed(method)) return;
   if (method.callers === 'users' || method.isWrite(request))
     throw method.isStream ? errors.switchingOver() : errors.switchedOver();
 }
 
 /**
- * Throws RpcError instead of the response of a call that has waited across the mark. Leases still expire here, so a
- * waiter would get a lock whose holder lives on at the standby.
+ * Withholds the response of a read, or of a call that waits, if it was admitted before this member applied the mark. The
+ * read could miss the standby's writes. Leases still expire here, so a waiter would get a lock whose holder lives on at
+ * the standby.
  */
-export function checkMayEndWait({ store }: GroupHandle, method: MethodInfo<never>): void {
-  if (method.callers === 'users' && isSwitchedOver(store)) throw errors.switchingOver();
+export function unlessSwitchedOver<Req, Res>(
+  router: Pick<Router, 'system' | 'inUse'>,
+  method: Pick<MethodInfo<Req>, 'waits' | 'isWrite'>,
+  handle: (request: Req, context: CallContext) => Res | Promise<Res>,
+): typeof handle {
+  const checked = (request: Req, response: Res): Res | Promise<Res> => {
+    if (!mayHaveSwitchedOver(router.system, router.inUse)) return response;
+    // The fence has admitted the write, so the standby has it.
+    if (!method.waits && method.isWrite(request)) return response;
+    return hasSwitchedOver(router.system).then(
+      (has) => (has ? Promise.reject(method.waits ? errors.switchingOver() : errors.switchedOver()) : response),
+      // A waiter has written its key, so its error must not say that it had no effect.
+      (error: unknown) => Promise.reject(method.waits ? errors.timeout() : error),
+    );
+  };
+  return (request, context) => {
+    const result = handle(request, context);
+    return result instanceof Promise ? result.then((response) => checked(request, response)) : checked(request, result);
+  };
 }
+
+/** Whether the method needs `unlessSwitchedOver`. */
+export const mayBeOutdated = (method: MethodInfo<never>): boolean =>
+  method.callers === 'users' && (method.waits || (method.mayOnlyRead && !isAlwaysServed(method)));
 
 /** `listener` may be called several times for one switchover. */
 export function onSwitchover({ store }: GroupHandle, listener: () => void): void {

@@ -11,6 +11,7 @@ import {
 } from '../../../proto/gen/remote.js';
 import { RangeRequest } from '../../../proto/gen/rpc.js';
 import { PartBlock, type PartBlockInit, ReadPart, type SnapshotBlock } from '../../../proto/gen/snapshot.js';
+import { SYSTEM_GROUP } from '../../../proto/slots.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { decodeCheck } from '../../mvcc/apply/authorization.js';
@@ -23,7 +24,9 @@ import type { NodeId } from '../../raft/raft-types.js';
 import type { Random, Runtime, Timer, Timers } from '../../runtime/ports.js';
 import type { DiskStatus } from '../disk-policy.js';
 import { type GroupHandle, type LeaderHandler, PeerMethod } from '../group-handle.js';
+import type { Pauses } from '../pauses.js';
 import type { SeenRevision } from '../seen-revision.js';
+import { hasSwitchedOver, mayHaveSwitchedOver } from '../switched-over.js';
 import { packNumbers, unpackNumbers } from '../transport/wire.js';
 import { FollowServer } from './follow-server.js';
 import { serveGets } from './get-server.js';
@@ -41,6 +44,7 @@ export interface ReadServerOptions {
   /** All groups of this node. */
   readonly groups: () => Iterable<GroupHandle>;
   readonly disks?: Pick<DiskStatus, 'alarms'>;
+  readonly pauses?: Pauses;
 }
 
 /** Yields the parts of a response, and returns the last one. */
@@ -53,18 +57,21 @@ export class ReadServer {
   readonly #group: GroupHandle;
   readonly #seen: SeenRevision;
   readonly #self: NodeId;
+  readonly #groups: ReadServerOptions['groups'];
+  #system: GroupHandle | undefined;
   /** The unfetched remainders of responses that are too large for one message. */
   readonly #remainders: Cursors<RangeParts>;
 
-  constructor({ group, self, seen, runtime, groups, disks }: ReadServerOptions) {
+  constructor({ group, self, seen, runtime, groups, disks, pauses }: ReadServerOptions) {
     this.#group = group;
     this.#seen = seen;
     this.#self = self;
+    this.#groups = groups;
     this.#remainders = new Cursors(runtime, abandon);
     const sharing = readSharing({ group, self, runtime, groups });
     const closedRevision = (known: number): Promise<number> => this.#closedRevision(known);
-    serveGets({ group, sharing, closedRevision });
-    serveSubmitted(group, groups, disks);
+    serveGets({ group, sharing, closedRevision: (known) => this.#forClient(closedRevision(known)) });
+    serveSubmitted(group, groups, disks, pauses);
     const { kept } = new FollowServer({ group, timers: runtime.timers, sharing, closedRevision });
     new PartServer({ group, self, runtime, reach: (revision) => this.#reach(revision) });
     const serve = (method: PeerMethod, handler: LeaderHandler): void =>
@@ -130,6 +137,15 @@ export class ReadServer {
     if (this.#group.store.revision < revision) await this.#closedRevision(revision);
   }
 
+  /** Refuses a client's read after a switchover. The requester has no replica whose fence would reveal one. */
+  async #forClient<T>(catchingUp: Promise<T>): Promise<T> {
+    const result = await catchingUp;
+    this.#system ??= [...this.#groups()].find(({ id }) => id === SYSTEM_GROUP) ?? this.#group;
+    if (mayHaveSwitchedOver(this.#system, [this.#group]) && (await hasSwitchedOver(this.#system)))
+      throw errors.switchedOver();
+    return result;
+  }
+
   async #range(body: Uint8Array): Promise<RangePartInit> {
     const read = ReadRange.decode(body);
     const parts = read.cursor === 0 ? this.#partsOf(read) : this.#remainders.take(read.cursor);
@@ -180,8 +196,8 @@ export class ReadServer {
   }
 
   async #read(request: RangeRequest, at: number, take: TakeKeys | undefined) {
-    if (at === 0) return readNow(this.#group, request, await this.#closedRevision(0), take);
-    await this.#reach(at);
+    if (at === 0) return readNow(this.#group, request, await this.#forClient(this.#closedRevision(0)), take);
+    await this.#forClient(this.#reach(at));
     return { response: await this.#group.store.rangeAt(request, at, take), revision: at };
   }
 }

@@ -30,6 +30,7 @@ import { type ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js
 import { withWholeResponse } from '../compat/whole-response.js';
 import type { DiskStatus } from '../disk-policy.js';
 import { type GroupHandle, PeerMethod } from '../group-handle.js';
+import type { Pauses } from '../pauses.js';
 
 /**
  * Tags of SubmittedMany.outcomes, SubmitOutcome.applied, Submitted.delete_range and Submitted.txn. In a long message these
@@ -42,6 +43,7 @@ export function serveSubmitted(
   group: GroupHandle,
   all: () => Iterable<GroupHandle>,
   disks?: Pick<DiskStatus, 'alarms'>,
+  pauses?: Pauses,
 ): void {
   const propose = (command: Submit, bytesLeft: number): Promise<ApplyResult> => {
     const { kind, payload, waitMs, fence, trace } = command;
@@ -56,6 +58,7 @@ export function serveSubmitted(
       // Thrown, because noSpace as a result would make the sender raise the lasting alarm of the quota.
       if (disks !== undefined && disks.alarms.length > 0 && grows(kind, payload)) throw errors.noSpace();
       const write = kind === CommandKind.once ? OnceWrite.decode(payload).id : undefined;
+      if (write !== undefined) pauses?.checkArrival();
       if (write !== undefined) store.answers.checkCapacityFor(write);
     } catch (error) {
       return Promise.reject(error);

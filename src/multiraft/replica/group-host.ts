@@ -3,6 +3,7 @@
 import type { DiskStatus } from '../disk-policy.js';
 import type { GroupHandle } from '../group-handle.js';
 import type { SpareVoters } from '../leadership/spare-voters.js';
+import type { Pauses } from '../pauses.js';
 import type { SeenRevision } from '../seen-revision.js';
 import type { LeaderClientHost } from '../transport/leader-client.js';
 import type { WriteRounds } from '../write-rounds.js';
@@ -12,6 +13,7 @@ export interface GroupHost<G extends GroupHandle> extends LeaderClientHost {
   readonly seen: SeenRevision;
   readonly rounds: WriteRounds;
   readonly disks: Pick<DiskStatus, 'stall' | 'alarms'>;
+  readonly pauses: Pauses;
   readonly groups: Iterable<G>;
   readonly ticks: number;
   readonly beatsPerElection: number;

@@ -172,8 +172,8 @@ export class Group implements GroupHandle {
     // These get the whole group, so they come after its other components.
     this.reader = new ReplicaReader(this, host.seen);
     if (ask !== undefined) {
-      const { self, seen, runtime, disks } = host;
-      new ReadServer({ group: this, self, seen, runtime, disks, groups: () => host.groups });
+      const { self, seen, runtime, disks, pauses } = host;
+      new ReadServer({ group: this, self, seen, runtime, disks, pauses, groups: () => host.groups });
     }
     parts.store.onApplied((command, result) => this.proposals.completed(command.request, result));
   }

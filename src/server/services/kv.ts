@@ -6,13 +6,16 @@ import { rerouted } from '../../kv/writes.js';
 import { withCaller } from '../../mvcc/apply/authorization.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
+import { methodInfo } from '../method-info.js';
 import { untilCancelled } from '../streams.js';
+import { unlessSwitchedOver } from '../switchover.js';
 import { serveRangeStream } from './range-stream.js';
 import { countingRangeStream } from './usage.js';
 
 export const createKvMethods = (api: Api): RpcMethod[] => {
   const { interceptor, services, answers, reads, writes } = api;
-  const rangeStream = serveRangeStream(services, rerouted(services, reads.range));
+  const page = unlessSwitchedOver(services.router, methodInfo(KVService.range), rerouted(services, reads.range));
+  const rangeStream = serveRangeStream(services, page);
   return [
     interceptor.unary(KVService.range, rerouted(services, reads.range)),
     interceptor.serverStream(KVService.rangeStream, countingRangeStream(api, rangeStream)),

@@ -1,6 +1,6 @@
 // Operator mistakes around a switchover, and clients that it must stop. The search world `recoveries` has the rest.
 
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { Scene } from '../../../jepsen-lite/search/library/scene.js';
 import { startStandby } from '../../../jepsen-lite/search/recoveries/ways.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
@@ -8,7 +8,10 @@ import { ServerService } from '../../../proto/gen/hexkeep.js';
 import { AlarmAction, AlarmType, LeaseService, MaintenanceService } from '../../../proto/gen/rpc.js';
 import { type StandbyPromoteRequestInit, StandbyService } from '../../../proto/gen/standby.js';
 import { LockService } from '../../../proto/gen/v3lock.js';
-import { type Client, RegionalClient } from '../../../src/client/index.js';
+import { type Client, op, RegionalClient } from '../../../src/client/index.js';
+import type { NodeConfig } from '../../../src/config.js';
+import { errors } from '../../../src/errors.js';
+import type { Node } from '../../../src/node/node.js';
 
 const operatorOf = (cluster: SimCluster): Client => cluster.client('operator', { callTimeoutMs: 60_000 });
 const promote = (cluster: SimCluster, request: StandbyPromoteRequestInit = { switchover: true }) =>
@@ -16,9 +19,10 @@ const promote = (cluster: SimCluster, request: StandbyPromoteRequestInit = { swi
 
 async function withStandby(
   test: (scene: Scene, source: SimCluster, standby: SimCluster) => Promise<void>,
-  partitions = 1,
+  config: Partial<NodeConfig> = { partitions: 1 },
+  size = 1,
 ): Promise<void> {
-  const source = new SimCluster(1, 1, { partitions });
+  const source = new SimCluster(1, size, config);
   source.world.epochMs = Date.UTC(2027, 0);
   const standby = new SimCluster(source, 1);
   const scene = new Scene(source, true);
@@ -60,6 +64,50 @@ it('ends the watches at the source also at a second attempt, after the first was
     expect(isCurrent()).toBe(false);
   }));
 
+it.each([{ partitions: 1 }, { partitions: 0, grows: true }])(
+  'serves no outdated read at a member that was cut off during the switchover, with %o',
+  (config) =>
+    withStandby(
+      async (scene, source, standby) => {
+        await operatorOf(source).kv.put('ride', 'open');
+        const late = source.names.find((name) => name !== source.leader) as string;
+        const { kv } = source.client('app', { endpoints: [`${late}:2379`], callTimeoutMs: 20_000 });
+        await kv.get('ride');
+        for (const name of [...source.names, ...standby.names]) if (name !== late) source.network.cut(late, name);
+        await promote(standby);
+        await operatorOf(standby).kv.put('ride', 'taken');
+        const reads = [kv.get('ride'), kv.get('ride', { maxStalenessMs: 1 }), kv.txn().do(op.get('ride')).commit()];
+        const outcomes = Promise.all(reads.map((read) => read.catch(String)));
+        await scene.sleep(50);
+        source.network.healAll();
+        expect(await outcomes).toEqual(reads.map(() => expect.stringMatching(/switched over/)));
+      },
+      config,
+      3,
+    ),
+);
+
+it('serves no outdated read, with or without a replica, at a member whose system group lags', () =>
+  withStandby(
+    async (scene, source, standby) => {
+      await scene.until(() => source.isPlaced);
+      const keys = [...'abcdefgh'];
+      const late = source.names.find((name) => name !== source.leader) as string;
+      const { router } = (source.node(late) as Node).services;
+      expect(new Set(keys.map((key) => router.forKey(Buffer.from(key)).isHere)).size).toBe(2);
+      await promote(standby);
+      // The member sees the system group's state from before the switchover, and cannot catch up.
+      const { system } = router;
+      vi.spyOn(system.store, 'alarms', 'get').mockReturnValue([]);
+      Object.assign(system.store.users, { fence: 0 });
+      vi.spyOn(system, 'readIndex').mockRejectedValue(errors.noLeader());
+      const { kv } = source.client('app', { endpoints: [`${late}:2379`], callTimeoutMs: 300 });
+      for (const key of keys) await expect(kv.get(key)).rejects.toThrow(/switched over|no leader/);
+    },
+    { partitions: 3, replicationFactor: 1 },
+    3,
+  ));
+
 it('refuses a second standby of a source that has been switched over', () =>
   withStandby(async (scene, source, standby) => {
     await promote(standby);
@@ -74,18 +122,21 @@ it('refuses a source that is itself a standby', () =>
   }));
 
 it('switches over while the source is written without a pause, and loses nothing', () =>
-  withStandby(async (scene, source, standby) => {
-    const client = operatorOf(source);
-    let written = 0;
-    const write = async (): Promise<void> => {
-      for (;;) await client.kv.put(`${scene.nextId()}/ride`, '').then(() => written++);
-    };
-    const writers = Array.from({ length: 8 }, () => write().catch(String));
-    await scene.sleep(100);
-    await promote(standby, { switchover: true, timeoutMs: 3_000 });
-    for (const error of await Promise.all(writers)) expect(error).toMatch(/switched over|corrupt/);
-    expect((await operatorOf(standby).kv.prefix('')).count).toBe(written);
-  }, 2));
+  withStandby(
+    async (scene, source, standby) => {
+      const client = operatorOf(source);
+      let written = 0;
+      const write = async (): Promise<void> => {
+        for (;;) await client.kv.put(`${scene.nextId()}/ride`, '').then(() => written++);
+      };
+      const writers = Array.from({ length: 8 }, () => write().catch(String));
+      await scene.sleep(100);
+      await promote(standby, { switchover: true, timeoutMs: 3_000 });
+      for (const error of await Promise.all(writers)) expect(error).toMatch(/switched over|corrupt/);
+      expect((await operatorOf(standby).kv.prefix('')).count).toBe(written);
+    },
+    { partitions: 2 },
+  ));
 
 it('keeps a client that starts after a failback away from the former standby', () =>
   withStandby(async (scene, source, standby) => {
