@@ -29,6 +29,8 @@ export function drawScaleProfile(dice: Dice, growsFor: Goal | undefined): Profil
       // A partition is not split for load if many transactions would span the two parts.
       ...(growsFor === 'load' && { txn: 2, putMany: 0.3 }),
       ...(usesLeases && { put: 30, grant: 3, revoke: 5, keepAlive: 2, timeToLive: 2 }),
+      // Callers spend most of their time waiting for transactions. These requests are cheap, and fit in between.
+      ...(growsFor === undefined && { get: dice.scale(150, 600), list: dice.scale(10, 60), put: dice.scale(30, 100) }),
     },
     chances: {
       ...drawn.chances,

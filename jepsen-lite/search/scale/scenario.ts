@@ -9,7 +9,7 @@ import { EPOCH_MS, type Scenario, TOKEN_TTL_SECONDS } from '../cluster/scenario.
 import type { Dice } from '../model/profile.js';
 
 export const MEMBERS_MAX = 12;
-const REQUESTS = 250;
+const REQUESTS = 1_500;
 /** A run with automatic growth is longer, and has requests of its own. */
 const GROWTH_REQUESTS = 80;
 const PROCESS_FAULTS: readonly FaultKind[] = [
