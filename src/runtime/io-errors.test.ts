@@ -1,7 +1,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { Code, statusOfError } from '../errors.js';
 import { explainFull, explainIo, explainOpenFailure, explainRead, isFull, systemCodeOf } from './io-errors.js';
 
 it('a store that cannot open on a full disk reports how much space it needs', async () => {
@@ -52,4 +53,10 @@ it.each([
     name: 'CorruptionError',
     file: `${path}/000005.ldb`,
   });
+});
+
+it.each(['UNKNOWN', 'Unknown system error -116'])('finds the name of an error that libuv calls %j', (code) => {
+  const error = Object.assign(coded(code, code), { errno: -constants.errno.ESTALE, syscall: 'read' });
+  for (const form of [error, explainIo('/data', error)])
+    expect([systemCodeOf(form), statusOfError(form).code]).toEqual(['ESTALE', Code.unavailable]);
 });

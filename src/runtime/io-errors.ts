@@ -3,8 +3,9 @@
 
 import { statfsSync } from 'node:fs';
 import { readdir, stat, statfs } from 'node:fs/promises';
+import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
-import { isFailedRead } from '../errors/failed-reads.js';
+import { isFailedRead, isUnnamed } from '../errors/failed-reads.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
 
 const MiB = 1024 * 1024;
@@ -48,8 +49,9 @@ const reasonOf = (status: string): string => status.slice(status.lastIndexOf(': 
 /** The errno name, such as `ENOSPC`, of an error or of one of its causes. */
 export function systemCodeOf(error: unknown): string | undefined {
   for (let at = error; at instanceof Error; at = at.cause) {
-    const { code } = at as NodeJS.ErrnoException;
+    const { code, errno = 0 } = at as NodeJS.ErrnoException;
     if (typeof code === 'string' && /^E[A-Z0-9]+$/.test(code)) return code;
+    if (isUnnamed(code)) return Object.entries(constants.errno).find(([, number]) => number === -errno)?.[0];
     if (at.message.startsWith(IO_STATUS)) return ERRNO_BY_TEXT.get(reasonOf(at.message));
   }
   return undefined;
