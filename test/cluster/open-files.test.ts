@@ -46,12 +46,14 @@ it(`a member with ${OPEN_FILES} file descriptors keeps serving despite many idle
 
   let gone = 0;
   for (let i = 0; i < CALLERS; i++) {
-    const socket = connect(Number(member.endpoint.split(':')[1]), '127.0.0.1');
+    const socket = connect(i % 4 === 0 ? member.options.clientPort : member.options.peerPort, '127.0.0.1');
     socket.on('error', () => {});
     socket.on('close', () => gone++);
-    sockets.push(socket);
+    sockets.push(socket.resume());
   }
-  await until('the others to be refused', async () => gone >= CALLERS - 54 || undefined, 30_000);
+  // A peer listener greets the connections that it accepts. It has 8 beyond the limit.
+  await until('the others to be refused', async () => gone >= CALLERS - 54 - 8 || undefined, 30_000);
+  expect(sockets.filter(({ bytesRead }) => bytesRead > 0).length).toBeLessThanOrEqual(54 + 8);
   for (let i = 0; i < VALUES; i++) await put(i);
   for (const socket of sockets) socket.destroy();
   await until('a new connection', async () => {

@@ -1,5 +1,5 @@
 import { connect as connectHttp2 } from 'node:http2';
-import { connect, type Socket } from 'node:net';
+import { connect, Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { CallObserver, ConnectionCounts, RpcListener } from '../../rpc/handlers.js';
 import { Connections, connectionsFor, PROBE_CONNECTIONS } from './connection-limit.js';
@@ -68,8 +68,21 @@ describe('client connections', () => {
     expect(await ask()).toContain('503 Service Unavailable');
   });
 
+  it('share their limit with the connections of peers, except for those that are set aside', () => {
+    const connections = new Connections(2, 1);
+    const [client, peer] = [new Socket(), new Socket()];
+    const [admit, admitPeer] = [() => connections.admit(new Socket()), () => connections.admitPeer(new Socket())];
+    expect([connections.admit(client), admit(), admit()]).toEqual([true, true, false]);
+    expect([connections.admitPeer(peer), admitPeer()]).toEqual([true, false]);
+    client.emit('close');
+    expect([admitPeer(), admitPeer(), admit()]).toEqual([true, false, false]);
+    peer.emit('close');
+    expect([admit(), admit()]).toEqual([true, false]);
+  });
+
   it('leave file descriptors for the stores', () => {
     expect(connectionsFor(1_024)).toBe(669);
+    expect(connectionsFor(65_536)).toBe(52_428 - 374);
     expect(connectionsFor(256)).toBe(54);
     expect(connectionsFor(Number.POSITIVE_INFINITY)).toBe(Number.POSITIVE_INFINITY);
     expect(() => connectionsFor(100)).toThrow('this process may open 100 files, but needs at least 256');

@@ -11,6 +11,9 @@ import { FrameType, frame, H2Code, uint32 } from '../http2/frames.js';
 const REFUSED_MAX = 32;
 const REFUSED_TIMEOUT_MS = 1_000;
 
+/** Counts those of all listeners, which share the descriptors of the process. */
+let refusedCount = 0;
+
 const NONE = Buffer.alloc(0);
 
 /** A GOAWAY frame, preceded by the SETTINGS frame that a server must send first. */
@@ -47,14 +50,16 @@ export class Refusals {
 
   /** `sendError` starts sending the reason. It is not called if too many rejected connections are open. */
   add(socket: Socket, sendError: () => void): void {
-    if (this.#open.size >= REFUSED_MAX) {
+    if (socket.destroyed || refusedCount >= REFUSED_MAX) {
       socket.destroy();
       return;
     }
+    refusedCount++;
     this.#open.add(socket);
     const timeout = realTimers.after(REFUSED_TIMEOUT_MS, () => socket.destroy());
     socket.once('close', () => {
       timeout.cancel();
+      refusedCount--;
       this.#open.delete(socket);
     });
     sendError();

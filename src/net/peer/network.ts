@@ -10,6 +10,7 @@ import { every } from '../../runtime/intervals.js';
 import type { Link, Listener, Logger, Network, Timer } from '../../runtime/ports.js';
 import type { AssemblyBudget } from '../http2/messages.js';
 import { LISTEN_BACKLOG } from '../listen-queue.js';
+import { connectionsOfProcess } from '../listener/connection-limit.js';
 import type { TlsIdentity } from '../tls/credentials.js';
 import { secureToPeer } from '../tls/dial.js';
 import { createTlsAcceptor, RefusalLog, type TlsAcceptor } from '../tls/tls-acceptor.js';
@@ -67,7 +68,9 @@ const ABSENT = ['EADDRNOTAVAIL', 'EAFNOSUPPORT'];
  * Listens on every address that the host name resolves to. Addresses that this machine lacks are skipped, unless it
  * lacks all of them.
  */
-async function listenAt(address: string, onSocket: (socket: Socket) => void): Promise<Server[]> {
+async function listenAt(address: string, serve: (socket: Socket) => void): Promise<Server[]> {
+  const connections = connectionsOfProcess();
+  const onSocket = (socket: Socket): void => (connections.admitPeer(socket) ? serve(socket) : void socket.destroy());
   const path = socketPathOf(address);
   if (path !== undefined) {
     const server = createServer(onSocket);
