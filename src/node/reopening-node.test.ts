@@ -64,10 +64,12 @@ it('gives up a start whose reads keep failing', async () => {
   expect(attempts).toBe(1 + limits.readRetriesMax);
 });
 
-it('cancels the repair of an unreadable file once it can be read again', async () => {
+it('repeats a repair whose reads fail, and cancels it once the unreadable file can be read again', async () => {
   const readable = new AbortController();
   const reasons = [new UnreadableError('/data/member/state/000005.ldb', 0, readable.signal), undefined];
+  const failures = [failed('read')];
   const waitForPeers = async (_: Error, signal: AbortSignal): Promise<void> => {
+    if (failures.length > 0) throw failures.pop();
     setImmediate(() => readable.abort());
     await once(signal, 'abort');
   };

@@ -68,16 +68,29 @@ export async function startReopening(
     whileServingProbes(config, { createFront, logger }, reason, wait);
   const waitForSpace = (): Promise<void> => probed(WAITING_FOR_SPACE, () => sleep(timers, limits.diskReopenAfterMs));
 
+  const waitForReads = (error: unknown): Promise<void> => {
+    logger.error({ error: messageOf(error) }, 'a read of the disk failed; reopening the stores');
+    return probed(WAITING_FOR_READS, () => sleep(timers, limits.readRetryMs, stop));
+  };
+
+  const repairAfter = async (cause: Error): Promise<void> => {
+    const over = cause instanceof UnreadableError ? AbortSignal.any([stop, cause.ended]) : stop;
+    for (let retries = 0; !over.aborted; retries++) {
+      try {
+        return await probed(REPAIRING, () => repair.run(cause, over));
+      } catch (error) {
+        if (!isFailedRead(error) || retries >= limits.readRetriesMax) throw error;
+        await waitForReads(error);
+      }
+    }
+  };
+
   const recoverFrom = async (reason: unknown): Promise<void> => {
     // A node that keeps failing may never run long enough for its scrub to report an unreadable file.
     const cause = (isFailedRead(reason) && unreadableIn(config.dataDir)) || reason;
-    if (needsRepair(cause, config.dataDir)) {
-      const over = cause instanceof UnreadableError ? AbortSignal.any([stop, cause.ended]) : stop;
-      await probed(REPAIRING, () => repair.run(cause, over));
-    } else if (isFailedRead(reason)) {
-      logger.error({ error: messageOf(reason) }, 'a read of the disk failed; reopening the stores');
-      await probed(WAITING_FOR_READS, () => sleep(timers, limits.readRetryMs, stop));
-    } else return;
+    if (needsRepair(cause, config.dataDir)) await repairAfter(cause);
+    else if (isFailedRead(reason)) await waitForReads(reason);
+    else return;
     stop.throwIfAborted();
   };
 

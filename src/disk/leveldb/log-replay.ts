@@ -65,7 +65,7 @@ export async function protectLogs(folder: string, sync: boolean): Promise<LiveLo
 async function restoreLogs(folder: string, names: readonly string[], manifest: Manifest): Promise<void> {
   const saved = names.filter((name) => SECOND_NAME.test(name));
   const sequence = saved.find((name) => name.endsWith('-0'))?.split('-')[1];
-  // An earlier release ignores these files, and may have written since.
+  // Release 0.3.0 ignores these files, and may have written since. [compat:data]
   if (sequence === undefined || Number(sequence) < manifest.sequence) return;
   const temporary = join(folder, '000000.dbtmp');
   for (let index = saved.length - 1; index >= 0; index--) {

@@ -17,6 +17,7 @@ import {
 } from '../../data-directory/repair-record.js';
 import { isWithin } from '../../disk/os/folders.js';
 import { relocatedDisk } from '../../disk/relocated-disk.js';
+import { isFailedRead } from '../../errors/failed-reads.js';
 import { DivergedError, NoSourceError, notRepaired, repairObstacles } from '../../errors/repair-errors.js';
 import { CorruptionError, DAMAGE_REMEDY, messageOf, RemovedError, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
@@ -81,7 +82,7 @@ export class StateRepair {
 
   /**
    * Resolves when the node can be opened again, or `signal` has aborted. A diverged state can be opened without a repair.
-   * Otherwise it rejects with `cause`, to which it adds the obstacle, or with RemovedError.
+   * Otherwise it rejects with `cause`, to which it adds the obstacle, with RemovedError, or with a failed read.
    */
   async run(cause: Error, signal: AbortSignal): Promise<void> {
     const { disk, logger, clock } = this.runtime;
@@ -92,9 +93,10 @@ export class StateRepair {
     } catch (error) {
       // This frees the space of an incomplete copy. If it fails too, the next start repeats it.
       await settleRepair(directory, disk).catch(() => {});
-      if (isFull(error) || error instanceof NoSourceError) await this.#uncount().catch(() => {});
+      if (isFull(error) || isFailedRead(error) || error instanceof NoSourceError) await this.#uncount().catch(() => {});
       if (error instanceof RemovedError) throw error;
       if (signal.aborted) return;
+      if (isFailedRead(error)) throw error;
       this.#failedMs = clock.monotonicMs();
       const obstacle = isFull(error) ? repairObstacles.noSpace : messageOf(error).replace(`. ${DAMAGE_REMEDY}`, '');
       logger.error({ error: obstacle }, 'repairing the state from peers failed');
