@@ -169,7 +169,7 @@ function criticalMinority(scene: Scene): string[] | undefined {
 
 export async function runProcedure(scene: Scene): Promise<void> {
   const { cluster, dice } = scene;
-  const { grows, encrypted } = scene.scenario.plan;
+  const { grows, encrypted, faults } = scene.scenario.plan;
   if (dice.chance(0.3)) return;
   await scene.untilMovesEnd();
   await scene.sleep(APPLY_MS);
@@ -178,7 +178,8 @@ export async function runProcedure(scene: Scene): Promise<void> {
     scene.trace?.(`procedure: recover the partitions of ${lost}`);
     return recoverPartitions(scene, lost);
   }
-  if (!encrypted && dice.chance(0.2)) {
+  // A flipped bit may remain in data that nothing reads, and the simulated disk cannot salvage the blocks after it.
+  if (!faults.some(({ kind }) => kind === 'flipBit') && !encrypted && dice.chance(0.2)) {
     scene.trace?.('procedure: rescue');
     return rescue(scene);
   }
