@@ -20,6 +20,8 @@ export const noWarnings: Warn = () => {};
 const INT_MAX = 999_999_999_999_999n;
 /** Go's integer syntax: an optional sign, a base prefix, and underscores. */
 const INT = /^([+-]?)(\d[\d_]*|0x[\da-f][\da-f_]*|0o[0-7][0-7_]*|0b[01][01_]*)$/i;
+/** The flags whose values are paths or commands. */
+const FOR_SYSTEM = /-(?:dir|file|log|outputs|target|command)$/;
 /** An empty value of these flags is kept, so that it can cause a warning. For other flags, empty means not set. */
 const KEPT_IF_EMPTY = new Set(['encryption-key-file', 'encryption-key-command']);
 
@@ -50,6 +52,8 @@ function wholeNumber(value: string, where: string): string {
 
 /** Validates and normalises a value. `where` names its source in the error message. */
 function checked(flag: Flag, value: string, where: string): string {
+  if (FOR_SYSTEM.test(flag.name) && value.includes('\0'))
+    throw new ConfigError(`${where}: the value contains a NUL character`);
   if (flag.kind === 'int') return wholeNumber(value, where);
   if (flag.kind === 'int or auto' && !/^(auto|\d{1,15})$/i.test(value)) {
     throw new ConfigError(`${where}: "${value}" is neither a whole number nor auto`);

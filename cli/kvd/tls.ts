@@ -3,7 +3,16 @@
 
 import { join } from 'node:path';
 import { getCiphers } from 'node:tls';
-import { isSecure, socketHostOf, socketPathOf, type TlsConfig, type TlsVersion } from '../../src/config.js';
+import {
+  addressOf,
+  hostAndPort,
+  hostOf,
+  isSecure,
+  socketHostOf,
+  socketPathOf,
+  type TlsConfig,
+  type TlsVersion,
+} from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
 
 /** The part of a settings reader that is used here. */
@@ -13,12 +22,14 @@ export interface Reader {
   atLeast(name: string, least: number): number;
 }
 
+/** A certificate's dates end with the year 9999. */
+const VALIDITY_YEARS_MAX = 7_000;
 const VERSIONS: Readonly<Record<string, TlsVersion>> = { 'TLS1.2': 'TLSv1.2', 'TLS1.3': 'TLSv1.3' };
 
 function version(read: Reader, flag: string): TlsVersion | undefined {
   const text = read.text(flag);
   if (text === '') return undefined;
-  const found = VERSIONS[text];
+  const found = Object.hasOwn(VERSIONS, text) ? VERSIONS[text] : undefined;
   if (found === undefined) throw new ConfigError(`--${flag}: unexpected TLS version "${text}": write TLS1.2 or TLS1.3`);
   return found;
 }
@@ -52,7 +63,7 @@ function ciphers(read: Reader): readonly string[] | undefined {
   const known = new Set(getCiphers());
   return names.map((name) => {
     const found = openSslName(name);
-    if (known.has(found.toLowerCase())) return found;
+    if (known.has(found.toLowerCase())) return found.toUpperCase();
     throw new ConfigError(
       `--cipher-suites: unexpected TLS cipher suite "${name}": use a name such as TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384`,
     );
@@ -65,9 +76,11 @@ const list = (text: string): readonly string[] =>
     .map((part) => part.trim())
     .filter((part) => part !== '');
 const given = (text: string): string | undefined => (text === '' ? undefined : text);
-function hostOf(url: string): string {
+
+/** Throws ConfigError for a malformed host. */
+function hostIn(url: string): string {
   const path = socketPathOf(url);
-  return path === undefined ? new URL(url).hostname.replace(/^\[(.*)\]$/, '$1') : socketHostOf(path);
+  return path === undefined ? hostOf(hostAndPort(addressOf(url))) : socketHostOf(path);
 }
 
 /** The listeners that share one certificate: those for clients, or those for peers. */
@@ -119,8 +132,8 @@ export function tlsOf(read: Reader, { prefix, urls, advertised, dataDir }: Port)
     }
     const folder = join(dataDir, 'fixtures', prefix === '' ? 'client' : 'peer');
     const selfMade = {
-      hosts: [...new Set(urls.map(hostOf))],
-      years: read.atLeast('self-signed-cert-validity', 1),
+      hosts: [...new Set(urls.map(hostIn))],
+      years: Math.min(read.atLeast('self-signed-cert-validity', 1), VALIDITY_YEARS_MAX),
     };
     return { ...common, certFile: join(folder, 'cert.pem'), keyFile: join(folder, 'key.pem'), selfMade };
   }
@@ -136,7 +149,7 @@ export function tlsOf(read: Reader, { prefix, urls, advertised, dataDir }: Port)
     ...common,
     certFile,
     keyFile,
-    ownHosts: [...new Set(advertised.filter((url) => url.startsWith('https:')).map(hostOf))],
+    ownHosts: [...new Set(advertised.filter((url) => url.startsWith('https:')).map(hostIn))],
     clientCertAuth,
     allowedCommonNames,
     allowedHosts,
