@@ -90,6 +90,8 @@ export type CallOrigin = Pick<CallContext, 'peer' | 'commonName' | 'metadata'>;
 
 /** Admission checks that a transport runs before it spends memory on a call. */
 export interface RequestGate {
+  /** @internal Converts a refusal for lack of memory to the error that this caller receives. */
+  reported?(origin: CallOrigin, refusal: unknown): unknown;
   /**
    * Starts tracking the call's memory, initially 0 bytes. It is charged to the client's user, or to its address if
    * there is no user. The transport must close the result.

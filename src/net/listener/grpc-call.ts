@@ -276,7 +276,8 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
    */
   #forStream(error: unknown): unknown {
     const { method } = this;
-    if (method.kind !== 'bidi' || !isMemoryRefusal(error)) return error;
+    if (!isMemoryRefusal(error)) return error;
+    if (method.kind !== 'bidi') return method.gate?.reported?.(this, error) ?? error;
     return method.drains === true && !this.#gotMessage ? error : errors.streamOutOfMemory();
   }
 

@@ -5,7 +5,9 @@ import { limits } from '../../limits.js';
 import type { CallOrigin, RequestGate, RpcMethod } from '../../rpc/handlers.js';
 import type { MemoryBudget, MemoryHold } from '../../rpc/memory-budget.js';
 import type { Api } from '../api.js';
+import { clientVersionOf } from '../client-version.js';
 import { methodInfo } from '../method-info.js';
+import { forLogin } from '../passing-errors.js';
 import { survey } from './message-size.js';
 
 /** Copies of a request that are charged for non-KV handlers, which derive keys and names from it and may keep them. */
@@ -42,6 +44,8 @@ export function createGate({ interceptor, services }: Api, budget: MemoryBudget,
       return budget.forUser(user);
     },
     announce,
+    reported: (origin, refusal) =>
+      info.memory === 'login' && clientVersionOf(origin) !== undefined ? forLogin(refusal) : refusal,
     measure(origin, raw) {
       const isLarge = raw.length > limits.largeMessageBytes;
       if (isLarge) announce(origin, raw.length);

@@ -40,6 +40,15 @@ describe('before a request is decoded', () => {
     expect(() => gateOf({ path: '/etcdserverpb.Auth/Authenticate' }).announce(nobody, MiB)).not.toThrow();
   });
 
+  it("a Go client's login that finds no memory gets UNAVAILABLE, so that its watches resume", () => {
+    const go = { ...nobody, metadata: new Map([['client-api-version', '3.5']]) };
+    const login = gateOf({ path: '/etcdserverpb.Auth/Authenticate' });
+    const refusal = new MemoryBudget(MiB, realTimers).refusal();
+    expect(login.reported?.(go, refusal)).toMatchObject({ code: 14 });
+    expect(login.reported?.(nobody, refusal)).toBe(refusal);
+    expect(gateOf(KVService.txn).reported?.(go, refusal)).toBe(refusal);
+  });
+
   it('too many operations are refused, also in a nested transaction', () => {
     const compare = Array.from({ length: 100_000 }, () => ({}));
     for (const request of [{ compare }, { failure: [{ requestTxn: { compare } }] }]) {
