@@ -34,8 +34,10 @@ const ruleAt = ({ call, file }: Site): number =>
 export class ShimState {
   readonly path: string;
 
-  constructor(path: string) {
+  /** Creates the files, unless `exists`. */
+  constructor(path: string, exists = false) {
     this.path = path;
+    if (exists) return;
     for (const [name, bytes] of [
       [path, HEADER_BYTES + SLOTS * SLOT_BYTES],
       [this.#undoPath, UNDO_BYTES],

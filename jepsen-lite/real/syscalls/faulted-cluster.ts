@@ -25,6 +25,8 @@ const FAULTED = 'n1';
 const HEALTHY = ['n2', 'n3'] as const;
 /** A request that a stopped leader had accepted times out after 7 s. Waits for a CPU do not count. */
 const OUTAGE_MS_MAX = 10_000;
+/** The history is checked when a cluster ends, and grows until then. */
+const FAULTS_MS = 180_000;
 const PROBE_EVERY_MS = 500;
 /** How long a round under load waits for one of its calls. */
 const LOAD_MS = 1_000;
@@ -32,7 +34,8 @@ const CALL_MS = 30_000;
 const LASTING_MS = [20, 3_000] as const;
 /** One restart follows the failure. A process that was starting when the failures ended may need a second. */
 const RESTARTS_MAX = 2;
-const PHASE_WEIGHTS: Record<Phase, number> = { load: 30, defragmentation: 2, start: 1, stop: 1 };
+const PHASE_WEIGHTS: Record<Phase, number> = { load: 20, reads: 8, defragmentation: 3, start: 1, stop: 1 };
+const READ_ROUNDS = 15;
 /** The chance that calls also fail during the restart of a member that has stopped. */
 const FAILING_RESTART_CHANCE = 0.7;
 const LEAD_CHANCE = 0.2;
@@ -178,14 +181,18 @@ export class FaultedCluster {
   }
 
   async #injectUnderLoad(): Promise<void> {
+    const endMs = performance.now() + FAULTS_MS;
     let isOver = false;
     const background = [
       this.#load.run(FAULTED, () => isOver),
       ...HEALTHY.map((name) => this.#probe(name, () => isOver)),
     ];
     try {
-      while (this.#isClean() && !this.#run.isOver()) {
-        const phase = this.#cluster.isRunning(FAULTED) ? this.#dice.weighted(PHASE_WEIGHTS) : 'start';
+      for (const phase of this.#phases()) {
+        if (!this.#isClean() || this.#run.isOver() || performance.now() > endMs) break;
+        // Writes that are in flight would meet the fault.
+        if (phase === 'reads' && !this.#load.onlyReads) await this.#load.endWrites(FAULTED);
+        this.#load.onlyReads = phase === 'reads';
         if (phase === 'load' && this.#dice.chance(LEAD_CHANCE)) await this.#moveLeader();
         const injections = await this.#inject(phase);
         await this.#supervise(this.#dice.chance(FAILING_RESTART_CHANCE));
@@ -195,6 +202,16 @@ export class FaultedCluster {
     } finally {
       isOver = true;
       await Promise.all(background);
+    }
+  }
+
+  *#phases(): Generator<Phase> {
+    for (;;) {
+      const phase = this.#dice.weighted(PHASE_WEIGHTS);
+      for (let left = phase === 'reads' ? READ_ROUNDS : 1; left > 0; left--) {
+        while (!this.#cluster.isRunning(FAULTED)) yield 'start';
+        yield phase;
+      }
     }
   }
 
@@ -242,7 +259,7 @@ export class FaultedCluster {
 
   /** Resolves when the phase is over, or earlier once `hasFailed`. */
   async #perform(phase: Phase, hasFailed: () => boolean): Promise<unknown> {
-    if (phase === 'load') return becomes(hasFailed, LOAD_MS);
+    if (phase === 'load' || phase === 'reads') return becomes(hasFailed, LOAD_MS);
     // A member may report a failed call through its exit code.
     if (phase === 'stop') return this.#cluster.stop(FAULTED).catch(() => {});
     if (phase === 'start') {

@@ -32,8 +32,11 @@ const REAL_TIME = {
   },
 };
 
-function drawProfile(dice: Dice): Profile {
-  const weights = dice.swarm(REQUEST_WEIGHTS);
+function drawProfile(dice: Dice, onlyReads: () => boolean): Profile {
+  const drawn = dice.swarm(REQUEST_WEIGHTS);
+  const mixed = { ...drawn, list: drawn.list + 5, compareAndSet: drawn.compareAndSet + 10 };
+  const none = Object.fromEntries(Object.keys(drawn).map((kind) => [kind, 0])) as Profile['weights'];
+  const reads = { ...none, get: 2, list: 3, readTxn: 1 };
   return {
     callers: 6,
     pauseMsMax: 100,
@@ -47,7 +50,8 @@ function drawProfile(dice: Dice): Profile {
     watchStreams: 2,
     watchesPerStream: 2,
     watchActionChance: 0.01,
-    weights: { ...weights, list: weights.list + 5, compareAndSet: weights.compareAndSet + 10 },
+    get weights(): Profile['weights'] {
+ return onlyReads() ? reads : mixed; },
     // Wide deletions would leave no more data than the caches hold, and contended keys are cached.
     chances: { ...dice.swarm(OPTION_CHANCES), wide: 0, contendedKey: 0 },
   };
@@ -55,13 +59,15 @@ function drawProfile(dice: Dice): Profile {
 
 export class ModelLoad {
   readonly workload: Workload;
+  /** A member survives a read that fails only a request, so many calls can fail while the callers only read. */
+  onlyReads = false;
   readonly #target: MemberTarget;
   readonly #dice: Dice;
 
   constructor(target: MemberTarget, dice: Dice) {
     this.#target = target;
     this.#dice = dice;
-    this.workload = new Workload({ world: REAL_TIME, target, dice, profile: drawProfile(dice) });
+    this.workload = new Workload({ world: REAL_TIME, target, dice, profile: drawProfile(dice, () => this.onlyReads) });
   }
 
   /** Random values do not compress, so they fill many tables. */
@@ -90,7 +96,7 @@ export class ModelLoad {
     const { workload } = this;
     const rewrite = async (): Promise<void> => {
       for (; !isOver(); await sleep(REWRITE_EVERY_MS)) {
-        if (!this.#target.isConnected(faulted)) continue;
+        if (this.onlyReads || !this.#target.isConnected(faulted)) continue;
         const at = this.#dice.below(workload.keys.length);
         await workload.send(this.#puts(workload.keys.slice(at, at + TXN_OPS_MAX)));
       }
@@ -100,6 +106,12 @@ export class ModelLoad {
       return isOver();
     };
     await Promise.all([workload.run(pace), rewrite()]);
+  }
+
+  /** Sets `onlyReads`, and gives the member time to apply the earlier writes. */
+  async endWrites(name: string): Promise<void> {
+    this.onlyReads = true;
+    await this.serves(name);
   }
 
   /** Whether the member serves a write and a linearizable read. */

@@ -4,8 +4,8 @@ import { getOrAdd } from '../../../src/collections.js';
 import type { Dice } from '../../search/model/profile.js';
 import type { CallCounts, CallFault, ErrorName, Site, SystemCall } from '../disk/call-sites.js';
 
-/** What the member does while the calls fail. The workload runs in all phases. */
-export type Phase = 'load' | 'start' | 'stop' | 'defragmentation';
+/** What the member does while the calls fail. The workload runs in all phases, but without its writes in `reads`. */
+export type Phase = 'load' | 'reads' | 'start' | 'stop' | 'defragmentation';
 
 /** Weights of the errors that say nothing about a file's content. ENOSPC is rare, because a member waits 10 s after it. */
 const ERRORS: Record<SystemCall, Partial<Record<ErrorName, number>>> = {
@@ -16,9 +16,9 @@ const ERRORS: Record<SystemCall, Partial<Record<ErrorName, number>>> = {
 };
 
 const EXPLORE_CHANCE = 0.25;
-const LASTING_CHANCE = 0.35;
+const LASTING_CHANCE = 0.5;
 /** Under load, most code that can fail is behind the reads of stored data, so they get this share of the rounds. */
-const DATA_READ_CHANCE = 0.6;
+const DATA_READ_CHANCES: Partial<Record<Phase, number>> = { load: 0.35, reads: 0.9 };
 
 interface Experience {
   /** The number of calls that a round is expected to make. */
@@ -42,7 +42,7 @@ export class FaultPlan {
   draw(dice: Dice, phase: Phase): CallFault[] {
     const dataReads = this.#sites.filter(({ call, file }) => call === 'read' && ['table', 'segment'].includes(file));
     const sites =
-      phase === 'load' && dataReads.length > 0 && dice.chance(DATA_READ_CHANCE)
+      dataReads.length > 0 && dice.chance(DATA_READ_CHANCES[phase] ?? 0)
         ? [dice.pick(dataReads)]
         : this.#neglected(dice, phase);
     return sites.map((site) => {

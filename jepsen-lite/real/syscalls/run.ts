@@ -5,9 +5,6 @@ import { diskShim } from '../disk/shim.js';
 import { FaultedCluster, type Injection, type Round, type Verdict } from './faulted-cluster.js';
 import { FaultPlan } from './plan.js';
 
-/** The history is checked when a cluster ends, and grows until then. */
-const ROUNDS_OF_CLUSTER = 60;
-const CLUSTER_MS_MAX = 180_000;
 /** A lasting fault can fail thousands of calls in one loop, which would end a run that has tested little. */
 export const COUNTED_CALLS_MAX = 10;
 
@@ -36,16 +33,13 @@ export async function failSystemCalls(options: SyscallOptions): Promise<void> {
   let failures = 0;
   const isOver = (): boolean => failures >= options.failures || performance.now() > endMs;
   for (let { seed } = options; !isOver(); seed++) {
-    const clusterEndMs = performance.now() + CLUSTER_MS_MAX;
-    let rounds = 0;
     const cluster = new FaultedCluster({
       library: shim.library,
       seed,
       plan,
       keep: options.keep,
-      isOver: () => isOver() || rounds >= ROUNDS_OF_CLUSTER || performance.now() > clusterEndMs,
+      isOver,
       onRound: (round) => {
-        rounds++;
         failures += countedCalls(round.injections);
         options.onRound(round);
       },
