@@ -74,9 +74,11 @@ export class FaultedCluster {
   readonly #run: ClusterRun;
   readonly #dice: Dice;
   readonly #anomalies: string[] = [];
-  /** A repair is an anomaly too, because no data was damaged, but the run can go on. */
-  readonly #repairs: string[] = [];
+  /** Those after which the run can go on: a repair although no data was damaged, or a crash. */
+  readonly #lesserAnomalies: string[] = [];
   readonly #exits: string[] = [];
+  /** The counts at the member's last start, until it serves. */
+  #atStart: ((site: Site) => CallCounts) | undefined;
   #cluster!: RealCluster;
   #observer!: Observer;
   #incidents!: Incidents;
@@ -103,7 +105,7 @@ export class FaultedCluster {
       await this.#load.fill();
       await this.#injectUnderLoad();
       const operations = await this.#check();
-      this.#anomalies.push(...this.#repairs, ...target.finalErrors);
+      this.#anomalies.push(...this.#lesserAnomalies, ...target.finalErrors);
       await Promise.all(cluster.names.map((name) => cluster.kill(name)));
       if (keep !== undefined && this.#anomalies.length > 0) this.#copyTo(join(keep, `${seed}`));
       const files = readdirSync(cluster.dataDir(FAULTED), { recursive: true, encoding: 'utf8' });
@@ -126,7 +128,7 @@ export class FaultedCluster {
       flags: [...flags, `--memory-limit-bytes=${SMALLEST_BYTES}`, '--auth-token-ttl=86400'],
       disk: (dataDir, file) => new ShimDisk(this.#run.library, dataDir, file),
       onEnded: (name, how, lastLines) => {
-        if (name === FAULTED) this.#exits.push(`${how}: ${lastLines.split('\n').at(-1)}`);
+        if (name === FAULTED) this.#noteExit(how, lastLines);
         else this.#anomalies.push(`the healthy member ${name} ended with ${how}:\n${lastLines}`);
       },
     });
@@ -143,6 +145,14 @@ export class FaultedCluster {
       () => 0,
     );
     return cluster;
+  }
+
+  /** The member may stop, but must say why. */
+  #noteExit(how: string, lastLines: string): void {
+    const reason = lastLines.split('\n').findLast((line) => !line.startsWith('{')) ?? '';
+    this.#exits.push(`${how}: ${reason}`);
+    if (how !== 'exit code 1' || !reason.startsWith('kvd: ') || reason.includes('internal error'))
+      this.#lesserAnomalies.push(`${FAULTED} crashed with ${how}:\n${lastLines}`);
   }
 
   /** Resolves to a token of root, because the workload also compacts. */
@@ -176,7 +186,7 @@ export class FaultedCluster {
 
   #isClean(): boolean {
     for (const line of this.#incidents.judge([], 0).damage)
-      (line.endsWith(REPAIR_BEGINS) ? this.#repairs : this.#anomalies).push(line);
+      (line.endsWith(REPAIR_BEGINS) ? this.#lesserAnomalies : this.#anomalies).push(line);
     return this.#anomalies.length + this.#load.workload.anomalies.length === 0;
   }
 
@@ -233,7 +243,7 @@ export class FaultedCluster {
   }
 
   async #inject(phase: Phase): Promise<Injection[]> {
-    const disk = this.#cluster.disk(FAULTED) as NodeDisk;
+    const disk = this.#disk;
     if (phase === 'start') await this.#cluster.kill(FAULTED);
     const faults = this.#run.plan.draw(this.#dice, phase);
     const before = disk.callCounts();
@@ -263,7 +273,7 @@ export class FaultedCluster {
     // A member may report a failed call through its exit code.
     if (phase === 'stop') return this.#cluster.stop(FAULTED).catch(() => {});
     if (phase === 'start') {
-      await this.#cluster.start(FAULTED);
+      await this.#start();
       return becomes(() => hasFailed() || this.#load.serves(FAULTED), CALL_MS);
     }
     let isDone = false;
@@ -275,6 +285,22 @@ export class FaultedCluster {
     return becomes(() => isDone || hasFailed(), CALL_MS);
   }
 
+  get #disk(): NodeDisk {
+    return this.#cluster.disk(FAULTED) as NodeDisk;
+  }
+
+  #start(): Promise<void> {
+    this.#atStart = this.#disk.callCounts();
+    return this.#cluster.start(FAULTED);
+  }
+
+  /** A round ends at its first failure, so it does not show how many calls a whole start makes. */
+  #measureStart(): void {
+    const [before, now] = [this.#atStart, this.#disk.callCounts()];
+    this.#atStart = undefined;
+    if (before) this.#run.plan.learn('start', (site) => ({ seen: now(site).seen - before(site).seen, failed: 0 }));
+  }
+
   /** Waits until the member serves again. It restarts the member as a supervisor does, unless `leavesStopped`. */
   async #supervise(leavesStopped: boolean): Promise<void> {
     const cluster = this.#cluster;
@@ -282,9 +308,10 @@ export class FaultedCluster {
     const stuck = await this.#wait(async () => {
       if (cluster.isRunning(FAULTED)) return this.#load.serves(FAULTED);
       if (leavesStopped || ++restarts > RESTARTS_MAX) return true;
-      await cluster.start(FAULTED);
+      await this.#start();
       return false;
     });
+    this.#measureStart();
     const why = restarts > RESTARTS_MAX ? `it stopped again after ${RESTARTS_MAX} restarts` : stuck;
     if (why !== undefined)
       this.#anomalies.push(`${FAULTED} does not serve although no call fails: ${why}\n${cluster.lastLines(FAULTED)}`);
