@@ -1,10 +1,12 @@
 // Formats a fatal error as one line with its cause and remedy.
 
+import { DEVICE_ERRORS } from '../../src/errors/failed-reads.js';
 import { ConfigError, CorruptionError, RemovedError } from '../../src/errors.js';
 import { systemCodeOf } from '../../src/runtime/io-errors.js';
 import { escapeControlCharacters } from '../../src/terminal-text.js';
 
 const WRONG_PATH = 'check this path, and the flag that names it, such as --data-dir, --wal-dir or --log-outputs';
+const BAD_DISK = 'the disk reports an error; check it (dmesg) before this member is started again';
 
 const REMEDIES: Readonly<Record<string, string>> = {
   ENOSPC: 'no space is left on the disk of --data-dir; free some and start again. No acknowledged write is lost',
@@ -19,7 +21,10 @@ const REMEDIES: Readonly<Record<string, string>> = {
   ELOOP: WRONG_PATH,
   ENAMETOOLONG: WRONG_PATH,
   EMFILE: 'too many open files; raise the limit (ulimit -n) and start again',
-  EIO: 'the disk reports an error; check it (dmesg) before this member is started again',
+  ENFILE: 'the system has too many open files; raise fs.file-max and start again',
+  ENOMEM: 'the kernel is out of memory; free some and start again',
+  EINTR: 'the file system interrupted a call; start again',
+  ...Object.fromEntries(DEVICE_ERRORS.map((code) => [code, BAD_DISK])),
 };
 
 const oneLine = (text: string): string => escapeControlCharacters(text.replace(/\s*\n\s*/g, ' ').trim());
