@@ -44,7 +44,9 @@ async function live(acknowledged) {
 /** The store must have a prefix of each writer's records that includes the acknowledged ones. */
 function problemOf(store, acknowledged) {
   for (const [writer, sizes] of Object.entries(SIZES)) {
-    const has = sizes.map((_, number) => Number(store.getSync(keyOf(writer, number))?.equals(valueFor(writer, number)) ?? 0));
+    const has = sizes.map((_, number) =>
+      Number(store.getSync(keyOf(writer, number))?.equals(valueFor(writer, number)) ?? 0),
+    );
     if (!new RegExp(`^1{${acknowledged[writer]},}0*$`).test(has.join('')))
       return `${writer} has ${has} after ${acknowledged[writer]} writes`;
   }

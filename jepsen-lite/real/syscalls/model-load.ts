@@ -51,7 +51,8 @@ function drawProfile(dice: Dice, onlyReads: () => boolean): Profile {
     watchesPerStream: 2,
     watchActionChance: 0.01,
     get weights(): Profile['weights'] {
- return onlyReads() ? reads : mixed; },
+      return onlyReads() ? reads : mixed;
+    },
     // Wide deletions would leave no more data than the caches hold, and contended keys are cached.
     chances: { ...dice.swarm(OPTION_CHANCES), wide: 0, contendedKey: 0 },
   };
