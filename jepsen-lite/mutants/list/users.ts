@@ -13,6 +13,11 @@ export const usersMutants: readonly Mutant[] = [
       },
       {
         file: 'src/auth/auth.ts',
+        find: 'return this.enabled ? this.#permits.renewal() : undefined;',
+        replace: 'return undefined;',
+      },
+      {
+        file: 'src/auth/auth.ts',
         find: 'if (this.enabled && !this.#permits.isValid) this.#open?.lapsed();',
         replace: '',
       },
