@@ -17,6 +17,7 @@ import { type Pair, partition, shuffled } from './partitions.js';
 import { PasswordChanges } from './passwords.js';
 import { changeRules, moveSlots, settle } from './rules.js';
 import { SimMembers } from './sim-members.js';
+import { failIo, flap } from './transient.js';
 import { type Fault, type FaultKind, MANUAL_FAULTS, REPLICA_MOVED_WITH_KEYS, STARTED_ON_EMPTY_DISK } from './types.js';
 import { cloneVolume } from './volumes.js';
 
@@ -159,7 +160,12 @@ export class SimNemesis {
         return this.#jump(random);
       case 'clockStep':
         return stepClocks(this.#cluster, random);
+      case 'flapping':
+        return flap(this.#cluster, random);
+      case 'ioErrors':
+        return failIo(this.#cluster, random);
       case 'freeze':
+      case 'longPause':
         return this.#freeze(victim ?? (random.float() < 0.5 ? undefined : leader) ?? this.#any(random));
       case 'freezeClient': {
         const { clientMachines } = this.#cluster;

@@ -24,6 +24,8 @@ export const FAULTS = {
   clockJump: 'the wall clock jumps',
   clockStep: 'the wall clocks of some or all members step forward or back by up to half a year, and are corrected',
   freeze: 'a process is paused for seconds',
+  longPause: 'a process is paused until its authorization lease has expired',
+  flapping: 'a member is repeatedly cut off, paused or killed, and returns in between',
   freezeClient: 'a client machine is paused',
   block: 'the event loop of a node is blocked repeatedly',
   slowLoop: 'every event-loop tick of a node takes up to half a second',
@@ -39,6 +41,7 @@ export const FAULTS = {
   hungDisk: 'writes to the log, the state or both do not complete',
   diskFills: 'a disk is full; once the member has used up its reserve, its writes wait or fail with ENOSPC',
   failSync: 'an fsync fails',
+  ioErrors: 'reads, writes or syncs fail for a while on one member or on all; a supervisor restarts those that exit',
   flipBit: 'a bit of a stored record flips',
   misdirect: 'a disk read returns the wrong record',
   moveLeader: 'leadership is transferred on request',
@@ -113,6 +116,9 @@ const PARTIAL = [
 /** Drawn only by the `partial` feature. */
 export const PARTIAL_FAULTS: readonly FaultKind[] = PARTIAL;
 export type PartialFault = (typeof PARTIAL)[number];
+
+/** Drawn only by search worlds, so that other plans keep their schedules. */
+export const TRANSIENT_FAULTS: readonly FaultKind[] = ['ioErrors', 'longPause', 'flapping'];
 
 /** Drawn only for the workloads of the recipes, with authentication. */
 export const CREDENTIAL_FAULTS: readonly FaultKind[] = ['changePassword'];

@@ -23,6 +23,8 @@ export interface SimDiskBehaviour {
   flush(done: () => void): void;
   /** Resolves to `found` after a simulated read latency. */
   read<T>(found: T): Promise<T>;
+  /** Throws if this read fails. */
+  checkRead?(): void;
   /** The key whose record a read of `key` gets: `key` itself, unless the read is misdirected. */
   misdirect(key: string, keys: () => readonly string[]): string;
 }

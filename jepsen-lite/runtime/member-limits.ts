@@ -35,3 +35,9 @@ export function enterMember(index: number): void {
   }
   current = row;
 }
+
+/** Whether every member has this value of the limit. */
+export function isLimitEverywhere(name: LimitName, value: number): boolean {
+  const at = names.indexOf(name);
+  return at < 0 ? limits[name] === value : rows.every((row) => row[at] === value);
+}

@@ -107,6 +107,7 @@ export class SimRawFiles implements RawFiles {
 
   readSync({ file, at, bytes }: Span): Buffer | undefined {
     this.#refuseIfClosed();
+    this.#behaviour.checkRead?.();
     const { files } = this.#data;
     const data = files.has(file) ? files.get(this.#behaviour.misdirect(file, () => [...files.keys()])) : undefined;
     return data && Buffer.from(data.subarray(at, at + bytes));

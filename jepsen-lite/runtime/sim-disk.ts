@@ -104,6 +104,8 @@ export class SimDisk implements Disk, SimDiskBehaviour {
   failure: Error | undefined;
   /** If set, every synced write fails with this error, although its data may still reach the disk. */
   syncFailure: Error | undefined;
+  /** Probability that a read of a store fails with EIO. */
+  failingReads = 0;
   /** Probability that a read returns another record. */
   misdirected = 0;
   /** Called after every completed or failed write. */
@@ -289,6 +291,11 @@ export class SimDisk implements Disk, SimDiskBehaviour {
   read<T>(found: T): Promise<T> {
     if (this.#readsInstantly) return Promise.resolve(found);
     return new Promise((resolve) => this.#later(this.#readMs(), () => resolve(found)));
+  }
+
+  checkRead(): void {
+    if (this.failingReads > 0 && this.#readRandom.float() < this.failingReads)
+      throw Object.assign(new Error('EIO: i/o error, read'), { code: 'EIO', syscall: 'read' });
   }
 
   #readMs(): number {

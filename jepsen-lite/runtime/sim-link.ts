@@ -1,6 +1,7 @@
 // One side of a stream between two simulated machines.
 
 import type { Link, Timer } from '../../src/runtime/ports.js';
+import type { CallObserver, StartedCall } from './call-observer.js';
 import type { SimPath } from './sim-path.js';
 import type { SimWorld } from './sim-world.js';
 
@@ -33,6 +34,8 @@ export interface LinkNetwork {
   readonly world: SimWorld;
   readonly mangle: Mangler | undefined;
   readonly onFrame: ((from: string, to: string, frame: Uint8Array) => void) | undefined;
+  readonly callObservers: ReadonlyMap<string, CallObserver>;
+  noteDisturbance(from: string, to: string): void;
   delay(from: string, to: string): number;
   pathOf(from: string, to: string): SimPath | undefined;
   isCut(from: string, to: string): boolean;
@@ -196,6 +199,7 @@ export class SimLink implements Link {
   #deliver(other: SimLink, frame: Uint8Array): void {
     const mangled = this.#network.mangle?.(this.machine.name, other.machine.name, frame);
     if (mangled === undefined) return other.#arrive(frame);
+    this.#network.noteDisturbance(this.machine.name, other.machine.name);
     for (const part of mangled) {
       if (part.lateMs <= 0) other.#arrive(part.frame);
       else this.#network.world.after(part.lateMs, () => other.#arrive(part.frame));
@@ -209,6 +213,12 @@ export class SimLink implements Link {
       if (this.#onFrame === undefined) this.#early.push(frame);
       else this.#onFrame(frame);
     });
+  }
+
+  /** Shows a client's call to the observer of the machine at the other end. */
+  observeCall(call: Omit<StartedCall, 'client' | 'member'>): ReturnType<CallObserver> | undefined {
+    const member = this.other?.machine.name ?? '';
+    return this.#network.callObservers.get(member)?.({ ...call, client: this.machine.name, member });
   }
 
   onFrame(fn: (frame: Uint8Array) => void): void {

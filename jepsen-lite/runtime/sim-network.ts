@@ -3,6 +3,7 @@
 
 import { ConfigError } from '../../src/errors.js';
 import type { Link, Listener, Network } from '../../src/runtime/ports.js';
+import type { CallObserver } from './call-observer.js';
 import type { SimRandom } from './random.js';
 import { type LinkNetwork, type Machine, type Mangler, SimLink } from './sim-link.js';
 import { type PathShape, SimPath } from './sim-path.js';
@@ -32,6 +33,10 @@ export class SimNetwork implements LinkNetwork {
   readonly #stalls = new Map<string, number>();
   readonly #paths = new Map<string, SimPath>();
   readonly #dialBlocks = new Map<string, DialBlock>();
+  /** When each direction last had a fault that may have left no state behind, such as a reset. */
+  readonly #disturbedMs = new Map<string, number>();
+  /** By the name of the machine that is called. */
+  readonly callObservers = new Map<string, CallObserver>();
   /** Multiplies the latency between all machines. */
   slowness = 1;
   /** Called for every frame, to drop, duplicate, delay or change it. */
@@ -136,6 +141,19 @@ export class SimNetwork implements LinkNetwork {
     return this.isCut(a, b) || this.isCut(b, a);
   }
 
+  noteDisturbance(from: string, to: string): void {
+    this.#disturbedMs.set(`${from}>${to}`, this.world.nowMs);
+  }
+
+  /** The two machines of each direction that has a fault, or has had one since `sinceMs`. */
+  badLinksSince(sinceMs: number): string[][] {
+    return [
+      ...[this.#cuts, this.#slow, this.#stalls, this.#dialBlocks].flatMap((faults) => [...faults.keys()]),
+      ...[...this.#paths].flatMap(([direction, { isFaulty }]) => (isFaulty ? direction : [])),
+      ...[...this.#disturbedMs].flatMap(([direction, atMs]) => (atMs >= sinceMs ? direction : [])),
+    ].map((direction) => direction.split('>'));
+  }
+
   /** Blocks traffic between two machines in both directions. */
   cut(a: string, b: string): void {
     this.cutOneWay(a, b);
@@ -144,6 +162,7 @@ export class SimNetwork implements LinkNetwork {
 
   /** Blocks traffic from `from` to `to`. */
   cutOneWay(from: string, to: string): void {
+    this.noteDisturbance(from, to);
     this.#cuts.add(`${from}>${to}`);
     this.checkSilence();
   }
@@ -174,6 +193,7 @@ export class SimNetwork implements LinkNetwork {
 
   /** Silences the current streams between two machines for good, as when a NAT forgets them. New streams work. */
   blackhole(a: string, b: string): void {
+    this.noteDisturbance(a, b);
     for (const link of this.#links) if (link.isBetween(a, b)) link.blackhole();
   }
 
@@ -204,6 +224,7 @@ export class SimNetwork implements LinkNetwork {
 
   /** Resets all streams between two machines. Frames in flight are lost. */
   reset(a: string, b: string): void {
+    this.noteDisturbance(a, b);
     for (const link of [...this.#links]) if (link.isBetween(a, b)) link.end('connection reset');
   }
 

@@ -34,6 +34,8 @@ export class SimNode {
   readonly clock: SimClock;
   /** The simulated load, which tests set. */
   readonly workload = { busy: 0 };
+  /** When the machine last crashed or began a pause. */
+  interruptedMs = Number.NEGATIVE_INFINITY;
   readonly #world: SimWorld;
   readonly #network: SimNetwork;
   readonly #random: SimRandom;
@@ -173,6 +175,7 @@ export class SimNode {
 
   /** Pauses the machine like SIGSTOP: its clock advances, but none of its code runs. Calls nest. */
   freeze(): void {
+    this.interruptedMs = this.#world.nowMs;
     if (this.#frozen++ === 0) this.#network.checkSilence();
   }
 
@@ -196,6 +199,7 @@ export class SimNode {
    */
   crash(powerFails = true): void {
     this.#life++;
+    this.interruptedMs = this.#world.nowMs;
     this.#frozen = 0;
     this.#held = [];
     this.#network.crash(this);

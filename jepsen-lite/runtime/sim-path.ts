@@ -40,6 +40,11 @@ export class SimPath {
     this.segmentBytes = Math.ceil(this.#bytesPerMs * SEGMENT_MS);
   }
 
+  /** Distance alone is not a fault. */
+  get isFaulty(): boolean {
+    return Number.isFinite(this.#bytesPerMs) || this.#lossShare > 0;
+  }
+
   /** Queues a segment behind those of other connections. Returns the milliseconds until its last byte has left. */
   transmit(nowMs: number, bytes: number): number {
     this.#busyUntilMs = Math.max(this.#busyUntilMs, nowMs) + bytes / this.#bytesPerMs;

@@ -39,6 +39,7 @@ export class SimStore implements OrderedStore {
   }
 
   getSync(key: Uint8Array): Uint8Array | undefined {
+    this.#behaviour.checkRead?.();
     return this.#read(this.#data, toName(key));
   }
 
@@ -57,7 +58,18 @@ export class SimStore implements OrderedStore {
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
     // Read the values now: LevelDB reads from a snapshot taken at the call, and ignores writes made before the result
     // arrives.
-    return this.#behaviour.read(keys.map((key) => this.getSync(key)));
+    return this.#later(keys.map((key) => this.#read(this.#data, toName(key))));
+  }
+
+  /** Completes an asynchronous read. */
+  #later<T>(found: T): Promise<T> {
+    const read = this.#behaviour.read(found);
+    try {
+      this.#behaviour.checkRead?.();
+      return read;
+    } catch (error) {
+      return read.then(() => Promise.reject(error));
+    }
   }
 
   batch(): StoreBatch {
@@ -123,7 +135,10 @@ export class SimStore implements OrderedStore {
     const records = this.#data.copy();
     return {
       preloaded: (key) => this.#read(records, toName(key)),
-      get: async (key) => this.#read(records, toName(key)),
+      get: async (key) => {
+        this.#behaviour.checkRead?.();
+        return this.#read(records, toName(key));
+      },
       iterate: (range) => this.#iterate(records, range),
       close: () => Promise.resolve(),
     };
@@ -140,7 +155,7 @@ export class SimStore implements OrderedStore {
           if (done) break;
           part.push([fromName(entry[0]), Buffer.from(this.#read(records, entry[0], entry[1]) as Uint8Array)]);
         }
-        return this.#behaviour.read(part);
+        return this.#later(part);
       },
       close: () => Promise.resolve(),
     };

@@ -10,6 +10,7 @@ import type {
 } from '../../src/client/connection/environment.js';
 import { Code, clientErrors, RpcError } from '../../src/errors.js';
 import type { Link, Runtime, Timer } from '../../src/runtime/ports.js';
+import { SimLink } from '../runtime/sim-link.js';
 import { decodeFrame, encodeFrame, Kind, type RpcFrame, withMetadata } from './rpc-frames.js';
 
 const RECONNECT_MS_MIN = 100;
@@ -95,6 +96,11 @@ class SimChannel implements Channel {
     this.#onChange();
   }
 
+  /** The availability check finds a member that accepts no connection by itself. */
+  get #observedLink(): SimLink | undefined {
+    return this.#ready && this.#link instanceof SimLink ? this.#link : undefined;
+  }
+
   unary(
     path: string,
     request: Uint8Array,
@@ -104,11 +110,13 @@ class SimChannel implements Channel {
   ): CancellableCall {
     const id = this.#nextCall++;
     let over = false;
+    const onFailure = this.#observedLink?.observeCall({ path, request });
     const settle = (error: RpcError | undefined, response?: Uint8Array): void => {
       if (over) return;
       over = true;
       timer?.cancel();
       this.#calls.delete(id);
+      if (error !== undefined && !this.#closed) onFailure?.(error);
       done(error, response);
     };
     const leftMs = deadlineMs - this.#runtime.clock.monotonicMs();
@@ -146,10 +154,12 @@ class SimChannel implements Channel {
   ): ChannelStream {
     const id = this.#nextCall++;
     let over = false;
+    const onFailure = this.#observedLink?.observeCall({ path, needsLeader });
     const end = (error: RpcError | undefined): void => {
       if (over) return;
       over = true;
       this.#calls.delete(id);
+      if (error !== undefined && !this.#closed) onFailure?.(error);
       handlers.onEnd(error);
     };
     const send = (kind: Kind, body?: Uint8Array): void => {

@@ -9,6 +9,7 @@ import {
   JOIN_FAULTS,
   OPERATION_FAULTS,
   PARTIAL_FAULTS,
+  TRANSIENT_FAULTS,
   VOLUME_FAULTS,
 } from '../nemesis/types.js';
 import { WORKLOADS } from '../workloads/index.js';
@@ -31,7 +32,14 @@ describe('plans', () => {
     const plans = Array.from({ length: 300 }, (_, seed) => makePlan(seed));
     // The extra workload is the one for routing changes.
     expect(new Set(plans.flatMap((p) => p.workloads)).size).toBe(WORKLOADS.length + 1);
-    const ofFeatures = [...JOIN_FAULTS, ...CLOCK_FAULTS, ...DISK_FAULTS, ...VOLUME_FAULTS, ...PARTIAL_FAULTS];
+    const ofFeatures = [
+      ...JOIN_FAULTS,
+      ...CLOCK_FAULTS,
+      ...DISK_FAULTS,
+      ...VOLUME_FAULTS,
+      ...PARTIAL_FAULTS,
+      ...TRANSIENT_FAULTS,
+    ];
     const drawn = GENERAL_KINDS.filter((kind) => !ofFeatures.includes(kind) && kind !== 'changePassword');
     expect(new Set(plans.flatMap((p) => p.faults.map((f) => f.kind)))).toEqual(new Set(drawn));
     expect(new Set(plans.map((p) => p.nodes))).toEqual(new Set([3, 5]));

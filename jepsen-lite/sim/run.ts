@@ -3,6 +3,7 @@
 import type { Client } from '../../src/client/index.js';
 import type { NodeConfig } from '../../src/config.js';
 import { sleep } from '../../src/runtime/sleep.js';
+import { ClusterAvailability } from '../checking/availability/cluster-availability.js';
 import { joiningFor } from '../nemesis/joining.js';
 import { MemberChanges } from '../nemesis/members.js';
 import { SimNemesis } from '../nemesis/sim.js';
@@ -15,6 +16,7 @@ import { settled } from '../workloads/operate.js';
 import { regions } from '../workloads/regions.js';
 import { checkJwts, enableAuthentication, JWT_CONFIG } from './authentication.js';
 import { SimCluster } from './cluster.js';
+import { surviveLastingFault } from './lasting-fault.js';
 import { surviveMinorityFailure, surviveOneFailure } from './outlive.js';
 import type { Plan } from './plan.js';
 import { watchRegions } from './regions-scene.js';
@@ -52,6 +54,8 @@ export interface RunOptions {
   readonly config?: Partial<NodeConfig>;
   /** A run with a load has no last fault, so its cluster need not survive one. */
   readonly load?: (cluster: SimCluster) => Promise<Load>;
+  /** Runs the availability check. In some seeds, a lasting fault then replaces the last fault. */
+  readonly checksAvailability?: boolean;
   /** Called before any node starts. */
   readonly prepare?: (cluster: SimCluster) => void;
 }
@@ -111,6 +115,7 @@ class SimRun {
   readonly #failures: string[] = [];
   readonly #changes: NodeChange[] = [];
   #beginMs = 0;
+  #mayDiverge = false;
   #nemesis: SimNemesis | undefined;
 
   constructor(plan: Plan, options: RunOptions) {
@@ -166,6 +171,7 @@ class SimRun {
     if (this.#plan.grownFromOne === true) await this.#grow();
     this.#beginMs = world.nowMs;
     this.#watchRoles();
+    const availability = this.#options.checksAvailability ? new ClusterAvailability(this.#cluster) : undefined;
     const running = await this.#prepare();
     const load = await this.#options.load?.(this.#cluster);
     this.#nemesis = new SimNemesis(this.#cluster, (band, begins) => this.#trace?.fault(band, begins), joining);
@@ -192,7 +198,8 @@ class SimRun {
     await this.#bounded('every member has converted its data', FINISH_MS, () => isConverted(this.#cluster));
     await this.#compareMembers();
     this.#cluster.closeClients();
-    if (load === undefined) await this.#lastFault(this.#nemesis).catch((error: Error) => this.fail(error.message));
+    if (!(await this.#lastingFault(availability)) && load === undefined)
+      await this.#lastFault(this.#nemesis).catch((error: Error) => this.fail(error.message));
     return running.map((driver) => driver.judge((why) => this.fail(why)));
   }
 
@@ -201,6 +208,14 @@ class SimRun {
     changes.grow(this.#plan.nodes);
     const isGrown = (): boolean => changes.idle && this.#isWhole() && this.#cluster.isPlaced;
     await this.#cluster.world.until('the cluster grows', CHANGES_MS, isGrown).finally(() => changes.close());
+  }
+
+  /** Resolves to whether the run has had one. */
+  async #lastingFault(availability: ClusterAvailability | undefined): Promise<boolean> {
+    if (availability === undefined || this.#failures.length > 0) return false;
+    this.#mayDiverge = true;
+    this.#mayDiverge = await surviveLastingFault(availability, this.#options.onTrace);
+    return this.#mayDiverge;
   }
 
   async #lastFault(nemesis: SimNemesis): Promise<void> {
@@ -291,6 +306,7 @@ class SimRun {
       }
       const wrong = this.#cluster.emptyVoter;
       if (wrong !== undefined) this.fail(wrong);
+      if (this.#mayDiverge) return;
       const corrupt = this.#cluster.corruptMember;
       if (corrupt !== undefined) this.fail(`a CORRUPT alarm was raised for member ${corrupt.toString(16)}`);
       if (this.#cluster.refusesWrites) this.fail('replicas refused a logged write because of its revision');

@@ -4,7 +4,7 @@
 import { crc32 } from 'node:zlib';
 import type { Effect, VariedLimit } from '../../src/constants/declare.js';
 import { declaredLimits, type LimitName, limits } from '../../src/limits.js';
-import { setLimits, setMemberLimits, type TightLimits } from '../runtime/member-limits.js';
+import { isLimitEverywhere, setLimits, setMemberLimits, type TightLimits } from '../runtime/member-limits.js';
 import { SimRandom } from '../runtime/random.js';
 
 export type { TightLimits };
@@ -27,6 +27,7 @@ interface DrawOptions {
 const VARIED = new Map(
   Object.entries(declaredLimits).filter(([, limit]) => limit.scope !== 'fixed') as [LimitName, VariedLimit][],
 );
+const NOTICED = [...VARIED].filter(([, { effect }]) => effect !== undefined);
 /** The share of the limits that a seed varies. Some bugs need several tight limits, and others are masked by one. */
 const VARIED_SHARES = [0.1, 0.3, 0.6, 0.9];
 /** How often a selected limit keeps its production value, and how often it lies between that and its test range. */
@@ -112,7 +113,7 @@ export async function withLimits<T>(tight: TightLimits, fn: () => Promise<T>): P
  * stay, because a replica that lags must apply its entries with the same values as the others.
  */
 export function restoreCatchUpSpeed(): void {
-  const noticed = [...VARIED].filter(([, { scope, effect }]) => scope === 'local' && effect !== undefined);
+  const noticed = NOTICED.filter(([, { scope }]) => scope === 'local');
   setLimits(Object.fromEntries(noticed.map(([name, { value }]) => [name, value])));
 }
 
@@ -121,3 +122,7 @@ export function restoreCheckpointInterval(): void {
   const interval = VARIED.get('leaseCheckpointIntervalMs');
   if (interval !== undefined) setLimits({ leaseCheckpointIntervalMs: interval.value });
 }
+
+/** Whether a limit that has an `Effect` differs from its production value. */
+export const hasTightLimit = (scope: VariedLimit['scope']): boolean =>
+  NOTICED.some(([name, limit]) => limit.scope === scope && !isLimitEverywhere(name, limit.value));

@@ -60,6 +60,12 @@ export async function runScenario(scenario: Scenario, options: ScenarioOptions):
       finish: () => world.wait(finish(), FINISH_MS),
     };
   };
-  const { failures } = await runPlan(plan, { config, load, prepare, ...(trace && { onTrace: trace }) });
+  const { failures } = await runPlan(plan, {
+    config,
+    load,
+    prepare,
+    checksAvailability: true,
+    ...(trace && { onTrace: trace }),
+  });
   return { operations: result.operations, anomalies: [...failures, ...result.anomalies] };
 }

@@ -9,6 +9,7 @@ import {
   LATER_FAULTS,
   MEMBER_FAULTS,
   PARTIAL_FAULTS,
+  TRANSIENT_FAULTS,
   WRITE_FAULTS,
 } from '../../nemesis/types.js';
 import type { Plan } from '../../sim/plan.js';
@@ -25,6 +26,7 @@ const FAILURES = [
   ...DISK_FAULTS,
   ...CLOCK_FAULTS,
   ...PARTIAL_FAULTS,
+  ...TRANSIENT_FAULTS,
 ].filter((kind) => !EXCLUDED.includes(kind));
 const SINGLE_MEMBER_FAILURES: readonly FaultKind[] = [
   'crash',
@@ -33,6 +35,7 @@ const SINGLE_MEMBER_FAILURES: readonly FaultKind[] = [
   'freeze',
   'block',
   'slowDisk',
+  'ioErrors',
   'clientsCut',
   'clientsDelay',
 ];

@@ -1,6 +1,7 @@
-// The fault simulations as a search world. Of 13 seeds, one runs the small worlds and one restores a cluster under its
-// applications. For the others, `jepsen-lite replay SEED --all-limits` runs the same plan, and shrinks it; the last two of
-// the 13 also need `--profile operations`.
+// The fault simulations as a search world. Of 13 seeds, one runs the small worlds, one restores a cluster under its
+// applications, and three inject lasting faults into clusters with default settings.
+// For the others, `jepsen-lite replay SEED --all-limits` runs the same plan, and shrinks it; the last two of
+// the 13 also need `--profile operations`. That command does not check availability.
 
 import { simulateRestores } from '../../restores/simulated.js';
 import { makePlan } from '../../sim/plan.js';
@@ -8,6 +9,7 @@ import { runPlan } from '../../sim/run.js';
 import { SMALL_WORLDS } from '../../sim/small-worlds.js';
 import { operationsOf, type SeedSummary, summarize } from '../../sim/summary.js';
 import type { SeedResult } from '../types.js';
+import { disturbDefaultClusters } from './default-cluster.js';
 
 const RESTORES = 2;
 
@@ -26,6 +28,7 @@ export async function runSeed(seed: number, trace?: (line: string) => void): Pro
     const { anomalies } = await simulateRestores(seed, RESTORES);
     return { operations: 0, anomalies: anomalies.map(({ name, message }) => `restores: ${name}: ${message}`) };
   }
+  if (turn % 4 === 1) return disturbDefaultClusters(seed, trace);
   if (turn === 6) {
     trace?.(`the same as: jepsen-lite sim --world NAME --first ${seed} --seeds 1, for each small world`);
     const summaries: SeedSummary[] = [];
@@ -34,5 +37,5 @@ export async function runSeed(seed: number, trace?: (line: string) => void): Pro
   }
   const plan = makePlan(seed, { features: 'random', allLimits: true, ...(turn > 10 && { profile: 'operations' }) });
   trace?.(`plan: ${JSON.stringify(plan)}`);
-  return resultOf([summarize(await runPlan(plan, trace && { onTrace: trace }))]);
+  return resultOf([summarize(await runPlan(plan, { checksAvailability: true, ...(trace && { onTrace: trace }) }))]);
 }

@@ -1,9 +1,11 @@
 // The `library` search world: the tasks of several applications use the client library concurrently on a simulated
 // cluster. Each seed draws its activities, its cluster, its faults, and how often calls are aborted and clients closed.
 
+import { ClusterAvailability } from '../../checking/availability/cluster-availability.js';
 import { SimRandom } from '../../runtime/random.js';
 import { enableAuthentication } from '../../sim/authentication.js';
 import { SimCluster } from '../../sim/cluster.js';
+import { surviveLastingFault } from '../../sim/lasting-fault.js';
 import { drawLimits, restoreCatchUpSpeed, withDrawnLimits } from '../../sim/tight-limits.js';
 import type { SeedResult } from '../types.js';
 import { type Activity, Application } from './application.js';
@@ -39,6 +41,8 @@ export interface Plan {
   readonly drawsLimits?: boolean;
   /** Ends with the checks of long-lived.ts, which take a minute of simulated time. */
   readonly checksLongLived?: boolean;
+  /** Whether the seed may end with a lasting fault. */
+  readonly endsWithFault?: boolean;
   /** Default: drawn. */
   readonly hasUsers?: boolean;
   /** The steps of all tasks together. */
@@ -61,6 +65,7 @@ export function planOf(seed: number): Plan {
     drawsLimits: random.float() < 0.2,
     checksLongLived: random.float() < 0.3,
     hasUsers: random.float() < 0.4,
+    endsWithFault: true,
     steps: 400,
   };
 }
@@ -188,8 +193,13 @@ export function runSeed(seed: number, trace?: (line: string) => void, plan = pla
     try {
       await cluster.startAll();
       if (plan.hasUsers ?? scene.chance(0.25)) await enableAuthentication(cluster);
+      const availability = new ClusterAvailability(cluster);
       await new Run(scene, plan).drive();
-      return { operations: scene.operations, anomalies: [...cluster.failures, ...scene.anomalies] };
+      // The scene would report the end of its clients.
+      const anomalies = [...scene.anomalies];
+      cluster.closeClients();
+      if (plan.endsWithFault && anomalies.length === 0) await surviveLastingFault(availability, trace);
+      return { operations: scene.operations, anomalies: [...cluster.failures, ...anomalies] };
     } finally {
       cluster.closeClients();
     }

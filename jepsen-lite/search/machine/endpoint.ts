@@ -120,9 +120,9 @@ export class Endpoint {
       this.#open.delete(fail);
       stream.close();
     };
-    const fail = (): void => {
+    const fail = (error: Error): void => {
       close();
-      listener.ended();
+      listener.ended(error);
     };
     const stream = this.services.watch.open({
       send: (response) => listener.response(WatchResponse.decode(WatchResponse.encode(response))),

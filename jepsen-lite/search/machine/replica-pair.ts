@@ -2,6 +2,7 @@
 // the follower crashes or skips entries, so the leader can report every event.
 
 import { Event } from '../../../proto/gen/kv.js';
+import { KVService, LeaseService, WatchService } from '../../../proto/gen/rpc.js';
 import { ClusterVersionChange } from '../../../proto/gen/upgrade.js';
 import { Code, errors, RpcError } from '../../../src/errors.js';
 import { features, NEWEST_CLUSTER_VERSION } from '../../../src/features.js';
@@ -9,6 +10,7 @@ import { CommandKind, type HashResult } from '../../../src/mvcc/state-machine-ty
 import { NO_NODE, type NodeId } from '../../../src/raft/raft-types.js';
 import { sleep } from '../../../src/runtime/sleep.js';
 import { toWireEvent } from '../../../src/watch/response.js';
+import { Availability } from '../../checking/availability/availability.js';
 import { checkStore, differences, type StoreReport } from '../../checking/store.js';
 import type { SimWorld } from '../../runtime/sim-world.js';
 import { EVERYTHING } from '../model/history.js';
@@ -31,9 +33,13 @@ export const ACTION_RATES = {
 };
 export type Action = keyof typeof ACTION_RATES;
 
+const METHODS = { ...KVService, ...LeaseService };
+
 export class ReplicaPair implements Target {
   readonly isOnePartition = true;
   readonly anomalies: string[] = [];
+  /** Without elections and connections, there is no reaction time. */
+  readonly #availability = new Availability(this.anomalies, 0);
   readonly #world: SimWorld;
   readonly #dice: Dice;
   readonly #log = new SharedLog();
@@ -90,7 +96,26 @@ export class ReplicaPair implements Target {
   }
 
   call(request: Request, metadata: Metadata, caller: number): Promise<Response> {
-    return this.#replica(caller).endpoint.call(request, metadata);
+    const replica = this.#replica(caller);
+    const response = replica.endpoint.call(request, metadata);
+    response.catch(this.#observeCall(replica, METHODS[request.method].path));
+    return response;
+  }
+
+  /** Returns the function that checks a failure. Only the follower has faults: it ends, or lags until a snapshot. */
+  #observeCall(replica: Replica, path: string): (error: unknown) => void {
+    const [member, startMs] = [replica.host.name, this.#world.nowMs];
+    return (error) => {
+      const endMs = this.#world.nowMs;
+      if (replica !== this.#leader && replica !== this.#follower) this.#availability.noteFault(member, 'down', endMs);
+      if (this.#running.get('snapshot') === replica) this.#noteLag(replica);
+      if (error instanceof RpcError)
+        this.#availability.checkCall({ client: 'caller', member, path, error, startMs, endMs });
+    };
+  }
+
+  #noteLag({ host }: Replica): void {
+    this.#availability.noteFault(host.name, 'lags', this.#world.nowMs);
   }
 
   /** ALREADY_EXISTS reports a write whose deferred reads were compacted. */
@@ -99,7 +124,15 @@ export class ReplicaPair implements Target {
   }
 
   watch(listener: WatchListener): WatchConnection {
-    return this.#replica().endpoint.watch(listener);
+    const replica = this.#replica();
+    const onFailure = this.#observeCall(replica, WatchService.watch.path);
+    return replica.endpoint.watch({
+      response: (response) => listener.response(response),
+      ended: (error) => {
+        onFailure(error);
+        listener.ended();
+      },
+    });
   }
 
   observe(listener: (event: Event) => void): void {
@@ -140,7 +173,8 @@ export class ReplicaPair implements Target {
       await follower.shutDown();
       await this.#reboot(follower.host);
     },
-    snapshot: (follower) => follower.installSnapshot(this.#leader, this.#dice.scale(0, 200)),
+    snapshot: (follower) =>
+      follower.installSnapshot(this.#leader, this.#dice.scale(0, 200)).finally(() => this.#noteLag(follower)),
     convert: async ({ store, group }) => {
       this.#raiseVersion(NEWEST_CLUSTER_VERSION);
       await group.readIndex();

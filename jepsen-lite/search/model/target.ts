@@ -37,7 +37,7 @@ export interface WatchListener {
   /** Returns false to stop reading until `resume`. A target may ignore that. */
   response(response: rpc.WatchResponse): boolean;
   /** The stream has failed. */
-  ended(): void;
+  ended(error?: Error): void;
 }
 
 /** A store that is empty at first, and that only the workload writes to and compacts. */

@@ -77,6 +77,7 @@ export async function runSeed(seed: number, trace?: (line: string) => void): Pro
   const run = await runPlan(plan, {
     // Other simulations replace an unreachable member within seconds, which would end some of these faults.
     config: { replaceAfterMs: limits.replaceAfterMsDefault, corruptCheckMs: 0, ...scenario.config },
+    checksAvailability: true,
     load: (cluster) => cluster.world.wait(prepare(cluster), PREPARE_MS),
     ...(trace && { onTrace: trace }),
   });

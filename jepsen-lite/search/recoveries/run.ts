@@ -2,9 +2,11 @@
 // What they held must end, tokens must rise, and every cell must be served again. A switchover must lose, repeat and end
 // nothing.
 
+import { ClusterAvailability } from '../../checking/availability/cluster-availability.js';
 import { SimRandom } from '../../runtime/random.js';
 import { enableAuthentication } from '../../sim/authentication.js';
 import { SimCluster } from '../../sim/cluster.js';
+import { surviveLastingFault } from '../../sim/lasting-fault.js';
 import { Scene } from '../library/scene.js';
 import type { SeedResult } from '../types.js';
 import { Applications } from './applications.js';
@@ -63,6 +65,8 @@ export async function runSeed(seed: number, trace?: (line: string) => void): Pro
     await cluster.startAll();
     if (scene.chance(0.25)) await enableAuthentication(cluster);
     if (standby !== undefined) standby.credentials = cluster.credentials;
+    const availability = new ClusterAvailability(cluster);
+    if (standby !== undefined) new ClusterAvailability(standby);
     await step('the start', () => Promise.all(['a', 'b'].map((name) => apps.start(name))).then(() => apps.settle()));
     if (kind === 'partitions') await go(partitionRecovery(scene));
     else if (standby === undefined) {
@@ -79,6 +83,11 @@ export async function runSeed(seed: number, trace?: (line: string) => void): Pro
         // A crash may end a session with a grace period.
         await go(scene.pick(sites.ways.filter(({ loses }) => !hasGrace || loses !== 'nothing')));
       }
+    }
+    if (standby === undefined) {
+      apps.close();
+      cluster.closeClients();
+      await surviveLastingFault(availability, trace);
     }
   } catch (error) {
     scene.report(error);

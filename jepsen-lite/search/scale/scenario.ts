@@ -3,7 +3,7 @@
 
 import type { Goal } from '../../../src/placement/splits/cluster-load.js';
 import { generateFaults } from '../../nemesis/generate.js';
-import { type Fault, type FaultKind, PARTIAL_FAULTS } from '../../nemesis/types.js';
+import { type Fault, type FaultKind, PARTIAL_FAULTS, TRANSIENT_FAULTS } from '../../nemesis/types.js';
 import { drawLimits, type TightLimits } from '../../sim/tight-limits.js';
 import { EPOCH_MS, type Scenario, TOKEN_TTL_SECONDS } from '../cluster/scenario.js';
 import type { Dice } from '../model/profile.js';
@@ -24,6 +24,7 @@ const PROCESS_FAULTS: readonly FaultKind[] = [
   'drift',
   'hungDisk',
   'diskFills',
+  ...TRANSIENT_FAULTS,
 ];
 const NETWORK_FAULTS: readonly FaultKind[] = [
   ...PARTIAL_FAULTS,
@@ -116,7 +117,8 @@ export function drawScenario(seed: number, dice: Dice): ScaleScenario {
       partitions,
       grows,
       safetyMs,
-      faults: drawFaults(dice, 0.85 * safetyMs, changes),
+      // Earlier releases do not recover from I/O errors.
+      faults: drawFaults(dice, 0.85 * safetyMs, changes).filter(({ kind }) => !upgrades || kind !== 'ioErrors'),
       workloads: [],
       snapshotCount: hasShortLog ? dice.scale(15, 100) : 10_000,
       catchUpEntries: hasShortLog ? dice.scale(3, 30) : 5_000,

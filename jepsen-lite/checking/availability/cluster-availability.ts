@@ -1,0 +1,70 @@
+// Runs the availability check on a simulated cluster. It sends nothing and draws no random number, so a seed runs as it
+// would without it.
+
+import { AlarmAction, AlarmRequest, MaintenanceService } from '../../../proto/gen/rpc.js';
+import { Code, errors, type RpcError } from '../../../src/errors.js';
+import { MvccStore } from '../../../src/mvcc/state-machine.js';
+import type { CallObserver } from '../../runtime/call-observer.js';
+import type { SimCluster } from '../../sim/cluster.js';
+import { hasTightLimit } from '../../sim/tight-limits.js';
+import { Availability, EVERYWHERE } from './availability.js';
+import type { FailedCall } from './failed-calls.js';
+import { PresentFaults } from './present-faults.js';
+
+const SAMPLE_MS = 100;
+const NO_SPACE = errors.noSpace().message;
+
+/** Create it when the cluster has started. Its anomalies become failures of the cluster. */
+export class ClusterAvailability {
+  readonly cluster: SimCluster;
+  readonly #availability: Availability;
+  readonly #faults: PresentFaults;
+
+  constructor(cluster: SimCluster) {
+    this.cluster = cluster;
+    this.#availability = new Availability(cluster.failures);
+    this.#faults = new PresentFaults(cluster, this.#availability);
+    this.#poll();
+  }
+
+  /** Whether no fault explains a failure at any member now. */
+  get isCalm(): boolean {
+    const { names, world } = this.cluster;
+    return ![EVERYWHERE, ...names].some((scope) => this.#availability.isAffected(scope, world.nowMs));
+  }
+
+  checkCall(call: FailedCall): void {
+    if (this.#availability.explains(call) || this.#isBeyondLimit(call) || this.#runsEarlierRelease(call.member)) return;
+    this.#faults.sample();
+    this.#availability.checkCall(call);
+  }
+
+  #poll(): void {
+    const { world, names, nodes, network } = this.cluster;
+    for (const name of nodes.keys()) network.callObservers.set(name, this.#observe);
+    this.#faults.sample();
+    for (const name of names) if (!this.cluster.serves(name)) this.#availability.checkNotServing(name, world.nowMs);
+    world.after(SAMPLE_MS, () => this.#poll());
+  }
+
+  readonly #observe: CallObserver = (call) => {
+    const { world } = this.cluster;
+    const startMs = world.nowMs;
+    const alarm = call.path === MaintenanceService.alarm.path && call.request && AlarmRequest.decode(call.request);
+    if (alarm && alarm.action === AlarmAction.ACTIVATE)
+      this.#availability.noteFault(EVERYWHERE, "an operator's alarm", startMs);
+    return (error: RpcError) => this.checkCall({ ...call, error, startMs, endMs: world.nowMs });
+  };
+
+  /** Its known bugs cannot be fixed any more. */
+  #runsEarlierRelease(name: string): boolean {
+    const store = this.cluster.node(name)?.services.router.system.store;
+    return store !== undefined && !(store instanceof MvccStore);
+  }
+
+  /** Whether the run has lowered a limit so far that the callers' data may exceed it. */
+  #isBeyondLimit({ error, member }: FailedCall): boolean {
+    if (error.message === NO_SPACE) return (this.cluster.node(member)?.services.config.quotaBytes ?? 0) > 0;
+    return error.code === Code.resourceExhausted && hasTightLimit('shared');
+  }
+}
