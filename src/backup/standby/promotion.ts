@@ -263,7 +263,7 @@ class CatchUp {
     // etcd has neither an incarnation nor idempotency records.
     if (!isCopied && this.incarnationId !== undefined)
       this.warnings.push(
-        "An earlier release has kept the source's idempotency records from being copied, so a write from before the promotion is applied again if it is repeated.",
+        "The source's idempotency records were not copied, which needs release 0.4.0 there and a finished upgrade here. A write from before the promotion is applied again if it is repeated.",
       );
   }
 

@@ -25,10 +25,11 @@ export class RecordCopy {
    * the standby lacks. Resolves to false if either cluster does not support the copy.
    */
   async run(control: SourceControl | undefined, until: 'ahead' | 'complete', signal: AbortSignal): Promise<boolean> {
+    if (control?.records === undefined) return false;
     // Releases before 0.2.0 would take a response with deferred reads for a complete one. [compat:peer]
     if (!isEnabled(this.#copier.system.store, features.deferredReads)) return false;
     for (;;) {
-      const pages = await control?.records?.(this.#positions, signal);
+      const pages = await control.records(this.#positions, signal);
       if (pages === undefined) return false;
       this.#positions = pages.flatMap(({ next }) => next ?? []);
       for (const records of [...this.#waiting.splice(0), ...pages.map((page) => page.records)]) {
