@@ -4,10 +4,13 @@ import { AlarmType } from '../../proto/gen/rpc.js';
 import { EndpointsConnection } from '../../src/client/connection/connection.js';
 import { Client, type ConnectionOptions, type Credentials } from '../../src/client/index.js';
 import type { NodeConfig } from '../../src/config.js';
+import { REOPENS_MISLED } from '../../src/errors/repair-errors.js';
 import { ConfigError, RemovedError } from '../../src/errors.js';
 import { limits } from '../../src/limits.js';
 import type { GroupHandle } from '../../src/multiraft/group-handle.js';
+import { CLOSES_MALFORMED } from '../../src/multiraft/transport/connection.js';
 import { ContradictionError } from '../../src/multiraft/transport/place-check.js';
+import { REJECTS_MALFORMED } from '../../src/mvcc/apply/malformed.js';
 import { mayHold } from '../../src/mvcc/tables/region-checks.js';
 import type { ManagedMemberDeps } from '../../src/node/managed-member.js';
 import { type Node, type NodeDeps, startNode } from '../../src/node/node.js';
@@ -25,6 +28,9 @@ import { simEnvironment } from './environment.js';
 import { simListener } from './listener.js';
 import { nodeLogger } from './node-logger.js';
 import { RotatingKeys } from './rotating-keys.js';
+
+/** What a member logs when it survives wrong input from a peer. Among correct members, each is a bug. */
+const DISTRUST = new Set([SKIPS_REVISIONS, CLOSES_MALFORMED, REJECTS_MALFORMED, REOPENS_MISLED]);
 
 const CLIENT_CALL_MS = 4_000;
 const REJOIN_MS = 500;
@@ -286,7 +292,8 @@ export class SimCluster {
 
   #logger(name: string): Logger {
     return nodeLogger((level, message, fields) => {
-      if (message === SKIPS_REVISIONS && this.sick.size === 0) this.failures.push(`${name}: ${message}`);
+      if (DISTRUST.has(message) && this.sick.size === 0)
+        this.failures.push(`${name}: ${message}: ${fields['error'] ?? ''}`);
       if (message === REPAIR_BEGINS && !this.sick.has(name))
         this.failures.push(`${name} began a repair without injected damage: ${fields['error']}`);
       this.#events.log?.(name, level, message, fields);

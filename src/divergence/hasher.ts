@@ -66,10 +66,7 @@ export class Hasher {
       return await hashReplica(store, request, (slice) => this.#pace(slice, request.urgent));
     } catch (error) {
       if (this.#isClosed) return NO_HASHES;
-      logger.warn(
-        { group: id, error: String(error) },
-        'computing the state hash failed; this replica counts as diverged',
-      );
+      logger.warn({ group: id, error: String(error) }, 'computing the state hash failed');
       // Return a value unique to this member, so a damaged replica matches no other, not even another damaged one.
       return error instanceof CorruptionError
         ? { ...NO_HASHES, keys: Buffer.from(`damaged ${this.#self}`) }

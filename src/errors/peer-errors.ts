@@ -23,6 +23,7 @@ export const peerErrors = {
   malformedPeerNode: malformed('has a member ID of the wrong length'),
   malformedPeerNotice: malformed('has a malformed list of closed revisions'),
   implausiblePeerRevision: malformed('has a revision that cannot have been assigned'),
+  malformedPeerCommand: malformed('has a malformed command'),
   malformedLeaseBody: malformed('has malformed lease data'),
   outcomesMissing: malformed('lacks the results of some forwarded writes'),
   snapshotChunkWithoutMetadata: define(

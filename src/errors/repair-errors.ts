@@ -11,6 +11,13 @@ export class DivergedError extends Error {
   }
 }
 
+/** The local log contradicts a revision that a peer has closed. Only memory holds that claim, so the node reopens. */
+export class MisledError extends Error {
+  override readonly name = 'MisledError';
+}
+
+export const REOPENS_MISLED = "reopening the node: its log contradicts a peer's revision";
+
 /** No peer has supplied a group in time. */
 export class NoSourceError extends Error {
   override readonly name = 'NoSourceError';

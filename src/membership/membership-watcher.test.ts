@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Member } from '../../proto/gen/rpc.js';
 import { Scheduler } from '../../test/support/fakes/scheduler.js';
+import { errors } from '../errors.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import type { PeerAddress, Transport } from '../multiraft/transport/transport.js';
 import { RoutingRecord } from '../mvcc/tables/routing-record.js';
@@ -11,7 +12,7 @@ import { MembershipWatcher } from './membership-watcher.js';
 const CLUSTER = 0xc1n;
 const url = (n: number): string => `http://n${n}:2380`;
 
-function scene(initial: readonly PeerAddress[] = []) {
+function scene(initial: readonly PeerAddress[] = [], readIndex = async (): Promise<number> => 0) {
   const member = (n: number, name = `n${n}`) => ({ ...Member.empty(), ID: BigInt(n), name, peerURLs: [url(n)] });
   const table = {
     members: new Map([member(1), member(2), member(4, '')].map((m) => [m.ID, m])),
@@ -30,7 +31,7 @@ function scene(initial: readonly PeerAddress[] = []) {
     self: 1n,
     partitions: 4,
     grows: false,
-    system: { store, leadership: { leader: 1n } } as unknown as GroupHandle,
+    system: { store, readIndex, leadership: { leader: 1n } } as unknown as GroupHandle,
     transport: { update: (peers: PeerAddress[]) => void updates.push(peers) } as unknown as Transport,
     runtime: new Scheduler().host().runtime as Runtime,
     initial,
@@ -91,6 +92,21 @@ describe('a node that queries a member', () => {
   it('learns whether it has been removed', () => {
     expect(scene().sendQuery({ clusterId: CLUSTER, memberId: 3n }).removed).toBe(true);
     expect(scene().sendQuery({ clusterId: CLUSTER, memberId: 2n }).removed).toBe(false);
+  });
+});
+
+describe('a report that this member was removed', () => {
+  it.each([
+    ['is ignored from one peer while a quorum serves the member', [2n, 2n], true, 0],
+    ['counts from two peers', [2n, 4n], true, 1],
+    ['counts from one peer if no quorum responds', [2n], false, 1],
+  ])('%s', async (_, reporters, hasQuorum, expected) => {
+    const { following, removals } = scene([], () =>
+      hasQuorum ? Promise.resolve(0) : Promise.reject(errors.timeout()),
+    );
+    for (const id of reporters) following.toldRemoved(id);
+    await new Promise(setImmediate);
+    expect(removals()).toBe(expected);
   });
 });
 

@@ -3,6 +3,7 @@
 import type { MemberAnswer, MemberAnswerInit, MemberQuery } from '../../proto/gen/peer.js';
 import type { Member } from '../../proto/gen/rpc.js';
 import { addressOf } from '../config.js';
+import { errors } from '../errors.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { type PeerAddress, queryMember, type Transport } from '../multiraft/transport/transport.js';
 import { mismatch } from '../placement/routing/routing-rules.js';
@@ -37,6 +38,8 @@ export class MembershipWatcher {
   readonly #options: MembershipWatcherOptions;
   /** Peer addresses learned from other members while there is no leader, since the local table may be stale. */
   readonly #learnedAddresses = new Map<NodeId, readonly string[]>();
+  /** The peers whose report of this member's removal is being checked. */
+  readonly #removedBy = new Set<NodeId | undefined>();
   #version = -1;
   #timer: Timer | undefined;
   #leaderless = false;
@@ -105,6 +108,21 @@ export class MembershipWatcher {
       .map(([id, addresses]) => ({ id, addresses }));
   }
 
+  /**
+   * Handles a peer's report that this member was removed. One peer's table may have diverged, so its word alone counts
+   * only if no quorum can be asked. A successful read brings the local table up to date, which then decides.
+   */
+  toldRemoved(by: NodeId | undefined): void {
+    const isNew = !this.#removedBy.has(by);
+    this.#removedBy.add(by);
+    if (this.#leaving || this.#removedBy.size >= Math.min(2, this.peers().length)) return this.wasRemoved();
+    if (!isNew) return;
+    this.#options.system.readIndex().then(
+      () => this.#removedBy.delete(by),
+      (error) => (errors.timeout.is(error) && !this.#closed ? this.wasRemoved() : this.#removedBy.delete(by)),
+    );
+  }
+
   wasRemoved(): void {
     if (this.#removed) return;
     this.#removed = true;
@@ -166,9 +184,9 @@ export class MembershipWatcher {
     const peer = peers[this.#queryCount++ % Math.max(1, peers.length)];
     const address = peer?.addresses[this.#queryCount % peer.addresses.length];
     if (address === undefined) return;
-    void queryMember(runtime, address, { clusterId, memberId: self }).then((response) =>
-      this.#onQueryResponse(response),
-    );
+    queryMember(runtime, address, { clusterId, memberId: self })
+      .then((response) => this.#onQueryResponse(response))
+      .catch((error) => runtime.logger.warn({ address, error: String(error) }, 'a peer sent a malformed member list'));
   }
 
   /**
@@ -191,7 +209,7 @@ export class MembershipWatcher {
     // Ignore a response from another bootstrap of the same cluster ID: that cluster has other members, and may have
     // removed one with this member's ID.
     if (this.#options.transport.admission?.examine(response.lineage) !== undefined) return;
-    if (response.removed) return this.wasRemoved();
+    if (response.removed) return this.toldRemoved(response.lineage?.memberId);
     if (this.#options.system.leadership.leader !== 0n) return;
     for (const { memberId, peerUrls } of response.members)
       this.#learnedAddresses.set(memberId, peerUrls.map(addressOf));

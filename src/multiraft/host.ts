@@ -4,7 +4,7 @@
 import type { BeatInit, PeerCall } from '../../proto/gen/peer.js';
 import { FIRST_PARTITION, SYSTEM_GROUP } from '../../proto/slots.js';
 import { electionTicks, hasLeases, type NodeConfig, TICKS_PER_HEARTBEAT, upgradeFinishAfterMs } from '../config.js';
-import { errors, RpcError } from '../errors.js';
+import { errors, InvariantViolation, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import { MessageType, type NodeId } from '../raft/raft-types.js';
 import type { Tracer } from '../rpc/tracer.js';
@@ -50,7 +50,7 @@ export interface HostOptions {
   /** Responds to a query from a node that need not be a peer. */
   readonly onQuery: TransportEvents['query'];
   /** Called when a peer reports that this member was removed. */
-  readonly onRemoved: () => void;
+  readonly onRemoved: TransportEvents['removed'];
 }
 
 export class MultiRaft implements GroupHost<Group> {
@@ -121,7 +121,7 @@ export class MultiRaft implements GroupHost<Group> {
         down: (peer) => this.#eachGroup((group) => group.peerDown(peer)),
         wantsFlush: () => this.schedule(),
         query: options.onQuery,
-        removed: () => options.onRemoved(),
+        removed: options.onRemoved,
       },
     );
     this.#balancer = new LeaderBalancer(this);
@@ -431,8 +431,11 @@ export class MultiRaft implements GroupHost<Group> {
     // The entries would pile up in memory. The leader sends them again once the disk has recovered.
     if (this.disks.stall !== undefined && received.message.type === MessageType.append) return;
     logTransfer(received.group, received.message, this.runtime.logger);
+    const group = this.#groups.get(received.group);
+    // Outside the `try`, so that a flaw ends the peer's stream and not this node.
+    group?.check(received.message);
     try {
-      this.#groups.get(received.group)?.receive(received);
+      group?.receive(received);
     } catch (error) {
       this.fail(error);
     }
@@ -460,8 +463,9 @@ export class MultiRaft implements GroupHost<Group> {
       if (call.method === PeerMethod.notice) this.#broadcast.serve(from, call.body, reply);
       else group.receiveCall(from, call, reply);
     } catch (error) {
-      // An RpcError means that the caller sent a malformed body. Any other error is a broken invariant on this node.
       if (error instanceof RpcError) return reply(error);
+      // A body that cannot be decoded ends the peer's stream.
+      if (!(error instanceof InvariantViolation)) throw error;
       this.fail(error);
     }
   }

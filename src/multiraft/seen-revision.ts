@@ -58,16 +58,32 @@ export class SeenRevision {
   }
 
   #rulesRank = 0;
+  /** The rank that `checkRules` is checking, or 0. */
+  #checkedRank = 0;
 
   /**
    * The position in version order (see `rankOf`) of the newest routing table that another node has used in a response
    * to this one (H5).
    */
   get rulesRank(): number {
-    return this.#rulesRank;
+    return Math.max(this.#rulesRank, this.#checkedRank);
   }
 
   learnRules(rank: number): void {
     if (rank > this.#rulesRank) this.#rulesRank = rank;
+  }
+
+  /**
+   * Forgets the ranks learned so far once `catchUp` has applied the system group's log. This node then has every table
+   * that existed, and a wrong rank would keep its reads waiting for ever.
+   */
+  checkRules(catchUp: () => Promise<unknown>): void {
+    if (this.#checkedRank > 0) return;
+    [this.#checkedRank, this.#rulesRank] = [this.#rulesRank, 0];
+    void catchUp()
+      .catch(() => this.learnRules(this.#checkedRank))
+      .finally(() => {
+        this.#checkedRank = 0;
+      });
   }
 }

@@ -15,6 +15,7 @@ import { foundersOf, type Identity, layoutFor } from '../data-directory/member-i
 import { DivergenceChecker } from '../divergence/checker.js';
 import { followCorruptAlarm } from '../divergence/quarantine.js';
 import { isFailedRead } from '../errors/failed-reads.js';
+import { MisledError, REOPENS_MISLED } from '../errors/repair-errors.js';
 import { ConfigError, REMOVED, RemovedError } from '../errors.js';
 import { type Feature, features, isEnabled } from '../features.js';
 import { startCompaction } from '../kv/compaction.js';
@@ -201,7 +202,7 @@ class RunningNode implements Node {
       tracer: deps.tracer,
       onFailure: (error) => this.#failed(error),
       onQuery: (query, link) => this.#respond(query, link),
-      onRemoved: () => this.#watcher?.wasRemoved(),
+      onRemoved: (by) => this.#watcher?.toldRemoved(by),
     });
   }
 
@@ -440,6 +441,7 @@ class RunningNode implements Node {
     if (error instanceof RemovedError && this.#deps.joinHooks?.rejoins) logger.info({}, 'stopping the removed node');
     else if (error instanceof ReopenError)
       logger.warn({}, 'reopening the stores after a write failed on the full disk');
+    else if (error instanceof MisledError) logger.error({ error: error.message }, REOPENS_MISLED);
     else if (isFailedRead(error)) logger.warn({}, 'stopping the node: it cannot continue after a failed read');
     else if (needsRepair(error, this.#config.dataDir)) logger.warn({}, 'stopping the node: its state needs a repair');
     else if (error instanceof ConfigError || error instanceof RemovedError)

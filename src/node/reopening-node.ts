@@ -4,6 +4,7 @@
 import type { NodeConfig } from '../config.js';
 import { UnreadableError, unreadableIn } from '../disk/os/unreadable-files.js';
 import { isFailedRead } from '../errors/failed-reads.js';
+import { MisledError } from '../errors/repair-errors.js';
 import { REPAIRING, WAITING_FOR_READS, WAITING_FOR_SPACE } from '../errors/waiting-reasons.js';
 import { messageOf } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
@@ -62,7 +63,10 @@ export async function startReopening(
   const stopping = new AbortController();
   const stop = signal === undefined ? stopping.signal : AbortSignal.any([signal, stopping.signal]);
   const reopensAfter = (reason: unknown): boolean =>
-    reason instanceof ReopenError || isFailedRead(reason) || needsRepair(reason, config.dataDir);
+    reason instanceof ReopenError ||
+    reason instanceof MisledError ||
+    isFailedRead(reason) ||
+    needsRepair(reason, config.dataDir);
   // A restart after a failed liveness probe would free no space, and would begin a repair again.
   const probed = (reason: string, wait: () => Promise<void>): Promise<void> =>
     whileServingProbes(config, { createFront, logger }, reason, wait);

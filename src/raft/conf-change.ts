@@ -19,9 +19,12 @@ export function encodeConfChange(changes: readonly ConfChange[], autoLeave: bool
   return out;
 }
 
+export const isConfChange = (data: Uint8Array): boolean =>
+  data.length % 9 === 1 && data.every((byte, at) => at % 9 !== 1 || byte < KINDS.length);
+
 export function decodeConfChange(data: Uint8Array): { changes: ConfChange[]; autoLeave: boolean } {
   const bytes = Buffer.from(data.buffer, data.byteOffset, data.byteLength);
-  invariant(bytes.length >= 1 && (bytes.length - 1) % 9 === 0, 'malformed configuration entry');
+  invariant(isConfChange(data), 'malformed configuration entry');
   const changes: ConfChange[] = [];
   for (let at = 1; at < bytes.length; at += 9) {
     const type = KINDS[bytes[at] as number];

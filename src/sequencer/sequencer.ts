@@ -130,6 +130,7 @@ export class Sequencer {
 
   #onRequest(body: Uint8Array): Promise<Uint8Array> {
     const [known = 0, count = 0] = unpackNumbers(body, 2);
+    if (!Number.isInteger(count) || count < 0 || count > limits.revisionSkipMax) throw errors.implausiblePeerRevision();
     this.#options.seen.hear(known);
     return new Promise((resolve, reject) => {
       this.#requests.add({ count, resolve, reject });
@@ -338,6 +339,7 @@ export class Revisions {
     const known = this.#seen.revision;
     const isTraced = batch.some(({ traces }) => traces !== undefined);
     const first = await this.#call(count, isTraced ? batch.flatMap(({ traces = [] }) => traces) : undefined);
+    if (!this.#seen.isPlausible(first)) throw errors.noLeader();
     this.isStill = first <= (count === 0 ? known : known + 1);
     // For a count of 0, the response is the newest revision itself.
     let next = count === 0 ? first + 1 : first;

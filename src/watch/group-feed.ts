@@ -6,6 +6,7 @@
 // this.
 
 import { toName } from '../bytes.js';
+import { MisledError } from '../errors/repair-errors.js';
 import { invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import { intervalOf } from '../mvcc/format/key-range.js';
@@ -152,7 +153,8 @@ export class GroupFeed implements Feed {
 
   #onEvents(batch: RevisionEvents): void {
     const { revision, events } = batch;
-    invariant(revision > this.#lastRevision, `watch: revision ${revision} after ${this.#lastRevision}`);
+    if (revision <= this.#lastRevision)
+      throw new MisledError(`watch: revision ${revision} after ${this.#lastRevision}`);
     this.#lagIncomplete();
     this.#lastRevision = revision;
     this.#notifyWaiting();
@@ -213,7 +215,8 @@ export class GroupFeed implements Feed {
   #onReset(mayChange: MayChange = () => true, isKept = false): void {
     const next = this.#lastRevision + 1;
     const { revision } = this.source;
-    invariant(revision >= this.#lastRevision, `watch: snapshot at ${revision} is behind ${this.#lastRevision}`);
+    if (revision < this.#lastRevision)
+      throw new MisledError(`watch: snapshot at ${revision} is behind ${this.#lastRevision}`);
     this.#lastRevision = revision;
     this.#catchUp.restart();
     for (const watcher of this.#live.all()) {

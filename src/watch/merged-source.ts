@@ -11,6 +11,7 @@
 // partition's state, at a mass deletion, or when the buffer overflowed. Once all of a gap is closed, watchers read it from
 // history.
 
+import { MisledError } from '../errors/repair-errors.js';
 import { invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import { weightOfAll } from '../mvcc/read/history.js';
@@ -212,7 +213,8 @@ export class MergedSource implements FeedSource {
     if (!this.#open) return;
     if (batch.revision <= part.left) return;
     invariant(part.isIn, `watch: partition ${part.source.id} has events but owns no keys`);
-    invariant(batch.revision > this.#revision, `watch: revision ${batch.revision} came after ${this.#revision}`);
+    if (batch.revision <= this.#revision)
+      throw new MisledError(`watch: revision ${batch.revision} came after ${this.#revision}`);
     if (batch.revision > this.#gapEnd) {
       part.waiting.push(batch);
       for (const event of batch.events) this.#waitingBytes += mvccEventBytes(event);

@@ -15,7 +15,7 @@ import { TxnRequest } from '../../../proto/gen/rpc.js';
 import { decodePeerError, errors, peerErrorName, type RpcError, statusOfError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { hasPut, quotaBytesLeft } from '../../mvcc/eval/request-checks.js';
-import { quotaOf } from '../../mvcc/format/command-table.js';
+import { isKnownKind, quotaOf } from '../../mvcc/format/command-table.js';
 import {
   decodeDeletion,
   decodeTxn,
@@ -49,6 +49,7 @@ export function serveSubmitted(
     const { kind, payload, waitMs, fence, trace } = command;
     const { store } = group;
     try {
+      if (!isKnownKind(kind) || !Number.isSafeInteger(fence)) throw errors.malformedPeerCommand();
       // Check the quota here, because the node that serves the client does not know how full the partition's members
       // are.
       if (payload.length >= bytesLeft && grows(kind, payload)) {

@@ -34,6 +34,7 @@ import type { GroupMessage } from '../transport/wire.js';
 import type { ClosedRevision } from './closed-revision.js';
 import { ForcedLog } from './forced-log.js';
 import type { GroupHost } from './group-host.js';
+import { checkMessage } from './peer-input.js';
 import { screenWrite } from './placed-writes.js';
 import { Presence } from './presence.js';
 import { Proposals } from './proposals.js';
@@ -320,6 +321,11 @@ export class Group implements GroupHandle {
     this.#raft.peerLost(id, this.#host.hostsMany ? ticksUntilCampaign(this.firstElection.candidacy) : 0);
     this.#raft.reportUnreachable(id);
     this.#host.schedule(this);
+  }
+
+  /** Throws RangeError unless `receive` can take the message. */
+  check(message: Message): void {
+    checkMessage(message, this.#raft);
   }
 
   receive({ message, quiet, traces }: GroupMessage): void {

@@ -5,7 +5,7 @@ import type { PeerCall } from '../../../proto/gen/peer.js';
 import { Code, errors, RpcError } from '../../errors.js';
 import { features, isEnabled } from '../../features.js';
 import { limits } from '../../limits.js';
-import { decodeCommand, takesRevision } from '../../mvcc/format/command.js';
+import { decodeCommand, isCommand, takesRevision } from '../../mvcc/format/command.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import type { ProposeResult, RaftCore } from '../../raft/raft-types.js';
 import type { Wait } from '../../rpc/call-record.js';
@@ -212,6 +212,7 @@ export class Proposer {
       else reply(errors.proposalRejected(placement === 'full', why));
     };
     const data = unpackMany(call.body);
+    if (data.length === 0 || !data.every(isCommand)) throw errors.malformedPeerCommand();
     for (const trace of call.traces) {
       const command = data[trace.position];
       if (command !== undefined) this.#host.spans?.accept(command, trace);

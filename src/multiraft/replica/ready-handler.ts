@@ -5,6 +5,7 @@ import type { MvccStore } from '../../mvcc/state-machine.js';
 import {
   type Message,
   MessageType,
+  NO_NODE,
   type NodeId,
   type RaftCore,
   type Ready,
@@ -15,6 +16,7 @@ import type { GroupHandle } from '../group-handle.js';
 import type { ReplicaTiming } from '../timing/replica-timing.js';
 import type { Peer } from '../transport/peer.js';
 import type { GroupHost } from './group-host.js';
+import { checkMessage } from './peer-input.js';
 import type { GroupParts, ReplicaShared } from './replica-context.js';
 import { Appender, Applier } from './replicate.js';
 import { Installer, SnapshotSender } from './snapshot.js';
@@ -63,7 +65,11 @@ export class ReadyHandler {
       fail: (error) => host.fail(error),
     });
     const drain = (): Promise<void> => this.#applier.drain();
-    this.installer = new Installer(parts, { self: host.self, timers, logger, take: replica.take, drain });
+    const take = (message: Message): void => {
+      if (message.from !== NO_NODE) checkMessage(message, parts.raft);
+      replica.take(message);
+    };
+    this.installer = new Installer(parts, { self: host.self, timers, logger, take, drain });
   }
 
   /** Whether no entry is being written and no snapshot is being installed. */

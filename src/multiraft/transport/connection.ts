@@ -9,6 +9,7 @@ const HANDSHAKE_TIMEOUT_MS = 5_000;
 const LINGER_MS = 1_000;
 
 export const MALFORMED = 'it sent a malformed frame';
+export const CLOSES_MALFORMED = 'a peer sent a malformed frame; closing its stream';
 
 export class Connection {
   readonly link: Link;
@@ -41,13 +42,16 @@ export class Connection {
 
   #receive(bytes: Uint8Array): void {
     if (this.#reason !== undefined) return;
-    let frame: Frame;
+    this.guard(() => this.onFrame(decodeFrame(bytes), bytes.length));
+  }
+
+  /** Handles input of the peer. An error costs the peer its stream, and never reaches the event loop. */
+  guard(handle: () => void): void {
     try {
-      frame = decodeFrame(bytes);
+      handle();
     } catch (error) {
-      return this.closeMalformed(error);
+      this.closeMalformed(error);
     }
-    this.onFrame(frame, bytes.length);
   }
 
   send(frame: FrameInit): void {
@@ -71,7 +75,7 @@ export class Connection {
   }
 
   closeMalformed(error: unknown): void {
-    this.#runtime.logger.warn({ error: String(error) }, 'a peer sent a malformed frame; closing its stream');
+    this.#runtime.logger.warn({ error: String(error) }, CLOSES_MALFORMED);
     this.close(MALFORMED);
   }
 

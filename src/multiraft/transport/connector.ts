@@ -294,16 +294,18 @@ export class Connector {
     const { admission } = handshakes;
     const inbox = new Inbox({
       overflowed: () => connection.close('too many frames wait for the disk'),
-      take: (frame, bytes) => {
-        if (this.#connection !== connection) return;
-        const { lineage } = frame;
-        if (lineage === undefined) return this.#receive(connection, frame, bytes);
-        this.peer.lineage = lineage;
-        const conflict = admission?.examine(lineage);
-        if (conflict !== undefined) return this.end(conflict);
-        admission?.merge(lineage);
-        inbox.holdUntil(admission?.saving);
-      },
+      // Frames that have waited for the disk arrive outside the connection's own guard.
+      take: (frame, bytes) =>
+        connection.guard(() => {
+          if (this.#connection !== connection) return;
+          const { lineage } = frame;
+          if (lineage === undefined) return this.#receive(frame, bytes);
+          this.peer.lineage = lineage;
+          const conflict = admission?.examine(lineage);
+          if (conflict !== undefined) return this.end(conflict);
+          admission?.merge(lineage);
+          inbox.holdUntil(admission?.saving);
+        }),
     });
     inbox.holdUntil(admission?.saving);
     this.#connection = connection;
@@ -318,18 +320,13 @@ export class Connector {
     };
   }
 
-  #receive(connection: Connection, frame: Frame, bytes: number): void {
+  #receive(frame: Frame, bytes: number): void {
     const { peer } = this;
     if (frame.closing) return this.end('closed by the other side');
     if (peer.stream?.receive(frame) !== true) return;
     if (!peer.up) this.#assess('');
     for (const fragment of frame.fragments) {
-      let whole: Frame | undefined;
-      try {
-        whole = this.#reassembly.add(fragment);
-      } catch (error) {
-        return connection.closeMalformed(error);
-      }
+      const whole = this.#reassembly.add(fragment);
       if (whole !== undefined) peer.receive(whole, 0);
     }
     peer.receive(frame, bytes);

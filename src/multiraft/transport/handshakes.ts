@@ -54,12 +54,12 @@ export class Handshakes {
   readonly #partitions: number;
   readonly #protocolVersion: number;
   readonly #runtime: Runtime;
-  readonly #onRemoved: () => void;
+  readonly #onRemoved: (by: NodeId | undefined) => void;
   readonly #settings: Pick<Hello, 'features' | 'upgradeFinishAfterMs' | 'startedMs'>;
   /** When each refusal was last logged. */
   readonly #warnedMs = new Map<string, number>();
 
-  constructor(options: HandshakeOptions, onRemoved: () => void) {
+  constructor(options: HandshakeOptions, onRemoved: (by: NodeId | undefined) => void) {
     const { self, clusterId, partitions, grows = false, runtime, keepsPromises } = options;
     this.self = self;
     this.clusterId = clusterId;
@@ -126,7 +126,7 @@ export class Handshakes {
     if (lineage !== undefined) this.admission?.examine(lineage);
     // Ignore a removal notice from another bootstrap of the cluster, which may have removed a different member with
     // this ID.
-    if (refused === REMOVED && this.admission?.fits(lineage) !== false) this.#onRemoved();
+    if (refused === REMOVED && this.admission?.fits(lineage) !== false) this.#onRemoved(lineage?.memberId);
     return false;
   }
 

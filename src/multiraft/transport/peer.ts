@@ -20,7 +20,7 @@ import { type Resumable, Stream } from './stream.js';
 import { appendFlow, CONTROL, failsAt, Outage, requestFlow, responseFlow } from './traffic-classes.js';
 import { fromWire, type GroupMessage, heartbeatAcksOf, heartbeatsOf, payloadBytes, toWire } from './wire.js';
 
-/** Receives the response to a request, or its error. Called exactly once. */
+/** Receives the response to a request, or its error. Called once, and again with connectionLost if it throws. */
 export type PeerResponseFn = (error: RpcError | undefined, body: Uint8Array) => void;
 /** Responds to a peer's request. With `isPatient` the response is not urgent and may wait for the next frame. */
 export type ReplyFn = (error: unknown, body?: Uint8Array, isPatient?: boolean) => void;
@@ -275,7 +275,12 @@ export class Peer {
       const onResponse = this.#pending.get(id)?.onResponse;
       if (onResponse === undefined) continue;
       this.#pending.delete(id);
-      onResponse(code === 0 ? undefined : decodePeerError(code, error, retryAfterMs), body);
+      try {
+        onResponse(code === 0 ? undefined : decodePeerError(code, error, retryAfterMs), body);
+      } catch (malformed) {
+        onResponse(errors.connectionLost(), NOTHING);
+        throw malformed;
+      }
     }
     if (frame.beat !== undefined) this.liveness.heard(frame.beat);
     if (frame.wallMs > 0 && this.#clock !== undefined)

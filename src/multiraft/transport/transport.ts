@@ -38,7 +38,7 @@ export interface TransportEvents extends PeerEvents {
   /** Responds to a query from a node that need not be a peer; see queryMember. Undefined takes over the stream. */
   query(query: MemberQuery, link: Link): MemberAnswerInit | undefined;
   /** Called when a peer reports that this member was removed from the cluster. */
-  removed(): void;
+  removed(by: NodeId | undefined): void;
 }
 
 export class Transport {
@@ -59,7 +59,7 @@ export class Transport {
     const { runtime, silenceMs = 0 } = options;
     this.#options = options;
     this.#events = events;
-    this.#handshakes = new Handshakes(options, () => events.removed());
+    this.#handshakes = new Handshakes(options, (by) => events.removed(by));
     this.#outages = new OutageLog(runtime);
     this.#host = {
       runtime,

@@ -35,6 +35,7 @@ import { nameIn } from '../tables/txn-table.js';
 import { type CommitHost, Commits } from './commits.js';
 import { corruptionStopsWrites, raisesFence } from './corrupt-alarm.js';
 import { endLeases, type LeaseState, runLeaseCommand } from './lease-commands.js';
+import { isMalformed, REJECTS_MALFORMED } from './malformed.js';
 import { isRefusedByStandby, runStandbyCommand } from './standby-commands.js';
 
 type Response = ApplyResult['response'];
@@ -127,9 +128,11 @@ export class Executor {
       }
       return { error: undefined, response: this.#run(command, reads) };
     } catch (error) {
-      // Only an RpcError is a valid outcome. Any other error means that this replica's state cannot be trusted.
       if (error instanceof RpcError) return { error, response: NONE };
-      throw error;
+      // Any other error of a well-formed command means that this replica's state cannot be trusted.
+      if (error instanceof DiskReadNeeded || !isMalformed(command)) throw error;
+      this.#host.logger?.error({ kind: command.kind, origin: command.origin.toString(16) }, REJECTS_MALFORMED);
+      return { error: errors.malformedPeerCommand(), response: NONE };
     }
   }
 

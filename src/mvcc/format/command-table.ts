@@ -78,6 +78,7 @@ const ROWS = new Array<Row | undefined>(256).fill(undefined);
 for (const [name, row] of Object.entries(COMMANDS)) ROWS[CommandKind[name as keyof typeof CommandKind]] = row;
 
 // These take any number, because a kind may come from a peer or from the log of a later release.
+export const isKnownKind = (kind: number): boolean => ROWS[kind] !== undefined;
 export const isBulkKind = (kind: number): boolean => ROWS[kind]?.[0] === 'bulk';
 export const isNumbered = (kind: number): boolean => isBulkKind(kind) || ROWS[kind]?.[0] === 'write';
 export const isOrdered = (kind: number): boolean => (ROWS[kind]?.[0] ?? 'none') !== 'none';

@@ -8,7 +8,7 @@ import { asBuffer } from '../../bytes.js';
 import { invariant } from '../../errors.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import { type Command, CommandKind, type LeaseLife, type LeaseOwner } from '../state-machine-types.js';
-import { isBulkKind, isOrdered } from './command-table.js';
+import { isBulkKind, isKnownKind, isOrdered } from './command-table.js';
 
 const COMMAND_HEAD_BYTES = 17;
 const STAMPED = 0x80;
@@ -51,6 +51,17 @@ export function stamp(data: Uint8Array, revision: number): Buffer {
   out.writeDoubleLE(revision, COMMAND_HEAD_BYTES);
   out.set(data.subarray(COMMAND_HEAD_BYTES), COMMAND_HEAD_BYTES + 8);
   return out;
+}
+
+/** Whether `data` begins with the header of a command that this release knows. */
+export function isCommand(data: Uint8Array): boolean {
+  const first = data[0] ?? 0;
+  const headBytes = COMMAND_HEAD_BYTES + ((first & STAMPED) !== 0 ? 8 : 0) + ((first & FENCED) !== 0 ? 8 : 0);
+  if (data.length < headBytes || !isKnownKind(first & ~(STAMPED | FENCED))) return false;
+  for (let at = COMMAND_HEAD_BYTES; at < headBytes; at += 8) {
+    if (!Number.isSafeInteger(asBuffer(data).readDoubleLE(at))) return false;
+  }
+  return true;
 }
 
 /** The payload shares memory with `data`. */

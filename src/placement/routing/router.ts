@@ -15,7 +15,7 @@ import type { Runtime } from '../../runtime/ports.js';
 import type { Router, Routes } from './router-types.js';
 import { RoutingView } from './routing-view.js';
 
-type RulesKnown = Pick<SeenRevision, 'rulesRank' | 'learn'>;
+type RulesKnown = Pick<SeenRevision, 'rulesRank' | 'learn' | 'checkRules'>;
 
 class ViewRoutes implements Routes {
   readonly view: RoutingView;
@@ -131,6 +131,7 @@ class NodeRouter implements Router {
   }
 
   isCurrent(routes: Routes): boolean {
+    if (this.#known.rulesRank > this.routes.view.rank) this.#known.checkRules(() => this.system.readIndex());
     return routes === this.routes && this.#known.rulesRank <= routes.view.rank;
   }
 

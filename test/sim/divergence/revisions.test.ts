@@ -51,3 +51,18 @@ it.each(['follower', 'leader'])('the wrong revision of a %s starts a comparison'
   expect(cluster.alarmsAt(good)).toEqual([cluster.servicesOf(bad).memberId]);
   cluster.closeClients();
 });
+
+it('a member whose log contradicts a closed revision reopens, and serves again', async () => {
+  const cluster = await Scenario.begin({ partitions: 2 });
+  const leader = cluster.keyLeader;
+  const misled = cluster.names.find((name) => name !== leader) ?? '';
+  const { closed } = cluster.servicesOf(misled).router.forKey(KEY);
+  cluster.sick.add(leader);
+  closed.reached(closed.revision + 1_000_000, Number.NEGATIVE_INFINITY);
+  await cluster.wait(cluster.via(leader).kv.put(KEY, 'next'));
+  await cluster.world.advance(5_000);
+  expect(cluster.failures).toEqual([]);
+  expect(cluster.servicesOf(misled).router.forKey(KEY).closed.revision).toBeLessThan(1_000_000);
+  expect(await cluster.wait(cluster.via(misled).kv.getText(KEY))).toBe('next');
+  cluster.closeClients();
+});
