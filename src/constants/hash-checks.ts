@@ -14,7 +14,7 @@ export const hashCheckLimits = {
   hashCheckRetryMsMax: local(600_000, [2_000, 5_000]),
   /** Minimum time between the comparisons that contradictory revisions start. */
   hashCheckDoubtMs: local(60_000, [2_000, 10_000]),
-  /** Hash mismatches without a majority, while a voter is missing, before the cluster-wide CORRUPT alarm is raised. */
+  /** Hash mismatches without a majority, while a connected voter has no hash, before the tie's alarm is raised. */
   hashCheckUndecidedMax: fixed(4, SAFETY),
   /** How long a replica may take to apply the index of a hash request, and to respond to it. */
   hashApplyTimeoutMs: fixed(5_000, TIMEOUT),

@@ -237,9 +237,11 @@ export class DivergenceChecker implements CheckCounters {
     }
     if (verdict.kind !== 'noMajority') return verdict.kind === 'match' && this.#comparison.disarm(tie);
     if (this.#isTied(group)) return true;
-    // Retry before raising the alarm that stops writes: a voter that is only restarting may still break the tie.
+    // A connected voter may break the tie in the next comparison, without any write being refused. One that is down
+    // could return or be replaced meanwhile, and get a snapshot of either side.
+    const areAllUp = group.store.confState.voters.every((id) => id === this.#host.self || this.#host.peer(id)?.up);
     schedule.undecided = Math.min(schedule.undecided + 1, limits.hashCheckUndecidedMax);
-    if (!verdict.isFinal && schedule.undecided < limits.hashCheckUndecidedMax) return false;
+    if (areAllUp && !verdict.isFinal && schedule.undecided < limits.hashCheckUndecidedMax) return false;
     return this.#comparison.raiseAlarm(group, tie);
   }
 }

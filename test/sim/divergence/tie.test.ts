@@ -17,7 +17,7 @@ async function tied(config: Partial<NodeConfig>, size = 3, missed = 0): Promise<
   await cluster.world.advance(5_000);
   for (let i = 0; i < missed; i++) await cluster.wait(cluster.via('n1').kv.put(`k${i}`, 'x'));
   await cluster.setOnDisk('n2', 'evil', true);
-  await cluster.untilAlarm('n1', 45_000);
+  await cluster.untilAlarm('n1', 5_000);
   expect(cluster.alarmsAt('n1')).toEqual([tieMarkOf(cluster.servicesOf('n1').router.forKey(KEY).id)]);
   await expect(cluster.wait(cluster.via('n1').kv.put(KEY, 'x'))).rejects.toThrow(CORRUPT);
   return cluster;
