@@ -4,13 +4,10 @@ import { AlarmType } from '../../proto/gen/rpc.js';
 import { EndpointsConnection } from '../../src/client/connection/connection.js';
 import { Client, type ConnectionOptions, type Credentials } from '../../src/client/index.js';
 import type { NodeConfig } from '../../src/config.js';
-import { REOPENS_MISLED } from '../../src/errors/repair-errors.js';
 import { ConfigError, RemovedError } from '../../src/errors.js';
 import { limits } from '../../src/limits.js';
 import type { GroupHandle } from '../../src/multiraft/group-handle.js';
-import { CLOSES_MALFORMED } from '../../src/multiraft/transport/connection.js';
 import { ContradictionError } from '../../src/multiraft/transport/place-check.js';
-import { REJECTS_MALFORMED } from '../../src/mvcc/apply/malformed.js';
 import { mayHold } from '../../src/mvcc/tables/region-checks.js';
 import type { ManagedMemberDeps } from '../../src/node/managed-member.js';
 import { type Node, type NodeDeps, startNode } from '../../src/node/node.js';
@@ -19,18 +16,14 @@ import { isSettled } from '../../src/placement/replicas/planner.js';
 import type { Router } from '../../src/placement/routing/router-types.js';
 import type { ConfState } from '../../src/raft/raft-types.js';
 import type { LogFields, Logger, Runtime } from '../../src/runtime/ports.js';
-import { SKIPS_REVISIONS } from '../../src/sequencer/sequencer.js';
 import { ClusterChecks } from '../checking/cluster.js';
 import { SimNetwork } from '../runtime/sim-network.js';
 import { SimNode } from '../runtime/sim-node.js';
 import { SimWorld } from '../runtime/sim-world.js';
 import { simEnvironment } from './environment.js';
 import { simListener } from './listener.js';
-import { nodeLogger } from './node-logger.js';
+import { DISTRUST, nodeLogger } from './node-logger.js';
 import { RotatingKeys } from './rotating-keys.js';
-
-/** What a member logs when it survives wrong input from a peer. Among correct members, each is a bug. */
-const DISTRUST = new Set([SKIPS_REVISIONS, CLOSES_MALFORMED, REJECTS_MALFORMED, REOPENS_MISLED]);
 
 const CLIENT_CALL_MS = 4_000;
 const REJOIN_MS = 500;
@@ -292,8 +285,7 @@ export class SimCluster {
 
   #logger(name: string): Logger {
     return nodeLogger((level, message, fields) => {
-      if (DISTRUST.has(message) && this.sick.size === 0)
-        this.failures.push(`${name}: ${message}: ${fields['error'] ?? ''}`);
+      if (DISTRUST.has(message) && this.sick.size === 0) this.failures.push(`${name}: ${message}`);
       if (message === REPAIR_BEGINS && !this.sick.has(name))
         this.failures.push(`${name} began a repair without injected damage: ${fields['error']}`);
       this.#events.log?.(name, level, message, fields);

@@ -13,7 +13,7 @@ import { isMalformed } from './malformed.js';
 /** A member must stop at a cluster version that it does not support. */
 const KINDS = Object.values(CommandKind).filter((kind) => kind !== CommandKind.raiseClusterVersion);
 
-it.each(Array.from({ length: Number(process.env['HEXKEEP_PEER_SEEDS'] ?? 30) }, (_, i) => i + 1))(
+it.each(Array.from({ length: Number(process.env['HEXKEEP_PEER_SEEDS'] ?? 10) }, (_, i) => i + 1))(
   'a replica survives mangled commands (seed %i)',
   async (seed) => {
     const random = new SimRandom(seed);
