@@ -1,5 +1,6 @@
 // The background work on a group's keys: building the key index, and sweeping the keys of mass deletions.
 
+import { isFailedRead } from '../../errors/failed-reads.js';
 import type { Logger } from '../../runtime/ports.js';
 import type { RevisionEvents } from '../state-machine-types.js';
 import { sweep } from './deletion-sweep.js';
@@ -35,7 +36,8 @@ export class KeyWork {
         'could not build the in-memory key index; ranges and counts will be slower',
       );
     const failed = (error: unknown): void => {
-      if (!isRetry) logged(error);
+      if (!isFailedRead(error)) logged(error);
+      else if (!isRetry) this.#host.logger?.warn({ error: String(error) }, 'building the key index failed; retrying');
       void this.#buildAgain(build, error);
     };
     const build: Promise<unknown> = versions.learnKeys(counters).then((problem) => problem && logged(problem), failed);
