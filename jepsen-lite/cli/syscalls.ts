@@ -25,7 +25,7 @@ export function addSyscalls(program: Command): void {
     .command('syscalls')
     .summary('test real processes while single system calls fail')
     .description(
-      "Runs the model's workload against three kvd processes with TLS, a login and more data than their caches hold. On one member, the nth open, read, write or sync of a kind of file fails, once or for up to 3 s. Every response must match the model, the replicas must agree, the other two members must keep serving, and the member must serve again with no more than a restart. It needs Linux and a C compiler.",
+      "Runs the model's workload against three kvd processes with TLS, a login and more data than their caches hold. On one member, the nth open, read, write or sync of a kind of file fails. For up to 3 s, some or all of the next ones may fail too. Every response must match the model, the replicas must agree, the other two members must keep serving, and the member must serve again with no more than a restart. It needs Linux and a C compiler.",
     )
     .option(
       '--failures <number>',
@@ -52,8 +52,10 @@ Examples:
     });
 }
 
-const describe = ({ call, nth, file, error, isLasting, failed }: Injection): string =>
-  `${file} ${call} ${nth} ${error} ${isLasting ? `for ${counted(failed, 'call')}` : 'once'}`;
+function describe({ call, nth, file, error, every, failed }: Injection): string {
+  const pattern = ['once', 'from then on'][every] ?? `for one call in ${every}`;
+  return `${file} ${call} ${nth} ${error} ${pattern}${every > 0 ? ` (${count(failed)} failed)` : ''}`;
+}
 
 const failedCalls = (injections: readonly Injection[]): number =>
   injections.reduce((sum, { failed }) => sum + failed, 0);

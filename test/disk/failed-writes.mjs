@@ -57,7 +57,7 @@ let injections = 0;
 for (const file of FILE_KINDS) {
   for (let nth = 1; ; nth++) {
     fs.rmSync(folder, { recursive: true, force: true });
-    const fault = { call, file, nth, error: nth % 2 === 0 ? 'EIO' : 'EDQUOT', isLasting: false };
+    const fault = { call, file, nth, error: nth % 2 === 0 ? 'EIO' : 'EDQUOT', every: 0 };
     const [acknowledged, before] = [{ a: 0, b: 0 }, shim.callCounts()(fault).failed];
     shim.failCalls([fault]);
     const error = await live(acknowledged).catch((error) => error);

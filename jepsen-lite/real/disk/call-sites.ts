@@ -16,8 +16,8 @@ export interface CallFault extends Site {
   readonly error: ErrorName;
   /** 1 fails the next such call. */
   readonly nth: number;
-  /** Whether the calls after the nth fail too. */
-  readonly isLasting: boolean;
+  /** After the nth, one in this many calls fails. 0 means that none does. */
+  readonly every: number;
 }
 
 /** Totals over all processes that have used the disk. `seen` includes `failed`. */

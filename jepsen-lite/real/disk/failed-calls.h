@@ -8,9 +8,9 @@ struct rule {
   /* Only the shim writes these counters, and they never go back. */
   uint32_t seen;
   uint32_t failed;
-  /* The calls with these numbers fail, both included. */
+  /* The call with the number `first` fails, and then one in `every`, unless that is 0. */
   uint32_t first;
-  uint32_t last;
+  uint32_t every;
   /* An errno. 0 disables the rule. */
   uint32_t error;
 };
@@ -40,7 +40,8 @@ static enum kind kind_of(const char *path) {
 static int breaks(struct rule *rule) {
   uint32_t number = __atomic_add_fetch(&rule->seen, 1, __ATOMIC_SEQ_CST);
   uint32_t error = __atomic_load_n(&rule->error, __ATOMIC_SEQ_CST);
-  if (error == 0 || number < rule->first || number > rule->last) return 0;
+  uint32_t first = rule->first, every = rule->every;
+  if (error == 0 || number < first || (every == 0 ? number != first : (number - first) % every != 0)) return 0;
   __atomic_add_fetch(&rule->failed, 1, __ATOMIC_SEQ_CST);
   errno = (int)error;
   return 1;

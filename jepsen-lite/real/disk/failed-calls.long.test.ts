@@ -33,7 +33,7 @@ describe.runIf(shim.ok)('single system calls that fail', () => {
   }
 
   const fault = (fields: Partial<CallFault>): CallFault => ({
-    ...{ call: 'read', file: 'small file', error: 'EIO', nth: 1, isLasting: false },
+    ...{ call: 'read', file: 'small file', error: 'EIO', nth: 1, every: 0 },
     ...fields,
   });
 
@@ -49,7 +49,7 @@ describe.runIf(shim.ok)('single system calls that fail', () => {
   });
 
   it('keeps a lasting fault across restarts, and counts from its replacement', async () => {
-    disk.failCalls([fault({ nth: 3, isLasting: true })]);
+    disk.failCalls([fault({ nth: 3, every: 1 })]);
     expect(await run(fourTimes)).toEqual(['ok', 'ok', 'EIO', 'EIO']);
     expect(await run(fourTimes)).toEqual(['EIO', 'EIO', 'EIO', 'EIO']);
     disk.failCalls([fault({ call: 'write', nth: 2 })]);
@@ -57,11 +57,14 @@ describe.runIf(shim.ok)('single system calls that fail', () => {
     expect(disk.callCounts()(fault({}))).toEqual({ seen: 11, failed: 6 });
   });
 
+  it('lets the calls between intermittent failures succeed', async () => {
+    disk.failCalls([fault({ every: 3 })]);
+    expect(await run(fourTimes)).toEqual(['EIO', 'ok', 'ok', 'EIO']);
+  });
+
   it('tells the kinds of files apart, and spares other folders', async () => {
     const errors = ['EIO', 'EMFILE', 'ENFILE', 'ENOMEM', 'EACCES', 'EROFS', 'ENOSPC'] as const;
-    disk.failCalls(
-      FILE_KINDS.map((file, i) => fault({ call: 'open', file, error: errors[i] ?? 'EIO', isLasting: true })),
-    );
+    disk.failCalls(FILE_KINDS.map((file, i) => fault({ call: 'open', file, error: errors[i] ?? 'EIO', every: 1 })));
     const names = ['1.segment', '3.log', '5.ldb', 'MANIFEST-2', 'segments/0-0-1', 'CURRENT', 'segments', '../5.ldb'];
     const script = `for (const path of ${JSON.stringify(names.map((name) => join(data, name)))})
       await attempt(() => fs.promises.writeFile(path, ''));
@@ -79,7 +82,7 @@ describe.runIf(shim.ok)('single system calls that fail', () => {
 
   it('spares a socket that reuses the descriptor of a file', async () => {
     writeFileSync(join(data, 'file'), '');
-    disk.failCalls([fault({ isLasting: true })]);
+    disk.failCalls([fault({ every: 1 })]);
     const script = `Array.from({ length: 20 }, () => fs.openSync(data + '/file')).forEach((f) => fs.closeSync(f));
       await attempt(() => require('node:child_process').execFileSync('echo', ['text']));`;
     expect(await run(script)).toEqual(['ok']);
@@ -93,7 +96,7 @@ describe.runIf(shim.ok)('single system calls that fail', () => {
     ['sync', 'manifest'],
     ['read', 'manifest'],
   ] as const)("reaches LevelDB's %s of a %s", async (call, file) => {
-    disk.failCalls([fault({ call, file, isLasting: true })]);
+    disk.failCalls([fault({ call, file, every: 1 })]);
     const [outcome] = await run(`await attempt(async () => {
       const db = new (require('classic-level').ClassicLevel)(data + '/db');
       await db.open(); await db.put('key', 'value'); await db.close(); await db.open();

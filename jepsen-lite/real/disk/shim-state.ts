@@ -8,7 +8,7 @@ import { CALLS, type CallCounts, type CallFault, FILE_KINDS, SITES, type Site } 
 const RULES_AT = 24;
 const RULE_BYTES = 20;
 /** Byte offsets within `struct rule`. */
-const RULE = { seen: 0, failed: 4, first: 8, last: 12, error: 16 } as const;
+const RULE = { seen: 0, failed: 4, first: 8, every: 12, error: 16 } as const;
 const HEADER_BYTES = RULES_AT + SITES.length * RULE_BYTES;
 const SLOTS = 1 << 16;
 const SLOT_BYTES = 16;
@@ -94,7 +94,7 @@ export class ShimState {
     for (const fault of faults) {
       const [at, first] = [ruleAt(fault), this.callCounts()(fault).seen + fault.nth];
       this.#write(at + RULE.first, first);
-      this.#write(at + RULE.last, fault.isLasting ? 2 ** 32 - 1 : first);
+      this.#write(at + RULE.every, fault.every);
       // This enables the rule, so it comes last.
       this.#write(at + RULE.error, constants.errno[fault.error]);
     }

@@ -26,15 +26,15 @@ const HEALTHY = ['n2', 'n3'] as const;
 /** A request that a stopped leader had accepted times out after 7 s. Waits for a CPU do not count. */
 const OUTAGE_MS_MAX = 10_000;
 /** The history is checked when a cluster ends, and grows until then. */
-const FAULTS_MS = 180_000;
+const ROUNDS = 120;
 const PROBE_EVERY_MS = 500;
 /** How long a round under load waits for one of its calls. */
 const LOAD_MS = 1_000;
 const CALL_MS = 30_000;
-const LASTING_MS = [20, 3_000] as const;
+const LASTING_MS = [100, 3_000] as const;
 /** One restart follows the failure. A process that was starting when the failures ended may need a second. */
 const RESTARTS_MAX = 2;
-const PHASE_WEIGHTS: Record<Phase, number> = { load: 20, reads: 8, defragmentation: 3, start: 1, stop: 1 };
+const PHASE_WEIGHTS: Record<Phase, number> = { load: 20, reads: 10, defragmentation: 3, start: 1, stop: 1 };
 const READ_ROUNDS = 15;
 /** The chance that calls also fail during the restart of a member that has stopped. */
 const FAILING_RESTART_CHANCE = 0.7;
@@ -191,7 +191,7 @@ export class FaultedCluster {
   }
 
   async #injectUnderLoad(): Promise<void> {
-    const endMs = performance.now() + FAULTS_MS;
+    let rounds = 0;
     let isOver = false;
     const background = [
       this.#load.run(FAULTED, () => isOver),
@@ -199,7 +199,7 @@ export class FaultedCluster {
     ];
     try {
       for (const phase of this.#phases()) {
-        if (!this.#isClean() || this.#run.isOver() || performance.now() > endMs) break;
+        if (!this.#isClean() || this.#run.isOver() || ++rounds > ROUNDS) break;
         // Writes that are in flight would meet the fault.
         if (phase === 'reads' && !this.#load.onlyReads) await this.#load.endWrites(FAULTED);
         this.#load.onlyReads = phase === 'reads';
@@ -259,7 +259,7 @@ export class FaultedCluster {
     const hasExited = (): boolean => !this.#cluster.isRunning(FAULTED);
     disk.failCalls(faults);
     await this.#perform(phase, () => injections().length > 0 || hasExited());
-    const lasting = injections().filter(({ isLasting }) => isLasting);
+    const lasting = injections().filter(({ every }) => every > 0);
     if (lasting.length > 0) await becomes(hasExited, this.#dice.scale(...LASTING_MS));
     disk.failCalls([]);
     const result = injections();

@@ -16,9 +16,10 @@ const ERRORS: Record<SystemCall, Partial<Record<ErrorName, number>>> = {
 };
 
 const EXPLORE_CHANCE = 0.25;
-const LASTING_CHANCE = 0.5;
+/** Intermittent failures are far enough apart that a retry or a verification of the failed read succeeds. */
+const INTERMITTENT_EVERY = [3, 30] as const;
 /** Under load, most code that can fail is behind the reads of stored data, so they get this share of the rounds. */
-const DATA_READ_CHANCES: Partial<Record<Phase, number>> = { load: 0.35, reads: 0.9 };
+const DATA_READ_CHANCES: Partial<Record<Phase, number>> = { load: 0.35, reads: 1 };
 
 interface Experience {
   /** The number of calls that a round is expected to make. */
@@ -49,8 +50,9 @@ export class FaultPlan {
       const error = dice.weighted(ERRORS[site.call] as Record<ErrorName, number>);
       const calls = Math.ceil(this.#of(phase, site).calls) || 1;
       const nth = dice.chance(0.5) ? dice.scale(1, calls) : 1 + dice.below(calls);
+      const every = dice.pick([0, 1, dice.scale(...INTERMITTENT_EVERY)]);
       // libuv repeats an interrupted call at once, so a lasting EINTR would be a hung disk.
-      return { ...site, error, nth, isLasting: error !== 'EINTR' && dice.chance(LASTING_CHANCE) };
+      return { ...site, error, nth, every: error === 'EINTR' && every === 1 ? 0 : every };
     });
   }
 
