@@ -81,6 +81,8 @@ export async function rescue(scene: Scene): Promise<void> {
   });
   scene.trace?.(`rescue: ${losses.length} losses of ${scene.keysAt().length} keys after ${JSON.stringify(damage)}`);
   if (damage.runs === 0 && damage.blockChance === 0) scene.expect('the losses without damage', losses, []);
+  if (losses.some((loss) => loss.kind === 'other' && loss.note.includes('authentication disabled')))
+    cluster.credentials = undefined;
 
   async function* blocks(): AsyncGenerator<SnapshotBlock, void, void> {
     yield* saved;
