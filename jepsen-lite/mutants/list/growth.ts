@@ -13,8 +13,8 @@ export const growthMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/placement/migration/move-obstacles.ts',
-        find: 'alarm !== AlarmType.NOSPACE',
-        replace: 'alarm !== AlarmType.NONE',
+        find: 'if (corruptionStopsWrites(store) ||',
+        replace: 'if (store.alarms.length > 0 ||',
       },
     ],
     hint,
