@@ -1,6 +1,7 @@
 // Run by failed-reads.test.ts under failing-call.c. Fails each system call of an operation in turn, and prints the outcomes.
 
 import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { constants } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
 import { ClassicLevel } from 'classic-level';
@@ -93,6 +94,10 @@ async function reads() {
     ],
     'scan of a view': [inView((view) => take(view.iterate({ lt: b('e') }), 9)), expected('abd')],
     'reverse scan of a view': [inView((view) => take(view.iterate({ lte: b('e'), reverse: true }), 2)), expected('ed')],
+    'key before a deleted one': [
+      inView((view) => take(view.iterate({ lte: b('c'), reverse: true }), 1, 1)),
+      expected('b'),
+    ],
   };
   for (const [name, [read, wanted]] of Object.entries(operations)) {
     await eachCall(name, '.ldb', async (underFault) => {
@@ -106,7 +111,7 @@ async function reads() {
 }
 
 /** Two logs, as after a crash while a memtable was being flushed. Each takes LevelDB several reads. */
-async function recovery() {
+async function recovery(part = '/store/') {
   const db = new ClassicLevel(original);
   await write(db, 'abcdz', 'table');
   await db.compactRange('\0', '\0');
@@ -119,11 +124,19 @@ async function recovery() {
   await later.close();
   const log = fs.readdirSync(folder).find((name) => name.endsWith('.log'));
   fs.copyFileSync(`${folder}/${log}`, `${original}/${log}`);
-  await eachCall('recovery', '/store/', async (underFault) => {
+  await eachCall('recovery', part, async (underFault) => {
     const outcome = await underFault(openStore).then(judgeStore, refusal);
     const afterwards = await judgeStore(await openStore());
     return afterwards === 'right' ? outcome : afterwards;
   });
+}
+
+/** FAT refuses a hard link with EPERM, a security module with EACCES, and a union file system with EXDEV. */
+function recoveryWithoutLinks() {
+  const error = () => Object.assign(new Error('no links'), { code: ['EPERM', 'EACCES', 'EXDEV'][faults % 3] });
+  fs.promises.link = () => Promise.reject(error());
+  syncBuiltinESMExports();
+  return recovery('.log');
 }
 
 const openStore = () => new RealDisk(false).openStore(folder);
@@ -137,4 +150,4 @@ async function judgeStore(store) {
 }
 
 await avoidMappings();
-await { reads, recovery }[scenario]();
+await { reads, recovery, recoveryWithoutLinks }[scenario]();

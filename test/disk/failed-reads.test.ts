@@ -19,9 +19,13 @@ async function outcomesOf(scenario: string): Promise<string[]> {
 }
 
 it('a read is right or refused, whichever of its system calls fails', async () => {
-  expect(await outcomesOf('reads')).toEqual(Array(9).fill(expect.stringMatching(/: refused, right$/)));
+  expect(await outcomesOf('reads')).toEqual(Array(10).fill(expect.stringMatching(/: refused, right$/)));
 });
 
 it('no failed call during recovery loses a write, or counts as damage', async () => {
   expect(await outcomesOf('recovery')).toEqual(['recovery: refused, right']);
+});
+
+it('recovery loses no write on a file system without hard links', async () => {
+  expect(await outcomesOf('recoveryWithoutLinks')).toEqual(['recovery: refused, right']);
 });

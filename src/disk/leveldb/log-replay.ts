@@ -5,15 +5,14 @@
 // such files gives them to LevelDB again, which is harmless while no write has followed them. Invariant: if the file with
 // index 0 exists, the others do too.
 
-import { link, open, readFile, rename, rm, unlink } from 'node:fs/promises';
-import { join } from 'node:path';
-import { failedRead, systemCodeOf } from '../../runtime/io-errors.js';
+import { link, open, readFile, rename, rm, unlink, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { failedRead } from '../../runtime/io-errors.js';
 import { namesIn } from '../os/folders.js';
 import { readBatches } from './log-format.js';
 import { type Manifest, readManifest } from './manifest.js';
 
 const SECOND_NAME = /^replay-\d+-\d+$/;
-const NO_HARD_LINKS: readonly unknown[] = ['EPERM', 'ENOTSUP', 'ENOSYS'];
 
 /** A log with records that are not in tables. `last` is the sequence number of its last operation. */
 interface LiveLog {
@@ -46,33 +45,40 @@ export async function protectLogs(folder: string, sync: boolean): Promise<LiveLo
   const manifest = await manifestIn(folder);
   let logs = await liveLogs(folder, manifest.log);
   if (logs.length === 0) {
-    await restoreLogs(folder, names, manifest);
+    await restoreLogs(folder, names, manifest, sync);
     logs = await liveLogs(folder, manifest.log);
   }
   await releaseLogs(folder);
   const sequence = Math.max(manifest.sequence, ...logs.map(({ last }) => last));
   for (const [index, { number }] of [...logs.entries()].reverse()) {
-    // Replaying only what a power failure has left of the log would hide the newer writes in the tables.
-    if (sync) await open(logIn(folder, number), 'r+').then((file) => file.datasync().finally(() => file.close()));
-    await link(logIn(folder, number), join(folder, `replay-${sequence}-${index}`)).catch((error: unknown) => {
-      if (!NO_HARD_LINKS.includes(systemCodeOf(error))) throw error;
-    });
+    await duplicate(logIn(folder, number), join(folder, `replay-${sequence}-${index}`), sync);
   }
   return logs;
 }
 
 /** The first log comes last: while it is empty, start-check.ts removes the others. */
-async function restoreLogs(folder: string, names: readonly string[], manifest: Manifest): Promise<void> {
+async function restoreLogs(folder: string, names: readonly string[], manifest: Manifest, sync: boolean): Promise<void> {
   const saved = names.filter((name) => SECOND_NAME.test(name));
   const sequence = saved.find((name) => name.endsWith('-0'))?.split('-')[1];
   // Release 0.3.0 ignores these files, and may have written since. [compat:data]
   if (sequence === undefined || Number(sequence) < manifest.sequence) return;
-  const temporary = join(folder, '000000.dbtmp');
   for (let index = saved.length - 1; index >= 0; index--) {
-    await rm(temporary, { force: true });
-    await link(join(folder, `replay-${sequence}-${index}`), temporary);
-    await rename(temporary, logIn(folder, manifest.log + index));
+    await duplicate(join(folder, `replay-${sequence}-${index}`), logIn(folder, manifest.log + index), sync);
   }
+}
+
+/** Atomically makes `to` a hard link to `from`, or else a copy. File systems refuse links with many different errors. */
+async function duplicate(from: string, to: string, sync: boolean): Promise<void> {
+  const temporary = join(dirname(to), '000000.dbtmp');
+  await rm(temporary, { force: true });
+  // A link that has failed over a network may exist all the same, and writing to it would truncate the log.
+  await link(from, temporary).catch(async () => {
+    await rm(temporary, { force: true });
+    await writeFile(temporary, await readFile(from));
+  });
+  // Replaying only what a power failure has left of the log would hide the newer writes in the tables.
+  if (sync) await open(temporary, 'r+').then((file) => file.datasync().finally(() => file.close()));
+  await rename(temporary, to);
 }
 
 /** Rejects with a failed read unless LevelDB has replayed all of `logs`. Only its info log shows a gap before the last one. */
