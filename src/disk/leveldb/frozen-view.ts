@@ -52,7 +52,6 @@ export class FrozenView implements StoreSnapshot {
   }
 
   iterate(range: KeyRange): StoreIterator {
-    const shared = range.reverse === true ? this.#reverse : this.#forward;
     const unchecked = new Scan(
       async (from, count) => {
         try {
@@ -60,7 +59,8 @@ export class FrozenView implements StoreSnapshot {
             key: range.reverse === true ? await this.#keyAfterAll() : Buffer.alloc(0),
             inclusive: true,
           };
-          return await shared.read(first, count);
+          if (range.reverse === true) return await this.#reverse.readWith(this.#forward, first, count);
+          return await this.#forward.read(first, count);
         } catch (error) {
           throw levelReadError(this.#path, error);
         }

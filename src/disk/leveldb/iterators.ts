@@ -101,6 +101,28 @@ export class SeekingIterator {
     return entries;
   }
 
+  /**
+   * Like `read`, for a reverse iterator without a fence. Its own status check would skip over all deleted records at the
+   * start of the store. So it only finds where to begin, and `forward`, at the same snapshot, reads the entries.
+   */
+  async readWith(forward: SeekingIterator, from: Bound, count: number): Promise<Entry[]> {
+    const unchecked = await this.#queue.run(() => this.#readUnchecked(from, count));
+    const lowest = unchecked.at(-1)?.[0];
+    // At the end, the binding has reported the status.
+    if (lowest === undefined) return [];
+    const entries: Entry[] = [];
+    // One more entry shows that none was skipped.
+    for (let next: Bound = { key: lowest, inclusive: true }; entries.length <= unchecked.length; ) {
+      const more = await forward.read(next, unchecked.length + 1 - entries.length);
+      if (more.length === 0) break;
+      entries.push(...more);
+      next = { key: (more.at(-1) as Entry)[0], inclusive: false };
+    }
+    const found = entries.filter(([key]) => key.compare(from.key) < (from.inclusive ? 1 : 0));
+    // If the two disagree, this iterator's status has the reason.
+    return found.length === unchecked.length ? found.reverse() : this.read(from, count);
+  }
+
   async #readUnchecked({ key, inclusive }: Bound, count: number): Promise<Entry[]> {
     this.#iterator.seek(asBuffer(key));
     if (inclusive) return this.#iterator.nextv(count);
