@@ -272,10 +272,9 @@ export class SimCluster {
       this.world.after(REJOIN_MS, () => void this.start(name));
       return this.crash(name);
     }
-    const mayBeRefused = this.#emptied.has(name) || this.emptiedMayServe;
     const expected =
       this.sick.has(name) ||
-      (reason instanceof ConfigError && mayBeRefused) ||
+      (reason instanceof ConfigError && (this.#emptied.has(name) || this.emptiedMayServe)) ||
       (reason instanceof ContradictionError && this.rolledBack.has(name) && this.launcher === undefined) ||
       (reason instanceof RemovedError && !this.names.includes(name));
     this.#events.stopped?.(name, reason, expected);
