@@ -26,7 +26,9 @@ const HEALTHY = ['n2', 'n3'] as const;
 /** A request that a stopped leader had accepted times out after 7 s. Waits for a CPU do not count. */
 const OUTAGE_MS_MAX = 10_000;
 /** The history is checked when a cluster ends, and grows until then. */
-const ROUNDS = 120;
+const ROUNDS = 160;
+/** A snapshot makes each restart several times as long. */
+const ROUNDS_WITH_SHORT_LOG = 40;
 const PROBE_EVERY_MS = 500;
 /** How long a round under load waits for one of its calls. */
 const LOAD_MS = 1_000;
@@ -35,7 +37,7 @@ const LASTING_MS = [100, 3_000] as const;
 /** One restart follows the failure. A process that was starting when the failures ended may need a second. */
 const RESTARTS_MAX = 2;
 const PHASE_WEIGHTS: Record<Phase, number> = { load: 20, reads: 10, defragmentation: 3, start: 1, stop: 1 };
-const READ_ROUNDS = 15;
+const READ_ROUNDS = 20;
 /** The chance that calls also fail during the restart of a member that has stopped. */
 const FAILING_RESTART_CHANCE = 0.7;
 const LEAD_CHANCE = 0.2;
@@ -103,7 +105,7 @@ export class FaultedCluster {
       target = new MemberTarget({ cluster, dice: loadDice, faulted: FAULTED, token, isOnePartition: partitions === 1 });
       this.#load = new ModelLoad(target, loadDice);
       await this.#load.fill();
-      await this.#injectUnderLoad();
+      await this.#injectUnderLoad(hasShortLog ? ROUNDS_WITH_SHORT_LOG : ROUNDS);
       const operations = await this.#check();
       this.#anomalies.push(...this.#lesserAnomalies, ...target.finalErrors);
       await Promise.all(cluster.names.map((name) => cluster.kill(name)));
@@ -190,7 +192,7 @@ export class FaultedCluster {
     return this.#anomalies.length + this.#load.workload.anomalies.length === 0;
   }
 
-  async #injectUnderLoad(): Promise<void> {
+  async #injectUnderLoad(roundsMax: number): Promise<void> {
     let rounds = 0;
     let isOver = false;
     const background = [
@@ -199,7 +201,7 @@ export class FaultedCluster {
     ];
     try {
       for (const phase of this.#phases()) {
-        if (!this.#isClean() || this.#run.isOver() || ++rounds > ROUNDS) break;
+        if (!this.#isClean() || this.#run.isOver() || ++rounds > roundsMax) break;
         // Writes that are in flight would meet the fault.
         if (phase === 'reads' && !this.#load.onlyReads) await this.#load.endWrites(FAULTED);
         this.#load.onlyReads = phase === 'reads';
