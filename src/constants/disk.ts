@@ -33,6 +33,11 @@ export const diskLimits = {
   diskReopenUnmeasuredAfterMs: fixed(10_000, POLICY),
   /** The same if the disk is still full but the reserve covers a start. Deletions then get a chance to free space. */
   diskReopenFullAfterMs: fixed(30_000, POLICY),
+  /** A snapshot up to this size may use up the reserve. Dropping it would free little, and a quorum may need the replica. */
+  snapshotInReserveBytesMax: fixed(4 * MiB, POLICY),
+  /** The pause after a snapshot that did not fit on the disk. It doubles with each further one. */
+  snapshotNoSpacePauseMsMin: fixed(5_000, POLICY),
+  snapshotNoSpacePauseMsMax: fixed(60_000, POLICY),
   /** For this long after a release that another program took, a member does not count on the reserve for a start. */
   diskReleaseWatchedMs: fixed(300_000, REAL_IO),
   /** The reserve on a file system is twice the member's data there, within these bounds and this share of its size. */

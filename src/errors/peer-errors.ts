@@ -38,6 +38,10 @@ export const peerErrors = {
     Code.aborted,
     'peer: a snapshot chunk is out of order; the leader sends the snapshot again',
   ),
+  snapshotWithoutSpace: define(
+    Code.aborted,
+    'peer: the snapshot does not fit on the disk of the member; free space there, or delete keys and compact',
+  ),
   snapshotNotAccepted: define(
     Code.aborted,
     'peer: the member did not install the snapshot; the leader sends another if it is still needed',

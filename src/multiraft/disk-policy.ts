@@ -16,7 +16,7 @@ const FLAG_BITS = 8;
 
 type Monitor = Pick<
   DiskMonitor,
-  'check' | 'stall' | 'shortage' | 'waitingMs' | 'isSlow' | 'typicalSyncMs' | 'worstSyncMs'
+  'check' | 'stall' | 'shortage' | 'waitingMs' | 'isSlow' | 'typicalSyncMs' | 'worstSyncMs' | 'isExhausted'
 >;
 
 interface Replica {
@@ -45,6 +45,8 @@ export interface DiskStatus {
   readonly stall: string | undefined;
   /** Whether this member's disk is full. */
   readonly isFull: boolean;
+  /** Whether it is so full that not even the reserve covers a start. @internal */
+  readonly isExhausted: boolean;
   /**
    * A NOSPACE alarm for each full voter of a group whose voters with free space are no quorum. These alarms are in no
    * log, and end with their cause.
@@ -87,6 +89,10 @@ export class DiskPolicy implements DiskStatus {
 
   get typicalSyncMs(): number {
     return this.#monitor.typicalSyncMs;
+  }
+
+  get isExhausted(): boolean {
+    return this.#monitor.isExhausted;
   }
 
   get isFull(): boolean {

@@ -245,7 +245,11 @@ export class MvccStore extends MvccReads {
     const { appliedIndex, appliedTerm } = view;
     // Use the view's configuration. The one in memory may come from a later entry, which the receiver would then apply
     // twice.
-    return { index: appliedIndex, term: appliedTerm, confState: await readConf(view), chunks: exportChunks(view) };
+    const confState = await readConf(view).catch(async (error: unknown) => {
+      await view.close();
+      throw error;
+    });
+    return { index: appliedIndex, term: appliedTerm, confState, chunks: exportChunks(view) };
   }
 
   /** Decodes chunks (in order) into a replacement. */

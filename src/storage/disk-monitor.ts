@@ -59,6 +59,12 @@ export class DiskMonitor {
     this.check();
   }
 
+  /** Whether the disk is so full that not even the reserve covers a start. Unlike `shortage`, it does not wait for a check. */
+  get isExhausted(): boolean {
+    const { reserve } = this.#options;
+    return reserve?.shortage !== undefined && reserve.coversStart === false;
+  }
+
   /** For how long a write to the store has been waiting without progress, to the nearest heartbeat interval. */
   waitingMs(store: StoreName): number {
     return Math.max(0, this.#seen[store].checks - 1) * this.#options.config.heartbeatMs;

@@ -12,7 +12,7 @@ import type { WriteRounds } from '../write-rounds.js';
 export interface GroupHost<G extends GroupHandle> extends LeaderClientHost {
   readonly seen: SeenRevision;
   readonly rounds: WriteRounds;
-  readonly disks: Pick<DiskStatus, 'stall' | 'alarms'>;
+  readonly disks: Pick<DiskStatus, 'stall' | 'alarms' | 'isExhausted'>;
   readonly pauses: Pauses;
   readonly groups: Iterable<G>;
   readonly ticks: number;

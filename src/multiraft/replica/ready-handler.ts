@@ -21,7 +21,7 @@ import type { GroupParts, ReplicaShared } from './replica-context.js';
 import { Appender, Applier } from './replicate.js';
 import { Installer, SnapshotSender } from './snapshot.js';
 
-type Host = Pick<GroupHost<GroupHandle>, 'self' | 'runtime' | 'peer' | 'seen' | 'fail'>;
+type Host = Pick<GroupHost<GroupHandle>, 'self' | 'runtime' | 'peer' | 'seen' | 'fail' | 'disks'>;
 
 interface Replica extends ReplicaShared {
   readonly timing: ReplicaTiming;
@@ -69,7 +69,8 @@ export class ReadyHandler {
       if (message.from !== NO_NODE) checkMessage(message, parts.raft);
       replica.take(message);
     };
-    this.installer = new Installer(parts, { self: host.self, timers, logger, take, drain });
+    const isDiskExhausted = (): boolean => host.disks.isExhausted;
+    this.installer = new Installer(parts, { self: host.self, timers, logger, take, drain, isDiskExhausted });
   }
 
   /** Whether no entry is being written and no snapshot is being installed. */
@@ -157,6 +158,7 @@ export class ReadyHandler {
   #applied(): void {
     const { appliedIndex, appliedTerm } = this.#store;
     this.#raft.applied(appliedIndex);
+    this.installer.applied(appliedIndex);
     this.#replica.timing.applied(appliedIndex);
     this.#replica.reads.applied(appliedIndex, appliedTerm);
     this.#host.seen.learn(this.#store.revision);

@@ -2,6 +2,7 @@ import { expect, it, vi } from 'vitest';
 import { type PeerCall, SnapshotChunk } from '../../../proto/gen/peer.js';
 import { Scheduler } from '../../../test/support/fakes/scheduler.js';
 import { crc32 } from '../../checksum.js';
+import { limits } from '../../limits.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import type { Runtime } from '../../runtime/ports.js';
 import type { Peer, PeerResponseFn } from '../transport/peer.js';
@@ -96,4 +97,69 @@ it('a complete snapshot reaches the core only after the previous one is installe
     await scheduler.advance(5);
   }
   await Promise.all(installations);
+});
+
+it('a failed read at the start of a snapshot fails only that transfer', async () => {
+  const scheduler = new Scheduler();
+  const exportSnapshot = vi
+    .fn()
+    .mockRejectedValueOnce(Object.assign(new Error('EIO'), { code: 'EIO', syscall: 'read' }))
+    .mockResolvedValue({ index: 7, term: 2, confState: confOf(1n, 2n), chunks: [] });
+  const call: Peer['call'] = (_group, _method, _term, _body, respond) => respond(undefined, Buffer.alloc(0));
+  const peer = { id: 2n, up: true, snapshotsSending: 0, call } as unknown as Peer;
+  const logger = { child: () => logger, info: () => {}, warn: () => {} };
+  const runtime = { ...scheduler.host().runtime, logger, random: { below: () => 0 } };
+  const sender = new SnapshotSender(1, { exportSnapshot } as unknown as MvccStore, runtime as unknown as Runtime);
+  const first = sender.send(peer, 2);
+  await scheduler.advance(2 * limits.readRetryMs);
+  expect([await first, await sender.send(peer, 2)]).toEqual([false, true]);
+});
+
+/** A receiver of snapshots at index 7, whose chunks are never the last. */
+function receiving() {
+  const scheduler = new Scheduler();
+  const disk = { isExhausted: false, stagedBytes: 0 };
+  const abort = async (): Promise<void> => {
+    disk.stagedBytes = 0;
+  };
+  const importChunk = async (_: unknown, data: Uint8Array): Promise<void> => {
+    disk.stagedBytes += data.length;
+  };
+  const parts = { id: 3, state: { replace: () => ({ abort }) }, store: { importChunk } };
+  const logger = { info: () => {}, error: () => {} };
+  const host = { ...scheduler.host().runtime, logger, isDiskExhausted: () => disk.isExhausted };
+  const installer = new Installer(parts as unknown as GroupParts, host as unknown as InstallerHost);
+  const send = (seq: number, bytes: number): Promise<unknown> => {
+    const [meta, data] = [{ index: 7, term: 2, confState: confOf(1n, 2n), id: 1 }, Buffer.alloc(bytes)];
+    const body = SnapshotChunk.encode({ group: 3, meta, seq, crc32: crc32(data), data, term: 2 });
+    return new Promise((resolve) => installer.chunkFrom(1n, { body } as PeerCall, resolve));
+  };
+  return { scheduler, disk, installer, send };
+}
+
+it('a snapshot that exhausts the disk is dropped at once, and refused after a growing pause', async () => {
+  const { scheduler, disk, send } = receiving();
+  const small = limits.snapshotInReserveBytesMax;
+  disk.isExhausted = true;
+  for (const factor of [1, 2]) {
+    expect([await send(0, small), await send(1, 1)]).toEqual([undefined, undefined]);
+    const replies: string[] = [];
+    void send(2, 1).then((error) => replies.push(String(error)));
+    await scheduler.advance(factor * limits.snapshotNoSpacePauseMsMin - 100);
+    expect([disk.stagedBytes, replies]).toEqual([0, []]);
+    await scheduler.advance(200);
+    expect(replies).toEqual([expect.stringContaining('does not fit')]);
+  }
+  disk.isExhausted = false;
+  for (const seq of [0, 1, 2]) await send(seq, small);
+  expect(disk.stagedBytes).toBe(3 * small);
+});
+
+it('an unfinished snapshot is dropped once the log has overtaken it', async () => {
+  const { disk, installer, send } = receiving();
+  await send(0, 10);
+  installer.applied(6);
+  expect(disk.stagedBytes).toBe(10);
+  installer.applied(7);
+  expect(disk.stagedBytes).toBe(0);
 });

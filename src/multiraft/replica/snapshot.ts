@@ -4,6 +4,7 @@
 import { type PeerCall, SnapshotChunk } from '../../../proto/gen/peer.js';
 import type { RoutingTable } from '../../../proto/gen/routing.js';
 import { crc32 } from '../../checksum.js';
+import { isFailedRead } from '../../errors/failed-reads.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { initialStateRecords } from '../../mvcc/initial-state.js';
@@ -55,18 +56,24 @@ export class SnapshotSender {
       await sleep(this.#runtime.timers, retryPauses.requestMs);
       return false;
     }
+    // Allow one transfer per peer at a time.
+    if (this.#sending.has(peer.id)) return false;
+    this.#sending.add(peer.id);
     peer.snapshotsSending++;
     try {
       return await this.#send(peer, term);
+    } catch (error) {
+      if (!isFailedRead(error)) throw error;
+      this.#runtime.logger.warn({ group: this.#group, error: String(error) }, 'reading a snapshot failed; retrying');
+      await sleep(this.#runtime.timers, limits.readRetryMs);
+      return false;
     } finally {
+      this.#sending.delete(peer.id);
       peer.snapshotsSending--;
     }
   }
 
-  /** Allows one transfer per peer at a time. */
   async #send(peer: Peer, term: number): Promise<boolean> {
-    if (this.#sending.has(peer.id)) return false;
-    this.#sending.add(peer.id);
     const snapshot = await this.#store.exportSnapshot();
     const { index, term: logTerm, confState } = snapshot;
     if (this.#nextId === 0) this.#nextId = 1 + this.#runtime.random.below(IDS);
@@ -88,8 +95,6 @@ export class SnapshotSender {
     } catch (error) {
       log.warn({ error: String(error) }, 'sending a snapshot failed; retrying');
       return false;
-    } finally {
-      this.#sending.delete(peer.id);
     }
   }
 
@@ -127,6 +132,8 @@ class Flight {
   }
 }
 
+type ReceiverHost = Pick<InstallerHost, 'timers' | 'logger' | 'isDiskExhausted'>;
+
 interface ReceivedSnapshot {
   readonly from: NodeId;
   readonly term: number;
@@ -138,6 +145,9 @@ interface ReceivedSnapshot {
 /**
  * Writes chunks to a staging copy of the group's state. The live state is replaced atomically, and only when Raft
  * accepts the snapshot.
+ *
+ * Invariant: that copy does not keep the disk full. A write that waits for space cannot be cancelled, so the copy is
+ * dropped before it comes to that.
  */
 class SnapshotReceiver {
   readonly #state: GroupState;
@@ -150,8 +160,13 @@ class SnapshotReceiver {
    */
   #tail: Promise<unknown> = Promise.resolve();
   #busy = 0;
+  readonly #host: ReceiverHost;
+  readonly #closing = new AbortController();
+  #stagedBytes = 0;
+  #noSpacePauseMs: number = limits.snapshotNoSpacePauseMsMin;
 
-  constructor(state: GroupState, store: MvccStore, onBegin: (snapshot: ReceivedSnapshot) => void) {
+  constructor(state: GroupState, store: MvccStore, host: ReceiverHost, onBegin: (snapshot: ReceivedSnapshot) => void) {
+    this.#host = host;
     this.#onBegin = onBegin;
     this.#state = state;
     this.#store = store;
@@ -186,6 +201,28 @@ class SnapshotReceiver {
     await incoming?.replacement.abort();
   }
 
+  /** Drops an unfinished transfer that the log has overtaken, as under a new leader. No other would replace it. */
+  applied(index: number): void {
+    if (this.#incoming === undefined || this.#incoming.meta.index > index || !this.isIdle) return;
+    // The state store reports a failed removal itself.
+    this.abandon().catch(() => {});
+  }
+
+  close(): void {
+    this.#closing.abort();
+  }
+
+  /** Delays the refusal, because the leader starts again as soon as it has it. */
+  async #refuseForSpace(): Promise<never> {
+    const pauseMs = this.#noSpacePauseMs;
+    this.#noSpacePauseMs = Math.min(2 * pauseMs, limits.snapshotNoSpacePauseMsMax);
+    const fields = { group: this.#state.group, receivedBytes: this.#stagedBytes, pauseMs };
+    this.#host.logger.error(fields, 'a snapshot does not fit on the disk; dropping it until the next attempt');
+    await this.abandon();
+    await sleep(this.#host.timers, pauseMs, this.#closing.signal);
+    throw errors.snapshotWithoutSpace();
+  }
+
   async #take(from: NodeId, chunk: SnapshotChunk): Promise<ReceivedSnapshot | undefined> {
     if (chunk.meta === undefined) throw errors.snapshotChunkWithoutMetadata();
     if (crc32(chunk.data) !== chunk.crc32) throw errors.snapshotChunkDamaged();
@@ -200,15 +237,20 @@ class SnapshotReceiver {
     ) {
       throw errors.snapshotChunkOutOfOrder();
     }
+    if (this.#stagedBytes > limits.snapshotInReserveBytesMax && this.#host.isDiskExhausted())
+      return this.#refuseForSpace();
+    this.#stagedBytes += chunk.data.length;
     incoming.nextSeq++;
     if (chunk.data.length > 0) await this.#store.importChunk(incoming.replacement, chunk.data);
     if (!chunk.last) return undefined;
+    this.#noSpacePauseMs = limits.snapshotNoSpacePauseMsMin;
     this.#incoming = undefined;
     return incoming;
   }
 
   async #begin(from: NodeId, term: number, meta: SnapshotMeta): Promise<void> {
     await this.abandon();
+    this.#stagedBytes = 0;
     this.#incoming = { from, term, meta, replacement: this.#state.replace(), nextSeq: 0 };
     this.#onBegin(this.#incoming);
   }
@@ -218,6 +260,7 @@ export interface InstallerHost {
   readonly self: NodeId;
   readonly timers: Timers;
   readonly logger: Logger;
+  isDiskExhausted(): boolean;
   /** Passes a message to the Raft core and processes its output. */
   take(message: Message): void;
   /** Drops the entries queued for apply and waits for the batch in progress. */
@@ -236,7 +279,7 @@ export class Installer {
   constructor(parts: Pick<GroupParts, 'id' | 'log' | 'state' | 'store'>, host: InstallerHost) {
     this.#parts = parts;
     this.#host = host;
-    this.#receiver = new SnapshotReceiver(parts.state, parts.store, (begun) =>
+    this.#receiver = new SnapshotReceiver(parts.state, parts.store, host, (begun) =>
       this.#log(begun, 'receiving a snapshot'),
     );
   }
@@ -248,6 +291,10 @@ export class Installer {
   /** Whether no snapshot is being received or installed. */
   get isIdle(): boolean {
     return !this.busy && this.#receiver.isIdle;
+  }
+
+  applied(index: number): void {
+    this.#receiver.applied(index);
   }
 
   chunkFrom(from: NodeId, call: PeerCall, reply: ReplyFn): void {
@@ -292,6 +339,7 @@ export class Installer {
 
   close(): void {
     this.#closed = true;
+    this.#receiver.close();
   }
 
   /** Replaces the state with the received snapshot. The caller must then restart the log and call `installed`. */
