@@ -11,7 +11,6 @@ import { ContradictionError } from '../../src/multiraft/transport/place-check.js
 import { mayHold } from '../../src/mvcc/tables/region-checks.js';
 import type { ManagedMemberDeps } from '../../src/node/managed-member.js';
 import { type Node, type NodeDeps, startNode } from '../../src/node/node.js';
-import { REPAIR_BEGINS } from '../../src/node/repair/state-repair.js';
 import { isSettled } from '../../src/placement/replicas/planner.js';
 import type { Router } from '../../src/placement/routing/router-types.js';
 import type { ConfState } from '../../src/raft/raft-types.js';
@@ -22,7 +21,7 @@ import { SimNode } from '../runtime/sim-node.js';
 import { SimWorld } from '../runtime/sim-world.js';
 import { simEnvironment } from './environment.js';
 import { simListener } from './listener.js';
-import { DISTRUST, nodeLogger } from './node-logger.js';
+import { failuresInLog, nodeLogger } from './node-logger.js';
 import { RotatingKeys } from './rotating-keys.js';
 
 const CLIENT_CALL_MS = 4_000;
@@ -284,9 +283,7 @@ export class SimCluster {
 
   #logger(name: string): Logger {
     return nodeLogger((level, message, fields) => {
-      if (DISTRUST.has(message) && this.sick.size === 0) this.failures.push(`${name}: ${message}`);
-      if (message === REPAIR_BEGINS && !this.sick.has(name))
-        this.failures.push(`${name} began a repair without injected damage: ${fields['error']}`);
+      this.failures.push(...failuresInLog(this, name, message, fields));
       this.#events.log?.(name, level, message, fields);
       this.onLog?.(message, fields);
     });

@@ -1,7 +1,7 @@
 // The client listener of a simulated node: serves its RPC methods over simulated streams. It charges calls to the
 // member's memory budget as src/net/listener/grpc-call.ts does, except that a message is sent and received in one step.
 
-import { Code, errors, RpcError } from '../../src/errors.js';
+import { Code, errors, RpcError, statusOfError } from '../../src/errors.js';
 import { limits } from '../../src/limits.js';
 import { CallRecord } from '../../src/rpc/call-record.js';
 import {
@@ -341,7 +341,7 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
   fail(cause: unknown): void {
     if (this.#ended) return;
     const error = this.#method.kind === 'bidi' && isMemoryRefusal(cause) ? errors.streamOutOfMemory() : cause;
-    const code = error instanceof RpcError ? error.code : Code.unknown;
+    const { code } = statusOfError(error);
     this.#finish(code);
     const text = error instanceof Error ? error.message : String(error);
     this.#send(encodeFrame(Kind.error, this.#frame.call, text, code));
