@@ -7,6 +7,7 @@ import { disksMutants } from './disks.js';
 import { growthMutants } from './growth.js';
 import { joiningMutants } from './joining.js';
 import { linksMutants } from './links.js';
+import { outageMutants } from './outages.js';
 import { ownershipMutants } from './ownership.js';
 import { partitionsMutants } from './partitions.js';
 import { queueMutants } from './queue.js';
@@ -36,4 +37,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...queueMutants,
   ...countersMutants,
   ...ownershipMutants,
+  ...outageMutants,
 ];
