@@ -155,7 +155,9 @@ class RulesWorld implements PlainWorld {
       // waits until the change is activated or dropped.
       transactions: { execute: () => Promise.reject(errors.misrouted()) },
       lessor: lessor as NodeServices['lessor'],
-      auth: { enabled: false, serve: () => {} } as Partial<NodeServices['auth']> as NodeServices['auth'],
+      auth: { enabled: false, serve: () => {}, renewal: () => undefined } as Partial<
+        NodeServices['auth']
+      > as NodeServices['auth'],
       watch,
     };
     return { groups, methods: createKvMethods(createApi(services as NodeServices)), watch };

@@ -5,7 +5,7 @@
 import protobuf from 'protobufjs';
 import 'protobufjs/ext/descriptor.js';
 import { fileDescriptors } from '../../../proto/gen/descriptors.js';
-import { type Code, clientErrors } from '../../../src/errors.js';
+import { type Code, clientErrors, errors } from '../../../src/errors.js';
 import type {
   CallContext,
   ClientStream,
@@ -59,7 +59,11 @@ class ProxiedMethod {
   }
 
   async unary(context: CallContext): Promise<Uint8Array> {
-    const body = await this.#post([context.raw], context);
+    // The gateway gives no response to a request whose connection has closed.
+    const body = await new Promise<HttpResponse['body']>((resolve, reject) => {
+      context.onCancel(() => reject(errors.contextCanceled()));
+      this.#post([context.raw], context).then(resolve, reject);
+    });
     let text = typeof body === 'function' ? '' : body.toString();
     const write = (piece: string): boolean => {
       text += piece;
