@@ -29,10 +29,11 @@ const TINY = {
   massDeletionKeys: 2,
 };
 
-async function scene(size: number, partitions: number, keyOf: (number: number) => Buffer) {
+async function scene(size: number, partitions: number, keyOf: (number: number) => Buffer, memoryBudgetBytes?: number) {
   const cluster = new SimCluster(1, size, {
     partitions,
     replicationFactor: 3,
+    memoryBudgetBytes,
   });
   await cluster.startAll();
   await cluster.world.until('replicas are placed', WAIT_MS, () => cluster.isPlaced);
@@ -127,10 +128,9 @@ const withoutReplica = (cluster: SimCluster): number =>
   cluster.names.findIndex((name) => cluster.node(name)?.services.router.forKey(numberedKey(0)).isHere === false);
 
 it('a member without a replica refuses a response that cannot fit before the write is logged', async () => {
-  const { cluster, send } = await scene(5, 4, numberedKey);
-  Object.assign(limits, { memoryBudgetBytesDefaultMax: 10_000 });
+  const { cluster, send } = await scene(5, 4, numberedKey, 1_000_000);
   const far = withoutReplica(cluster);
-  await send(far, txnOf({ success: [{ requestPut: { key: numberedKey(0), value: Buffer.alloc(2_000) } }] }));
+  await send(far, txnOf({ success: [{ requestPut: { key: numberedKey(0), value: Buffer.alloc(200_000) } }] }));
   const success = [...Array(5).fill({ requestRange: ALL }), { requestDeleteRange: { ...ALL, prevKv: true } }];
   await expect(send(far, txnOf({ success }), 'a')).rejects.toThrow('split the transaction');
   const { responses } = await send(far, txnOf({ success: success.slice(-2) }), 'a');
