@@ -13,8 +13,8 @@ export const usersMutants: readonly Mutant[] = [
       },
       {
         file: 'src/auth/auth.ts',
-        find: 'return this.enabled ? this.#permits.renewal() : undefined;',
-        replace: 'return undefined;',
+        find: 'this.enabled ? this.#permits.renewal() : undefined',
+        replace: 'undefined',
       },
       {
         file: 'src/auth/auth.ts',
