@@ -117,7 +117,9 @@ export class MembershipWatcher {
     this.#removedBy.add(by);
     if (this.#leaving || this.#removedBy.size >= Math.min(2, this.peers().length)) return this.wasRemoved();
     if (!isNew) return;
-    this.#options.system.readIndex().then(
+    const { system, electionMs } = this.#options;
+    // This allows for an election. A removed member should not serve its old state for longer.
+    system.readIndex((LEADERLESS_TIMEOUTS + 1) * electionMs).then(
       () => this.#removedBy.delete(by),
       (error) => (errors.timeout.is(error) && !this.#closed ? this.wasRemoved() : this.#removedBy.delete(by)),
     );
