@@ -92,8 +92,8 @@ export const fileDescriptors: readonly FileDescriptor[] = [
     name: 'limits.proto',
     dependencies: [],
     services: [],
-    symbols: ["hexkeep.limits.v1.LimitTable","hexkeep.limits.v1.NamedLimit","hexkeep.limits.v1.LimitChange","hexkeep.limits.v1.AlarmOrigin"],
-    encoded: 'CgxsaW1pdHMucHJvdG8SEWhleGtlZXAubGltaXRzLnYxIl8KCkxpbWl0VGFibGUSGgoIcmV2aXNpb24YASABKARSCHJldmlzaW9uEjUKBmxpbWl0cxgCIAMoCzIdLmhleGtlZXAubGltaXRzLnYxLk5hbWVkTGltaXRSBmxpbWl0cyI2CgpOYW1lZExpbWl0EhIKBG5hbWUYASABKAlSBG5hbWUSFAoFbGltaXQYAiABKAxSBWxpbWl0IjcKC0xpbWl0Q2hhbmdlEhIKBG5hbWUYASABKAlSBG5hbWUSFAoFbGltaXQYAiABKAxSBWxpbWl0IiwKC0FsYXJtT3JpZ2luEh0KCWF1dG9tYXRpYxjpByABKAhSCWF1dG9tYXRpY2IGcHJvdG8z',
+    symbols: ["hexkeep.limits.v1.LimitTable","hexkeep.limits.v1.NamedLimit","hexkeep.limits.v1.LimitChange","hexkeep.limits.v1.WithAlarmOrigin","hexkeep.limits.v1.AlarmOrigin"],
+    encoded: 'CgxsaW1pdHMucHJvdG8SEWhleGtlZXAubGltaXRzLnYxIl8KCkxpbWl0VGFibGUSGgoIcmV2aXNpb24YASABKARSCHJldmlzaW9uEjUKBmxpbWl0cxgCIAMoCzIdLmhleGtlZXAubGltaXRzLnYxLk5hbWVkTGltaXRSBmxpbWl0cyI2CgpOYW1lZExpbWl0EhIKBG5hbWUYASABKAlSBG5hbWUSFAoFbGltaXQYAiABKAxSBWxpbWl0IjcKC0xpbWl0Q2hhbmdlEhIKBG5hbWUYASABKAlSBG5hbWUSFAoFbGltaXQYAiABKAxSBWxpbWl0IkoKD1dpdGhBbGFybU9yaWdpbhI3CgZvcmlnaW4Y6QcgASgOMh4uaGV4a2VlcC5saW1pdHMudjEuQWxhcm1PcmlnaW5SBm9yaWdpbio9CgtBbGFybU9yaWdpbhIOCgpVTlJFQ09SREVEEAASDQoJQllfTUVNQkVSEAESDwoLQllfT1BFUkFUT1IQAmIGcHJvdG8z',
   },
   {
     name: 'snapshot.proto',

@@ -1,6 +1,13 @@
 // Generated from proto/limits.proto by scripts/generate-codec.mjs. Do not edit.
 import { type Codec, EMPTY, encodeMessage, Reader, readUint64, skipField, type Writer, writeNumber } from '../wire.js';
 
+export const AlarmOrigin = {
+  UNRECORDED: 0,
+  BY_MEMBER: 1,
+  BY_OPERATOR: 2,
+} as const;
+export type AlarmOrigin = (typeof AlarmOrigin)[keyof typeof AlarmOrigin];
+
 export interface LimitTable {
   revision: number;
   limits: NamedLimit[];
@@ -148,45 +155,45 @@ export const LimitChange: Codec<LimitChange, LimitChangeInit> = {
   },
 };
 
-export interface AlarmOrigin {
-  automatic: boolean;
+export interface WithAlarmOrigin {
+  origin: AlarmOrigin;
 }
 
-/** AlarmOrigin as input to the encoder: omitted fields have their zero value. */
-export interface AlarmOriginInit {
-  automatic?: boolean | undefined;
+/** WithAlarmOrigin as input to the encoder: omitted fields have their zero value. */
+export interface WithAlarmOriginInit {
+  origin?: AlarmOrigin | undefined;
 }
 
-export const AlarmOrigin: Codec<AlarmOrigin, AlarmOriginInit> = {
-  name: 'hexkeep.limits.v1.AlarmOrigin',
-  fields: { automatic: 'bool' },
-  empty(): AlarmOrigin {
-    return { automatic: false };
+export const WithAlarmOrigin: Codec<WithAlarmOrigin, WithAlarmOriginInit> = {
+  name: 'hexkeep.limits.v1.WithAlarmOrigin',
+  fields: { origin: AlarmOrigin },
+  empty(): WithAlarmOrigin {
+    return { origin: 0 };
   },
-  encodeTo(m: AlarmOriginInit, w: Writer): Writer {
-    if (m.automatic === true) w.uint32(8008).bool(m.automatic);
+  encodeTo(m: WithAlarmOriginInit, w: Writer): Writer {
+    if (m.origin !== undefined && m.origin !== 0) w.uint32(8008).int32(m.origin);
     return w;
   },
-  encode(m: AlarmOriginInit): Uint8Array {
-    return encodeMessage(m, AlarmOrigin.encodeTo);
+  encode(m: WithAlarmOriginInit): Uint8Array {
+    return encodeMessage(m, WithAlarmOrigin.encodeTo);
   },
-  decode(bytes: Uint8Array): AlarmOrigin {
-    return AlarmOrigin.decodeFrom(Reader.create(bytes), bytes.length);
+  decode(bytes: Uint8Array): WithAlarmOrigin {
+    return WithAlarmOrigin.decodeFrom(Reader.create(bytes), bytes.length);
   },
-  decodeFrom(r: Reader, end: number): AlarmOrigin {
-    if (end > r.len) throw new RangeError('truncated hexkeep.limits.v1.AlarmOrigin');
-    const m = AlarmOrigin.empty();
+  decodeFrom(r: Reader, end: number): WithAlarmOrigin {
+    if (end > r.len) throw new RangeError('truncated hexkeep.limits.v1.WithAlarmOrigin');
+    const m = WithAlarmOrigin.empty();
     while (r.pos < end) {
       const tag = r.uint32();
       switch (tag) {
         case 8008:
-          m.automatic = r.bool();
+          m.origin = r.int32() as AlarmOrigin;
           break;
         default:
           skipField(r, tag, [1001]);
       }
     }
-    if (r.pos !== end) throw new RangeError('malformed hexkeep.limits.v1.AlarmOrigin');
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.limits.v1.WithAlarmOrigin');
     return m;
   },
 };

@@ -2,6 +2,7 @@
 // the response.
 
 import { OnceWrite, type WriteId } from '../../proto/gen/answers.js';
+import { AlarmOrigin } from '../../proto/gen/limits.js';
 import {
   AlarmAction,
   AlarmRequest,
@@ -345,7 +346,7 @@ export class Writes {
     if (router.system.store.hasAlarm(AlarmType.NOSPACE)) return Promise.resolve();
     const request = { action: AlarmAction.ACTIVATE, memberID: memberId, alarm: AlarmType.NOSPACE };
     this.#raising ??= router.system
-      .propose(CommandKind.alarm, withOrigin(AlarmRequest.encode(request), true))
+      .propose(CommandKind.alarm, withOrigin(AlarmRequest.encode(request), AlarmOrigin.BY_MEMBER))
       .then(
         () => runtime.logger.warn({}, 'space quota exceeded: raised the NOSPACE alarm'),
         (error: unknown) =>

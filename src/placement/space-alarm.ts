@@ -1,5 +1,6 @@
 // Disarms the NOSPACE alarm of the space quota once the data fits again (docs/design/protections.md).
 
+import { AlarmOrigin } from '../../proto/gen/limits.js';
 import { AlarmAction, type AlarmMember, AlarmRequest, AlarmType } from '../../proto/gen/rpc.js';
 import { features, isEnabled } from '../features.js';
 import { limits } from '../limits.js';
@@ -12,6 +13,7 @@ import type { Logger } from '../runtime/ports.js';
 import { confOf, queryStanding, sizeOf, storedIn } from './replicas/partition-status.js';
 import type { Router } from './routing/router-types.js';
 import { fitsQuota, type StoredPartition } from './splits/cluster-load.js';
+import { isSpread } from './splits/growth-planner.js';
 
 export class SpaceAlarm {
   readonly #router: Router;
@@ -33,7 +35,7 @@ export class SpaceAlarm {
       runsOnStandby: true,
       due: ({ store }) => {
         // During a key move, the sizes say little about those after it.
-        const isDue = this.#alarm !== undefined && !store.routing.table.pending;
+        const isDue = this.#findAlarm(true) !== undefined && !store.routing.table.pending;
         if (!isDue) this.#samples = 0;
         return isDue;
       },
@@ -41,21 +43,27 @@ export class SpaceAlarm {
     });
   }
 
-  get #alarm(): AlarmMember | undefined {
-    return this.#router.system.store.automaticAlarms.find(({ alarm }) => alarm === AlarmType.NOSPACE);
+  #findAlarm(includesUnrecorded: boolean): AlarmMember | undefined {
+    const { store } = this.#router.system;
+    const mayEnd = (origin: AlarmOrigin): boolean =>
+      origin === AlarmOrigin.BY_MEMBER || (includesUnrecorded && origin === AlarmOrigin.UNRECORDED);
+    return store.alarms.find((each) => each.alarm === AlarmType.NOSPACE && mayEnd(store.originOf(each)));
   }
 
   async #sample(term: LeaderTerm): Promise<void> {
     const { system, inUse } = this.#router;
     const partitions = await Promise.all(inUse.map(measure));
     const exemptsCopies = isEnabled(system.store, features.exemptCopies);
-    if (!fitsQuota({ partitions, quotaBytes: system.store.quotaBytes, exemptsCopies })) {
+    const data = { partitions, quotaBytes: system.store.quotaBytes, exemptsCopies };
+    // An alarm of a release before 0.4.0 may be an operator's, so it ends only where 0.3.0 would end it. [compat:data]
+    const next = (): AlarmMember | undefined => this.#findAlarm(isSpread(data));
+    if (!fitsQuota(data) || next() === undefined) {
       this.#samples = 0;
       this.#delayFactor = 1;
       return;
     }
     if (++this.#samples < limits.spaceAlarmSamples * this.#delayFactor) return;
-    for (let alarm = this.#alarm; alarm !== undefined && !term.isOver; alarm = this.#alarm) {
+    for (let alarm = next(); alarm !== undefined && !term.isOver; alarm = next()) {
       const request = AlarmRequest.encode({ action: AlarmAction.DEACTIVATE, ...alarm });
       await term.log(CommandKind.alarm, request, limits.requestTimeoutMs);
     }

@@ -21,7 +21,7 @@ import { hasPut, type Span, spansOf } from '../eval/request-checks.js';
 import { ResponseReads } from '../eval/response-reads.js';
 import type { Evaluation, Scan } from '../eval/scan.js';
 import { WriteTxn } from '../eval/write-txn.js';
-import { isAutomatic } from '../format/alarm-origin.js';
+import { originIn } from '../format/alarm-origin.js';
 import { decodeGrant, type Grant } from '../format/command.js';
 import { isAdministrative, isFenced, isNumbered } from '../format/command-table.js';
 import { isSingle } from '../format/key-range.js';
@@ -199,7 +199,7 @@ export class Executor {
       case CommandKind.alarm: {
         const request = AlarmRequest.decode(payload);
         if (raisesFence(registry, request)) registry.users.invalidateCommands(batch);
-        return { kind: 'alarm', alarms: registry.alarm(batch, request, isAutomatic(payload)) };
+        return { kind: 'alarm', alarms: registry.alarm(batch, request, originIn(payload)) };
       }
       case CommandKind.route:
         return this.#route(RoutingTable.decode(payload));

@@ -1,19 +1,23 @@
-// Marks the alarms that a member has raised by itself, so that the cluster disarms none of an operator.
+// Records who has raised an alarm, so that the cluster disarms none of an operator.
 //
-// Invariant: the mark changes the outcome of no command, because a replica of a release before 0.4.0 drops it. Its alarm
-// then stays like an operator's. [compat:peer]
+// Invariant: the origin changes the outcome of no command, because a replica of a release before 0.4.0 drops it.
+// [compat:peer]
 
-import { AlarmOrigin } from '../../../proto/gen/limits.js';
+import { AlarmOrigin, WithAlarmOrigin } from '../../../proto/gen/limits.js';
 
 /** `message` is an encoded AlarmRequest or AlarmMember. */
-export const withOrigin = (message: Uint8Array, automatic: boolean): Uint8Array =>
-  Buffer.concat([message, AlarmOrigin.encode({ automatic })]);
+export const withOrigin = (message: Uint8Array, origin: AlarmOrigin): Uint8Array =>
+  Buffer.concat([message, WithAlarmOrigin.encode({ origin })]);
 
-export function isAutomatic(message: Uint8Array): boolean {
+export function originIn(message: Uint8Array): AlarmOrigin {
   try {
-    return AlarmOrigin.decode(message).automatic;
+    return WithAlarmOrigin.decode(message).origin;
   } catch {
     // Releases before 0.1.0 log some requests as the client sent them, with any unknown fields. [compat:data]
-    return false;
+    return AlarmOrigin.UNRECORDED;
   }
 }
+
+/** The origin of an alarm that was raised twice is the one that keeps it longer. */
+export const strongerOrigin = (first: AlarmOrigin, second: AlarmOrigin): AlarmOrigin =>
+  first === AlarmOrigin.BY_OPERATOR || second === AlarmOrigin.BY_MEMBER ? first : second;

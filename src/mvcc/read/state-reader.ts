@@ -2,6 +2,7 @@
 // longer ones from a frozen view.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
+import type { AlarmOrigin } from '../../../proto/gen/limits.js';
 import type { AlarmMember, AlarmType, RangeRequest, RangeResponse } from '../../../proto/gen/rpc.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { toName } from '../../bytes.js';
@@ -143,8 +144,9 @@ export class MvccReads {
     return this.memory.registry.alarms;
   }
 
-  get automaticAlarms(): readonly AlarmMember[] {
-    return this.memory.registry.automaticAlarms;
+  /** `alarm` must be an element of `alarms`. */
+  originOf(alarm: AlarmMember): AlarmOrigin {
+    return this.memory.registry.originOf(alarm);
   }
 
   hasAlarm(type: AlarmType): boolean {

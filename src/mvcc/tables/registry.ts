@@ -1,7 +1,7 @@
 // Cluster metadata: members, alarms, Raft configuration, users, placement and routing. The system group holds the
 // authoritative members, users and placement, which the other groups follow.
 
-import { LimitChange } from '../../../proto/gen/limits.js';
+import { AlarmOrigin, LimitChange } from '../../../proto/gen/limits.js';
 import {
   FactorSource,
   type GroupCreation,
@@ -21,7 +21,7 @@ import { NO_CONF } from '../../raft/conf-change.js';
 import type { ConfState, NodeId } from '../../raft/raft-types.js';
 import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import { callerIn, checkAdministrator } from '../apply/authorization.js';
-import { isAutomatic, withOrigin } from '../format/alarm-origin.js';
+import { originIn, strongerOrigin, withOrigin } from '../format/alarm-origin.js';
 import { getConf, metaKey, pack, putConf, unpack } from '../format/state-records.js';
 import { type Command, CommandKind } from '../state-machine-types.js';
 import { AbandonedRevisions } from './abandoned-revisions.js';
@@ -149,8 +149,7 @@ export class Registry {
   readonly abandoned = new AbandonedRevisions();
   readonly routing: RoutingRecord;
   alarms: AlarmMember[] = [];
-  /** Those of `alarms` that only members have raised. */
-  automaticAlarms: AlarmMember[] = [];
+  readonly #alarmOrigins = new WeakMap<AlarmMember, AlarmOrigin>();
   #conf: ConfState = NO_CONF;
   #confChanged = false;
 
@@ -167,9 +166,11 @@ export class Registry {
     this.times.load(state);
     this.abandoned.load(state);
     this.standby.load(state);
-    const alarms = unpack(state.getSync(ALARMS));
-    this.alarms = alarms.map(AlarmMember.decode);
-    this.automaticAlarms = this.alarms.filter((_, i) => isAutomatic(alarms[i] as Uint8Array));
+    this.alarms = unpack(state.getSync(ALARMS)).map((record) => {
+      const alarm = AlarmMember.decode(record);
+      this.#alarmOrigins.set(alarm, originIn(record));
+      return alarm;
+    });
     this.#conf = getConf(state);
     this.#confChanged = false;
   }
@@ -261,7 +262,7 @@ export class Registry {
   }
 
   /** Applies an alarm request, and returns the alarms that it listed, cleared or raised, as etcd does. */
-  alarm(batch: StateBatch, r: AlarmRequest, automatic = false): AlarmMember[] {
+  alarm(batch: StateBatch, r: AlarmRequest, origin: AlarmOrigin = AlarmOrigin.UNRECORDED): AlarmMember[] {
     const matches = (a: AlarmMember): boolean =>
       (r.memberID === 0n || a.memberID === r.memberID) && a.alarm === r.alarm;
     if (r.action === AlarmAction.GET) {
@@ -270,7 +271,6 @@ export class Registry {
     if (r.action === AlarmAction.DEACTIVATE) {
       const gone = this.alarms.filter(matches);
       this.alarms = this.alarms.filter((a) => !matches(a));
-      this.automaticAlarms = this.automaticAlarms.filter((a) => !matches(a));
       this.#putAlarms(batch);
       return gone;
     }
@@ -279,14 +279,17 @@ export class Registry {
     const known = this.alarms.find((a) => matches(a) && (!isExact || a.memberID === r.memberID));
     const raised = known ?? { memberID: r.memberID, alarm: r.alarm };
     if (known === undefined && r.alarm !== AlarmType.NONE) this.alarms = [...this.alarms, raised];
-    if (!automatic) this.automaticAlarms = this.automaticAlarms.filter((a) => a !== raised);
-    else if (known === undefined) this.automaticAlarms = [...this.automaticAlarms, raised];
+    this.#alarmOrigins.set(raised, known === undefined ? origin : strongerOrigin(this.originOf(known), origin));
     this.#putAlarms(batch);
     return [raised];
   }
 
+  originOf(alarm: AlarmMember): AlarmOrigin {
+    return this.#alarmOrigins.get(alarm) ?? AlarmOrigin.UNRECORDED;
+  }
+
   #putAlarms(batch: StateBatch): void {
-    const records = this.alarms.map((a) => withOrigin(AlarmMember.encode(a), this.automaticAlarms.includes(a)));
+    const records = this.alarms.map((a) => withOrigin(AlarmMember.encode(a), this.originOf(a)));
     batch.put(ALARMS, pack(records));
   }
 }

@@ -46,7 +46,7 @@ export interface ClusterLoad {
 export type StoredPartition = PartitionSize & Pick<PartitionLoad, 'voters'>;
 
 /** The part of the load that determines how full the members are. */
-interface StoredData extends Pick<ClusterLoad, 'quotaBytes' | 'exemptsCopies'> {
+export interface StoredData extends Pick<ClusterLoad, 'quotaBytes' | 'exemptsCopies'> {
   readonly partitions: readonly StoredPartition[];
 }
 

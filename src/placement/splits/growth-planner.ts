@@ -20,6 +20,7 @@ import {
   nominalQuota,
   ownersOf,
   type PartitionLoad,
+  type StoredData,
   sumOf,
 } from './cluster-load.js';
 import type { Portion } from './slot-cuts.js';
@@ -212,6 +213,12 @@ function forSpace(load: ClusterLoad): Transfer | undefined {
       ...to.voters.filter((id) => !from.voters.includes(id)).map((id) => bytesMax - heldBy(load, id)),
     ),
   );
+}
+
+/** Whether the data would nearly fill one member, but no member has all of it. */
+export function isSpread(data: StoredData): boolean {
+  const total = sumOf(data.partitions, ({ countedBytes }) => countedBytes);
+  return total >= SPREAD_SHARE * nominalQuota(data) && fullestOf(data) <= (1 - GAIN_SHARE_MIN) * total;
 }
 
 // ---- load ----

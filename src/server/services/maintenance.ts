@@ -1,5 +1,6 @@
 // etcdserverpb.Maintenance.
 
+import { AlarmOrigin } from '../../../proto/gen/limits.js';
 import {
   AlarmAction,
   type AlarmMember,
@@ -22,6 +23,7 @@ import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { withCaller } from '../../mvcc/apply/authorization.js';
 import { raisesFence } from '../../mvcc/apply/corrupt-alarm.js';
 import { countedBytes } from '../../mvcc/eval/request-checks.js';
+import { withOrigin } from '../../mvcc/format/alarm-origin.js';
 import { CommandKind, type HashResult } from '../../mvcc/state-machine-types.js';
 import { queryStanding } from '../../placement/replicas/partition-status.js';
 import { withGroupsInUse } from '../../placement/routing/router.js';
@@ -125,7 +127,8 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
       await system.readIndex();
       return activeAlarms(services).filter((a) => request.alarm === AlarmType.NONE || a.alarm === request.alarm);
     }
-    const payload = withCaller(AlarmRequest.encode(request), services.auth.callerOf(context));
+    const command = withOrigin(AlarmRequest.encode(request), AlarmOrigin.BY_OPERATOR);
+    const payload = withCaller(command, services.auth.callerOf(context));
     const result = await system.propose(CommandKind.alarm, payload);
     if (result.error !== undefined) throw result.error;
     if (raisesFence(system.store, request)) await services.auth.raiseFences();

@@ -2,9 +2,10 @@
 
 import { describe, expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
-import { AlarmAction, AlarmType, KVService, MaintenanceService } from '../../../proto/gen/rpc.js';
+import { AlarmAction, AlarmRequest, AlarmType, KVService, MaintenanceService } from '../../../proto/gen/rpc.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { errors } from '../../../src/errors.js';
+import { CommandKind } from '../../../src/mvcc/state-machine-types.js';
 
 const NO_SPACE = errors.noSpace().message;
 /** Longer than the samples that precede a disarming. */
@@ -57,6 +58,23 @@ describe('the NOSPACE alarm', () => {
     cluster.reconfigure({ quotaBytes });
     await cluster.startAll();
     expect(await laterPut()).toBe('ok');
+  });
+
+  it.each([
+    ['ends if the data is spread', 1, false, 0],
+    ['stays if the data is not spread', 3, false, 1],
+    ['stays if an operator has raised it too', 1, true, 1],
+  ])('of an earlier release %s', async (_, replicationFactor, byOperator, left) => {
+    const cluster = new SimCluster(1, 3, { partitions: 3, replicationFactor, quotaBytes: 100_000 });
+    await cluster.startAll();
+    const [{ world }, client] = [cluster, cluster.client('c')];
+    for (let i = 0; i < 35; i++) await world.wait(client.kv.put(`key${i}`, Buffer.alloc(2_000)), REACTION_MS);
+    const system = cluster.node('n1')?.services.router.system ?? expect.fail('n1 does not run');
+    const request = { action: AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE };
+    if (byOperator) await world.wait(client.call(MaintenanceService.alarm, request, 'write'), REACTION_MS);
+    await world.wait(system.propose(CommandKind.alarm, AlarmRequest.encode(request)), REACTION_MS);
+    await world.advance(REACTION_MS);
+    expect(system.store.alarms).toHaveLength(left);
   });
 
   it('stays, also after a restart, if an operator has raised it too', async () => {
