@@ -66,3 +66,16 @@ it('a member whose log contradicts a closed revision reopens, and serves again',
   expect(await cluster.wait(cluster.via(misled).kv.getText(KEY))).toBe('next');
   cluster.closeClients();
 });
+
+it('all members agree again after the revision of a leader was ahead', async () => {
+  const cluster = await Scenario.begin(GROWING);
+  const [, [good = '']] = shiftRevision(cluster, 'leader', 1);
+  const { revision } = await cluster.wait(cluster.via(good).kv.put('other', 'next'));
+  expect(revision).toBe(3);
+  for (const name of cluster.names) await cluster.wait(cluster.via(name, good).kv.get(KEY));
+  await cluster.world.advance(20_000);
+  expect([cluster.failures, cluster.alarmsAt(good)]).toEqual([[], []]);
+  for (const name of cluster.names)
+    expect((await cluster.wait(cluster.via(name).kv.get('other')))?.modRevision).toBe(revision);
+  cluster.closeClients();
+});

@@ -73,3 +73,12 @@ it('is not decided by a copy of one side, until the operator chooses that side',
   await cluster.world.advance(30_000);
   await expectRecovery(cluster, 'n2');
 });
+
+it('ends when the third member returns, and the odd member is the leader', async () => {
+  const cluster = await tied({ partitions: 0, grows: true });
+  const group = cluster.servicesOf('n1').router.forKey(KEY);
+  if (group.leadership.isLeader) await cluster.wait(group.transferLeadership(cluster.servicesOf('n2').memberId));
+  expect(cluster.keyLeader).toBe('n2');
+  void cluster.start('n3');
+  await expectRecovery(cluster, 'n2');
+});
