@@ -13,6 +13,8 @@ import { getOrAdd } from './collections.js';
 const SLOWER_MS = { least: 2, most: 20 } as const;
 /** A single request is hedged after this multiple of the allowed mean. */
 const HEDGE_FACTOR = 2;
+/** Without requests at the leader, its mean may be that of a slow predecessor. A request is then hedged after this time. */
+const IDLE_HEDGE_MS = 200;
 const PROBE_PAUSE_MS = 100;
 /** A mean latency covers about this many round trips, however many requests share each of them. */
 const MEAN_ROUND_TRIPS = 8;
@@ -177,7 +179,9 @@ export class ReplicaBalancer<Id> {
     follower.timer?.cancel();
     follower.timer = undefined;
     for (const request of follower.requests) {
-      const leftMs = request.sentMs + HEDGE_FACTOR * this.#acceptedMs - this.#clock.nowMs();
+      const usualMs = HEDGE_FACTOR * this.#acceptedMs;
+      const delayMs = this.#atLeader === 0 ? Math.min(usualMs, IDLE_HEDGE_MS) : usualMs;
+      const leftMs = Math.min(request.sentMs + delayMs - this.#clock.nowMs(), IDLE_HEDGE_MS);
       if (leftMs > 0) {
         follower.timer = this.#clock.after(Math.ceil(leftMs), () => this.#watch(follower));
         return;

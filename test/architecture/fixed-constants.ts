@@ -116,6 +116,7 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'membership/automatic/candidate.ts FIRST_FRAME_TIMEOUT_MS',
   ],
   [POLICY]: [
+    'replica-balancer.ts IDLE_HEDGE_MS',
     'multiraft/leadership/leader-balancer.ts',
     'placement/splits/division.ts',
     'placement/splits/growth-planner.ts',
