@@ -53,3 +53,11 @@ it('waits for metrics that take over a second', async () => {
   const endpoint = await serve((_, response) => void setTimeout(() => response.end(metrics(0)), 1_100));
   expect(await fetchMetrics(endpoint, undefined)).toEqual({ status: 200, body: metrics(0) });
 });
+
+it('does not blame the quorum for an alarm', async () => {
+  const endpoint = await serve(({ url }, response) => {
+    if (url === '/health') response.writeHead(503).end('{"health":"false","reason":"ALARM NOSPACE"}');
+    else response.end('{"etcdserver":"3.6.14"}');
+  });
+  expect(await diagnoseEndpoint(endpoint, undefined)).toContain('an alarm is active');
+});

@@ -20,6 +20,7 @@ const METRICS_BYTES_MAX = 64 * 2 ** 20;
 const TLS_ALERT = 0x15;
 
 const NO_SERVER = 'not an etcd or Hexkeep server; check the port';
+export const HAS_ALARM = 'the server is running, but an alarm is active: check "kvctl alarm list"';
 const NO_CLUSTER = 'the server is running but belongs to no cluster yet: its log says what it is waiting for';
 
 const CONNECTION: Readonly<Record<string, string>> = {
@@ -112,6 +113,7 @@ export async function diagnoseEndpoint(endpoint: string, tls: TlsOptions | undef
     const isUnhealthy = /"health":\s*"false"/.test(body);
     if (!isUnhealthy) return hasVersion ? undefined : NO_SERVER;
     const reason = /"reason":\s*"([^"]+)"/.exec(body)?.[1];
+    if (reason?.startsWith('ALARM ') === true) return HAS_ALARM;
     // A node that waits for a cluster, a repair or disk space serves only the probes.
     if (!hasVersion)
       return [REPAIRING, WAITING_FOR_READS, WAITING_FOR_SPACE].find((known) => known === reason) ?? NO_CLUSTER;

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { DoctorResponse, Severity } from '../../../proto/gen/diagnostics.js';
 import { REPAIRING } from '../../../src/errors/waiting-reasons.js';
+import { HAS_ALARM } from '../reach.js';
 import { withEndpoints } from './endpoint-findings.js';
 
 it('reports a repair in progress before the warnings that it causes, and not as an unusable endpoint', () => {
@@ -12,6 +13,7 @@ it('reports a repair in progress before the warnings that it causes, and not as 
   const { findings } = withEndpoints(response, [
     { endpoint: 'n2:2379', trouble: 'connection refused' },
     { endpoint: 'n3:2379', trouble: REPAIRING },
+    { endpoint: 'n1:2379', trouble: HAS_ALARM },
   ]);
   expect(findings).toMatchObject([
     given[0],

@@ -2,6 +2,7 @@
 
 import { type DoctorResponse, type Finding, Severity } from '../../../proto/gen/diagnostics.js';
 import { REPAIRING } from '../../../src/errors/waiting-reasons.js';
+import { HAS_ALARM } from '../reach.js';
 
 export interface EndpointTrouble {
   readonly endpoint: string;
@@ -38,7 +39,10 @@ export function withEndpoints(response: DoctorResponse, troubles: readonly Endpo
   const findings = [
     ...troubles.filter(isRepairing).map(repairing),
     ...response.findings,
-    ...troubles.filter((each) => !isRepairing(each)).map((each) => unusable(each, severity)),
+    // An alarm has its own finding.
+    ...troubles
+      .filter((each) => !isRepairing(each) && each.trouble !== HAS_ALARM)
+      .map((each) => unusable(each, severity)),
   ];
   return { ...response, findings: findings.sort((a, b) => b.severity - a.severity) };
 }
