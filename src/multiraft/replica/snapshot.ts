@@ -315,10 +315,17 @@ export class Installer {
     await this.#untilReplaced();
     this.#arrived = complete;
     const { from, term, meta } = complete;
-    take(message(MessageType.snapshot, self, term, { from, snapshot: meta }));
-    if (!this.busy) {
-      this.#arrived = undefined;
-      await complete.replacement.abort();
+    let isAccepted = false;
+    try {
+      take(message(MessageType.snapshot, self, term, { from, snapshot: meta }));
+      isAccepted = this.busy;
+    } finally {
+      if (!isAccepted) {
+        this.#arrived = undefined;
+        await complete.replacement.abort();
+      }
+    }
+    if (!isAccepted) {
       if (this.#parts.store.appliedIndex < meta.index) throw errors.snapshotNotAccepted();
       return;
     }
