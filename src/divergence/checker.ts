@@ -214,7 +214,8 @@ export class DivergenceChecker implements CheckCounters {
 
   async #check(group: GroupHandle, schedule: Schedule, isUrgent: boolean): Promise<void> {
     schedule.compactRevision = group.store.compactRevision;
-    const verdict = await this.#comparison.run(group, isUrgent);
+    const hasDiffered = schedule.undecided > 0 || this.#isTied(group);
+    const verdict = await this.#comparison.run(group, isUrgent || hasDiffered);
     if (this.#isClosed) return;
     this.results[verdict.kind === 'match' || verdict.kind === 'inconclusive' ? verdict.kind : 'mismatch']++;
     const isSettled = await this.#handleVerdict(group, verdict, schedule);

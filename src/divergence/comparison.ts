@@ -35,7 +35,13 @@ export class Comparison {
   async run(group: GroupHandle, urgent: boolean): Promise<Verdict> {
     const first = await this.#compare(group, urgent);
     if (first.kind === 'match' || first.kind === 'inconclusive') return first;
+    return this.#confirm(group, first);
+  }
+
+  async #confirm(group: GroupHandle, first: Verdict): Promise<Verdict> {
     const second = await this.#compare(group, true);
+    // A voter has returned and broken the tie. Starting over would leave the diverged replica serving for longer.
+    if (first.kind === 'noMajority' && second.kind === 'minority') return this.#confirm(group, second);
     if (second.kind !== first.kind) return INCONCLUSIVE;
     if (first.kind !== 'minority' || second.kind !== 'minority') return second;
     const members = second.members.filter((id) => first.members.includes(id));

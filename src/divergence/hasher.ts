@@ -31,6 +31,8 @@ export class Hasher {
   #lastSlice: Promise<unknown> = Promise.resolve();
   /** Monotonic time at which all slices so far would have ended if no pause had been skipped. */
   #pausedUntilMs = Number.NEGATIVE_INFINITY;
+  /** Urgent hashes in progress. They wait for the pauses of the others too, so all pauses are short meanwhile. */
+  #urgent = 0;
   #isClosed = false;
   /** Total time spent hashing, without the pauses between slices of work. */
   busyMs = 0;
@@ -62,8 +64,9 @@ export class Hasher {
     if (!isApplied())
       await poll(this.#runtime, () => isApplied() || this.#isClosed, APPLY_POLL_MS, limits.hashApplyTimeoutMs);
     if (!isApplied()) return NO_HASHES;
+    if (request.urgent) this.#urgent++;
     try {
-      return await hashReplica(store, request, (slice) => this.#pace(slice, request.urgent));
+      return await hashReplica(store, request, (slice) => this.#pace(slice));
     } catch (error) {
       if (this.#isClosed) return NO_HASHES;
       logger.warn({ group: id, error: String(error) }, 'computing the state hash failed');
@@ -71,10 +74,12 @@ export class Hasher {
       return error instanceof CorruptionError
         ? { ...NO_HASHES, keys: Buffer.from(`damaged ${this.#self}`) }
         : NO_HASHES;
+    } finally {
+      if (request.urgent) this.#urgent--;
     }
   }
 
-  #pace<T>(slice: () => Promise<T>, isUrgent: boolean): Promise<T> {
+  #pace<T>(slice: () => Promise<T>): Promise<T> {
     const { clock, timers } = this.#runtime;
     let pauseMs = 0;
     const result = this.#lastSlice.then(async () => {
@@ -83,7 +88,7 @@ export class Hasher {
       try {
         return await slice();
       } finally {
-        pauseMs = this.#pauseAfter(beganMs, isUrgent);
+        pauseMs = this.#pauseAfter(beganMs);
       }
     });
     const pause = (): Promise<void> | undefined =>
@@ -96,11 +101,11 @@ export class Hasher {
    * Returns the pause to take after a slice. Elapsed time includes disk and event-loop waits, so a busy member hashes
    * more slowly.
    */
-  #pauseAfter(beganMs: number, isUrgent: boolean): number {
+  #pauseAfter(beganMs: number): number {
     const nowMs = this.#runtime.clock.monotonicMs();
     const tookMs = nowMs - beganMs;
     this.busyMs += tookMs;
-    const owedMs = Math.min(tookMs * (isUrgent ? 1 : limits.hashPauseFactor), limits.hashPauseMsMax);
+    const owedMs = Math.min(tookMs * (this.#urgent > 0 ? 1 : limits.hashPauseFactor), limits.hashPauseMsMax);
     this.#pausedUntilMs = Math.max(this.#pausedUntilMs, beganMs) + tookMs + owedMs;
     return this.#pausedUntilMs - nowMs - BURST_MS;
   }

@@ -61,7 +61,8 @@ it('a member whose log contradicts a closed revision reopens, and serves again',
   closed.reached(closed.revision + 1_000_000, Number.NEGATIVE_INFINITY);
   await cluster.wait(cluster.via(leader).kv.put(KEY, 'next'));
   await cluster.world.advance(5_000);
-  expect(cluster.failures).toEqual([]);
+  // The simulation reports the reopening, because none of its own faults could cause one here.
+  expect(cluster.failures).toEqual([expect.stringContaining(`the healthy member ${misled} restarts`)]);
   expect(cluster.servicesOf(misled).router.forKey(KEY).closed.revision).toBeLessThan(1_000_000);
   expect(await cluster.wait(cluster.via(misled).kv.getText(KEY))).toBe('next');
   cluster.closeClients();
