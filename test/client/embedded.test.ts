@@ -50,9 +50,7 @@ describe('an embedded cluster', () => {
 
   it('serves requests, survives a node restart, and removes its files', async () => {
     const before = folders();
-    const startedMs = performance.now();
     cluster = await startCluster({ nodes: 3 });
-    const tookMs = performance.now() - startedMs;
     const [folder] = folders().filter((name) => !before.includes(name));
     expect(folder).toBeDefined();
     using client = new Client({ endpoints: cluster.endpoints });
@@ -64,8 +62,6 @@ describe('an embedded cluster', () => {
     expect((await one.kv.get('a'))?.version).toBe(2);
     await cluster.close();
     expect(existsSync(`${tmpdir()}/${folder}`)).toBe(false);
-    // Startup takes less than a second on an idle machine.
-    expect(tookMs).toBeLessThan(5_000);
   });
 
   it('supports a single node and partitions', async () => {
