@@ -30,8 +30,9 @@ describe('limits that change at run time', () => {
     const [first, second, third] = callers;
     await first?.unary(LimitsService.set, { limit: { name: 'all', rate: 1, each: LimitEach.ADDRESS } });
     for (const caller of [second, third, first]) {
-      // The member may learn of the limit slightly later.
-      await expect.poll(() => put(caller), { timeout: 5_000 }).toMatch(REFUSED);
+      // The member may learn of the limit slightly later. On a slow machine, only concurrent puts exceed the rate.
+      const putTwice = (): Promise<string[]> => Promise.all([put(caller), put(caller)]);
+      await expect.poll(putTwice, { timeout: 5_000 }).toContainEqual(expect.stringMatching(REFUSED));
     }
     await third?.unary(LimitsService.delete, { name: 'all' });
     for (const caller of callers) await expect.poll(() => put(caller), { timeout: 5_000 }).toBe('ok');
