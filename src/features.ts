@@ -62,6 +62,8 @@ export const features = {
   switchover: { since: 8, name: 'a switchover to a standby' },
   systemVoters: { since: 8, name: 'limiting the voters of the system group' },
   watchFilters: { since: 8, name: 'filtering watch events at a replica' },
+  failoverEpochs: { since: 9, name: 'numbering promotions and swapping roles' },
+  partitionedStandby: { since: 9, name: 'a standby with several partitions' },
 } as const satisfies Record<string, Feature>;
 
 /** The newest cluster version that this release supports. New clusters start at it. */

@@ -3,6 +3,7 @@ import { type Codec, encodeMessage, fromSigned, fromUnsigned, Reader, readInt64,
 import { EventType, KeyValue, type KeyValueInit } from './kv.js';
 import { UserTable, type UserTableInit } from './users.js';
 import { LimitTable, type LimitTableInit } from './limits.js';
+import { SlotRun, type SlotRunInit } from './hexkeep.js';
 
 export interface SnapshotBlock {
   head: SnapshotHead | undefined;
@@ -134,6 +135,7 @@ export interface SnapshotHead {
   limits: LimitTable | undefined;
   routing: SnapshotRouting | undefined;
   timeMs: number;
+  sizes: PartitionSize[];
   abandoned: AbandonedRange[];
   missing: MissingPartition[];
 }
@@ -153,15 +155,16 @@ export interface SnapshotHeadInit {
   limits?: LimitTableInit | undefined;
   routing?: SnapshotRoutingInit | undefined;
   timeMs?: number | undefined;
+  sizes?: readonly PartitionSizeInit[] | undefined;
   abandoned?: readonly AbandonedRangeInit[] | undefined;
   missing?: readonly MissingPartitionInit[] | undefined;
 }
 
 export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
   name: 'hexkeep.snapshot.v1.SnapshotHead',
-  fields: { revision: 'number', compactRevision: 'number', removedRevision: 'number', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', serverVersion: 'string', unconfirmed: 'bool', users: () => UserTable, grows: 'bool', limits: () => LimitTable, routing: () => SnapshotRouting, timeMs: 'number', abandoned: [() => AbandonedRange], missing: [() => MissingPartition] },
+  fields: { revision: 'number', compactRevision: 'number', removedRevision: 'number', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', serverVersion: 'string', unconfirmed: 'bool', users: () => UserTable, grows: 'bool', limits: () => LimitTable, routing: () => SnapshotRouting, timeMs: 'number', sizes: [() => PartitionSize], abandoned: [() => AbandonedRange], missing: [() => MissingPartition] },
   empty(): SnapshotHead {
-    return { revision: 0, compactRevision: 0, removedRevision: 0, clusterId: 0n, memberId: 0n, partitions: 0, serverVersion: '', unconfirmed: false, users: undefined, grows: false, limits: undefined, routing: undefined, timeMs: 0, abandoned: [], missing: [] };
+    return { revision: 0, compactRevision: 0, removedRevision: 0, clusterId: 0n, memberId: 0n, partitions: 0, serverVersion: '', unconfirmed: false, users: undefined, grows: false, limits: undefined, routing: undefined, timeMs: 0, sizes: [], abandoned: [], missing: [] };
   },
   encodeTo(m: SnapshotHeadInit, w: Writer): Writer {
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(8), m.revision);
@@ -177,6 +180,7 @@ export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
     if (m.limits !== undefined) LimitTable.encodeTo(m.limits, w.uint32(90).fork()).ldelim();
     if (m.routing !== undefined) SnapshotRouting.encodeTo(m.routing, w.uint32(98).fork()).ldelim();
     if (m.timeMs !== undefined && m.timeMs !== 0) writeNumber(w.uint32(104), m.timeMs);
+    if (m.sizes !== undefined) for (const v of m.sizes) PartitionSize.encodeTo(v, w.uint32(114).fork()).ldelim();
     if (m.abandoned !== undefined) for (const v of m.abandoned) AbandonedRange.encodeTo(v, w.uint32(162).fork()).ldelim();
     if (m.missing !== undefined) for (const v of m.missing) MissingPartition.encodeTo(v, w.uint32(170).fork()).ldelim();
     return w;
@@ -232,6 +236,9 @@ export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
         case 104:
           m.timeMs = readUint64(r);
           break;
+        case 114:
+          m.sizes.push(PartitionSize.decodeFrom(r, r.uint32() + r.pos));
+          break;
         case 162:
           m.abandoned.push(AbandonedRange.decodeFrom(r, r.uint32() + r.pos));
           break;
@@ -239,10 +246,59 @@ export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
           m.missing.push(MissingPartition.decodeFrom(r, r.uint32() + r.pos));
           break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,20,21]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,20,21]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.snapshot.v1.SnapshotHead');
+    return m;
+  },
+};
+
+export interface PartitionSize {
+  partition: number;
+  bytes: number;
+}
+
+/** PartitionSize as input to the encoder: omitted fields have their zero value. */
+export interface PartitionSizeInit {
+  partition?: number | undefined;
+  bytes?: number | undefined;
+}
+
+export const PartitionSize: Codec<PartitionSize, PartitionSizeInit> = {
+  name: 'hexkeep.snapshot.v1.PartitionSize',
+  fields: { partition: 'number', bytes: 'number' },
+  empty(): PartitionSize {
+    return { partition: 0, bytes: 0 };
+  },
+  encodeTo(m: PartitionSizeInit, w: Writer): Writer {
+    if (m.partition !== undefined && m.partition !== 0) w.uint32(8).uint32(m.partition);
+    if (m.bytes !== undefined && m.bytes !== 0) writeNumber(w.uint32(16), m.bytes);
+    return w;
+  },
+  encode(m: PartitionSizeInit): Uint8Array {
+    return encodeMessage(m, PartitionSize.encodeTo);
+  },
+  decode(bytes: Uint8Array): PartitionSize {
+    return PartitionSize.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): PartitionSize {
+    if (end > r.len) throw new RangeError('truncated hexkeep.snapshot.v1.PartitionSize');
+    const m = PartitionSize.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.partition = r.uint32();
+          break;
+        case 16:
+          m.bytes = readUint64(r);
+          break;
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.snapshot.v1.PartitionSize');
     return m;
   },
 };
@@ -354,23 +410,29 @@ export const AbandonedRange: Codec<AbandonedRange, AbandonedRangeInit> = {
 export interface SnapshotRouting {
   rules: string[];
   placement: SnapshotPlacement[];
+  slots: SlotRun[];
+  replicationFactor: number;
 }
 
 /** SnapshotRouting as input to the encoder: omitted fields have their zero value. */
 export interface SnapshotRoutingInit {
   rules?: readonly string[] | undefined;
   placement?: readonly SnapshotPlacementInit[] | undefined;
+  slots?: readonly SlotRunInit[] | undefined;
+  replicationFactor?: number | undefined;
 }
 
 export const SnapshotRouting: Codec<SnapshotRouting, SnapshotRoutingInit> = {
   name: 'hexkeep.snapshot.v1.SnapshotRouting',
-  fields: { rules: ['string'], placement: [() => SnapshotPlacement] },
+  fields: { rules: ['string'], placement: [() => SnapshotPlacement], slots: [() => SlotRun], replicationFactor: 'number' },
   empty(): SnapshotRouting {
-    return { rules: [], placement: [] };
+    return { rules: [], placement: [], slots: [], replicationFactor: 0 };
   },
   encodeTo(m: SnapshotRoutingInit, w: Writer): Writer {
     if (m.rules !== undefined) for (const v of m.rules) w.uint32(10).string(v);
     if (m.placement !== undefined) for (const v of m.placement) SnapshotPlacement.encodeTo(v, w.uint32(18).fork()).ldelim();
+    if (m.slots !== undefined) for (const v of m.slots) SlotRun.encodeTo(v, w.uint32(26).fork()).ldelim();
+    if (m.replicationFactor !== undefined && m.replicationFactor !== 0) w.uint32(32).uint32(m.replicationFactor);
     return w;
   },
   encode(m: SnapshotRoutingInit): Uint8Array {
@@ -391,8 +453,14 @@ export const SnapshotRouting: Codec<SnapshotRouting, SnapshotRoutingInit> = {
         case 18:
           m.placement.push(SnapshotPlacement.decodeFrom(r, r.uint32() + r.pos));
           break;
+        case 26:
+          m.slots.push(SlotRun.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 32:
+          m.replicationFactor = r.uint32();
+          break;
         default:
-          skipField(r, tag, [1,2]);
+          skipField(r, tag, [1,2,3,4]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.snapshot.v1.SnapshotRouting');
@@ -404,6 +472,7 @@ export interface SnapshotPlacement {
   prefixes: Uint8Array[];
   regions: string[];
   leaderRegion: string;
+  partition: number;
 }
 
 /** SnapshotPlacement as input to the encoder: omitted fields have their zero value. */
@@ -411,18 +480,20 @@ export interface SnapshotPlacementInit {
   prefixes?: readonly Uint8Array[] | undefined;
   regions?: readonly string[] | undefined;
   leaderRegion?: string | undefined;
+  partition?: number | undefined;
 }
 
 export const SnapshotPlacement: Codec<SnapshotPlacement, SnapshotPlacementInit> = {
   name: 'hexkeep.snapshot.v1.SnapshotPlacement',
-  fields: { prefixes: ['bytes'], regions: ['string'], leaderRegion: 'string' },
+  fields: { prefixes: ['bytes'], regions: ['string'], leaderRegion: 'string', partition: 'number' },
   empty(): SnapshotPlacement {
-    return { prefixes: [], regions: [], leaderRegion: '' };
+    return { prefixes: [], regions: [], leaderRegion: '', partition: 0 };
   },
   encodeTo(m: SnapshotPlacementInit, w: Writer): Writer {
     if (m.prefixes !== undefined) for (const v of m.prefixes) w.uint32(10).bytes(v);
     if (m.regions !== undefined) for (const v of m.regions) w.uint32(18).string(v);
     if (m.leaderRegion !== undefined && m.leaderRegion.length > 0) w.uint32(26).string(m.leaderRegion);
+    if (m.partition !== undefined && m.partition !== 0) w.uint32(32).uint32(m.partition);
     return w;
   },
   encode(m: SnapshotPlacementInit): Uint8Array {
@@ -446,8 +517,11 @@ export const SnapshotPlacement: Codec<SnapshotPlacement, SnapshotPlacementInit> 
         case 26:
           m.leaderRegion = r.string();
           break;
+        case 32:
+          m.partition = r.uint32();
+          break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,4]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.snapshot.v1.SnapshotPlacement');

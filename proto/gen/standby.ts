@@ -312,6 +312,49 @@ export const StandbyCall: Codec<StandbyCall, StandbyCallInit> = {
   },
 };
 
+export interface FailoverState {
+  epoch: number;
+}
+
+/** FailoverState as input to the encoder: omitted fields have their zero value. */
+export interface FailoverStateInit {
+  epoch?: number | undefined;
+}
+
+export const FailoverState: Codec<FailoverState, FailoverStateInit> = {
+  name: 'hexkeep.standby.v1.FailoverState',
+  fields: { epoch: 'number' },
+  empty(): FailoverState {
+    return { epoch: 0 };
+  },
+  encodeTo(m: FailoverStateInit, w: Writer): Writer {
+    if (m.epoch !== undefined && m.epoch !== 0) writeNumber(w.uint32(8), m.epoch);
+    return w;
+  },
+  encode(m: FailoverStateInit): Uint8Array {
+    return encodeMessage(m, FailoverState.encodeTo);
+  },
+  decode(bytes: Uint8Array): FailoverState {
+    return FailoverState.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): FailoverState {
+    if (end > r.len) throw new RangeError('truncated hexkeep.standby.v1.FailoverState');
+    const m = FailoverState.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.epoch = readUint64(r);
+          break;
+        default:
+          skipField(r, tag, [1]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.FailoverState');
+    return m;
+  },
+};
+
 /** Methods of hexkeep.standby.v1.Standby. */
 export const StandbyService = {
   status: {

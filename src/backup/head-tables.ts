@@ -17,9 +17,9 @@ export function routingOf(system: SystemState, table: RoutingTable = system.rout
     // Only the surviving replica of a system group can be behind the routing table.
     if (restriction === undefined) continue;
     const { regions, leaderRegion } = restriction;
-    getOrAdd(placement, partition, () => ({ prefixes: [], regions, leaderRegion })).prefixes.push(prefix);
+    getOrAdd(placement, partition, () => ({ prefixes: [], regions, leaderRegion, partition })).prefixes.push(prefix);
   }
-  return { rules: table.rules.map(formatRule), placement: [...placement.values()] };
+  return { rules: table.rules.map(formatRule), placement: [...placement.values()], slots: [], replicationFactor: 0 };
 }
 
 /** A head has no routing if there are no rules. */
