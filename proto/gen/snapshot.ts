@@ -136,6 +136,7 @@ export interface SnapshotHead {
   routing: SnapshotRouting | undefined;
   timeMs: number;
   sizes: PartitionSize[];
+  quotaBytes: number;
   abandoned: AbandonedRange[];
   missing: MissingPartition[];
 }
@@ -156,15 +157,16 @@ export interface SnapshotHeadInit {
   routing?: SnapshotRoutingInit | undefined;
   timeMs?: number | undefined;
   sizes?: readonly PartitionSizeInit[] | undefined;
+  quotaBytes?: number | undefined;
   abandoned?: readonly AbandonedRangeInit[] | undefined;
   missing?: readonly MissingPartitionInit[] | undefined;
 }
 
 export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
   name: 'hexkeep.snapshot.v1.SnapshotHead',
-  fields: { revision: 'number', compactRevision: 'number', removedRevision: 'number', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', serverVersion: 'string', unconfirmed: 'bool', users: () => UserTable, grows: 'bool', limits: () => LimitTable, routing: () => SnapshotRouting, timeMs: 'number', sizes: [() => PartitionSize], abandoned: [() => AbandonedRange], missing: [() => MissingPartition] },
+  fields: { revision: 'number', compactRevision: 'number', removedRevision: 'number', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', serverVersion: 'string', unconfirmed: 'bool', users: () => UserTable, grows: 'bool', limits: () => LimitTable, routing: () => SnapshotRouting, timeMs: 'number', sizes: [() => PartitionSize], quotaBytes: 'number', abandoned: [() => AbandonedRange], missing: [() => MissingPartition] },
   empty(): SnapshotHead {
-    return { revision: 0, compactRevision: 0, removedRevision: 0, clusterId: 0n, memberId: 0n, partitions: 0, serverVersion: '', unconfirmed: false, users: undefined, grows: false, limits: undefined, routing: undefined, timeMs: 0, sizes: [], abandoned: [], missing: [] };
+    return { revision: 0, compactRevision: 0, removedRevision: 0, clusterId: 0n, memberId: 0n, partitions: 0, serverVersion: '', unconfirmed: false, users: undefined, grows: false, limits: undefined, routing: undefined, timeMs: 0, sizes: [], quotaBytes: 0, abandoned: [], missing: [] };
   },
   encodeTo(m: SnapshotHeadInit, w: Writer): Writer {
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(8), m.revision);
@@ -181,6 +183,7 @@ export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
     if (m.routing !== undefined) SnapshotRouting.encodeTo(m.routing, w.uint32(98).fork()).ldelim();
     if (m.timeMs !== undefined && m.timeMs !== 0) writeNumber(w.uint32(104), m.timeMs);
     if (m.sizes !== undefined) for (const v of m.sizes) PartitionSize.encodeTo(v, w.uint32(114).fork()).ldelim();
+    if (m.quotaBytes !== undefined && m.quotaBytes !== 0) writeNumber(w.uint32(120), m.quotaBytes);
     if (m.abandoned !== undefined) for (const v of m.abandoned) AbandonedRange.encodeTo(v, w.uint32(162).fork()).ldelim();
     if (m.missing !== undefined) for (const v of m.missing) MissingPartition.encodeTo(v, w.uint32(170).fork()).ldelim();
     return w;
@@ -239,6 +242,9 @@ export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
         case 114:
           m.sizes.push(PartitionSize.decodeFrom(r, r.uint32() + r.pos));
           break;
+        case 120:
+          m.quotaBytes = readInt64(r);
+          break;
         case 162:
           m.abandoned.push(AbandonedRange.decodeFrom(r, r.uint32() + r.pos));
           break;
@@ -246,7 +252,7 @@ export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
           m.missing.push(MissingPartition.decodeFrom(r, r.uint32() + r.pos));
           break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,20,21]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,20,21]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.snapshot.v1.SnapshotHead');
@@ -412,6 +418,9 @@ export interface SnapshotRouting {
   placement: SnapshotPlacement[];
   slots: SlotRun[];
   replicationFactor: number;
+  leaseRanges: SnapshotLeaseRange[];
+  sequencerRegion: string;
+  members: SnapshotMember[];
 }
 
 /** SnapshotRouting as input to the encoder: omitted fields have their zero value. */
@@ -420,19 +429,25 @@ export interface SnapshotRoutingInit {
   placement?: readonly SnapshotPlacementInit[] | undefined;
   slots?: readonly SlotRunInit[] | undefined;
   replicationFactor?: number | undefined;
+  leaseRanges?: readonly SnapshotLeaseRangeInit[] | undefined;
+  sequencerRegion?: string | undefined;
+  members?: readonly SnapshotMemberInit[] | undefined;
 }
 
 export const SnapshotRouting: Codec<SnapshotRouting, SnapshotRoutingInit> = {
   name: 'hexkeep.snapshot.v1.SnapshotRouting',
-  fields: { rules: ['string'], placement: [() => SnapshotPlacement], slots: [() => SlotRun], replicationFactor: 'number' },
+  fields: { rules: ['string'], placement: [() => SnapshotPlacement], slots: [() => SlotRun], replicationFactor: 'number', leaseRanges: [() => SnapshotLeaseRange], sequencerRegion: 'string', members: [() => SnapshotMember] },
   empty(): SnapshotRouting {
-    return { rules: [], placement: [], slots: [], replicationFactor: 0 };
+    return { rules: [], placement: [], slots: [], replicationFactor: 0, leaseRanges: [], sequencerRegion: '', members: [] };
   },
   encodeTo(m: SnapshotRoutingInit, w: Writer): Writer {
     if (m.rules !== undefined) for (const v of m.rules) w.uint32(10).string(v);
     if (m.placement !== undefined) for (const v of m.placement) SnapshotPlacement.encodeTo(v, w.uint32(18).fork()).ldelim();
     if (m.slots !== undefined) for (const v of m.slots) SlotRun.encodeTo(v, w.uint32(26).fork()).ldelim();
     if (m.replicationFactor !== undefined && m.replicationFactor !== 0) w.uint32(32).uint32(m.replicationFactor);
+    if (m.leaseRanges !== undefined) for (const v of m.leaseRanges) SnapshotLeaseRange.encodeTo(v, w.uint32(42).fork()).ldelim();
+    if (m.sequencerRegion !== undefined && m.sequencerRegion.length > 0) w.uint32(50).string(m.sequencerRegion);
+    if (m.members !== undefined) for (const v of m.members) SnapshotMember.encodeTo(v, w.uint32(58).fork()).ldelim();
     return w;
   },
   encode(m: SnapshotRoutingInit): Uint8Array {
@@ -459,11 +474,124 @@ export const SnapshotRouting: Codec<SnapshotRouting, SnapshotRoutingInit> = {
         case 32:
           m.replicationFactor = r.uint32();
           break;
+        case 42:
+          m.leaseRanges.push(SnapshotLeaseRange.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 50:
+          m.sequencerRegion = r.string();
+          break;
+        case 58:
+          m.members.push(SnapshotMember.decodeFrom(r, r.uint32() + r.pos));
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5,6,7]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.snapshot.v1.SnapshotRouting');
+    return m;
+  },
+};
+
+export interface SnapshotLeaseRange {
+  prefix: number;
+  partition: number;
+}
+
+/** SnapshotLeaseRange as input to the encoder: omitted fields have their zero value. */
+export interface SnapshotLeaseRangeInit {
+  prefix?: number | undefined;
+  partition?: number | undefined;
+}
+
+export const SnapshotLeaseRange: Codec<SnapshotLeaseRange, SnapshotLeaseRangeInit> = {
+  name: 'hexkeep.snapshot.v1.SnapshotLeaseRange',
+  fields: { prefix: 'number', partition: 'number' },
+  empty(): SnapshotLeaseRange {
+    return { prefix: 0, partition: 0 };
+  },
+  encodeTo(m: SnapshotLeaseRangeInit, w: Writer): Writer {
+    if (m.prefix !== undefined && m.prefix !== 0) w.uint32(8).uint32(m.prefix);
+    if (m.partition !== undefined && m.partition !== 0) w.uint32(16).uint32(m.partition);
+    return w;
+  },
+  encode(m: SnapshotLeaseRangeInit): Uint8Array {
+    return encodeMessage(m, SnapshotLeaseRange.encodeTo);
+  },
+  decode(bytes: Uint8Array): SnapshotLeaseRange {
+    return SnapshotLeaseRange.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): SnapshotLeaseRange {
+    if (end > r.len) throw new RangeError('truncated hexkeep.snapshot.v1.SnapshotLeaseRange');
+    const m = SnapshotLeaseRange.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.prefix = r.uint32();
+          break;
+        case 16:
+          m.partition = r.uint32();
+          break;
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.snapshot.v1.SnapshotLeaseRange');
+    return m;
+  },
+};
+
+export interface SnapshotMember {
+  name: string;
+  zone: string;
+  region: string;
+}
+
+/** SnapshotMember as input to the encoder: omitted fields have their zero value. */
+export interface SnapshotMemberInit {
+  name?: string | undefined;
+  zone?: string | undefined;
+  region?: string | undefined;
+}
+
+export const SnapshotMember: Codec<SnapshotMember, SnapshotMemberInit> = {
+  name: 'hexkeep.snapshot.v1.SnapshotMember',
+  fields: { name: 'string', zone: 'string', region: 'string' },
+  empty(): SnapshotMember {
+    return { name: '', zone: '', region: '' };
+  },
+  encodeTo(m: SnapshotMemberInit, w: Writer): Writer {
+    if (m.name !== undefined && m.name.length > 0) w.uint32(10).string(m.name);
+    if (m.zone !== undefined && m.zone.length > 0) w.uint32(18).string(m.zone);
+    if (m.region !== undefined && m.region.length > 0) w.uint32(26).string(m.region);
+    return w;
+  },
+  encode(m: SnapshotMemberInit): Uint8Array {
+    return encodeMessage(m, SnapshotMember.encodeTo);
+  },
+  decode(bytes: Uint8Array): SnapshotMember {
+    return SnapshotMember.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): SnapshotMember {
+    if (end > r.len) throw new RangeError('truncated hexkeep.snapshot.v1.SnapshotMember');
+    const m = SnapshotMember.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.name = r.string();
+          break;
+        case 18:
+          m.zone = r.string();
+          break;
+        case 26:
+          m.region = r.string();
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.snapshot.v1.SnapshotMember');
     return m;
   },
 };

@@ -55,7 +55,7 @@ export async function* cut(source: CutSource): AsyncGenerator<SnapshotBlock, voi
 async function open(source: CutSource): Promise<Part[]> {
   for (let attempt = 1; ; attempt++) {
     const { revision, partitions } = await source.newest();
-    const opening = partitions.map((partition) => Part.open(source.readPart(partition, revision)));
+    const opening = partitions.map((partition) => Part.open(partition, source.readPart(partition, revision)));
     const outcomes = await Promise.allSettled(opening);
     const parts = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []));
     if (parts.length === outcomes.length) return parts;
@@ -74,6 +74,8 @@ const headOf = (heads: readonly SnapshotHead[]): SnapshotHead => ({
   ...(heads[0] as SnapshotHead),
   compactRevision: Math.max(...heads.map((head) => head.compactRevision)),
   removedRevision: Math.min(...heads.map((head) => head.removedRevision)),
+  // A member of a release before 0.4.0 sends no size. [compat:peer]
+  sizes: heads.every(({ sizes }) => sizes.length > 0) ? heads.flatMap(({ sizes }) => sizes) : [],
 });
 
 /** One partition's part of the snapshot, read record by record. */
@@ -88,11 +90,11 @@ class Part {
     this.#blocks = blocks;
   }
 
-  static async open(blocks: AsyncGenerator<SnapshotBlock, void, void>): Promise<Part> {
+  static async open(partition: number, blocks: AsyncGenerator<SnapshotBlock, void, void>): Promise<Part> {
     const first = await blocks.next();
     const head = first.done === true ? undefined : first.value.head;
     if (head === undefined) throw new Error('a snapshot part does not begin with a header block');
-    const part = new Part(head, blocks);
+    const part = new Part({ ...head, sizes: head.sizes.map(({ bytes }) => ({ partition, bytes })) }, blocks);
     await part.load();
     return part;
   }

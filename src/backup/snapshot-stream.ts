@@ -11,7 +11,7 @@ import { closedIn, newestRevision } from '../txn/read-snapshots.js';
 import { clusterVersionOf, reportedBy, VERSION } from '../version.js';
 import { cut, type Moment } from './cluster-snapshot.js';
 import { encodeEtcdSnapshot } from './etcd/export.js';
-import { headTablesOf } from './head-tables.js';
+import { headQuotaOf, headTablesOf } from './head-tables.js';
 import { partsOf, type ReadPart, spoolOf } from './partition-sources.js';
 import { encodeSnapshot, SnapshotFormat } from './snapshot-file.js';
 
@@ -112,9 +112,10 @@ export class SnapshotService {
     try {
       // The users must not be older than the keys, or a restore would expose keys that were never readable.
       if (!unconfirmed) await router.system.readIndex(USERS_TIMEOUT_MS).catch(() => 0);
-      const tables = headTablesOf(router.system.store, router.routes.view.table);
+      const tables = headTablesOf(router.system.store, router.groups.length, router.routes.view.table);
+      const quotaBytes = headQuotaOf(router.system.store);
       const timeMs = Math.floor(runtime.clock.wallMs());
-      yield { ...first, head: { ...head, ...tables, serverVersion: VERSION, unconfirmed, timeMs } };
+      yield { ...first, head: { ...head, ...tables, quotaBytes, serverVersion: VERSION, unconfirmed, timeMs } };
       yield* blocks;
     } finally {
       await blocks.return();

@@ -4,7 +4,13 @@ import { EventType, type KeyValue } from '../../proto/gen/kv.js';
 import type { LimitTable } from '../../proto/gen/limits.js';
 import type { Placement } from '../../proto/gen/placement.js';
 import type { RoutingTable } from '../../proto/gen/routing.js';
-import type { AbandonedRange, SnapshotBlock, SnapshotChange, SnapshotLease } from '../../proto/gen/snapshot.js';
+import {
+  type AbandonedRange,
+  type SnapshotBlock,
+  type SnapshotChange,
+  SnapshotHead,
+  type SnapshotLease,
+} from '../../proto/gen/snapshot.js';
 import type { UserTable } from '../../proto/gen/users.js';
 import { fromName, toName } from '../bytes.js';
 import { errors, invariant } from '../errors.js';
@@ -100,23 +106,12 @@ const NO_EVENTS: SnapshotChange[] = [];
  */
 export async function* stateAt(view: StateView, revision: number): AsyncGenerator<SnapshotBlock, void, void> {
   try {
-    const { compactRevision, removedRevision } = await readCounters(view);
+    const { compactRevision, removedRevision, sizeBytes, movedBytes = 0 } = await readCounters(view);
     if (compactRevision > revision) throw errors.compacted();
-    const origin = {
-      clusterId: 0n,
-      memberId: 0n,
-      partitions: 0,
-      serverVersion: '',
-      unconfirmed: false,
-      missing: [],
-      users: undefined,
-      limits: undefined,
-      grows: false,
-      routing: undefined,
-      timeMs: 0,
-      abandoned: [],
-    };
-    yield { head: { revision, compactRevision, removedRevision, ...origin }, leases: NO_LEASES, events: NO_EVENTS };
+    // A state does not know its partition's number, so the reader of the part adds it.
+    const sizes = [{ partition: 0, bytes: sizeBytes - movedBytes }];
+    const head = { ...SnapshotHead.empty(), revision, compactRevision, removedRevision, sizes };
+    yield { head, leases: NO_LEASES, events: NO_EVENTS };
     for await (const records of batches(view.iterate(leaseRange), limits.snapshotBlockRecords)) {
       yield { head: undefined, leases: records.map(toLease), events: NO_EVENTS };
     }

@@ -13,7 +13,7 @@ import { sleep } from '../../runtime/sleep.js';
 import { newestRevision } from '../../txn/read-snapshots.js';
 import { VERSION } from '../../version.js';
 import { cut, type Moment } from '../cluster-snapshot.js';
-import { headTablesOf, routingOf } from '../head-tables.js';
+import { headQuotaOf, headTablesOf, routingOf } from '../head-tables.js';
 import { partsOf } from '../partition-sources.js';
 import { isStepBack } from '../repository/log-times.js';
 import { BATCH_SPAN_MS, EventQueue } from './event-queue.js';
@@ -124,7 +124,8 @@ async function withCluster(services: Services, head: SnapshotHead): Promise<Snap
     partitions: router.groups.length,
     grows: router.routes.view.table.leaseHomes > 0,
     serverVersion: VERSION,
-    ...headTablesOf(router.system.store),
+    ...headTablesOf(router.system.store, router.groups.length),
+    quotaBytes: headQuotaOf(router.system.store),
     timeMs: Math.ceil(checkedClock.wallMs()),
   };
 }
@@ -243,7 +244,7 @@ class Follower {
     const { router, checkedClock } = this.#services;
     await router.system.readIndex();
     const { users, limits: named } = router.system.store;
-    const routing = routingOf(router.system.store);
+    const routing = routingOf(router.system.store, router.groups.length);
     const versions = { users: users.revision, limits: named.revision, rules: JSON.stringify(routing) };
     const sent = this.#sent;
     const tables = {

@@ -1,7 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { ChangeBatch } from '../../../proto/gen/changes.js';
 import { EventType, KeyValue } from '../../../proto/gen/kv.js';
-import { type SnapshotBlock, type SnapshotChange, SnapshotHead, SnapshotLease } from '../../../proto/gen/snapshot.js';
+import {
+  type SnapshotBlock,
+  type SnapshotChange,
+  SnapshotHead,
+  SnapshotLease,
+  SnapshotRouting,
+} from '../../../proto/gen/snapshot.js';
 import { UserTable } from '../../../proto/gen/users.js';
 import { type ReplayTarget, replay } from './replay.js';
 
@@ -71,15 +77,21 @@ describe('replay', () => {
 
   it('takes users and rules only from batches up to the target', async () => {
     const log = [
-      batch(3, 5, { users: { ...UserTable.empty(), revision: 4 }, routing: { rules: ['a/ +1'], placement: [] } }),
+      batch(3, 5, {
+        users: { ...UserTable.empty(), revision: 4 },
+        routing: { ...SnapshotRouting.empty(), rules: ['a/ +1'] },
+      }),
     ];
     expect((await run(log, { revision: 4 })).head).toMatchObject({ users: undefined, routing: undefined });
     expect((await run(log, 'latest')).head).toMatchObject({ users: { revision: 4 }, routing: { rules: ['a/ +1'] } });
   });
 
   it('keeps placement rules without routing rules, and drops them with the last one', async () => {
-    const routing = { rules: [], placement: [{ prefixes: [Buffer.from('a/')], regions: ['eu'], leaderRegion: '' }] };
-    const log = [batch(3, 4, { routing }), batch(4, 5, { routing: { rules: [], placement: [] } })];
+    const routing = {
+      ...SnapshotRouting.empty(),
+      placement: [{ prefixes: [Buffer.from('a/')], regions: ['eu'], leaderRegion: '', partition: 2 }],
+    };
+    const log = [batch(3, 4, { routing }), batch(4, 5, { routing: SnapshotRouting.empty() })];
     expect((await run(log, { revision: 4 })).head?.routing).toEqual(routing);
     expect((await run(log, 'latest')).head?.routing).toBeUndefined();
   });

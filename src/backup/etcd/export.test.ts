@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { EventType, KeyValue } from '../../../proto/gen/kv.js';
-import { type SnapshotChange, SnapshotHead, type SnapshotLease } from '../../../proto/gen/snapshot.js';
+import { type SnapshotChange, SnapshotHead, type SnapshotLease, SnapshotRouting } from '../../../proto/gen/snapshot.js';
 import { User, UserTable } from '../../../proto/gen/users.js';
 import { PageFlag, SHA256_BYTES } from './bolt-format.js';
 import { BoltWriter } from './bolt-writer.js';
@@ -98,8 +98,13 @@ describe('an export', () => {
     const limits = { revision: 1, limits: [{ name: 'tenant', limit: Buffer.of(1) }] };
     const owned = { ...plainLease(7n, 2), ttlMs: 1_500, owner: 'root', ownerRevision: 2 };
     const events = [put('a', 2, { lease: 5n }), del('a', 3), put('b', 4, { lease: 9n })];
-    const placement = [{ prefixes: [Buffer.from('vienna/')], regions: ['eu'], leaderRegion: '' }];
-    const given = { revision: 4, users, limits, routing: { rules: ['cells/ +1'], placement } };
+    const placement = [{ prefixes: [Buffer.from('vienna/')], regions: ['eu'], leaderRegion: '', partition: 2 }];
+    const given = {
+      revision: 4,
+      users,
+      limits,
+      routing: { ...SnapshotRouting.empty(), rules: ['cells/ +1'], placement },
+    };
     const { summary, head, blocks } = await roundTrip(given, events, [owned]);
     expect(blocks[0]?.head).toEqual(head);
     expect(blocks[1]?.leases).toEqual([owned, { ...plainLease(9n, 1), ending: true }]);

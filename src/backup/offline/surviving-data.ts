@@ -171,7 +171,7 @@ export class SurvivingData {
         grows: table.leaseHomes > 0,
         serverVersion: VERSION,
         unconfirmed: true,
-        ...headTablesOf(system, table),
+        ...headTablesOf(system, count, table),
         timeMs: Math.floor(this.#runtime.clock.wallMs()),
       };
       yield { ...block, head };
