@@ -33,7 +33,6 @@ const RELEASES = [
 ];
 
 describe.skipIf(!hasRelease(SECOND_RELEASE)).each(RELEASES)('a cluster of $release', ({ release, commit, version }) => {
-  const raisesVersion = version < NEWEST_CLUSTER_VERSION;
   let folder: string;
   let released: string;
 
@@ -75,7 +74,7 @@ describe.skipIf(!hasRelease(SECOND_RELEASE)).each(RELEASES)('a cluster of $relea
     try {
       await restart(first, KVD);
       const refusal = `runs release ${release}, which supports cluster versions up to ${version}`;
-      if (raisesVersion) await expect(finish()).rejects.toThrow(refusal);
+      await expect(finish()).rejects.toThrow(refusal);
       for (const member of cluster.members.slice(1)) await restart(member, KVD);
       for (const kvd of [released, KVD]) for (const member of cluster.members) await restart(member, kvd);
       await finish();
@@ -87,7 +86,6 @@ describe.skipIf(!hasRelease(SECOND_RELEASE)).each(RELEASES)('a cluster of $relea
       await load.stop();
     }
     await expectWritesDurable(cluster, load);
-    if (!raisesVersion) return;
 
     const contents = ({ kv }: Client) => Promise.all(KEYS.map((key) => kv.get(key)));
     const before = await contents(client);
