@@ -66,13 +66,20 @@ export class SimWorld {
 
   /** Runs everything that is due within the next `ms` of virtual time. */
   advance(ms: number): Promise<void> {
-    const end = this.#nowMs + ms;
+    return this.#runSteps(ms, () => true);
+  }
+
+  /** Most steps have no event, so they share their ticks. */
+  #runSteps(stepMs: number, isLastStep: () => boolean): Promise<void> {
+    let end = this.#nowMs + stepMs;
     return new Promise((resolve, reject) => {
       let over = false;
       const runEvent = (): void => {
         if (over) return;
         try {
-          over = !this.#next(end);
+          if (this.#next(end)) return;
+          over = isLastStep();
+          end += stepMs;
           if (over) resolve();
         } catch (error) {
           over = true;
@@ -121,10 +128,12 @@ export class SimWorld {
   /** Advances time in steps until `holds` returns true. Throws after `limitMs` of virtual time. */
   async until(what: string, limitMs: number, holds: () => boolean, stepMs = 5): Promise<void> {
     const end = this.#nowMs + limitMs;
-    while (!holds()) {
+    const isOver = (): boolean => {
+      if (holds()) return true;
       if (this.#nowMs >= end) throw new Error(`not within ${limitMs} ms of simulated time: ${what}`);
-      await this.advance(stepMs);
-    }
+      return false;
+    };
+    if (!isOver()) await this.#runSteps(stepMs, isOver);
   }
 
   /** Advances time until the promise settles, and returns its value. */
