@@ -41,6 +41,8 @@ const ID_FIELDS = new Set([
   'incarnation_id',
   'source_cluster_id',
   'source_incarnation_id',
+  'followed_cluster_id',
+  'client_incarnation_id',
   'directory_id',
   'member_id',
   'member_ids',

@@ -3335,6 +3335,9 @@ export interface DescribeResponse {
   isStandby: boolean;
   sourceClusterId: bigint;
   sourceIncarnationId: bigint;
+  epoch: number;
+  followedClusterId: bigint;
+  superseded: boolean;
 }
 
 /** DescribeResponse as input to the encoder: omitted fields have their zero value. */
@@ -3348,13 +3351,16 @@ export interface DescribeResponseInit {
   isStandby?: boolean | undefined;
   sourceClusterId?: bigint | undefined;
   sourceIncarnationId?: bigint | undefined;
+  epoch?: number | undefined;
+  followedClusterId?: bigint | undefined;
+  superseded?: boolean | undefined;
 }
 
 export const DescribeResponse: Codec<DescribeResponse, DescribeResponseInit> = {
   name: 'hexkeep.v1.DescribeResponse',
-  fields: { version: 'string', capabilities: ['string'], region: 'string', promoted: 'bool', clusterId: 'bigint', incarnationId: 'bigint', isStandby: 'bool', sourceClusterId: 'bigint', sourceIncarnationId: 'bigint' },
+  fields: { version: 'string', capabilities: ['string'], region: 'string', promoted: 'bool', clusterId: 'bigint', incarnationId: 'bigint', isStandby: 'bool', sourceClusterId: 'bigint', sourceIncarnationId: 'bigint', epoch: 'number', followedClusterId: 'bigint', superseded: 'bool' },
   empty(): DescribeResponse {
-    return { version: '', capabilities: [], region: '', promoted: false, clusterId: 0n, incarnationId: 0n, isStandby: false, sourceClusterId: 0n, sourceIncarnationId: 0n };
+    return { version: '', capabilities: [], region: '', promoted: false, clusterId: 0n, incarnationId: 0n, isStandby: false, sourceClusterId: 0n, sourceIncarnationId: 0n, epoch: 0, followedClusterId: 0n, superseded: false };
   },
   encodeTo(m: DescribeResponseInit, w: Writer): Writer {
     if (m.version !== undefined && m.version.length > 0) w.uint32(10).string(m.version);
@@ -3366,6 +3372,9 @@ export const DescribeResponse: Codec<DescribeResponse, DescribeResponseInit> = {
     if (m.isStandby === true) w.uint32(56).bool(m.isStandby);
     if (m.sourceClusterId !== undefined && m.sourceClusterId !== 0n) w.uint32(64).uint64(fromUnsigned(m.sourceClusterId));
     if (m.sourceIncarnationId !== undefined && m.sourceIncarnationId !== 0n) w.uint32(72).uint64(fromUnsigned(m.sourceIncarnationId));
+    if (m.epoch !== undefined && m.epoch !== 0) writeNumber(w.uint32(80), m.epoch);
+    if (m.followedClusterId !== undefined && m.followedClusterId !== 0n) w.uint32(88).uint64(fromUnsigned(m.followedClusterId));
+    if (m.superseded === true) w.uint32(96).bool(m.superseded);
     return w;
   },
   encode(m: DescribeResponseInit): Uint8Array {
@@ -3407,8 +3416,17 @@ export const DescribeResponse: Codec<DescribeResponse, DescribeResponseInit> = {
         case 72:
           m.sourceIncarnationId = toUnsigned(r.uint64());
           break;
+        case 80:
+          m.epoch = readUint64(r);
+          break;
+        case 88:
+          m.followedClusterId = toUnsigned(r.uint64());
+          break;
+        case 96:
+          m.superseded = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.DescribeResponse');

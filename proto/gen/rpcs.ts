@@ -104,6 +104,7 @@ export const RPCS = {
   'Time.lastDeletion': TimeService.lastDeletion,
   'Standby.status': StandbyService.status,
   'Standby.promote': StandbyService.promote,
+  'Standby.exchange': StandbyService.exchange,
   'Diagnostics.doctor': DiagnosticsService.doctor,
   'Diagnostics.report': DiagnosticsService.report,
   'Diagnostics.overview': DiagnosticsService.overview,

@@ -1,6 +1,16 @@
 // Generated from proto/standby.proto by scripts/generate-codec.mjs. Do not edit.
 import { type Codec, encodeMessage, fromUnsigned, Reader, readUint64, skipField, toUnsigned, type Writer, writeNumber } from '../wire.js';
 
+export const SwitchoverStep = {
+  NONE: 0,
+  PROBE: 1,
+  CHECK: 2,
+  PAUSE: 3,
+  HAND_OVER: 4,
+  RESUME: 5,
+} as const;
+export type SwitchoverStep = (typeof SwitchoverStep)[keyof typeof SwitchoverStep];
+
 export interface StandbyStatusRequest {
 }
 
@@ -48,6 +58,8 @@ export interface StandbyStatus {
   problem: string;
   canFenceSource: boolean;
   canSwitchOver: boolean;
+  epoch: number;
+  obstacle: string;
 }
 
 /** StandbyStatus as input to the encoder: omitted fields have their zero value. */
@@ -61,13 +73,15 @@ export interface StandbyStatusInit {
   problem?: string | undefined;
   canFenceSource?: boolean | undefined;
   canSwitchOver?: boolean | undefined;
+  epoch?: number | undefined;
+  obstacle?: string | undefined;
 }
 
 export const StandbyStatus: Codec<StandbyStatus, StandbyStatusInit> = {
   name: 'hexkeep.standby.v1.StandbyStatus',
-  fields: { state: 'string', clusterId: 'bigint', sourceUrls: ['string'], revision: 'number', sourceRevision: 'number', lagMs: 'number', problem: 'string', canFenceSource: 'bool', canSwitchOver: 'bool' },
+  fields: { state: 'string', clusterId: 'bigint', sourceUrls: ['string'], revision: 'number', sourceRevision: 'number', lagMs: 'number', problem: 'string', canFenceSource: 'bool', canSwitchOver: 'bool', epoch: 'number', obstacle: 'string' },
   empty(): StandbyStatus {
-    return { state: '', clusterId: 0n, sourceUrls: [], revision: 0, sourceRevision: 0, lagMs: 0, problem: '', canFenceSource: false, canSwitchOver: false };
+    return { state: '', clusterId: 0n, sourceUrls: [], revision: 0, sourceRevision: 0, lagMs: 0, problem: '', canFenceSource: false, canSwitchOver: false, epoch: 0, obstacle: '' };
   },
   encodeTo(m: StandbyStatusInit, w: Writer): Writer {
     if (m.state !== undefined && m.state.length > 0) w.uint32(10).string(m.state);
@@ -79,6 +93,8 @@ export const StandbyStatus: Codec<StandbyStatus, StandbyStatusInit> = {
     if (m.problem !== undefined && m.problem.length > 0) w.uint32(58).string(m.problem);
     if (m.canFenceSource === true) w.uint32(64).bool(m.canFenceSource);
     if (m.canSwitchOver === true) w.uint32(72).bool(m.canSwitchOver);
+    if (m.epoch !== undefined && m.epoch !== 0) writeNumber(w.uint32(80), m.epoch);
+    if (m.obstacle !== undefined && m.obstacle.length > 0) w.uint32(90).string(m.obstacle);
     return w;
   },
   encode(m: StandbyStatusInit): Uint8Array {
@@ -120,8 +136,14 @@ export const StandbyStatus: Codec<StandbyStatus, StandbyStatusInit> = {
         case 72:
           m.canSwitchOver = r.bool();
           break;
+        case 80:
+          m.epoch = readUint64(r);
+          break;
+        case 90:
+          m.obstacle = r.string();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.StandbyStatus');
@@ -138,6 +160,9 @@ export interface StandbyPromoteRequest {
   fenceSource: boolean;
   bumpByClock: boolean;
   switchover: boolean;
+  requireSwap: boolean;
+  maxPauseMs: number;
+  detach: boolean;
 }
 
 /** StandbyPromoteRequest as input to the encoder: omitted fields have their zero value. */
@@ -150,13 +175,16 @@ export interface StandbyPromoteRequestInit {
   fenceSource?: boolean | undefined;
   bumpByClock?: boolean | undefined;
   switchover?: boolean | undefined;
+  requireSwap?: boolean | undefined;
+  maxPauseMs?: number | undefined;
+  detach?: boolean | undefined;
 }
 
 export const StandbyPromoteRequest: Codec<StandbyPromoteRequest, StandbyPromoteRequestInit> = {
   name: 'hexkeep.standby.v1.StandbyPromoteRequest',
-  fields: { force: 'bool', bumpRevision: 'number', markCompacted: 'bool', quietMs: 'number', timeoutMs: 'number', fenceSource: 'bool', bumpByClock: 'bool', switchover: 'bool' },
+  fields: { force: 'bool', bumpRevision: 'number', markCompacted: 'bool', quietMs: 'number', timeoutMs: 'number', fenceSource: 'bool', bumpByClock: 'bool', switchover: 'bool', requireSwap: 'bool', maxPauseMs: 'number', detach: 'bool' },
   empty(): StandbyPromoteRequest {
-    return { force: false, bumpRevision: 0, markCompacted: false, quietMs: 0, timeoutMs: 0, fenceSource: false, bumpByClock: false, switchover: false };
+    return { force: false, bumpRevision: 0, markCompacted: false, quietMs: 0, timeoutMs: 0, fenceSource: false, bumpByClock: false, switchover: false, requireSwap: false, maxPauseMs: 0, detach: false };
   },
   encodeTo(m: StandbyPromoteRequestInit, w: Writer): Writer {
     if (m.force === true) w.uint32(8).bool(m.force);
@@ -167,6 +195,9 @@ export const StandbyPromoteRequest: Codec<StandbyPromoteRequest, StandbyPromoteR
     if (m.fenceSource === true) w.uint32(48).bool(m.fenceSource);
     if (m.bumpByClock === true) w.uint32(56).bool(m.bumpByClock);
     if (m.switchover === true) w.uint32(64).bool(m.switchover);
+    if (m.requireSwap === true) w.uint32(72).bool(m.requireSwap);
+    if (m.maxPauseMs !== undefined && m.maxPauseMs !== 0) w.uint32(80).uint32(m.maxPauseMs);
+    if (m.detach === true) w.uint32(88).bool(m.detach);
     return w;
   },
   encode(m: StandbyPromoteRequestInit): Uint8Array {
@@ -205,8 +236,17 @@ export const StandbyPromoteRequest: Codec<StandbyPromoteRequest, StandbyPromoteR
         case 64:
           m.switchover = r.bool();
           break;
+        case 72:
+          m.requireSwap = r.bool();
+          break;
+        case 80:
+          m.maxPauseMs = r.uint32();
+          break;
+        case 88:
+          m.detach = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.StandbyPromoteRequest');
@@ -218,6 +258,9 @@ export interface StandbyPromoteResponse {
   alreadyPromoted: boolean;
   revision: number;
   warning: string;
+  epoch: number;
+  swapped: boolean;
+  pauseMs: number;
 }
 
 /** StandbyPromoteResponse as input to the encoder: omitted fields have their zero value. */
@@ -225,18 +268,24 @@ export interface StandbyPromoteResponseInit {
   alreadyPromoted?: boolean | undefined;
   revision?: number | undefined;
   warning?: string | undefined;
+  epoch?: number | undefined;
+  swapped?: boolean | undefined;
+  pauseMs?: number | undefined;
 }
 
 export const StandbyPromoteResponse: Codec<StandbyPromoteResponse, StandbyPromoteResponseInit> = {
   name: 'hexkeep.standby.v1.StandbyPromoteResponse',
-  fields: { alreadyPromoted: 'bool', revision: 'number', warning: 'string' },
+  fields: { alreadyPromoted: 'bool', revision: 'number', warning: 'string', epoch: 'number', swapped: 'bool', pauseMs: 'number' },
   empty(): StandbyPromoteResponse {
-    return { alreadyPromoted: false, revision: 0, warning: '' };
+    return { alreadyPromoted: false, revision: 0, warning: '', epoch: 0, swapped: false, pauseMs: 0 };
   },
   encodeTo(m: StandbyPromoteResponseInit, w: Writer): Writer {
     if (m.alreadyPromoted === true) w.uint32(8).bool(m.alreadyPromoted);
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(16), m.revision);
     if (m.warning !== undefined && m.warning.length > 0) w.uint32(26).string(m.warning);
+    if (m.epoch !== undefined && m.epoch !== 0) writeNumber(w.uint32(32), m.epoch);
+    if (m.swapped === true) w.uint32(40).bool(m.swapped);
+    if (m.pauseMs !== undefined && m.pauseMs !== 0) w.uint32(48).uint32(m.pauseMs);
     return w;
   },
   encode(m: StandbyPromoteResponseInit): Uint8Array {
@@ -260,8 +309,17 @@ export const StandbyPromoteResponse: Codec<StandbyPromoteResponse, StandbyPromot
         case 26:
           m.warning = r.string();
           break;
+        case 32:
+          m.epoch = readUint64(r);
+          break;
+        case 40:
+          m.swapped = r.bool();
+          break;
+        case 48:
+          m.pauseMs = r.uint32();
+          break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,4,5,6]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.StandbyPromoteResponse');
@@ -271,21 +329,27 @@ export const StandbyPromoteResponse: Codec<StandbyPromoteResponse, StandbyPromot
 
 export interface StandbyCall {
   promote: StandbyPromoteRequest | undefined;
+  exchange: ExchangeRequest | undefined;
+  awaitCounterparts: boolean;
 }
 
 /** StandbyCall as input to the encoder: omitted fields have their zero value. */
 export interface StandbyCallInit {
   promote?: StandbyPromoteRequestInit | undefined;
+  exchange?: ExchangeRequestInit | undefined;
+  awaitCounterparts?: boolean | undefined;
 }
 
 export const StandbyCall: Codec<StandbyCall, StandbyCallInit> = {
   name: 'hexkeep.standby.v1.StandbyCall',
-  fields: { promote: () => StandbyPromoteRequest },
+  fields: { promote: () => StandbyPromoteRequest, exchange: () => ExchangeRequest, awaitCounterparts: 'bool' },
   empty(): StandbyCall {
-    return { promote: undefined };
+    return { promote: undefined, exchange: undefined, awaitCounterparts: false };
   },
   encodeTo(m: StandbyCallInit, w: Writer): Writer {
     if (m.promote !== undefined) StandbyPromoteRequest.encodeTo(m.promote, w.uint32(10).fork()).ldelim();
+    if (m.exchange !== undefined) ExchangeRequest.encodeTo(m.exchange, w.uint32(18).fork()).ldelim();
+    if (m.awaitCounterparts === true) w.uint32(24).bool(m.awaitCounterparts);
     return w;
   },
   encode(m: StandbyCallInit): Uint8Array {
@@ -303,8 +367,14 @@ export const StandbyCall: Codec<StandbyCall, StandbyCallInit> = {
         case 10:
           m.promote = StandbyPromoteRequest.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 18:
+          m.exchange = ExchangeRequest.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 24:
+          m.awaitCounterparts = r.bool();
+          break;
         default:
-          skipField(r, tag, [1]);
+          skipField(r, tag, [1,2,3]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.StandbyCall');
@@ -314,21 +384,48 @@ export const StandbyCall: Codec<StandbyCall, StandbyCallInit> = {
 
 export interface FailoverState {
   epoch: number;
+  counterpart: Counterpart | undefined;
+  standbys: Counterpart[];
+  hasServed: boolean;
+  superseded: boolean;
+  forkRevision: number;
+  lostHistories: number;
+  pause: Pause | undefined;
+  handedOver: boolean;
+  detached: boolean;
 }
 
 /** FailoverState as input to the encoder: omitted fields have their zero value. */
 export interface FailoverStateInit {
   epoch?: number | undefined;
+  counterpart?: CounterpartInit | undefined;
+  standbys?: readonly CounterpartInit[] | undefined;
+  hasServed?: boolean | undefined;
+  superseded?: boolean | undefined;
+  forkRevision?: number | undefined;
+  lostHistories?: number | undefined;
+  pause?: PauseInit | undefined;
+  handedOver?: boolean | undefined;
+  detached?: boolean | undefined;
 }
 
 export const FailoverState: Codec<FailoverState, FailoverStateInit> = {
   name: 'hexkeep.standby.v1.FailoverState',
-  fields: { epoch: 'number' },
+  fields: { epoch: 'number', counterpart: () => Counterpart, standbys: [() => Counterpart], hasServed: 'bool', superseded: 'bool', forkRevision: 'number', lostHistories: 'number', pause: () => Pause, handedOver: 'bool', detached: 'bool' },
   empty(): FailoverState {
-    return { epoch: 0 };
+    return { epoch: 0, counterpart: undefined, standbys: [], hasServed: false, superseded: false, forkRevision: 0, lostHistories: 0, pause: undefined, handedOver: false, detached: false };
   },
   encodeTo(m: FailoverStateInit, w: Writer): Writer {
     if (m.epoch !== undefined && m.epoch !== 0) writeNumber(w.uint32(8), m.epoch);
+    if (m.counterpart !== undefined) Counterpart.encodeTo(m.counterpart, w.uint32(18).fork()).ldelim();
+    if (m.standbys !== undefined) for (const v of m.standbys) Counterpart.encodeTo(v, w.uint32(26).fork()).ldelim();
+    if (m.hasServed === true) w.uint32(32).bool(m.hasServed);
+    if (m.superseded === true) w.uint32(40).bool(m.superseded);
+    if (m.forkRevision !== undefined && m.forkRevision !== 0) writeNumber(w.uint32(48), m.forkRevision);
+    if (m.lostHistories !== undefined && m.lostHistories !== 0) w.uint32(56).uint32(m.lostHistories);
+    if (m.pause !== undefined) Pause.encodeTo(m.pause, w.uint32(66).fork()).ldelim();
+    if (m.handedOver === true) w.uint32(72).bool(m.handedOver);
+    if (m.detached === true) w.uint32(80).bool(m.detached);
     return w;
   },
   encode(m: FailoverStateInit): Uint8Array {
@@ -346,11 +443,331 @@ export const FailoverState: Codec<FailoverState, FailoverStateInit> = {
         case 8:
           m.epoch = readUint64(r);
           break;
+        case 18:
+          m.counterpart = Counterpart.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 26:
+          m.standbys.push(Counterpart.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 32:
+          m.hasServed = r.bool();
+          break;
+        case 40:
+          m.superseded = r.bool();
+          break;
+        case 48:
+          m.forkRevision = readUint64(r);
+          break;
+        case 56:
+          m.lostHistories = r.uint32();
+          break;
+        case 66:
+          m.pause = Pause.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 72:
+          m.handedOver = r.bool();
+          break;
+        case 80:
+          m.detached = r.bool();
+          break;
         default:
-          skipField(r, tag, [1]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.FailoverState');
+    return m;
+  },
+};
+
+export interface Counterpart {
+  clusterId: bigint;
+  incarnationId: bigint;
+  urls: string[];
+}
+
+/** Counterpart as input to the encoder: omitted fields have their zero value. */
+export interface CounterpartInit {
+  clusterId?: bigint | undefined;
+  incarnationId?: bigint | undefined;
+  urls?: readonly string[] | undefined;
+}
+
+export const Counterpart: Codec<Counterpart, CounterpartInit> = {
+  name: 'hexkeep.standby.v1.Counterpart',
+  fields: { clusterId: 'bigint', incarnationId: 'bigint', urls: ['string'] },
+  empty(): Counterpart {
+    return { clusterId: 0n, incarnationId: 0n, urls: [] };
+  },
+  encodeTo(m: CounterpartInit, w: Writer): Writer {
+    if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(8).uint64(fromUnsigned(m.clusterId));
+    if (m.incarnationId !== undefined && m.incarnationId !== 0n) w.uint32(16).uint64(fromUnsigned(m.incarnationId));
+    if (m.urls !== undefined) for (const v of m.urls) w.uint32(26).string(v);
+    return w;
+  },
+  encode(m: CounterpartInit): Uint8Array {
+    return encodeMessage(m, Counterpart.encodeTo);
+  },
+  decode(bytes: Uint8Array): Counterpart {
+    return Counterpart.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): Counterpart {
+    if (end > r.len) throw new RangeError('truncated hexkeep.standby.v1.Counterpart');
+    const m = Counterpart.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.clusterId = toUnsigned(r.uint64());
+          break;
+        case 16:
+          m.incarnationId = toUnsigned(r.uint64());
+          break;
+        case 26:
+          m.urls.push(r.string());
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.Counterpart');
+    return m;
+  },
+};
+
+export interface Pause {
+  pauseId: number;
+  standby: Counterpart | undefined;
+  startedMs: number;
+  limitMs: number;
+}
+
+/** Pause as input to the encoder: omitted fields have their zero value. */
+export interface PauseInit {
+  pauseId?: number | undefined;
+  standby?: CounterpartInit | undefined;
+  startedMs?: number | undefined;
+  limitMs?: number | undefined;
+}
+
+export const Pause: Codec<Pause, PauseInit> = {
+  name: 'hexkeep.standby.v1.Pause',
+  fields: { pauseId: 'number', standby: () => Counterpart, startedMs: 'number', limitMs: 'number' },
+  empty(): Pause {
+    return { pauseId: 0, standby: undefined, startedMs: 0, limitMs: 0 };
+  },
+  encodeTo(m: PauseInit, w: Writer): Writer {
+    if (m.pauseId !== undefined && m.pauseId !== 0) writeNumber(w.uint32(8), m.pauseId);
+    if (m.standby !== undefined) Counterpart.encodeTo(m.standby, w.uint32(18).fork()).ldelim();
+    if (m.startedMs !== undefined && m.startedMs !== 0) writeNumber(w.uint32(24), m.startedMs);
+    if (m.limitMs !== undefined && m.limitMs !== 0) w.uint32(32).uint32(m.limitMs);
+    return w;
+  },
+  encode(m: PauseInit): Uint8Array {
+    return encodeMessage(m, Pause.encodeTo);
+  },
+  decode(bytes: Uint8Array): Pause {
+    return Pause.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): Pause {
+    if (end > r.len) throw new RangeError('truncated hexkeep.standby.v1.Pause');
+    const m = Pause.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.pauseId = readUint64(r);
+          break;
+        case 18:
+          m.standby = Counterpart.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 24:
+          m.startedMs = readUint64(r);
+          break;
+        case 32:
+          m.limitMs = r.uint32();
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.Pause');
+    return m;
+  },
+};
+
+export interface ClusterRole {
+  cluster: Counterpart | undefined;
+  state: FailoverState | undefined;
+  isReadOnly: boolean;
+  revision: number;
+  clientIncarnationId: bigint;
+}
+
+/** ClusterRole as input to the encoder: omitted fields have their zero value. */
+export interface ClusterRoleInit {
+  cluster?: CounterpartInit | undefined;
+  state?: FailoverStateInit | undefined;
+  isReadOnly?: boolean | undefined;
+  revision?: number | undefined;
+  clientIncarnationId?: bigint | undefined;
+}
+
+export const ClusterRole: Codec<ClusterRole, ClusterRoleInit> = {
+  name: 'hexkeep.standby.v1.ClusterRole',
+  fields: { cluster: () => Counterpart, state: () => FailoverState, isReadOnly: 'bool', revision: 'number', clientIncarnationId: 'bigint' },
+  empty(): ClusterRole {
+    return { cluster: undefined, state: undefined, isReadOnly: false, revision: 0, clientIncarnationId: 0n };
+  },
+  encodeTo(m: ClusterRoleInit, w: Writer): Writer {
+    if (m.cluster !== undefined) Counterpart.encodeTo(m.cluster, w.uint32(10).fork()).ldelim();
+    if (m.state !== undefined) FailoverState.encodeTo(m.state, w.uint32(18).fork()).ldelim();
+    if (m.isReadOnly === true) w.uint32(24).bool(m.isReadOnly);
+    if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(32), m.revision);
+    if (m.clientIncarnationId !== undefined && m.clientIncarnationId !== 0n) w.uint32(40).uint64(fromUnsigned(m.clientIncarnationId));
+    return w;
+  },
+  encode(m: ClusterRoleInit): Uint8Array {
+    return encodeMessage(m, ClusterRole.encodeTo);
+  },
+  decode(bytes: Uint8Array): ClusterRole {
+    return ClusterRole.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): ClusterRole {
+    if (end > r.len) throw new RangeError('truncated hexkeep.standby.v1.ClusterRole');
+    const m = ClusterRole.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.cluster = Counterpart.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 18:
+          m.state = FailoverState.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 24:
+          m.isReadOnly = r.bool();
+          break;
+        case 32:
+          m.revision = readUint64(r);
+          break;
+        case 40:
+          m.clientIncarnationId = toUnsigned(r.uint64());
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4,5]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.ClusterRole');
+    return m;
+  },
+};
+
+export interface ExchangeRequest {
+  sender: ClusterRole | undefined;
+  step: SwitchoverStep;
+  pauseId: number;
+  limitMs: number;
+}
+
+/** ExchangeRequest as input to the encoder: omitted fields have their zero value. */
+export interface ExchangeRequestInit {
+  sender?: ClusterRoleInit | undefined;
+  step?: SwitchoverStep | undefined;
+  pauseId?: number | undefined;
+  limitMs?: number | undefined;
+}
+
+export const ExchangeRequest: Codec<ExchangeRequest, ExchangeRequestInit> = {
+  name: 'hexkeep.standby.v1.ExchangeRequest',
+  fields: { sender: () => ClusterRole, step: SwitchoverStep, pauseId: 'number', limitMs: 'number' },
+  empty(): ExchangeRequest {
+    return { sender: undefined, step: 0, pauseId: 0, limitMs: 0 };
+  },
+  encodeTo(m: ExchangeRequestInit, w: Writer): Writer {
+    if (m.sender !== undefined) ClusterRole.encodeTo(m.sender, w.uint32(10).fork()).ldelim();
+    if (m.step !== undefined && m.step !== 0) w.uint32(16).int32(m.step);
+    if (m.pauseId !== undefined && m.pauseId !== 0) writeNumber(w.uint32(24), m.pauseId);
+    if (m.limitMs !== undefined && m.limitMs !== 0) w.uint32(32).uint32(m.limitMs);
+    return w;
+  },
+  encode(m: ExchangeRequestInit): Uint8Array {
+    return encodeMessage(m, ExchangeRequest.encodeTo);
+  },
+  decode(bytes: Uint8Array): ExchangeRequest {
+    return ExchangeRequest.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): ExchangeRequest {
+    if (end > r.len) throw new RangeError('truncated hexkeep.standby.v1.ExchangeRequest');
+    const m = ExchangeRequest.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.sender = ClusterRole.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 16:
+          m.step = r.int32() as SwitchoverStep;
+          break;
+        case 24:
+          m.pauseId = readUint64(r);
+          break;
+        case 32:
+          m.limitMs = r.uint32();
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.ExchangeRequest');
+    return m;
+  },
+};
+
+export interface ExchangeResponse {
+  role: ClusterRole | undefined;
+  followProblem: string;
+}
+
+/** ExchangeResponse as input to the encoder: omitted fields have their zero value. */
+export interface ExchangeResponseInit {
+  role?: ClusterRoleInit | undefined;
+  followProblem?: string | undefined;
+}
+
+export const ExchangeResponse: Codec<ExchangeResponse, ExchangeResponseInit> = {
+  name: 'hexkeep.standby.v1.ExchangeResponse',
+  fields: { role: () => ClusterRole, followProblem: 'string' },
+  empty(): ExchangeResponse {
+    return { role: undefined, followProblem: '' };
+  },
+  encodeTo(m: ExchangeResponseInit, w: Writer): Writer {
+    if (m.role !== undefined) ClusterRole.encodeTo(m.role, w.uint32(10).fork()).ldelim();
+    if (m.followProblem !== undefined && m.followProblem.length > 0) w.uint32(18).string(m.followProblem);
+    return w;
+  },
+  encode(m: ExchangeResponseInit): Uint8Array {
+    return encodeMessage(m, ExchangeResponse.encodeTo);
+  },
+  decode(bytes: Uint8Array): ExchangeResponse {
+    return ExchangeResponse.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): ExchangeResponse {
+    if (end > r.len) throw new RangeError('truncated hexkeep.standby.v1.ExchangeResponse');
+    const m = ExchangeResponse.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.role = ClusterRole.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 18:
+          m.followProblem = r.string();
+          break;
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.ExchangeResponse');
     return m;
   },
 };
@@ -368,6 +785,13 @@ export const StandbyService = {
     path: '/hexkeep.standby.v1.Standby/Promote',
     request: StandbyPromoteRequest,
     response: StandbyPromoteResponse,
+    requestStream: false,
+    responseStream: false,
+  },
+  exchange: {
+    path: '/hexkeep.standby.v1.Standby/Exchange',
+    request: ExchangeRequest,
+    response: ExchangeResponse,
     requestStream: false,
     responseStream: false,
   },

@@ -78,6 +78,8 @@ export interface NodeDeps extends ListenerDeps, RequestObservation {
   readonly backup?: MemberBackupSettings | undefined;
   /** Makes a new cluster a standby of this source. It has no effect after promotion. @internal */
   readonly standbyOf?: StandbySource | undefined;
+  /** Reaches the other cluster of a failover at the client URLs that it has advertised. @internal */
+  readonly counterpartAt?: ((urls: readonly string[]) => StandbySource) | undefined;
   /** Enables authentication before the member serves clients. A missing user root is created with this password. */
   readonly rootPassword?: string | undefined;
   /** Ends a repair that delays the start, which then rejects with the signal's reason. @internal */

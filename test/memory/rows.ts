@@ -181,6 +181,7 @@ export const ROWS: readonly Row[] = [
   row(UpgradeService.finish, 'root', {}),
   row(StandbyService.status, 'root', {}),
   row(StandbyService.promote, 'root', {}),
+  row(StandbyService.exchange, 'root', {}),
   row(MaintenanceService.downgrade, 'root', { version: text }),
   row(MaintenanceService.moveLeader, 'root', { targetID: 1n }),
   row(UsageService.stored, 'root', { depth: 6, limit: 1_000 }, { needsData: true }),

@@ -127,6 +127,7 @@ export const REQUESTS: Readonly<Record<string, Sample>> = {
   '/hexkeep.upgrade.v1.Upgrade/Finish': ['root', {}, 'writes'],
   '/hexkeep.standby.v1.Standby/Status': ['root', {}, 'reads'],
   '/hexkeep.standby.v1.Standby/Promote': ['root', {}, 'writes'],
+  '/hexkeep.standby.v1.Standby/Exchange': ['root', {}, 'writes'],
   '/hexkeep.usage.v1.Usage/Stored': ['users', {}, 'reads'],
   '/hexkeep.usage.v1.Usage/Traffic': ['users', {}, 'reads'],
   '/hexkeep.time.v1.Time/RevisionAt': ['users', {}, 'reads'],
