@@ -20,7 +20,7 @@ import { SimNetwork } from '../runtime/sim-network.js';
 import { SimNode } from '../runtime/sim-node.js';
 import { SimWorld } from '../runtime/sim-world.js';
 import { simEnvironment } from './environment.js';
-import { simListener } from './listener.js';
+import { nodeDeps } from './node-deps.js';
 import { failuresInLog, nodeLogger } from './node-logger.js';
 import { RotatingKeys } from './rotating-keys.js';
 
@@ -217,8 +217,7 @@ export class SimCluster {
     const life = machine.life;
     try {
       const runtime = machine.runtime(this.#logger(name));
-      const deps = { createFront: simListener(runtime), processMetrics: false };
-      const node = await this.startNode(this.#configOf(name), runtime, deps);
+      const node = await this.startNode(this.#configOf(name), runtime, nodeDeps(this, runtime));
       if (machine.life !== life) return;
       this.#running.set(name, node);
       this.#joining.delete(name);
@@ -251,7 +250,7 @@ export class SimCluster {
       void node.stopped.then(() => this.#running.get(name) === node && this.#running.delete(name));
     };
     this.#joining.delete(name);
-    const deps = { createFront: simListener(runtime), processMetrics: false, onNode };
+    const deps = { ...nodeDeps(this, runtime), onNode };
     void launcher(this.#configOf(name), runtime, deps).stopped.then((reason) => {
       if (machine.life !== life) return;
       if (reason === undefined) this.crash(name, false);
