@@ -3,8 +3,8 @@
 import type { MethodDescriptor } from '../../proto/wire.js';
 import { hostOf, isLoopback } from '../../src/client/connection/address.js';
 import type { Connection } from '../../src/client/connection/connection.js';
-import type { CallMetadata, ClientEnvironment } from '../../src/client/connection/environment.js';
-import type { CallKind, ConnectionOptions } from '../../src/client/connection/options.js';
+import type { ClientEnvironment } from '../../src/client/connection/environment.js';
+import type { CallKind, ConnectionOptions, UnaryOptions } from '../../src/client/connection/options.js';
 import type { Client, Credentials, Session, TlsOptions } from '../../src/client/index.js';
 import { errors } from '../../src/errors.js';
 import { startTimer } from '../../src/timer.js';
@@ -31,8 +31,7 @@ const KEEPALIVE_MS_MIN = 10_000;
 /** The timeout that Go's gRPC library uses for --keepalive-timeout=0. */
 const KEEPALIVE_TIMEOUT_MS_DEFAULT = 20_000;
 
-interface CallSettings {
-  readonly metadata?: CallMetadata | undefined;
+interface CallSettings extends Pick<UnaryOptions, 'metadata' | 'runsLong' | 'timeoutMs'> {
   /** The exit code if the request fails. */
   readonly exit?: number;
   readonly text?: (reason: string) => string;
@@ -209,7 +208,7 @@ export class Context {
     options: CallSettings = {},
   ): Promise<Res> {
     try {
-      return await connection.unary(method, request, kind, { metadata: options.metadata });
+      return await connection.unary(method, request, kind, options);
     } catch (error) {
       throw await this.failure(error, options);
     }

@@ -87,7 +87,8 @@ function pictureOf(context: Context, tree: readonly Line[], groups: readonly Lin
 
 /** Repeats the request until the scan has ended. If kvctl is interrupted, the server cancels the scan. */
 function scan(context: Context, request: StoredRequestInit): Promise<StoredResponse> {
-  const waitMs = Math.ceil(Math.min(WAIT_MS_MAX, context.global.commandTimeout / 2)) || WAIT_MS_MAX;
+  // With several endpoints, an attempt gets half of the timeout.
+  const waitMs = Math.ceil(Math.min(WAIT_MS_MAX, context.global.commandTimeout / 4)) || WAIT_MS_MAX;
   const ask = (refresh: boolean): Promise<StoredResponse> =>
     context.ask(UsageService.stored, { ...request, refresh, waitMs }, 'read').catch((error: unknown) => {
       const cause = error instanceof ExitError ? error.cause : undefined;

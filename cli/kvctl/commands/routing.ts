@@ -106,7 +106,9 @@ async function checkKey(context: Context, key: Buffer): Promise<void> {
 
 /** Reports what adding the rule would move. Exits with 1 if the rule cannot be added. */
 async function checkRule(context: Context, rule: RoutingRule): Promise<void> {
-  const { header, refused, keys, example, more } = await context.ask(RoutingService.check, { rule }, 'read');
+  const { header, refused, keys, example, more } = await context.ask(RoutingService.check, { rule }, 'read', {
+    runsLong: true,
+  });
   const record: ReportRecord = [
     ['rule', new KeyText(...partsOf(rule))],
     ['possible', refused === ''],

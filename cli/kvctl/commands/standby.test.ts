@@ -1,5 +1,14 @@
 import { expect, it } from 'vitest';
-import { withFlagNames } from './standby.js';
+import { troubleOf, withFlagNames } from './standby.js';
+
+it.each([
+  ['', '', undefined],
+  ['a', 'a', 'the standby is not copying its source: a'],
+  ['', 'b', 'the standby cannot take over: b'],
+  ['a', 'b', 'the standby is not copying its source: a; the standby cannot take over: b'],
+])('reports the problem "%s" and the obstacle "%s"', (problem, obstacle, expected) => {
+  expect(troubleOf({ problem, obstacle })).toBe(expected);
+});
 
 it.each([
   ['no connection to a:1 (pass it with tls.ca)', "no connection to a:1 (pass it with kvd's --standby-trusted-ca-file)"],

@@ -1,4 +1,4 @@
-import { type StandbyPromoteRequestInit, StandbyService } from '../../../proto/gen/standby.js';
+import { type StandbyPromoteRequestInit, StandbyService, type StandbyStatus } from '../../../proto/gen/standby.js';
 import { REVISION_MARGIN } from '../../../src/backup/continuation.js';
 import type { Run } from '../command-spec.js';
 import { Exit, ExitError, refuse } from '../exit.js';
@@ -19,30 +19,48 @@ export const withFlagNames = (problem: string): string =>
 export const status: Run = async (context, args) => {
   const isJson = wantsJson('standby', context, args);
   const found = await context.ask(StandbyService.status, {}, 'read');
-  const { state, clusterId, sourceUrls, revision, sourceRevision, lagMs, problem } = found;
+  const { state, clusterId, sourceUrls, revision, sourceRevision, lagMs, problem, epoch, obstacle } = found;
   if (isJson) {
     const source = { source_cluster_id: clusterId.toString(16), source_urls: sourceUrls };
-    writeLine(JSON.stringify({ state, ...source, revision, source_revision: sourceRevision, lag_ms: lagMs, problem }));
+    const position = { revision, source_revision: sourceRevision, lag_ms: lagMs };
+    writeLine(JSON.stringify({ state, ...source, ...position, problem, epoch, obstacle }));
   } else if (state === 'none') {
     writeLine('State: not a standby');
   } else {
     writeLine(`State: ${state}`);
+    if (epoch > 0) writeLine(`Epoch: ${epoch}`);
     if (sourceUrls.length > 0) writeLine(`Source: ${sourceUrls.join(',')}`);
     if (clusterId !== 0n) writeLine(`Source cluster ID: ${clusterId.toString(16)}`);
     writeLine(`Revision: ${revision}`);
     if (sourceRevision > 0) writeLine(`Source revision: ${sourceRevision}`);
     if (state === 'following') writeLine(`Lag: ${(lagMs / 1_000).toFixed(1)} s`);
   }
-  if (problem === '') return;
-  throw new ExitError(Exit.error, fromUtf8(`the standby is not copying its source: ${withFlagNames(problem)}`));
+  const trouble = troubleOf(found);
+  if (trouble !== undefined) throw new ExitError(Exit.error, fromUtf8(trouble));
 };
+
+/** Why the standby is unhealthy, if it is. */
+export function troubleOf({ problem, obstacle }: Pick<StandbyStatus, 'problem' | 'obstacle'>): string | undefined {
+  const troubles = [
+    ...(problem === '' ? [] : [`the standby is not copying its source: ${withFlagNames(problem)}`]),
+    ...(obstacle === '' || obstacle === problem ? [] : [`the standby cannot take over: ${withFlagNames(obstacle)}`]),
+  ];
+  return troubles.join('; ') || undefined;
+}
 
 interface PromoteOptions {
   readonly force: boolean;
+  readonly detach: boolean;
   readonly fenceSource: boolean;
   readonly bumpRevision: number | 'auto';
   readonly markCompacted: boolean;
   readonly quietPeriod: number;
+  readonly timeout: number;
+}
+
+interface SwitchoverOptions {
+  readonly maxPause: number;
+  readonly oneWay: boolean;
   readonly timeout: number;
 }
 
@@ -52,12 +70,15 @@ function checkTimeout(timeout: number): void {
 
 export const promote: Run = async (context, args) => {
   const isJson = wantsJson('standby', context, args);
-  const { force, fenceSource, bumpRevision, markCompacted, quietPeriod, timeout } = context.options<PromoteOptions>();
+  const { force, detach, fenceSource, bumpRevision, markCompacted, quietPeriod, timeout } =
+    context.options<PromoteOptions>();
   checkTimeout(timeout);
   if (quietPeriod < 0 || quietPeriod > DURATION_MS_MAX) refuse('--quiet-period must be between 0s and 1h');
+  if (detach && !force) refuse('--detach requires --force');
   const bumpByClock = force && bumpRevision === 'auto';
   const request = {
     force,
+    detach,
     fenceSource,
     bumpRevision: bumpRevision !== 'auto' ? bumpRevision : force ? REVISION_MARGIN : 0,
     bumpByClock,
@@ -78,14 +99,16 @@ export const promote: Run = async (context, args) => {
 
 export const switchover: Run = async (context, args) => {
   const isJson = wantsJson('standby', context, args);
-  const { timeout } = context.options<Pick<PromoteOptions, 'timeout'>>();
+  const { timeout, maxPause, oneWay } = context.options<SwitchoverOptions>();
   checkTimeout(timeout);
+  if (maxPause < 0 || maxPause > timeout) refuse('--max-pause must be between 0s and --timeout');
   const { state, canSwitchOver } = await context.ask(StandbyService.status, {}, 'read');
   if (state === 'none')
     throw new ExitError(Exit.error, "this cluster is not a standby: give the standby's addresses in --endpoints");
   if (!canSwitchOver)
     throw new ExitError(Exit.error, 'a switchover needs cluster version 8 at the standby: finish its upgrade first');
-  await requestPromotion(context, { switchover: true, timeoutMs: Math.ceil(timeout) }, isJson);
+  const durations = { timeoutMs: Math.ceil(timeout), maxPauseMs: Math.ceil(maxPause) };
+  await requestPromotion(context, { switchover: true, requireSwap: !oneWay, ...durations }, isJson);
 };
 
 async function requestPromotion(
@@ -93,15 +116,15 @@ async function requestPromotion(
   request: StandbyPromoteRequestInit & { readonly timeoutMs: number },
   isJson: boolean,
 ): Promise<void> {
-  const connection = await context.connection();
   // A promotion is idempotent, so it is retried like a read.
-  const { alreadyPromoted, revision, warning } = await connection
-    .unary(StandbyService.promote, request, 'read', { timeoutMs: request.timeoutMs + RESPONSE_MS })
-    .catch(async (error: unknown) => {
-      throw new ExitError(Exit.error, await context.reason(error));
-    });
-  if (isJson) return writeLine(JSON.stringify({ already_promoted: alreadyPromoted, revision, warning }));
+  const options = { timeoutMs: request.timeoutMs + RESPONSE_MS, runsLong: true };
+  const response = await context.ask(StandbyService.promote, request, 'read', options);
+  const { alreadyPromoted, revision, warning, epoch, swapped, pauseMs } = response;
+  const fields = { already_promoted: alreadyPromoted, revision, warning, epoch, swapped, pause_ms: pauseMs };
+  if (isJson) return writeLine(JSON.stringify(fields));
   if (alreadyPromoted) writeLine('The cluster has already been promoted, so nothing was changed');
   else writeLine(`Promoted at revision ${revision}`);
+  if (pauseMs > 0) writeLine(`Clients were paused for ${pauseMs} ms`);
+  if (swapped) writeLine('The former source is now the standby');
   if (warning !== '') writeLine(warning);
 }

@@ -12,6 +12,7 @@ import type { Channel, ClientEnvironment } from './environment.js';
 class Silent {
   nowMs = 0;
   readonly sentAtMs: number[] = [];
+  readonly deadlinesMs: number[] = [];
   readonly connection: EndpointsConnection;
 
   constructor(failure = new RpcError(Code.unavailable, 'etcdserver: request timed out')) {
@@ -31,7 +32,8 @@ class Silent {
     const channel: Pick<Channel, 'connect' | 'isUnreachable' | 'unary'> = {
       connect: () => true,
       isUnreachable: false,
-      unary: (path, _request, _deadlineMs, done) => {
+      unary: (path, _request, deadlineMs, done) => {
+        this.deadlinesMs.push(deadlineMs);
         const isAsked = path === ServerService.describe.path;
         if (!isAsked) this.sentAtMs.push(this.nowMs);
         queueMicrotask(() => {
@@ -67,6 +69,16 @@ it('retries a write only while servers keep its idempotency record, and a read u
   expect(writer.sentAtMs.length).toBeGreaterThan(50);
   expect(writer.sentAtMs.at(-1)).toBeLessThan(60_000);
   expect(reader.sentAtMs.at(-1)).toBeGreaterThan(190_000);
+});
+
+it.each([
+  [false, 500],
+  [true, 1_000],
+])('with runsLong %s, gives the first attempt %i of 1000 ms, and retries after a failure', async (runsLong, ms) => {
+  const { connection, deadlinesMs } = new Silent();
+  await expect(connection.unary(KVService.range, {}, 'read', { timeoutMs: 1_000, runsLong })).rejects.toThrow();
+  expect(deadlinesMs[0]).toBe(ms);
+  expect(deadlinesMs.length).toBeGreaterThan(1);
 });
 
 it('waits at least as long as the server asks before each retry', async () => {

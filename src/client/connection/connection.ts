@@ -237,7 +237,7 @@ export class EndpointsConnection implements OwnConnection {
       const endpoint = chosen ?? this.#endpoints.usable() ?? (await this.#endpoints.connected(deadlineMs, signal));
       if (this.#closed) throw clientErrors.closed();
       if (options.route !== undefined) options.route.endpoint = endpoint;
-      const attemptDeadlineMs = mayRepeat() ? this.#earlierDeadline(deadlineMs, kind) : deadlineMs;
+      const attemptDeadlineMs = mayRepeat() && !options.runsLong ? this.#earlierDeadline(deadlineMs, kind) : deadlineMs;
       const attemptOptions =
         write === undefined && identity === undefined
           ? options

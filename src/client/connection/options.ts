@@ -140,6 +140,13 @@ export const writeOptions: Fields<WriteOptions> = { ...callOptions, idempotencyK
 /** Adds options that only the library itself uses. */
 export interface UnaryOptions extends WriteOptions {
   readonly metadata?: CallMetadata | undefined;
+  /**
+   * The server may need the whole timeout, so a slow attempt is not abandoned for another endpoint. Keepalives still
+   * detect an endpoint that hangs.
+   *
+   * @internal
+   */
+  readonly runsLong?: boolean | undefined;
   /** The endpoint of the first attempt. @internal */
   readonly endpoint?: Endpoint | undefined;
   /** Receives the endpoint of the latest attempt. @internal */
