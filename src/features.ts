@@ -62,6 +62,7 @@ export const features = {
   switchover: { since: 8, name: 'a switchover to a standby' },
   systemVoters: { since: 8, name: 'limiting the voters of the system group' },
   watchFilters: { since: 8, name: 'filtering watch events at a replica' },
+  confirmedQuotas: { since: 9, name: 'confirming the usage of a quota with other members' },
   failoverEpochs: { since: 9, name: 'numbering promotions and swapping roles' },
   partitionedStandby: { since: 9, name: 'a standby with several partitions' },
 } as const satisfies Record<string, Feature>;

@@ -1538,3 +1538,223 @@ export const LeaseKeys: Codec<LeaseKeys, LeaseKeysInit> = {
     return m;
   },
 };
+
+export interface PrefixUsageQuery {
+  prefix: Uint8Array;
+  isLinearizable: boolean;
+  listsLeases: boolean;
+}
+
+/** PrefixUsageQuery as input to the encoder: omitted fields have their zero value. */
+export interface PrefixUsageQueryInit {
+  prefix?: Uint8Array | undefined;
+  isLinearizable?: boolean | undefined;
+  listsLeases?: boolean | undefined;
+}
+
+export const PrefixUsageQuery: Codec<PrefixUsageQuery, PrefixUsageQueryInit> = {
+  name: 'hexkeep.remote.v1.PrefixUsageQuery',
+  fields: { prefix: 'bytes', isLinearizable: 'bool', listsLeases: 'bool' },
+  empty(): PrefixUsageQuery {
+    return { prefix: EMPTY, isLinearizable: false, listsLeases: false };
+  },
+  encodeTo(m: PrefixUsageQueryInit, w: Writer): Writer {
+    if (m.prefix !== undefined && m.prefix.length > 0) w.uint32(10).bytes(m.prefix);
+    if (m.isLinearizable === true) w.uint32(16).bool(m.isLinearizable);
+    if (m.listsLeases === true) w.uint32(24).bool(m.listsLeases);
+    return w;
+  },
+  encode(m: PrefixUsageQueryInit): Uint8Array {
+    return encodeMessage(m, PrefixUsageQuery.encodeTo);
+  },
+  decode(bytes: Uint8Array): PrefixUsageQuery {
+    return PrefixUsageQuery.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): PrefixUsageQuery {
+    if (end > r.len) throw new RangeError('truncated hexkeep.remote.v1.PrefixUsageQuery');
+    const m = PrefixUsageQuery.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.prefix = r.bytes();
+          break;
+        case 16:
+          m.isLinearizable = r.bool();
+          break;
+        case 24:
+          m.listsLeases = r.bool();
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.PrefixUsageQuery');
+    return m;
+  },
+};
+
+export interface PrefixUsage {
+  keys: number;
+  sizeBytes: number;
+  leases: bigint;
+  historyBytes: number;
+  leaseIds: Uint8Array;
+  member: HistorySpace | undefined;
+}
+
+/** PrefixUsage as input to the encoder: omitted fields have their zero value. */
+export interface PrefixUsageInit {
+  keys?: number | undefined;
+  sizeBytes?: number | undefined;
+  leases?: bigint | undefined;
+  historyBytes?: number | undefined;
+  leaseIds?: Uint8Array | undefined;
+  member?: HistorySpaceInit | undefined;
+}
+
+export const PrefixUsage: Codec<PrefixUsage, PrefixUsageInit> = {
+  name: 'hexkeep.remote.v1.PrefixUsage',
+  fields: { keys: 'number', sizeBytes: 'number', leases: 'bigint', historyBytes: 'number', leaseIds: 'bytes', member: () => HistorySpace },
+  empty(): PrefixUsage {
+    return { keys: 0, sizeBytes: 0, leases: 0n, historyBytes: 0, leaseIds: EMPTY, member: undefined };
+  },
+  encodeTo(m: PrefixUsageInit, w: Writer): Writer {
+    if (m.keys !== undefined && m.keys !== 0) writeNumber(w.uint32(8), m.keys);
+    if (m.sizeBytes !== undefined && m.sizeBytes !== 0) writeNumber(w.uint32(16), m.sizeBytes);
+    if (m.leases !== undefined && m.leases !== 0n) w.uint32(24).uint64(fromUnsigned(m.leases));
+    if (m.historyBytes !== undefined && m.historyBytes !== 0) writeNumber(w.uint32(32), m.historyBytes);
+    if (m.leaseIds !== undefined && m.leaseIds.length > 0) w.uint32(42).bytes(m.leaseIds);
+    if (m.member !== undefined) HistorySpace.encodeTo(m.member, w.uint32(50).fork()).ldelim();
+    return w;
+  },
+  encode(m: PrefixUsageInit): Uint8Array {
+    return encodeMessage(m, PrefixUsage.encodeTo);
+  },
+  decode(bytes: Uint8Array): PrefixUsage {
+    return PrefixUsage.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): PrefixUsage {
+    if (end > r.len) throw new RangeError('truncated hexkeep.remote.v1.PrefixUsage');
+    const m = PrefixUsage.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.keys = readUint64(r);
+          break;
+        case 16:
+          m.sizeBytes = readUint64(r);
+          break;
+        case 24:
+          m.leases = toUnsigned(r.uint64());
+          break;
+        case 32:
+          m.historyBytes = readUint64(r);
+          break;
+        case 42:
+          m.leaseIds = r.bytes();
+          break;
+        case 50:
+          m.member = HistorySpace.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4,5,6]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.PrefixUsage');
+    return m;
+  },
+};
+
+export interface HistorySpace {
+  usedBytes: number;
+  freeBytes: number;
+}
+
+/** HistorySpace as input to the encoder: omitted fields have their zero value. */
+export interface HistorySpaceInit {
+  usedBytes?: number | undefined;
+  freeBytes?: number | undefined;
+}
+
+export const HistorySpace: Codec<HistorySpace, HistorySpaceInit> = {
+  name: 'hexkeep.remote.v1.HistorySpace',
+  fields: { usedBytes: 'number', freeBytes: 'number' },
+  empty(): HistorySpace {
+    return { usedBytes: 0, freeBytes: 0 };
+  },
+  encodeTo(m: HistorySpaceInit, w: Writer): Writer {
+    if (m.usedBytes !== undefined && m.usedBytes !== 0) writeNumber(w.uint32(8), m.usedBytes);
+    if (m.freeBytes !== undefined && m.freeBytes !== 0) writeNumber(w.uint32(16), m.freeBytes);
+    return w;
+  },
+  encode(m: HistorySpaceInit): Uint8Array {
+    return encodeMessage(m, HistorySpace.encodeTo);
+  },
+  decode(bytes: Uint8Array): HistorySpace {
+    return HistorySpace.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): HistorySpace {
+    if (end > r.len) throw new RangeError('truncated hexkeep.remote.v1.HistorySpace');
+    const m = HistorySpace.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.usedBytes = readUint64(r);
+          break;
+        case 16:
+          m.freeBytes = readUint64(r);
+          break;
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.HistorySpace');
+    return m;
+  },
+};
+
+export interface ValueSizesQuery {
+  keys: Uint8Array[];
+}
+
+/** ValueSizesQuery as input to the encoder: omitted fields have their zero value. */
+export interface ValueSizesQueryInit {
+  keys?: readonly Uint8Array[] | undefined;
+}
+
+export const ValueSizesQuery: Codec<ValueSizesQuery, ValueSizesQueryInit> = {
+  name: 'hexkeep.remote.v1.ValueSizesQuery',
+  fields: { keys: ['bytes'] },
+  empty(): ValueSizesQuery {
+    return { keys: [] };
+  },
+  encodeTo(m: ValueSizesQueryInit, w: Writer): Writer {
+    if (m.keys !== undefined) for (const v of m.keys) w.uint32(10).bytes(v);
+    return w;
+  },
+  encode(m: ValueSizesQueryInit): Uint8Array {
+    return encodeMessage(m, ValueSizesQuery.encodeTo);
+  },
+  decode(bytes: Uint8Array): ValueSizesQuery {
+    return ValueSizesQuery.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): ValueSizesQuery {
+    if (end > r.len) throw new RangeError('truncated hexkeep.remote.v1.ValueSizesQuery');
+    const m = ValueSizesQuery.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.keys.push(r.bytes());
+          break;
+        default:
+          skipField(r, tag, [1]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.ValueSizesQuery');
+    return m;
+  },
+};

@@ -75,10 +75,17 @@ export class WriteReads {
   ): Promise<void> | undefined {
     const fits = this.#sizesFor(context).fit(request, context);
     if (fits === true) return undefined;
+    const measured = new Map(this.#services.router.inUse.map((group) => [group, group.store.revision]));
+    const hasChanged = (group: GroupHandle): boolean => group.store.revision !== measured.get(group);
     return fits.then(async (isSmall) => {
+      if (isSmall) return;
+      // A local replica may lack a deletion that has been acknowledged.
+      const local = groupsOfTxn(this.#services.router, request, true).filter(({ isHere }) => isHere);
+      await Promise.all(local.map(({ reader }) => reader.closedRevision()));
+      if (local.some(hasChanged) && (await this.#sizesFor(context).fit(request, context))) return;
       const id = idOf();
       // A refusal promises that the write had no effect, so a retry must get its stored response however the data has grown.
-      if (!isSmall && (id === undefined || !(await this.#isRecorded(id, request)))) throw refusal();
+      if (id === undefined || !(await this.#isRecorded(id, request))) throw refusal();
     });
   }
 

@@ -276,10 +276,11 @@ export class Writes {
    * Builds the log entry of a write from the client's raw request. Throws tooManyIdempotencyRecords if the partition cannot
    * store another idempotency record.
    */
-  #commandOf(kind: CommandKind, context: CallContext, { store }: GroupHandle): Proposal {
+  #commandOf(kind: CommandKind, context: CallContext, { store, isHere, leadership }: GroupHandle): Proposal {
     const id = writeIdOf(context, this.#isolatesUsers);
     if (id === undefined) return [kind, context.raw];
-    store.answers.checkCapacityFor(id);
+    // A follower's table may be outdated, so it leaves the check to apply, which has all of it only for isolated keys.
+    if (id.isolated ? leadership.isLeader : isHere) store.answers.checkCapacityFor(id);
     const defersReads = kind !== CommandKind.put && this.#writeReads.areDeferredInRecords;
     return [CommandKind.once, OnceWrite.encode({ id, kind, request: context.raw, defersReads })];
   }

@@ -68,32 +68,50 @@ export class Attacher {
     if (asksAgain) this.#forget(wanted);
     const deadlineMs = this.#nowMs() + timeoutMs;
     const timedWrite = carried(write);
-    const settle = async (result: T): Promise<T | typeof AGAIN> => {
+    // A remembered stub, or one in a lagging replica, may belong to an earlier lease with the same ID. A rejection does
+    // not name its lease, so it stands only if the leaders were asked about all of them.
+    let mayGuess = true;
+    const isGuessed = (group: GroupHandle, id: bigint): boolean =>
+      mayGuess && !this.#isHome(group, id) && this.#knowsStub(group, id);
+    const settle = async (result: T, wasGuess: boolean, isMissing: boolean): Promise<T | typeof AGAIN> => {
       this.#forget(wanted);
+      mayGuess = false;
+      if (wasGuess) return once();
+      if (isMissing) return result;
       // F5: the write was rejected because a lease is being revoked. Report "not found" only once the home partition
       // has deleted the lease.
       const atHome = wanted.flatMap(({ group, leases }) => leases.map((id) => this.#isGoneAtHome(group, id)));
       return (await Promise.all(atHome)).includes(true) ? result : AGAIN;
     };
-    const once = async () => {
+    const hasGuess = (): boolean => wanted.some(({ group, leases }) => leases.some((id) => isGuessed(group, id)));
+    const once = async (): Promise<T | typeof AGAIN> => {
+      const wasGuess = hasGuess();
+      const attach = ({ group, leases }: Attachment): Promise<boolean>[] =>
+        leases.filter((id) => !isGuessed(group, id)).map((id) => this.#attach(group, id, deadlineMs));
       // Write even if a lease is missing: it may be used only in a transaction branch that is not taken, so the state
       // machine decides.
-      const attached = await Promise.all(wanted.map((one) => this.#attach(one, deadlineMs)));
+      const attached = await Promise.all(wanted.flatMap(attach));
       const result = await timedWrite(Math.max(1, deadlineMs - this.#nowMs()));
-      return attached.includes(false) || !errors.leaseNotFound.is(result.error) ? result : settle(result);
+      return errors.leaseNotFound.is(result.error) ? settle(result, wasGuess, attached.includes(false)) : result;
     };
     const attachFirst = (): Promise<T> => untilDecided<T>(this.#runtime, once, deadlineMs);
-    if (!wanted.every(({ group, leases }) => leases.every((id) => this.#accepts(group, id)))) return attachFirst();
+    const isReady = ({ group, leases }: Attachment): boolean =>
+      leases.every((id) => this.#knowsStub(group, id) || this.#isHome(group, id));
+    if (!wanted.every(isReady)) return attachFirst();
+    const wasGuess = hasGuess();
     return write(timeoutMs).then((result) => {
       if (!errors.leaseNotFound.is(result.error)) return result;
-      return settle(result).then((settled) => (settled === AGAIN ? attachFirst() : settled));
+      return settle(result, wasGuess, false).then((settled) => (settled === AGAIN ? attachFirst() : settled));
     });
   };
 
+  #isHome(group: GroupHandle, id: bigint): boolean {
+    return this.#router.forLease(id) === group;
+  }
+
   /** The stub may be gone by now. That is safe: the write is checked again when it is applied. */
-  #accepts(group: GroupHandle, id: bigint): boolean {
-    const isKnown = group.isHere ? group.store.acceptsLease(id) : this.#accepted.get(group)?.has(id) === true;
-    return isKnown || this.#router.forLease(id) === group;
+  #knowsStub(group: GroupHandle, id: bigint): boolean {
+    return group.isHere ? group.store.acceptsLease(id) : this.#accepted.get(group)?.has(id) === true;
   }
 
   #forget(wanted: readonly Attachment[]): void {
@@ -107,21 +125,16 @@ export class Attacher {
   }
 
   async #isGoneAtHome(group: GroupHandle, id: bigint): Promise<boolean> {
-    if (this.#router.forLease(id) !== group) return false;
+    if (!this.#isHome(group, id)) return false;
     if (group.isHere) return group.store.lease(id) === undefined && !group.store.routing.refusesLease(id);
     const { incarnation, isElsewhere } = await group.reader.lease(id);
     return incarnation === undefined && isElsewhere !== true;
   }
 
-  /** Resolves when the group accepts keys with these leases, or to false if any of them does not exist. */
-  async #attach({ group, leases }: Attachment, deadlineMs: number): Promise<boolean> {
-    const found = await Promise.all(leases.map((id) => this.#attachOne(group, id, deadlineMs)));
-    return !found.includes(false);
-  }
-
-  #attachOne(group: GroupHandle, id: bigint, deadlineMs: number): Promise<boolean> {
+  /** Resolves when the group accepts keys with this lease, or to false if it does not exist. */
+  #attach(group: GroupHandle, id: bigint, deadlineMs: number): Promise<boolean> {
     const once = async () => {
-      if (this.#accepts(group, id)) return true;
+      if (this.#isHome(group, id)) return true;
       const status = await this.#callsOf(group).ask(this.#router.forLease(id), id);
       if (status === ATTACHED && !group.isHere) this.#remember(group, id);
       return status === ATTACHED || status === GONE ? status === ATTACHED : AGAIN;

@@ -83,6 +83,9 @@ export const PeerMethod = {
   readPart: 69,
   /** Get the storage usage under a prefix; see server/quotas/usage.ts. */
   usage: 70,
+  /** The successor of `usage`, and the sizes of some values. Both require `features.confirmedQuotas`. */
+  prefixUsage: 130,
+  valueSizes: 131,
   /** A batch of `submit` requests. Requires `features.submitMany` at the receiver. */
   submitMany: 71,
   /** To a group: compare the state hashes of its replicas. */

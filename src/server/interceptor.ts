@@ -5,6 +5,7 @@ import type { MethodDescriptor } from '../../proto/wire.js';
 import type { Principal } from '../auth/permissions.js';
 import { errors, statusOfError } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
+import { limits } from '../limits.js';
 import { CallRecord, onBehalfOf } from '../rpc/call-record.js';
 import type {
   BidiHandler,
@@ -17,6 +18,7 @@ import type {
   UnaryHandler,
 } from '../rpc/handlers.js';
 import { sleep } from '../runtime/sleep.js';
+import { within } from '../runtime/within.js';
 import { Access, allows } from './access.js';
 import type { Audit } from './audit/audit.js';
 import type { Caller } from './caller.js';
@@ -33,6 +35,7 @@ import { RecordedStream } from './recorded-stream.js';
 import type { RequestObserver } from './request-observer.js';
 import { untilCancelled } from './streams.js';
 import { checkNotSwitchedOver, mayBeOutdated, onSwitchover, unlessSwitchedOver } from './switchover.js';
+import { Unconfirmed } from './unconfirmed.js';
 
 /** Metadata with which a client refuses to be served by a member that knows no leader. */
 const REQUIRE_LEADER = 'hasleader';
@@ -88,6 +91,8 @@ export class Interceptor {
     // Before admission, so that permissions are checked after any wait for memory.
     (next) => this.metering?.meter(next) ?? next,
     (next, method) => this.#awaitingRenewal(next, method),
+    // Before the audit, so that a request gets one record however often it is admitted.
+    ifUnary((next, method) => this.#confirmingRefusals(next, method)),
     // Before admission, so that refusals are recorded. A stream is audited where it is admitted.
     ifUnary((next, method) =>
       this.#audit ? (request, call) => this.#audited(method, request, call, () => next(request, call)) : next,
@@ -166,7 +171,7 @@ export class Interceptor {
     }
   }
 
-  /** Throws `error`, and records the refusal of a request that was not decoded. */
+  /** Throws `error`, and records the refusal of a request that was not decoded or admitted. */
   refuseUnread<Req>(method: MethodInfo<Req>, empty: Req, caller: Caller, error: unknown): never {
     return this.#audited(method, empty, caller, (): never => {
       throw error;
@@ -253,6 +258,22 @@ export class Interceptor {
       else renewal.then(() => next.handler(request, out, context)).catch((error: unknown) => out.fail(error));
     };
     return { ...next, handler };
+  }
+
+  #confirmingRefusals(next: Unary, method: MethodInfo<unknown>): Unary {
+    const handler: Unary = (request, context) => {
+      try {
+        return next(request, context);
+      } catch (error) {
+        if (!(error instanceof Unconfirmed)) throw error;
+        const confirmed = within(error.confirm(), limits.requestTimeoutMs, this.#services.runtime.timers);
+        return untilCancelled(confirmed, context).then(
+          () => handler(request, context),
+          (failure: unknown) => this.refuseUnread(method, request, context, failure),
+        );
+      }
+    };
+    return handler;
   }
 
   #missesLeader(caller: Caller): boolean {

@@ -8,6 +8,7 @@ import type { RecordFile } from '../../runtime/ports.js';
 import { isAccessError } from '../access.js';
 import type { Caller } from '../caller.js';
 import type { MethodInfo } from '../method-info.js';
+import { Unconfirmed } from '../unconfirmed.js';
 import { AppliedDeletions, type LeaseEnd } from './applied-deletions.js';
 import { AuditFilter } from './filter.js';
 import { type Audited, type Effects, recordsOf } from './record.js';
@@ -83,7 +84,7 @@ export class Audit {
     };
     const failed = (error: unknown, wasAdmitted = true): void => {
       tracked?.failed();
-      if (!isChosen && !isAccessError(error)) return;
+      if (error instanceof Unconfirmed || (!isChosen && !isAccessError(error))) return;
       if (error instanceof FailedAfterWrite) return this.#record(audited(error.code, method.effects(request, error)));
       const record = audited(statusOfError(error).code);
       // Invariant: a request that may have changed something always gets its own record and is never just counted in a

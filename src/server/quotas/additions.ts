@@ -60,13 +60,13 @@ export function putOfCandidate(request: { name: Uint8Array } & Partial<CampaignR
 }
 
 /**
- * Returns undefined if the request writes no key below `prefix`. `current` returns a key's present version, if this
- * member knows one.
+ * Returns undefined if the request writes no key below `prefix`. `sizeOf` returns the size of a key's present value,
+ * if it is known to exist.
  */
 export function additionsOf(
   request: Put | TxnRequest,
   prefix: Uint8Array,
-  current: (key: Uint8Array) => KeyValue | undefined,
+  sizeOf: (key: Uint8Array) => number | undefined,
 ): Additions | undefined {
   const all = {
     largestBytes: 0,
@@ -79,9 +79,9 @@ export function additionsOf(
   };
   const addPut = ({ key, value, lease, ignoreValue, grantsLease, isUnnamed }: Put, to: Amounts): void => {
     if (!overlaps(prefix, key, EMPTY)) return;
-    const old = isUnnamed ? undefined : current(key);
-    const size = key.length + (ignoreValue ? (old?.value.length ?? 0) : value.length);
-    const growth = Math.max(0, size - (old === undefined ? 0 : key.length + old.value.length));
+    const old = isUnnamed ? undefined : sizeOf(key);
+    const size = key.length + (ignoreValue ? (old ?? 0) : value.length);
+    const growth = Math.max(0, size - (old === undefined ? 0 : key.length + old));
     to.bytes += growth;
     to.historyBytes += RECORD_BYTES + size;
     all.largestBytes = Math.max(all.largestBytes, growth);

@@ -11,6 +11,7 @@ import type { NodeServices } from '../../kv/node-services.js';
 import type { UnaryHandler } from '../../rpc/handlers.js';
 import type { Caller } from '../caller.js';
 import type { MethodInfo } from '../method-info.js';
+import { Unconfirmed } from '../unconfirmed.js';
 import type { Verb } from '../verbs.js';
 import { type Claim, limitsWrites, Quotas } from './quotas.js';
 import { Rate } from './rate.js';
@@ -122,7 +123,8 @@ export class CallLimits {
   }
 
   /** Charges `request` to all matching limits. If it exceeds one, throws and takes no rate tokens. */
-  take<Req>(method: MethodInfo<Req>, request: Req, { peer, commonName }: Caller, who: Principal | undefined): void {
+  take<Req>(method: MethodInfo<Req>, request: Req, call: Caller, who: Principal | undefined): void {
+    const { peer, commonName } = call;
     // Root-only methods are never limited, so that operators cannot be locked out.
     if (method.callers === 'root') return;
     const verb = method.verbOf(request);
@@ -158,10 +160,10 @@ export class CallLimits {
           const shown = who === undefined && hidesTenantNames(this.#services) ? HIDDEN_NAME : terms.name;
           throw errors.limited(shown, `${terms.rate} requests a second`, Math.ceil(waitMs));
         }
-        const claim = rule.hasQuota ? this.#quotas.check(terms, method, request) : undefined;
+        const claim = rule.hasQuota ? this.#quotas.check(terms, method, request, call) : undefined;
         if (claim !== undefined) claims.push(claim);
       } catch (error) {
-        this.refused.set(terms.name, (this.refused.get(terms.name) ?? 0) + 1);
+        if (!(error instanceof Unconfirmed)) this.refused.set(terms.name, (this.refused.get(terms.name) ?? 0) + 1);
         throw error;
       }
       if (rate !== undefined) ratesToCharge.push([rate, caller]);

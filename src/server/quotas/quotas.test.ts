@@ -207,6 +207,7 @@ describe('requests in flight', () => {
       await set(limit);
       const resume = holdProposals();
       const burst = Array.from({ length: 9 }, (_, i) => put(`c/${i}`, '1234567', BigInt(i + 1)));
+      await node.scheduler.settle();
       resume();
       const retry = expect.stringContaining(`try again in ${limits.quotaRetryMs} ms`);
       expect(await Promise.all(burst)).toEqual([...Array(3).fill('ok'), ...Array(6).fill(retry)]);

@@ -1,18 +1,19 @@
 // Quotas on a key prefix. A request is rejected if it may exceed one. Existing data is never deleted to meet a quota.
 
 import type { Limit, LimitUsageInit } from '../../../proto/gen/hexkeep.js';
-import type { KeyValue } from '../../../proto/gen/kv.js';
+import type { TxnRequest } from '../../../proto/gen/rpc.js';
 import { toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
-import type { GroupHandle } from '../../multiraft/group-handle.js';
-import { quotaBytesLeft } from '../../mvcc/eval/request-checks.js';
 import { within } from '../../runtime/within.js';
+import type { Caller } from '../caller.js';
 import type { MethodInfo } from '../method-info.js';
-import { type Additions, additionsOf } from './additions.js';
+import { Unconfirmed } from '../unconfirmed.js';
+import { type Additions, additionsOf, type Put } from './additions.js';
 import { CandidateReservations, type Release, Reserved } from './reservations.js';
 import { Usage } from './usage.js';
+import { readValueSizes, serveValueSizes, valueSizeIn } from './value-sizes.js';
 
 /** How long a count of watches is cached. */
 const WATCHES_FRESH_MS = 1_000;
@@ -25,16 +26,27 @@ const HISTORY_PER_FREE_BYTE = 3;
 const countsHistory = ({ bytes, historyBytes }: Limit): boolean => bytes + historyBytes > 0;
 export const limitsWrites = (limit: Limit): boolean => limit.keys + limit.leasesMax > 0 || countsHistory(limit);
 
-/** A request that a limit has accepted, and what it may add. */
-export type Claim = readonly [limit: Limit, additions: Additions];
+/** A request that a limit has accepted, and what it may add. A guess counts keys without a local replica as new. */
+export type Claim = readonly [limit: Limit, additions: Additions, isGuess: boolean];
+
+/** What has been read for a request that seemed to exceed a limit. */
+interface Confirmed {
+  /** The values that it would replace, by the names of their keys. */
+  readonly sizes: ReadonlyMap<string, number>;
+  /** The limit and its usage have been read too, so a refusal stands. */
+  readonly isFinal: boolean;
+}
+
+/** The reservations against one limit, with and without the guesses. */
+type Reservations = Readonly<Record<'all' | 'certain', Reserved>>;
 
 export class Quotas {
   readonly #services: Pick<NodeServices, 'router' | 'runtime' | 'watch'>;
   readonly #usage: Usage;
   readonly #candidates: CandidateReservations;
-  readonly #reserved = new WeakMap<Limit, Reserved>();
-  /** All groups whose data counts against this member's space quota. */
-  readonly #groups: readonly GroupHandle[];
+  readonly #reserved = new WeakMap<Limit, Reservations>();
+  /** By call, and by the name of the limit. */
+  readonly #confirmed = new WeakMap<Caller, Map<string, Confirmed>>();
   /** Cached number of watches by prefix and of all watches. Both include the prefix's watches admitted since the count. */
   readonly #watches = new Map<string, { countedMs: number; count: number; total: number }>();
 
@@ -42,7 +54,7 @@ export class Quotas {
     this.#services = services;
     this.#candidates = new CandidateReservations(services.runtime.timers);
     this.#usage = new Usage(services, this.#candidates.follow);
-    this.#groups = [...new Set([services.router.system, ...services.router.groups])];
+    for (const group of services.router.groups) serveValueSizes(group);
   }
 
   follow(all: readonly Limit[]): void {
@@ -51,14 +63,44 @@ export class Quotas {
     this.#watches.clear();
   }
 
-  /** Throws if the request may exceed the quota. Returns undefined if it adds nothing that must be reserved. */
-  check<Req>(limit: Limit, method: MethodInfo<Req>, request: Req): Claim | undefined {
+  /**
+   * Throws if the request may exceed the quota: Unconfirmed at most twice, and then the refusal. Returns undefined if it
+   * adds nothing that must be reserved.
+   */
+  check<Req>(limit: Limit, method: MethodInfo<Req>, request: Req, caller: Caller): Claim | undefined {
     if (limit.watches > 0 && method.opensWatch(request)) this.#addWatch(limit);
     const puts = limitsWrites(limit) ? method.adds(request) : undefined;
-    const additions = puts && additionsOf(puts, limit.prefix, this.#current);
+    if (puts === undefined) return undefined;
+    const confirmed = this.#confirmed.get(caller)?.get(limit.name);
+    let isGuess = false;
+    const additions = additionsOf(puts, limit.prefix, (key) => {
+      const group = this.#services.router.forKey(key);
+      if (group.isHere) return valueSizeIn(group, key);
+      isGuess = confirmed === undefined;
+      return confirmed?.sizes.get(toName(key));
+    });
     if (additions === undefined) return undefined;
-    this.#checkAdditions(limit, additions);
-    return [limit, additions];
+    const { all, certain } = this.#reservedOf(limit);
+    try {
+      this.#checkAdditions(limit, additions, confirmed?.isFinal === true ? certain : all);
+    } catch (error) {
+      throw confirmed?.isFinal === true ? error : new Unconfirmed(() => this.#confirm(limit, puts, caller));
+    }
+    return [limit, additions, isGuess];
+  }
+
+  /** The first call reads only the request's keys. That admits an overwrite even if other partitions are unavailable. */
+  async #confirm({ name, prefix, leasesMax }: Limit, puts: Put | TxnRequest, caller: Caller): Promise<void> {
+    const { router } = this.#services;
+    const byLimit = this.#confirmed.get(caller) ?? new Map<string, Confirmed>();
+    const isFinal = byLimit.has(name);
+    // The limit may have been raised or deleted.
+    if (isFinal) await router.system.readIndex();
+    const keys: Uint8Array[] = [];
+    additionsOf(puts, prefix, (key) => void keys.push(key));
+    const sizes = await readValueSizes(router, keys);
+    if (isFinal) await this.#usage.confirm(prefix, leasesMax > 0);
+    this.#confirmed.set(caller, byLimit.set(name, { sizes, isFinal }));
   }
 
   /**
@@ -66,7 +108,10 @@ export class Quotas {
    * campaign request's reservation ends earlier, when its key is written or after a timeout.
    */
   reserve(claims: readonly Claim[]): Release {
-    const releases = claims.map(([limit, additions]) => this.#reservedOf(limit).add(additions));
+    const releases = claims.flatMap(([limit, additions, isGuess]) => {
+      const { all, certain } = this.#reservedOf(limit);
+      return isGuess ? [all.add(additions)] : [all.add(additions), certain.add(additions)];
+    });
     const release = (): void => {
       for (const one of releases) one();
     };
@@ -79,8 +124,9 @@ export class Quotas {
     const { runtime, watch } = this.#services;
     const watches = limit.watches > 0 ? watch.countBelow(toName(prefix)) : 0;
     if (!limitsWrites(limit)) return { watches };
+    const counted = this.#usage.refresh(prefix).then(() => this.#usage.confirm(prefix, limit.leasesMax > 0));
     // A usage scan that takes longer than this wait is reported as incomplete.
-    await within(this.#usage.refresh(prefix), limits.quotaUsageWaitMs, runtime.timers).catch(() => {});
+    await within(counted, limits.quotaUsageWaitMs, runtime.timers).catch(() => {});
     const { keys, bytes, leases, historyBytes } = this.#usage.of(prefix);
     return {
       keys: limit.keys > 0 ? keys : 0,
@@ -92,20 +138,19 @@ export class Quotas {
     };
   }
 
-  #reservedOf(limit: Limit): Reserved {
+  #reservedOf(limit: Limit): Reservations {
     let reserved = this.#reserved.get(limit);
     if (reserved === undefined) {
-      reserved = new Reserved();
+      reserved = { all: new Reserved(), certain: new Reserved() };
       this.#reserved.set(limit, reserved);
     }
     return reserved;
   }
 
   /** Keys and leases never exceed their quota. Bytes and history may exceed it by one put. */
-  #checkAdditions(limit: Limit, added: Additions): void {
+  #checkAdditions(limit: Limit, added: Additions, reserved: Reserved): void {
     const { name, prefix } = limit;
     const usage = this.#usage.of(prefix);
-    const reserved = this.#reservedOf(limit);
     /**
      * Describes a quota that is exceeded only together with requests in flight. Those may fail or add less, so the
      * client should retry.
@@ -135,9 +180,7 @@ export class Quotas {
       if (isClose)
         check(limit.leasesMax, 'leases with keys', usage.leases - this.#usage.repeatedLeases(prefix), own, all);
     }
-    if (countsHistory(limit)) {
-      const used = limit.historyBytes > 0 ? usage.historyBytes : usage.localHistoryBytes;
-      const allowed = limit.historyBytes || Math.max(limit.bytes, this.#historyShareBytes(used));
+    for (const [used, allowed] of this.#historyQuotas(limit, usage.historyBytes)) {
       if (used >= allowed) throw errors.historyQuotaReached(name, allowed, used);
       const all = reserved.historyBytes + added.historyBytes;
       check(allowed, 'bytes of history', used, added.historyBytes, all, added.largestHistoryBytes - 1);
@@ -146,17 +189,15 @@ export class Quotas {
     throw errors.limited(name, `${contended}, and writes in flight may use the rest`, limits.quotaRetryMs);
   }
 
-  /** The size that a history of `usedBytes` may grow to on this member. Infinite without a space quota. */
-  #historyShareBytes(usedBytes: number): number {
-    const availableBytes = usedBytes + Math.max(0, quotaBytesLeft(this.#groups));
-    return Math.floor((availableBytes * HISTORY_PER_FREE_BYTE) / (HISTORY_PER_FREE_BYTE + 1));
+  /** The limit's own quota for history, or else the share of each member's space that a prefix may take. */
+  #historyQuotas({ prefix, bytes, historyBytes }: Limit, totalBytes: number): [used: number, allowed: number][] {
+    if (historyBytes > 0) return [[totalBytes, historyBytes]];
+    if (bytes === 0) return [];
+    return this.#usage.historySpaces(prefix).map(({ usedBytes, freeBytes }) => {
+      const shareBytes = ((usedBytes + freeBytes) * HISTORY_PER_FREE_BYTE) / (HISTORY_PER_FREE_BYTE + 1);
+      return [usedBytes, Math.max(bytes, Math.floor(shareBytes))];
+    });
   }
-
-  /** A key in a partition without a local replica counts as new. */
-  readonly #current = (key: Uint8Array): KeyValue | undefined => {
-    const { isHere, store } = this.#services.router.forKey(key);
-    return isHere ? store.current(toName(key))?.kv : undefined;
-  };
 
   #addWatch({ name, prefix, watches }: Limit): void {
     const nowMs = this.#services.runtime.clock.monotonicMs();

@@ -77,7 +77,7 @@ it.each([
   usage.follow(new Set(['k']), new Set(['k']));
   expect(usage.isComplete(prefix)).toBe(false);
   await usage.refresh(prefix);
-  expect(usage.of(prefix)).toEqual({ keys: 2, bytes: 30, leases: 1, historyBytes, localHistoryBytes: 0 });
+  expect(usage.of(prefix)).toEqual({ keys: 2, bytes: 30, leases: 1, historyBytes });
   expect(usage.isComplete(prefix)).toBe(true);
 });
 

@@ -2,18 +2,20 @@
 // once and then updated from its events. For other partitions, the leader is queried.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
+import { type HistorySpace, PrefixUsage, PrefixUsageQuery } from '../../../proto/gen/remote.js';
 import { prefixEnd } from '../../../proto/slots.js';
 import { fromName, toName } from '../../bytes.js';
 import { features, isEnabled } from '../../features.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
-import { ReplicaView } from '../../multiraft/remote/replica-view.js';
-import { packNumbers, unpackNumbers } from '../../multiraft/transport/wire.js';
+import { fromOneReplica, localOrRemote, ReplicaView } from '../../multiraft/remote/replica-view.js';
+import { packNumbers } from '../../multiraft/transport/wire.js';
+import { quotaBytesLeft } from '../../mvcc/eval/request-checks.js';
+import { encodeLeaseIds } from '../../mvcc/format/command.js';
 import { prevValueBytes, type RevisionEvents } from '../../mvcc/state-machine-types.js';
 import { HistoryUsage } from './history-usage.js';
+import { RemoteUsage } from './remote-usage.js';
 
-/** How long usage reported by another member is cached. */
-const FRESH_MS = 1_000;
 const TO_LAST = Buffer.of(0);
 
 export interface Counts {
@@ -60,17 +62,16 @@ class Counted {
   #counting: Tally | undefined;
   /** The replica that `shown` was counted from. */
   #replica: ReplicaView | undefined;
-  /** Usage reported by the leader, if there is no local replica. */
-  told: Counts | undefined;
-  #queriedMs = Number.NEGATIVE_INFINITY;
-  #query: Promise<void> = Promise.resolve();
+  /** Used unless `isLocal`. */
+  readonly remote: RemoteUsage;
   /** Undefined if no limit needs the history size. */
   history: HistoryUsage | undefined;
   /** The newest scans of keys and of history. They never reject. */
   readonly scans = { keys: Promise.resolve(), history: Promise.resolve() };
 
-  constructor(name: string) {
+  constructor(name: string, group: GroupHandle, system: GroupHandle) {
     this.prefix = fromName(name);
+    this.remote = new RemoteUsage(group, this.prefix, system.store);
   }
 
   /** Whether `shown` was counted from the replica that this node has now. */
@@ -83,8 +84,19 @@ class Counted {
     return { keys, bytes, leases, historyBytes: this.history?.bytes ?? 0 };
   }
 
+  get counts(): Counts {
+    if (this.isLocal) return this.local;
+    const { keys, sizeBytes, leases, historyBytes } = this.remote.report ?? PrefixUsage.empty();
+    return { keys, bytes: sizeBytes, leases, historyBytes };
+  }
+
+  /** Those of the counted leases whose IDs are known. */
+  get leaseIds(): Pick<ReadonlySet<bigint>, 'has'> & { keys(): Iterable<bigint> } {
+    return this.isLocal ? this.shown.byLease : this.remote.leases;
+  }
+
   get isComplete(): boolean {
-    return this.isLocal ? this.history?.isComplete !== false : this.told !== undefined;
+    return this.isLocal ? this.history?.isComplete !== false : this.remote.report !== undefined;
   }
 
   setHistory(history: HistoryUsage | undefined): void {
@@ -120,25 +132,10 @@ class Counted {
     }
   }
 
-  /**
-   * Queries the partition's leader for its usage and stores it in `told`, unless a recent query can be reused. Resolves
-   * even if the query fails.
-   */
-  ask(group: GroupHandle, nowMs: number): Promise<void> {
-    if (nowMs - this.#queriedMs < FRESH_MS) return this.#query;
-    this.#queriedMs = nowMs;
-    this.#query = group
-      .callLeader(PeerMethod.usage, this.prefix)
-      .then((response) => {
-        // Releases before 0.1.0 send only three numbers, without `historyBytes`. [compat:peer]
-        const [keys = 0, bytes = 0, leases = 0, historyBytes = 0] = unpackNumbers(
-          response,
-          response.length > 24 ? 4 : 3,
-        );
-        this.told = { keys, bytes, leases, historyBytes };
-      })
-      .catch(ignore);
-    return this.#query;
+  /** Resolves when `local` lacks no deletion that was acknowledged before this call. */
+  async catchUp(group: GroupHandle): Promise<void> {
+    await group.readIndex();
+    await Promise.all([this.scans.keys, group.store.massDeletion]);
   }
 }
 
@@ -158,6 +155,8 @@ function countHistory(group: GroupHandle, all: readonly Counted[]): void {
 
 export class Usage {
   readonly #services: Pick<NodeServices, 'router' | 'runtime'>;
+  /** All groups whose data counts against this member's space quota. */
+  readonly #groups: readonly GroupHandle[];
   /** Usage by group and prefix. Prefixes are in the string form of `toName`. */
   readonly #counted = new Map<GroupHandle, Map<string, Counted>>();
   readonly #onEvents: (events: RevisionEvents) => void;
@@ -167,7 +166,10 @@ export class Usage {
     this.#services = services;
     this.#onEvents = onEvents;
     const { groups, system } = services.router;
+    this.#groups = [...new Set([system, ...groups])];
     for (const group of groups) {
+      const report = (body: Uint8Array): Promise<Uint8Array> => this.#report(group, PrefixUsageQuery.decode(body));
+      group.setLeaderHandler(PeerMethod.prefixUsage, fromOneReplica(group, report));
       group.setLeaderHandler(PeerMethod.usage, (prefix) => {
         const { keys, bytes, leases, historyBytes } = this.#counted.get(group)?.get(toName(prefix))?.local ?? NOTHING;
         // Releases before 0.1.0 reject a fourth number. [compat:peer]
@@ -176,6 +178,15 @@ export class Usage {
           : packNumbers(keys, bytes, leases);
       });
     }
+  }
+
+  async #report(group: GroupHandle, { prefix, isLinearizable, listsLeases }: PrefixUsageQuery): Promise<Uint8Array> {
+    const one = this.#counted.get(group)?.get(toName(prefix));
+    if (one === undefined) return PrefixUsage.encode({});
+    if (isLinearizable) await one.catchUp(group);
+    const { bytes: sizeBytes, ...counts } = one.local;
+    const leaseIds = encodeLeaseIds(listsLeases ? [...one.shown.byLease.keys()] : []);
+    return PrefixUsage.encode({ ...counts, sizeBytes, leaseIds, member: this.#ownSpace(prefix) });
   }
 
   /**
@@ -193,7 +204,7 @@ export class Usage {
       for (const name of prefixes) {
         let one = counted.get(name);
         if (one === undefined) {
-          one = new Counted(name);
+          one = new Counted(name, group, this.#services.router.system);
           counted.set(name, one);
           one.scans.keys = one.count(group).catch(ignore);
         }
@@ -233,31 +244,28 @@ export class Usage {
     }
   }
 
-  /** The counts of a prefix in the partitions that own keys, and in local replicas, which keep history after a merge. */
+  /** The counts of a prefix in the partitions that own keys, and in those that keep history after a merge. */
   #partsOf(prefix: Uint8Array): [group: GroupHandle, one: Counted, isOwner: boolean][] {
     const name = toName(prefix);
-    const { owners } = this.#services.router.routes.view;
+    const { routes, inUse } = this.#services.router;
+    const { owners } = routes.view;
     const parts: [GroupHandle, Counted, boolean][] = [];
     for (const [group, counted] of this.#counted) {
       const one = counted.get(name);
       const isOwner = owners.includes(group.id);
-      if (one !== undefined && (isOwner || one.isLocal)) parts.push([group, one, isOwner]);
+      if (one !== undefined && (isOwner || one.isLocal || inUse.includes(group))) parts.push([group, one, isOwner]);
     }
     return parts;
   }
 
-  /**
-   * Usage summed over all partitions. `localHistoryBytes` is the part of the history that takes space on this member.
-   */
-  of(prefix: Uint8Array): Counts & { readonly localHistoryBytes: number } {
+  /** Usage summed over all partitions. It may be outdated, except directly after `confirm`. */
+  of(prefix: Uint8Array): Counts {
     const nowMs = this.#services.runtime.clock.monotonicMs();
-    const sum = { keys: 0, bytes: 0, leases: 0, historyBytes: 0, localHistoryBytes: 0 };
-    for (const [group, one, isOwner] of this.#partsOf(prefix)) {
-      const { isLocal } = one;
-      if (!isLocal) void one.ask(group, nowMs);
-      const { keys, bytes, leases, historyBytes } = isLocal ? one.local : (one.told ?? NOTHING);
+    const sum = { keys: 0, bytes: 0, leases: 0, historyBytes: 0 };
+    for (const [, one, isOwner] of this.#partsOf(prefix)) {
+      if (!one.isLocal) one.remote.poll(nowMs);
+      const { keys, bytes, leases, historyBytes } = one.counts;
       sum.historyBytes += historyBytes;
-      if (isLocal) sum.localHistoryBytes += historyBytes;
       if (!isOwner) continue;
       sum.keys += keys;
       sum.bytes += bytes;
@@ -266,24 +274,61 @@ export class Usage {
     return sum;
   }
 
+  /** The space for the prefix's history on this member, and on the leaders of other partitions that have some of it. */
+  historySpaces(prefix: Uint8Array): HistorySpace[] {
+    const reported = this.#partsOf(prefix)
+      .filter(([, one]) => !one.isLocal && one.counts.historyBytes > 0)
+      .map(([, one]) => one.remote.report?.member);
+    return [this.#ownSpace(prefix), ...reported].filter((space) => space !== undefined);
+  }
+
+  #ownSpace(prefix: Uint8Array): HistorySpace | undefined {
+    const freeBytes = Math.max(0, Math.floor(quotaBytesLeft(this.#groups)));
+    const usedBytes = this.#partsOf(prefix).reduce(
+      (sum, [, one]) => sum + (one.isLocal ? one.local.historyBytes : 0),
+      0,
+    );
+    return Number.isFinite(freeBytes) ? { usedBytes, freeBytes } : undefined;
+  }
+
   /**
-   * The number of duplicates in the lease count from `of`, caused by leases with keys in several local replicas. Linear
-   * in the number of leases.
+   * The known duplicates in the lease count from `of`, caused by leases with keys in several partitions. Linear in the
+   * number of leases.
    */
   repeatedLeases(prefix: Uint8Array): number {
-    const tallies = this.#partsOf(prefix).flatMap(([, one, isOwner]) => (isOwner && one.isLocal ? [one.shown] : []));
-    if (tallies.length < 2) return 0;
-    const all = tallies.flatMap(({ byLease }) => [...byLease.keys()]);
+    const parts = this.#partsOf(prefix).filter(([, one, isOwner]) => isOwner && one.counts.leases > 0);
+    if (parts.length < 2) return 0;
+    const all = parts.flatMap(([, one]) => [...one.leaseIds.keys()]);
     return all.length - new Set(all).size;
+  }
+
+  /**
+   * Resolves when the counts reflect every write that was acknowledged before this call. It skips the partitions that
+   * cannot have keys of the prefix and are not thought to, so that their outage does not matter. Rejects with RpcError.
+   */
+  async confirm(prefix: Uint8Array, listsLeases: boolean): Promise<void> {
+    const holders = this.#services.router.routes.forRange(prefix, prefixEnd(prefix) ?? TO_LAST);
+    const parts = this.#partsOf(prefix).filter(
+      ([group, { counts }]) => holders.includes(group) || counts.keys + counts.historyBytes > 0,
+    );
+    const updates = parts.map(([group, one]) => {
+      one.remote.confirmations++;
+      one.remote.listsLeases ||= listsLeases;
+      return localOrRemote(ReplicaView.of(group), () => one.catchUp(group), one.remote.update);
+    });
+    try {
+      await Promise.all(updates);
+    } finally {
+      for (const [, one] of parts) one.remote.confirmations--;
+    }
   }
 
   /** Resolves when running scans have ended and the leaders of other partitions have responded or failed. */
   async refresh(prefix: Uint8Array): Promise<void> {
-    const { clock } = this.#services.runtime;
     await Promise.all(
-      this.#partsOf(prefix).map(async ([group, one]) => {
+      this.#partsOf(prefix).map(async ([, one]) => {
         await Promise.all(Object.values(one.scans));
-        if (!one.isLocal) await one.ask(group, clock.monotonicMs());
+        if (!one.isLocal) await one.remote.update().catch(ignore);
       }),
     );
   }
@@ -292,12 +337,8 @@ export class Usage {
     return this.#partsOf(prefix).every(([, one]) => one.isComplete);
   }
 
-  /** Whether a local replica has a key below `prefix` that is attached to `lease`. */
+  /** Whether a key below `prefix` is known to be attached to `lease`. */
   hasLease(prefix: Uint8Array, lease: bigint): boolean {
-    const name = toName(prefix);
-    return [...this.#counted.values()].some((counted) => {
-      const one = counted.get(name);
-      return one?.isLocal === true && one.shown.byLease.has(lease);
-    });
+    return this.#partsOf(prefix).some(([, one]) => one.leaseIds.has(lease));
   }
 }
