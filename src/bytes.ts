@@ -25,3 +25,10 @@ export function encodeDoubles(numbers: readonly number[]): Buffer {
   for (let i = 0; i < numbers.length; i++) out.writeDoubleLE(numbers[i] as number, 8 * i);
   return out;
 }
+
+const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
+
+export function bytesText(bytes: number): string {
+  const unit = Math.min(BYTE_UNITS.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  return `${Number((bytes / 1024 ** unit).toFixed(1))} ${BYTE_UNITS[unit]}`;
+}

@@ -65,6 +65,7 @@ export const features = {
   confirmedQuotas: { since: 9, name: 'confirming the usage of a quota with other members' },
   failoverEpochs: { since: 9, name: 'numbering promotions and swapping roles' },
   partitionedStandby: { since: 9, name: 'a standby with several partitions' },
+  spaceReports: { since: 9, name: 'asking a member for its space' },
 } as const satisfies Record<string, Feature>;
 
 /** The newest cluster version that this release supports. New clusters start at it. */

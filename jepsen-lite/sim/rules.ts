@@ -13,6 +13,7 @@ import { followRules } from '../../src/placement/migration/follow-rules.js';
 import { RuleChanges } from '../../src/placement/migration/rule-changes.js';
 import { createRouter, Rerouting } from '../../src/placement/routing/router.js';
 import { RoutingView } from '../../src/placement/routing/routing-view.js';
+import { ClusterSpace } from '../../src/placement/space/cluster-space.js';
 import type { CallContext, RpcMethod } from '../../src/rpc/handlers.js';
 import { sleep } from '../../src/runtime/sleep.js';
 import { createApi } from '../../src/server/api.js';
@@ -149,6 +150,7 @@ class RulesWorld implements PlainWorld {
       config: { maxRequestBytes: limits.requestBytesMax, maxTxnOps: limits.txnOpsMax } as NodeServices['config'],
       runtime,
       router,
+      space: new ClusterSpace({ router, self: BigInt(number + 1), runtime }),
       rerouting: new Rerouting(router, runtime),
       revisions,
       // A request spans partitions here only while a routing change is pending. Reject it as misrouted, so that it

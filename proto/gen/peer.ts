@@ -501,6 +501,7 @@ export interface Beat {
   busy: number;
   disk: number;
   congested: boolean;
+  space: SpaceReport | undefined;
 }
 
 /** Beat as input to the encoder: omitted fields have their zero value. */
@@ -515,13 +516,14 @@ export interface BeatInit {
   busy?: number | undefined;
   disk?: number | undefined;
   congested?: boolean | undefined;
+  space?: SpaceReportInit | undefined;
 }
 
 export const Beat: Codec<Beat, BeatInit> = {
   name: 'hexkeep.peer.v1.Beat',
-  fields: { links: () => LinkReport, leading: 'number', leaving: 'bool', leadsCount: 'number', leadsDigest: 'number', followsCount: 'number', followsDigest: 'number', busy: 'number', disk: 'number', congested: 'bool' },
+  fields: { links: () => LinkReport, leading: 'number', leaving: 'bool', leadsCount: 'number', leadsDigest: 'number', followsCount: 'number', followsDigest: 'number', busy: 'number', disk: 'number', congested: 'bool', space: () => SpaceReport },
   empty(): Beat {
-    return { links: undefined, leading: 0, leaving: false, leadsCount: 0, leadsDigest: 0, followsCount: 0, followsDigest: 0, busy: 0, disk: 0, congested: false };
+    return { links: undefined, leading: 0, leaving: false, leadsCount: 0, leadsDigest: 0, followsCount: 0, followsDigest: 0, busy: 0, disk: 0, congested: false, space: undefined };
   },
   encodeTo(m: BeatInit, w: Writer): Writer {
     if (m.links !== undefined) LinkReport.encodeTo(m.links, w.uint32(74).fork()).ldelim();
@@ -534,6 +536,7 @@ export const Beat: Codec<Beat, BeatInit> = {
     if (m.busy !== undefined && m.busy !== 0) w.uint32(56).uint32(m.busy);
     if (m.disk !== undefined && m.disk !== 0) w.uint32(64).uint32(m.disk);
     if (m.congested === true) w.uint32(80).bool(m.congested);
+    if (m.space !== undefined) SpaceReport.encodeTo(m.space, w.uint32(90).fork()).ldelim();
     return w;
   },
   encode(m: BeatInit): Uint8Array {
@@ -578,11 +581,130 @@ export const Beat: Codec<Beat, BeatInit> = {
         case 80:
           m.congested = r.bool();
           break;
+        case 90:
+          m.space = SpaceReport.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [9,1,2,3,4,5,6,7,8,10]);
+          skipField(r, tag, [9,1,2,3,4,5,6,7,8,10,11]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.Beat');
+    return m;
+  },
+};
+
+export interface SpaceReport {
+  quotaBytes: number;
+  volumeBytes: number;
+  replicas: ReplicaSize[];
+}
+
+/** SpaceReport as input to the encoder: omitted fields have their zero value. */
+export interface SpaceReportInit {
+  quotaBytes?: number | undefined;
+  volumeBytes?: number | undefined;
+  replicas?: readonly ReplicaSizeInit[] | undefined;
+}
+
+export const SpaceReport: Codec<SpaceReport, SpaceReportInit> = {
+  name: 'hexkeep.peer.v1.SpaceReport',
+  fields: { quotaBytes: 'number', volumeBytes: 'number', replicas: [() => ReplicaSize] },
+  empty(): SpaceReport {
+    return { quotaBytes: 0, volumeBytes: 0, replicas: [] };
+  },
+  encodeTo(m: SpaceReportInit, w: Writer): Writer {
+    if (m.quotaBytes !== undefined && m.quotaBytes !== 0) writeNumber(w.uint32(8), m.quotaBytes);
+    if (m.volumeBytes !== undefined && m.volumeBytes !== 0) writeNumber(w.uint32(16), m.volumeBytes);
+    if (m.replicas !== undefined) for (const v of m.replicas) ReplicaSize.encodeTo(v, w.uint32(26).fork()).ldelim();
+    return w;
+  },
+  encode(m: SpaceReportInit): Uint8Array {
+    return encodeMessage(m, SpaceReport.encodeTo);
+  },
+  decode(bytes: Uint8Array): SpaceReport {
+    return SpaceReport.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): SpaceReport {
+    if (end > r.len) throw new RangeError('truncated hexkeep.peer.v1.SpaceReport');
+    const m = SpaceReport.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.quotaBytes = readUint64(r);
+          break;
+        case 16:
+          m.volumeBytes = readUint64(r);
+          break;
+        case 26:
+          m.replicas.push(ReplicaSize.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.SpaceReport');
+    return m;
+  },
+};
+
+export interface ReplicaSize {
+  group: number;
+  appliedIndex: number;
+  countedBytes: number;
+  copiesBytes: number;
+}
+
+/** ReplicaSize as input to the encoder: omitted fields have their zero value. */
+export interface ReplicaSizeInit {
+  group?: number | undefined;
+  appliedIndex?: number | undefined;
+  countedBytes?: number | undefined;
+  copiesBytes?: number | undefined;
+}
+
+export const ReplicaSize: Codec<ReplicaSize, ReplicaSizeInit> = {
+  name: 'hexkeep.peer.v1.ReplicaSize',
+  fields: { group: 'number', appliedIndex: 'number', countedBytes: 'number', copiesBytes: 'number' },
+  empty(): ReplicaSize {
+    return { group: 0, appliedIndex: 0, countedBytes: 0, copiesBytes: 0 };
+  },
+  encodeTo(m: ReplicaSizeInit, w: Writer): Writer {
+    if (m.group !== undefined && m.group !== 0) w.uint32(8).uint32(m.group);
+    if (m.appliedIndex !== undefined && m.appliedIndex !== 0) writeNumber(w.uint32(16), m.appliedIndex);
+    if (m.countedBytes !== undefined && m.countedBytes !== 0) writeNumber(w.uint32(24), m.countedBytes);
+    if (m.copiesBytes !== undefined && m.copiesBytes !== 0) writeNumber(w.uint32(32), m.copiesBytes);
+    return w;
+  },
+  encode(m: ReplicaSizeInit): Uint8Array {
+    return encodeMessage(m, ReplicaSize.encodeTo);
+  },
+  decode(bytes: Uint8Array): ReplicaSize {
+    return ReplicaSize.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): ReplicaSize {
+    if (end > r.len) throw new RangeError('truncated hexkeep.peer.v1.ReplicaSize');
+    const m = ReplicaSize.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.group = r.uint32();
+          break;
+        case 16:
+          m.appliedIndex = readUint64(r);
+          break;
+        case 24:
+          m.countedBytes = readUint64(r);
+          break;
+        case 32:
+          m.copiesBytes = readUint64(r);
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.ReplicaSize');
     return m;
   },
 };

@@ -22,6 +22,13 @@ export const growthLimits = {
   growthSampleMs: fixed(5_000, POLICY),
   growthSamplesToSplit: fixed(3, POLICY),
   growthSamplesToMerge: fixed(120, POLICY),
+  /** A member reports its space at this interval, and whenever its use has changed by this fraction of its quota. */
+  spaceReportMs: fixed(1_000, POLICY),
+  spaceReportShare: fixed(0.005, POLICY),
+  /** How long a write waits for the report of a member that may be full. */
+  spaceQueryTimeoutMs: fixed(500, POLICY),
+  /** How long the keys of an operator's move are measured, if they might not fit. */
+  moveMeasureMs: fixed(3_000, POLICY),
   /** The consecutive samples in which the data must fit before NOSPACE is disarmed. */
   spaceAlarmSamples: fixed(3, POLICY),
   /** That wait doubles whenever the alarm returns although the data fits, up to this factor: 32 minutes. */

@@ -15,6 +15,7 @@ import type { PlacementOperations } from '../placement/operator-requests.js';
 import type { PartitionRecovery } from '../placement/recovery/partition-recovery.js';
 import type { Rerouting } from '../placement/routing/router.js';
 import type { Router } from '../placement/routing/router-types.js';
+import type { ClusterSpace } from '../placement/space/cluster-space.js';
 import type { Growth } from '../placement/splits/growth.js';
 import type { Runtime } from '../runtime/ports.js';
 import type { Transactions } from '../txn/coordinator.js';
@@ -49,6 +50,7 @@ export interface NodeServices {
   crossPartitionWrites?(): number;
   /** Undefined unless partitions are split automatically. */
   readonly growth?: Pick<Growth, 'indivisible'> | undefined;
+  readonly space: ClusterSpace;
   readonly watch: WatchHub;
   readonly lessor: Lessor;
   readonly auth: Auth;

@@ -122,6 +122,8 @@ export const PeerMethod = {
   usageTraffic: 97,
   /** To any member: get its ConversionStatus (proto/upgrade.proto). Requires `features.segments`. */
   memberConversion: 107,
+  /** To any member: get its SpaceReport (proto/peer.proto). Requires `features.spaceReports` at the receiver. */
+  memberSpace: 122,
 } as const;
 /** Open-ended, because each release may add methods. @internal */
 export type PeerMethod = (typeof PeerMethod)[keyof typeof PeerMethod];

@@ -1,7 +1,7 @@
 // Runs all Raft groups of a node. The groups share one tick timer, one processing pass per event-loop tick and one
 // stream per peer.
 
-import type { BeatInit, PeerCall } from '../../proto/gen/peer.js';
+import type { BeatInit, PeerCall, SpaceReport } from '../../proto/gen/peer.js';
 import { FIRST_PARTITION, SYSTEM_GROUP } from '../../proto/slots.js';
 import { electionTicks, hasLeases, type NodeConfig, TICKS_PER_HEARTBEAT, upgradeFinishAfterMs } from '../config.js';
 import { errors, InvariantViolation, RpcError } from '../errors.js';
@@ -65,6 +65,7 @@ export class MultiRaft implements GroupHost<Group> {
   readonly links: Connectivity = new Connectivity(this);
   /** Set when the node's services are created. */
   spareVoters: SpareVoters | undefined;
+  space: { readonly recent: SpaceReport } | undefined;
   readonly #linkFailover = new LinkFailover(this);
   /** The election timeout in Raft ticks. */
   readonly electionTicks: number;
@@ -400,7 +401,10 @@ export class MultiRaft implements GroupHost<Group> {
   #beatFor(liveness: Liveness): BeatInit {
     const leaving = this.leaving || this.links.declinesLeadershipFrom(liveness);
     const beat = liveness.beat(this.leading, leaving, this.busy, this.disks.state);
-    return { ...beat, links: this.links.reportFor(liveness), congested: this.#hasCongestedLink };
+    const report = this.space?.recent;
+    const space = report === liveness.sentSpace ? undefined : report;
+    liveness.sentSpace = report;
+    return { ...beat, space, links: this.links.reportFor(liveness), congested: this.#hasCongestedLink };
   }
 
   #process(): void {

@@ -23,6 +23,7 @@ import { Placement } from '../placement/placement.js';
 import { PartitionRecovery } from '../placement/recovery/partition-recovery.js';
 import { failuresTolerated } from '../placement/replicas/failure-tolerance.js';
 import { createRouter, Rerouting } from '../placement/routing/router.js';
+import { ClusterSpace } from '../placement/space/cluster-space.js';
 import { SpaceAlarm } from '../placement/space-alarm.js';
 import { Growth } from '../placement/splits/growth.js';
 import { type Revisions, Sequencer } from '../sequencer/sequencer.js';
@@ -100,6 +101,15 @@ export function createServices(options: ServicesOptions): {
   const mover = transactions && createKeyMover({ transactions, lessor });
   const isConnected = (id: bigint): boolean => host.peer(id)?.up === true;
   const { isStalled, stateOf: diskOf } = host.disks;
+  const space = new ClusterSpace({
+    router,
+    self,
+    runtime,
+    peer: (id) => host.peer(id),
+    disks: host.disks,
+    spareBytes: () => data.spareBytes(),
+  });
+  host.space = space.reports;
   const placement = register(
     new Placement({
       groups,
@@ -115,6 +125,7 @@ export function createServices(options: ServicesOptions): {
       replaceAfterMs: config.replaceAfterMs ?? limits.replaceAfterMsDefault,
       isConnected,
       diskOf,
+      space,
     }),
   );
   host.spareVoters = placement.systemVoters;
@@ -183,6 +194,7 @@ export function createServices(options: ServicesOptions): {
     },
     crossPartitionWrites: () => crossPartitionWrites,
     growth,
+    space,
     watch,
     lessor,
     auth,

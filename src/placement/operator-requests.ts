@@ -22,10 +22,11 @@ import { CommandKind } from '../mvcc/state-machine-types.js';
 import { mayHold } from '../mvcc/tables/region-checks.js';
 import { membersOf, NO_CONF } from '../raft/conf-change.js';
 import type { ConfState, NodeId } from '../raft/raft-types.js';
+import type { Place } from './replicas/assignment.js';
 import type { PartitionGroups } from './replicas/partition-groups.js';
 import type { PartitionStatusCache } from './replicas/partition-status.js';
 import type { PlacementDriver } from './replicas/placement-driver.js';
-import { isSettled, type Place, targetsOf } from './replicas/planner.js';
+import { isSettled, targetsOf } from './replicas/planner.js';
 import { followingMembers, setByOperator, shownFactor } from './replicas/replication-factor.js';
 import { Ring } from './replicas/ring.js';
 

@@ -12,6 +12,7 @@ import { Writes } from '../../../src/kv/writes.js';
 import { createLessor } from '../../../src/lease/lessor.js';
 import { Jobs } from '../../../src/multiraft/jobs.js';
 import { createRouter, Rerouting } from '../../../src/placement/routing/router.js';
+import { ClusterSpace } from '../../../src/placement/space/cluster-space.js';
 import { type CallContext, LongMessage } from '../../../src/rpc/handlers.js';
 import type { Runtime } from '../../../src/runtime/ports.js';
 import { createWatchHub } from '../../../src/watch/hub.js';
@@ -50,6 +51,7 @@ export class Endpoint {
       runtime,
       router,
       jobs,
+      space: new ClusterSpace({ router, self, runtime }),
       rerouting: new Rerouting(router, runtime) as NodeServices['rerouting'],
       lessor: createLessor({ router, runtime, jobs, minTtlSeconds: 1 }),
       watch: createWatchHub({ router, runtime, progressIntervalMs: dice.scale(100, 10_000) }),

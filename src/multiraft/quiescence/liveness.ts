@@ -1,7 +1,7 @@
 // Node heartbeats ("beats") between this node and one peer. One beat per heartbeat interval, which names no group,
 // replaces the heartbeats of all quiescent groups (rules Q3 to Q5 of docs/design/rules.md).
 
-import type { Beat, BeatInit, LinkReport } from '../../../proto/gen/peer.js';
+import type { Beat, BeatInit, LinkReport, SpaceReport } from '../../../proto/gen/peer.js';
 import { DiskState } from '../../raft/raft-types.js';
 
 /** A local replica that relies on the peer's node heartbeats, because it or one of its followers is quiescent. */
@@ -73,6 +73,10 @@ export class Liveness {
   busy: number | undefined;
   /** The peer's links to other members, as last reported; undefined if it reports none. */
   links: LinkReport | undefined;
+  /** The peer's space, as last reported; undefined if it has reported none since it last connected. */
+  space: SpaceReport | undefined;
+  /** This node's report that the peer was last sent. */
+  sentSpace: SpaceReport | undefined;
 
   /** `ticksMax` is the election timeout. */
   constructor(ticksMax: number) {
@@ -133,6 +137,7 @@ export class Liveness {
     this.congested = beat.congested;
     this.disk = beat.disk;
     this.links = beat.links;
+    this.space = beat.space ?? this.space;
     this.busy = beat.busy === 0 ? undefined : (beat.busy - 1) / 100;
     // Q3: a heartbeat confirms a set of quiescent groups only if both sides have the same set. This detects lost
     // messages.
@@ -150,6 +155,8 @@ export class Liveness {
     this.leaving = false;
     this.disk = DiskState.sound;
     this.links = undefined;
+    this.space = undefined;
+    this.sentSpace = undefined;
   }
 
   /**

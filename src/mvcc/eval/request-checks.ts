@@ -166,7 +166,7 @@ export function hasOverlappingWrites(r: TxnRequest): boolean {
 }
 
 /** Estimated storage overhead per key (etcd's figure). */
-const KEY_OVERHEAD_BYTES = 256;
+export const KEY_OVERHEAD_BYTES = 256;
 
 interface HostedGroup {
   /** Whether this member has a replica of the group. If not, the size in `store` is stale. */

@@ -4,13 +4,9 @@ import { isUtf8 } from 'node:buffer';
 import { prefixEnd, SYSTEM_GROUP } from '../../../proto/slots.js';
 import { escapeControlCharacters } from '../../terminal-text.js';
 
-const KEY_BYTES_SHOWN = 120;
-const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
+export { bytesText } from '../../bytes.js';
 
-export function bytesText(bytes: number): string {
-  const unit = Math.min(BYTE_UNITS.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
-  return `${Number((bytes / 1024 ** unit).toFixed(1))} ${BYTE_UNITS[unit]}`;
-}
+const KEY_BYTES_SHOWN = 120;
 
 export function durationText(ms: number): string {
   if (ms < 10) return `${Number(ms.toFixed(1))} ms`;

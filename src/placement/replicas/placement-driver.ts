@@ -13,6 +13,10 @@ import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { isJoint, NO_CONF } from '../../raft/conf-change.js';
 import type { ConfState, NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
+import type { ClusterSpace } from '../space/cluster-space.js';
+import { nextRelief } from '../space/relief.js';
+import { type Shortfall, shortfallsOf } from '../space/shortfalls.js';
+import type { SpaceView } from '../space/space-rule.js';
 import type { PartitionGroups } from './partition-groups.js';
 import type { PartitionSize, PartitionStatusCache } from './partition-status.js';
 import { isSettled, nextPlacement, type PlannerView, targetsOf } from './planner.js';
@@ -35,6 +39,8 @@ export interface DriverOptions {
   readonly replaceAfterMs: number;
   readonly isConnected: (id: NodeId) => boolean;
   readonly standings: Pick<PartitionStatusCache, 'conf' | 'size'>;
+  /** Undefined: space is unlimited. */
+  readonly space?: Pick<ClusterSpace, 'view' | 'canHoldAll'> | undefined;
 }
 
 /**
@@ -57,6 +63,7 @@ export class PlacementDriver {
   readonly #quarantine = new Map<string, number>();
   /** The planner's inputs when it last found nothing to do. */
   #idle: readonly unknown[] | undefined;
+  #waiting: readonly Shortfall[] = [];
   #term = 0;
   #writing = false;
 
@@ -66,7 +73,7 @@ export class PlacementDriver {
 
   /** The current input for the planner. */
   view(): PlannerView {
-    const { system, replicationFactor = limits.replicationFactorDefault, owners } = this.#options;
+    const { system, replicationFactor = limits.replicationFactorDefault, owners, space } = this.#options;
     const { members, leaving, zones, regions } = system.store.memberTable;
     const now = this.#now();
     return {
@@ -78,6 +85,7 @@ export class PlacementDriver {
           zone: zones.get(m.ID) ?? '',
           region: regions.get(m.ID),
           down: this.#isDown(m.ID, now),
+          isUnstarted: m.name === '',
         })),
       // A member that is being removed gets no grace period: it counts as down as soon as it disconnects.
       present: new Set([...members.keys()].filter((id) => !this.#isDown(id, now, leaving.has(id) ? 0 : undefined))),
@@ -85,7 +93,7 @@ export class PlacementDriver {
       // During a key move all partitions are weighted equally; replicas are rebalanced for the moved keys afterwards.
       owners: system.store.routing.table.pending ? undefined : owners?.(),
       replicationFactor,
-      fills: this.#fills(),
+      space: space?.view(new Map(this.#groups.map((group) => [group.id, this.sizeOf(group)]))),
       ...(this.#quarantine.size + this.#downSince.size === 0 ? {} : { avoid: this.#avoid(now) }),
     };
   }
@@ -93,13 +101,6 @@ export class PlacementDriver {
   /** The last known size of a partition. */
   sizeOf(group: GroupHandle): PartitionSize {
     return this.#options.standings.size(group);
-  }
-
-  /** Rounded, so that a write rarely changes the planner's inputs. */
-  #fills(): Map<number, number> {
-    const { quotaBytes } = this.#options.system.store;
-    const fillOf = (group: GroupHandle): number => Math.round((100 * this.sizeOf(group).countedBytes) / quotaBytes);
-    return new Map(quotaBytes > 0 ? this.#groups.map((group) => [group.id, fillOf(group)]) : []);
   }
 
   get #groups(): readonly GroupHandle[] {
@@ -168,9 +169,23 @@ export class PlacementDriver {
     // Planning takes milliseconds and this runs ten times a second, so skip it if the inputs are unchanged.
     const inputs = plannerInputs(view, system.store.placement.version, system.store.memberTable.version);
     if (stuck === undefined && this.#idle !== undefined && sameItems(this.#idle, inputs)) return;
-    const change = stuck ?? nextPlacement(view);
+    const change = stuck ?? nextPlacement(view) ?? nextRelief(view);
+    this.#setWaiting(shortfallsOf(view));
     this.#idle = change === undefined ? inputs : undefined;
     if (change !== undefined) this.#write(change, term);
+  }
+
+  /** The replicas for which no member has space. None unless this node leads the system group. */
+  get waiting(): readonly Shortfall[] {
+    return this.#options.system.leadership.ready ? this.#waiting : [];
+  }
+
+  #setWaiting(waiting: readonly Shortfall[]): void {
+    if (waiting.length > this.#waiting.length) {
+      const partitions = [...new Set(waiting.map(({ partition }) => partition))];
+      this.#options.runtime.logger.warn({ partitions }, 'no member has space for a missing replica; see kvctl doctor');
+    }
+    this.#waiting = waiting;
   }
 
   #nextFactor(): PlacementInit | undefined {
@@ -268,8 +283,25 @@ function plannerInputs(view: PlannerView, placement: number, members: number): u
   const avoided =
     avoid === undefined ? [] : view.partitions.flatMap(({ number }) => view.places.map((p) => avoid(number, p.id)));
   const confs = view.partitions.map((p) => p.conf);
-  const fills = [...(view.fills?.values() ?? [])].join();
-  return [placement, members, view.owners?.join(), fills, ...down, ...view.present, ...avoided, ...confs];
+  const space = view.space && roughly(view.space);
+  return [placement, members, view.owners?.join(), space, ...down, ...view.present, ...avoided, ...confs];
+}
+
+/** Rounds sizes to a two-hundredth of the smallest quota or volume, so that a write rarely changes the planner's inputs. */
+function roughly({ members, sizes }: SpaceView): string {
+  const volumes = [...members.values()].map(
+    ({ volumeBytes = Infinity }) => 1.02 ** Math.round(Math.log(volumeBytes) / Math.log(1.02)),
+  );
+  const unit = Math.min(...volumes, ...[...members.values()].map(({ quotaBytes }) => quotaBytes || Infinity)) / 200;
+  const stored = [...sizes.values()].map((size) =>
+    [size.countedBytes, size.copiesBytes].map((bytes) => Math.round(bytes / unit)),
+  );
+  const reported = [...members.values()].map(({ quotaBytes, isUnknown, replicas }) => [
+    quotaBytes,
+    isUnknown,
+    replicas,
+  ]);
+  return [volumes, stored, reported].join();
 }
 
 const sameItems = (a: readonly unknown[], b: readonly unknown[]): boolean =>

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { NodeId } from '../../raft/raft-types.js';
-import { type Place, type TargetOptions, targetOf } from './planner.js';
+import { type Place, type TargetOptions, targetOf } from './assignment.js';
 
 type Assigned = Map<number, NodeId[]>;
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { targetOf } from './planner.js';
+import { targetOf } from './assignment.js';
 
 const partitions = Array.from({ length: 12 }, (_, i) => i + 1);
 

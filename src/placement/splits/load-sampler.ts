@@ -7,10 +7,10 @@ import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
+import { type Place, replicasPerMember } from '../replicas/assignment.js';
 import type { GroupCreator } from '../replicas/group-creator.js';
 import { NO_SIZE, queryStanding, sizeOf } from '../replicas/partition-status.js';
 import type { PlacementDriver } from '../replicas/placement-driver.js';
-import { type Place, replicasPerMember } from '../replicas/planner.js';
 import type { Router } from '../routing/router-types.js';
 import type { ClusterLoad, PartitionLoad } from './cluster-load.js';
 

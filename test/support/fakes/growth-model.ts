@@ -3,7 +3,8 @@
 
 import { SLOTS } from '../../../proto/slots.js';
 import { getOrAdd } from '../../../src/collections.js';
-import { type Place, replicasPerMember, targetsOf } from '../../../src/placement/replicas/planner.js';
+import { type Place, replicasPerMember } from '../../../src/placement/replicas/assignment.js';
+import { targetsOf } from '../../../src/placement/replicas/planner.js';
 import {
   afterMove,
   type ClusterLoad,

@@ -21,6 +21,7 @@ import { PlacementOperations } from '../../../src/placement/operator-requests.js
 import { PartitionGroups } from '../../../src/placement/replicas/partition-groups.js';
 import { PartitionStatusCache } from '../../../src/placement/replicas/partition-status.js';
 import { createRouter, Rerouting } from '../../../src/placement/routing/router.js';
+import { ClusterSpace } from '../../../src/placement/space/cluster-space.js';
 import { EntryType, type RaftStatus } from '../../../src/raft/raft-types.js';
 import type { Runtime } from '../../../src/runtime/ports.js';
 import { createWatchHub } from '../../../src/watch/hub.js';
@@ -138,6 +139,7 @@ export class FakeNode {
       runtime: this.host.runtime as Runtime,
       router,
       jobs,
+      space: new ClusterSpace({ router, self: MEMBER, runtime: this.host.runtime }),
       rerouting: new Rerouting(router, this.host.runtime),
       revisions: undefined,
       transactions: undefined,

@@ -1,0 +1,216 @@
+// How full the members of a running cluster are, as any member can tell from their reports.
+
+import type { ReplicaSize, SpaceReport } from '../../../proto/gen/peer.js';
+import { AlarmType } from '../../../proto/gen/rpc.js';
+import { bytesText } from '../../bytes.js';
+import type { DiskStatus } from '../../multiraft/disk-policy.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
+import { KEY_OVERHEAD_BYTES, quotaBytesLeft } from '../../mvcc/eval/request-checks.js';
+import { mayHold } from '../../mvcc/tables/region-checks.js';
+import type { NodeId } from '../../raft/raft-types.js';
+import type { PlannedMember } from './first-placement.js';
+import { SpaceReports, type SpaceReportsOptions } from './space-reports.js';
+import {
+  chargedBytes,
+  Fill,
+  type MemberSpace,
+  SpaceLedger,
+  type SpaceView,
+  type StoredSize,
+  totalOf,
+} from './space-rule.js';
+
+export interface ClusterSpaceOptions extends SpaceReportsOptions {
+  readonly disks?: Pick<DiskStatus, 'alarms'>;
+}
+
+export interface SurveyedMember extends PlannedMember {
+  readonly name: string;
+  /** The bytes that count against its quota. */
+  readonly usedBytes: number;
+  readonly isUp: boolean;
+}
+
+export interface SpaceSurvey {
+  /** Without learners and members that are being removed. */
+  readonly members: readonly SurveyedMember[];
+  /** Why writes would get NOSPACE now; undefined if they would not. */
+  readonly problem: string | undefined;
+}
+
+type Sizes = ReadonlyMap<number, StoredSize>;
+
+const NOBODY: readonly NodeId[] = [];
+
+export class ClusterSpace {
+  readonly reports: SpaceReports;
+  readonly #options: ClusterSpaceOptions;
+  /** How many more bytes this member may admit for a peer on the strength of a report. */
+  readonly #credits = new WeakMap<SpaceReport, { bytes: number }>();
+
+  constructor(options: ClusterSpaceOptions) {
+    this.#options = options;
+    this.reports = new SpaceReports(options);
+  }
+
+  /** The input of the space rule. `fallback` has the sizes of partitions that no member reports. */
+  view(fallback: Sizes = new Map()): SpaceView {
+    const members = new Map(this.#ids.map((id) => [id, this.#spaceOf(id)]));
+    const sizes = new Map<number, StoredSize>([...fallback, ...this.#newestReplicas()]);
+    const { system, groups } = this.#options.router;
+    if (!groups.includes(system)) sizes.delete(system.id);
+    return { members, sizes };
+  }
+
+  /** Asks all members how full they are. Never rejects. */
+  async survey(fallback?: Sizes): Promise<SpaceSurvey> {
+    await Promise.all(this.#ids.map((id) => this.reports.refresh(id)));
+    const { members: table, leaving, zones, regions } = this.#store.memberTable;
+    const { sizes } = this.view(fallback);
+    const members = this.#ids
+      .filter((id) => table.get(id)?.isLearner !== true && !leaving.has(id))
+      .map((id) => ({
+        ...this.#spaceOf(id),
+        id,
+        name: this.#nameOf(id),
+        zone: zones.get(id) ?? '',
+        region: regions.get(id),
+        usedBytes: this.#usedBy(id, sizes),
+        isUp: this.reports.isUp(id),
+      }));
+    return { members, problem: this.#problemOf(members) };
+  }
+
+  #problemOf(members: readonly SurveyedMember[]): string | undefined {
+    const full = members.find((member) => member.isUp && exceeds(member.quotaBytes, member.usedBytes));
+    if (full !== undefined)
+      return `member ${full.name} stores ${bytesText(full.usedBytes)}, and its space quota is ${bytesText(full.quotaBytes)}`;
+    const [disk] = this.#options.disks?.alarms ?? [];
+    if (disk !== undefined) return `the disk of member ${this.#nameOf(disk.memberID)} is full`;
+    return this.#store.hasAlarm(AlarmType.NOSPACE) ? 'the NOSPACE alarm is active' : undefined;
+  }
+
+  /**
+   * Whether a member has space for all partitions that its region may hold, as a learner needs. Undefined if that depends
+   * on a report that it has not sent.
+   */
+  canHoldAll(id: NodeId): boolean | undefined {
+    const { placement, memberTable } = this.#store;
+    if (placement.voters.size === 0) return true;
+    const view = this.view();
+    const partitions = [...placement.voters.keys()].filter((p) =>
+      mayHold(placement.regions.get(p), memberTable.regions.get(id)),
+    );
+    // A member keeps the data for longer than it would take it, so that a size near the limit causes no copying.
+    const hasData = view.members.get(id)?.replicas?.some((partition) => partitions.includes(partition));
+    const allowance = { fill: hasData ? Fill.urgent : Fill.normal, fillLikeHolder: Number.POSITIVE_INFINITY };
+    const shortage = new SpaceLedger(view, placement.voters).shortage(id, partitions, allowance);
+    return shortage?.of === 'report' ? undefined : shortage === undefined;
+  }
+
+  // ---- writes ----
+
+  /**
+   * The members that may lack space for a write of `bytes` to `groups`. Every member admits writes, so each may use only
+   * its part of the space that a peer has last reported.
+   */
+  doubtful(bytes: number, groups: readonly GroupHandle[]): readonly NodeId[] {
+    const { self } = this.#options;
+    const isNearQuota = bytes >= quotaBytesLeft(this.reports.groups);
+    let found = isNearQuota && groups.some(({ id }) => this.#isPlaced(self, id)) ? [self] : NOBODY;
+    for (const group of groups) {
+      for (const id of this.#store.placement.voters.get(group.id) ?? NOBODY) {
+        const credit = id === self ? undefined : this.#creditFor(id);
+        if (credit === undefined) continue;
+        credit.bytes -= bytes + KEY_OVERHEAD_BYTES;
+        if (credit.bytes <= 0) found = [...found, id];
+      }
+    }
+    return found;
+  }
+
+  /** The first of these members whose current report has no space for `bytes`. One that does not respond refuses nothing. */
+  async findFull(ids: readonly NodeId[], bytes: number): Promise<NodeId | undefined> {
+    const hasResponded = await Promise.all(ids.map((id) => this.reports.refresh(id)));
+    for (const [i, id] of ids.entries()) {
+      // Later writes do not wait for it until it reports again.
+      const credit = hasResponded[i] ? undefined : this.#creditFor(id);
+      if (credit !== undefined) credit.bytes = Number.POSITIVE_INFINITY;
+    }
+    const { sizes } = this.view();
+    return ids.find(
+      (id, i) => hasResponded[i] && exceeds(this.#spaceOf(id).quotaBytes, this.#usedBy(id, sizes) + bytes),
+    );
+  }
+
+  #creditFor(id: NodeId): { bytes: number } | undefined {
+    const report = this.reports.of(id);
+    if (report === undefined || report.quotaBytes === 0) return undefined;
+    let credit = this.#credits.get(report);
+    if (credit === undefined) {
+      const leftBytes = report.quotaBytes - chargedBytes(totalOf(report.replicas), report.quotaBytes);
+      credit = { bytes: leftBytes / this.#ids.length };
+      this.#credits.set(report, credit);
+    }
+    return credit;
+  }
+
+  // ---- reading the reports ----
+
+  /**
+   * What counts against a member's quota: not the replicas that it is about to delete, and not what a replica that is
+   * further ahead has already freed.
+   */
+  #usedBy(id: NodeId, sizes: Sizes): number {
+    const stored = this.reports.of(id)?.replicas ?? [...sizes].map(([group, size]) => ({ ...size, group }));
+    const counted = stored
+      .filter(({ group }) => this.#isPlaced(id, group))
+      .map((own) => {
+        const newest = sizes.get(own.group) ?? own;
+        return newest.countedBytes < own.countedBytes ? newest : own;
+      });
+    return chargedBytes(totalOf(counted), this.#spaceOf(id).quotaBytes);
+  }
+
+  /** Of each group, the running replica that has applied most. Of equal ones, the smallest has compacted most. */
+  #newestReplicas(): Map<number, ReplicaSize> {
+    const newest = new Map<number, ReplicaSize>();
+    for (const id of this.#ids.filter((member) => this.reports.isUp(member))) {
+      for (const replica of this.reports.of(id)?.replicas ?? []) {
+        const best = newest.get(replica.group) ?? replica;
+        const lead = replica.appliedIndex - best.appliedIndex || best.countedBytes - replica.countedBytes;
+        if (lead >= 0 && this.#isPlaced(id, replica.group)) newest.set(replica.group, replica);
+      }
+    }
+    return newest;
+  }
+
+  /** A member without a report is assumed to have this member's quota. */
+  #spaceOf(id: NodeId): MemberSpace {
+    const report = this.reports.of(id);
+    if (report === undefined)
+      return { quotaBytes: Math.max(0, this.#store.quotaBytes), isUnknown: !this.reports.isOlder(id) };
+    const { system } = this.#options.router;
+    const replicas = report.replicas.map(({ group }) => group).filter((group) => group !== system.id);
+    return { quotaBytes: report.quotaBytes, volumeBytes: report.volumeBytes || undefined, replicas };
+  }
+
+  #isPlaced(id: NodeId, group: number): boolean {
+    return this.#store.placement.voters.get(group)?.includes(id) ?? true;
+  }
+
+  #nameOf(id: NodeId): string {
+    return this.#store.memberTable.members.get(id)?.name || id.toString(16);
+  }
+
+  get #ids(): NodeId[] {
+    return [...new Set([this.#options.self, ...this.#store.memberTable.members.keys()])];
+  }
+
+  get #store(): GroupHandle['store'] {
+    return this.#options.router.system.store;
+  }
+}
+
+const exceeds = (quotaBytes: number, bytes: number): boolean =>
+  quotaBytes > 0 && bytes + KEY_OVERHEAD_BYTES >= quotaBytes;
