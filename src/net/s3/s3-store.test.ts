@@ -99,6 +99,17 @@ describe('the S3 store', () => {
     expect(requests.at(-1)).toBe('DELETE /b/f/k?uploadId=u');
   });
 
+  it.each([
+    ['succeeds if the object is complete', 'k', 9 * 2 ** 20, 'stored'],
+    ['fails if the object has another size', 'k', 8 * 2 ** 20, 'NoSuchUpload'],
+    ['fails if the object is absent', 'k2', 9 * 2 ** 20, 'NoSuchUpload'],
+  ])('a repeated completion that finds no upload %s', async (_, key, bytes, outcome) => {
+    const gone = [404, '<Error><Code>NoSuchUpload</Code></Error>'] as const;
+    const listing = `<ListBucketResult><Contents><Key>f/${key}</Key><Size>${bytes}</Size></Contents></ListBucketResult>`;
+    const { store } = await scripted(BEGUN, [200, ''], [200, ''], [504, ''], gone, [200, listing]);
+    expect(await store.put('k', [Buffer.alloc(9 * 2 ** 20)], signal).then(() => 'stored', String)).toContain(outcome);
+  });
+
   it('sends the checksum that Object Lock requires with every object and every part', async () => {
     const { store, checksums } = await scripted([200, ''], BEGUN, [200, '']);
     await store.put('small', [Buffer.from('x')], signal);

@@ -47,6 +47,7 @@ export class S3Store implements ObjectStore {
     const key = this.#prefix + name;
     let uploadId: string | undefined;
     const parts: string[] = [];
+    let bytes = 0;
     try {
       for await (const { body, isLast } of partsOf(chunks)) {
         if (isLast && uploadId === undefined) {
@@ -60,9 +61,10 @@ export class S3Store implements ObjectStore {
           signal,
         );
         parts.push(`<Part><PartNumber>${partNumber}</PartNumber><ETag>${headers.etag}</ETag></Part>`);
+        bytes += body.length;
         if (!isLast) continue;
         const list = Buffer.from(`<CompleteMultipartUpload>${parts.join('')}</CompleteMultipartUpload>`);
-        await this.#client.send({ method: 'POST', key, query: { uploadId }, body: list }, signal);
+        await this.#complete({ key: name, bytes }, uploadId, list, signal);
       }
     } catch (error) {
       // Report the first error. `removeUnfinished` aborts the upload later if that fails now.
@@ -75,6 +77,19 @@ export class S3Store implements ObjectStore {
   async #beginUpload(key: string, signal: AbortSignal): Promise<string> {
     const { body } = await this.#client.send({ method: 'POST', key, query: { uploads: '' } }, signal);
     return textOf(this.#document(body, 'InitiateMultipartUploadResult'), 'UploadId');
+  }
+
+  /**
+   * If the response is lost, the request is repeated, and S3 may answer NoSuchUpload whether the upload was completed or
+   * aborted. The object tells which: a backup never stores different contents under one name.
+   */
+  async #complete(object: StoredObject, uploadId: string, body: Uint8Array, signal: AbortSignal): Promise<void> {
+    try {
+      await this.#client.send({ method: 'POST', key: this.#prefix + object.key, query: { uploadId }, body }, signal);
+    } catch (error) {
+      const found = await this.list(object.key, signal).catch(() => []);
+      if (!found.some(({ key, bytes }) => key === object.key && bytes === object.bytes)) throw error;
+    }
   }
 
   async #abort(key: string, uploadId: string, signal: AbortSignal): Promise<void> {
