@@ -17,7 +17,7 @@ import { sleep, until } from '../support/harness/wait.js';
 import { allMetrics } from './all-metrics.js';
 import { JOB, Prometheus } from './prometheus.js';
 
-/** Longer than every `for` clause, except those of the slow burns and of HexkeepBackupSnapshotOld. */
+/** Longer than every `for` clause, except those of the slow burns, HexkeepBackupBacklog and HexkeepBackupSnapshotOld. */
 const HEALTHY_MS = 20_000;
 const FAILED =
   'grpc_code=~"Unknown|FailedPrecondition|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"';

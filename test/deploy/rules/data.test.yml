@@ -92,6 +92,26 @@ tests:
               summary: History of hexkeep was compacted before the backup had copied it.
               runbook: docs/guide/runbooks.md#hexkeepbackupgap
 
+  - name: one backlog of old objects grows, and another shrinks
+    interval: 1m
+    input_series:
+      - series: 'hexkeep_backup_backlog_objects{job="growing", instance="a"}'
+        values: '0x10 50+50x90 0x10'
+      - series: 'hexkeep_backup_backlog_objects{job="growing", instance="b"}'
+        values: '0x110'
+      - series: 'hexkeep_backup_backlog_objects{job="shrinking", instance="c"}'
+        values: '0x10 9000-50x100'
+    alert_rule_test:
+      - { alertname: HexkeepBackupBacklog, eval_time: 65m, exp_alerts: [] }
+      - alertname: HexkeepBackupBacklog
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: growing }
+            exp_annotations:
+              summary: The backup target of growing is too slow for merging and removing old objects.
+              runbook: docs/guide/runbooks.md#hexkeepbackupbacklog
+      - { alertname: HexkeepBackupBacklog, eval_time: 105m, exp_alerts: [] }
+
   - name: the volumes are rolled back, and a writer notices it before or after its first scrape
     interval: 1m
     input_series:

@@ -182,6 +182,17 @@ groups:
         annotations:
           summary: The continuous backup of {{ $labels.job }} is over a minute behind.
           runbook: docs/guide/runbooks.md#hexkeepbackuplagging
+      # A backlog that shrinks, as after a shorter retention, needs no action.
+      - alert: HexkeepBackupBacklog
+        expr: >-
+          (max by (job, cluster) (hexkeep_backup_backlog_objects) > 0)
+            unless (max by (job, cluster) (hexkeep_backup_backlog_objects)
+              < max by (job, cluster) (hexkeep_backup_backlog_objects offset 30m))
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: The backup target of {{ $labels.job }} is too slow for merging and removing old objects.
+          runbook: docs/guide/runbooks.md#hexkeepbackupbacklog
       - alert: HexkeepBackupGap
         expr: sum by (job, cluster) (increase(hexkeep_backup_gaps_total[1h])) > 0
         labels: { severity: warning }
