@@ -90,9 +90,12 @@ export class LogCopier {
     await timeline.checkStored(catalog, signal);
     const id = `${lastEpochOf(catalog) + 1}.${runtime.random.uint64().toString(16)}`;
     const run: Run = { id, start: tail === undefined ? 0 : tail.last + 1, parent: tail?.run.id ?? NO_RUN };
-    const canResume = tail !== undefined && tail.revision !== this.#compactedAfter;
-    const after = canResume ? tail.revision : await snapshots.startBefore(run);
-    if (!canResume) timeline.trail = new Trail(after);
+    // The first writer may have stored its snapshot and no log. A new snapshot would leave a gap after that one.
+    const newest = catalog.ranges.at(-1)?.full;
+    const stored = tail ?? (newest?.seq === 0 ? newest : undefined);
+    const canResume = stored !== undefined && stored.revision !== this.#compactedAfter;
+    const after = canResume ? stored.revision : await snapshots.startBefore(run);
+    if (!canResume || tail === undefined) timeline.trail = new Trail(after);
     const log = new LogWriter(this.#options, run, after, scope);
     this.#writer = log;
     let revision = after;

@@ -1,104 +1,14 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { SimNetwork } from '../../../jepsen-lite/runtime/sim-network.js';
-import { SimNode } from '../../../jepsen-lite/runtime/sim-node.js';
-import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
-import { ChangeBatch } from '../../../proto/gen/changes.js';
-import { KeyValue } from '../../../proto/gen/kv.js';
-import { SnapshotBlock, SnapshotChange, SnapshotHead } from '../../../proto/gen/snapshot.js';
-import { errors } from '../../errors.js';
+import { NEVER, scene } from '../../../test/support/fakes/backup-scene.js';
 import { limits } from '../../limits.js';
 import { StoreError } from '../../runtime/object-store.js';
 import { sleep } from '../../runtime/sleep.js';
-import type { ChangeSource } from '../changes/source.js';
 import { catalogOf } from '../repository/catalog.js';
-import { MemoryStore } from '../repository/memory-store.js';
-import { Repository } from '../repository/repository.js';
-import { type BackupTarget, openBackup } from '../repository/restore-point.js';
 import { verifyHistory } from '../repository/verify.js';
-import { BackupRunner } from './runner.js';
-import { type BackupSchedule, backupLimits } from './settings.js';
+import { backupLimits } from './settings.js';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
-const { signal: NEVER } = new AbortController();
-
-/** The revisions in (`after`, `upTo`]. */
-const between = (after: number, upTo: number): number[] =>
-  Array.from({ length: upTo - after }, (_, i) => after + 1 + i);
-
-/** A cluster that writes one revision every `writeMs`, and a target. */
-function scene(writeMs = 200, seed = 1) {
-  const world = new SimWorld(seed);
-  const machine = new SimNode('backup', world, new SimNetwork(world));
-  const runtime = machine.runtime();
-  const nowMs = (): number => Math.ceil(runtime.clock.wallMs());
-  const cluster = {
-    clusterId: 1n,
-    incarnation: 1n,
-    revision: 1,
-    compacted: 0,
-    baseMs: 0,
-    isIdle: false,
-    reconnects: false,
-  };
-  runtime.timers.every(writeMs, () => {
-    if (!cluster.isIdle) cluster.revision++;
-  });
-  /** The value that a revision wrote, unless it is empty. */
-  const values = new Map<number, string>();
-  const eventsOf = (revisions: readonly number[]): SnapshotChange[] =>
-    revisions.map((modRevision) => ({
-      ...SnapshotChange.empty(),
-      kv: { ...KeyValue.empty(), modRevision, version: modRevision, value: Buffer.from(values.get(modRevision) ?? '') },
-    }));
-  const source: ChangeSource = {
-    status: async () => ({ ...cluster }),
-    async *base() {
-      const { revision } = cluster;
-      yield { ...SnapshotBlock.empty(), head: { ...SnapshotHead.empty(), revision, timeMs: nowMs() } };
-      await sleep(runtime.timers, cluster.baseMs);
-      yield { ...SnapshotBlock.empty(), events: eventsOf(between(0, revision)) };
-    },
-    async *follow(from, signal, beforeResume) {
-      for (let after = from; !signal.aborted; await sleep(runtime.timers, writeMs)) {
-        if (cluster.reconnects) await beforeResume?.();
-        if (after < cluster.compacted) throw errors.compacted();
-        const { revision } = cluster;
-        yield { ...ChangeBatch.empty(), after, revision, timeMs: nowMs(), events: eventsOf(between(after, revision)) };
-        after = revision;
-      }
-    },
-    close: async () => {},
-  };
-  const store = new MemoryStore();
-  const repository = new Repository(store, { random: runtime.random });
-  const start = (schedule: BackupSchedule = {}, keys?: Uint8Array[]) => {
-    const stop = new AbortController();
-    const failures: string[] = [];
-    const own = new Repository(store, { keys, random: runtime.random });
-    const onFailure = (error: unknown): void => void failures.push(String(error));
-    const warnings: string[] = [];
-    const warn = (_: unknown, message?: string): void => void warnings.push(String(message));
-    const logged = { ...runtime, logger: Object.create(runtime.logger, { warn: { value: warn } }) };
-    const runner = new BackupRunner({ ...schedule, source, repository: own, runtime: logged, onFailure });
-    const ended = runner.run(stop.signal);
-    return { stats: runner.stats, failures, warnings, ended, stop: () => stop.abort() };
-  };
-  const catalog = () => repository.catalog('v1-1-1', NEVER);
-  /** Checks that the restored history has no hole, and returns its head. */
-  const restore = async (target: BackupTarget): Promise<SnapshotHead> => {
-    const blocks: SnapshotBlock[] = [];
-    for await (const block of (await openBackup(repository, target, NEVER)).source.blocks()) blocks.push(block);
-    const head = blocks[0]?.head as SnapshotHead;
-    expect(blocks.flatMap(({ events }) => events.map(({ kv }) => kv?.modRevision))).toEqual(between(0, head.revision));
-    if (target.revision !== undefined) expect(head.revision).toBe(target.revision);
-    return head;
-  };
-  const full = (operation: string): void => {
-    if (operation === 'put') throw new StoreError('no space left');
-  };
-  return { world, machine, runtime, values, cluster, store, repository, start, catalog, restore, nowMs, full };
-}
 
 describe('the backup runner', () => {
   it('stays less than a second behind, also while a full snapshot is written', async () => {
@@ -179,6 +89,36 @@ describe('the backup runner', () => {
     await world.advance(1.5 * MINUTE);
     expect([older.stats.isActive, (await catalog()).gaps]).toEqual([true, []]);
     expect((await restore({})).revision).toBeGreaterThan(1_050);
+  });
+
+  it('continues from the first snapshot if its writer has stored no log', async () => {
+    const { world, store, start, catalog, restore } = scene();
+    store.before = (operation, key) => {
+      if (operation === 'put' && key.endsWith('.log')) throw new StoreError('no space left');
+    };
+    start();
+    await world.advance(5_000);
+    store.before = () => {};
+    await world.advance(20_000);
+    expect(await catalog()).toMatchObject({ gaps: [], ranges: { length: 1 } });
+    await restore({ revision: 3 });
+  });
+
+  it('has no gap after writers have begun and stopped at random times', async () => {
+    for (let seed = 1; seed <= 20; seed++) {
+      const { world, runtime, cluster, store, start, catalog, restore } = scene(500, seed);
+      const { random, timers } = runtime;
+      cluster.baseMs = random.below(2_000);
+      store.before = () => sleep(timers, random.below(2_000));
+      for (let i = 0; i < 3; i++)
+        timers.after(random.below(3_000), () => timers.after(random.below(9_000), start().stop));
+      timers.after(random.below(6_000), () => start());
+      await world.advance(15_000);
+      store.before = () => {};
+      await world.advance(30_000);
+      expect((await catalog()).gaps, `seed ${seed}`).toEqual([]);
+      expect((await restore({})).revision).toBeGreaterThan(cluster.revision - 4);
+    }
   });
 
   it('merges log objects, and keeps every point of the retention period', async () => {

@@ -69,6 +69,20 @@ describe('the catalog', () => {
     expect(listed([full(A, 0, 10), object(A, 1, 1, 20, 30)]).gaps).toMatchObject([{ cause: 'missing' }]);
   });
 
+  it('begins with the snapshot of the writer that got further, if two have begun together', () => {
+    const rival: Run = { ...A, id: '1.b' };
+    const keys = [...start, object(rival, 0, 0, 15, 40)];
+    expect(listed(keys).gaps).toMatchObject([{ cause: 'restarted' }]);
+    const catalog = listed([...keys, full(rival, 0, 15)]);
+    expect([rangesOf(catalog), catalog.gaps]).toEqual([['10-10', '15-40'], []]);
+  });
+
+  it('finds that a later writer could not continue from the first snapshot', () => {
+    const later: Run = { ...A, id: '2.b' };
+    const { gaps } = listed([full(A, 0, 10), full(later, 0, 15), object(later, 0, 0, 15, 40)]);
+    expect(gaps).toMatchObject([{ cause: 'compacted' }]);
+  });
+
   it('expires nothing that a point since the cutoff needs', () => {
     const later = [2, 3, 4, 5].map((seq) => object(B, seq, seq, 10 * seq + 10, 10 * seq + 20));
     const keys = [...start, ...later, full(B, 3, 45), full(B, 5, 62)];

@@ -31,9 +31,9 @@ export interface Range {
 export interface Gap {
   /**
    * The cluster compacted the changes before they were copied, objects have disappeared from the target, or a release
-   * before 0.2.0 has appended to a history that the cluster had left. [compat:data]
+   * before 0.2.0 has appended to a history that the cluster had left. [compat:data] For `restarted`, see `gapBeforeLog`.
    */
-  readonly cause: 'compacted' | 'missing' | 'diverged';
+  readonly cause: 'compacted' | 'missing' | 'diverged' | 'restarted';
   /** The last point before the gap, and the first one after it. */
   readonly from: Point;
   readonly to: Point;
@@ -84,12 +84,7 @@ export function catalogOf(history: string, objects: readonly StoredObject[]): Ca
     const range = rangeOf(full, log, areApart);
     return { ...range, missing: missingIn(full, log[range.to - 1]?.to ?? -1, markers) };
   });
-  const [[oldest], [first]] = [ranges, log];
-  // No slice precedes a gap directly after the oldest snapshot.
-  if (oldest?.to === 0 && first !== undefined) {
-    const to = { revision: first.object.after, timeMs: first.object.fromMs };
-    gaps.unshift({ cause: first.from > oldest.full.seq ? 'missing' : 'compacted', from: oldest.end, to });
-  }
+  gaps.unshift(...gapBeforeLog(ranges, log[0]));
   return { history, ranges, log, gaps, logObjects, merged, markers, hasDiverged: Number.isFinite(lastEpoch) };
 }
 
@@ -121,6 +116,24 @@ function logOf(runs: ReadonlyMap<string, readonly LogObject[]>): Slice[] {
     run = parent !== undefined && parent.start < end ? parent : tails.find((tail) => tail.run.start < end)?.run;
   }
   return parts.reverse().flat();
+}
+
+/**
+ * The gap directly after the oldest snapshot, which no slice precedes.
+ *
+ * Writers that find the target empty at the same time each begin with their own snapshot, in the same epoch, and only one
+ * of their runs becomes the log. An older snapshot of another is then one more point that can be restored. Nothing is lost,
+ * provided that some snapshot leads into the log.
+ */
+function gapBeforeLog(ranges: readonly Range[], first: Slice | undefined): Gap[] {
+  const [oldest] = ranges;
+  if (oldest?.to !== 0 || first === undefined) return [];
+  const { run, after, fromMs } = first.object;
+  const bounds = { from: oldest.end, to: { revision: after, timeMs: fromMs } };
+  if (first.from > oldest.full.seq) return [{ cause: 'missing', ...bounds }];
+  const starts = [run.id, ...ranges.filter(({ full }) => full.revision === after).map(({ full }) => full.runId)];
+  if (starts.every((id) => epochOf(id) > epochOf(oldest.full.runId))) return [{ cause: 'compacted', ...bounds }];
+  return ranges.some(({ from, to }) => to > from) ? [] : [{ cause: 'restarted', ...bounds }];
 }
 
 function gapBetween(before: Slice | undefined, { object, from }: Slice, areApart: AreApart): Gap | undefined {

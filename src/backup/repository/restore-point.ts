@@ -33,6 +33,7 @@ export const GAP_CAUSES = {
   compacted: 'history was compacted before it was copied',
   missing: 'objects are missing',
   diverged: 'the cluster was rolled back, and the later changes belong to another timeline',
+  restarted: 'another writer began the backup at the same time, from its own full snapshot',
 } as const;
 
 const pointText = ({ revision, timeMs }: Point): string => `revision ${revision} (${timeText(timeMs)})`;
@@ -129,8 +130,10 @@ function chooseRange(catalog: Catalog, { revision, timeMs, snapshot }: BackupTar
   throw new ConfigError(`${what}: ${gapAfter(catalog, before)}${resumes}`);
 }
 
-function gapAfter({ gaps }: Catalog, { end }: Range): string {
-  const cause = gaps.find(({ to }) => to.revision >= end.revision && to.timeMs >= end.timeMs)?.cause ?? 'missing';
+function gapAfter({ gaps }: Catalog, { end, to: slices }: Range): string {
+  const gap = gaps.find(({ to }) => to.revision >= end.revision && to.timeMs >= end.timeMs);
+  const isRival = slices === 0 && (gap === undefined || gap.from.revision > end.revision);
+  const cause = isRival ? 'restarted' : (gap?.cause ?? 'missing');
   return `the change log has a gap after ${pointText(end)}, because ${GAP_CAUSES[cause]}`;
 }
 

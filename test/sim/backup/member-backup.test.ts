@@ -5,8 +5,10 @@ import { MemberBackup } from '../../../src/backup/continuous/member-backup.js';
 import { MemoryStore } from '../../../src/backup/repository/memory-store.js';
 import { Repository } from '../../../src/backup/repository/repository.js';
 import { openBackup } from '../../../src/backup/repository/restore-point.js';
+import { verifyHistory } from '../../../src/backup/repository/verify.js';
 import { encodePieces, encodeSource, encodeStep } from '../../../src/mvcc/format/standby-commands.js';
 import { CommandKind } from '../../../src/mvcc/state-machine-types.js';
+import { sleep } from '../../../src/runtime/sleep.js';
 
 const WAIT_MS = 120_000;
 
@@ -48,6 +50,33 @@ it('one follower writes the backup, and another member takes over if it crashes 
   const second = await putAndCopy('after a crash', 10_000);
   second.backup.close();
   await putAndCopy('by the backstop', 65_000);
+  expect(await restoredKeys(repository)).toEqual(keys);
+});
+
+it('has no gap if several members begin the first backup together', async () => {
+  const cluster = new SimCluster(1, 3, {});
+  const { world } = cluster;
+  await cluster.startAll();
+  const store = new MemoryStore();
+  store.before = (operation) => sleep(world, operation === 'put' ? 3_000 : 0);
+  const repository = new Repository(store, { random: world.randomOf('backup') });
+  // A member that sees no peer takes itself for the writer. The one that remains it does not have the oldest snapshot.
+  const connectedMs = world.nowMs + 6_000;
+  const members = cluster.names.map((name) => (cluster.node(name) ?? expect.unreachable()).services);
+  for (const [i, services] of members.sort((a, b) => (a.memberId > b.memberId ? -1 : 1)).entries())
+    world.after(600 * i, () => new MemberBackup(services, { repository }, () => world.nowMs > connectedMs).start());
+  const client = cluster.client('writer');
+  const keys = Array.from({ length: 40 }, (_, i) => `key ${i}`);
+  for (const key of keys) {
+    await world.wait(client.kv.put(key, ''), WAIT_MS);
+    await world.advance(200);
+  }
+  store.before = () => {};
+  await world.advance(5_000);
+  const { signal } = new AbortController();
+  const [catalog = expect.unreachable()] = await repository.catalogs(signal);
+  expect(catalog.ranges).toHaveLength(3);
+  expect([...catalog.gaps, ...(await verifyHistory(repository, catalog, () => {}, signal))]).toEqual([]);
   expect(await restoredKeys(repository)).toEqual(keys);
 });
 
