@@ -4,9 +4,9 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { isBolt, MetaAt } from '../../src/backup/etcd/bolt-format.js';
-import { EtcdSnapshot } from '../../src/backup/etcd/etcd-snapshot.js';
+import { EtcdSnapshot, type EtcdSnapshotOptions } from '../../src/backup/etcd/etcd-snapshot.js';
 import { SnapshotReader } from '../../src/backup/snapshot-file.js';
-import type { SnapshotSource } from '../../src/backup/snapshot-source.js';
+import { repeatable, type SnapshotSource } from '../../src/backup/snapshot-source.js';
 import { openFile } from '../../src/disk/encryption/sealed-file.js';
 import { RandomAccessFile } from '../../src/disk/random-access-file.js';
 import { ConfigError, CorruptionError } from '../../src/errors.js';
@@ -31,13 +31,13 @@ export async function keysOf({ encryptionKeyFile }: KeyFlag): Promise<readonly U
 export type OpenedSnapshot = SnapshotReader | RandomAccessFile;
 
 /** Opens the file that an argument names, and detects its format. */
-export async function openEitherFormat(argument: string, flag: KeyFlag): Promise<OpenedSnapshot> {
+export async function openEitherFormat(argument: string, flag: KeyFlag, note = writeError): Promise<OpenedSnapshot> {
   const path = toUtf8(argument);
   const keys = await keysOf(flag);
   let isPlain = false;
   const pieces = openFile(path, piecesOf(path), keys, realRandom, () => {
     isPlain = true;
-    if (keys !== undefined) writeError(`${argument} is not encrypted: --encryption-key-file has no effect\n`);
+    if (keys !== undefined) note(`${argument} is not encrypted: --encryption-key-file has no effect\n`);
   });
   let start = Buffer.alloc(0);
   while (start.length < MetaAt.end) {
@@ -70,9 +70,18 @@ export async function openSnapshot(
   argument: string,
   flags: KeyFlag & { readonly skipHashCheck?: boolean },
 ): Promise<SnapshotSource> {
-  const file = await openEitherFormat(argument, flags);
+  const skipHashCheck = flags.skipHashCheck === true;
+  const source = sourceOf(await openEitherFormat(argument, flags), { skipHashCheck, warn });
+  // The first reading has printed the warnings.
+  const again = async () => sourceOf(await openEitherFormat(argument, flags, () => {}), { skipHashCheck });
+  // On some systems, a file that is opened through its descriptor continues where the last reading ended.
+  const isRepeatable = !/^\/dev\/(stdin$|fd\/)/.test(argument) && (await stat(toUtf8(argument))).isFile();
+  return repeatable(source, isRepeatable ? again : undefined);
+}
+
+function sourceOf(file: OpenedSnapshot, options: EtcdSnapshotOptions): SnapshotSource {
   if (file instanceof SnapshotReader) return file;
-  const snapshot = new EtcdSnapshot(file, { skipHashCheck: flags.skipHashCheck === true, warn });
+  const snapshot = new EtcdSnapshot(file, options);
   return {
     async *blocks() {
       try {

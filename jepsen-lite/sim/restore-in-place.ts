@@ -1,7 +1,7 @@
 // Replaces the data of every member of a simulated cluster, at the same addresses.
 
 import { type RestoreOptions, restore } from '../../src/backup/restore.js';
-import type { SnapshotSource } from '../../src/backup/snapshot-source.js';
+import { repeatable, type SnapshotSource } from '../../src/backup/snapshot-source.js';
 import { SimDisk } from '../runtime/sim-disk.js';
 import type { SimCluster } from './cluster.js';
 
@@ -18,7 +18,8 @@ export async function restoreInPlace(
     machine.disk.restore(new SimDisk(cluster.world, (fn) => fn(), 'empty').snapshot());
     const { dataDir, clusterToken, initialCluster, encryption } = cluster.copyOfConfig(name);
     const member = { name, dataDir, clusterToken, initialCluster, encryption, partitions: 0 };
-    await restore(await open(), { ...member, bumpRevision: 0, markCompacted: false, ...how }, machine.runtime());
+    const source = repeatable(await open(), async () => open());
+    await restore(source, { ...member, bumpRevision: 0, markCompacted: false, ...how }, machine.runtime());
   }
   for (const name of cluster.names) void cluster.start(name);
 }

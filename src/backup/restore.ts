@@ -1,18 +1,10 @@
 // Creates the data directory of a member of a new cluster from a snapshot (docs/design/backup.md).
 //
-// Each member is restored independently from the same file. All members then have the same state at the same log index
-// in each group, so the cluster needs no seed member and is consistent from the start.
+// Each member is restored independently from the same file, and writes only its own partitions. A group's replicas then
+// have the same state at the same log index, so the cluster needs no seed member and is consistent from the start.
 
 import { createHash } from 'node:crypto';
-import type {
-  AbandonedRange,
-  SnapshotBlock,
-  SnapshotHead,
-  SnapshotLease,
-  SnapshotPlacement,
-} from '../../proto/gen/snapshot.js';
-import type { UserTable } from '../../proto/gen/users.js';
-import { FIRST_PARTITION, homeOfLease, SlotMap, SYSTEM_GROUP } from '../../proto/slots.js';
+import type { SnapshotBlock, SnapshotHead, SnapshotMember, SnapshotPlacement } from '../../proto/gen/snapshot.js';
 import type { EncryptionConfig } from '../config.js';
 import { isEtcdDataDir } from '../data-directory/data-directory.js';
 import {
@@ -27,25 +19,26 @@ import { hasUnfinishedRestore, markRestore, restoreMarkerIn } from '../data-dire
 import { keyFileIn, openDisk } from '../disk/encryption/open-disk.js';
 import { ConfigError, invariant } from '../errors.js';
 import { features } from '../features.js';
-import { limits } from '../limits.js';
-import { firstConf } from '../multiraft/replica/open.js';
-import { ENDED_LEASE, ttlSecondsOf } from '../mvcc/format/snapshot-lease.js';
-import type { Layout } from '../mvcc/history/open-history.js';
-import { ownerOf } from '../mvcc/state-machine-types.js';
-import { type HistoryEnd, HistoryWriter } from '../mvcc/state-transfer.js';
-import { CREATION_TERM } from '../placement/replicas/partition-groups.js';
+import { firstConf, sortedIds } from '../raft/conf-change.js';
+import { MemberRecords, Placement } from '../../proto/gen/placement.js';
+import { RoutingTable } from '../../proto/gen/routing.js';
+import { giveUp } from '../multiraft/replica/reconcile.js';
+import { setByOperator } from '../placement/replicas/replication-factor.js';
 import type { ConfState } from '../raft/raft-types.js';
 import type { Disk, Runtime } from '../runtime/ports.js';
 import { formsOf, LockedDirectory } from '../storage/locked-directory.js';
 import type { LogStore } from '../storage/shared-log.js';
-import type { StateStore } from '../storage/shared-state.js';
 import { Stamps } from '../storage/stamps.js';
 import { openStores, type Stores } from '../storage/stores.js';
-import { type FirstLayout, firstLayout, type LayoutOptions } from './first-layout.js';
+import { failingWithLog } from './offline/stopped-members.js';
+import { type Beginning, endOf, type RevisionOptions, SnapshotLoader } from './restoring/loader.js';
+import { type DataSizes, measure } from './restoring/measure.js';
+import { fullestOf, type MemberOptions, type RestorePlan, RestorePlanner } from './restoring/plan.js';
+import { checkDisk, checkQuota, type SpaceCheckOptions } from './restoring/space-check.js';
 import { checkHasRoot, hashForRestore, withRootHash } from './root-password.js';
-import type { SnapshotSource } from './snapshot-source.js';
+import { type SnapshotSource, withHead } from './snapshot-source.js';
 
-export interface RestoreOptions extends Founding {
+export interface RestoreOptions extends Founding, RevisionOptions, MemberOptions, SpaceCheckOptions {
   /** Directory for the write-ahead log. Default: inside the data directory. */
   readonly walDir?: string | undefined;
   /** Encryption of the new data directory. */
@@ -54,53 +47,34 @@ export interface RestoreOptions extends Founding {
    * Number of partitions. 0 keeps the setting of the snapshot's cluster: the same number, or automatic partitioning.
    */
   readonly partitions: number;
-  /** Added to the snapshot's revision, because clients may have seen later revisions than the snapshot has. */
-  readonly bumpRevision: number;
-  /**
-   * Marks history as compacted at the newest revision, so that clients which resume a watch must read the keys again.
-   */
-  readonly markCompacted: boolean;
-  /**
-   * The revision at which the cluster continues, instead of `bumpRevision`. The revisions between the snapshot's and
-   * this one count as compacted, and older history stays readable.
-   */
-  readonly continueAt?: number | undefined;
   /** Omits the snapshot's placement rules. Otherwise a restore keeps them, or fails. */
   readonly dropsPlacement?: boolean | undefined;
   /** Replaces root's password. All members must be given the same one. */
   readonly rootPassword?: string | undefined;
   /** Stops the restore, which then removes what it wrote and rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
-  /** Called after each block with the revision that has been reached, and the snapshot's revision. */
+  /** Called after each block with the revision that has been reached, and the snapshot's. Measuring counts as the first half. */
   readonly onProgress?: ((revision: number, last: number) => void) | undefined;
 }
 
 export interface Restored {
   readonly identity: Identity;
   readonly revision: number;
+  /** The partitions that have a group, and those of them that this member holds. */
+  readonly partitions: readonly number[];
+  readonly held: readonly number[];
+  /** The zone and the region in which this member is expected. */
+  readonly member: SnapshotMember;
+  /** The keys in `held`. */
   readonly keys: number;
   readonly leases: number;
   /** The snapshot's placement rules, whether they were kept or dropped. */
   readonly placement: readonly SnapshotPlacement[];
+  /** The kept rules in whose regions no member is known to be. Any member may hold their keys. */
+  readonly unmetPlacement: readonly SnapshotPlacement[];
   /** What the snapshot lacks. */
   readonly missing: SnapshotHead['missing'];
 }
-
-/** Every group's log starts after this entry, which represents the snapshot. */
-const BEGINNING = { index: 1, term: 1 };
-type Beginning = typeof BEGINNING;
-/**
- * The incarnation of every restored lease. A lease's incarnation is the log index of its grant; this value is unique
- * because no grant can be at the first index of a log (F6).
- */
-const INCARNATION = 1;
-
-/**
- * Added to the revision of the user table. A JWT contains the revision at which it was issued, and the original cluster
- * may have advanced past the snapshot. The bump also invalidates tokens without an `epoch` claim: those of releases
- * before 0.1.0 and of other issuers. [compat:data]
- */
-const AUTH_REVISION_BUMP = 1_000_000_000;
 
 const notEmpty = (flag: string, path: string): ConfigError =>
   new ConfigError(`${flag} "${path}" is not empty: choose another --${flag}, or move it away`);
@@ -111,23 +85,64 @@ const notEmpty = (flag: string, path: string): ConfigError =>
  * snapshot's routing rules apply unless `routingRules` is given. Rejects with ConfigError or CorruptionError.
  */
 export async function restore(file: SnapshotSource, given: RestoreOptions, on: Runtime): Promise<Restored> {
-  const blocks = file.blocks();
-  try {
-    // Read the head before creating any folder: most invalid files are detected by their first bytes.
-    const head = (await blocks.next()).value?.head;
-    invariant(head !== undefined, 'the snapshot has no header block');
+  // Read the head before creating any folder: most invalid files are detected by their first bytes.
+  return withHead(file, async (head, blocks) => {
     if (given.rootPassword !== undefined) checkHasRoot(head.users);
-    return await restoreOpened({ file, head, blocks }, given, on);
-  } finally {
-    await blocks.return();
+    // Check before locking too, so that no lock folder is created in a directory that is then rejected.
+    await refuseMember(given, on.disk);
+    const options = resolved(given, head);
+    const { compactRevision } = endOf(head, options).end;
+    const planner = new RestorePlanner(head, options);
+    const sizes = file.again && (await measure(watched(blocks, head, options, [0, 0.5]), planner.preferred, compactRevision));
+    const plan = planner.plan(sizes);
+    checkQuota(fullestOf(plan), planner.quotaBytes, Boolean(given.quotaBytes), options);
+    const rest = sizes ? watched(readAgain(file), head, options, [0.5, 1]) : watched(blocks, head, options, [0, 1]);
+    return restorePlanned({ file, head, blocks: rest, planner, plan, sizes }, options, on);
+  });
+}
+
+type Blocks = AsyncIterable<SnapshotBlock>;
+
+interface PlannedSource {
+  readonly file: SnapshotSource;
+  readonly head: SnapshotHead;
+  readonly blocks: Blocks;
+  readonly planner: RestorePlanner;
+  readonly plan: RestorePlan;
+  /** Undefined if the source was not measured. */
+  readonly sizes: DataSizes | undefined;
+}
+
+/** Fills in what the options leave to the snapshot. Throws ConfigError if they describe no member. */
+function resolved(given: RestoreOptions, head: SnapshotHead): RestoreOptions & { readonly grows: boolean } {
+  const grows = given.grows ?? (given.partitions === 0 && head.grows);
+  const { partitions } = foundingIdentity({ ...given, grows, partitions: given.partitions || head.partitions }, '');
+  const rules = head.routing?.rules.length ? head.routing.rules : undefined;
+  return { ...given, routingRules: given.routingRules ?? rules, grows, partitions };
+}
+
+/** Stops when the restore is interrupted, and reports the blocks as the progress between two fractions of the whole. */
+async function* watched(blocks: Blocks, head: SnapshotHead, options: RestoreOptions, [from, to]: readonly [number, number]): Blocks {
+  for await (const block of blocks) {
+    options.signal?.throwIfAborted();
+    yield block;
+    const newest = block.events.at(-1);
+    if (newest === undefined) continue;
+    const revision = newest.came || newest.kv?.modRevision || 0;
+    options.onProgress?.(Math.floor(from * head.revision + (to - from) * revision), head.revision);
   }
 }
 
-interface OpenedSource {
-  readonly file: SnapshotSource;
-  readonly head: SnapshotHead;
-  /** The blocks after the head. */
-  readonly blocks: AsyncIterable<SnapshotBlock>;
+async function* readAgain(file: SnapshotSource): Blocks {
+  const second = await file.again?.();
+  invariant(second !== undefined, 'the source cannot be read twice');
+  yield* second.blocks();
+  if (!second.digest.equals(file.digest)) throw new ConfigError('the snapshot changed while it was read: restore again');
+}
+
+async function refuseMember(given: RestoreOptions, disk: Disk): Promise<void> {
+  const hasMember = (await disk.exists(identityFileIn(given.dataDir))) || (await isEtcdDataDir(given, disk));
+  if (hasMember) throw notEmpty('data-dir', given.dataDir);
 }
 
 /** The folders on these paths that do not exist yet, each before its parent. */
@@ -139,13 +154,9 @@ async function missingFolders(paths: readonly string[], disk: Disk): Promise<str
   return [...missing].sort((a, b) => b.length - a.length);
 }
 
-async function restoreOpened(source: OpenedSource, given: RestoreOptions, on: Runtime): Promise<Restored> {
+async function restorePlanned(source: PlannedSource, given: RestoreOptions, on: Runtime): Promise<Restored> {
   const { disk } = on;
   const { dataDir, walDir } = given;
-  const hasMember = async (): Promise<boolean> =>
-    (await disk.exists(identityFileIn(dataDir))) || isEtcdDataDir(given, disk);
-  // Check before locking too, so that no lock folder is created in a directory that is then rejected.
-  if (await hasMember()) throw notEmpty('data-dir', dataDir);
   const created = await missingFolders([...(walDir === undefined ? [] : [walDir]), `${dataDir}/member`], disk);
   const directory = await LockedDirectory.lock(given, disk);
   const removeCreated = async (): Promise<void> => {
@@ -154,7 +165,7 @@ async function restoreOpened(source: OpenedSource, given: RestoreOptions, on: Ru
     for (const folder of created) if (!(await disk.hasLog(folder))) await disk.clear(folder);
   };
   try {
-    if (await hasMember()) throw notEmpty('data-dir', dataDir);
+    await refuseMember(given, disk);
     if (await hasUnfinishedRestore(given, disk)) {
       // Another member may have started to use the WAL directory since.
       await new Stamps(directory).refuseForeign();
@@ -166,6 +177,7 @@ async function restoreOpened(source: OpenedSource, given: RestoreOptions, on: Ru
       throw found.isInWalDir ? notEmpty('wal-dir', found.place) : notEmpty('data-dir', dataDir);
     }
     try {
+      await checkDisk(source.plan.storedBytes.get(given.name) ?? 0, source.sizes?.compressedShare, given);
       // A first start that failed to join may have left an encryption key file.
       await disk.remove(keyFileIn(dataDir));
       await markRestore(given, disk);
@@ -192,48 +204,80 @@ async function removeMember(directory: LockedDirectory): Promise<void> {
   await disk.remove(restoreMarkerIn(dataDir));
 }
 
-async function fill(
-  { file, head, blocks }: OpenedSource,
-  given: RestoreOptions,
-  on: Runtime,
-  directory: LockedDirectory,
-): Promise<Restored> {
-  const { dataDir, encryption } = given;
+async function fill(source: PlannedSource, options: RestoreOptions, on: Runtime, directory: LockedDirectory): Promise<Restored> {
+  const { dataDir, encryption } = options;
   const stamps = new Stamps(directory);
-  const grows = given.grows ?? (given.partitions === 0 && head.grows);
-  const options = {
-    ...given,
-    routingRules: given.routingRules ?? head.routing?.rules,
-    placement: given.dropsPlacement === true ? [] : (head.routing?.placement ?? []),
-    grows,
-    partitions: grows ? limits.partitionsGrownMax : given.partitions || head.partitions,
-  };
   const folder = `${dataDir}/member`;
   await stamps.remove();
   const { disk, keys } = await openDisk(on, { encryption, ...dataIn(dataDir), isNested: directory.hasNestedStore });
   const runtime = { ...on, disk };
-  const restored = await withStores(folder, runtime, async ({ log, state }) => {
-    const loader = new SnapshotLoader(options, state, 'segments');
-    await loader.load(head, blocks);
-    const { rootPassword } = options;
-    const rootHash = rootPassword === undefined ? undefined : await hashForRestore(rootPassword, file.digest, on);
-    const users = head.users && rootHash !== undefined ? withRootHash(head.users, rootHash) : head.users;
-    const figures = await loader.finish(head, users);
-    const origin = originOf(file, head, options, rootHash);
-    const continued = given.continueAt === undefined ? {} : { continuedAt: given.continueAt };
-    const identity = { ...foundingIdentity(options, origin), restoredFormat: features.segments.since, ...continued };
-    const conf = firstConf(identity.members.map(({ memberId }) => memberId));
-    await loader.foundCreatedGroups(conf);
-    for (const group of loader.groups) await beginLog(log, group, loader.beginningOf(group), conf);
-    return { identity, ...figures, placement: head.routing?.placement ?? [], missing: head.missing };
-  });
+  const restored = await withStores(folder, runtime, (stores) => writeGroups(source, options, stores, on));
   // Reopening flushes LevelDB's own logs into synced tables, and checks every file once.
   await withStores(folder, runtime, async () => {});
   await stamps.renew(restored.identity, keys !== undefined, on.random);
-  given.signal?.throwIfAborted();
+  options.signal?.throwIfAborted();
   // Write the identity last: without it, no member can start from an incomplete restore.
   await writeIdentity(options, runtime, restored.identity);
   return restored;
+}
+
+async function writeGroups(source: PlannedSource, options: RestoreOptions, { log, state }: Stores, on: Runtime): Promise<Restored> {
+  const { file, head, planner, plan } = source;
+  const { layout, holders } = plan;
+  const { name, rootPassword, continueAt } = options;
+  const held = layout.groups.filter((partition) => holders.get(partition)?.includes(name));
+  const loader = new SnapshotLoader({ ...options, head, layout, held }, state, 'segments');
+  await loader.load(source.blocks);
+  const rootHash = rootPassword === undefined ? undefined : await hashForRestore(rootPassword, file.digest, on);
+  const users = head.users && rootHash !== undefined ? withRootHash(head.users, rootHash) : head.users;
+  const origin = originOf(source, options, rootHash);
+  const continued = continueAt === undefined ? {} : { continuedAt: continueAt };
+  const identity = { ...foundingIdentity(options, origin), restoredFormat: features.segments.since, ...continued };
+  const { placement, members } = tablesOf(source, options, origin);
+  const { bytes, ...figures } = await loader.finish({ users, placement, members });
+  // The head of a source that was not measured may have no sizes.
+  if (fullestOf(plan) <= planner.quotaBytes) checkQuota(bytes, planner.quotaBytes, false, options);
+  await failingWithLog(log, async () => {
+    for (const group of loader.groups) {
+      const voters = placement.partitions.find(({ partition }) => partition === group)?.voters;
+      const conf = firstConf(voters ?? identity.members.map(({ memberId }) => memberId));
+      // The system group gets its voters with the member table, at the first start.
+      if (group !== loader.systemGroup) await loader.writeConf(group, conf);
+      await beginLog(log, group, loader.beginningOf(group), conf);
+    }
+    // Without the mark of a discarded replica, the first start would bootstrap these groups with no keys.
+    for (const group of layout.groups)
+      if (!held.includes(group)) await giveUp(await log.openGroup(group), await state.openGroup(group), undefined);
+  });
+  return {
+    ...figures,
+    identity,
+    partitions: layout.groups,
+    held,
+    member: planner.members.find((member) => member.name === name) as SnapshotMember,
+    placement: head.routing?.placement ?? [],
+    unmetPlacement: planner.unmet,
+    missing: head.missing,
+  };
+}
+
+/** The plan as the system group stores it, with the member IDs that `origin` gives. */
+function tablesOf({ head, planner, plan }: PlannedSource, options: RestoreOptions, origin: string) {
+  const { members: founders } = foundingIdentity(options, origin);
+  const ids = new Map(options.initialCluster.map(({ name }, i) => [name, founders[i]?.memberId]));
+  const idOf = (name: string): bigint => ids.get(name) as bigint;
+  const placement = {
+    ...(planner.replicationFactor > 0 && setByOperator(planner.replicationFactor)),
+    partitions: [...plan.holders].map(([partition, names]) => ({ partition, voters: sortedIds(names.map(idOf)) })),
+    sequencerRegion: options.dropsPlacement === true ? undefined : head.routing?.sequencerRegion || undefined,
+  };
+  // The locations keep replicas from moving while the members start. A member cannot change a recorded region that
+  // placement rules rely on (L2), so with such rules a region that is only presumed is left out.
+  const records = planner.members.map(({ name, zone, region }) => {
+    const isRecorded = plan.layout.placed.length === 0 || options.memberRegions?.has(name) === true;
+    return { memberId: idOf(name), zone, region: isRecorded ? region : '' };
+  });
+  return { placement, members: records.filter(({ zone, region }) => zone !== '' || region !== '') };
 }
 
 /** Open tables are mapped into memory. Without this limit, a restore's resident memory would grow with the data. */
@@ -249,184 +293,27 @@ async function withStores<T>(folder: string, runtime: Runtime, use: (stores: Sto
 }
 
 /**
- * A hash of the snapshot and the restore options, from which the new IDs are derived. It separates the new cluster from
+ * A hash of the snapshot, the options and the plan, from which the new IDs are derived. It separates the new cluster from
  * the original one, and from members restored from another file or with other options, which would have different state
  * at the same log index.
  */
-function originOf(
-  file: SnapshotSource,
-  head: SnapshotHead,
-  options: LoadOptions,
-  rootHash: string | undefined,
-): string {
-  const { partitions, grows, routingRules = [], bumpRevision, markCompacted, continueAt = head.revision } = options;
-  const how = JSON.stringify([
-    partitions,
-    routingRules,
-    bumpRevision,
-    markCompacted,
-    ...(grows === true ? ['grows'] : []),
-    // Hash the bump of the user table's revision too, because releases before 0.1.0 restore users without it.
-    // [compat:data]
-    ...(head.users === undefined ? [] : [AUTH_REVISION_BUMP]),
-    ...(rootHash === undefined ? [] : [rootHash]),
-    ...(options.placement?.length ? ['placement'] : []),
-    ...(continueAt === head.revision ? [] : [{ continueAt }]),
-    // Members that a release before 0.2.0 has restored could keep the cluster at a version without segments.
-    // [compat:data]
-    'segments',
-  ]);
+function originOf(source: PlannedSource, options: RestoreOptions, rootHash: string | undefined): string {
+  const { file, head, plan } = source;
+  const { partitions, grows, bumpRevision, markCompacted, continueAt = head.revision } = options;
+  const { placement, members } = tablesOf(source, options, '');
+  const tables = [
+    RoutingTable.encode(plan.layout.table ?? {}),
+    Placement.encode(placement),
+    MemberRecords.encode({ records: members }),
+  ].map((table) => Buffer.from(table).toString('hex'));
+  const how = JSON.stringify([partitions, grows, bumpRevision, markCompacted, continueAt, rootHash, tables]);
   return createHash('sha256').update(file.digest).update(how).digest('hex').slice(0, 32);
 }
 
 async function beginLog(store: LogStore, group: number, first: Beginning, confState: ConfState): Promise<void> {
   const log = await store.openGroup(group);
   const hardState = { term: first.term, vote: 0n, commit: first.index };
-  await new Promise<void>((resolve, reject) => {
-    store.onFailure(reject);
+  await new Promise<void>((resolve) => {
     log.submit({ entries: [], hardState, snapshot: { ...first, confState, id: 0 } }, true, resolve);
   });
-}
-
-type LoadOptions = LayoutOptions &
-  Pick<RestoreOptions, 'bumpRevision' | 'markCompacted' | 'continueAt' | 'signal' | 'onProgress'>;
-
-/** The revisions of the new cluster. Throws ConfigError. */
-function endOf(head: SnapshotHead, options: LoadOptions): { end: HistoryEnd; abandoned: AbandonedRange[] } {
-  const { bumpRevision, markCompacted, continueAt } = options;
-  const revision = continueAt ?? head.revision + bumpRevision;
-  // Leave at least as many revisions for later writes as are skipped.
-  if (!Number.isSafeInteger(revision + (revision - head.revision))) {
-    const flag = continueAt === undefined ? `--bump-revision=${bumpRevision}` : `--continue-at=${continueAt}`;
-    throw new ConfigError(`${flag} is too large: revisions must stay below 2^53, also after later writes`);
-  }
-  if (revision < head.revision) {
-    throw new ConfigError(`--continue-at=${revision} is below the restored revision, ${head.revision}`);
-  }
-  const compactRevision = markCompacted ? revision : head.compactRevision;
-  const ranges = [...head.abandoned, { after: head.revision, until: revision }];
-  return {
-    end: { revision, compactRevision, removedRevision: head.removedRevision, revisionBound: revision },
-    abandoned: ranges.filter(({ after, until }) => until > Math.max(after, compactRevision)),
-  };
-}
-
-/** Distributes the contents of a snapshot among the groups of the new cluster. Call `load`, then `finish`. */
-export class SnapshotLoader {
-  readonly #options: LoadOptions;
-  readonly #state: Pick<StateStore, 'openGroup'>;
-  readonly #stateLayout: Layout;
-  readonly #layout: FirstLayout;
-  readonly #slots: SlotMap;
-  readonly #writers: HistoryWriter[] = [];
-  readonly #leases = new Map<bigint, Omit<SnapshotLease, 'ID'>>();
-
-  constructor(options: LoadOptions, state: Pick<StateStore, 'openGroup'>, stateLayout: Layout) {
-    this.#stateLayout = stateLayout;
-    this.#options = options;
-    this.#state = state;
-    this.#layout = firstLayout(options);
-    const { table } = this.#layout;
-    this.#slots = new SlotMap(options.partitions, table?.rules ?? [], table?.slots, table?.placed);
-  }
-
-  /** The numbers of all groups that were written. */
-  get groups(): readonly number[] {
-    const partitions = this.#writers.map((_, i) => i + FIRST_PARTITION);
-    return this.#options.partitions === 1 ? partitions : [SYSTEM_GROUP, ...partitions];
-  }
-
-  /** The entry that represents the snapshot. A member discards a created group whose term is below CREATION_TERM (M14). */
-  beginningOf(group: number): Beginning {
-    return this.#isCreated(group) ? { ...BEGINNING, term: CREATION_TERM } : BEGINNING;
-  }
-
-  #isCreated(group: number): boolean {
-    return this.#options.grows === true && group > FIRST_PARTITION;
-  }
-
-  /** Stores the voters of the groups of placement rules. The other groups get theirs at the member's first start. */
-  async foundCreatedGroups(conf: ConfState): Promise<void> {
-    for (const group of this.groups) if (this.#isCreated(group)) await this.#writer(group).writeConf(conf);
-  }
-
-  async load(head: SnapshotHead, blocks: AsyncIterable<SnapshotBlock>): Promise<void> {
-    // Fail before the history is written.
-    endOf(head, this.#options);
-    for (let partition = FIRST_PARTITION; partition <= this.#layout.lastPartition; partition++) {
-      this.#writers.push(
-        new HistoryWriter(
-          await this.#state.openGroup(partition),
-          head.unconfirmed || head.missing.length > 0,
-          this.#stateLayout,
-        ),
-      );
-    }
-    for await (const block of blocks) {
-      this.#options.signal?.throwIfAborted();
-      for (const lease of block.leases) this.#leases.set(lease.ID, lease);
-      for (const event of block.events) {
-        await this.#writer(this.#slots.partitionOf(event.kv?.key ?? Buffer.alloc(0))).add(event);
-      }
-      const newest = block.events.at(-1);
-      if (newest !== undefined) this.#options.onProgress?.(newest.came || newest.kv?.modRevision || 0, head.revision);
-    }
-    await this.#writeLeases();
-  }
-
-  #writer(partition: number): HistoryWriter {
-    return this.#writers[partition - FIRST_PARTITION] as HistoryWriter;
-  }
-
-  /**
-   * Writes each lease to its home partition (the one that tracks its deadline), with a list of the other partitions
-   * that have keys attached to it. Each of those gets a stub record of the lease (F1).
-   */
-  async #writeLeases(): Promise<void> {
-    const holders = new Map<bigint, Set<number>>([...this.#leases.keys()].map((id) => [id, new Set()]));
-    for (const [i, { leased }] of this.#writers.entries()) {
-      for (const id of leased.values()) {
-        if (!holders.has(id)) holders.set(id, new Set());
-        holders.get(id)?.add(i + FIRST_PARTITION);
-      }
-    }
-    for (const [id, all] of holders) {
-      const { ending, owner, ownerRevision, ...ttl } = this.#leases.get(id) ?? ENDED_LEASE;
-      const home = homeOfLease(id, this.#layout.table?.leaseHomes || this.#writers.length);
-      const partitions = [...all].filter((partition) => partition !== home);
-      const life = { id, incarnation: INCARNATION };
-      const lease = {
-        ...life,
-        ttlSeconds: ttlSecondsOf(ttl),
-        revoking: ending,
-        partitions,
-        owner: ownerOf(owner, ownerRevision),
-      };
-      await this.#writer(home).addLease(lease);
-      for (const partition of partitions) await this.#writer(partition).addStub(life);
-    }
-  }
-
-  async finish(
-    head: SnapshotHead,
-    userTable: UserTable | undefined,
-  ): Promise<Omit<Restored, 'identity' | 'placement' | 'missing'>> {
-    const { end, abandoned } = endOf(head, this.#options);
-    const several = this.#options.partitions > 1;
-    const system = several
-      ? [new HistoryWriter(await this.#state.openGroup(SYSTEM_GROUP), false, this.#stateLayout)]
-      : [];
-    const all = [...system, ...this.#writers];
-    const users = userTable && { ...userTable, revision: userTable.revision + AUTH_REVISION_BUMP };
-    all[0]?.addAccess(users, head.limits);
-    all[0]?.addAbandoned(abandoned);
-    all[0]?.addPlacement(this.#layout.placement);
-    let keys = 0;
-    for (const [i, writer] of all.entries()) {
-      writer.addRouting(this.#layout.table);
-      await writer.finish(end, this.beginningOf(this.groups[i] as number));
-      keys += writer.keyCount;
-    }
-    return { revision: end.revision, keys, leases: this.#leases.size };
-  }
 }

@@ -1,6 +1,7 @@
 // A whole cluster at one revision, whatever it is read from.
 
-import type { SnapshotBlock } from '../../proto/gen/snapshot.js';
+import type { SnapshotBlock, SnapshotHead } from '../../proto/gen/snapshot.js';
+import { invariant } from '../errors.js';
 
 export interface SnapshotSource {
   /**
@@ -13,4 +14,30 @@ export interface SnapshotSource {
    * blocks have been read.
    */
   readonly digest: Buffer;
+  /** Opens the same contents once more. Undefined if they can be read only once, as from a pipe. */
+  readonly again?: (() => Promise<SnapshotSource>) | undefined;
+}
+
+/** Adds the way to open `source` once more, if there is one. */
+export const repeatable = (source: SnapshotSource, again: SnapshotSource['again']): SnapshotSource => ({
+  blocks: () => source.blocks(),
+  get digest() {
+    return source.digest;
+  },
+  again,
+});
+
+/** Calls `use` with the head and the blocks after it, and then closes the source. */
+export async function withHead<T>(
+  source: Pick<SnapshotSource, 'blocks'>,
+  use: (head: SnapshotHead, blocks: AsyncIterable<SnapshotBlock>) => Promise<T>,
+): Promise<T> {
+  const blocks = source.blocks();
+  try {
+    const head = (await blocks.next()).value?.head;
+    invariant(head !== undefined, 'the snapshot has no header block');
+    return await use(head, blocks);
+  } finally {
+    await blocks.return();
+  }
 }

@@ -70,6 +70,10 @@ export const keyStoreLimits = {
   segmentPieceBytes: local(1 * MiB, [100, 2_000]),
   /** Blocks in such a piece. */
   segmentPieceBlocksMax: local(512, [1, 4]),
+  /** A restore writes the changes of all its partitions after it has read this much. */
+  restoreUnwrittenBytesMax: local(32 * MiB, [100, 20_000]),
+  /** Keys in the sample from which a restore estimates what a compaction leaves. The error is about 0.5%. */
+  restoreSampleKeys: fixed(100_000, 'Members that are restored separately must derive the same plan.'),
   /** Bytes per write when a state is built. */
   builtStateWriteBytes: local(4 * MiB, [100, 5_000]),
 

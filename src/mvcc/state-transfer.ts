@@ -2,7 +2,7 @@
 
 import { EventType, type KeyValue } from '../../proto/gen/kv.js';
 import type { LimitTable } from '../../proto/gen/limits.js';
-import type { Placement } from '../../proto/gen/placement.js';
+import { type MemberRecordInit, MemberRecords, type PlacementInit } from '../../proto/gen/placement.js';
 import type { RoutingTable } from '../../proto/gen/routing.js';
 import {
   type AbandonedRange,
@@ -28,6 +28,8 @@ import {
   putConf,
   putCounters,
   readCounters,
+  refOfCurrent,
+  metaKey,
   stubKey,
 } from './format/state-records.js';
 import type { StoredChange } from './history/history-types.js';
@@ -157,15 +159,21 @@ export class HistoryWriter {
   /** Keys that left a partition in the current revision, and the names of the keys known to have arrived in another. */
   readonly #movedOut: KeyValue[] = [];
   readonly #movedIn = new Set<string>();
-  /** The lease of each live key that has one, by key name. */
-  readonly leased = new Map<string, bigint>();
   readonly #attachments = {
-    attach: (id: bigint, name: string): void => void this.leased.set(name, id),
-    detach: (_: bigint, name: string): void => void this.leased.delete(name),
+    attach: (id: bigint, name: string): void => this.#batch.put(attachmentKey(id, fromName(name)), ATTACHED),
+    detach: (id: bigint, name: string): void => this.#batch.del(attachmentKey(id, fromName(name))),
   };
+  readonly #compactRevision: number;
+  /** The bytes of the written versions that the compaction covers: so far, and at the last removal. */
+  #compactedBytes = 0;
+  #compactedBytesRemoved = 0;
 
-  /** With `mayHaveGaps`, the deletion before a key's first version may be missing, because a replica ended before it. */
-  constructor(state: GroupState, mayHaveGaps = false, layout: Layout = 'records') {
+  /**
+   * With `mayHaveGaps`, the deletion before a key's first version may be missing, because a replica ended before it.
+   * In segments, the versions that are obsolete at `compactRevision` are removed as they accumulate.
+   */
+  constructor(state: GroupState, mayHaveGaps = false, layout: Layout = 'records', compactRevision = -1) {
+    this.#compactRevision = layout === 'segments' ? compactRevision : -1;
     this.#state = state;
     this.#mayHaveGaps = mayHaveGaps;
     const disk = state.hold();
@@ -180,6 +188,10 @@ export class HistoryWriter {
   /** Number of live keys so far. */
   get keyCount(): number {
     return this.#builder.counters.keyCount;
+  }
+
+  get sizeBytes(): number {
+    return this.#builder.counters.sizeBytes;
   }
 
   /** Adds a change. Returns a promise if the batch must be written first; await it before adding more. */
@@ -207,7 +219,20 @@ export class HistoryWriter {
     const move = came > 0 ? { moved: true, came } : {};
     const change = { type: deleted ? ('delete' as const) : ('put' as const), name, sub: place, kv, old, ...move };
     this.#builder.add(change);
+    if (old !== null && revision <= this.#compactRevision) this.#compactedBytes += refOfCurrent(old).bytes;
+    // More changes of this revision may follow.
+    if (this.#compactedBytes - this.#compactedBytesRemoved >= limits.builtStateWriteBytes) return this.#removeCompacted(revision - 1);
     return this.#builder.writeIfFull();
+  }
+
+  #removeCompacted(to: number): Promise<void> {
+    this.#compactedBytesRemoved = this.#compactedBytes;
+    return this.#builder.removeHistory(to);
+  }
+
+  /** Writes the changes so far, which frees their memory. */
+  async flush(): Promise<void> {
+    if (this.#builder.history.isUnwritten) await this.#builder.write();
   }
 
   /**
@@ -258,18 +283,22 @@ export class HistoryWriter {
   }
 
   /** System group only. */
-  addPlacement(placement: Placement | undefined): void {
-    if (placement !== undefined) putFirstPlacement(this.#batch, placement);
+  addPlacement(placement: PlacementInit): void {
+    putFirstPlacement(this.#batch, placement);
+  }
+
+  /** Adds the zones and regions of members. System group only. */
+  addMembers(records: readonly MemberRecordInit[]): void {
+    if (records.length > 0) this.#batch.put(metaKey('member-records'), MemberRecords.encode({ records }));
   }
 
   /** Commits the state with `applied` as its only applied entry. Resolves when it is on disk. */
   async finish(end: HistoryEnd, applied: { readonly index: number; readonly term: number }): Promise<void> {
     this.#endMoves();
-    for (const [name, id] of this.leased) {
-      this.#batch.put(attachmentKey(id, fromName(name)), ATTACHED);
-      await this.#builder.writeIfFull();
-    }
-    putCounters(this.#batch, { ...this.#builder.counters, ...end });
+    if (this.#compactedBytes > 0) await this.#removeCompacted(this.#compactRevision);
+    const { counters } = this.#builder;
+    const removedRevision = Math.max(counters.removedRevision, end.removedRevision);
+    putCounters(this.#batch, { ...counters, ...end, removedRevision });
     useHistory(this.#builder.history, this.#batch);
     await this.#builder.write((batch) => this.#state.commit(batch, applied));
     await this.#state.sync();

@@ -116,6 +116,7 @@ export const restore: Run = async (context, args) => {
       get digest() {
         return opened.source.digest;
       },
+      again: opened.source.again,
     };
     return { source, continueAt };
   };

@@ -5,6 +5,7 @@ import type { SnapshotBlock } from '../../../proto/gen/snapshot.js';
 import { placementText } from '../../../src/backup/first-layout.js';
 import { type Restored, restore as restoreInto } from '../../../src/backup/restore.js';
 import type { SnapshotSource } from '../../../src/backup/snapshot-source.js';
+import { spaceAt } from '../../../src/disk/os/space.js';
 import { ConfigError } from '../../../src/errors.js';
 import { createRealRuntime } from '../../../src/node/real-runtime.js';
 import { readUserFile } from '../../../src/runtime/user-file.js';
@@ -35,6 +36,11 @@ export interface RestoreFlags {
   readonly continueAt: number | 'auto';
   readonly markCompacted: boolean;
   readonly rootPasswordFile: string;
+  readonly memberZones: readonly string[];
+  readonly memberRegions: readonly string[];
+  readonly replicationFactor: number;
+  readonly quotaBackendBytes: number;
+  readonly skipSpaceCheck: boolean;
 }
 
 export interface Opened {
@@ -84,12 +90,38 @@ function bootstrapConfigOf(flags: RestoreFlags): ReturnType<typeof toNodeConfig>
 export const passwordIn = async (path: string): Promise<string> =>
   readUserFile('--root-password-file', path).firstLine();
 
-function reportPlacement({ placement }: Restored, { dropPlacementRules }: RestoreFlags): void {
+/** Parses a list of `name=value`. Throws ExitError. */
+function byMember(kind: 'zone' | 'region', pairs: readonly string[]): Map<string, string> {
+  const values = new Map<string, string>();
+  for (const pair of pairs) {
+    const [, name, value = ''] = /^([^=]+)=(.*)$/.exec(toUtf8(pair)) ?? [];
+    if (name === undefined || values.has(name)) refuse(`--member-${kind}s: "${pair}": write name=${kind} once for each member`);
+    values.set(name, value);
+  }
+  return values;
+}
+
+/** The state, or the folder around it, may be a volume of its own. */
+const freeBytesIn = async (dataDir: string): Promise<number | undefined> => {
+  const space = (await spaceAt(`${dataDir}/member/state`)) ?? (await spaceAt(`${dataDir}/member`)) ?? (await spaceAt(dataDir));
+  // Some network file systems report no size.
+  return space?.sizeBytes ? space.availableBytes : undefined;
+};
+
+function reportPartitions({ partitions, held, member: { zone, region } }: Restored): void {
+  if (held.length === partitions.length) return;
+  const flags = [zone && `--zone=${zone}`, region && `--region=${region}`].filter(Boolean).join(' ');
+  const share = `this member holds ${held.length} of ${partitions.length} partitions (${held.join(', ') || 'none'})`;
+  writeError(fromUtf8(`${share}, and counts only their keys${flags && `; it was planned for ${flags}`}\n`));
+}
+
+function reportPlacement({ placement, unmetPlacement }: Restored, { dropPlacementRules }: RestoreFlags): void {
   const rules = fromUtf8(placementText(placement));
   if (dropPlacementRules) return warn(`dropped the placement rules, so any member may store these keys: ${rules}`);
   writeError(`kept the placement rules: ${rules}\n`);
+  if (unmetPlacement.length === 0) return;
   warn(
-    'this directory has the placed keys, wherever it is. They move once the cluster has members with a matching --region; check with "kvctl placement list"',
+    `no member is known to be in the regions of ${fromUtf8(placementText(unmetPlacement))}, so this directory may have the placed keys, wherever it is; --member-regions prevents that. They move once the cluster has members with a matching --region; check with "kvctl placement list"`,
   );
 }
 
@@ -120,6 +152,13 @@ export async function restoreFrom(flags: RestoreFlags, open: (dataDir: string) =
       markCompacted,
       rootPassword,
       dropsPlacement: flags.dropPlacementRules,
+      memberZones: byMember('zone', flags.memberZones),
+      memberRegions: byMember('region', flags.memberRegions),
+      replicationFactor: flags.replicationFactor,
+      quotaBytes: flags.quotaBackendBytes,
+      skipsSpaceCheck: flags.skipSpaceCheck,
+      freeBytes: () => freeBytesIn(config.dataDir),
+      warn,
     };
     const runtime = createRealRuntime({ logLevel: 'error', logDestination: 'stderr' });
     const { source, continueAt } = await open(config.dataDir);
@@ -131,6 +170,7 @@ export async function restoreFrom(flags: RestoreFlags, open: (dataDir: string) =
     const what = `revision ${revision}, keys ${restored.keys}, leases ${leases}, partitions ${identity.grows ? 'auto' : identity.partitions}`;
     const who = `member ${identity.memberId.toString(16)} of the new cluster ${identity.clusterId.toString(16)}`;
     writeError(fromUtf8(`restored ${config.dataDir}: ${what}; ${who}\n`));
+    reportPartitions(restored);
     if (restored.placement.length > 0) reportPlacement(restored, flags);
     warnOfMissing('the restored cluster', restored.missing);
     return restored;
@@ -160,6 +200,7 @@ function resumed(
     get digest() {
       return source.digest;
     },
+    again: source.again,
   };
 }
 

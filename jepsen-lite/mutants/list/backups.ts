@@ -3,7 +3,7 @@
 import type { Hint, Mutant } from '../types.js';
 
 const REPLAY = 'src/backup/changes/replay.ts';
-const RESTORE = 'src/backup/restore.ts';
+const RESTORE = 'src/backup/restoring/loader.ts';
 const hint: Hint = { workloads: ['restore'] };
 
 export const backupsMutants: readonly Mutant[] = [
@@ -65,7 +65,7 @@ export const backupsMutants: readonly Mutant[] = [
     name: 'restore-omits-leases',
     layer: 'backup',
     what: 'A restore writes keys without the records of their leases: those keys never expire.',
-    patches: [{ file: RESTORE, find: 'await this.#writer(home).addLease(lease);', replace: '' }],
+    patches: [{ file: RESTORE, find: 'await this.#writers.get(home)?.addLease(lease);', replace: '' }],
     hint,
   },
 ];

@@ -142,11 +142,13 @@ async function headAt(
   );
 }
 
-/** The source's compactions are not replayed, so the result has all history since the base. */
-function headAfter(head: SnapshotHead, { revision, timeMs, users, limits, routing }: ChangeBatch): SnapshotHead {
+/** A compaction changes only the head: the result still has the compacted versions, and a restore removes them. */
+function headAfter(head: SnapshotHead, batch: ChangeBatch): SnapshotHead {
+  const { revision, timeMs, users, limits, routing } = batch;
   return {
     ...head,
     revision,
+    compactRevision: Math.max(head.compactRevision, Math.min(revision, batch.compactRevision || -1)),
     timeMs: Math.max(head.timeMs, timeMs),
     // A batch that overlaps the base may have older tables. A head omits tables that have never changed.
     // etcd's users can change without a new auth revision.

@@ -20,7 +20,9 @@ import type { Runtime } from '../../runtime/ports.js';
 import type { GroupState } from '../../storage/storage-types.js';
 import { openStores, type Stores } from '../../storage/stores.js';
 import { automaticContinuation } from '../continuation.js';
-import { SnapshotLoader } from '../restore.js';
+import { firstLayout } from '../first-layout.js';
+import { SnapshotLoader } from '../restoring/loader.js';
+import { withHead } from '../snapshot-source.js';
 import { skipRevisions } from './skip-revisions.js';
 import { makeSoleMember } from './sole-member.js';
 import { failingWithLog } from './stopped-members.js';
@@ -205,21 +207,15 @@ class Forcing {
   /** Distributes the data anew, as a restore does, so that routing, leases and transactions agree across partitions. */
   async #stage(data: SurvivingData, continueAt: number): Promise<void> {
     await this.#clearStaged();
-    const blocks = data.blocks();
-    try {
-      const head = (await blocks.next()).value?.head;
-      invariant(head !== undefined, 'the snapshot has no header block');
-      const { partitions, grows } = this.#identity;
-      const layout = { partitions, grows, routingRules: head.routing?.rules, placement: head.routing?.placement };
-      const options = { ...layout, continueAt, bumpRevision: 0, markCompacted: false };
+    await withHead(data, async (head, blocks) => {
+      const layout = firstLayout(head, this.#identity);
+      const options = { head, layout, held: layout.groups, continueAt, bumpRevision: 0, markCompacted: false };
       const openGroup = async (group: number): Promise<GroupState> => this.#staged.get(group) as GroupState;
       const loader = new SnapshotLoader(options, { openGroup }, layoutFor(this.#identity));
-      await loader.load(head, blocks);
-      await loader.finish(head, head.users);
+      await loader.load(blocks);
+      await loader.finish({ users: head.users });
       invariant(loader.groups.includes(SYSTEM_GROUP), 'a rebuilt cluster has no system group');
-    } finally {
-      await blocks.return();
-    }
+    });
     for (const [group, { standby }] of data.stores)
       await this.#keepStandby(this.#staged.get(group) as GroupState, standby);
   }

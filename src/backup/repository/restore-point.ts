@@ -3,8 +3,8 @@
 import { ChangeBatch } from '../../../proto/gen/changes.js';
 import { ConfigError } from '../../errors.js';
 import { MissingObjectError } from '../../runtime/object-store.js';
-import { replay } from '../changes/replay.js';
-import type { SnapshotSource } from '../snapshot-source.js';
+import { type ReplayTarget, replay } from '../changes/replay.js';
+import { repeatable, type SnapshotSource } from '../snapshot-source.js';
 import { timeText } from '../time-text.js';
 import { type Catalog, endOf, type Point, type Range, type Slice } from './catalog.js';
 import { fullId } from './names.js';
@@ -50,6 +50,10 @@ export async function openBackup(
   const read = async function* (slices: readonly Slice[]): AsyncGenerator<ChangeBatch> {
     for await (const batch of readLog(repository, history, slices, signal)) yield ChangeBatch.decode(batch);
   };
+  const opened = (range: Range, batches: () => AsyncGenerator<ChangeBatch>, point: ReplayTarget): OpenedBackup => {
+    const open = (): SnapshotSource => replay(repository.readFull(range.full, signal), batches, point);
+    return { source: repeatable(open(), async () => open()), history, range };
+  };
   if (revision === undefined && timeMs !== undefined) {
     const place = await placeAmongSteps(log, timeMs, read);
     if (place !== undefined) {
@@ -58,13 +62,13 @@ export async function openBackup(
       const batches = async function* (): AsyncGenerator<ChangeBatch> {
         for await (const batch of read(slices)) yield { ...batch, timeMs: Math.min(batch.timeMs, timeMs) };
       };
-      return { source: replay(repository.readFull(range.full, signal), batches, 'latest'), history, range };
+      return opened(range, batches, 'latest');
     }
   }
   const range = chooseRange(catalog, target);
   const batches = (): AsyncGenerator<ChangeBatch> => read(log.slice(range.from, range.to));
   const point = revision !== undefined ? { revision } : timeMs !== undefined ? { timeMs } : 'latest';
-  return { source: replay(repository.readFull(range.full, signal), batches, point), history, range };
+  return opened(range, batches, point);
 }
 
 /** Like `chooseRange`, for a place in a log whose times cannot be compared. */

@@ -5,7 +5,7 @@ import type { StateBatch, StateGeneration } from '../../storage/storage-types.js
 import type { KeyChange } from '../eval/write-txn.js';
 import { type Current, newCounters } from '../format/state-records.js';
 import { type Attachments, Versions } from '../state/versions.js';
-import type { History } from './history-types.js';
+import type { History, Maintenance } from './history-types.js';
 
 export class StateBuilder {
   readonly counters = newCounters();
@@ -41,6 +41,24 @@ export class StateBuilder {
       unwrittenRecords + this.batch.length >= limits.conversionWriteRecords ||
       unwrittenBytes >= limits.builtStateWriteBytes;
     return isFull ? this.write(undefined, pause) : undefined;
+  }
+
+  /** Removes what no read at or above revision `to` can see, and frees its space. All changes up to `to` must be added. */
+  async removeHistory(to: number): Promise<void> {
+    const batch = (): StateBatch => this.batch;
+    const work: Maintenance = {
+      counters: this.counters,
+      get batch() {
+        return batch();
+      },
+      unfinishedRevision: Number.POSITIVE_INFINITY,
+      isCancelled: () => false,
+      flushed: () => this.write(),
+      pause: async () => {},
+    };
+    await this.write();
+    await this.history.remove(to, work);
+    await this.history.reclaim(work, false, () => false);
   }
 
   async write(store = (batch: StateBatch) => this.#disk.write(batch), pause?: () => Promise<void>): Promise<void> {
