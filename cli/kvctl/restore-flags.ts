@@ -11,7 +11,12 @@ export const RESTORE_FLAGS: readonly Flag[] = [
   new Flag('initial-cluster', 'string', 'default=http://localhost:2380', 'all members, as name=URL,name=URL'),
   new Flag('initial-cluster-token', 'string', 'etcd-cluster', 'distinguishes clusters that have the same URLs'),
   switchFlag('mark-compacted', 'make clients that resume from an old revision read everything again'),
-  new Flag('member-regions', 'list', '', "each member's --region, as name=region; the default is the source's, by name"),
+  new Flag(
+    'member-regions',
+    'list',
+    '',
+    "each member's --region, as name=region; the default is the source's, by name",
+  ),
   new Flag('member-zones', 'list', '', "each member's --zone, as name=zone; the default is the source's, by name"),
   new Flag('name', 'string', 'default', "the member's name in --initial-cluster"),
   new Flag(

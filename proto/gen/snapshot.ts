@@ -733,23 +733,26 @@ export const SnapshotLease: Codec<SnapshotLease, SnapshotLeaseInit> = {
 export interface ReadPart {
   revision: number;
   cursor: number;
+  onlyRenews: boolean;
 }
 
 /** ReadPart as input to the encoder: omitted fields have their zero value. */
 export interface ReadPartInit {
   revision?: number | undefined;
   cursor?: number | undefined;
+  onlyRenews?: boolean | undefined;
 }
 
 export const ReadPart: Codec<ReadPart, ReadPartInit> = {
   name: 'hexkeep.snapshot.v1.ReadPart',
-  fields: { revision: 'number', cursor: 'number' },
+  fields: { revision: 'number', cursor: 'number', onlyRenews: 'bool' },
   empty(): ReadPart {
-    return { revision: 0, cursor: 0 };
+    return { revision: 0, cursor: 0, onlyRenews: false };
   },
   encodeTo(m: ReadPartInit, w: Writer): Writer {
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(8), m.revision);
     if (m.cursor !== undefined && m.cursor !== 0) writeNumber(w.uint32(16), m.cursor);
+    if (m.onlyRenews === true) w.uint32(24).bool(m.onlyRenews);
     return w;
   },
   encode(m: ReadPartInit): Uint8Array {
@@ -770,8 +773,11 @@ export const ReadPart: Codec<ReadPart, ReadPartInit> = {
         case 16:
           m.cursor = readUint64(r);
           break;
+        case 24:
+          m.onlyRenews = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2]);
+          skipField(r, tag, [1,2,3]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.snapshot.v1.ReadPart');

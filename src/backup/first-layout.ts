@@ -47,7 +47,11 @@ export function sourceRunsOf({ routing }: SnapshotHead, partitions: number): rea
 }
 
 /** A rule keeps its partition if that is free. Snapshots of releases before 0.4.0 name none. [compat:data] */
-function numbered(rules: readonly SnapshotPlacement[], runs: readonly SlotRun[], partitions: number): SnapshotPlacement[] {
+function numbered(
+  rules: readonly SnapshotPlacement[],
+  runs: readonly SlotRun[],
+  partitions: number,
+): SnapshotPlacement[] {
   const free = freePartitions(partitions, [{ partition: FIRST_PARTITION }, ...runs]);
   return rules.map((rule) => {
     const [partition] = free.splice(Math.max(0, free.indexOf(rule.partition)), 1);

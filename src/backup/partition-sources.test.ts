@@ -1,6 +1,7 @@
 // The snapshot data of a partition without a local replica must arrive complete, whatever happens to the partition's
 // leader during the transfer.
 
+import { Readable } from 'node:stream';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { SimNetwork } from '../../jepsen-lite/runtime/sim-network.js';
 import { SimNode } from '../../jepsen-lite/runtime/sim-node.js';
@@ -20,15 +21,14 @@ import { type MvccStore, openMvcc } from '../mvcc/state-machine.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { EntryType } from '../raft/raft-types.js';
 import type { Runtime } from '../runtime/ports.js';
-import { partsOf } from './partition-sources.js';
+import { partsOf, spoolOf } from './partition-sources.js';
 
 /** Records per block. */
 const RECORDS = 5;
 const CHANGES = 3 * RECORDS;
 const REVISION = CHANGES;
 
-const tight = limits as { snapshotBlockRecords: number };
-const usual = limits.snapshotBlockRecords;
+const usual = { ...limits };
 let world: SimWorld;
 let machine: SimNode;
 let runtime: Runtime;
@@ -79,14 +79,14 @@ beforeEach(async () => {
   world = new SimWorld(1);
   machine = new SimNode('n', world, new SimNetwork(world));
   runtime = machine.runtime();
-  tight.snapshotBlockRecords = RECORDS;
+  Object.assign(limits, { snapshotBlockRecords: RECORDS, snapshotPartAheadBytes: 1 });
   leaders = [await replica(), await replica()];
   before = () => {};
   calls = 0;
 });
 
 afterAll(() => {
-  tight.snapshotBlockRecords = usual;
+  Object.assign(limits, usual);
 });
 
 function newServices(): NodeServices {
@@ -116,14 +116,13 @@ describe('a snapshot part from another node', () => {
     expect(await runtime.disk.exists(`${config.dataDir}/spool`)).toBe(false);
   });
 
-  it('is fetched immediately and spooled for a slow caller, unaffected by later compactions', async () => {
+  it('waits for a slow caller without using the disk, unaffected by later compactions', async () => {
     const reading = read(limits.requestTimeoutMs * 10);
     await world.advance(limits.requestTimeoutMs);
-    const taken = calls;
+    expect(await runtime.disk.exists(config.dataDir)).toBe(false);
     for (const { store } of leaders)
       await apply(store, CommandKind.compact, CompactionRequest.encode({ revision: REVISION + 1 }));
     expect(keysOf(await wait(reading))).toEqual(ALL);
-    expect(calls).toBe(taken);
   });
 
   it('is complete for each of several snapshots that overlap', async () => {
@@ -133,7 +132,7 @@ describe('a snapshot part from another node', () => {
     expect(await runtime.disk.exists(`${config.dataDir}/spool`)).toBe(false);
   });
 
-  it('restarts with the next leader if the leader is lost during the transfer', async () => {
+  it('continues with the next leader if the leader is lost during the transfer', async () => {
     let begun = 0;
     before = (call, isFirst) => {
       if (isFirst) begun++;
@@ -143,6 +142,21 @@ describe('a snapshot part from another node', () => {
     };
     expect(keysOf(await wait(read()))).toEqual(ALL);
     expect(begun).toBe(3);
+  });
+
+  it.each([
+    [3, ALL],
+    [12, 'etcdserver: request timed out, possibly due to connection lost'],
+  ])('continues only above the compaction of the next leader, at revision %i', async (revision, expected) => {
+    await apply(leaders[1]!.store, CommandKind.compact, CompactionRequest.encode({ revision }));
+    before = (call) => void (call === 3 && leaders.reverse());
+    expect(await wait(read()).then(keysOf, (error: Error) => error.message)).toEqual(expected);
+  });
+
+  it('is complete if the leader responds to a renewal with a block, as release 0.3.0 does', async () => {
+    const { store, handler } = leaders[0]!;
+    leaders = [{ store, handler: (body) => handler(ReadPart.encode({ ...ReadPart.decode(body), onlyRenews: false })) }];
+    expect(keysOf(await wait(read(limits.requestTimeoutMs)))).toEqual(ALL);
   });
 
   it('fails and cleans up if the revision is compacted or there is no leader for a long time', async () => {
@@ -176,9 +190,13 @@ describe('a snapshot part from another node', () => {
     for (let i = 0; i < limits.remoteCursorsMax; i++) await handler(ReadPart.encode({ revision: REVISION }));
     await expect(handler(ReadPart.encode({ revision: REVISION }))).rejects.toThrow('too many requests');
   });
+});
 
-  it('is not served if the spool returns the wrong data', async () => {
-    machine.disk.misdirected = 1;
-    await expect(wait(read())).rejects.toThrow('a part of a snapshot is damaged. Take the snapshot again.');
-  });
+it('the spool detects wrong data, and is removed with its last part', async () => {
+  machine.disk.misdirected = 1;
+  const part = await wait(spoolOf(newServices()).open());
+  for (const byte of [1, 2, 3]) await wait(part.add(Buffer.of(byte)));
+  await expect(wait(Readable.from(part.blocks()).toArray())).rejects.toThrow('a part of a snapshot is damaged');
+  await wait(part.close());
+  expect(await runtime.disk.exists(`${config.dataDir}/spool`)).toBe(false);
 });

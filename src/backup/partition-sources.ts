@@ -1,20 +1,19 @@
 // Reads each partition's part of a cluster snapshot. The code that merges the parts reaches the partitions only through
 // this file.
 
-import { PartBlock, ReadPart as ReadPartRequest, SnapshotBlock } from '../../proto/gen/snapshot.js';
+import type { SnapshotBlock } from '../../proto/gen/snapshot.js';
 import { crc32 } from '../checksum.js';
 import { spoolIn } from '../data-directory/spool-folder.js';
 import { KEY_BYTES, Sealer } from '../disk/encryption/sealer.js';
 import { CorruptionError, errors, invariant } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
-import { limits } from '../limits.js';
-import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
 import type { StateView } from '../mvcc/state/state-view.js';
 import { stateAt } from '../mvcc/state-transfer.js';
-import type { NodeId } from '../raft/raft-types.js';
 import type { Disk, OrderedStore, Random } from '../runtime/ports.js';
 import { SerialQueue } from '../runtime/serial.js';
+import { remotePart } from './remote-part.js';
 
 type Blocks = AsyncGenerator<SnapshotBlock, void, void>;
 
@@ -24,8 +23,8 @@ type Blocks = AsyncGenerator<SnapshotBlock, void, void>;
  *
  * - `revision` must have been assigned before the call.
  * - The first block is yielded once the part is frozen. After that, writes, compactions and leader changes do not
- *   affect it, however slowly it is read.
- * - At most one block is held in memory. A caller that stops early must call `return`.
+ *   affect it, however slowly it is read. It may fail if its member is lost and history is compacted too.
+ * - Only a few blocks are held in memory. A caller that stops early must call `return`.
  * - Throws `compacted` instead of yielding the first block if the revision has been compacted, and RpcError if the
  *   partition does not respond in time.
  */
@@ -55,15 +54,13 @@ function temporarySealer(random: Random, path: string): Sealer {
 }
 
 /** Reads each part from the local replica, or from the partition's leader if there is no local replica. */
-export function partsOf(services: Services): ReadPart {
-  const { router } = services;
-  const spool = spoolOf(services);
+export function partsOf({ router, runtime }: Services): ReadPart {
   return async function* (partition, revision) {
     const group = router.groups[partition - 1];
     invariant(group !== undefined, `a snapshot requested unknown partition ${partition}`);
     const view = await frozenAt(group, revision);
     if (view !== undefined) yield* stateAt(view, revision);
-    else yield* fetched(group, revision, spool);
+    else yield* remotePart(group, revision, runtime.timers);
   };
 }
 
@@ -91,44 +88,7 @@ async function frozenAt(group: GroupHandle, revision: number): Promise<StateView
   return undefined;
 }
 
-/** Maximum attempts to fetch a part. An attempt fails if the connection to the leader is lost. */
-const ATTEMPTS_MAX = 10;
-
-async function* fetched(group: GroupHandle, revision: number, spool: PartitionSpool): Blocks {
-  const part = await spool.open();
-  try {
-    for (let attempt = 1; ; attempt++) {
-      try {
-        await fetchInto(part, group, revision);
-        break;
-      } catch (error) {
-        // The member that held the rest of the part is unreachable. Start again from the beginning with the next
-        // leader.
-        if (!errors.timeoutConnectionLost.is(error) || attempt === ATTEMPTS_MAX) throw error;
-        await part.clear();
-      }
-    }
-    for await (const block of part.blocks()) yield SnapshotBlock.decode(block);
-  } finally {
-    await part.close();
-  }
-}
-
-async function fetchInto(part: SpooledPart, group: GroupHandle, revision: number): Promise<void> {
-  let request = ReadPartRequest.encode({ revision });
-  let sourceMember: NodeId | undefined;
-  for (;;) {
-    // Never retry this request: it advances the cursor, so a repeat would skip a block.
-    const response = await group.callLeader(PeerMethod.readPart, request, limits.requestTimeoutMs, true, sourceMember);
-    const { block, cursor, memberId } = PartBlock.decode(response);
-    if (block !== undefined) await part.add(SnapshotBlock.encode(block));
-    if (cursor === 0) return;
-    request = ReadPartRequest.encode({ cursor });
-    sourceMember = memberId;
-  }
-}
-
-// ---- the spool: parts from other nodes wait on disk, because they may be large and the client may be slow ----
+// ---- the spool: a file in etcd's format is built on disk, because it cannot be written in order ----
 
 const CACHE_BYTES = 1024 * 1024;
 const WRITE_BUFFER_BYTES = 4 * 1024 * 1024;
@@ -213,11 +173,6 @@ class SpooledPart {
     await batch.write({ sync: false });
   }
 
-  async clear(): Promise<void> {
-    this.#size = 0;
-    await this.#store.clear(keyOf(this.#part, 0), keyOf(this.#part + 1, 0));
-  }
-
   /** Yields the added blocks in order. Throws CorruptionError. */
   async *blocks(): AsyncGenerator<Uint8Array, void, void> {
     for (let number = 0; number < this.#size; number++) {
@@ -233,6 +188,6 @@ class SpooledPart {
   }
 
   async close(): Promise<void> {
-    await this.clear().finally(this.#leave);
+    await this.#store.clear(keyOf(this.#part, 0), keyOf(this.#part + 1, 0)).finally(this.#leave);
   }
 }

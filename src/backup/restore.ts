@@ -4,6 +4,8 @@
 // have the same state at the same log index, so the cluster needs no seed member and is consistent from the start.
 
 import { createHash } from 'node:crypto';
+import { MemberRecords, Placement } from '../../proto/gen/placement.js';
+import { RoutingTable } from '../../proto/gen/routing.js';
 import type { SnapshotBlock, SnapshotHead, SnapshotMember, SnapshotPlacement } from '../../proto/gen/snapshot.js';
 import type { EncryptionConfig } from '../config.js';
 import { isEtcdDataDir } from '../data-directory/data-directory.js';
@@ -19,11 +21,9 @@ import { hasUnfinishedRestore, markRestore, restoreMarkerIn } from '../data-dire
 import { keyFileIn, openDisk } from '../disk/encryption/open-disk.js';
 import { ConfigError, invariant } from '../errors.js';
 import { features } from '../features.js';
-import { firstConf, sortedIds } from '../raft/conf-change.js';
-import { MemberRecords, Placement } from '../../proto/gen/placement.js';
-import { RoutingTable } from '../../proto/gen/routing.js';
 import { giveUp } from '../multiraft/replica/reconcile.js';
 import { setByOperator } from '../placement/replicas/replication-factor.js';
+import { firstConf, sortedIds } from '../raft/conf-change.js';
 import type { ConfState } from '../raft/raft-types.js';
 import type { Disk, Runtime } from '../runtime/ports.js';
 import { formsOf, LockedDirectory } from '../storage/locked-directory.js';
@@ -93,7 +93,8 @@ export async function restore(file: SnapshotSource, given: RestoreOptions, on: R
     const options = resolved(given, head);
     const { compactRevision } = endOf(head, options).end;
     const planner = new RestorePlanner(head, options);
-    const sizes = file.again && (await measure(watched(blocks, head, options, [0, 0.5]), planner.preferred, compactRevision));
+    const sizes =
+      file.again && (await measure(watched(blocks, head, options, [0, 0.5]), planner.preferred, compactRevision));
     const plan = planner.plan(sizes);
     checkQuota(fullestOf(plan), planner.quotaBytes, Boolean(given.quotaBytes), options);
     const rest = sizes ? watched(readAgain(file), head, options, [0.5, 1]) : watched(blocks, head, options, [0, 1]);
@@ -122,7 +123,12 @@ function resolved(given: RestoreOptions, head: SnapshotHead): RestoreOptions & {
 }
 
 /** Stops when the restore is interrupted, and reports the blocks as the progress between two fractions of the whole. */
-async function* watched(blocks: Blocks, head: SnapshotHead, options: RestoreOptions, [from, to]: readonly [number, number]): Blocks {
+async function* watched(
+  blocks: Blocks,
+  head: SnapshotHead,
+  options: RestoreOptions,
+  [from, to]: readonly [number, number],
+): Blocks {
   for await (const block of blocks) {
     options.signal?.throwIfAborted();
     yield block;
@@ -137,7 +143,8 @@ async function* readAgain(file: SnapshotSource): Blocks {
   const second = await file.again?.();
   invariant(second !== undefined, 'the source cannot be read twice');
   yield* second.blocks();
-  if (!second.digest.equals(file.digest)) throw new ConfigError('the snapshot changed while it was read: restore again');
+  if (!second.digest.equals(file.digest))
+    throw new ConfigError('the snapshot changed while it was read: restore again');
 }
 
 async function refuseMember(given: RestoreOptions, disk: Disk): Promise<void> {
@@ -204,7 +211,12 @@ async function removeMember(directory: LockedDirectory): Promise<void> {
   await disk.remove(restoreMarkerIn(dataDir));
 }
 
-async function fill(source: PlannedSource, options: RestoreOptions, on: Runtime, directory: LockedDirectory): Promise<Restored> {
+async function fill(
+  source: PlannedSource,
+  options: RestoreOptions,
+  on: Runtime,
+  directory: LockedDirectory,
+): Promise<Restored> {
   const { dataDir, encryption } = options;
   const stamps = new Stamps(directory);
   const folder = `${dataDir}/member`;
@@ -221,7 +233,12 @@ async function fill(source: PlannedSource, options: RestoreOptions, on: Runtime,
   return restored;
 }
 
-async function writeGroups(source: PlannedSource, options: RestoreOptions, { log, state }: Stores, on: Runtime): Promise<Restored> {
+async function writeGroups(
+  source: PlannedSource,
+  options: RestoreOptions,
+  { log, state }: Stores,
+  on: Runtime,
+): Promise<Restored> {
   const { file, head, planner, plan } = source;
   const { layout, holders } = plan;
   const { name, rootPassword, continueAt } = options;

@@ -38,6 +38,10 @@ export const replicationLimits = {
   snapshotChunksInFlightMax: local(8, [1, 3]),
   /** Cluster snapshots that one node streams to clients concurrently. Each holds a storage snapshot open. */
   snapshotsForClientsMax: fixed(4, CONTRACT),
+  /** Bytes that a cluster snapshot reads ahead in each partition without a local replica. */
+  snapshotPartAheadBytes: local(MiB, [50, 5_000]),
+  /** With this many unread bytes of such a partition, the snapshot lets its cursor expire. */
+  snapshotPartQueueBytesMax: fixed(16 * MiB, SAFETY),
   /** Leases or key changes in one block of a cluster snapshot. A block also ends at `snapshotChunkBytes`. */
   snapshotBlockRecords: local(500, [1, 5]),
 

@@ -25,11 +25,11 @@ import {
   leaseKey,
   leaseOfKey,
   leaseRange,
+  metaKey,
   putConf,
   putCounters,
   readCounters,
   refOfCurrent,
-  metaKey,
   stubKey,
 } from './format/state-records.js';
 import type { StoredChange } from './history/history-types.js';
@@ -221,7 +221,8 @@ export class HistoryWriter {
     this.#builder.add(change);
     if (old !== null && revision <= this.#compactRevision) this.#compactedBytes += refOfCurrent(old).bytes;
     // More changes of this revision may follow.
-    if (this.#compactedBytes - this.#compactedBytesRemoved >= limits.builtStateWriteBytes) return this.#removeCompacted(revision - 1);
+    if (this.#compactedBytes - this.#compactedBytesRemoved >= limits.builtStateWriteBytes)
+      return this.#removeCompacted(revision - 1);
     return this.#builder.writeIfFull();
   }
 

@@ -45,6 +45,7 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
   'Only an offline tool or the code for an old release uses it.': [
     'backup/etcd/',
     'backup/offline/',
+    'backup/restoring/',
     'data-directory/compat/downgrade-data.ts',
     'disk/encryption/convert.ts',
     'node/compat/paged-files.ts',

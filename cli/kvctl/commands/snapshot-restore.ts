@@ -95,7 +95,8 @@ function byMember(kind: 'zone' | 'region', pairs: readonly string[]): Map<string
   const values = new Map<string, string>();
   for (const pair of pairs) {
     const [, name, value = ''] = /^([^=]+)=(.*)$/.exec(toUtf8(pair)) ?? [];
-    if (name === undefined || values.has(name)) refuse(`--member-${kind}s: "${pair}": write name=${kind} once for each member`);
+    if (name === undefined || values.has(name))
+      refuse(`--member-${kind}s: "${pair}": write name=${kind} once for each member`);
     values.set(name, value);
   }
   return values;
@@ -103,7 +104,8 @@ function byMember(kind: 'zone' | 'region', pairs: readonly string[]): Map<string
 
 /** The state, or the folder around it, may be a volume of its own. */
 const freeBytesIn = async (dataDir: string): Promise<number | undefined> => {
-  const space = (await spaceAt(`${dataDir}/member/state`)) ?? (await spaceAt(`${dataDir}/member`)) ?? (await spaceAt(dataDir));
+  const space =
+    (await spaceAt(`${dataDir}/member/state`)) ?? (await spaceAt(`${dataDir}/member`)) ?? (await spaceAt(dataDir));
   // Some network file systems report no size.
   return space?.sizeBytes ? space.availableBytes : undefined;
 };

@@ -171,7 +171,11 @@ export class SnapshotLoader {
   }
 
   /** `keys` and `bytes` cover the written partitions. */
-  async finish({ users, placement, members = [] }: SystemTables): Promise<{ revision: number; keys: number; bytes: number; leases: number }> {
+  async finish({
+    users,
+    placement,
+    members = [],
+  }: SystemTables): Promise<{ revision: number; keys: number; bytes: number; leases: number }> {
     const { head, layout } = this.#options;
     const { end, abandoned } = endOf(head, this.#options);
     const system = this.#writers.get(this.systemGroup) as HistoryWriter;

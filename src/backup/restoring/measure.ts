@@ -118,7 +118,8 @@ class NewestVersions {
     else this.#byHash.delete(hash);
     while (this.#byHash.size > limits.restoreSampleKeys) {
       this.#thresholdBytes *= 2;
-      for (const [other, version] of this.#byHash) if (!this.#includes(other, version.bytes)) this.#byHash.delete(other);
+      for (const [other, version] of this.#byHash)
+        if (!this.#includes(other, version.bytes)) this.#byHash.delete(other);
     }
   }
 

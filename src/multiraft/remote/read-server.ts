@@ -230,8 +230,9 @@ export class PartServer {
   }
 
   async #read(body: Uint8Array): Promise<PartBlockInit> {
-    const { revision, cursor } = ReadPart.decode(body);
+    const { revision, cursor, onlyRenews } = ReadPart.decode(body);
     const blocks = cursor === 0 ? await this.#begin(revision) : this.#resume(cursor);
+    if (onlyRenews && cursor !== 0) return { cursor: this.#open.keep(blocks), memberId: this.#options.self };
     const { value: block } = await blocks.next();
     if (block === undefined) return { cursor: 0 };
     return { block, cursor: this.#open.keep(blocks), memberId: this.#options.self };

@@ -6,6 +6,7 @@ import type { KeyChange } from '../eval/write-txn.js';
 import { type Current, newCounters } from '../format/state-records.js';
 import { type Attachments, Versions } from '../state/versions.js';
 import type { History, Maintenance } from './history-types.js';
+import { SegmentHistory } from './segments/segment-history.js';
 
 export class StateBuilder {
   readonly counters = newCounters();
@@ -59,6 +60,7 @@ export class StateBuilder {
     await this.write();
     await this.history.remove(to, work);
     await this.history.reclaim(work, false, () => false);
+    if (this.history instanceof SegmentHistory) await this.history.list.purged;
   }
 
   async write(store = (batch: StateBatch) => this.#disk.write(batch), pause?: () => Promise<void>): Promise<void> {
