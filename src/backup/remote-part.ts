@@ -1,7 +1,13 @@
 // Streams a partition's part of a snapshot from its leader. Nothing is written to disk, because the member may have no
 // space for the part, or be outside its regions.
 
-import { PartBlock, ReadPart, type SnapshotBlock, type SnapshotChange, type SnapshotHead } from '../../proto/gen/snapshot.js';
+import {
+  PartBlock,
+  ReadPart,
+  type SnapshotBlock,
+  type SnapshotChange,
+  type SnapshotHead,
+} from '../../proto/gen/snapshot.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
@@ -12,7 +18,11 @@ import type { Timer, Timers } from '../runtime/ports.js';
 const ATTEMPTS_MAX = 10;
 
 /** Yields the part as `ReadPart` describes it. If its member is lost, the next leader continues it where possible. */
-export async function* remotePart(group: GroupHandle, revision: number, timers: Timers): AsyncGenerator<SnapshotBlock, void, void> {
+export async function* remotePart(
+  group: GroupHandle,
+  revision: number,
+  timers: Timers,
+): AsyncGenerator<SnapshotBlock, void, void> {
   const sent = new SentRecords();
   for (let attempt = 1; ; attempt++) {
     const transfer = new Transfer(group, revision, timers);
@@ -48,6 +58,7 @@ class SentRecords {
   #lastLease = -1n;
   #position = { revision: 0, sub: 0 };
   #changes = 0;
+  #isRepeating = false;
   /** The changes that the current transfer has yet to repeat. Undefined if their number does not matter. */
   #repeats: number | undefined;
   /** Whether the current transfer cannot continue the earlier ones. */
@@ -61,7 +72,8 @@ class SentRecords {
   unsentOf(block: SnapshotBlock): SnapshotBlock | undefined {
     if (block.head !== undefined) return this.#begin(block.head) ? block : undefined;
     const leases = this.#changes > 0 ? [] : block.leases.filter(({ ID }) => unsigned(ID) > this.#lastLease);
-    const events = block.events.filter((change) => this.#isNew(change));
+    const events = this.#isRepeating ? block.events.filter((change) => this.#isNew(change)) : block.events;
+    if (events.length > 0) this.#isRepeating = false;
     if (this.#repeats !== undefined) this.#repeats -= block.events.length - events.length;
     const [lease, change] = [leases.at(-1), events.at(-1)];
     if (lease === undefined && change === undefined) return undefined;
@@ -82,6 +94,7 @@ class SentRecords {
     this.#head ??= head;
     this.#repeats = undefined;
     if (first === undefined) return true;
+    this.#isRepeating = true;
     if (this.#position.revision > Math.max(head.compactRevision, first.compactRevision)) return false;
     this.#require(head.compactRevision === first.compactRevision && head.removedRevision >= first.removedRevision);
     this.#repeats = this.#changes;
@@ -116,7 +129,9 @@ class Transfer {
     this.#group = group;
     this.#revision = revision;
     // A release before 0.4.0 responds to a renewal with the next block, so the queue needs a bound. [compat:peer]
-    this.#timer = timers.every(limits.requestTimeoutMs / 4, () => this.#request(limits.snapshotPartQueueBytesMax, true));
+    this.#timer = timers.every(limits.requestTimeoutMs / 4, () =>
+      this.#request(limits.snapshotPartQueueBytesMax, true),
+    );
     this.#request(limits.snapshotPartAheadBytes);
   }
 

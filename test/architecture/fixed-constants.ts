@@ -140,7 +140,7 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
   ],
   'It is a ratio, or already as small as a test range would make it.': [
     'backup/cluster-snapshot.ts ATTEMPTS_MAX',
-    'backup/partition-sources.ts ATTEMPTS_MAX',
+    'backup/remote-part.ts ATTEMPTS_MAX',
     'backup/standby/own-trail.ts STEP_REVISIONS',
     'disk/encryption/changes.ts FIRST_BYTES',
     'disk/wal/file-log.ts FREE_MAX',

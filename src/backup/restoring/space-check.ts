@@ -1,7 +1,7 @@
 // Refuses a restore that cannot fit, and warns of one that may not (docs/design/protections.md).
 
+import { bytesText } from '../../bytes.js';
 import { ConfigError } from '../../errors.js';
-import { bytesText } from '../../observability/doctor/wording.js';
 
 export interface SpaceCheckOptions {
   /** Resolves to the free space for the member's state, once its data directory exists. Undefined: it is unknown. */

@@ -40,13 +40,14 @@ async function rulesOf(scene: RegionsScene, afterMs = 3_000): Promise<string[]> 
   return rules.map(({ prefix, state, replicas }) => `${prefix} ${state} ${replicas.map(({ name }) => name).sort()}`);
 }
 
-async function saved(): Promise<() => SnapshotSource> {
+async function saved(placedValue = 'old'): Promise<() => SnapshotSource> {
   const old = await RegionsScene.start(['eu', 'us'], { replicationFactor: 1 });
   const client = old.client('eu');
   await old.wait(client.placement.set(['vienna/', 'graz/'], { regions: ['eu'] }));
   await old.wait(client.placement.set('boston/', { regions: ['us'] }));
   await old.wait(client.lease.grant(600, { id: 7n }));
-  for (const key of ['boston/a', 'other', 'vienna/a']) await old.wait(client.kv.put(key, 'old', { lease: 7n }));
+  for (const key of ['boston/a', 'other', 'vienna/a'])
+    await old.wait(client.kv.put(key, key === 'vienna/a' ? placedValue : 'old', { lease: 7n }));
   const file = await old.wait(buffer(client.maintenance.snapshot()));
   expect(old.close()).toEqual([]);
   return () => new SnapshotReader('file', each([file]));
@@ -66,6 +67,22 @@ it('a restore keeps the rules, and later values stay in their regions', { timeou
   await scene.wait(client.lease.revoke(7n));
   await scene.wait(client.placement.remove('vienna/'));
   expect((await scene.wait(kv.prefix(''))).kvs.map(({ key }) => `${key}`)).toEqual(['vienna/b']);
+  expect(scene.close()).toEqual([]);
+});
+
+it.each([
+  ["the source's regions", ['eu', 'us', 'ap'], undefined, 'n1'],
+  ['the given regions', ['us', 'ap', 'eu'], new Map(Object.entries({ n1: 'us', n2: 'ap', n3: 'eu' })), 'n3'],
+])('a restore writes placed values only in %s', { timeout: 60_000 }, async (_, regions, memberRegions, holder) => {
+  const open = await saved(MARK);
+  const scene = new RegionsScene(regions, {}, 5);
+  await expect(restoreAll(scene, open, { memberRegions: new Map([['n1', 'ap']]) })).rejects.toThrow(
+    /no member may store .*"vienna\/" in eu/,
+  );
+  await restoreAll(scene, open, { memberRegions, replicationFactor: 3 });
+  expect(await scene.wait(scene.client('us').kv.getText('vienna/a'))).toBe(MARK);
+  expect(await rulesOf(scene)).toContainEqual(expect.stringMatching(`^vienna/ .* ${holder}$`));
+  expect(scene.writers()).toEqual([holder]);
   expect(scene.close()).toEqual([]);
 });
 

@@ -151,7 +151,8 @@ describe('a cluster restored from a snapshot', () => {
       const scene = new Scene(8, newNodes, newPartitions);
       const members = await scene.restore(file);
       const old1 = old.cluster.node('n1')?.services;
-      expect(members[0]).toMatchObject({ revision, keys: 12, leases: 3 });
+      expect(members[0]).toMatchObject({ revision, leases: 3 });
+      expect(members.reduce((sum, { keys }) => sum + keys, 0)).toBe(12 * Math.min(3, newNodes));
       expect(members[0]?.identity.clusterId).not.toBe(old1?.clusterId);
       expect(members[0]?.identity.memberId).not.toBe(old1?.memberId);
       await scene.start();

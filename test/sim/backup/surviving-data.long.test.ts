@@ -12,24 +12,10 @@ import { restore } from '../../../src/backup/restore.js';
 import { op } from '../../../src/client/index.js';
 import { readIdentity } from '../../../src/data-directory/member-identity.js';
 import { CommandKind } from '../../../src/mvcc/state-machine-types.js';
-import type { Disk, Runtime } from '../../../src/runtime/ports.js';
+import type { Runtime } from '../../../src/runtime/ports.js';
 import { openStores } from '../../../src/storage/stores.js';
 import { CALL_MS, KEYS, Scene } from './lost-quorum-scene.js';
-
-/** A machine on which the disks of all members are mounted. The data of member NAME is in /NAME. */
-function rescueRuntime({ cluster }: Scene): Runtime {
-  const own = cluster.machine('rescue').runtime();
-  const diskOf = (path: string): Disk => cluster.nodes.get(path.split('/')[1] ?? '')?.disk ?? own.disk;
-  const disk = new Proxy({} as Disk, {
-    get:
-      (_, method: string) =>
-      (path: string, ...rest: unknown[]) => {
-        const target = diskOf(path);
-        return Reflect.get(target, method)?.call(target, path, ...rest);
-      },
-  });
-  return { ...own, disk };
-}
+import { rescueRuntime } from './rescue-runtime.js';
 
 /** Restores the data, and returns the report, the number of restored keys, and the last value of each key. */
 async function outcomeOf(data: SurvivingData, runtime: Runtime) {
@@ -47,14 +33,14 @@ async function outcomeOf(data: SurvivingData, runtime: Runtime) {
 }
 
 function save(scene: Scene, names: readonly string[]) {
-  const runtime = rescueRuntime(scene);
+  const runtime = rescueRuntime(scene.cluster);
   const copies = names.map((name) => ({ dataDir: `/${name}`, original: name }));
   return scene.wait(withStoppedMembers(copies, undefined, runtime, (data) => outcomeOf(data, runtime)));
 }
 
 /** Like `save`, but takes the `stale` groups from n3, and the others from n1. */
 function saveMixed(scene: Scene, stale: readonly number[]) {
-  const runtime = rescueRuntime(scene);
+  const runtime = rescueRuntime(scene.cluster);
   const saving = async () => {
     const chosen = new Map<number, StoppedReplica>();
     for (const name of ['n1', 'n3']) {
