@@ -159,6 +159,10 @@ class Transfer {
     // Never retry this request: it advances the cursor, so a repeat would skip a block.
     this.#pending = this.#group
       .callLeader(PeerMethod.readPart, request, limits.requestTimeoutMs, true, this.#member)
+      .catch((error: unknown) => {
+        // A member that falls silent during a transfer counts as lost.
+        throw this.#cursor !== 0 && errors.timeout.is(error) ? errors.timeoutConnectionLost() : error;
+      })
       .then((response) => this.#received(response));
     // `next` throws the error.
     this.#pending.catch(() => this.close());
