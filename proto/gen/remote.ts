@@ -1597,7 +1597,7 @@ export const PrefixUsageQuery: Codec<PrefixUsageQuery, PrefixUsageQueryInit> = {
 export interface PrefixUsage {
   keys: number;
   sizeBytes: number;
-  leases: bigint;
+  leaseCount: number;
   historyBytes: number;
   leaseIds: Uint8Array;
   member: HistorySpace | undefined;
@@ -1607,7 +1607,7 @@ export interface PrefixUsage {
 export interface PrefixUsageInit {
   keys?: number | undefined;
   sizeBytes?: number | undefined;
-  leases?: bigint | undefined;
+  leaseCount?: number | undefined;
   historyBytes?: number | undefined;
   leaseIds?: Uint8Array | undefined;
   member?: HistorySpaceInit | undefined;
@@ -1615,14 +1615,14 @@ export interface PrefixUsageInit {
 
 export const PrefixUsage: Codec<PrefixUsage, PrefixUsageInit> = {
   name: 'hexkeep.remote.v1.PrefixUsage',
-  fields: { keys: 'number', sizeBytes: 'number', leases: 'bigint', historyBytes: 'number', leaseIds: 'bytes', member: () => HistorySpace },
+  fields: { keys: 'number', sizeBytes: 'number', leaseCount: 'number', historyBytes: 'number', leaseIds: 'bytes', member: () => HistorySpace },
   empty(): PrefixUsage {
-    return { keys: 0, sizeBytes: 0, leases: 0n, historyBytes: 0, leaseIds: EMPTY, member: undefined };
+    return { keys: 0, sizeBytes: 0, leaseCount: 0, historyBytes: 0, leaseIds: EMPTY, member: undefined };
   },
   encodeTo(m: PrefixUsageInit, w: Writer): Writer {
     if (m.keys !== undefined && m.keys !== 0) writeNumber(w.uint32(8), m.keys);
     if (m.sizeBytes !== undefined && m.sizeBytes !== 0) writeNumber(w.uint32(16), m.sizeBytes);
-    if (m.leases !== undefined && m.leases !== 0n) w.uint32(24).uint64(fromUnsigned(m.leases));
+    if (m.leaseCount !== undefined && m.leaseCount !== 0) writeNumber(w.uint32(24), m.leaseCount);
     if (m.historyBytes !== undefined && m.historyBytes !== 0) writeNumber(w.uint32(32), m.historyBytes);
     if (m.leaseIds !== undefined && m.leaseIds.length > 0) w.uint32(42).bytes(m.leaseIds);
     if (m.member !== undefined) HistorySpace.encodeTo(m.member, w.uint32(50).fork()).ldelim();
@@ -1647,7 +1647,7 @@ export const PrefixUsage: Codec<PrefixUsage, PrefixUsageInit> = {
           m.sizeBytes = readUint64(r);
           break;
         case 24:
-          m.leases = toUnsigned(r.uint64());
+          m.leaseCount = readUint64(r);
           break;
         case 32:
           m.historyBytes = readUint64(r);

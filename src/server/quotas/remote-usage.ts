@@ -50,7 +50,7 @@ export class RemoteUsage {
     }
     // Releases before 0.1.0 send only three numbers, without `historyBytes`. [compat:peer]
     const body = await group.callLeader(PeerMethod.usage, prefix);
-    const [keys = 0, sizeBytes = 0, leases = 0, historyBytes = 0] = unpackNumbers(body, body.length > 24 ? 4 : 3);
-    return { ...PrefixUsage.empty(), keys, sizeBytes, leases, historyBytes };
+    const [keys = 0, sizeBytes = 0, leaseCount = 0, historyBytes = 0] = unpackNumbers(body, body.length > 24 ? 4 : 3);
+    return { ...PrefixUsage.empty(), keys, sizeBytes, leaseCount, historyBytes };
   }
 }

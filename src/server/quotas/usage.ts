@@ -86,7 +86,7 @@ class Counted {
 
   get counts(): Counts {
     if (this.isLocal) return this.local;
-    const { keys, sizeBytes, leases, historyBytes } = this.remote.report ?? PrefixUsage.empty();
+    const { keys, sizeBytes, leaseCount: leases, historyBytes } = this.remote.report ?? PrefixUsage.empty();
     return { keys, bytes: sizeBytes, leases, historyBytes };
   }
 
@@ -184,9 +184,9 @@ export class Usage {
     const one = this.#counted.get(group)?.get(toName(prefix));
     if (one === undefined) return PrefixUsage.encode({});
     if (isLinearizable) await one.catchUp(group);
-    const { bytes: sizeBytes, ...counts } = one.local;
+    const { bytes: sizeBytes, leases: leaseCount, ...counts } = one.local;
     const leaseIds = encodeLeaseIds(listsLeases ? [...one.shown.byLease.keys()] : []);
-    return PrefixUsage.encode({ ...counts, sizeBytes, leaseIds, member: this.#ownSpace(prefix) });
+    return PrefixUsage.encode({ ...counts, sizeBytes, leaseCount, leaseIds, member: this.#ownSpace(prefix) });
   }
 
   /**
