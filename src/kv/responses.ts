@@ -29,6 +29,8 @@ const HEADER_BYTES_MAX = 2 * 11 + 2 * 9;
 /** The transport returns the memory of a response as it sends it. */
 const releaseNothing = (): void => {};
 
+const termOf = (group: GroupHandle): number => group.knownTerm ?? group.leadership.term;
+
 function messageOf(pieces: readonly Uint8Array[], hasWholeFields = true): Message {
   const bytes = bytesOfPieces(pieces);
   if (bytes <= limits.joinedResponseBytesMax) return Buffer.concat(pieces, bytes);
@@ -66,7 +68,7 @@ export class ResponseEncoder {
   header(group: GroupHandle, revision: number): ResponseHeader {
     this.#learn(revision);
     const { clusterId, memberId } = this.#services;
-    return { clusterId, memberId, revision, raftTerm: group.leadership.term };
+    return { clusterId, memberId, revision, raftTerm: termOf(group) };
   }
 
   /** The header for a response that does not involve any key. */
@@ -101,7 +103,7 @@ export class ResponseEncoder {
       out[at++] = 0x18;
       at = writeVarint(out, at, revision);
     }
-    const term = group.leadership.term;
+    const term = termOf(group);
     if (term > 0) {
       out[at++] = 0x20;
       at = writeVarint(out, at, term);

@@ -460,8 +460,9 @@ export class MultiRaft implements GroupHost<Group> {
     if (this.#closed) return;
     const peer = this.peer(from);
     if (peer === undefined) return;
-    const reply = this.#traced(call, peer.replier(call.id, call.group, call.method));
     const group = this.#groups.get(call.group);
+    const term = group?.leadership.term ?? 0;
+    const reply = this.#traced(call, peer.replier(call.id, call.group, call.method, term > call.term ? term : 0));
     if (group === undefined) return reply(errors.unknownGroup(call.group));
     try {
       if (call.method === PeerMethod.notice) this.#broadcast.serve(from, call.body, reply);

@@ -205,6 +205,10 @@ export class Group implements GroupHandle {
     await this.reads.add(this.#now() + limits.requestTimeoutMs);
   }
 
+  get knownTerm(): number {
+    return this.#leader.knownTerm;
+  }
+
   get leadership(): Leadership {
     return this.#leadership;
   }

@@ -179,7 +179,8 @@ export class Proposer {
       const why = (): RpcError => (errors.connectionLost.is(error) ? errors.timeoutConnectionLost() : error);
       proposals.failed([pending], ELSEWHERE, why);
     };
-    peer.call(group, method, 0, body, (error, response) => {
+    peer.call(group, method, 0, body, (error, response, term) => {
+      leader.heard(term);
       if (errors.notLeaderOfTerm.is(error)) {
         leader.refused(response);
         return this.#requeue(batch, ELSEWHERE);

@@ -59,6 +59,7 @@ export class LeaderClient {
   /** The peer to try next: the latest leader hint, or the next peer in rotation. */
   #guess: NodeId = NO_NODE;
   #rotation = 0;
+  #heardTerm = 0;
   readonly #inFlight = new Set<InFlight>();
   #closed = false;
 
@@ -107,6 +108,16 @@ export class LeaderClient {
     const next = choice[this.#rotation++ % choice.length];
     this.#guess = next?.id ?? NO_NODE;
     return next;
+  }
+
+  /** See GroupHandle.knownTerm. */
+  get knownTerm(): number {
+    return this.#elsewhere === undefined ? this.#raft.term : Math.max(this.#raft.term, this.#heardTerm);
+  }
+
+  /** Takes the term from a response. */
+  heard(term = 0): void {
+    this.#heardTerm = Math.max(this.#heardTerm, term);
   }
 
   /** Takes the leader hint from the refusal of a node that is not the leader. */
@@ -193,7 +204,8 @@ export class LeaderClient {
       };
       timer = timers.after(Math.max(0, deadlineMs - clock.monotonicMs()), () => end(() => reject(errors.timeout())));
       this.#inFlight.add(request);
-      const onResponse: PeerResponseFn = (error, response) => {
+      const onResponse: PeerResponseFn = (error, response, term) => {
+        this.heard(term);
         if (error === undefined) return end(() => resolve(response));
         if (errors.notLeaderOfTerm.is(error)) this.refused(response);
         end(() => reject(error));

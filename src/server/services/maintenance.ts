@@ -20,6 +20,7 @@ import { completeCompaction } from '../../kv/compaction.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
+import { moveLeader } from '../../multiraft/leadership/move-leader.js';
 import { withCaller } from '../../mvcc/apply/authorization.js';
 import { raisesFence } from '../../mvcc/apply/corrupt-alarm.js';
 import { countedBytes } from '../../mvcc/eval/request-checks.js';
@@ -219,14 +220,8 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
       throw errors.downgradeVersion();
     }),
     interceptor.unary(MaintenanceService.moveLeader, async (request) => {
-      const { main } = router;
-      if (!main.leadership.isLeader) throw errors.notLeader();
-      if (request.targetID === memberId) return { header: answers.headerNow() };
-      await main.transferLeadership(request.targetID);
-      // The operator wants this member to lead no group, so transfer the others too. Leaders are rebalanced over time,
-      // so a transfer that fails, or whose target has no replica, is not an error.
-      const others = [system, ...router.groups].filter((group) => group !== main && group.leadership.isLeader);
-      await Promise.allSettled(others.map((group) => group.transferLeadership(request.targetID)));
+      if (!router.main.leadership.isLeader) throw errors.notLeader();
+      if (request.targetID !== memberId) await moveLeader(router, request.targetID);
       return { header: answers.headerNow() };
     }),
   ];
