@@ -1,8 +1,9 @@
-// A cluster of real processes with default settings, and the commands that an operator runs against it. Every command
-// uses only etcd's API and flags, so it works on both products.
+// A cluster of real processes with default settings or a given shape, and the commands that an operator runs against it.
+// Every command uses only etcd's API and flags, so it works on both products.
 
-import { cpSync, existsSync, mkdirSync, renameSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { SHORT_RUN_OPTION } from '../../cli/kvd/v8-flags.js';
 import { ClusterService, type Member as Listed, MaintenanceService } from '../../proto/gen/rpc.js';
 import { freePorts } from '../../src/net/free-ports.js';
 import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
@@ -11,6 +12,7 @@ import { KVD } from '../support/harness/paths.js';
 import { Caller } from '../support/harness/rpc.js';
 import { Volume } from '../support/harness/volume.js';
 import { COMMAND_MS, retry } from './retry.js';
+import { flagsOf, type Shape } from './shapes/shape.js';
 
 /** Where a member runs, and the flags that this place requires. */
 export type Address = Pick<MemberOptions, 'name' | 'host' | 'clientPort' | 'peerPort' | 'launcher' | 'flags'>;
@@ -20,9 +22,19 @@ export interface AddOptions {
   readonly learner?: boolean;
   /** A removed member whose name and ports the new member reuses. */
   readonly at?: Member | undefined;
+  /** The flags of a member at a new address, in place of those that the shape would give it. */
+  readonly flags?: readonly string[];
 }
 
-const peerUrlOf = ({ host = '127.0.0.1', peerPort }: Address): string => `http://${host}:${peerPort}`;
+/** Options of mkfs for a small journal and few inodes. */
+const LEAN_FILE_SYSTEM = ['-J', 'size=4', '-N', '2048'];
+
+/** Keeps the folder itself, which may be a mount point. */
+function empty(folder: string): void {
+  for (const name of readdirSync(folder)) removeFolder(join(folder, name));
+}
+
+export const peerUrlOf = ({ host = '127.0.0.1', peerPort }: Address): string => `http://${host}:${peerPort}`;
 const isListed = (list: readonly Listed[], address: Address): boolean =>
   list.some(({ peerURLs }) => peerURLs.includes(peerUrlOf(address)));
 
@@ -34,8 +46,12 @@ export class Deployment {
   kvd: string;
   /** Whether each new member gets a small file system of its own. */
   usesVolumes = false;
+  /** Decides the flags and volumes of new members. */
+  shape: Shape | undefined;
+  /** Sent with every call, as for a login. */
+  readonly metadata: Record<string, string> = {};
+  readonly folder: string;
   readonly #volumes = new Map<Member, Volume>();
-  readonly #folder: string;
   /** The client connection to each member, including removed members. */
   readonly #callers = new Map<Member, Caller>();
   #names = 0;
@@ -43,7 +59,7 @@ export class Deployment {
   constructor(kind: Kind, kvd = KVD) {
     this.kind = kind;
     this.kvd = kvd;
-    this.#folder = temporaryFolder(`procedure-${kind}`);
+    this.folder = temporaryFolder(`procedure-${kind}`);
   }
 
   get running(): Member[] {
@@ -60,19 +76,28 @@ export class Deployment {
 
   /** Starts a new cluster whose members all name each other in --initial-cluster. */
   async bootstrap(size: number): Promise<void> {
+    await this.start(await this.prepare(size));
+  }
+
+  /** Like `bootstrap`, but does not start the members, so that their directories can be restored first. */
+  async prepare(size: number): Promise<readonly Member[]> {
     const addresses: Address[] = [];
-    while (addresses.length < size) addresses.push(await this.#newAddress());
-    await this.bootstrapAt(addresses);
+    while (addresses.length < size) addresses.push(await this.#newAddress(addresses.length));
+    return this.#prepareAt(addresses);
   }
 
   async bootstrapAt(addresses: readonly Address[]): Promise<void> {
+    await this.start(this.#prepareAt(addresses));
+  }
+
+  #prepareAt(addresses: readonly Address[]): readonly Member[] {
     this.members = addresses.map((address) => this.#create(address, addresses, 'new'));
-    await this.start(this.members);
+    return this.members;
   }
 
   /** Runs `member add`, then starts the member with an empty data directory. */
-  async add({ learner = false, at }: AddOptions = {}): Promise<void> {
-    const address = at?.options ?? (await this.#newAddress());
+  async add({ learner = false, at, flags }: AddOptions = {}): Promise<void> {
+    const address = at?.options ?? { ...(await this.#newAddress()), ...(flags && { flags }) };
     const request = { peerURLs: [peerUrlOf(address)], isLearner: learner };
     await retry(`member add ${address.name}`, async (attempt) => {
       const caller = this.#anyCaller(attempt);
@@ -128,15 +153,15 @@ export class Deployment {
 
   /** Replaces a stopped member's data directory with an empty one, to simulate an unmounted volume. */
   detachVolume({ options: { dataDir } }: Member): void {
-    renameSync(dataDir, `${dataDir}.detached`);
-    mkdirSync(dataDir, { mode: 0o700 });
+    cpSync(dataDir, `${dataDir}.detached`, { recursive: true });
+    empty(dataDir);
   }
 
   /** Restores a stopped member's original data directory. */
-  reattachVolume({ options: { dataDir } }: Member): void {
+  reattachVolume(member: Member): void {
+    const { dataDir } = member.options;
     if (!existsSync(`${dataDir}.detached`)) throw new Error(`${dataDir} was not detached`);
-    removeFolder(dataDir);
-    renameSync(`${dataDir}.detached`, dataDir);
+    this.restoreVolume(member, `${dataDir}.detached`);
   }
 
   /** Takes a disk snapshot of a running member, and returns its folder. */
@@ -153,8 +178,9 @@ export class Deployment {
 
   /** Replaces a stopped member's data directory with a snapshot. */
   restoreVolume({ options: { dataDir } }: Member, snapshot: string): void {
-    removeFolder(dataDir);
-    renameSync(snapshot, dataDir);
+    if (existsSync(dataDir)) empty(dataDir);
+    cpSync(snapshot, dataDir, { recursive: true });
+    removeFolder(snapshot);
   }
 
   /** A stopped node with a new name and address, and a snapshot of `original` as its volume. It is not a member. */
@@ -186,27 +212,30 @@ export class Deployment {
     for (const volume of this.#volumes.values()) await volume.resume();
     await this.kill([...this.#callers.keys()]);
     for (const volume of this.#volumes.values()) await volume.unmount();
-    removeFolder(this.#folder);
+    removeFolder(this.folder);
   }
 
-  async #newAddress(): Promise<Address> {
+  async #newAddress(position = this.members.length): Promise<Address> {
     const [clientPort, peerPort] = (await freePorts(2)) as [number, number];
-    return { name: `n${++this.#names}`, clientPort, peerPort, flags: [] };
+    return { name: `n${++this.#names}`, clientPort, peerPort, flags: this.shape ? flagsOf(this.shape, position) : [] };
   }
 
   #create(address: Address, all: readonly Address[], clusterState: 'new' | 'existing'): Member {
     const member = new Member({
       ...address,
       kind: this.kind,
-      dataDir: join(this.#folder, `${address.name}-${this.#callers.size}`),
+      dataDir: join(this.folder, `${address.name}-${this.#callers.size}`),
       initialCluster: all.map((other) => `${other.name}=${peerUrlOf(other)}`).join(','),
       clusterState,
-      token: basename(this.#folder),
-      nodeOptions: [],
+      token: basename(this.folder),
+      nodeOptions: this.shape ? [SHORT_RUN_OPTION] : [],
     });
     member.kvd = this.kvd;
-    if (this.usesVolumes) this.#volumes.set(member, new Volume(member.options.dataDir));
-    this.#callers.set(member, new Caller(member.endpoint));
+    const { dataDir } = member.options;
+    const bytes = this.shape?.volumeBytes;
+    if (bytes !== undefined) this.#volumes.set(member, new Volume(dataDir, String(bytes), LEAN_FILE_SYSTEM));
+    else if (this.usesVolumes) this.#volumes.set(member, new Volume(dataDir));
+    this.#callers.set(member, new Caller(member.endpoint, undefined, this.metadata));
     return member;
   }
 

@@ -51,10 +51,15 @@ interface Replacement {
   readonly address: 'same' | 'new';
 }
 
+export const REPLACEMENTS: readonly Replacement[] = (['dead', 'live'] as const).flatMap((state) =>
+  (['same', 'new'] as const).map((address) => ({ state, address })),
+);
+
 export async function replace(procedure: Procedure, member: Member, { state, address }: Replacement): Promise<void> {
   const { cluster } = procedure;
   const at = address === 'same' ? member : undefined;
-  const add = (): Promise<void> => procedure.step(`add a successor of ${member.name}`, () => cluster.add({ at }));
+  const add = (): Promise<void> =>
+    procedure.step(`add a successor of ${member.name}`, () => cluster.add({ at, flags: member.options.flags }));
   // The successor can be added first only if the old member is alive: additions are refused while a member is down.
   const addsFirst = state === 'live' && address === 'new';
   if (state === 'dead') await procedure.step(`kill ${member.name}`, () => member.kill());
@@ -126,11 +131,7 @@ const replaceDeadFounder: Scenario = {
 export const MEMBERSHIP_SCENARIOS: readonly Scenario[] = [
   minoritiesWhileGrowing,
   minoritiesWhileShrinking,
-  ...ORIGINS.flatMap((origin) =>
-    (['dead', 'live'] as const).flatMap((state) =>
-      (['same', 'new'] as const).map((address) => replaceInTurn(origin, { state, address })),
-    ),
-  ),
+  ...ORIGINS.flatMap((origin) => REPLACEMENTS.map((how) => replaceInTurn(origin, how))),
   growAndShrink(false),
   growAndShrink(true),
   replaceDeadFounder,

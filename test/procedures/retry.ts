@@ -7,15 +7,19 @@ import { sleep } from '../support/harness/wait.js';
 export const COMMAND_MS = 45_000;
 const PAUSE_MS = 250;
 
-/** Retries `command` until `COMMAND_MS` has passed, then rejects with the last error. `attempt` counts from 0. */
-export async function retry<T>(what: string, command: (attempt: number) => Promise<T>): Promise<T> {
-  const deadline = performance.now() + COMMAND_MS;
+/** Retries `command` until `timeoutMs` has passed, then rejects with the last error. `attempt` counts from 0. */
+export async function retry<T>(
+  what: string,
+  command: (attempt: number) => Promise<T>,
+  timeoutMs = COMMAND_MS,
+): Promise<T> {
+  const deadline = performance.now() + timeoutMs;
   for (let attempt = 0; ; attempt++) {
     try {
       return await command(attempt);
     } catch (error) {
       if (performance.now() > deadline) {
-        throw new Error(`${what} failed for ${COMMAND_MS / 1_000} s: ${(error as Error).message}`, { cause: error });
+        throw new Error(`${what} failed for ${timeoutMs / 1_000} s: ${(error as Error).message}`, { cause: error });
       }
     }
     await sleep(PAUSE_MS);

@@ -30,16 +30,16 @@ export interface Outcome {
   readonly logs: string;
 }
 
-export class Procedure {
+export class Procedure<Load extends Workload = Workload> {
   readonly cluster: Deployment;
-  readonly workload: Workload;
+  readonly workload: Load;
   readonly steps: string[] = [];
   readonly violations: string[] = [];
   readonly notes: string[] = [];
 
-  constructor(cluster: Deployment) {
+  constructor(cluster: Deployment, workload: Load) {
     this.cluster = cluster;
-    this.workload = new Workload(cluster);
+    this.workload = workload;
   }
 
   /**
@@ -62,8 +62,9 @@ export class Procedure {
 /** `kvd`: the build of Hexkeep that the cluster starts with. Leaves no process and no file behind. */
 export async function runScenario(scenario: Scenario, kind: Kind, kvd?: string): Promise<Outcome> {
   const beginMs = performance.now();
-  const procedure = new Procedure(new Deployment(kind, kvd));
-  const { cluster, workload, steps, violations, notes } = procedure;
+  const cluster = new Deployment(kind, kvd);
+  const procedure = new Procedure(cluster, new Workload(cluster));
+  const { workload, steps, violations, notes } = procedure;
   workload.start(scenario.pace ?? LIGHT);
   const failure = await scenario.run(procedure).then(
     () => undefined,

@@ -13,18 +13,23 @@ const LOAD: Pace = { writers: 4, pauseMs: 25 };
 /** Number of acknowledged writes to wait for with each mix of releases. */
 const PROGRESS = 50;
 
-async function upgrade(procedure: Procedure): Promise<void> {
+/** Restarts a member with another build. */
+export async function install({ cluster }: Procedure, member: Member, kvd: string): Promise<void> {
+  const exit = await member.stop();
+  if (exit !== 0) throw new Error(`the old process exited with ${exit}`);
+  member.kvd = kvd;
+  await cluster.start([member]);
+}
+
+export async function upgrade(procedure: Procedure, progress = PROGRESS): Promise<void> {
   const { cluster, workload } = procedure;
   cluster.kvd = KVD;
   for (const member of cluster.running) {
     await procedure.step(`upgrade ${member.name}`, async () => {
-      const exit = await member.stop();
-      if (exit !== 0) throw new Error(`the old process exited with ${exit}`);
-      member.kvd = KVD;
-      await cluster.start([member]);
-      const wanted = workload.acknowledged.size + PROGRESS;
+      await install(procedure, member, KVD);
+      const wanted = workload.acknowledged.size + progress;
       await retry('writing', async () => {
-        if (workload.acknowledged.size < wanted) throw new Error(`fewer than ${PROGRESS} writes were acknowledged`);
+        if (workload.acknowledged.size < wanted) throw new Error(`fewer than ${progress} writes were acknowledged`);
       });
     });
   }

@@ -83,7 +83,7 @@ async function restartEmptied(procedure: Procedure, emptied: readonly Member[], 
 /**
  * Empties the volumes of a minority, so quorum is kept. Emptied members that do not serve are removed and added again.
  */
-async function emptyMinority(procedure: Procedure, emptied: readonly Member[], others: Others): Promise<void> {
+export async function emptyMinority(procedure: Procedure, emptied: readonly Member[], others: Others): Promise<void> {
   const { cluster } = procedure;
   const survivors = cluster.members.filter((member) => !emptied.includes(member));
   let serving: readonly Member[] = [];
@@ -161,11 +161,10 @@ const SUBSETS_OF_FIVE = [
 ];
 
 /** Starts a member on an older snapshot of its volume. Unless it catches up, it must exit, and is then replaced. */
-async function rollBack(procedure: Procedure, member: Member, snapshot: string): Promise<void> {
+export async function rollBack(procedure: Procedure, member: Member, snapshot: string): Promise<void> {
   const { cluster, workload, violations, notes } = procedure;
   const others = cluster.members.filter((other) => other !== member);
   await procedure.step(`write through ${member.name}`, () => workload.put(member));
-  await workload.stop();
   await procedure.step(`kill ${member.name}`, () => cluster.kill([member]));
   let serves = false;
   const restart = async (): Promise<void> => {
@@ -204,6 +203,8 @@ const SNAPSHOT_OF_FOUNDER: Scenario = {
     const founder = procedure.cluster.members[0] as Member;
     const snapshot = procedure.cluster.snapshotVolume(founder);
     await grow(procedure, 3);
+    // On its snapshot, the founder accepts writes alone until a peer contacts it.
+    await procedure.workload.stop();
     await rollBack(procedure, founder, snapshot);
   },
 };

@@ -7,8 +7,11 @@ import type { Deployment } from './deployment.js';
 import { retry } from './retry.js';
 import type { View } from './safety.js';
 
-const REQUEST_MS = 2_000;
+export const REQUEST_MS = 2_000;
 const ALL_KEYS = { key: Buffer.from('key-'), rangeEnd: Buffer.from('key.') };
+
+/** All workloads share it, because a restored cluster has the keys of another. */
+let keyCount = 0;
 
 export interface Pace {
   readonly writers: number;
@@ -22,7 +25,6 @@ export class Workload {
   readonly #deployment: Deployment;
   #writers: Promise<void>[] = [];
   #isWriting = false;
-  #keys = 0;
 
   constructor(deployment: Deployment) {
     this.#deployment = deployment;
@@ -32,13 +34,22 @@ export class Workload {
     this.#isWriting = true;
     this.#writers = Array.from({ length: writers }, async (_, writer) => {
       for (let next = writer; this.#isWriting; next++) {
-        const { running } = this.#deployment;
-        const member = running[next % running.length];
         // A failed write may or may not take effect; both outcomes are valid.
-        if (member !== undefined) await this.put(member).catch(() => {});
+        await Promise.allSettled(this.targets(this.#deployment.running, next).map((member) => this.put(member)));
         await sleep(pauseMs);
       }
     });
+  }
+
+  /** The members through which a writer writes in one round. */
+  protected targets(running: readonly Member[], round: number): readonly Member[] {
+    return running.filter((_, i) => i === round % running.length);
+  }
+
+  /** Replaces the writes that every member must have. */
+  require(writes: ReadonlyMap<string, number>): void {
+    this.acknowledged.clear();
+    for (const [key, revision] of writes) this.acknowledged.set(key, revision);
   }
 
   async stop(): Promise<void> {
@@ -55,10 +66,15 @@ export class Workload {
   /** Like `put`, for a member that may belong to another cluster: the key is not expected to survive. */
   async putUnrecorded(member: Member): Promise<[key: string, revision: number]> {
     // A key without a slash is hashed as a whole, so these keys spread over all partitions.
-    const key = `key-${this.#keys++}`;
+    const key = `key-${keyCount++}`;
+    return [key, await this.send(member, key)];
+  }
+
+  /** Resolves to the revision of the write. */
+  protected async send(member: Member, key: string): Promise<number> {
     const request = { key: Buffer.from(key), value: Buffer.from(key) };
     const { header } = await this.#deployment.caller(member).unary(KVService.put, request, REQUEST_MS);
-    return [key, header?.revision ?? 0];
+    return header?.revision ?? 0;
   }
 
   /** A linearizable read of all keys. */

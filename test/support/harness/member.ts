@@ -41,6 +41,8 @@ export class Member extends MemberProcess {
   kvd = KVD;
   /** Further environment variables for the next start. */
   environment: Readonly<Record<string, string>> = {};
+  /** Further flags for the next start. A later flag overrides an earlier one. */
+  readonly addedFlags: string[] = [];
 
   constructor(options: MemberOptions) {
     super();
@@ -65,11 +67,15 @@ export class Member extends MemberProcess {
     return this.#log;
   }
 
+  get logOfLastRun(): string {
+    return this.#log.slice(this.#readyAfter);
+  }
+
   args(): string[] {
     const { clientPort, peerPort, flags, scheme = 'http', clusterState = 'new' } = this.options;
     const clientUrl = `${scheme}://${this.host}:${clientPort}`;
     const peerUrl = `${scheme}://${this.host}:${peerPort}`;
-    return [...memberFlags({ ...this.options, clientUrl, peerUrl, clusterState }), ...flags];
+    return [...memberFlags({ ...this.options, clientUrl, peerUrl, clusterState }), ...flags, ...this.addedFlags];
   }
 
   /** Starts the process; does not wait until it serves. */

@@ -1,0 +1,12 @@
+// The procedures of the guides on each shape of cluster: `npm run test:procedures -- shapes.suite -t "large shape"`.
+
+import { onShape } from './shapes/on-shape.js';
+import { OPERATING, rollingUpgrade } from './shapes/operating.js';
+import { PARTITIONS, tooManyReplicas } from './shapes/partitions.js';
+import { peerTls, SECURITY } from './shapes/security.js';
+import { LARGE, SMALL } from './shapes/shape.js';
+
+const COMMON = [rollingUpgrade, ...OPERATING, ...SECURITY, ...PARTITIONS];
+
+onShape(SMALL, [...COMMON, peerTls]);
+onShape(LARGE, [...COMMON, tooManyReplicas, peerTls]);

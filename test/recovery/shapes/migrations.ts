@@ -1,0 +1,60 @@
+// The procedures of "Migrating from etcd". etcd has one member, with its default quota, on the disk of the machine.
+
+import { expect, onTestFinished } from 'vitest';
+import { outputOf, run } from '../../kvctl/run.js';
+import { retry } from '../../procedures/retry.js';
+import type { GuideProcedure } from '../../procedures/shapes/on-shape.js';
+import { REPLICAS } from '../../procedures/shapes/shape.js';
+import type { Site } from '../../procedures/shapes/site.js';
+import type { Member } from '../../support/harness/member.js';
+import { startKvctl } from '../backup-programs.js';
+import { identityOf, restore } from './restores.js';
+import { startStandby, takeOver } from './standbys.js';
+
+const FACTOR = `--replication-factor=${REPLICAS}`;
+
+const etcdctl = async ({ endpoint }: Member, ...args: string[]): Promise<string> =>
+  outputOf(await run('etcdctl', [`--endpoints=${endpoint}`, ...args], { isLasting: true }));
+
+const withSnapshots: GuideProcedure = {
+  name: 'migrating: go back to etcd, and return with a snapshot',
+  async run(site) {
+    const [saved, exported, returning] = [site.path('hexkeep.db'), site.path('for-etcd.db'), site.path('etcd.db')];
+    const etcd = site.successor([], 'etcd');
+    etcd.workload.require(site.workload.acknowledged);
+    await etcdctl(await site.fullest(), 'snapshot', 'save', saved);
+    await site.cluster.kill(site.cluster.members);
+    await site.kvctl('snapshot export', saved, exported);
+    const [member] = (await etcd.cluster.prepare(1)) as [Member];
+    await etcdctl(member, 'snapshot', 'restore', exported, ...identityOf(member));
+    await etcd.step('start etcd', () => etcd.cluster.start([member]));
+    await etcd.data.verify(etcd.callers);
+
+    const writes = new Map(etcd.workload.acknowledged);
+    await etcdctl(member, 'snapshot', 'save', returning);
+    return restore(etcd, { command: ['snapshot restore', returning, FACTOR], writes, isForeign: true });
+  },
+};
+
+const withStandby: GuideProcedure = {
+  name: 'migrating: mirror the data to etcd, and return with a standby',
+  async run(site) {
+    const etcd = site.successor([], 'etcd');
+    await etcd.step('start etcd', () => etcd.cluster.bootstrap(1));
+    const [from, to] = [await site.fullest(), etcd.cluster.members[0] as Member];
+    const mirror = startKvctl(['make-mirror', '--prefix=data-', `--endpoints=${from.endpoint}`, to.endpoint]);
+    onTestFinished(() => void mirror.child.kill('SIGKILL'));
+    const keysAt = (at: Site): Promise<string> => at.kvctl('get data- --prefix --keys-only');
+    const keys = await keysAt(site);
+    await retry('waiting for the mirror', async () => expect(await keysAt(etcd)).toBe(keys));
+    mirror.child.kill('SIGKILL');
+    await site.cluster.kill(site.cluster.members);
+
+    // etcd has no layout that the standby could adopt.
+    const standby = await startStandby(etcd, [FACTOR]);
+    await takeOver(standby, etcd, 'standby promote --fence-source');
+    return standby;
+  },
+};
+
+export const MIGRATIONS: readonly GuideProcedure[] = [withSnapshots, withStandby];
