@@ -31,6 +31,7 @@ const FILES = [
   'changes',
   'time',
   'standby',
+  'standby_log',
   'diagnostics',
   'usage',
   'upgrade',

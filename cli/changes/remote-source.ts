@@ -49,8 +49,10 @@ class RemoteSource implements ChangeSource {
     this.#identity = { clusterId: expected?.clusterId ?? 0n, incarnationId: expected?.incarnation ?? 0n };
   }
 
-  async status(signal: AbortSignal): Promise<SourceStatus> {
-    const status = await this.#connection.unary(ChangesService.status, this.#identity, 'read', { signal });
+  async status(signal: AbortSignal, skips = 0): Promise<SourceStatus> {
+    const status = await this.#connection.unary(ChangesService.status, { ...this.#identity, skips }, 'read', {
+      signal,
+    });
     const { clusterId, incarnationId, revision } = status;
     this.#identity = { clusterId, incarnationId };
     return { clusterId, incarnation: incarnationId, revision };

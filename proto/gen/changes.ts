@@ -265,6 +265,7 @@ export interface ChangesRequest {
   incarnationId: bigint;
   after: number;
   skipsUnreachable: boolean;
+  skips: number;
 }
 
 /** ChangesRequest as input to the encoder: omitted fields have their zero value. */
@@ -273,19 +274,21 @@ export interface ChangesRequestInit {
   incarnationId?: bigint | undefined;
   after?: number | undefined;
   skipsUnreachable?: boolean | undefined;
+  skips?: number | undefined;
 }
 
 export const ChangesRequest: Codec<ChangesRequest, ChangesRequestInit> = {
   name: 'hexkeep.changes.v1.ChangesRequest',
-  fields: { clusterId: 'bigint', incarnationId: 'bigint', after: 'number', skipsUnreachable: 'bool' },
+  fields: { clusterId: 'bigint', incarnationId: 'bigint', after: 'number', skipsUnreachable: 'bool', skips: 'number' },
   empty(): ChangesRequest {
-    return { clusterId: 0n, incarnationId: 0n, after: 0, skipsUnreachable: false };
+    return { clusterId: 0n, incarnationId: 0n, after: 0, skipsUnreachable: false, skips: 0 };
   },
   encodeTo(m: ChangesRequestInit, w: Writer): Writer {
     if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(8).uint64(fromUnsigned(m.clusterId));
     if (m.incarnationId !== undefined && m.incarnationId !== 0n) w.uint32(16).uint64(fromUnsigned(m.incarnationId));
     if (m.after !== undefined && m.after !== 0) writeNumber(w.uint32(24), m.after);
     if (m.skipsUnreachable === true) w.uint32(32).bool(m.skipsUnreachable);
+    if (m.skips !== undefined && m.skips !== 0) w.uint32(40).uint32(m.skips);
     return w;
   },
   encode(m: ChangesRequestInit): Uint8Array {
@@ -312,8 +315,11 @@ export const ChangesRequest: Codec<ChangesRequest, ChangesRequestInit> = {
         case 32:
           m.skipsUnreachable = r.bool();
           break;
+        case 40:
+          m.skips = r.uint32();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.changes.v1.ChangesRequest');

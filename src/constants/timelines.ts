@@ -18,6 +18,13 @@ export const timelineLimits = {
   switchoverLagMsMax: local(2_000, [100, 2_000]),
   /** Approximate bytes of one group's idempotency records that a promotion copies at a time. */
   standbyRecordPageBytes: local(MiB, [500, 5_000]),
+  /** How long a promotion waits for a partition, before it lets the others serve. */
+  standbyRoleWaitMs: local(1_000, [1, 100]),
+  /** How long the first load waits for the replicas to reach their members, one of which may be down. */
+  standbyPlacementWaitMs: local(20_000, [5_000, 20_000]),
+  /** How long a standby moves keys before it copies again, and the revisions that it requests for that. */
+  standbyMoveMs: local(500, [1, 200]),
+  standbySpareRevisions: local(64, [1, 4]),
   /** The start of 2026 in UTC. */
   clockEpochMs: fixed(1_767_225_600_000, SAFETY),
   /** The revisions that a recovery skips for each millisecond since 2026: more than any cluster issues. */

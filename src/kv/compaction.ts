@@ -87,7 +87,6 @@ export function startCompaction(services: WithRuntime): void {
     name: 'partition-compaction',
     groups: router.groups,
     intervalMs: FOLLOW_MS,
-    runsOnStandby: true,
     due: (group) => group.store.compactRevision < store.compactRevision && store.compactRevision,
     run: (_, revision, group) => follow(group, CompactionRequest.encode({ revision })),
   });

@@ -18,6 +18,7 @@ import type { Router } from '../placement/routing/router-types.js';
 import type { ClusterSpace } from '../placement/space/cluster-space.js';
 import type { Growth } from '../placement/splits/growth.js';
 import type { Runtime } from '../runtime/ports.js';
+import type { Revisions } from '../sequencer/sequencer.js';
 import type { Transactions } from '../txn/coordinator.js';
 import type { CurrentRevision } from '../txn/read-snapshots.js';
 import type { WatchHub } from '../watch/hub.js';
@@ -43,7 +44,7 @@ export interface NodeServices {
   readonly jobs: Jobs;
   readonly rerouting: Pick<Rerouting, 'run'>;
   /** Undefined with a single partition, whose store assigns revisions itself. */
-  readonly revisions: CurrentRevision | undefined;
+  readonly revisions: (CurrentRevision & Pick<Revisions, 'take'>) | undefined;
   /** Cross-partition transactions. Undefined with a single partition. */
   readonly transactions: Pick<Transactions, 'execute'> | undefined;
   /** How many cross-partition writes this member has received. */

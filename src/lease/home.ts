@@ -60,7 +60,7 @@ export class LeaseHome {
     this.#rate = expiryRate(runtime.clock);
     this.#recount();
     this.#recentTerms = new RecentTerms(group, runtime.clock);
-    this.#leading = new WhileLeading(group, (term) => this.#begin(term));
+    this.#leading = new WhileLeading(group, (term) => this.#begin(term)).restartWithRole(group.store.standby);
     group.store.observeLeases({
       granted: (lease) => {
         this.#count++;
@@ -82,7 +82,6 @@ export class LeaseHome {
       // Only a follower's state is replaced by a snapshot, so there is no leader state to rebuild.
       reset: () => this.#recount(),
     });
-    group.store.standby.onChange(() => this.#restartDeadlines());
     const handlers: readonly (readonly [PeerMethod, LeaderHandler])[] = [
       [PeerMethod.leaseKeepAlive, (body) => this.#keepAlive(body)],
       [PeerMethod.leaseTimeToLive, (body) => this.#timeToLive(body)],
@@ -145,26 +144,13 @@ export class LeaseHome {
     return { term, deadlines, checkpoints, expiry, unapplied, revocations: new Revocations(term, this.#options) };
   }
 
-  /** Gives every lease a full TTL when a standby is promoted, because its holder has been renewing it at the source. */
-  #restartDeadlines(): void {
-    const now = this.#leading.now;
-    if (now === undefined) return;
-    for (const lease of this.#group.store.leases()) {
-      if (lease.revoking) now.revocations.add(lease);
-      else {
-        now.deadlines.add(lease.id, lease.ttlSeconds, false);
-        now.checkpoints.add(lease, false);
-      }
-    }
-    now.expiry.wake();
-  }
-
   // ---- keep-alive and time to live ----
 
   async #keepAlive(body: Uint8Array): Promise<Uint8Array> {
     const leading = this.#leading.get();
     const { term, deadlines, checkpoints } = leading;
     const { system } = this.#options;
+    if (this.#group.store.standby.isReadOnly) throw errors.standbyKeepAlive();
     const ids = decodeLeaseIds(body);
     const arrivedMs = this.#clock.monotonicMs();
     const renewing: LeaseDeadline[] = [];

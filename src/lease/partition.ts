@@ -61,7 +61,9 @@ export class LeasePartition {
     this.#runtime = runtime;
     const encode = (ids: readonly bigint[]) => encodePartitionIds(group.id, ids);
     this.#homes = new HomeCalls((home) => new LeaderCalls(home, PeerMethod.leaseRegister, 1, timers, encode));
-    this.#leading = new WhileLeading(group, (term) => ({ term, byLease: new Map() }));
+    this.#leading = new WhileLeading(group, (term) => ({ term, byLease: new Map() })).restartWithRole(
+      group.store.standby,
+    );
     group.setLeaderHandler(PeerMethod.leaseAttach, (body) => this.#attach(body));
     group.setLeaderHandler(PeerMethod.leaseCut, async (body) => {
       await this.#cut(this.#leading.get(), decodeLeaseIncarnations(body));
@@ -75,10 +77,11 @@ export class LeasePartition {
       name: 'lease-stub-check',
       groups: [group],
       intervalMs: limits.leaseStubCheckIntervalMs,
-      runsOnStandby: true,
       due: () => this.#leading.now,
       run: (_, attempts) => this.#checkStubs(attempts),
     });
+    // A standby that lagged has keys of leases that had ended before it could copy them. The job repeats what fails here.
+    group.store.standby.onChange(() => void this.#checkAllStubs().catch(() => {}));
   }
 
   close(): void {
@@ -187,6 +190,14 @@ export class LeasePartition {
     const stubs = byHome(this.#router, this.#nextStubs());
     const checks = [...stubs].map(([home, lives]) => this.#checkHome(attempts, home, lives));
     for (const outcome of await Promise.allSettled(checks)) if (outcome.status === 'rejected') throw outcome.reason;
+  }
+
+  async #checkAllStubs(): Promise<void> {
+    const attempts = this.#leading.now;
+    if (attempts === undefined || this.#group.store.standby.isReadOnly) return;
+    this.#stubCursor = undefined;
+    do await this.#checkStubs(attempts);
+    while (this.#stubCursor !== undefined && !attempts.term.isOver);
   }
 
   /** The next stubs to check, at most one message's worth. Successive calls cycle through all stubs. */

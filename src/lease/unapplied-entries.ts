@@ -76,7 +76,10 @@ export class UnappliedEntries {
     // Until its promotion is applied, a standby changes leases with commands of its own.
     if (from > commitIndex || log === undefined || store.standby.isReadOnly) return;
     for (const { type, data, index } of log.entries(from, commitIndex + 1, limits.leaseScanBytesMax)) {
-      if (type === EntryType.normal && data.length > 0 && !isBulk(data)) this.#record(decodeCommand(data), index);
+      const command = type === EntryType.normal && data.length > 0 && !isBulk(data) ? decodeCommand(data) : undefined;
+      // A demotion ends the renewal of all leases.
+      if (command?.kind === CommandKind.standbyRole) return;
+      if (command !== undefined) this.#record(command, index);
       this.#scannedIndex = index;
     }
   }

@@ -111,6 +111,9 @@ export const PeerMethod = {
   lastDeletion: 85,
   /** To the leader of a standby: report its status, or promote it (proto/standby.proto). */
   standby: 86,
+  /** To a standby's system group: create partitions. To a partition: get the next keys that leave it (a TxnMove). */
+  standbyPartitions: 117,
+  standbyLeaving: 118,
   /** To any member: get its report, samples, events, slow requests or logs (proto/diagnostics.proto). */
   memberReport: 91,
   memberSamples: 92,

@@ -131,6 +131,10 @@ export const CommandKind = {
    * entry instead of skipping it, so its state is still correct when it is upgraded. [compat:peer]
    */
   raiseClusterVersion: 57,
+  /** Payloads: StandbyRole, StandbyStage and StandbyDelivery (proto/standby_log.proto). */
+  standbyRole: 58,
+  standbyStage: 59,
+  standbyDeliver: 60,
 } as const;
 /** Open-ended, because each release may add kinds. @internal */
 export type CommandKind = (typeof CommandKind)[keyof typeof CommandKind];

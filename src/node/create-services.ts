@@ -62,7 +62,8 @@ export function createServices(options: ServicesOptions): {
   const fail = (error: unknown): void => host.fail(error);
   const lineage = (): Lineage => host.transport.admission?.lineage ?? EARLIER_RELEASE;
   const jobs = register(new Jobs(system, runtime, fail));
-  if (revisions !== undefined) new Sequencer({ system, seen: host.seen, logger: runtime.logger });
+  if (revisions !== undefined)
+    new Sequencer({ system, first: groups[0] as Group, seen: host.seen, logger: runtime.logger });
   const router = createRouter(groups, system, host.seen);
   revisions?.follow(router);
   for (const group of groups) followRules(group, groups.length);

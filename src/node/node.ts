@@ -7,6 +7,7 @@ import { MemberBackup, type MemberBackupSettings } from '../backup/continuous/me
 import { forceIfRequested } from '../backup/offline/force-new-cluster.js';
 import { applyPasswordReset } from '../backup/offline/password-reset.js';
 import type { StandbySource } from '../backup/standby/follower.js';
+import { followPromotions } from '../backup/standby/roles.js';
 import { Standby } from '../backup/standby/standby.js';
 import { addressOf, type NodeConfig } from '../config.js';
 import { type DataDirectory, openDataDirectory } from '../data-directory/data-directory.js';
@@ -262,6 +263,7 @@ class RunningNode implements Node {
     this.#components.push(checks);
     this.#standby = new Standby(services, this.#deps.standbyOf);
     this.#components.push(this.#standby);
+    followPromotions(services);
     followCorruptAlarm(this.#host, system, () => health.quarantined());
     this.#repairSource = new RepairSource(this.#host, system, this.#identity.clusterId);
     this.#components.push(this.#repairSource, new RepairWatcher({ ...parts, jobs: services.jobs, repair }));

@@ -69,6 +69,8 @@ class RequestQueue<T> {
 
 export interface SequencerOptions {
   readonly system: GroupHandle;
+  /** The first partition, which has the revision of a standby. */
+  readonly first: Pick<GroupHandle, 'reader'>;
   readonly seen: SeenRevision;
   readonly logger: Pick<Logger, 'error'>;
 }
@@ -100,7 +102,9 @@ export class Sequencer {
   constructor(options: SequencerOptions) {
     this.#options = options;
     options.system.setLeaderHandler(PeerMethod.sequence, (body) => this.#onRequest(body));
-    this.#leading = new WhileLeading(options.system, (term) => this.#begin(term));
+    this.#leading = new WhileLeading(options.system, (term) => this.#begin(term)).restartWithRole(
+      options.system.store.standby,
+    );
   }
 
   /**
@@ -109,7 +113,7 @@ export class Sequencer {
    */
   #begin(term: LeaderTerm): Counter {
     const counter: Counter = { isOpen: false, term, last: 0, bound: 0, raising: undefined };
-    if (this.#isInCharge) this.#open(counter);
+    if (this.#isInCharge && !this.#options.system.store.standby.isReadOnly) this.#open(counter);
     return counter;
   }
 
@@ -145,6 +149,7 @@ export class Sequencer {
   async #serveBatch(batch: readonly RevisionRequest<Uint8Array>[]): Promise<void> {
     const counter = this.#leading.get();
     if (!this.#isInCharge) throw errors.noLeader();
+    if (this.#options.system.store.standby.isReadOnly) return this.#serveOnStandby(batch, counter.term);
     this.#open(counter);
     // Capture these before confirming leadership: if this node pauses afterwards, a new leader may assign higher
     // revisions.
@@ -166,6 +171,18 @@ export class Sequencer {
     this.#options.seen.learn(counter.last);
     // Reserve more revisions in the log early, so that no request has to wait for that.
     if (counter.bound - counter.last < limits.revisionStride / 2) this.#raise(counter, 0).catch(() => {});
+  }
+
+  /** Y5: a standby assigns no revisions. The bound covers those that it assigned before a demotion. */
+  async #serveOnStandby(batch: readonly RevisionRequest<Uint8Array>[], term: LeaderTerm): Promise<void> {
+    const { system, first } = this.#options;
+    const [copied] = await Promise.all([first.reader.closedRevision(), system.confirmLeadership()]);
+    term.check();
+    const newest = packNumbers(Math.max(copied, system.store.revisionBound));
+    for (const { count, resolve, reject } of batch) {
+      if (count === 0) resolve(newest);
+      else reject(errors.noLeader());
+    }
   }
 
   /**
@@ -259,7 +276,8 @@ export class Revisions {
       isCountedHere: () => router.routes.view.table.numbering === Numbering.first && first?.isHere === true,
       bound: () => {
         const store = this.#system?.store;
-        return store?.routing.table.numbering === Numbering.settled ? store.revisionBound : Number.POSITIVE_INFINITY;
+        const isAssigning = store?.routing.table.numbering === Numbering.settled && !store.standby.isReadOnly;
+        return isAssigning ? store.revisionBound : Number.POSITIVE_INFINITY;
       },
     };
     const update = (): void => {

@@ -267,7 +267,8 @@ class Coordinator {
   }
 
   async #runBatch(batch: Batch, txns: readonly WaitingTxn[]): Promise<void> {
-    const { router } = this.#parts;
+    const { router, system } = this.#parts;
+    if (system.store.standby.isReadOnly) throw errors.standbyReadOnly();
     const { table } = router.routes.view;
     const alone = txns.find(({ work }) => work !== undefined);
     const revokes = txns.some(({ leases }) => leases.length > 0);

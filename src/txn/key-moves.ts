@@ -341,7 +341,7 @@ function largerAtEnd(answers: readonly TxnMoving[]): number | undefined {
 }
 
 /** Merges the partitions' keys in key order, up to the point that all of them have scanned. */
-function mergePage(groups: readonly number[], answers: readonly TxnMoving[]): Page {
+export function mergePage(groups: readonly number[], answers: readonly TxnMoving[]): Page {
   const ends = answers.flatMap(({ isLast, end }) => (isLast ? [] : [end]));
   const end = ends.sort(Buffer.compare)[0];
   const keys = answers

@@ -14,7 +14,7 @@ import { spansOf } from '../mvcc/eval/request-checks.js';
 import { rangeContains } from '../mvcc/format/key-range.js';
 import { CommandKind, type MvccEvent, prevValueBytes, type RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { IdempotencyRecordPage } from '../mvcc/tables/idempotency-table.js';
-import { stampOf } from '../mvcc/tables/routing-stamp.js';
+import { checkStamp, stampOf } from '../mvcc/tables/routing-stamp.js';
 import { nameIn } from '../mvcc/tables/txn-table.js';
 import { type KeyRange, rangesToMove, sourcePartitions } from '../placement/migration/key-move.js';
 import { RoutingView } from '../placement/routing/routing-view.js';
@@ -140,6 +140,15 @@ export class LeavingKeys {
     const move = this.#move;
     if (move === undefined) throw errors.txnEnded();
     return query.name === undefined ? this.#readAhead(move, query) : this.#prepared(move, query);
+  }
+
+  /** The next page of a standby, which needs no lock because its caller is the only writer. */
+  async unlocked(body: Uint8Array): Promise<TxnMovingInit> {
+    const query = TxnMove.decode(body);
+    const move = this.#move;
+    if (move === undefined) throw errors.stalePlan();
+    checkStamp(query.plannedOn, move.view.table, 0);
+    return this.#page(move.view, await this.#read(move, query), query);
   }
 
   /**

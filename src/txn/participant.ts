@@ -84,6 +84,10 @@ export function participateIn(parts: ParticipantParts): { close(): void } {
     leading.get();
     return TxnMoving.encode(await atLeader(group, () => leaving.answer(body)));
   });
+  group.setLeaderHandler(PeerMethod.standbyLeaving, async (body) => {
+    await group.confirmState();
+    return TxnMoving.encode(await atLeader(group, () => leaving.unlocked(body)));
+  });
   group.setLeaderHandler(PeerMethod.txnOutcome, async (body) => {
     const outcome = outcomeOf(body);
     if (outcome !== undefined) await leading.get().end(outcome);

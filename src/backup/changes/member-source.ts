@@ -59,7 +59,7 @@ export function memberSource(services: Services, { skipsUnreachable }: SourceOpt
   return {
     base: (given) => untilClosed(given, (signal) => base(services, reachability, signal)),
     follow: (after, given) => untilClosed(given, (signal) => follow(services, reachability, after, signal)),
-    status: () => status(services),
+    status: (_, skips) => status(services, skips),
     close: async () => closing.abort(),
   };
 }
@@ -85,8 +85,10 @@ function checkLoaded({ router }: Services): void {
  * The revision never decreases, because consumers take that for a rollback. It therefore needs the sequencer: without
  * one, `newest` may not cover the unused revisions that a stream has passed before the members restarted.
  */
-async function status(services: Services): Promise<SourceStatus> {
+async function status(services: Services, skips = 0): Promise<SourceStatus> {
   const { clusterId, router, revisions } = services;
+  const hasSequencer = revisions?.isSinglePartition === false && !router.system.store.standby.isReadOnly;
+  if (skips > 0 && hasSequencer) await revisions.take(Math.min(skips, limits.standbySpareRevisions));
   const revision = Math.max((await newest(services)).revision, (await revisions?.current()) ?? 0);
   checkLoaded(services);
   return { clusterId, incarnation: router.system.store.memberTable.incarnation, revision };

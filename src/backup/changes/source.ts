@@ -36,6 +36,7 @@ export interface ChangeSource {
     signal: AbortSignal,
     beforeResume?: () => Promise<unknown>,
   ): AsyncGenerator<ChangeBatch, void, void>;
-  status(signal: AbortSignal): Promise<SourceStatus>;
+  /** A source with several partitions first leaves `skips` revisions unused, at which a standby can move keys. */
+  status(signal: AbortSignal, skips?: number): Promise<SourceStatus>;
   close(): Promise<void>;
 }

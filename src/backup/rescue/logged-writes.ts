@@ -64,6 +64,8 @@ export function effectsOf({ kind, payload }: Pick<Command, 'kind' | 'payload'>):
     case CommandKind.standbyChanges:
     case CommandKind.standbyLoaded:
     case CommandKind.standbyPromote:
+    case CommandKind.standbyRole:
+    case CommandKind.standbyDeliver:
       return { writes: [], isUnknown: true };
     default:
       return { writes: [], revokes: isNumbered(kind) || kind === CommandKind.leaseDrop };

@@ -26,7 +26,7 @@ it.each([1, 2, 3, 7])('copies each event once although every batch interrupts it
     }
     if (revision > after) throw new Error('interrupted');
   };
-  const copier = { partition: { store }, copy, finishLoad: vi.fn() };
+  const copier = { partition: { store }, copy, layout: { adopt: vi.fn() }, finishLoad: vi.fn() };
   const load = (revision: number): Promise<void> =>
     firstLoad(copier as unknown as Copier, snapshot(revision, size), new AbortController().signal);
   while (store.revision < 6) await expect(load(6)).rejects.toThrow(/^interrupted/);

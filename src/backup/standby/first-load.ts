@@ -37,7 +37,10 @@ export async function firstLoad(
     if (head === undefined) break;
     if (head.revision < loaded.revision) throw errors.standbyRejected("the source's snapshot is out of date");
     // Users come first: without them, anyone could add a member and receive the keys that are already loaded.
-    if (block.head !== undefined) await copy(after, { users: head.users });
+    if (block.head !== undefined) {
+      await copy(after, { users: head.users });
+      await copier.layout.adopt(head, signal);
+    }
     if (block.leases.length > 0) await copy(after, { leases: block.leases });
     for (const event of block.events) {
       if (revisionOfEvent(event) <= loaded.revision) checksum = addToChecksum(checksum, event);

@@ -9,7 +9,6 @@ import type { ChangeSource } from '../changes/source.js';
 import { checkTrail, DivergenceError, type Trail, wentBack } from '../changes/trail.js';
 import type { Copier } from './copier.js';
 import { firstLoad } from './first-load.js';
-import { ownTrail } from './own-trail.js';
 import type { SourceControl } from './source-control.js';
 
 /** The cluster that a standby follows. */
@@ -76,7 +75,7 @@ export class Follower {
     const { logger } = this.#runtime;
     const attempt: Attempt<undefined> = async (pause) => {
       try {
-        await copier.alignSystem();
+        await copier.roles.align();
         if (!standby.isReadOnly) return;
         await this.withSource(signal, async (source) => {
           if (standby.phase === StandbyPhase.loading) {
@@ -86,7 +85,7 @@ export class Follower {
             logger.info({ revision: copier.partition.store.revision }, 'standby: the first load is complete');
           }
           for await (const batch of this.changes(source, signal)) {
-            await this.copy(batch);
+            await this.copy(batch, source, signal);
             pause.ms = RETRY_MS_MIN;
           }
         });
@@ -124,7 +123,7 @@ export class Follower {
   async *changes(source: ChangeSource, signal: AbortSignal): AsyncGenerator<ChangeBatch, void, void> {
     const { store } = this.copier.partition;
     try {
-      const trail = this.#trail?.revision === store.revision ? this.#trail : await ownTrail(store);
+      const trail = this.#trail?.revision === store.revision ? this.#trail : await this.copier.trail();
       this.#trail = trail;
       const check = (): Promise<boolean> => checkTrail(source, trail, signal);
       await check();
@@ -144,10 +143,10 @@ export class Follower {
     throw errors.contextCanceled();
   }
 
-  async copy(batch: ChangeBatch): Promise<void> {
+  async copy(batch: ChangeBatch, source?: ChangeSource, signal?: AbortSignal): Promise<void> {
     const receivedAtMs = this.#runtime.clock.monotonicMs();
     this.sourceRevision = Math.max(this.sourceRevision, batch.sourceRevision, batch.revision);
-    await this.copier.copy(batch);
+    await this.copier.copy(batch, source, signal);
     if (batch.revision >= batch.sourceRevision) this.#currentAtMs = receivedAtMs;
     if (this.problem !== '') this.#runtime.logger.info({ revision: batch.revision }, 'standby: copying has resumed');
     this.problem = '';

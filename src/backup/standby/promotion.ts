@@ -67,7 +67,7 @@ export async function promoteByForce(
   const { revision, warning }: AutomaticContinuation = bumpByClock
     ? continuationOf(follower, wallMs)
     : { revision: copier.partition.store.revision + bumpRevision };
-  await copier.promote(revision, markCompacted ? revision : 0);
+  await copier.roles.promote({ revision, compactRevision: markCompacted ? revision : 0 });
   const advice =
     bumpRevision === 0 && !bumpByClock
       ? ' Later revisions and their fencing tokens may be issued again, and watches that saw them may miss changes, so restart those clients. Promoting with --bump-revision=auto --mark-compacted prevents this.'

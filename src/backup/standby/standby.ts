@@ -17,7 +17,8 @@ import { encodeSource } from '../../mvcc/format/standby-commands.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import { isRequestFailure, retry, retryPauses } from '../../runtime/retry.js';
-import { Copier, proposeTo, type StandbyServices } from './copier.js';
+import { proposeTo } from './batch-log.js';
+import { Copier, type StandbyServices } from './copier.js';
 import { Follower, type StandbySource } from './follower.js';
 import { checkPromotion, promoteByForce, promoteWhenCaughtUp } from './promotion.js';
 
@@ -111,7 +112,7 @@ export class Standby {
     const { runtime, checkedClock = runtime.clock } = this.#services;
     const { store } = this.#partition;
     if (store.standby.phase === StandbyPhase.promoted) {
-      await follower.copier.alignSystem();
+      await follower.copier.roles.align();
       return { alreadyPromoted: true, revision: store.revision };
     }
     if (store.standby.phase !== StandbyPhase.following) {

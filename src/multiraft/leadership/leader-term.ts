@@ -8,6 +8,7 @@
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js';
+import type { StandbyView } from '../../mvcc/tables/standby-table.js';
 import type { EntryOptions, GroupHandle, Leadership } from '../group-handle.js';
 
 /** One term in which this node is the leader. */
@@ -87,13 +88,29 @@ export class WhileLeading<T> {
     return this.#now;
   }
 
+  /**
+   * Ends the current term's work, and begins it again, whenever the cluster is promoted or demoted. Another cluster
+   * serves in between, much as another leader does between two terms.
+   */
+  restartWithRole(standby: Pick<StandbyView, 'isReadOnly' | 'onChange'>): this {
+    let { isReadOnly } = standby;
+    standby.onChange(() => {
+      if (standby.isReadOnly === isReadOnly) return;
+      isReadOnly = standby.isReadOnly;
+      const term = this.#term?.number;
+      this.#end();
+      if (term !== undefined) this.#follow({ ready: true, term });
+    });
+    return this;
+  }
+
   /** Ends the current term at shutdown. No further term begins. */
   close(): void {
     this.#isClosed = true;
     this.#end();
   }
 
-  #follow({ ready, term }: Leadership): void {
+  #follow({ ready, term }: Pick<Leadership, 'ready' | 'term'>): void {
     if (ready && this.#term?.number === term) return;
     this.#end();
     if (!ready || this.#isClosed) return;

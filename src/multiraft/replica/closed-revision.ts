@@ -20,13 +20,19 @@ export type ClosedRevision = Pick<ClosedRevisionTracker, 'revision' | 'asOfMs' |
 export class ClosedRevisionTracker {
   readonly #store: Pick<MvccStore, 'revision' | 'appliedIndex'>;
   readonly #accept: (revision: number) => number;
+  readonly #mayClose: (revision: number) => boolean;
   #closed = 0;
   #waiting: Closing[] = [];
   #asOfMs = Number.NEGATIVE_INFINITY;
   readonly #advanceListeners: (() => void)[] = [];
 
-  /** `accept` returns how much of a closed revision holds for this replica, once its index is applied. */
-  constructor(store: Pick<MvccStore, 'revision' | 'appliedIndex'>, accept = (revision: number): number => revision) {
+  /** `accept` returns how much of a closed revision holds for this replica, once its index is applied and `mayClose`. */
+  constructor(
+    store: Pick<MvccStore, 'revision' | 'appliedIndex'>,
+    accept = (revision: number): number => revision,
+    mayClose = (_revision: number): boolean => true,
+  ) {
+    this.#mayClose = mayClose;
     this.#accept = accept;
     this.#store = store;
   }
@@ -78,7 +84,7 @@ export class ClosedRevisionTracker {
     if (this.#waiting.length === 0) return;
     const { appliedIndex } = this.#store;
     this.#waiting = this.#waiting.filter(({ index, revision }) => {
-      if (index > appliedIndex) return true;
+      if (index > appliedIndex || !this.#mayClose(revision)) return true;
       this.#close(this.#accept(revision));
       return false;
     });

@@ -116,6 +116,7 @@ export class Group implements GroupHandle {
     const applied = (): number => parts.store.revision;
     const screen = (command: Uint8Array): Uint8Array => screenWrite(command, parts.store.routing);
     this.assigner = ask && new RevisionAssigner({ ask, append, after, rounds, spans, applied, screen });
+    parts.store.standby.onChange(() => void (parts.store.standby.isReadOnly && this.assigner?.refuseAll()));
     const replica = {
       group: parts.id,
       raft: parts.raft,

@@ -28,7 +28,7 @@ export interface ProposerHost {
   /** Undefined if the state machine always assigns revisions itself. */
   readonly assigner: RevisionAssigner | undefined;
   /** Its routing state says whether the state machine currently assigns revisions itself. */
-  readonly store: Pick<MvccStore, 'routing'>;
+  readonly store: Pick<MvccStore, 'routing' | 'standby'>;
   readonly rounds: Pick<WriteRounds, 'admits'>;
   /** Undefined unless tracing is enabled. */
   readonly spans?: Pick<WriteSpans, 'accept'> | undefined;
@@ -91,7 +91,9 @@ export class Proposer {
   }
 
   get #assigner(): RevisionAssigner | undefined {
-    return this.#host.store.routing.numbersItself ? undefined : this.#host.assigner;
+    const { store, assigner } = this.#host;
+    // A standby assigns no revisions. It refuses a write when it applies it.
+    return store.routing.numbersItself || store.standby.isReadOnly ? undefined : assigner;
   }
 
   /** Splits a batch into commands that need a revision from the sequencer and those that do not. */

@@ -112,7 +112,7 @@ export class Reads {
     this.#round = undefined;
     const nowMs = this.#now();
     for (const { wait } of confirmed.waiters) if (wait !== undefined) wait.stepMs = nowMs;
-    if (isReached(confirmed, applied, appliedTerm)) this.#finish(confirmed, nowMs);
+    if (this.#isReached(confirmed, applied, appliedTerm)) this.#finish(confirmed, nowMs);
     else this.#confirmed.push(confirmed);
   }
 
@@ -132,10 +132,19 @@ export class Reads {
     if (this.#confirmed.length === 0) return;
     const waiting: Confirmed[] = [];
     for (const c of this.#confirmed) {
-      if (isReached(c, index, term)) this.#finish(c, this.#now());
+      if (this.#isReached(c, index, term)) this.#finish(c, this.#now());
       else waiting.push(c);
     }
     this.#confirmed = waiting;
+  }
+
+  #isReached({ index, term, revision }: ReadPoint, applied: number, appliedTerm: number): boolean {
+    return (index <= applied || term < appliedTerm) && this.mayClose(revision);
+  }
+
+  /** Hook that can delay a read point until a later entry has been applied. */
+  protected mayClose(_revision: number): boolean {
+    return true;
   }
 
   /** Hook that is called when a round's read point has been applied locally. Returns the revision of its reads. */
@@ -174,9 +183,6 @@ export class Reads {
   }
 }
 
-const isReached = (point: ReadPoint, applied: number, appliedTerm: number): boolean =>
-  point.index <= applied || point.term < appliedTerm;
-
 export interface GroupReadsHost {
   readonly group: number;
   readonly raft: RaftCore;
@@ -185,7 +191,7 @@ export interface GroupReadsHost {
   readonly seen: SeenRevision;
   openWork(): OpenWork | undefined;
   readonly leader: Pick<LeaderClient, 'followed'>;
-  readonly store: Pick<MvccStore, 'revision' | 'appliedIndex' | 'appliedTerm' | 'routing'>;
+  readonly store: Pick<MvccStore, 'revision' | 'appliedIndex' | 'appliedTerm' | 'routing' | 'standby'>;
   /** Monotonic ms. */
   now(): number;
   schedule(): void;
@@ -223,7 +229,16 @@ export class GroupReads extends Reads {
   constructor(host: GroupReadsHost) {
     super(() => host.now());
     this.#host = host;
-    this.closed = new ClosedRevisionTracker(host.store, (revision) => this.#accept(revision));
+    this.closed = new ClosedRevisionTracker(
+      host.store,
+      (revision) => this.#accept(revision),
+      (revision) => this.mayClose(revision),
+    );
+  }
+
+  /** Y3: on a standby, the first partition has a batch's revision before the others have applied their parts. */
+  protected override mayClose(revision: number): boolean {
+    return revision <= this.#host.store.standby.part.closableRevision;
   }
 
   protected override reached(revision: number, beganMs: number): number {

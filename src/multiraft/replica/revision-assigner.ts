@@ -99,11 +99,17 @@ export class RevisionAssigner {
     this.#open = false;
     this.#held = false;
     this.#onHeld = undefined;
+    this.refuseAll();
+  }
+
+  /** Refuses the writes that have no revision yet. After a demotion, they would wait for the next promotion. */
+  refuseAll(): void {
     const abandoned = this.#abandonRequest();
     const left = [...abandoned, ...this.#queue];
     this.#queue = [];
     this.#queuedBytes = 0;
     for (const item of left) item.done('refused');
+    this.#pumpOrPause();
   }
 
   /**

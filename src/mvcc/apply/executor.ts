@@ -36,7 +36,7 @@ import { type CommitHost, Commits } from './commits.js';
 import { corruptionStopsWrites, raisesFence } from './corrupt-alarm.js';
 import { endLeases, type LeaseState, runLeaseCommand } from './lease-commands.js';
 import { isMalformed, REJECTS_MALFORMED } from './malformed.js';
-import { isRefusedByStandby, runStandbyCommand } from './standby-commands.js';
+import { isRefusedByStandby, isStandbyCommand, runStandbyCommand } from './standby-commands.js';
 
 type Response = ApplyResult['response'];
 
@@ -111,8 +111,7 @@ export class Executor {
     try {
       const { counters, txns, registry } = this.#memory;
       const { revision } = command;
-      if (registry.standby.isReadOnly && isRefusedByStandby(command, registry.routing.table))
-        throw errors.standbyReadOnly();
+      if (registry.standby.isReadOnly && isRefusedByStandby(command, this.#host)) throw errors.standbyReadOnly();
       if (revision > 0 && (revision <= counters.revision || txns.holds(command))) {
         return { error: undefined, response: this.#outOfOrder(command) };
       }
@@ -212,12 +211,8 @@ export class Executor {
       case CommandKind.raiseClusterVersion:
         this.#memory.changeRegistry(command);
         return NONE;
-      case CommandKind.standbyBegin:
-      case CommandKind.standbyChanges:
-      case CommandKind.standbyLoaded:
-      case CommandKind.standbyPromote:
-        return this.#standby(command);
       default:
+        if (isStandbyCommand(command.kind)) return this.#standby(command);
         throw new InvariantViolation(`the log contains a command of unknown kind ${command.kind}`);
     }
   }
@@ -476,8 +471,9 @@ export class Executor {
 
   #standby(command: Command): Response {
     const { sequenced, memory } = this.#host;
-    if (command.kind === CommandKind.standbyBegin && sequenced && !memory.registry.routing.numbersItself)
-      throw errors.standbyRejected('a standby must have one partition; create it with --partitions auto or 1');
+    // A batch counts the keys of leases, which a mass deletion from before a demotion may still be detaching.
+    const last = memory.deletions.all.at(-1);
+    if (last !== undefined && command.kind !== CommandKind.standbyRole) throw new DiskReadNeeded(() => last.swept);
     runStandbyCommand(
       { memory, sequenced, commit: (txn) => this.#commits.commit(txn), compact: (at) => this.#compact(at) },
       command,

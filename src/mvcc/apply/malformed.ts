@@ -6,6 +6,7 @@ import { LimitChange } from '../../../proto/gen/limits.js';
 import { MemberChange, Placement } from '../../../proto/gen/placement.js';
 import { RoutingTable } from '../../../proto/gen/routing.js';
 import * as rpc from '../../../proto/gen/rpc.js';
+import { StandbyDelivery, StandbyRole, StandbyStage } from '../../../proto/gen/standby_log.js';
 import { RecordTime } from '../../../proto/gen/time.js';
 import { TxnDecision, TxnName, TxnOutcome, TxnStaged } from '../../../proto/gen/txn.js';
 import { ClusterVersionChange } from '../../../proto/gen/upgrade.js';
@@ -13,7 +14,7 @@ import { UserChange } from '../../../proto/gen/users.js';
 import { decodeGrant, decodeLeaseIds, decodeLeaseIncarnations, decodeRegistration } from '../format/command.js';
 import { isAdministrative, isBulkKind } from '../format/command-table.js';
 import { decodeCheckpoints } from '../format/lease-checkpoints.js';
-import { decodePiece, decodeSource, decodeStep } from '../format/standby-commands.js';
+import { decodePiece, decodeSource, decodeStep, decodeSuccession } from '../format/standby-commands.js';
 import { type Command, CommandKind } from '../state-machine-types.js';
 import { MemberAction } from '../tables/member-table.js';
 import { UserAction } from '../tables/user-table.js';
@@ -85,6 +86,9 @@ const DECODERS: Readonly<Record<CommandKind, Decoder>> = {
   [CommandKind.standbyChanges]: decodePiece,
   [CommandKind.standbyLoaded]: decodeStep,
   [CommandKind.standbyPromote]: decodeStep,
+  [CommandKind.standbyRole]: (payload) => [decodeSuccession(StandbyRole.decode(payload).succession)],
+  [CommandKind.standbyStage]: (payload) => StandbyStage.decode(payload).name,
+  [CommandKind.standbyDeliver]: StandbyDelivery.decode,
 };
 
 /** Depends only on the command, so all replicas agree. An unknown kind is not malformed: a later release wrote it. */

@@ -1,51 +1,124 @@
 // Applies the commands with which a standby cluster copies its source (docs/design/recovery.md). Each is checked
 // against the replicated position before it changes anything.
 
-import { ChangeBatch } from '../../../proto/gen/changes.js';
-import { EventType, type KeyValue } from '../../../proto/gen/kv.js';
+import type { ChangeBatch } from '../../../proto/gen/changes.js';
 import { RoutingTable } from '../../../proto/gen/routing.js';
-import type { SnapshotChange, SnapshotLease } from '../../../proto/gen/snapshot.js';
-import { toName } from '../../bytes.js';
-import { errors } from '../../errors.js';
-import type { AnnouncedChange, WriteTxn } from '../eval/write-txn.js';
+import { StandbyDelivery, StandbyRole } from '../../../proto/gen/standby_log.js';
+import { errors, invariant } from '../../errors.js';
 import { standbyRefuses } from '../format/command-table.js';
-import { ENDED_LEASE, ttlSecondsOf } from '../format/snapshot-lease.js';
 import {
   addToChecksum,
+  decodePart,
   decodePiece,
   decodeSource,
   decodeStep,
+  decodeSuccession,
   revisionOfEvent,
   successionOfPromotion,
 } from '../format/standby-commands.js';
 import type { Memory } from '../state/memory.js';
-import { type Command, CommandKind, own, ownerOf } from '../state-machine-types.js';
+import { type Command, CommandKind } from '../state-machine-types.js';
 import { StandbyPhase } from '../tables/standby-table.js';
+import { applyBatch, type Commit } from './standby-batch.js';
 
 /** The state that standby commands change. */
 export interface StandbyState {
   readonly memory: Memory;
   /** The cluster has several groups, so the compaction revision may be above this group's revision. */
   readonly sequenced: boolean;
-  /** Makes the changes of one revision visible to reads and watchers. */
-  commit(txn: Pick<WriteTxn, 'revision' | 'changes'>): void;
+  readonly commit: Commit;
   compact(revision: number): void;
 }
 
 /** Whether a command could make a standby differ from its source. */
-export function isRefusedByStandby({ kind, payload }: Command, routing: RoutingTable): boolean {
+export function isRefusedByStandby(
+  { kind, payload }: Command,
+  { memory, sequenced }: Pick<StandbyState, 'memory' | 'sequenced'>,
+): boolean {
+  const { standby, routing } = memory.registry;
+  const hasRole = standby.role.since > 0;
+  // Y5: the revisions above the bound are the source's.
+  if (kind === CommandKind.raiseBound) return hasRole;
+  if (kind !== CommandKind.route) return standbyRefuses(kind);
+  const { plannedOn, numbering } = RoutingTable.decode(payload);
+  // Y4: only batches change the routing. A partition may still receive a table from before a demotion.
+  if (hasRole && sequenced) return plannedOn !== undefined;
   // Rules move no keys while there is one partition. A split first hands the revisions over to the sequencer.
-  if (kind === CommandKind.route) return RoutingTable.decode(payload).numbering !== routing.numbering;
-  return standbyRefuses(kind);
+  return numbering !== routing.table.numbering;
 }
+
+export const isStandbyCommand = (kind: CommandKind): boolean => kind in COMMANDS;
+
+const COMMANDS: Readonly<Record<number, (state: StandbyState, payload: Uint8Array, kind: CommandKind) => void>> = {
+  [CommandKind.standbyBegin]: begin,
+  [CommandKind.standbyChanges]: takePiece,
+  [CommandKind.standbyLoaded]: takeStep,
+  [CommandKind.standbyPromote]: takeStep,
+  [CommandKind.standbyRole]: takeRole,
+  [CommandKind.standbyStage]: stage,
+  [CommandKind.standbyDeliver]: takeDelivery,
+};
 
 /** Applies a standby command. If it is rejected, throws RpcError and changes nothing. */
 export function runStandbyCommand(state: StandbyState, { kind, payload }: Command): void {
+  COMMANDS[kind]?.(state, payload, kind);
+}
+
+function takeRole(state: StandbyState, payload: Uint8Array): void {
+  const { counters, batch, leases, answers, appliedIndex, registry } = state.memory;
+  const { standby } = registry;
+  const role = StandbyRole.decode(Buffer.from(payload));
+  const succession = decodeSuccession(role.succession);
+  if (role.number <= standby.role.number) return;
+  if (role.since === standby.role.since) return standby.takeRole(batch, role, {});
+  const phase = role.phase as StandbyPhase;
+  if (role.delivery !== undefined) deliver(state, role.delivery);
+  counters.revisionBound = Math.max(counters.revisionBound, role.bound);
+  counters.revision = Math.max(counters.revision, role.revision);
+  counters.removedRevision = Math.max(counters.removedRevision, role.removedRevision);
+  compact(state, role.compactRevision);
+  // G5: another load discards writes.
+  if (phase === StandbyPhase.loading) answers.forget(appliedIndex);
+  // F8: the other cluster may have renewed the leases.
+  for (const lease of leases.all())
+    if (lease.checkpoint?.remainingMs) leases.checkpoint(batch, { ...lease, remainingMs: 0, version: 0 });
+  standby.succeed(batch, succession);
+  const { sourceClusterId: source, sourceIncarnationId: incarnation } = role;
+  standby.takeRole(batch, role, { phase, step: standby.step + 1, ...(source !== 0n && { source, incarnation }) });
+}
+
+function stage({ memory }: StandbyState, payload: Uint8Array): void {
+  const { standby } = memory.registry;
+  checkStep(memory, standby.step);
+  if (!standby.part.stage(memory.batch, payload))
+    throw errors.standbyRejected('copied changes were not staged, because another leader has replaced them');
+}
+
+function takeDelivery(state: StandbyState, payload: Uint8Array): void {
+  checkStep(state.memory, state.memory.registry.standby.step);
+  deliver(state, StandbyDelivery.decode(Buffer.from(payload)));
+}
+
+function deliver(state: StandbyState, { decided, fence, route, compactRevision }: StandbyDelivery): void {
+  const { memory } = state;
+  const { standby, routing } = memory.registry;
+  const staged = decided && standby.part.of(decided);
+  if (staged !== undefined) {
+    const part = decodePart(staged);
+    invariant(part.after >= memory.revision, 'a partition of a standby is ahead of a decided batch');
+    applyBatch(memory, part, state.commit);
+    standby.part.drop(memory.batch);
+  }
+  if (fence !== undefined) standby.part.fence(memory.batch, fence);
+  compact(state, compactRevision);
+  if (route !== undefined) routing.change(memory.batch, route);
+}
+
+/** Changes the phase below cluster version 9. */
+function takeStep(state: StandbyState, payload: Uint8Array, kind: CommandKind): void {
   const { memory } = state;
   const { counters, batch } = memory;
   const { standby } = memory.registry;
-  if (kind === CommandKind.standbyBegin) return begin(memory, payload);
-  if (kind === CommandKind.standbyChanges) return takePiece(state, payload);
   if (kind === CommandKind.standbyPromote && standby.phase === StandbyPhase.promoted) return;
   const { step, revision, compactRevision } = decodeStep(payload);
   checkStep(memory, step);
@@ -70,10 +143,14 @@ function compact(state: StandbyState, wanted: number): void {
 }
 
 /** A member proposes this without a source when it starts. The leader proposes it again once it has reached the source. */
-function begin({ registry, revision, leases, batch }: Memory, payload: Uint8Array): void {
-  const { standby, users, limits } = registry;
+function begin({ memory, sequenced }: StandbyState, payload: Uint8Array): void {
+  const { registry, revision, leases, batch } = memory;
+  const { standby, users, limits, routing } = registry;
   const { source, incarnation, replaces } = decodeSource(payload);
   if (standby.phase === StandbyPhase.none) {
+    // A sequencer has already reserved revisions.
+    if (sequenced && !routing.numbersItself)
+      throw errors.standbyRejected("a standby takes its source's partitions; create it with --partitions auto or 1");
     if (revision > 1 || leases.size > 0 || users.revision > 1 || limits.revision > 0) throw errors.standbyHasData();
     return standby.advance(batch, { phase: StandbyPhase.loading, source, incarnation });
   }
@@ -109,11 +186,15 @@ function takePiece(state: StandbyState, payload: Uint8Array): void {
     if (piece.index === 0) standby.dropPieces(memory.batch);
     return standby.stage(memory.batch, payload);
   }
-  const changes = ChangeBatch.decode(Buffer.concat([...earlier.map((one) => decodePiece(one).bytes), piece.bytes]));
+  const changes = decodePart(Buffer.concat([...earlier.map((one) => decodePiece(one).bytes), piece.bytes]));
   checkBatch(state, changes);
-  applyBatch(state, changes);
+  applyBatch(memory, changes, state.commit);
+  compact(state, changes.compactRevision);
   const loaded = standby.phase === StandbyPhase.loading ? changes.events : [];
-  const checksum = loaded.reduce(addToChecksum, standby.checksum);
+  const checksum = loaded.reduce(addToChecksum, (standby.checksum + changes.checksum) >>> 0);
+  // Y1: this decides the parts that the other partitions have staged.
+  if (changes.name !== undefined) standby.part.fence(memory.batch, changes.name);
+  if (changes.route !== undefined) memory.registry.routing.change(memory.batch, changes.route);
   standby.advance(memory.batch, { step: piece.step + 1, timeMs: changes.timeMs || standby.timeMs, checksum });
 }
 
@@ -134,83 +215,4 @@ function checkBatch({ memory }: StandbyState, { after, revision, events, compact
     throw errors.standbyRejected(
       `the source's compaction at revision ${compactRevision} cannot be applied before the first load is complete`,
     );
-}
-
-/** Invariant: afterwards every lease that a key refers to exists, so no key becomes permanent at promotion. */
-function applyBatch(state: StandbyState, changes: ChangeBatch): void {
-  const { memory } = state;
-  const { leases, batch, registry } = memory;
-  if (changes.users !== undefined) registry.users.copy(batch, changes.users);
-  if (changes.limits !== undefined) registry.limits.copy(batch, changes.limits);
-  if (changes.abandoned.length > 0) registry.abandoned.store(batch, changes.abandoned);
-  for (const lease of changes.leases) copyLease(memory, lease);
-  const listed = new Set(changes.leases.map(({ ID }) => ID));
-  const touched = new Set(listed);
-  const { events } = changes;
-  const revisions = events.map(revisionOfEvent);
-  for (let from = 0, to = 0; from < events.length; from = to) {
-    const revision = revisions[from] as number;
-    while (revisions[to] === revision) to++;
-    const made = changesOf(memory, events.slice(from, to));
-    for (const { kv, old } of made) {
-      if (kv.lease !== 0n && leases.get(kv.lease) === undefined) copyLease(memory, { ID: kv.lease, ...ENDED_LEASE });
-      touched.add(old?.kv.lease ?? 0n);
-    }
-    state.commit({ revision, changes: made });
-  }
-  memory.counters.revision = changes.revision;
-  const unlisted = changes.hasAllLeases ? [...leases.all()].map(({ id }) => id).filter((id) => !listed.has(id)) : [];
-  const ended = new Set([...changes.endedLeases, ...unlisted]);
-  for (const id of new Set([...ended, ...touched])) {
-    const lease = leases.get(id);
-    if (lease === undefined || !(lease.revoking || ended.has(id))) continue;
-    if (leases.keyCount(id) === 0) leases.revoke(batch, id);
-    else leases.revoking(batch, lease);
-  }
-  compact(state, changes.compactRevision);
-}
-
-function copyLease({ leases, batch, appliedIndex }: Memory, lease: SnapshotLease): void {
-  const { ID: id, ending, owner, ownerRevision } = lease;
-  const ttl = ttlSecondsOf(lease);
-  const known = leases.get(id);
-  const isSame = known?.ttlSeconds === ttl && (known.owner?.name ?? '') === owner && (ending || !known.revoking);
-  if (!isSame) {
-    // The source may have granted the ID again. The keys stay attached until their own events arrive.
-    const keys = leases.keys(id);
-    if (known !== undefined) leases.revoke(batch, id);
-    leases.grant(batch, id, ttl, appliedIndex + 1, ownerOf(owner, ownerRevision));
-    for (const key of keys) leases.attach(id, toName(key));
-  }
-  const record = leases.get(id);
-  if (ending && record !== undefined) leases.revoking(batch, record);
-}
-
-/**
- * Converts the events of one revision. They are renumbered, because each partition of the source numbers its own. Key
- * migrations matter only where the source has compacted the rest of the key's history, as in HistoryWriter.
- */
-function changesOf(memory: Memory, events: readonly SnapshotChange[]): AnnouncedChange[] {
-  const changes: AnnouncedChange[] = [];
-  const latest = new Map<string, AnnouncedChange>();
-  const arrivals = events.filter(({ came, type }) => came > 0 && type === EventType.PUT);
-  const arrived = new Set(arrivals.map(({ kv }) => toName((kv as KeyValue).key)));
-  for (const event of events) {
-    const { came } = event;
-    const given = event.kv as KeyValue;
-    const name = toName(given.key);
-    const earlier = latest.get(name);
-    // An event reads the value that it replaces only if a watch needs it.
-    const before = earlier === undefined && came === 0 ? memory.withoutValue(name) : memory.current(name);
-    const old = earlier === undefined ? before : earlier.type === 'put' ? earlier : null;
-    const type = event.type === EventType.DELETE ? 'delete' : 'put';
-    if (came > 0 && (type === 'put' ? old?.kv.modRevision === given.modRevision : old === null || arrived.has(name)))
-      continue;
-    const move = came === 0 ? {} : type === 'put' ? { moved: true, came } : { moved: true };
-    const kv = { ...given, key: own(given.key), value: own(given.value) };
-    const change: AnnouncedChange = { type, name, sub: changes.length, kv, old, prev: before?.kv, ...move };
-    latest.set(name, change);
-    changes.push(change);
-  }
-  return changes;
 }

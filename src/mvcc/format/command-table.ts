@@ -36,7 +36,7 @@ const COMMANDS: Readonly<Record<keyof typeof CommandKind, Row>> = {
   raiseBound:               ['none',       'none',  'applies', 'exempt',  2],
   changeMember:             ['none',       'root',  'applies', 'exempt',  2],
   place:                    ['none',       'root',  'applies', 'exempt',  2],
-  // A standby still refuses a change of the numbering: see `isRefusedByStandby`.
+  // A standby still refuses some of these: see `isRefusedByStandby`.
   route:                    ['unnumbered', 'root',  'applies', 'exempt',  2],
   once:                     ['bulk',       'fence', 'refuses', 'payload', 2],
   expireIdempotencyRecords: ['none',       'none',  'applies', 'exempt',  2],
@@ -69,6 +69,9 @@ const COMMANDS: Readonly<Record<keyof typeof CommandKind, Row>> = {
   standbyChanges:           ['none',       'none',  'applies', 'exempt',  'refuse'],
   standbyLoaded:            ['none',       'none',  'applies', 'exempt',  'refuse'],
   standbyPromote:           ['none',       'none',  'applies', 'exempt',  'refuse'],
+  standbyRole:              ['none',       'none',  'applies', 'exempt',  'refuse'],
+  standbyStage:             ['none',       'none',  'applies', 'exempt',  'refuse'],
+  standbyDeliver:           ['none',       'none',  'applies', 'exempt',  'refuse'],
   recordTime:               ['none',       'none',  'applies', 'exempt',  'blank'],
   leaseCheckpoint:          ['none',       'none',  'applies', 'exempt',  'blank'],
   raiseClusterVersion:      ['none',       'root',  'applies', 'exempt',  'refuse'],

@@ -2,6 +2,7 @@
 
 import { ChangeBatch, type ChangeBatchInit } from '../../../proto/gen/changes.js';
 import type { SnapshotChange } from '../../../proto/gen/snapshot.js';
+import { StandbyPart, type StandbyPartInit } from '../../../proto/gen/standby_log.js';
 import type { ClusterIdentity } from '../../../proto/identity.js';
 import { asBuffer } from '../../bytes.js';
 import { crc32 } from '../../checksum.js';
@@ -18,12 +19,23 @@ export interface Piece {
   readonly bytes: Uint8Array;
 }
 
+/** A batch, or one partition's part of it. */
+export type Part = ChangeBatch & StandbyPart;
+export type PartInit = ChangeBatchInit & StandbyPartInit;
+
+export const encodePart = (part: PartInit): Buffer =>
+  Buffer.concat([ChangeBatch.encode(part), StandbyPart.encode(part)]);
+export const decodePart = (bytes: Uint8Array): Part => ({ ...ChangeBatch.decode(bytes), ...StandbyPart.decode(bytes) });
+
+/** The incarnation of a lease that a part grants. Other partitions must know it before the grant has a log index (F6). */
+export const COPIED_INCARNATION = 1;
+
 const HEAD_BYTES = 20;
 const STEP_BYTES = 24;
 
 /** Payloads of standbyChanges: [step f64][checksum u32][index u32][count u32][at most `pieceBytes` of the batch]. */
-export function encodePieces(step: number, batch: ChangeBatchInit, pieceBytes: number): Buffer[] {
-  const whole = ChangeBatch.encode(batch);
+export function encodePieces(step: number, batch: PartInit, pieceBytes: number): Buffer[] {
+  const whole = encodePart(batch);
   const checksum = crc32(whole);
   const count = Math.max(1, Math.ceil(whole.length / pieceBytes));
   return Array.from({ length: count }, (_, index) => {

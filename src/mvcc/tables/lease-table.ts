@@ -182,8 +182,13 @@ export class LeaseTable {
    * being revoked.
    */
   register(batch: StateBatch, partition: number, life: LeaseLife): void {
-    const lease = this.#findIncarnation(life);
-    if (lease === undefined || lease.record.revoking || lease.record.partitions.includes(partition)) return;
+    if (this.#findIncarnation(life)?.record.revoking === false) this.addPartition(batch, life.id, partition);
+  }
+
+  /** Like `register`, without its checks. A standby also copies the keys of a lease that is being revoked. */
+  addPartition(batch: StateBatch, id: bigint, partition: number): void {
+    const lease = this.#leases.get(id);
+    if (lease === undefined || lease.record.partitions.includes(partition)) return;
     this.#change(batch, lease, { partitions: [...lease.record.partitions, partition] });
   }
 
@@ -232,9 +237,13 @@ export class LeaseTable {
    * Adds a stub, the local record of a lease that is stored elsewhere. Does nothing if the ID already has one: the stub
    * of an earlier grant stays until its keys are deleted, because they do not belong to the new lease.
    */
-  addStub(batch: StateBatch, { id, incarnation }: LeaseLife): void {
-    if (this.#stubs.has(id)) return;
-    this.#stubs.set(id, { incarnation, closedAt: undefined, keys: new LeaseKeys() });
+  addStub(batch: StateBatch, life: LeaseLife): void {
+    if (!this.#stubs.has(life.id)) this.putStub(batch, life);
+  }
+
+  /** Adds an open stub, which takes over the keys of an earlier one. On a standby, the source deletes those. */
+  putStub(batch: StateBatch, { id, incarnation }: LeaseLife): void {
+    this.#stubs.set(id, { incarnation, closedAt: undefined, keys: this.#stubs.get(id)?.keys ?? new LeaseKeys() });
     batch.put(stubKey(id), encodeStub(incarnation));
   }
 

@@ -1,12 +1,15 @@
 // The replicated position of a standby cluster, and the pieces of a batch that is not complete yet.
 
+import { FailoverState } from '../../../proto/gen/standby.js';
+import { StandbyRole } from '../../../proto/gen/standby_log.js';
 import { asBuffer } from '../../bytes.js';
 import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import { decodeSuccession, encodeSuccession, type Succession } from '../format/standby-commands.js';
 import { metaKey } from '../format/state-records.js';
 import { Followed } from './observable-record.js';
+import { StagedPart } from './standby-part.js';
 
-/** A group passes through these in order, and never goes back. */
+/** A group passes through these in order. From cluster version 9 on, a change of its role can also take it back. */
 export const StandbyPhase = { none: 0, loading: 1, following: 2, promoted: 3 } as const;
 export type StandbyPhase = (typeof StandbyPhase)[keyof typeof StandbyPhase];
 
@@ -17,13 +20,20 @@ export type StandbyPhase = (typeof StandbyPhase)[keyof typeof StandbyPhase];
 export const STANDBY_POSITION = metaKey('standby');
 const POSITION_BYTES = 37;
 const SUCCESSION = metaKey('standby-succession');
+const ROLE = metaKey('standby-role');
+const NO_FAILOVER = FailoverState.empty();
 const pieceKey = (index: number): Buffer => metaKey(`standby-piece/${index}`);
 
 type Position = Pick<StandbyTable, 'phase' | 'source' | 'incarnation' | 'step' | 'timeMs' | 'checksum'>;
 
-export type StandbyView = Readonly<Position & Pick<StandbyTable, 'isReadOnly' | 'succession' | 'onChange'>>;
+export type StandbyView = Readonly<
+  Position &
+    Pick<StandbyTable, 'isReadOnly' | 'succession' | 'role' | 'failover' | 'onChange'> & {
+      part: Readonly<Pick<StagedPart, 'name' | 'closableRevision'>>;
+    }
+>;
 
-/** Listeners are notified when the phase changes. */
+/** Listeners are notified when the phase or the role changes. */
 export class StandbyTable extends Followed {
   phase: StandbyPhase = StandbyPhase.none;
   /** The source's cluster ID and incarnation. 0 while they are unknown. */
@@ -39,13 +49,20 @@ export class StandbyTable extends Followed {
   pieces: Uint8Array[] = [];
   /** Set by a promotion that lost nothing. The source's clients may then continue here. */
   succession: Succession | undefined;
+  /** The last change of the role. Its number is 0 below cluster version 9. */
+  role = StandbyRole.empty();
+  readonly part = new StagedPart();
+
+  get failover(): FailoverState {
+    return this.role.failover ?? NO_FAILOVER;
+  }
 
   get isReadOnly(): boolean {
     return this.phase === StandbyPhase.loading || this.phase === StandbyPhase.following;
   }
 
   load(state: GroupState): void {
-    const before = this.phase;
+    const { phase, role } = this;
     const record = asBuffer(state.getSync(STANDBY_POSITION) ?? Buffer.alloc(POSITION_BYTES));
     this.phase = record[0] as StandbyPhase;
     this.source = record.readBigUInt64LE(1);
@@ -54,18 +71,30 @@ export class StandbyTable extends Followed {
     this.timeMs = record.readDoubleLE(25);
     this.checksum = record.readUInt32LE(33);
     this.succession = decodeSuccession(state.getSync(SUCCESSION) ?? Buffer.of());
+    this.role = StandbyRole.decode(state.getSync(ROLE) ?? Buffer.of());
+    this.part.load(state);
     this.pieces = [];
     while (this.isReadOnly) {
       const piece = state.getSync(pieceKey(this.pieces.length));
       if (piece === undefined) break;
       this.pieces.push(piece);
     }
-    if (this.phase !== before) this.changed();
+    if (this.phase !== phase || this.role.number !== role.number) this.changed();
   }
 
-  succeed(batch: StateBatch, succession: Succession): void {
+  succeed(batch: StateBatch, succession: Succession | undefined): void {
     this.succession = succession;
-    batch.put(SUCCESSION, encodeSuccession(succession));
+    if (succession === undefined) batch.del(SUCCESSION);
+    else batch.put(SUCCESSION, encodeSuccession(succession));
+  }
+
+  /** Stores the role together with the position that it leads to. */
+  takeRole(batch: StateBatch, role: StandbyRole, position: Partial<Position>): void {
+    const { phase } = this;
+    this.role = role;
+    batch.put(ROLE, StandbyRole.encode(role));
+    this.advance(batch, position);
+    if (this.phase === phase) this.changed();
   }
 
   stage(batch: StateBatch, payload: Uint8Array): void {
@@ -84,6 +113,7 @@ export class StandbyTable extends Followed {
     const before = this.phase;
     Object.assign(this, change);
     this.dropPieces(batch);
+    if (!this.isReadOnly) this.part.drop(batch);
     const record = Buffer.allocUnsafe(POSITION_BYTES);
     record[0] = this.phase;
     record.writeBigUInt64LE(this.source, 1);

@@ -17,8 +17,9 @@ export function nameIn(message: { readonly name: TxnName | undefined }): TxnName
   return message.name;
 }
 
-const sameName = (a: TxnName, b: TxnName): boolean => txnId(a) === txnId(b);
-const isNewer = (a: TxnName, b: TxnName): boolean => a.term > b.term || (a.term === b.term && a.number > b.number);
+export const sameName = (a: TxnName, b: TxnName): boolean => txnId(a) === txnId(b);
+export const isNewer = (a: TxnName, b: TxnName): boolean =>
+  a.term > b.term || (a.term === b.term && a.number > b.number);
 
 const PREPARED = txnKey('p');
 const NEWEST = txnKey('l');

@@ -22,6 +22,7 @@ import {
   type RoutingTableInit,
   type SlotMove,
 } from '../../../proto/gen/routing.js';
+import { StandbyPartitions } from '../../../proto/gen/standby_log.js';
 import type { Caller } from '../../../proto/gen/users.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
 import { EMPTY } from '../../../proto/wire.js';
@@ -112,7 +113,12 @@ export class RuleChanges {
       const queue = this.#leading.get();
       return RoutingEdited.encode(await this.#enqueue(queue, () => this.#change(edit, queue, callerIn(body))));
     });
-    this.#leading = new WhileLeading(system, (term) => this.#begin(term));
+    this.#leading = new WhileLeading(system, (term) => this.#begin(term)).restartWithRole(system.store.standby);
+    system.setLeaderHandler(PeerMethod.standbyPartitions, async (body) => {
+      const queue = this.#leading.get();
+      await this.#enqueue(queue, () => queue.placements.prepare(StandbyPartitions.decode(body).partitions));
+      return EMPTY;
+    });
     const spreadLeases = startLeaseSpreading(system, jobs, {
       exclusively: (work) => this.#enqueue(this.#leading.get(), work),
       publish: (before, table, term) => this.#write(before, table, term).then(() => this.#broadcast(table, term)),
@@ -138,6 +144,9 @@ export class RuleChanges {
     });
     const queue: ChangeQueue = { term, placements, last: Promise.resolve(), waiting: 0 };
     const { table } = system.store.routing;
+    const { standby } = system.store;
+    // Y4: the first partition's leader continues the change.
+    if (standby.isReadOnly && standby.role.since > 0 && this.#options.groups.length > 1) return queue;
     if (table.numbering === Numbering.passing) this.#enqueue(queue, () => this.#settle(term)).catch(() => {});
     else if (table.moving) this.#enqueue(queue, () => this.#follow(table, term)).catch(() => {});
     else if (table.pending) this.#enqueue(queue, () => this.#decide(table, term)).catch(() => {});

@@ -2,6 +2,7 @@
 // a partition to the rule's regions, and then a routing change moves the prefix into that partition.
 
 import type { PlacedPrefix, PlacementSetRequest } from '../../../proto/gen/hexkeep.js';
+import type { PartitionRegions } from '../../../proto/gen/placement.js';
 import type { RoutingEditedInit, RoutingTable, SlotMove } from '../../../proto/gen/routing.js';
 import type { Caller } from '../../../proto/gen/users.js';
 import { Code, errors } from '../../errors.js';
@@ -18,7 +19,7 @@ import { type PlacementPlan, planPlacement, quoted, refuse } from './placement-p
 
 export interface PlacementChangesOptions extends MoveConditions {
   readonly groups: readonly GroupHandle[];
-  readonly creator?: Pick<GroupCreator, 'has' | 'check' | 'restrict'> | undefined;
+  readonly creator?: Pick<GroupCreator, 'has' | 'check' | 'create' | 'restrict'> | undefined;
 }
 
 /** What placement rules need from the driver of routing changes. */
@@ -91,6 +92,16 @@ export class PlacementChanges {
     );
   }
 
+  /** Gives a standby's partitions their groups and regions, before it routes keys to them. */
+  async prepare(partitions: readonly PartitionRegions[]): Promise<void> {
+    if (!this.#store.standby.isReadOnly) throw errors.stalePlan();
+    const { creator } = this.#options;
+    for (const one of partitions) {
+      if (one.regions.length > 0 || creator?.has(one.partition)) await creator?.restrict(one, this.#term);
+      else await creator?.create(one.partition, this.#term);
+    }
+  }
+
   #plan(request: PlacementSetRequest, placed: readonly PlacedPrefix[]): PlacementPlan {
     const { groups, creator } = this.#options;
     const { routing, memberTable: members, placement } = this.#store;
@@ -121,7 +132,8 @@ export class PlacementChanges {
    * the term begins and after each change of the routing table.
    */
   wake(): void {
-    if (this.#unused.length === 0) return;
+    // A standby restricts a partition before it has the rule, and lifts restrictions itself.
+    if (this.#unused.length === 0 || this.#store.standby.isReadOnly) return;
     const release = async (): Promise<void> => {
       for (const partition of this.#unused)
         await this.#options.creator?.restrict({ partition, regions: [], leaderRegion: '' }, this.#term);

@@ -66,7 +66,7 @@ export function createChangeMethods({ interceptor, services }: Api): RpcMethod[]
   let recordReads = 0;
   return [
     interceptor.unary(ChangesService.status, async (request) => {
-      const { incarnation, revision } = await source.status(new AbortController().signal);
+      const { incarnation, revision } = await source.status(new AbortController().signal, request.skips);
       checkIdentity(request);
       return { clusterId, incarnationId: incarnation ?? 0n, revision };
     }),

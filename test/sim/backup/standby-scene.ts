@@ -102,7 +102,8 @@ export class StandbyScene {
   /** Resolves when every running member of the standby has finished the first load and reached `revision`. */
   async reaches(revision: number): Promise<void> {
     const has = ({ services: { router } }: Node): boolean =>
-      (router.groups[0]?.store.revision ?? 0) >= revision && router.system.store.standby.phase > 1;
+      (!router.groups[0]?.isHere || router.groups[0].store.revision >= revision) &&
+      router.system.store.standby.phase > 1;
     await this.source.world.until('the standby catches up', WAIT_MS, () => [...this.nodes.values()].every(has));
   }
 }

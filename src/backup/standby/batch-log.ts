@@ -1,0 +1,124 @@
+// Commits a batch atomically in all partitions of a standby (rules Y1 to Y4 of docs/design/rules.md). The other
+// partitions stage their parts, the first partition's entry decides, and the others are then told to apply theirs.
+
+import type { RoutingTable } from '../../../proto/gen/routing.js';
+import { StandbyDelivery, StandbyStage } from '../../../proto/gen/standby_log.js';
+import type { TxnName } from '../../../proto/gen/txn.js';
+import type { NodeServices } from '../../kv/node-services.js';
+import { limits } from '../../limits.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
+import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
+import {
+  addToChecksum,
+  encodePart,
+  encodePieces,
+  type Part,
+  type PartInit,
+} from '../../mvcc/format/standby-commands.js';
+import { CommandKind } from '../../mvcc/state-machine-types.js';
+import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
+import { UNTIL_LEADERSHIP_ENDS } from '../../txn/participant.js';
+import { divide, type RoutedBatch } from './batch-parts.js';
+
+type Services = Pick<NodeServices, 'router' | 'hasGroup'>;
+
+export async function proposeTo(
+  group: GroupHandle,
+  kind: CommandKind,
+  payload: Uint8Array,
+  timeoutMs?: number,
+): Promise<void> {
+  const { error } = await group.propose(kind, payload, timeoutMs);
+  if (error !== undefined) throw error;
+}
+
+/** Belongs to one term of the first partition's leader. */
+export class BatchLog {
+  readonly partition: GroupHandle;
+  readonly system: GroupHandle;
+  readonly term: LeaderTerm;
+  readonly #services: Services;
+  #last: Promise<unknown> = Promise.resolve();
+  #names = 0;
+  /** The role in which all groups are known to have every decided batch, and no other. */
+  #completeSince: number | undefined;
+
+  constructor(services: Services, term: LeaderTerm) {
+    this.partition = services.router.groups[0] as GroupHandle;
+    this.system = services.router.system;
+    this.term = term;
+    this.#services = services;
+  }
+
+  /** Runs `work` after all earlier work. The other methods must be called from there. */
+  exclusively<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#last.then(work);
+    this.#last = done.catch(() => {});
+    return done;
+  }
+
+  /** The partitions besides the first that have a group. */
+  get others(): GroupHandle[] {
+    const { router, hasGroup } = this.#services;
+    return router.groups.filter((group) => group !== this.partition && hasGroup(group.id));
+  }
+
+  /** Y2: delivers the last decided batch, and drops all others. A failure or an earlier leader may have left either. */
+  async complete(): Promise<void> {
+    const { since } = this.partition.store.standby.role;
+    if (since === 0 || this.#completeSince === since || this.system === this.partition) return;
+    await this.system.readIndex();
+    await this.#deliver([this.system, ...this.others]);
+  }
+
+  /** `route` replaces the routing table after the batch's events. */
+  async commit(batch: RoutedBatch, route?: RoutingTable): Promise<void> {
+    const { router } = this.#services;
+    await this.complete();
+    if (router.inUse.length === 1 && route === undefined) return this.#decide(batch);
+    const parts = await divide(batch, router);
+    const own = parts.get(this.partition);
+    parts.delete(this.partition);
+    const isLoading = this.partition.store.standby.phase === StandbyPhase.loading;
+    const checksum = isLoading ? [...parts.values()].flatMap(({ events }) => events).reduce(addToChecksum, 0) : 0;
+    const name = this.#nextName();
+    this.#completeSince = undefined;
+    await Promise.all([...parts].map(([group, part]) => this.#stage(group, { ...part, name })));
+    await this.#decide({ ...own, name, checksum, route });
+    const concernsAll = route !== undefined || batch.compactRevision > 0;
+    await this.#deliver(concernsAll ? [this.system, ...this.others] : [...parts.keys()]);
+  }
+
+  #nextName(): TxnName {
+    return { term: this.term.number, number: ++this.#names };
+  }
+
+  async #stage(group: GroupHandle, part: Part): Promise<void> {
+    const { name, after } = part;
+    const [whole, size] = [encodePart(part), limits.snapshotChunkBytes];
+    for (let index = 0; index * size < whole.length; index++) {
+      const data = whole.subarray(index * size, (index + 1) * size);
+      await proposeTo(group, CommandKind.standbyStage, StandbyStage.encode({ name, after, index, data }));
+    }
+  }
+
+  /** Y2: it has no timeout, because nothing may replace the staged parts while their outcome is unknown. */
+  async #decide(part: PartInit): Promise<void> {
+    for (const piece of encodePieces(this.partition.store.standby.step, part, limits.snapshotChunkBytes))
+      await this.term.log(CommandKind.standbyChanges, piece, UNTIL_LEADERSHIP_ENDS);
+  }
+
+  async #deliver(groups: readonly GroupHandle[]): Promise<void> {
+    // A deposed leader may not know of the last decision.
+    this.term.check();
+    const { standby, compactRevision } = this.partition.store;
+    const delivery = StandbyDelivery.encode({
+      decided: standby.part.name,
+      fence: this.#nextName(),
+      route: groups.includes(this.system) ? this.#services.router.routes.view.table : undefined,
+      compactRevision: Math.max(0, compactRevision),
+    });
+    await Promise.all(groups.map((group) => proposeTo(group, CommandKind.standbyDeliver, delivery)));
+    this.#completeSince = standby.role.since;
+  }
+}
