@@ -63,7 +63,7 @@ export class Membership {
   async update(id: NodeId, peerURLs: readonly string[], caller?: Caller): Promise<void> {
     await this.#change(MemberAction.update, { ID: id, peerURLs: [...peerURLs] }, caller);
     const same = (urls: readonly string[]): boolean => urls.join(',') === peerURLs.join(',');
-    await this.#waitUntil(() => same(this.#members.get(id)?.peerURLs ?? peerURLs));
+    await this.#waitUntil(() => same(this.#members.get(id)?.peerURLs ?? []) || this.#store.memberTable.removed.has(id));
   }
 
   /** Resolves when the member's vote counts. */

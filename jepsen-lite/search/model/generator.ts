@@ -26,6 +26,7 @@ import { operation, TXN_OPS_MAX, withoutConflicts } from './validation.js';
 const UNUSUAL_KEYS = ['\0', '\0\0', 'a', 'a\0', 'a/', 'a0', 'a/0\0', 'a/0/x', '\x80', '\xff', '\xff\xff'];
 const UNUSUAL_INTEGERS = ['-0', '01', '+1', '9223372036854775807', '-9223372036854775808', '9223372036854775808'];
 const FAR_FUTURE = 2 ** 45;
+const NEVER_GRANTED = 2n ** 45n;
 /** Keeps a transaction below the request size limit. */
 const TXN_VALUE_BYTES_MAX = 4_000;
 
@@ -274,7 +275,10 @@ export class Generator {
           ignoreLease: false,
         },
       });
-    return txn(this.#keys.slice(at, at + count).map(put));
+    const puts = this.#keys.slice(at, at + count).map(put);
+    // The lease has often just been granted again. A missing one in the branch that does not run must not matter.
+    const unused = lease !== 0n && at % 2 === 0 ? puts[0]?.requestPut : undefined;
+    return txn(puts, [], unused ? [operation({ requestPut: { ...unused, lease: NEVER_GRANTED } })] : []);
   }
 
   #delete(isRange: boolean): DeleteRangeRequest {
