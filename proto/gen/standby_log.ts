@@ -308,6 +308,7 @@ export interface StandbyDelivery {
   fence: TxnName | undefined;
   route: RoutingTable | undefined;
   compactRevision: number;
+  revision: number;
 }
 
 /** StandbyDelivery as input to the encoder: omitted fields have their zero value. */
@@ -316,19 +317,21 @@ export interface StandbyDeliveryInit {
   fence?: TxnNameInit | undefined;
   route?: RoutingTableInit | undefined;
   compactRevision?: number | undefined;
+  revision?: number | undefined;
 }
 
 export const StandbyDelivery: Codec<StandbyDelivery, StandbyDeliveryInit> = {
   name: 'hexkeep.standby_log.v1.StandbyDelivery',
-  fields: { decided: () => TxnName, fence: () => TxnName, route: () => RoutingTable, compactRevision: 'number' },
+  fields: { decided: () => TxnName, fence: () => TxnName, route: () => RoutingTable, compactRevision: 'number', revision: 'number' },
   empty(): StandbyDelivery {
-    return { decided: undefined, fence: undefined, route: undefined, compactRevision: 0 };
+    return { decided: undefined, fence: undefined, route: undefined, compactRevision: 0, revision: 0 };
   },
   encodeTo(m: StandbyDeliveryInit, w: Writer): Writer {
     if (m.decided !== undefined) TxnName.encodeTo(m.decided, w.uint32(10).fork()).ldelim();
     if (m.fence !== undefined) TxnName.encodeTo(m.fence, w.uint32(18).fork()).ldelim();
     if (m.route !== undefined) RoutingTable.encodeTo(m.route, w.uint32(26).fork()).ldelim();
     if (m.compactRevision !== undefined && m.compactRevision !== 0) writeNumber(w.uint32(32), m.compactRevision);
+    if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(40), m.revision);
     return w;
   },
   encode(m: StandbyDeliveryInit): Uint8Array {
@@ -355,8 +358,11 @@ export const StandbyDelivery: Codec<StandbyDelivery, StandbyDeliveryInit> = {
         case 32:
           m.compactRevision = readUint64(r);
           break;
+        case 40:
+          m.revision = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby_log.v1.StandbyDelivery');

@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { errors } from '../errors.js';
 import { RoutingRecord } from '../mvcc/tables/routing-record.js';
+import { StandbyTable } from '../mvcc/tables/standby-table.js';
 import type { NodeId, RaftCore } from '../raft/raft-types.js';
 import { ClosedRevisionBroadcast } from './closed-revision-broadcast.js';
 import type { Leadership } from './group-handle.js';
@@ -16,7 +17,14 @@ const NOTHING = Buffer.alloc(0);
 
 /** A replica without Raft. The test sets the leader and the term. */
 class Replica {
-  readonly store = { revision: 1, appliedIndex: 0, appliedTerm: 1, confState: CONF, routing: new RoutingRecord() };
+  readonly store = {
+    revision: 1,
+    appliedIndex: 0,
+    appliedTerm: 1,
+    confState: CONF,
+    routing: new RoutingRecord(),
+    standby: new StandbyTable(),
+  };
   readonly raft = { term: 1, role: 'follower', leaderReady: false, lastIndex: 0 };
   readonly reads: GroupReads;
   /** Listeners for the append of the pending revision request; undefined if no request is pending. */

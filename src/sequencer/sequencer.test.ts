@@ -5,6 +5,7 @@ import { type GroupHandle, type LeaderHandler, type Leadership, PeerMethod } fro
 import { SeenRevision } from '../multiraft/seen-revision.js';
 import { packNumbers, unpackNumbers } from '../multiraft/transport/wire.js';
 import { Numbering } from '../mvcc/tables/routing-record.js';
+import { StandbyTable } from '../mvcc/tables/standby-table.js';
 import { realTimers } from '../runtime/real.js';
 import { Revisions, Sequencer, SKIPS_REVISIONS } from './sequencer.js';
 
@@ -17,7 +18,11 @@ function setup() {
   const failures: string[] = [];
   const group = {
     leadership: { term: 1, leader: 2n, isLeader: false, ready: false } as Leadership,
-    store: { revisionBound: 1, routing: { table: { numbering: Numbering.settled as number } } },
+    store: {
+      revisionBound: 1,
+      standby: new StandbyTable(),
+      routing: { table: { numbering: Numbering.settled as number } },
+    },
     confirmations: 0,
     isLeased: false,
     confirm: () => Promise.resolve(),
@@ -46,7 +51,7 @@ function setup() {
     callLeader: async (_method: PeerMethod, body: Uint8Array) => (handler as LeaderHandler)(body),
   } as unknown as GroupHandle;
   const seen = new SeenRevision();
-  new Sequencer({ system, seen, logger: { error: (_, message) => void failures.push(message) } });
+  new Sequencer({ system, first: system, seen, logger: { error: (_, message) => void failures.push(message) } });
   const notify = (leadership: Leadership): void => {
     group.leadership = leadership;
     for (const fn of listeners) fn(leadership);

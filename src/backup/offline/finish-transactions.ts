@@ -1,8 +1,9 @@
 // Applies decided cross-partition transactions, including pages of key moves, to replicas that have not received them.
 
 import type { RoutingTable } from '../../../proto/gen/routing.js';
+import { StandbyDelivery } from '../../../proto/gen/standby_log.js';
 import { TxnDecision, TxnName, TxnOutcome, type TxnPart, TxnStaged } from '../../../proto/gen/txn.js';
-import { SYSTEM_GROUP } from '../../../proto/slots.js';
+import { FIRST_PARTITION, SYSTEM_GROUP } from '../../../proto/slots.js';
 import { stamp, unrequestedCommand } from '../../mvcc/format/command.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
@@ -92,10 +93,26 @@ async function finishPart(
   const entry = commitEntryOf(outcomeFor(decision, part.group), store);
   if (entry === undefined) return false;
   commands.push(stamp(unrequestedCommand(CommandKind.txnCommit, entry), decision.revision));
+  await applyTo(store, commands);
+  return true;
+}
+
+async function applyTo(store: MvccStore, commands: readonly Buffer[]): Promise<void> {
   const first = store.appliedIndex + 1;
   const term = store.appliedTerm;
   await store.apply(commands.map((data, i) => ({ type: EntryType.normal, index: first + i, term, data })));
-  return true;
+}
+
+/** Delivers a standby's last decided batch (Y2). Returns the partitions that may still lack their part of a batch. */
+export async function finishBatch(stores: Stores): Promise<number[]> {
+  const first = stores.get(FIRST_PARTITION);
+  if (first === undefined) return [];
+  const delivery = StandbyDelivery.encode({ decided: first.standby.part.name });
+  const following = [...stores].filter(([group, { standby }]) => group !== SYSTEM_GROUP && standby.isReadOnly);
+  for (const [, store] of following)
+    if (store !== first) await applyTo(store, [unrequestedCommand(CommandKind.standbyDeliver, delivery)]);
+  const newest = Math.max(...following.map(([, { revision }]) => revision));
+  return following.filter(([, { revision }]) => revision < newest).map(([group]) => group);
 }
 
 export const isNewerTable = (table: RoutingTable, than: RoutingTable): boolean =>

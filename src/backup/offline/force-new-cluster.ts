@@ -3,7 +3,7 @@
 // The identity file records the phase, and every phase can be repeated, so any start completes an interrupted run.
 
 import type { AbandonedRange } from '../../../proto/gen/snapshot.js';
-import { SYSTEM_GROUP } from '../../../proto/slots.js';
+import { FIRST_PARTITION, SYSTEM_GROUP } from '../../../proto/slots.js';
 import type { NodeConfig } from '../../config.js';
 import { formatOf, type Identity, layoutFor, writeIdentity } from '../../data-directory/member-identity.js';
 import { ConfigError, invariant } from '../../errors.js';
@@ -12,7 +12,7 @@ import { EARLIER_RELEASE, LEGACY_DIRECTORY, versionWith } from '../../multiraft/
 import { getCounters } from '../../mvcc/format/state-records.js';
 import { copyState } from '../../mvcc/state-transfer.js';
 import { Numbering } from '../../mvcc/tables/routing-record.js';
-import { StandbyPhase, StandbyTable, type StandbyView } from '../../mvcc/tables/standby-table.js';
+import { DIVERGED, StandbyPhase, StandbyTable } from '../../mvcc/tables/standby-table.js';
 import { TimeTable } from '../../mvcc/tables/time-table.js';
 import { firstConf } from '../../raft/conf-change.js';
 import { NO_NODE } from '../../raft/raft-types.js';
@@ -216,17 +216,25 @@ class Forcing {
       await loader.finish({ users: head.users });
       invariant(loader.groups.includes(SYSTEM_GROUP), 'a rebuilt cluster has no system group');
     });
-    for (const [group, { standby }] of data.stores)
-      await this.#keepStandby(this.#staged.get(group) as GroupState, standby);
+    await this.#keepStandby(data);
   }
 
   /** A snapshot has no standby position. Without it, the cluster would not know whether it has been promoted. */
-  async #keepStandby(state: GroupState, standby: StandbyView): Promise<void> {
-    const { phase, source, incarnation, step, timeMs, checksum } = standby;
-    if (phase === StandbyPhase.none || state.appliedIndex === 0) return;
-    const batch = state.batch();
-    new StandbyTable().advance(batch, { phase, source, incarnation, step, timeMs, checksum });
-    await state.write(batch);
+  async #keepStandby({ stores, system, lackingBatches }: SurvivingData): Promise<void> {
+    const first = stores.get(FIRST_PARTITION) ?? system;
+    const { standby } = first.standby.role.number < system.standby.role.number ? system : first;
+    const { phase, source, step, timeMs, checksum } = standby;
+    if (phase === StandbyPhase.none && standby.role.number === 0) return;
+    // It must not copy on from its newest revision, because the missing changes would never arrive.
+    const incarnation = lackingBatches.length > 0 ? DIVERGED : standby.incarnation;
+    // The delivery has a routing table of the old partitions.
+    const role = { ...standby.role, delivery: undefined, succession: Buffer.of() };
+    for (const state of this.#staged.values()) {
+      if (state.appliedIndex === 0) continue;
+      const batch = state.batch();
+      new StandbyTable().takeRole(batch, role, { phase, source, incarnation, step, timeMs, checksum });
+      await state.write(batch);
+    }
   }
 
   async #install(replica: StoppedReplica): Promise<void> {

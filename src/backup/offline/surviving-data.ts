@@ -18,7 +18,7 @@ import { VERSION } from '../../version.js';
 import { cut } from '../cluster-snapshot.js';
 import { headTablesOf } from '../head-tables.js';
 import { SnapshotFormat } from '../snapshot-file.js';
-import { finishTransactions, isNewerTable } from './finish-transactions.js';
+import { finishBatch, finishTransactions, isNewerTable } from './finish-transactions.js';
 import { commandsFrom, replay, type StoppedReplica, systemGroupOf } from './stopped-replica.js';
 
 type Blocks = AsyncGenerator<SnapshotBlock, void, void>;
@@ -68,6 +68,8 @@ export class SurvivingData {
   #incomplete: ReadonlySet<number> = new Set();
   /** Each group's revision at the end of its log. Finishing a later transaction does not close the gap after it. */
   readonly #logEnds = new Map<number, number>();
+  /** The partitions of a standby that may lack changes which it has already copied. */
+  lackingBatches: readonly number[] = [];
   readonly stores = new Map<number, MvccStore>();
 
   private constructor(identity: Identity, replicas: Replicas, runtime: Runtime) {
@@ -86,9 +88,13 @@ export class SurvivingData {
     const data = new SurvivingData(identity, replicas, runtime);
     try {
       for (const [group, replica] of replicas) data.stores.set(group, await replay(replica, runtime));
+      data.lackingBatches = await finishBatch(data.stores);
       for (const [group, { revision }] of data.stores) data.#logEnds.set(group, revision);
       const logs = new Map([...replicas].map(([group, { log }]) => [group, log]));
-      data.#incomplete = await finishTransactions(logs, data.stores, data.table);
+      data.#incomplete = new Set([
+        ...data.lackingBatches,
+        ...(await finishTransactions(logs, data.stores, data.table)),
+      ]);
       return data;
     } catch (error) {
       await data.close().catch(() => {});

@@ -2,7 +2,7 @@
 // partitions stage their parts, the first partition's entry decides, and the others are then told to apply theirs.
 
 import type { RoutingTable } from '../../../proto/gen/routing.js';
-import { StandbyDelivery, StandbyStage } from '../../../proto/gen/standby_log.js';
+import { StandbyDelivery, type StandbyDeliveryInit, StandbyStage } from '../../../proto/gen/standby_log.js';
 import type { TxnName } from '../../../proto/gen/txn.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
@@ -31,6 +31,19 @@ export async function proposeTo(
   const { error } = await group.propose(kind, payload, timeoutMs);
   if (error !== undefined) throw error;
 }
+
+/** What the other partitions must know of the first partition's last batch. */
+export const deliveryOf = ({
+  standby,
+  revision,
+  compactRevision,
+  routing,
+}: GroupHandle['store']): StandbyDeliveryInit => ({
+  decided: standby.part.name,
+  revision,
+  compactRevision: Math.max(0, compactRevision),
+  route: routing.table,
+});
 
 /** Belongs to one term of the first partition's leader. */
 export class BatchLog {
@@ -68,7 +81,7 @@ export class BatchLog {
     const { since } = this.partition.store.standby.role;
     if (since === 0 || this.#completeSince === since || this.system === this.partition) return;
     await this.system.readIndex();
-    await this.#deliver([this.system, ...this.others]);
+    await this.#deliver(this.#services.router.routes.view.table);
   }
 
   /** `route` replaces the routing table after the batch's events. */
@@ -85,8 +98,7 @@ export class BatchLog {
     this.#completeSince = undefined;
     await Promise.all([...parts].map(([group, part]) => this.#stage(group, { ...part, name })));
     await this.#decide({ ...own, name, checksum, route });
-    const concernsAll = route !== undefined || batch.compactRevision > 0;
-    await this.#deliver(concernsAll ? [this.system, ...this.others] : [...parts.keys()]);
+    await this.#deliver(route);
   }
 
   #nextName(): TxnName {
@@ -108,17 +120,17 @@ export class BatchLog {
       await this.term.log(CommandKind.standbyChanges, piece, UNTIL_LEADERSHIP_ENDS);
   }
 
-  async #deliver(groups: readonly GroupHandle[]): Promise<void> {
+  /** Partitions without a part get it too, so that the revisions of stopped replicas show whether any lacks a batch. */
+  async #deliver(route: RoutingTable | undefined): Promise<void> {
     // A deposed leader may not know of the last decision.
     this.term.check();
-    const { standby, compactRevision } = this.partition.store;
-    const delivery = StandbyDelivery.encode({
-      decided: standby.part.name,
-      fence: this.#nextName(),
-      route: groups.includes(this.system) ? this.#services.router.routes.view.table : undefined,
-      compactRevision: Math.max(0, compactRevision),
-    });
-    await Promise.all(groups.map((group) => proposeTo(group, CommandKind.standbyDeliver, delivery)));
+    const { store } = this.partition;
+    const { standby } = store;
+    const delivery = StandbyDelivery.encode({ ...deliveryOf(store), fence: this.#nextName(), route });
+    await Promise.all([
+      ...this.others.map((group) => proposeTo(group, CommandKind.standbyDeliver, delivery)),
+      route && proposeTo(this.system, CommandKind.standbyDeliver, StandbyDelivery.encode({ route })),
+    ]);
     this.#completeSince = standby.role.since;
   }
 }

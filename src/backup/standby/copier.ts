@@ -18,6 +18,7 @@ import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
 import { encodePieces, encodeSource } from '../../mvcc/format/standby-commands.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { compactionCovering } from '../../mvcc/tables/abandoned-revisions.js';
+import { DIVERGED } from '../../mvcc/tables/standby-table.js';
 import { withoutPlacedValues } from '../../txn/placed-values.js';
 import type { ChangeSource, SourceStatus } from '../changes/source.js';
 import type { Trail } from '../changes/trail.js';
@@ -29,8 +30,6 @@ import { Roles } from './roles.js';
 export type StandbyServices = LayoutServices & Pick<NodeServices, 'checkedClock'>;
 
 const SAMPLE_INTERVAL_MS = 1_000;
-/** Replaces the incarnation of a source that has gone back, so that `bind` rejects it from then on. */
-const DIVERGED = 1n;
 /** No coordinator has the term 0. */
 const NO_TRANSACTION: TxnName = { term: 0, number: 1 };
 
@@ -97,7 +96,9 @@ export class Copier {
   async checkNotDiverged(): Promise<void> {
     if (!this.hasDiverged) return;
     await this.markDiverged();
-    throw errors.standbyDiverged('the source was rolled back to an earlier state, or restored');
+    throw errors.standbyDiverged(
+      'the source was rolled back to an earlier state, or restored, or a forced restart has left gaps here',
+    );
   }
 
   /** With `source`, keys may also move between the standby's partitions, which delays the batch. */

@@ -4,6 +4,7 @@
 import type { FailoverStateInit } from '../../../proto/gen/standby.js';
 import { StandbyRole, type StandbyRoleInit } from '../../../proto/gen/standby_log.js';
 import type { ClusterIdentity } from '../../../proto/identity.js';
+import { FIRST_PARTITION } from '../../../proto/slots.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { errors } from '../../errors.js';
 import { awaitFeature, features, isEnabled } from '../../features.js';
@@ -15,7 +16,7 @@ import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { StandbyPhase, type StandbyView } from '../../mvcc/tables/standby-table.js';
 import { retryPauses } from '../../runtime/retry.js';
 import { UNTIL_LEADERSHIP_ENDS } from '../../txn/participant.js';
-import { type BatchLog, proposeTo } from './batch-log.js';
+import { type BatchLog, deliveryOf, proposeTo } from './batch-log.js';
 
 export interface Promotion {
   /** The next write gets a revision above this one. */
@@ -36,7 +37,7 @@ const bytesOf = (succession: Succession | undefined): Uint8Array =>
   succession === undefined ? EMPTY : encodeSuccession(succession);
 
 /** Only the first partition and the system group take a role's revision. Another partition may have writes in flight. */
-const forPartition = (role: StandbyRole): Uint8Array => StandbyRole.encode({ ...role, revision: 0 });
+const forPartition = (role: StandbyRole): Uint8Array => StandbyRole.encode({ ...role, revision: 0, bound: 0 });
 
 /** After a rejection, a change may still have been decided. `align` then completes it. */
 export class Roles {
@@ -64,7 +65,7 @@ export class Roles {
   /** Makes the cluster writable. It also takes back a demotion. An unavailable partition does not prevent it. */
   promote({ revision, compactRevision, succession, failover }: Promotion): Promise<void> {
     return this.#log.exclusively(async () => {
-      const { phase, isReadOnly, part } = this.#standby;
+      const { phase, isReadOnly } = this.#standby;
       if (phase === StandbyPhase.loading) throw errors.standbyRejected('the first load is not complete');
       if (!isReadOnly) return this.#align();
       if (!this.#hasRoles) await this.#align();
@@ -73,7 +74,7 @@ export class Roles {
       // A demotion that is still draining has had no batch, but a page of its own may be on its way to a partition.
       const delivery = this.#standby.role.isDraining
         ? this.#standby.role.delivery
-        : { decided: part.name, route: store.routing.table, compactRevision: Math.max(0, store.compactRevision) };
+        : { ...deliveryOf(store), revision: 0 };
       const change = { revision: at, compactRevision, succession: bytesOf(succession), failover, delivery };
       if (this.#hasRoles) await this.#enter(StandbyPhase.promoted, change);
       else await this.#logStep(CommandKind.standbyPromote, at, compactRevision, succession);
@@ -221,16 +222,22 @@ export class Roles {
   }
 }
 
-/** Y6: makes the leader of each partition log a promotion that the partition has missed. */
+/**
+ * Y6: makes the leader of each partition log a promotion that the partition has missed. The first partition is behind
+ * the system group only after a recovery has lost its entries.
+ */
 export function followPromotions({ router, jobs }: Pick<NodeServices, 'router' | 'jobs'>): void {
   const { standby } = router.system.store;
-  const groups = router.groups.slice(1);
+  const { groups } = router;
   const wake = jobs.onDemand({
     name: 'partition-promotion',
     groups,
     intervalMs: retryPauses.backgroundMs,
-    due: ({ store: { standby: own } }) =>
-      own.isReadOnly && !standby.isReadOnly && own.role.number < standby.role.number && standby.role,
+    runsOnStandby: true,
+    due: ({ id, store: { standby: own } }) =>
+      own.role.number < standby.role.number &&
+      (id === FIRST_PARTITION || (own.isReadOnly && !standby.isReadOnly)) &&
+      standby.role,
     run: (term, role) => term.log(CommandKind.standbyRole, forPartition(role)),
   });
   for (const { store } of [router.system, ...groups]) store.standby.onChange(wake);

@@ -308,7 +308,7 @@ it.each([
     proposals,
     leader: { followed: peer, peer },
     assigner: {},
-    store: { routing: { numbersItself } },
+    store: { routing: { numbersItself }, standby: { isReadOnly: false } },
     rounds: { admits },
     isHere: () => true,
     schedule,

@@ -99,7 +99,8 @@ function takeDelivery(state: StandbyState, payload: Uint8Array): void {
   deliver(state, StandbyDelivery.decode(Buffer.from(payload)));
 }
 
-function deliver(state: StandbyState, { decided, fence, route, compactRevision }: StandbyDelivery): void {
+function deliver(state: StandbyState, delivery: StandbyDelivery): void {
+  const { decided, fence, route, compactRevision, revision } = delivery;
   const { memory } = state;
   const { standby, routing } = memory.registry;
   const staged = decided && standby.part.of(decided);
@@ -109,6 +110,7 @@ function deliver(state: StandbyState, { decided, fence, route, compactRevision }
     applyBatch(memory, part, state.commit);
     standby.part.drop(memory.batch);
   }
+  memory.counters.revision = Math.max(memory.revision, revision);
   if (fence !== undefined) standby.part.fence(memory.batch, fence);
   compact(state, compactRevision);
   if (route !== undefined) routing.change(memory.batch, route);

@@ -13,6 +13,9 @@ import { StagedPart } from './standby-part.js';
 export const StandbyPhase = { none: 0, loading: 1, following: 2, promoted: 3 } as const;
 export type StandbyPhase = (typeof StandbyPhase)[keyof typeof StandbyPhase];
 
+/** Replaces the source's incarnation once the standby is no longer on its timeline, so that it is rejected from then on. */
+export const DIVERGED = 1n;
+
 /**
  * [phase u8][source u64][incarnation u64][step f64][timeMs f64][checksum u32]. A cluster that never was a standby has no
  * such record.
