@@ -7,7 +7,7 @@ import type { Deployment } from './deployment.js';
 import { retry } from './retry.js';
 import type { View } from './safety.js';
 
-export const REQUEST_MS = 2_000;
+const REQUEST_MS = 2_000;
 const ALL_KEYS = { key: Buffer.from('key-'), rangeEnd: Buffer.from('key.') };
 
 /** All workloads share it, because a restored cluster has the keys of another. */

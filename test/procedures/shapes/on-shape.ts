@@ -20,7 +20,7 @@ export interface GuideProcedure {
   run(site: Site): Promise<Site> | Promise<void>;
 }
 
-const LOG_CHARS = 6_000;
+const LOG_LINES = 50;
 
 async function closeSites(except?: Site): Promise<void> {
   for (const site of Site.open) if (site !== except) await site.close();
@@ -34,9 +34,14 @@ async function reportOn(site: Site): Promise<string> {
     lines.push(`${name} has ${Math.round((bavail * bsize) / MiB)} MiB free`);
   }
   for (const command of cluster.running.length > 0 ? ['partition ring', 'doctor'] : []) {
-    lines.push((await site.run(command, '--command-timeout=5s')).stdout);
+    const { stdout } = await site.run(command, '--command-timeout=5s');
+    lines.push(Buffer.from(stdout, 'latin1').toString());
   }
-  return `${lines.join('\n')}\n${cluster.logs(LOG_CHARS)}\n`;
+  for (const { name, log } of cluster.members) {
+    const events = log.split('\n').filter((line) => !line.includes('"slowestStage"'));
+    lines.push(...events.slice(-LOG_LINES).map((line) => `${name} ${line}`));
+  }
+  return `${lines.join('\n')}\n`;
 }
 
 export function onShape(shape: Shape, procedures: readonly GuideProcedure[]): void {

@@ -31,14 +31,14 @@ export async function withLogin(site: Site, action: () => Promise<void>): Promis
     }
     await site.kvctl('role grant-permission app readwrite key- --prefix');
     await site.kvctl('auth enable');
-    site.workload.login = { username: 'app', password: 'secret' };
+    site.workload.logIn({ username: 'app', password: 'secret' });
     await logInAsRoot(site, 'secret');
   });
   await action();
   await site.step('disable authentication', async () => {
     await site.kvctl('auth disable');
     site.user = undefined;
-    site.workload.login = undefined;
+    site.workload.logIn(undefined);
     delete site.cluster.metadata['token'];
     for (const line of ['user delete app', 'role delete app', 'user delete root', 'role delete root'])
       await site.kvctl(line);

@@ -44,6 +44,6 @@ export const flagsOf = ({ flags = [] }: Shape, position: number): string[] => [
   `--replace-after=${REPLACE_AFTER_MS}ms`,
   // Up to fourteen members share two cores and one disk.
   '--election-timeout=2500',
-  '--heartbeat-interval=250',
+  '--heartbeat-interval=500',
   ...flags,
 ];

@@ -33,7 +33,7 @@ export class Site extends Procedure<StockWorkload> {
     if (kind === 'hexkeep') cluster.shape = shape;
     this.shape = shape;
     this.data = data;
-    this.workload.start({ writers: 1, pauseMs: 1_000 });
+    this.workload.start({ writers: 1, pauseMs: 3_000 });
     Site.open.add(this);
   }
 
@@ -54,6 +54,7 @@ export class Site extends Procedure<StockWorkload> {
     const { cluster, shape } = this;
     await this.step(`bootstrap ${shape.members}`, () => cluster.bootstrap(shape.members));
     await this.kvctl(`partition balance --replication-factor=${REPLICAS}`);
+    await this.settle();
     // Each split halves one of the largest partitions.
     for (let count = 1; count < shape.partitions; count++) {
       await this.kvctl(`partition split ${count + 1 - 2 ** Math.floor(Math.log2(count))} --to=${count + 1}`);

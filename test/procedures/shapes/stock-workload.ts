@@ -2,9 +2,12 @@
 
 import { Etcd3, type IOptions } from 'etcd3';
 import type { Member } from '../../support/harness/member.js';
-import { REQUEST_MS, Workload } from '../workload.js';
+import { Workload } from '../workload.js';
 
 type Policy = NonNullable<NonNullable<IOptions['faultHandling']>['global']>;
+
+/** The default of etcdctl. */
+const REQUEST_MS = 5_000;
 
 /** A retry could hide a refusal, or write a key twice. */
 const ONE_ATTEMPT = { execute: (attempt: () => unknown) => attempt() } as unknown as Policy;
@@ -12,12 +15,20 @@ const ONE_ATTEMPT = { execute: (attempt: () => unknown) => attempt() } as unknow
 export class StockWorkload extends Workload {
   /** The members that have responded with NOSPACE. */
   readonly withoutSpace = new Set<string>();
-  /** For new connections. A client connects again after each failure. */
-  login: IOptions['auth'];
+  #login: IOptions['auth'];
   readonly #clients = new Map<Member, Etcd3>();
 
   override async stop(): Promise<void> {
     await super.stop();
+    this.#disconnect();
+  }
+
+  logIn(login: IOptions['auth']): void {
+    this.#login = login;
+    this.#disconnect();
+  }
+
+  #disconnect(): void {
     for (const client of this.#clients.values()) client.close();
     this.#clients.clear();
   }
@@ -32,8 +43,6 @@ export class StockWorkload extends Workload {
       return Number((await client.put(key).value(key).exec()).header.revision);
     } catch (error) {
       if (String(error).includes('space exceeded')) this.withoutSpace.add(member.name);
-      if (this.#clients.get(member) === client) this.#clients.delete(member);
-      client.close();
       throw error;
     }
   }
@@ -44,7 +53,7 @@ export class StockWorkload extends Workload {
       faultHandling: { global: ONE_ATTEMPT, host: () => ONE_ATTEMPT },
       defaultCallOptions: () => ({ deadline: Date.now() + REQUEST_MS }),
       grpcOptions: { 'grpc.use_local_subchannel_pool': 1 },
-      ...(this.login && { auth: this.login }),
+      ...(this.#login && { auth: this.#login }),
     });
     this.#clients.set(member, client);
     return client;
