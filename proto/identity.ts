@@ -21,3 +21,9 @@ export function parseIdentity(text: string): ClusterIdentity | undefined {
 export const isSameHistory = (a: ClusterIdentity, b: ClusterIdentity): boolean =>
   a.clusterId === b.clusterId &&
   (a.incarnationId === b.incarnationId || a.incarnationId === 0n || b.incarnationId === 0n);
+
+type Promotion = { readonly epoch: number; readonly clusterId: bigint };
+
+/** Whether `a` is the newer promotion. Clients and clusters break a tie in the same way. */
+export const outranks = (a: Promotion, b: Promotion): boolean =>
+  a.epoch === b.epoch ? a.epoch > 0 && a.clusterId > b.clusterId : a.epoch > b.epoch;

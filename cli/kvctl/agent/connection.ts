@@ -39,7 +39,7 @@ export class AgentConnection {
     this.#settings = settings;
     this.#standby = standby;
     const options = { ...settings, prefixes: [], ...(this.hasStandby && { standby }) };
-    this.#failover = new FailoverConnection(REGION, options, (isForced) => this.onMove(isForced));
+    this.#failover = new FailoverConnection(REGION, options, { onMove: (isForced) => this.onMove(isForced) });
     this.#connection = detectingRestores(this.#failover, settings);
     this.client = new Region(REGION, this.#connection, this.#failover);
   }

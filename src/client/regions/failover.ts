@@ -1,10 +1,9 @@
 // A connection to a region's cluster, which follows the operator's promotions and switchovers between it and its standby.
 
 import { type DescribeResponse, ServerService } from '../../../proto/gen/hexkeep.js';
-import { type ClusterIdentity, isSameHistory } from '../../../proto/identity.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import { regionalErrors } from '../../errors/regional-client.js';
-import { errors, type RpcError } from '../../errors.js';
+import { Code, errors, messageOf, RpcError } from '../../errors.js';
 import { EndpointsConnection, type OwnConnection } from '../connection/connection.js';
 import type { ClientEnvironment } from '../connection/environment.js';
 import {
@@ -16,53 +15,56 @@ import {
 } from '../connection/options.js';
 import { waitForShared } from '../connection/serial.js';
 import type { ClientStream, StreamHandlers } from '../connection/stream.js';
-import { pause } from '../connection/timing.js';
+import { isRefused, pause } from '../connection/timing.js';
+import { ClusterChoice } from './cluster-choice.js';
 import type { RegionOptions } from './options.js';
 
-/** The pause between two queries of the other cluster, and the timeout of each. */
+/** The pause between two queries of the clusters, and the timeout of each. */
 const POLL_MS = 1_000;
 /** The pause before a request that a switchover has refused is sent again. */
 const RESEND_MS = 100;
+/** A shorter problem with the other cluster, such as a restart, is not reported. */
+const PROBLEM_MS = 5_000;
 
 /** The request had no effect, and one of the two clusters is probably about to take over. */
 export const isFenced = (error: unknown): boolean =>
   errors.switchedOver.is(error) || errors.corrupt.is(error) || errors.standbyReadOnly.is(error);
 
-/**
- * States: at the primary; at the standby. It leaves the standby only for a cluster that is known to be newer, because the
- * old primary may come back with a history that the region has abandoned.
- */
+/** Whether the request has reached no cluster, or one that has done nothing with it. */
+const isUnserved = (error: unknown): boolean =>
+  error instanceof RpcError && error.code === Code.unavailable && error.retryable;
+
+export interface FailoverListeners {
+  /** Called once requests go to the other cluster. After a forced promotion, that may lack the latest writes. */
+  readonly onMove?: (isForced: boolean) => void;
+  /** Called when `standbyProblem` gets a value. */
+  readonly onProblem?: (problem: RpcError) => void;
+}
+
 export class FailoverConnection implements OwnConnection {
   readonly #region: string;
   readonly #options: ConnectionOptions;
   readonly #standby: readonly string[] | undefined;
-  readonly #onMove: (isForced: boolean) => void;
+  readonly #listeners: FailoverListeners;
   readonly #closing = new AbortController();
   /** Each ends one open stream to the current cluster. */
   readonly #streams = new Set<(reason: RpcError) => void>();
   #current: EndpointsConnection;
   /** Undefined without a standby. */
   #other: EndpointsConnection | undefined;
-  #isAtStandby = false;
-  /** The cluster that the client last used at the standby's endpoints. */
-  #promoted: ClusterIdentity | undefined;
-  /** The other cluster has been a read-only standby since the last move, so its promotion is the newer one. */
-  #hasFollowed = false;
+  readonly #choice = new ClusterChoice();
+  /** Since when every query has found a problem with the other cluster. */
+  #problemSinceMs: number | undefined;
+  /** Why the cluster that is not in use could not take over. */
+  standbyProblem: RpcError | undefined;
   /** Resolves after the first query of the standby, which the first request starts. */
   #firstPoll: Promise<void> | undefined;
   #hasPolled = false;
   #query: Promise<void> | undefined;
 
-  /**
-   * `onMove` is called once requests go to the other cluster. After a forced promotion, that may lack the latest writes.
-   * Throws TypeError for an invalid endpoint or option.
-   */
-  constructor(
-    region: string,
-    { prefixes: _, standby, ...options }: RegionOptions,
-    onMove: (isForced: boolean) => void = () => {},
-  ) {
-    this.#onMove = onMove;
+  /** Throws TypeError for an invalid endpoint or option. */
+  constructor(region: string, { prefixes: _, standby, ...options }: RegionOptions, listeners: FailoverListeners = {}) {
+    this.#listeners = listeners;
     this.#region = region;
     this.#options = options;
     this.#standby = standby;
@@ -70,8 +72,12 @@ export class FailoverConnection implements OwnConnection {
     this.#other = this.#connectOther();
   }
 
+  get #otherEndpoints(): readonly string[] | undefined {
+    return this.#choice.isAtStandby ? this.#options.endpoints : this.#standby;
+  }
+
   #connectOther(): EndpointsConnection | undefined {
-    const endpoints = this.#isAtStandby ? this.#options.endpoints : this.#standby;
+    const endpoints = this.#otherEndpoints;
     return endpoints && new EndpointsConnection({ ...this.#options, endpoints });
   }
 
@@ -84,10 +90,10 @@ export class FailoverConnection implements OwnConnection {
   }
 
   get hasFailedOver(): boolean {
-    return this.#isAtStandby;
+    return this.#choice.isAtStandby;
   }
 
-  /** During a switchover, the request waits for the other cluster until its deadline. */
+  /** A request that has had no effect waits for either cluster until its deadline. */
   async unary<Req, ReqInit, Res, ResInit>(
     method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
     request: ReqInit,
@@ -104,12 +110,21 @@ export class FailoverConnection implements OwnConnection {
       await this.#awaitFirstPoll(given);
       if (given.timeoutMs !== undefined) options = { ...given, timeoutMs: remaining() };
     }
+    let mayBeApplied = false;
+    const uncertain = (): void => {
+      mayBeApplied = kind !== 'read';
+      onUncertain?.();
+    };
     for (;;) {
+      const connection = this.#current;
       try {
-        return await this.#use((connection) => connection.unary(method, request, kind, options, onUncertain));
+        return await connection.unary(method, request, kind, options, uncertain);
       } catch (error) {
-        if (this.#other === undefined || !isFenced(error) || deadlineMs - environment.nowMs() < 2 * RESEND_MS)
-          throw error;
+        if (this.#other === undefined || this.closed || given.signal?.aborted === true) throw error;
+        const wasCancelled = connection.closed && !isRefused(error);
+        const mayResend = isFenced(error) || (!mayBeApplied && (wasCancelled || isUnserved(error)));
+        if (!mayResend || deadlineMs - environment.nowMs() < 2 * RESEND_MS)
+          throw wasCancelled ? regionalErrors.failedOver(this.#region) : error;
       }
       void this.#ask();
       await pause(environment, RESEND_MS, given.signal);
@@ -179,39 +194,49 @@ export class FailoverConnection implements OwnConnection {
     );
   }
 
-  /** Queries the other cluster, and moves to it if it has taken over. Concurrent callers share one query. */
+  /** Queries both clusters, and moves to the other if it has taken over. Concurrent callers share one query. */
   async #ask(): Promise<void> {
-    const other = this.#other;
-    this.#query ??= other
-      ?.unary(ServerService.describe, {}, 'read', { timeoutMs: POLL_MS, signal: this.#closing.signal })
-      .then(
-        (described) => {
-          this.#hasFollowed ||= described.isStandby;
-          if (!this.closed && this.#hasTakenOver(described)) this.#move(other, described);
-        },
-        () => {},
-      )
-      .finally(() => {
-        this.#query = undefined;
-      });
+    if (this.#other === undefined) return;
+    this.#query ??= this.#compare(this.#current, this.#other).finally(() => {
+      this.#query = undefined;
+    });
     await this.#query;
   }
 
-  #hasTakenOver(other: DescribeResponse): boolean {
-    if (!other.promoted) return false;
-    const known = this.#promoted;
-    if (known === undefined || this.#hasFollowed) return true;
-    if (!this.#isAtStandby) return !isSameHistory(known, other);
-    const source = { clusterId: other.sourceClusterId, incarnationId: other.sourceIncarnationId };
-    return source.clusterId !== 0n && isSameHistory(known, source);
+  async #compare(current: EndpointsConnection, other: EndpointsConnection): Promise<void> {
+    const describe = (connection: EndpointsConnection): Promise<DescribeResponse> =>
+      connection.unary(ServerService.describe, {}, 'read', { timeoutMs: POLL_MS, signal: this.#closing.signal });
+    const noted = describe(current).then(
+      (described) => current === this.#current && this.#choice.noteCurrent(described),
+      () => {},
+    );
+    const described = await describe(other).catch((error: unknown) => this.#noteProblem(messageOf(error)));
+    if (described === undefined) return;
+    // The cluster in use may have an even newer promotion.
+    if (!described.isStandby) await noted;
+    if (this.closed) return;
+    const hasTakenOver = this.#choice.noteOther(described);
+    this.#noteProblem(hasTakenOver ? undefined : this.#choice.problemOf(described));
+    if (hasTakenOver) this.#move(other, described);
+  }
+
+  #noteProblem(reason: string | undefined): undefined {
+    if (reason === undefined || this.closed) {
+      this.#problemSinceMs = undefined;
+      this.standbyProblem = undefined;
+      return;
+    }
+    const nowMs = this.environment.nowMs();
+    this.#problemSinceMs ??= nowMs;
+    if (nowMs - this.#problemSinceMs < PROBLEM_MS) return;
+    const isNew = this.standbyProblem === undefined;
+    this.standbyProblem = regionalErrors.noStandby(this.#region, this.#otherEndpoints?.join(', ') ?? '', reason);
+    if (isNew) this.#listeners.onProblem?.(this.standbyProblem);
   }
 
   #move(to: EndpointsConnection, described: DescribeResponse): void {
     const former = this.#current;
     this.#current = to;
-    this.#isAtStandby = !this.#isAtStandby;
-    if (this.#isAtStandby) this.#promoted = described;
-    this.#hasFollowed = false;
     this.#other = this.#connectOther();
     const isForced = described.sourceClusterId === 0n;
     // A session with a grace period outlives only a deliberate end of its stream.
@@ -221,7 +246,7 @@ export class FailoverConnection implements OwnConnection {
     // After a switchover, the requests in flight are about to be refused, which lets them be sent again.
     if (isForced) close();
     else pause(this.environment, POLL_MS, this.#closing.signal).then(close, close);
-    this.#onMove(isForced);
+    this.#listeners.onMove?.(isForced);
   }
 
   forgetCapabilities(): void {

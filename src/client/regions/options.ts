@@ -1,6 +1,6 @@
 // The options of a client of several regional clusters. Without functions and bytes, they can be stored as JSON.
 
-import { check, checkOptions, type Fields, keySegment, prefixName, record, texts } from '../arguments.js';
+import { callback, check, checkOptions, type Fields, keySegment, prefixName, record, texts } from '../arguments.js';
 import { type ConnectionOptions, connectionOptions } from '../connection/options.js';
 
 export interface RegionOptions extends ConnectionOptions {
@@ -19,6 +19,8 @@ export interface RegionalOptions {
   readonly mirrored?: Readonly<Record<string, string>>;
   /** The names of the mergeable counters that count across all regions. */
   readonly counters?: readonly string[];
+  /** Called when a region gets a `standbyProblem`. Default: a process warning. */
+  readonly onStandbyProblem?: (problem: Error, region: string) => void;
 }
 
 const regionalOptions: Fields<RegionalOptions> = {
@@ -26,6 +28,7 @@ const regionalOptions: Fields<RegionalOptions> = {
   regions: record,
   mirrored: record,
   counters: texts,
+  onStandbyProblem: callback,
 };
 const regionOptions: Fields<RegionOptions> = { ...connectionOptions, prefixes: texts, standby: texts };
 

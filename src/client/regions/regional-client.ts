@@ -2,6 +2,7 @@
 
 import { refusal, refuseOptions } from '../arguments.js';
 import { type Bytes, toBytes } from '../bytes.js';
+import { callSafely } from '../callbacks.js';
 import type { Connection } from '../connection/connection.js';
 import { type ClosableConnection, detectingRestores } from '../connection/restore-detection.js';
 import { Keys } from '../keys.js';
@@ -14,11 +15,13 @@ import { type LinkOptions, RegionLink } from './link.js';
 import { checkRegionalOptions, type RegionalOptions } from './options.js';
 import { confined, RoutedKv, routedWatches } from './routed.js';
 
+const warnOfStandby = ({ message }: Error): void => process.emitWarning(message, { code: 'HEXKEEP_NO_STANDBY' });
+
 /** The keys, recipes and leases of one region's cluster. Its reads, writes and watches refuse the keys of other regions. */
 export class Region extends Keys {
   readonly name: string;
   readonly lease: Leases;
-  readonly #failover: { readonly hasFailedOver: boolean };
+  readonly #failover: { readonly hasFailedOver: boolean; readonly standbyProblem?: Error | undefined };
 
   constructor(name: string, connection: Connection, failover: { readonly hasFailedOver: boolean }) {
     super(connection);
@@ -30,6 +33,14 @@ export class Region extends Keys {
   /** Whether requests go to the region's promoted standby. */
   get hasFailedOver(): boolean {
     return this.#failover.hasFailedOver;
+  }
+
+  /**
+   * Set while the cluster that is not in use has, for 5 seconds, been unreachable or not followed the one in use. The
+   * checks begin with the region's first request.
+   */
+  get standbyProblem(): Error | undefined {
+    return this.#failover.standbyProblem;
   }
 
   /** Closes watches and workers, and abandons sessions. */
@@ -64,8 +75,10 @@ export class RegionalClient implements Disposable {
     this.#options = options;
     const map = new KeyMap(options);
     this.#map = map;
+    const { onStandbyProblem = warnOfStandby } = options;
     for (const [name, settings] of Object.entries(options.regions)) {
-      const failover = new FailoverConnection(name, settings);
+      const onProblem = (problem: Error): void => callSafely('onStandbyProblem', () => onStandbyProblem(problem, name));
+      const failover = new FailoverConnection(name, settings, { onProblem });
       const connection = detectingRestores(failover, settings);
       this.#regions.set(name, { region: new Region(name, confined(connection, name, map), failover), connection });
     }
