@@ -11,12 +11,14 @@ import {
   LeaseService,
   MaintenanceService,
 } from '../../proto/gen/rpc.js';
+import { StandbyService, SwitchoverStep } from '../../proto/gen/standby.js';
 import { UpgradeService } from '../../proto/gen/upgrade.js';
 import type { LeaseTimes, SourceControl } from '../../src/backup/standby/source-control.js';
 import { EndpointsConnection } from '../../src/client/connection/connection.js';
 import type { ConnectionOptions } from '../../src/client/connection/options.js';
 import { Code, errors, type RpcError } from '../../src/errors.js';
 import { features, isEnabled } from '../../src/features.js';
+import { limits } from '../../src/limits.js';
 import { isSwitchoverMark, switchoverMarkOf, WHOLE_CLUSTER } from '../../src/mvcc/apply/corrupt-alarm.js';
 import { EtcdClient, mapConcurrently, ZERO } from './etcd-client.js';
 
@@ -94,6 +96,13 @@ export function sourceControl(options: ConnectionOptions, clusterId: bigint): So
       connection
         .unary(ChangesService.records, { clusterId, positions }, 'read', { signal })
         .then(({ pages }) => pages, unlessUnimplemented),
+    exchange(request, signal) {
+      // A check waits for a probe in the other direction, so that must fail first.
+      const timeoutMs = (request.step === SwitchoverStep.CHECK ? 3 : 1) * limits.exchangeTimeoutMs;
+      return connection
+        .unary(StandbyService.exchange, request, 'read', { signal, timeoutMs })
+        .catch((error: unknown) => (errors.switchedOver.is(error) ? undefined : unlessUnimplemented(error)));
+    },
     close: () => connection.close(),
   };
 }

@@ -29,7 +29,7 @@ import { FULL_BYTES, memoryLimitOf, sizesFor, warnOfArenas } from './memory-limi
 import { checkResolvedOwnUrls } from './own-urls.js';
 import { rootPasswordOf } from './root-password.js';
 import { parseArguments, parseConfigFile, parseEnvironment, type Settings, type Warn } from './settings.js';
-import { standbySourceOf } from './standby-source.js';
+import { clusterAt, standbySourceOf } from './standby-source.js';
 import { notifyReady } from './systemd.js';
 import { slowThresholdsOf, tracingOf } from './tracing-settings.js';
 
@@ -145,6 +145,7 @@ async function serve(given: Settings, env: NodeJS.ProcessEnv, warnings: string[]
     auditFile,
     backup,
     standbyOf,
+    counterpartAt: (urls: readonly string[]) => clusterAt(settings, config, urls),
     rootPassword,
     slowThresholds,
     tracer,

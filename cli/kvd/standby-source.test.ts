@@ -11,7 +11,7 @@ function sourceOf(...args: string[]) {
 }
 
 it.each([
-  [['--standby-user=root'], /--standby-user requires URLs/],
+  [['--standby-user=root'], /must be given together/],
   [['--standby-of=127.0.0.1:1'], /not a URL/],
   [['--standby-of=http://localhost:2379'], /own URL/],
   [[OF, '--standby-user=root'], /must be given together/],

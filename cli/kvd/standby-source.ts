@@ -1,4 +1,4 @@
-// Connects a standby to the cluster that --standby-of names.
+// Connects a standby to the cluster that --standby-of names, and a primary to its standby.
 
 import type { StandbySource } from '../../src/backup/standby/follower.js';
 import type { ConnectionOptions } from '../../src/client/connection/options.js';
@@ -6,7 +6,6 @@ import { isSecure, type NodeConfig } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
 import { readUserFileAsync, type UserFile } from '../../src/runtime/user-file.js';
 import type { Settings } from './settings.js';
-import { STANDBY_FLAGS } from './standby-flags.js';
 import { parseUrls } from './urls.js';
 
 const TLS_FLAGS = ['standby-trusted-ca-file', 'standby-cert-file', 'standby-key-file'];
@@ -19,12 +18,8 @@ const PAIRS = [
 export function standbySourceOf(settings: Settings, config: NodeConfig): StandbySource | undefined {
   const has = (name: string): boolean => (settings.get(name) ?? '') !== '';
   const urls = parseUrls('standby-of', settings.get('standby-of') ?? '');
-  if (urls.length === 0) {
-    const stray = STANDBY_FLAGS.find(([name]) => has(name));
-    if (stray !== undefined) throw new ConfigError(`--${stray[0]} requires URLs in --standby-of`);
-    return undefined;
-  }
   for (const [a, b] of PAIRS) if (has(a) !== has(b)) throw new ConfigError(`--${a} and --${b} must be given together`);
+  if (urls.length === 0) return undefined;
   const tlsFlag = TLS_FLAGS.find(has);
   if (tlsFlag !== undefined && !urls.every(isSecure))
     throw new ConfigError(`--${tlsFlag} requires https:// URLs in --standby-of`);
@@ -34,6 +29,11 @@ export function standbySourceOf(settings: Settings, config: NodeConfig): Standby
     throw new ConfigError('--standby-of requires --partitions auto or 1: a standby is split only after promotion');
   if (config.routingRules !== undefined)
     throw new ConfigError("--standby-of conflicts with --routing-rules: a standby copies its source's rules");
+  return clusterAt(settings, config, urls);
+}
+
+/** Reaches another cluster with the credentials of the --standby-* flags. */
+export function clusterAt(settings: Settings, config: NodeConfig, urls: readonly string[]): StandbySource {
   return {
     urls,
     open: async (signal) => {
@@ -49,8 +49,13 @@ export function standbySourceOf(settings: Settings, config: NodeConfig): Standby
   };
 }
 
-/** The files are read for each connection, so they can be replaced, and deleted after promotion. */
-async function connectionOptions(settings: Settings, endpoints: readonly string[]): Promise<ConnectionOptions> {
+/** The files are read for each connection, so they can be replaced. */
+async function connectionOptions(settings: Settings, urls: readonly string[]): Promise<ConnectionOptions> {
+  // The other cluster chooses its URLs, and must not make this one send its password without TLS.
+  const tlsFlag = TLS_FLAGS.find((name) => settings.get(name));
+  const endpoints = tlsFlag === undefined ? urls : urls.filter(isSecure);
+  if (endpoints.length < urls.length && endpoints.length === 0)
+    throw new ConfigError(`--${tlsFlag} requires https:// URLs, but the other cluster advertises ${urls.join()}`);
   const read = async (name: string): Promise<UserFile | undefined> => {
     const path = settings.get(name) ?? '';
     return path === '' ? undefined : readUserFileAsync(`--${name}`, path);

@@ -406,6 +406,7 @@ export interface MemberReport {
   conversionProblem: string;
   repair: RepairReport | undefined;
   typicalSyncMs: number;
+  standby: StandbyReport | undefined;
   growth: GrowthReport | undefined;
 }
 
@@ -438,14 +439,15 @@ export interface MemberReportInit {
   conversionProblem?: string | undefined;
   repair?: RepairReportInit | undefined;
   typicalSyncMs?: number | undefined;
+  standby?: StandbyReportInit | undefined;
   growth?: GrowthReportInit | undefined;
 }
 
 export const MemberReport: Codec<MemberReport, MemberReportInit> = {
   name: 'hexkeep.diagnostics.v1.MemberReport',
-  fields: { memberId: 'bigint', name: 'string', version: 'string', timeMs: 'number', uptimeMs: 'number', isLearner: 'bool', settings: [() => Setting], recent: () => Sample, peers: [() => PeerReport], groups: [() => GroupReport], store: () => StoreReport, alarms: [() => AlarmReport], slowWatchers: [() => SlowWatcher], backup: () => BackupReport, certificates: [() => CertificateReport], slowRequests: [() => SlowRequest], readers: [() => RangeReader], elections: 'number', disks: [() => DiskReport], syncPendingMs: 'number', clusterVersion: 'number', newestClusterVersion: 'number', diskStall: 'string', isDiskFull: 'bool', conversionProblem: 'string', repair: () => RepairReport, typicalSyncMs: 'number', growth: () => GrowthReport },
+  fields: { memberId: 'bigint', name: 'string', version: 'string', timeMs: 'number', uptimeMs: 'number', isLearner: 'bool', settings: [() => Setting], recent: () => Sample, peers: [() => PeerReport], groups: [() => GroupReport], store: () => StoreReport, alarms: [() => AlarmReport], slowWatchers: [() => SlowWatcher], backup: () => BackupReport, certificates: [() => CertificateReport], slowRequests: [() => SlowRequest], readers: [() => RangeReader], elections: 'number', disks: [() => DiskReport], syncPendingMs: 'number', clusterVersion: 'number', newestClusterVersion: 'number', diskStall: 'string', isDiskFull: 'bool', conversionProblem: 'string', repair: () => RepairReport, typicalSyncMs: 'number', standby: () => StandbyReport, growth: () => GrowthReport },
   empty(): MemberReport {
-    return { memberId: 0n, name: '', version: '', timeMs: 0, uptimeMs: 0, isLearner: false, settings: [], recent: undefined, peers: [], groups: [], store: undefined, alarms: [], slowWatchers: [], backup: undefined, certificates: [], slowRequests: [], readers: [], elections: 0, disks: [], syncPendingMs: 0, clusterVersion: 0, newestClusterVersion: 0, diskStall: '', isDiskFull: false, conversionProblem: '', repair: undefined, typicalSyncMs: 0, growth: undefined };
+    return { memberId: 0n, name: '', version: '', timeMs: 0, uptimeMs: 0, isLearner: false, settings: [], recent: undefined, peers: [], groups: [], store: undefined, alarms: [], slowWatchers: [], backup: undefined, certificates: [], slowRequests: [], readers: [], elections: 0, disks: [], syncPendingMs: 0, clusterVersion: 0, newestClusterVersion: 0, diskStall: '', isDiskFull: false, conversionProblem: '', repair: undefined, typicalSyncMs: 0, standby: undefined, growth: undefined };
   },
   encodeTo(m: MemberReportInit, w: Writer): Writer {
     if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
@@ -475,6 +477,7 @@ export const MemberReport: Codec<MemberReport, MemberReportInit> = {
     if (m.conversionProblem !== undefined && m.conversionProblem.length > 0) w.uint32(322).string(m.conversionProblem);
     if (m.repair !== undefined) RepairReport.encodeTo(m.repair, w.uint32(330).fork()).ldelim();
     if (m.typicalSyncMs !== undefined && m.typicalSyncMs !== 0) w.uint32(400).uint32(m.typicalSyncMs);
+    if (m.standby !== undefined) StandbyReport.encodeTo(m.standby, w.uint32(474).fork()).ldelim();
     if (m.growth !== undefined) GrowthReport.encodeTo(m.growth, w.uint32(482).fork()).ldelim();
     return w;
   },
@@ -571,14 +574,66 @@ export const MemberReport: Codec<MemberReport, MemberReportInit> = {
         case 400:
           m.typicalSyncMs = r.uint32();
           break;
+        case 474:
+          m.standby = StandbyReport.decodeFrom(r, r.uint32() + r.pos);
+          break;
         case 482:
           m.growth = GrowthReport.decodeFrom(r, r.uint32() + r.pos);
           break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,30,31,32,33,40,41,50,60]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,30,31,32,33,40,41,50,59,60]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.MemberReport');
+    return m;
+  },
+};
+
+export interface StandbyReport {
+  problem: string;
+  obstacle: string;
+}
+
+/** StandbyReport as input to the encoder: omitted fields have their zero value. */
+export interface StandbyReportInit {
+  problem?: string | undefined;
+  obstacle?: string | undefined;
+}
+
+export const StandbyReport: Codec<StandbyReport, StandbyReportInit> = {
+  name: 'hexkeep.diagnostics.v1.StandbyReport',
+  fields: { problem: 'string', obstacle: 'string' },
+  empty(): StandbyReport {
+    return { problem: '', obstacle: '' };
+  },
+  encodeTo(m: StandbyReportInit, w: Writer): Writer {
+    if (m.problem !== undefined && m.problem.length > 0) w.uint32(10).string(m.problem);
+    if (m.obstacle !== undefined && m.obstacle.length > 0) w.uint32(18).string(m.obstacle);
+    return w;
+  },
+  encode(m: StandbyReportInit): Uint8Array {
+    return encodeMessage(m, StandbyReport.encodeTo);
+  },
+  decode(bytes: Uint8Array): StandbyReport {
+    return StandbyReport.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): StandbyReport {
+    if (end > r.len) throw new RangeError('truncated hexkeep.diagnostics.v1.StandbyReport');
+    const m = StandbyReport.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.problem = r.string();
+          break;
+        case 18:
+          m.obstacle = r.string();
+          break;
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.StandbyReport');
     return m;
   },
 };

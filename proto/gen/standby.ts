@@ -60,6 +60,7 @@ export interface StandbyStatus {
   canSwitchOver: boolean;
   epoch: number;
   obstacle: string;
+  warning: string;
 }
 
 /** StandbyStatus as input to the encoder: omitted fields have their zero value. */
@@ -75,13 +76,14 @@ export interface StandbyStatusInit {
   canSwitchOver?: boolean | undefined;
   epoch?: number | undefined;
   obstacle?: string | undefined;
+  warning?: string | undefined;
 }
 
 export const StandbyStatus: Codec<StandbyStatus, StandbyStatusInit> = {
   name: 'hexkeep.standby.v1.StandbyStatus',
-  fields: { state: 'string', clusterId: 'bigint', sourceUrls: ['string'], revision: 'number', sourceRevision: 'number', lagMs: 'number', problem: 'string', canFenceSource: 'bool', canSwitchOver: 'bool', epoch: 'number', obstacle: 'string' },
+  fields: { state: 'string', clusterId: 'bigint', sourceUrls: ['string'], revision: 'number', sourceRevision: 'number', lagMs: 'number', problem: 'string', canFenceSource: 'bool', canSwitchOver: 'bool', epoch: 'number', obstacle: 'string', warning: 'string' },
   empty(): StandbyStatus {
-    return { state: '', clusterId: 0n, sourceUrls: [], revision: 0, sourceRevision: 0, lagMs: 0, problem: '', canFenceSource: false, canSwitchOver: false, epoch: 0, obstacle: '' };
+    return { state: '', clusterId: 0n, sourceUrls: [], revision: 0, sourceRevision: 0, lagMs: 0, problem: '', canFenceSource: false, canSwitchOver: false, epoch: 0, obstacle: '', warning: '' };
   },
   encodeTo(m: StandbyStatusInit, w: Writer): Writer {
     if (m.state !== undefined && m.state.length > 0) w.uint32(10).string(m.state);
@@ -95,6 +97,7 @@ export const StandbyStatus: Codec<StandbyStatus, StandbyStatusInit> = {
     if (m.canSwitchOver === true) w.uint32(72).bool(m.canSwitchOver);
     if (m.epoch !== undefined && m.epoch !== 0) writeNumber(w.uint32(80), m.epoch);
     if (m.obstacle !== undefined && m.obstacle.length > 0) w.uint32(90).string(m.obstacle);
+    if (m.warning !== undefined && m.warning.length > 0) w.uint32(98).string(m.warning);
     return w;
   },
   encode(m: StandbyStatusInit): Uint8Array {
@@ -142,8 +145,11 @@ export const StandbyStatus: Codec<StandbyStatus, StandbyStatusInit> = {
         case 90:
           m.obstacle = r.string();
           break;
+        case 98:
+          m.warning = r.string();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.StandbyStatus');

@@ -1,6 +1,6 @@
 // Limits of the checks that keep two timelines apart (docs/design/backup.md).
 
-import { fixed, local, SAFETY } from './declare.js';
+import { fixed, local, NO_BRANCH, REPORTING, SAFETY, TIMEOUT } from './declare.js';
 import { MiB } from './units.js';
 
 export const timelineLimits = {
@@ -16,6 +16,20 @@ export const timelineLimits = {
   verifiedKeysMax: fixed(500_000, SAFETY),
   /** A switchover stops the source once the standby is at most this far behind it. */
   switchoverLagMsMax: local(2_000, [100, 2_000]),
+  /** By default, a switchover may pause for this long even if a lease is very short. */
+  switchoverPauseLimitMsMin: fixed(2_000, TIMEOUT),
+  /** A former primary remains a standby for this long: three polls of a regional client. */
+  standbyPeriodMsMin: fixed(3_000, SAFETY),
+  /** The standbys whose URLs a primary stores, to ask them whether it has been superseded. */
+  standbysRememberedMax: local(4, [1, 2]),
+  /** How long a starting member waits for their responses before it serves. */
+  counterpartWaitMsMax: fixed(2_000, TIMEOUT),
+  /** The timeout of an exchange of roles, the pause after one that was not delivered, and that between routine ones. */
+  exchangeTimeoutMs: fixed(10_000, TIMEOUT),
+  counterpartRetryMs: fixed(500, NO_BRANCH),
+  counterpartRefreshMs: fixed(10_000, NO_BRANCH),
+  /** How often a standby checks, for its metrics and the doctor, that it has the space to take over. */
+  standbySpaceCheckMs: fixed(10_000, REPORTING),
   /** Approximate bytes of one group's idempotency records that a promotion copies at a time. */
   standbyRecordPageBytes: local(MiB, [500, 5_000]),
   /** How long a promotion waits for a partition, before it lets the others serve. */

@@ -23,7 +23,10 @@ export const regionalErrors = {
       `the home region has no keys under ${JSON.stringify(prefix)}, and went back from revision ${copiedRevision} to ${revision}; the copy is kept until the region is restored or has such a key`,
     ),
   noStandby: (region: string, endpoints: string, reason: string): RpcError =>
-    new RpcError(Code.failedPrecondition, `region ${region} could not fail over to the cluster at ${endpoints}: ${reason}`),
+    new RpcError(
+      Code.failedPrecondition,
+      `region ${region} could not fail over to the cluster at ${endpoints}: ${reason}`,
+    ),
   failedOver: (region: string): RpcError =>
     new RpcError(Code.unavailable, `region ${region} has failed over to its standby cluster`),
 } as const;

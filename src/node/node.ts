@@ -261,7 +261,7 @@ class RunningNode implements Node {
     const health = new Health(this.#services, false);
     const checks = new DivergenceChecker(this.#host, this.#services.router, this.#config);
     this.#components.push(checks);
-    this.#standby = new Standby(services, this.#deps.standbyOf);
+    this.#standby = new Standby(services, this.#deps);
     this.#components.push(this.#standby);
     followPromotions(services);
     followCorruptAlarm(this.#host, system, () => health.quarantined());
@@ -378,6 +378,7 @@ class RunningNode implements Node {
       backup: this.#backup && { stats: this.#backup.stats, schedule: this.#deps.backup },
       repairs: { ...this.#data.repairs, oldStatePath: this.#data.damagedState },
       inspector: this.#deps.inspector,
+      standby: this.#standby,
     });
     this.#components.push(diagnostics);
     this.#diagnostics = diagnostics;
@@ -412,6 +413,7 @@ class RunningNode implements Node {
     const isAwaited = (group: Group): boolean => awaited.has(group);
     const groups = [...this.#host.groups];
     await Promise.all(groups.filter(isAwaited).map((group) => group.readIndex().catch(() => 0)));
+    if (this.#standby?.mayBeSuperseded === true) await this.#standby.awaitCounterparts();
     await checks.start(services.jobs);
     // Until the member serves, nobody could finish the upgrade.
     if (this.#deps.rootPassword !== undefined && !isEnabled(system.store, features.users)) {

@@ -8,6 +8,7 @@ import type { KeysInUse } from '../disk/encryption/open-disk.js';
 import type { CheckCounters } from '../divergence/checker.js';
 import { activeAlarms } from '../kv/alarms.js';
 import type { NodeServices } from '../kv/node-services.js';
+import { isSwitchedOver, withoutSwitchover } from '../mvcc/apply/corrupt-alarm.js';
 import { countedBytes } from '../mvcc/eval/request-checks.js';
 import { isSettled } from '../placement/replicas/planner.js';
 import type { CallObserver } from '../rpc/handlers.js';
@@ -188,7 +189,7 @@ function addAlarms(sources: Sources, services: NodeServices): void {
   sources.gauges('hexkeep_alarm_active', 'Whether any member of the cluster has this alarm.', 'alarm', () =>
     (['NOSPACE', 'CORRUPT'] as const).map((name) => [
       name,
-      Number(activeAlarms(services).some(({ alarm }) => alarm === AlarmType[name])),
+      Number(withoutSwitchover(activeAlarms(services)).some(({ alarm }) => alarm === AlarmType[name])),
     ]),
   );
 }
@@ -230,7 +231,7 @@ export function createMetrics(services: NodeServices, options: MetricsOptions = 
   addAlarms(sources, services);
   addJobs(sources, services);
   sources.gauge('hexkeep_member_corrupt', 'Whether a CORRUPT alarm affects the clients of this member.', () =>
-    Number(health.isCorrupt),
+    Number(isSwitchedOver(services.router.system.store) ? health.isQuarantined : health.isCorrupt),
   );
   sources.counter(
     'hexkeep_state_repairs_total',

@@ -5,7 +5,13 @@ import type { Sources } from './sources.js';
 
 export interface StandbyLag {
   /** Undefined unless this member is the one that copies the source. */
-  readonly lag: { readonly ms: number; readonly revisions: number } | undefined;
+  readonly health:
+    | {
+        readonly lag: { readonly ms: number; readonly revisions: number };
+        readonly problem: string;
+        readonly obstacle: string;
+      }
+    | undefined;
 }
 
 export function addStandbyMetrics(
@@ -19,11 +25,21 @@ export function addStandbyMetrics(
   sources.gauge(
     'hexkeep_standby_lag_seconds',
     "Time since the standby last had all of its source's changes. Only the leader reports it; other members report 0.",
-    () => (standby.lag?.ms ?? 0) / 1_000,
+    () => (standby.health?.lag.ms ?? 0) / 1_000,
   );
   sources.gauge(
     'hexkeep_standby_lag_revisions',
     'How far the standby is behind the newest revision that its source has reported. Only the leader reports it.',
-    () => standby.lag?.revisions ?? 0,
+    () => standby.health?.lag.revisions ?? 0,
+  );
+  sources.gauge(
+    'hexkeep_standby_unusable',
+    'Whether the standby cannot take over until an operator acts. Only the leader reports it.',
+    () => Number((standby.health?.obstacle ?? '') !== ''),
+  );
+  sources.gauge(
+    'hexkeep_failover_epoch',
+    'The number of the newest promotion that the cluster knows of.',
+    () => router.system.store.standby.failover.epoch,
   );
 }

@@ -5,6 +5,7 @@ import { formatIdentity, isSameHistory, parseIdentity } from '../../proto/identi
 import { INCARNATION } from '../../proto/metadata.js';
 import { errors } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
+import { clientIncarnationOf } from '../multiraft/switched-over.js';
 import type { Caller } from './caller.js';
 
 type Services = Pick<NodeServices, 'clusterId' | 'router'>;
@@ -13,13 +14,13 @@ type Described = Pick<
   'clusterId' | 'incarnationId' | 'isStandby' | 'sourceClusterId' | 'sourceIncarnationId'
 >;
 
-const recoveriesOf = ({ router }: Services): number => router.system.store.placement.recovery?.count ?? 0;
+const lossesOf = ({ router }: Services): number =>
+  (router.system.store.placement.recovery?.count ?? 0) + router.system.store.standby.failover.lostHistories;
 
 export function describeHistory(services: Services): Described {
   const { clusterId, router } = services;
-  const { memberTable, standby } = router.system.store;
-  // A partition recovery loses writes, so it starts another history for clients, but not for members and backups.
-  const incarnationId = BigInt.asUintN(64, memberTable.incarnation + BigInt(recoveriesOf(services)));
+  const { standby } = router.system.store;
+  const incarnationId = clientIncarnationOf(router.system.store);
   // A forced new cluster or a recovery keeps the record, but may have lost writes since the promotion.
   const source = standby.succession?.promotedIncarnationId === incarnationId ? standby.succession : undefined;
   return {
@@ -33,13 +34,13 @@ export function describeHistory(services: Services): Described {
 
 export class IncarnationCheck {
   readonly #services: Services;
-  /** The cluster's own identity, once a request has named it. Only a recovery changes it while the node runs. */
+  /** The cluster's own identity, once a request has named it. Only a loss of writes changes it while the node runs. */
   #own: string | undefined;
-  #recoveries: number;
+  #losses: number;
 
   constructor(services: Services) {
     this.#services = services;
-    this.#recoveries = recoveriesOf(services);
+    this.#losses = lossesOf(services);
   }
 
   /** Calls `listener` when the cluster may have stopped continuing a history. */
@@ -53,12 +54,12 @@ export class IncarnationCheck {
   refusalOf({ metadata }: Pick<Caller, 'metadata'>): Error | undefined {
     const names = metadata.get(INCARNATION);
     if (names === undefined) return undefined;
-    const recoveries = recoveriesOf(this.#services);
-    if (names === this.#own && recoveries === this.#recoveries) return undefined;
+    const losses = lossesOf(this.#services);
+    if (names === this.#own && losses === this.#losses) return undefined;
     const history = describeHistory(this.#services);
     if (history.incarnationId !== 0n && names === formatIdentity(history)) {
       this.#own = names;
-      this.#recoveries = recoveries;
+      this.#losses = losses;
     }
     const source = { clusterId: history.sourceClusterId, incarnationId: history.sourceIncarnationId };
     for (const name of names.split(',')) {

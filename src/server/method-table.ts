@@ -25,7 +25,7 @@ export interface Traits<Req> {
   /** A member with a CORRUPT alarm serves it, as does a standby during its first load. It returns no keys or leases. */
   readonly isServedInQuarantine: boolean;
   /** A standby `serves` writes, which apply rejects: a member may not have applied the promotion yet. */
-  readonly standby: 'serves' | 'evenLoading' | 'refuses';
+  readonly standby: 'serves' | 'evenLoading' | 'evenDemoted' | 'refuses';
   /** If undefined, the verb is `admin` for a root-only method, and otherwise `read` or `write`. */
   readonly verb: 'auth' | 'renew' | undefined;
   /** The call may run until it is cancelled, because it waits for other clients or processes much data. */
@@ -85,6 +85,8 @@ const DELETING: Traits<unknown> = { ...BULK, mayDelete: true };
 const WAITS: Traits<unknown> = { ...PLAIN, waits: true };
 const CANDIDATE = { ...WAITS, adds: putOfCandidate };
 const REROUTING: Traits<unknown> = { ...WAITS, standby: 'refuses' };
+/** A former primary refuses the other requests of ordinary users. */
+const INSPECTION: Traits<unknown> = { ...PLAIN, standby: 'evenDemoted' };
 const AUTH: Traits<unknown> = { ...PLAIN, verb: 'auth' };
 const ON_LEARNER: Traits<unknown> = { ...PLAIN, learnerServes: always };
 const ENDLESS: Traits<unknown> = { ...PLAIN, memory: 'endless' };
@@ -153,8 +155,8 @@ export const ROWS: { readonly [Name in keyof Rpcs]: Row<ReturnType<Rpcs[Name]['r
   'Changes.base': ['root', 'read', everything, none, [], PLAIN],
   'Changes.follow': ['root', 'read', everything, none, [], ENDLESS],
   'Changes.records': ['root', 'read', everything, none, [], PLAIN],
-  'Time.revisionAt': ['users', 'read', none, none, 'hexkeep/time/revisionat', PLAIN],
-  'Time.timeOf': ['users', 'read', none, none, 'hexkeep/time/timeof', PLAIN],
+  'Time.revisionAt': ['users', 'read', none, none, 'hexkeep/time/revisionat', INSPECTION],
+  'Time.timeOf': ['users', 'read', none, none, 'hexkeep/time/timeof', INSPECTION],
   'Time.lastDeletion': ['users', 'read', readOf, none, 'hexkeep/time/lastdeletion', PLAIN],
   'Diagnostics.doctor': ['root', 'read', none, none, 'hexkeep/diagnostics/doctor', DIAGNOSTIC],
   'Diagnostics.report': ['root', 'read', none, none, 'hexkeep/diagnostics/report', DIAGNOSTIC],
@@ -171,21 +173,21 @@ export const ROWS: { readonly [Name in keyof Rpcs]: Row<ReturnType<Rpcs[Name]['r
   'Standby.promote': ['root', 'write', none, none, [], { ...WAITS, standby: 'evenLoading' }],
   'Partitions.list': ['users', 'read', none, none, 'hexkeep/partitions/list', { ...ON_LEARNER, isStatus: true }],
   'Partitions.locate': ['users', 'read', none, none, 'hexkeep/partitions/locate', ON_LEARNER],
-  'Partitions.show': ['users', 'read', none, none, 'hexkeep/partitions/show', PLAIN],
-  'Partitions.ring': ['users', 'read', none, none, 'hexkeep/partitions/ring', PLAIN],
+  'Partitions.show': ['users', 'read', none, none, 'hexkeep/partitions/show', INSPECTION],
+  'Partitions.ring': ['users', 'read', none, none, 'hexkeep/partitions/ring', INSPECTION],
   'Partitions.move': ['root', 'write', none, none, 'hexkeep/partitions/move', PLAIN],
   'Partitions.balance': ['root', 'write', none, none, 'hexkeep/partitions/balance', PLAIN],
   'Partitions.recover': ['root', 'write', none, none, 'hexkeep/partitions/recover', PLAIN],
   'Partitions.split': ['root', 'write', none, none, 'hexkeep/partitions/split', REROUTING],
   'Partitions.merge': ['root', 'write', none, none, 'hexkeep/partitions/merge', REROUTING],
-  'Routing.list': ['users', 'read', none, none, 'hexkeep/routing/list', PLAIN],
+  'Routing.list': ['users', 'read', none, none, 'hexkeep/routing/list', INSPECTION],
   'Routing.check': ['users', 'read', ofRule, none, 'hexkeep/routing/check', PLAIN],
   'Routing.add': ['root', 'write', ofRule, none, 'hexkeep/routing/add', REROUTING],
   'Routing.remove': ['root', 'write', ofPrefix, none, 'hexkeep/routing/remove', REROUTING],
   // These two limit their responses to what the caller may read.
   'Usage.stored': ['users', 'read', none, none, 'hexkeep/usage/stored', { ...USAGE, waits: true }],
   'Usage.traffic': ['users', 'read', none, none, 'hexkeep/usage/traffic', USAGE],
-  'Placement.list': ['users', 'read', none, none, 'hexkeep/placement/list', PLAIN],
+  'Placement.list': ['users', 'read', none, none, 'hexkeep/placement/list', INSPECTION],
   'Placement.set': ['root', 'write', ofPrefixes, none, 'hexkeep/placement/set', REROUTING],
   'Placement.remove': ['root', 'write', ofPrefix, none, 'hexkeep/placement/remove', REROUTING],
   'Placement.pinSequencer': ['root', 'write', none, none, 'hexkeep/placement/pin-sequencer', PLAIN],
@@ -197,7 +199,7 @@ export const ROWS: { readonly [Name in keyof Rpcs]: Row<ReturnType<Rpcs[Name]['r
   'Server.routes': ['users', 'read', none, none, [], { ...ON_LEARNER, isStatus: true }],
   'Auth.authenticate': ['everybody', 'read', none, none, 'auth/authenticate',
     { ...AUTH, isServedInQuarantine: true, memory: 'login', loginOf: ({ name }) => name }],
-  'Auth.authStatus': ['users', 'read', none, none, 'auth/status', { ...AUTH, isPublicStatus: always }],
+  'Auth.authStatus': ['users', 'read', none, none, 'auth/status', { ...AUTH, isPublicStatus: always, standby: 'evenDemoted' }],
   'Auth.authEnable': ['root', 'write', none, none, 'auth/enable', AUTH],
   'Auth.authDisable': ['root', 'write', none, none, 'auth/disable', AUTH],
   'Auth.userAdd': ['root', 'write', none, none, 'auth/user/add', AUTH],

@@ -1,9 +1,9 @@
-// What a cluster refuses once a standby has begun to take over from it (docs/design/recovery.md). Its clients must not
+// What a cluster refuses once a standby has begun to take over from it (docs/design/failover.md). Its clients must not
 // renew a lease or read here, because the standby may already have expired that lease or changed that key.
 
 import { errors } from '../errors.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
-import { hasSwitchedOver, mayHaveSwitchedOver } from '../multiraft/switched-over.js';
+import { hasSwitchedOver, isDemoted, mayHaveSwitchedOver } from '../multiraft/switched-over.js';
 import { isSwitchedOver } from '../mvcc/apply/corrupt-alarm.js';
 import type { Router } from '../placement/routing/router-types.js';
 import type { CallContext } from '../rpc/handlers.js';
@@ -11,25 +11,30 @@ import type { MethodInfo } from './method-info.js';
 
 const isAlwaysServed = (method: MethodInfo<never>): boolean => method.isServedInQuarantine || method.isStatus;
 
+/** A former primary is operated like any standby, and serves the reads that may be stale anyway. */
+const isServedWhenDemoted = <Req>(method: MethodInfo<Req>, request: Req): boolean =>
+  method.callers !== 'users' || method.standby === 'evenDemoted' || method.learnerServes(request);
+
 /** Throws RpcError. The standby's requests, status reports and the removal of the alarm are still served. */
 export function checkNotSwitchedOver<Req>({ store }: GroupHandle, method: MethodInfo<Req>, request: Req): void {
-  if (!isSwitchedOver(store) || isAlwaysServed(method)) return;
-  if (method.callers === 'users' || method.isWrite(request))
-    throw method.isStream ? errors.switchingOver() : errors.switchedOver();
+  const isRefused = isSwitchedOver(store)
+    ? method.callers === 'users' || method.isWrite(request)
+    : isDemoted(store) && !isServedWhenDemoted(method, request);
+  if (isRefused && !isAlwaysServed(method)) throw method.isStream ? errors.switchingOver() : errors.switchedOver();
 }
 
 /**
- * Withholds the response of a read, or of a call that waits, if it was admitted before this member applied the mark. The
- * read could miss the standby's writes. Leases still expire here, so a waiter would get a lock whose holder lives on at
+ * Withholds the response of a read, or of a call that waits, if it was admitted before this member stopped serving. The
+ * read could miss the standby's writes. Under a mark, leases still expire here, so a waiter would get a lock whose holder lives on at
  * the standby.
  */
 export function unlessSwitchedOver<Req, Res>(
   router: Pick<Router, 'system' | 'inUse'>,
-  method: Pick<MethodInfo<Req>, 'waits' | 'isWrite'>,
+  method: MethodInfo<Req>,
   handle: (request: Req, context: CallContext) => Res | Promise<Res>,
 ): typeof handle {
   const checked = (request: Req, response: Res): Res | Promise<Res> => {
-    if (!mayHaveSwitchedOver(router.system, router.inUse)) return response;
+    if (!mayHaveSwitchedOver(router.system, router.inUse) || isServedWhenDemoted(method, request)) return response;
     // The fence has admitted the write, so the standby has it.
     if (!method.waits && method.isWrite(request)) return response;
     return hasSwitchedOver(router.system).then(
@@ -46,14 +51,17 @@ export function unlessSwitchedOver<Req, Res>(
 
 /** Whether the method needs `unlessSwitchedOver`. */
 export const mayBeOutdated = (method: MethodInfo<never>): boolean =>
-  method.callers === 'users' && (method.waits || (method.mayOnlyRead && !isAlwaysServed(method)));
+  method.callers === 'users' && !isAlwaysServed(method) && (method.waits || method.mayOnlyRead);
 
 /** `listener` may be called several times for one switchover. */
 export function onSwitchover({ store }: GroupHandle, listener: () => void): void {
+  let wasDemoted = isDemoted(store);
   const check = (): void => {
-    if (isSwitchedOver(store)) listener();
+    if (isSwitchedOver(store) || (isDemoted(store) && !wasDemoted)) listener();
+    wasDemoted = isDemoted(store);
   };
   // The fence that follows the mark changes the user table.
   store.users.onChange(check);
+  store.standby.onChange(check);
   store.onReset(check);
 }

@@ -16,7 +16,7 @@ export async function allMetrics(): Promise<Metrics> {
     process: false,
     repairs: { completed: 0, completedMs: 0 },
     checks: { results: { match: 0, mismatch: 0, inconclusive: 0 }, hashingMs: 0 },
-    standby: { lag: undefined },
+    standby: { health: undefined },
     backup: new BackupStats(),
     groups: [],
     transport: { peers: new Map() },

@@ -19,11 +19,11 @@ export const withFlagNames = (problem: string): string =>
 export const status: Run = async (context, args) => {
   const isJson = wantsJson('standby', context, args);
   const found = await context.ask(StandbyService.status, {}, 'read');
-  const { state, clusterId, sourceUrls, revision, sourceRevision, lagMs, problem, epoch, obstacle } = found;
+  const { state, clusterId, sourceUrls, revision, sourceRevision, lagMs, problem, epoch, obstacle, warning } = found;
   if (isJson) {
     const source = { source_cluster_id: clusterId.toString(16), source_urls: sourceUrls };
     const position = { revision, source_revision: sourceRevision, lag_ms: lagMs };
-    writeLine(JSON.stringify({ state, ...source, ...position, problem, epoch, obstacle }));
+    writeLine(JSON.stringify({ state, ...source, ...position, problem, epoch, obstacle, warning }));
   } else if (state === 'none') {
     writeLine('State: not a standby');
   } else {
@@ -34,6 +34,7 @@ export const status: Run = async (context, args) => {
     writeLine(`Revision: ${revision}`);
     if (sourceRevision > 0) writeLine(`Source revision: ${sourceRevision}`);
     if (state === 'following') writeLine(`Lag: ${(lagMs / 1_000).toFixed(1)} s`);
+    if (warning !== '') writeLine(fromUtf8(`Warning: ${warning}`));
   }
   const trouble = troubleOf(found);
   if (trouble !== undefined) throw new ExitError(Exit.error, fromUtf8(trouble));

@@ -88,8 +88,11 @@ export class Copier {
     this.#hasDiverged = true;
     const { source, incarnation } = this.partition.store.standby;
     // Releases before 0.2.0 replace only an unknown incarnation. [compat:peer]
-    if (incarnation === 0n || isEnabled(this.system.store, features.standbyDivergence))
+    if (incarnation === 0n || isEnabled(this.system.store, features.standbyDivergence)) {
       await this.bind({ clusterId: source, incarnation: DIVERGED }, incarnation !== 0n);
+      // The record decides from now on, and a demotion replaces it.
+      this.#hasDiverged = false;
+    }
   }
 
   /** Also repeats a `markDiverged` that has failed. */
@@ -185,15 +188,5 @@ export class Copier {
     if (storesRanges && abandoned.length > 0) await this.#log.exclusively(() => this.#toSystem({ abandoned }));
     const compacted = storesRanges ? compactRevision : compactionCovering(abandoned, compactRevision);
     await this.roles.finishLoad(removedRevision, Math.max(0, compacted));
-  }
-
-  /** Promotes a standby that has everything. It records that the source's clients may continue here. */
-  async succeed(incarnationId = this.partition.store.standby.incarnation): Promise<void> {
-    const { revision, standby } = this.partition.store;
-    const { store } = this.system;
-    const source = { clusterId: standby.source, incarnationId };
-    const succession = { ...source, promotedIncarnationId: store.memberTable.incarnation };
-    const recorded = isEnabled(store, features.succession) ? succession : undefined;
-    await this.roles.promote({ revision, compactRevision: 0, succession: recorded });
   }
 }

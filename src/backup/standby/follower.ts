@@ -21,6 +21,13 @@ export interface StandbySource {
   control?(clusterId: bigint): Promise<SourceControl>;
 }
 
+export interface SourceFinder {
+  /** Rejects with RpcError if this member cannot tell where the source is. */
+  find(signal: AbortSignal): Promise<StandbySource>;
+  /** X1: stores the epoch of the source, once the standby is bound to it and before it copies anything. */
+  learnEpoch(source: StandbySource, signal: AbortSignal): Promise<void>;
+}
+
 const RETRY_MS_MIN = 200;
 const RETRY_MS_MAX = 5_000;
 /** The pause after a failure that needs the operator. An attempt may download a whole snapshot. */
@@ -28,7 +35,7 @@ const DIVERGED_RETRY_MS = 60_000;
 
 export class Follower {
   readonly copier: Copier;
-  readonly #source: StandbySource | undefined;
+  readonly #finder: SourceFinder;
   readonly #runtime: Runtime;
   #running: AbortController | undefined;
   /** The monotonic time at which the standby last had everything; undefined if it has not in this term. */
@@ -40,10 +47,12 @@ export class Follower {
   sourceRevision = 0;
   /** Why copying has stopped. Empty while it works. */
   problem = '';
+  /** Why copying cannot continue until an operator acts. Empty otherwise. */
+  obstacle = '';
 
-  constructor(copier: Copier, source: StandbySource | undefined, runtime: Runtime) {
+  constructor(copier: Copier, finder: SourceFinder, runtime: Runtime) {
     this.copier = copier;
-    this.#source = source;
+    this.#finder = finder;
     this.#runtime = runtime;
     this.#createdAtMs = runtime.clock.monotonicMs();
   }
@@ -56,6 +65,15 @@ export class Follower {
     const isNew = this.#currentAtMs === undefined && standby.timeMs > 0;
     const ms = isNew ? Math.max(sinceMs, clock.wallMs() - standby.timeMs) : sinceMs;
     return { ms: Math.max(0, Math.round(ms)), revisions: Math.max(0, this.sourceRevision - revision) };
+  }
+
+  /** Forgets an earlier period as a standby. Call it when the cluster has served until now. */
+  reset(): void {
+    this.#currentAtMs = this.#runtime.clock.monotonicMs();
+    this.#trail = undefined;
+    this.sourceRevision = 0;
+    this.problem = '';
+    this.obstacle = '';
   }
 
   start(): void {
@@ -94,39 +112,60 @@ export class Follower {
         if (this.problem !== messageOf(error))
           logger.warn({ error: messageOf(error) }, 'standby: copying the source failed; retrying');
         this.problem = messageOf(error);
-        if (error instanceof RpcError && error.code === Code.dataLoss) pause.ms = DIVERGED_RETRY_MS;
+        if (error instanceof RpcError && error.code === Code.dataLoss) {
+          this.obstacle = this.problem;
+          pause.ms = DIVERGED_RETRY_MS;
+        }
       }
       return AGAIN;
     };
     await retry(this.#runtime, { pauseMs: RETRY_MS_MIN, pauseMsMax: RETRY_MS_MAX }, attempt, { signal });
   }
 
+  /** Like `withSource`, for a promotion. */
+  withControl<T>(
+    signal: AbortSignal,
+    use: (source: ChangeSource, control: SourceControl | undefined, revision: number) => Promise<T>,
+  ): Promise<T> {
+    return this.withSource(signal, async (source, revision, found) => {
+      const control = await found.control?.(this.copier.partition.store.standby.source);
+      return use(source, control, revision).finally(() => control?.close());
+    });
+  }
+
   /** Connects to the source, checks its identity, and runs `use` with the source's current revision. */
-  async withSource<T>(signal: AbortSignal, use: (source: ChangeSource, revision: number) => Promise<T>): Promise<T> {
+  async withSource<T>(
+    signal: AbortSignal,
+    use: (source: ChangeSource, revision: number, found: StandbySource) => Promise<T>,
+  ): Promise<T> {
     await this.copier.checkNotDiverged();
-    if (this.#source === undefined)
-      throw errors.standbyRejected('the leader was started without --standby-of; give that flag to every member');
-    const source = await this.#source.open(signal);
+    const found = await this.#finder.find(signal);
+    const source = await found.open(signal);
     try {
       const status = await source.status(signal);
       signal.throwIfAborted();
       await this.copier.bind(status);
+      await this.#finder.learnEpoch(found, signal);
       await this.copier.idle();
       this.sourceRevision = status.revision;
-      return await use(source, status.revision);
+      return await use(source, status.revision, found);
     } finally {
       await source.close();
     }
   }
 
-  /** The source's changes after the standby's revision. Throws when `signal` aborts. */
-  async *changes(source: ChangeSource, signal: AbortSignal): AsyncGenerator<ChangeBatch, void, void> {
+  /** The source's changes after the standby's revision. Throws when `signal` aborts. `isCompared`: the timelines are known to agree. */
+  async *changes(
+    source: ChangeSource,
+    signal: AbortSignal,
+    isCompared = false,
+  ): AsyncGenerator<ChangeBatch, void, void> {
     const { store } = this.copier.partition;
     try {
       const trail = this.#trail?.revision === store.revision ? this.#trail : await this.copier.trail();
       this.#trail = trail;
       const check = (): Promise<boolean> => checkTrail(source, trail, signal);
-      await check();
+      if (!isCompared) await check();
       for await (const batch of source.follow(trail.revision, signal, check)) {
         signal.throwIfAborted();
         trail.add(batch);
@@ -149,6 +188,7 @@ export class Follower {
     await this.copier.copy(batch, source, signal);
     if (batch.revision >= batch.sourceRevision) this.#currentAtMs = receivedAtMs;
     if (this.problem !== '') this.#runtime.logger.info({ revision: batch.revision }, 'standby: copying has resumed');
+    this.obstacle = '';
     this.problem = '';
   }
 }

@@ -4,6 +4,7 @@ import { KeyValue } from '../../../proto/gen/kv.js';
 import { SnapshotChange } from '../../../proto/gen/snapshot.js';
 import { StandbyPromoteRequest } from '../../../proto/gen/standby.js';
 import type { Runtime } from '../../runtime/ports.js';
+import type { Failover } from './failover.js';
 import type { Follower } from './follower.js';
 import { promoteWhenCaughtUp } from './promotion.js';
 
@@ -17,8 +18,8 @@ function promoteWithLateWrites(keys: readonly string[]) {
   const source = { status: async () => ({ revision: START + keys.length }) };
   const idle = { ...ChangeBatch.empty(), after: START, revision: START };
   const follower = {
-    copier: { partition: { store }, succeed: async () => {} },
-    withSource: (_: AbortSignal, use: (of: typeof source, revision: number) => Promise<unknown>) => use(source, START),
+    copier: { partition: { store } },
+    withControl: (_: AbortSignal, use: (...connected: unknown[]) => Promise<unknown>) => use(source, undefined, START),
     async *changes() {
       yield { ...idle, hasAllLeases: true, users: {} };
       nowMs += QUIET_MS;
@@ -32,7 +33,8 @@ function promoteWithLateWrites(keys: readonly string[]) {
   } as unknown as Follower;
   const timers = { after: () => ({ cancel: () => {} }) };
   const runtime = { clock: { monotonicMs: () => nowMs }, timers } as unknown as Runtime;
-  return promoteWhenCaughtUp(follower, undefined, { ...StandbyPromoteRequest.empty(), quietMs: QUIET_MS }, runtime);
+  const failover = { succeed: async () => {} } as Failover;
+  return promoteWhenCaughtUp({ follower, failover }, { ...StandbyPromoteRequest.empty(), quietMs: QUIET_MS }, runtime);
 }
 
 it("trusts the source's revision, and not a silent stream, at the end of the quiet period", async () => {

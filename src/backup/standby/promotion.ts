@@ -5,13 +5,13 @@ import { EventType } from '../../../proto/gen/kv.js';
 import type { StandbyPromoteRequest, StandbyPromoteResponseInit } from '../../../proto/gen/standby.js';
 import { toName } from '../../bytes.js';
 import { errors, messageOf } from '../../errors.js';
-import { limits } from '../../limits.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { within } from '../../runtime/within.js';
 import type { ChangeSource } from '../changes/source.js';
 import { type AutomaticContinuation, automaticContinuation } from '../continuation.js';
-import type { Follower, StandbySource } from './follower.js';
+import type { Failover } from './failover.js';
+import type { Follower } from './follower.js';
 import { LeaseSample } from './lease-sample.js';
 import { RecordCopy } from './record-copy.js';
 import type { SourceControl } from './source-control.js';
@@ -19,6 +19,14 @@ import type { SourceControl } from './source-control.js';
 const TIMEOUT_MS_DEFAULT = 30_000;
 /** kvctl sends the sum of --timeout and --quiet-period, each of which is at most an hour. */
 const TIMEOUT_MS_MAX = 7_200_000;
+
+export const RECORDS_NOT_COPIED =
+  "The source's idempotency records were not copied, which needs release 0.4.0 there and a finished upgrade here. A write from before the promotion is applied again if it is repeated.";
+
+export interface Promoting {
+  readonly follower: Follower;
+  readonly failover: Failover;
+}
 
 export const promotionTimeoutMs = ({ timeoutMs }: StandbyPromoteRequest): number =>
   Math.min(timeoutMs || TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX);
@@ -28,6 +36,7 @@ export function checkPromotion(request: StandbyPromoteRequest, revision: number)
     throw errors.standbyRejected('--bump-revision and --mark-compacted require --force');
   if (request.switchover && (request.force || request.fenceSource || request.quietMs > 0))
     throw errors.standbyRejected('a switchover cannot be forced, and has its own fence and no quiet period');
+  if (request.detach && !request.force) throw errors.standbyRejected('--detach requires --force');
   if (request.force && request.fenceSource)
     throw errors.standbyRejected('--fence-source conflicts with --force, which does not contact the source');
   // Leave at least as many revisions for later writes as are skipped.
@@ -57,8 +66,8 @@ function continuationOf({ copier, sourceRevision }: Follower, wallMs: number): A
 
 /** The follower must be stopped. */
 export async function promoteByForce(
-  follower: Follower,
-  { bumpRevision, bumpByClock, markCompacted }: StandbyPromoteRequest,
+  { follower, failover }: Promoting,
+  { bumpRevision, bumpByClock, markCompacted, detach }: StandbyPromoteRequest,
   wallMs = 0,
 ): Promise<StandbyPromoteResponseInit> {
   const { copier } = follower;
@@ -67,7 +76,13 @@ export async function promoteByForce(
   const { revision, warning }: AutomaticContinuation = bumpByClock
     ? continuationOf(follower, wallMs)
     : { revision: copier.partition.store.revision + bumpRevision };
-  await copier.roles.promote({ revision, compactRevision: markCompacted ? revision : 0 });
+  await failover.force(revision, markCompacted ? revision : 0, detach);
+  if (detach)
+    return { revision, warning: 'This cluster is now an independent copy, and no longer a standby of its source.' };
+  const isTold = (failover.state.counterpart?.urls.length ?? 0) > 0;
+  const source = isTold
+    ? 'The source stops serving as soon as the two clusters reach each other. Until then, keep clients away from it.'
+    : 'Make sure that no client uses the source again.';
   const advice =
     bumpRevision === 0 && !bumpByClock
       ? ' Later revisions and their fencing tokens may be issued again, and watches that saw them may miss changes, so restart those clients. Promoting with --bump-revision=auto --mark-compacted prevents this.'
@@ -77,7 +92,7 @@ export async function promoteByForce(
   const note = warning === undefined ? '' : ` Note that ${warning}.`;
   return {
     revision,
-    warning: `The forced promotion ${loss}${advice}${note} Make sure that no client uses the source again.`,
+    warning: `The forced promotion ${loss}${advice}${note} ${source}`,
   };
 }
 
@@ -86,23 +101,17 @@ export async function promoteByForce(
  * revisions to compare.
  */
 export async function promoteWhenCaughtUp(
-  follower: Follower,
-  standbyOf: StandbySource | undefined,
+  { follower, failover }: Promoting,
   request: StandbyPromoteRequest,
   runtime: Runtime,
 ): Promise<StandbyPromoteResponseInit> {
   const check = new CatchUp(follower, request, runtime);
   const stop = new AbortController();
-  const checking = follower.withSource(stop.signal, async (source, revision) => {
-    const control = await standbyOf?.control?.(follower.copier.partition.store.standby.source);
-    return check.run(source, control, revision, stop.signal).finally(() => control?.close());
-  });
+  const checking = follower.withControl(stop.signal, (...connected) => check.run(...connected, stop.signal));
   let activity: string | undefined;
   try {
     activity = await within(checking, promotionTimeoutMs(request), runtime.timers);
   } catch (error) {
-    if (request.switchover)
-      throw errors.standbyRejected(`not switched over: ${check.missing} (${messageOf(error)})${check.fenceNote}`);
     throw errors.standbyRejected(
       `not promoted: ${check.missing} (${messageOf(error)}). If the source is gone for good, use --force, which ${possibleLoss(follower)} Add --mark-compacted if its clients keep running${check.fenceNote}`,
     );
@@ -112,7 +121,7 @@ export async function promoteWhenCaughtUp(
   if (activity !== undefined)
     throw errors.standbyRejected(`not promoted: ${activity}. Stop its clients first${check.fenceNote}`);
   const { revision } = follower.copier.partition.store;
-  await follower.copier.succeed(check.incarnationId);
+  await failover.succeed(check.incarnationId);
   return { revision, warning: check.warnings.join(' ') };
 }
 
@@ -152,18 +161,15 @@ class CatchUp {
 
   /** Why the check has not passed yet. */
   get missing(): string {
-    if (this.#target === undefined || (this.#request.switchover && this.#fence === 'none'))
-      return this.#request.switchover ? 'the source is not ready for it' : 'the source cannot be checked';
+    if (this.#target === undefined) return 'the source cannot be checked';
     const lacking = this.#lacking;
     return lacking.length > 0 ? `the standby lacks ${lacking.join(', ')}` : 'the source has stopped responding';
   }
 
   /** Ends the message of a refusal. The alarm is never removed here, because the next leader may already rely on it. */
   get fenceNote(): string {
-    if (this.#fence === 'none') return this.#request.switchover ? '. This attempt has not changed the source' : '';
+    if (this.#fence === 'none') return '';
     const verb = this.#fence === 'requested' ? 'may refuse' : 'refuses';
-    if (this.#request.switchover)
-      return `. The source now ${verb} its clients: run the switchover again, or give it up with "kvctl alarm disarm" at the source`;
     return `. The source now ${verb} writes: promote again, or undo that with "kvctl alarm disarm" at the source`;
   }
 
@@ -175,10 +181,9 @@ class CatchUp {
     signal: AbortSignal,
   ): Promise<string | undefined> {
     const { clock } = this.#runtime;
-    const { quietMs, fenceSource, switchover } = this.#request;
+    const { quietMs, fenceSource } = this.#request;
     this.#target = revision;
     if (fenceSource) this.#target = await this.#fenceSource(source, control, signal);
-    if (switchover) this.#target = await this.#switchOver(source, control, signal);
     this.incarnationId = await control?.incarnationId?.(signal);
     const start = this.#target;
     let quietUntilMs = clock.monotonicMs() + quietMs;
@@ -190,7 +195,7 @@ class CatchUp {
       if (activity !== undefined) return `the source is still being written (${activity})`;
       this.#hasLeases ||= batch.hasAllLeases;
       this.#hasUsers ||= batch.users !== undefined;
-      if (this.#hasLeases && control !== undefined && sample === undefined && !switchover) {
+      if (this.#hasLeases && control !== undefined && sample === undefined) {
         const leases = [...this.#store.leases()].filter(({ revoking }) => !revoking);
         sample = await LeaseSample.take(control, leases, clock, signal);
         // A source that refuses all writes needs to be watched only for keep-alives.
@@ -229,42 +234,10 @@ class CatchUp {
     return (await source.status(signal)).revision;
   }
 
-  /** Resolves to the source's revision once it refuses its clients. */
-  async #switchOver(source: ChangeSource, control: SourceControl | undefined, signal: AbortSignal): Promise<number> {
-    if (control?.switchOver === undefined) throw errors.standbyRejected('this source cannot be switched over');
-    const standbyId = this.#follower.copier.system.store.memberTable.incarnation;
-    await control.checkSwitchover?.(standbyId, signal);
-    await this.#records.run(control, 'ahead', signal);
-    await this.#copyBacklog(source, signal);
-    this.#fence = 'requested';
-    await control.switchOver(standbyId, signal);
-    this.#fence = 'complete';
-    return (await source.status(signal)).revision;
-  }
-
-  /**
-   * Clients wait from the fence until the promotion, so the backlog is copied before that. A busy source is always a
-   * little ahead, so this ends once the standby has reached a revision that the source had a moment ago.
-   */
-  async #copyBacklog(source: ChangeSource, signal: AbortSignal): Promise<void> {
-    const { clock } = this.#runtime;
-    let goal = { revision: this.#follower.sourceRevision, sinceMs: clock.monotonicMs() };
-    for await (const batch of this.#follower.changes(source, signal)) {
-      await this.#follower.copy(batch);
-      if (batch.revision < goal.revision) continue;
-      if (clock.monotonicMs() - goal.sinceMs <= limits.switchoverLagMsMax) return;
-      goal = { revision: (await source.status(signal)).revision, sinceMs: clock.monotonicMs() };
-      if (batch.revision >= goal.revision) return;
-    }
-  }
-
   async #copyLastRecords(control: SourceControl | undefined, signal: AbortSignal): Promise<void> {
     const isCopied = await this.#records.run(control, 'complete', signal);
     // etcd has neither an incarnation nor idempotency records.
-    if (!isCopied && this.incarnationId !== undefined)
-      this.warnings.push(
-        "The source's idempotency records were not copied, which needs release 0.4.0 there and a finished upgrade here. A write from before the promotion is applied again if it is repeated.",
-      );
+    if (!isCopied && this.incarnationId !== undefined) this.warnings.push(RECORDS_NOT_COPIED);
   }
 
   /** Resolves to a lease that a client has renewed, if there is one. */

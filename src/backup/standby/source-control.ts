@@ -1,6 +1,7 @@
-// What a promotion needs of the source besides its changes (docs/design/recovery.md).
+// What a promotion needs of the source besides its changes (docs/design/failover.md).
 
 import type { RecordPage, RecordPosition } from '../../../proto/gen/changes.js';
+import type { ExchangeRequestInit, ExchangeResponse } from '../../../proto/gen/standby.js';
 
 export interface LeaseTimes {
   /** In whole seconds, rounded towards zero. */
@@ -24,5 +25,7 @@ export interface SourceControl {
   incarnationId?(signal: AbortSignal): Promise<bigint | undefined>;
   /** The next idempotency records of every group. Undefined for etcd and releases before 0.4.0. @internal */
   records?(positions: readonly RecordPosition[], signal: AbortSignal): Promise<readonly RecordPage[] | undefined>;
+  /** Undefined for etcd, releases before 0.4.0, and a cluster that `switchOver` has marked. @internal */
+  exchange?(request: ExchangeRequestInit, signal: AbortSignal): Promise<ExchangeResponse | undefined>;
   close(): void;
 }

@@ -16,6 +16,14 @@ export const switchoverMarkOf = (standbyId: bigint): bigint => FIRST_MARK + (sta
 
 export const isSwitchoverMark = (member: NodeId): boolean => member >= FIRST_MARK;
 
+/** The alarms without the two with which a switchover stops its source. */
+export function withoutSwitchover(alarms: readonly AlarmMember[]): readonly AlarmMember[] {
+  if (!alarms.some(({ memberID }) => isSwitchoverMark(memberID))) return alarms;
+  return alarms.filter(
+    ({ alarm, memberID }) => alarm !== AlarmType.CORRUPT || (memberID !== WHOLE_CLUSTER && !isSwitchoverMark(memberID)),
+  );
+}
+
 export const hasCorruptAlarm = (alarms: readonly AlarmMember[], member: NodeId): boolean =>
   alarms.length > 0 && alarms.some(({ alarm, memberID }) => alarm === AlarmType.CORRUPT && memberID === member);
 

@@ -37,6 +37,7 @@ export interface ReporterSources {
   readonly log: { readonly writePendingMs: number };
   readonly backup?: { readonly stats: BackupStats; readonly schedule: BackupSchedule | undefined } | undefined;
   readonly repairs?: (Omit<RepairReport, 'cause'> & { readonly cause?: string }) | undefined;
+  readonly standby?: { readonly health: MemberReport['standby'] } | undefined;
   readonly inspector?: ProcessInspector | undefined;
 }
 
@@ -112,6 +113,7 @@ export class Reporter {
       },
       alarms: alarms.map(({ memberID, alarm }) => ({ memberId: memberID, alarm: alarmName(alarm) })),
       slowWatchers: this.#watchers.reports(),
+      standby: this.#sources.standby?.health,
       backup: this.#backupReport(),
       certificates: [...certificates],
       slowRequests: this.slowRequests().filter((request) => request.timeMs > timeMs - SLOW_REQUESTS_WINDOW_MS),

@@ -17,6 +17,7 @@ import {
   versionSkew,
 } from './member-checks.js';
 import { scaleLimit } from './scale-checks.js';
+import { standby } from './standby-check.js';
 import {
   alarms,
   backup,
@@ -57,6 +58,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
   'slow-requests': slowRequests,
   'backup-diverged': backupDiverged,
   backup,
+  standby,
   certificate: certificates,
   'version-skew': versionSkew,
   'settings-skew': settingsSkew,

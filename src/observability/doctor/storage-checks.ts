@@ -135,9 +135,10 @@ export const alarms: Check = (evidence) => {
     }
     if (active.some((each) => each.alarm === alarm && isSwitchoverMark(each.memberId))) {
       return {
-        severity: Severity.CRITICAL,
+        severity: Severity.WARNING,
         summary: 'This cluster has been switched over to its standby, and refuses its clients.',
-        cause: '"kvctl standby switchover" has raised its CORRUPT alarms. No data is damaged.',
+        cause:
+          '"kvctl standby switchover" has stopped it with two alarms, as it does below cluster version 9. No data is damaged.',
         action:
           'If "kvctl standby status" at the standby shows "promoted", stop this cluster and do not disarm the alarms. Otherwise run the switchover again.',
       };

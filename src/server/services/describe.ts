@@ -3,6 +3,7 @@
 import { type DescribeResponseInit, type RoutesResponseInit, ServerService } from '../../../proto/gen/hexkeep.js';
 import { IDEMPOTENCY_CAPABILITY, PIPELINE_CAPABILITY, ROUTES_CAPABILITY } from '../../../proto/metadata.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
+import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { isSwitchedOver } from '../../mvcc/apply/corrupt-alarm.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
@@ -11,6 +12,22 @@ import type { Api } from '../api.js';
 import { describeHistory } from '../incarnation-check.js';
 import { visibleRules } from '../quotas/visibility.js';
 
+/** What regional clients choose a cluster by. A cluster that has only paused for a switchover is still the primary. */
+function describeRole({ store }: GroupHandle): DescribeResponseInit {
+  const { phase, isReadOnly, failover } = store.standby;
+  const { epoch, pause, superseded, counterpart, hasServed, detached } = failover;
+  const isStandby = isReadOnly && pause === undefined;
+  const wasPromoted = epoch > 0 || (phase === StandbyPhase.promoted && !hasServed && !detached);
+  const followedClusterId = isStandby ? counterpart?.clusterId : 0n;
+  return {
+    promoted: wasPromoted && !isStandby && !isSwitchedOver(store),
+    isStandby,
+    epoch,
+    followedClusterId,
+    superseded,
+  };
+}
+
 export function createDescribeMethods({ interceptor, services }: Api): RpcMethod[] {
   const { router } = services;
   const capabilities = [IDEMPOTENCY_CAPABILITY, PIPELINE_CAPABILITY, ROUTES_CAPABILITY];
@@ -18,9 +35,8 @@ export function createDescribeMethods({ interceptor, services }: Api): RpcMethod
     version: VERSION,
     capabilities,
     region: services.config.region,
-    // After a failback, a client that starts must not move here.
-    promoted: router.system.store.standby.phase === StandbyPhase.promoted && !isSwitchedOver(router.system.store),
     ...describeHistory(services),
+    ...describeRole(router.system),
   });
   const routes = (_request: unknown, context: CallContext): RoutesResponseInit => {
     const { slots, rules: all, placed } = router.routes.view.table;

@@ -1,6 +1,12 @@
 // hexkeep.standby.v1.Standby. The leader of the first partition copies the source, so it handles these requests.
 
-import { StandbyCall, StandbyPromoteResponse, StandbyService, StandbyStatus } from '../../../proto/gen/standby.js';
+import {
+  ExchangeResponse,
+  StandbyCall,
+  StandbyPromoteResponse,
+  StandbyService,
+  StandbyStatus,
+} from '../../../proto/gen/standby.js';
 import { promotionTimeoutMs } from '../../backup/standby/promotion.js';
 import { errors } from '../../errors.js';
 import { features, isEnabled, requireFeature } from '../../features.js';
@@ -32,9 +38,18 @@ export function createStandbyMethods({ interceptor, services }: Api): RpcMethod[
       if (!(await wasStandby())) throw errors.standbyRejected('this cluster was not started with --standby-of');
       if (promote.fenceSource) requireFeature(system.store, features.writeFence);
       if (promote.switchover) requireFeature(system.store, features.switchover);
+      if (promote.detach) requireFeature(system.store, features.failoverEpochs);
       const timeoutMs = promotionTimeoutMs(promote) + limits.requestTimeoutMs;
       const response = await first.callLeader(PeerMethod.standby, StandbyCall.encode({ promote }), timeoutMs);
       return StandbyPromoteResponse.decode(response);
+    }),
+    interceptor.unary(StandbyService.exchange, async (exchange) => {
+      if (!isEnabled(system.store, features.failoverEpochs)) await system.readIndex();
+      if (!isEnabled(system.store, features.failoverEpochs)) return {};
+      const timeoutMs = limits.exchangeTimeoutMs + limits.requestTimeoutMs;
+      return ExchangeResponse.decode(
+        await first.callLeader(PeerMethod.standby, StandbyCall.encode({ exchange }), timeoutMs),
+      );
     }),
   ];
 }

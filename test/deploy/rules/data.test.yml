@@ -169,6 +169,21 @@ tests:
               summary: Standby cluster hexkeep is over a minute behind its source.
               runbook: docs/guide/runbooks.md#hexkeepstandbylagging
 
+  - name: a standby runs out of space
+    interval: 1m
+    input_series:
+      - series: 'hexkeep_standby_unusable{job="hexkeep", instance="a"}'
+        values: '0x10 1x10'
+    alert_rule_test:
+      - { alertname: HexkeepStandbyUnusable, eval_time: 10m, exp_alerts: [] }
+      - alertname: HexkeepStandbyUnusable
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: hexkeep }
+            exp_annotations:
+              summary: Standby cluster hexkeep could not take over from its source.
+              runbook: docs/guide/runbooks.md#hexkeepstandbyunusable
+
   - name: a certificate has 14 days and 20 minutes left, and is then renewed
     interval: 1m
     input_series:

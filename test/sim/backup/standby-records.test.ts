@@ -1,6 +1,7 @@
 // Idempotency records across a promotion (G5). The search world `recoveries` adds load, crashes and logins.
 
 import { expect, it } from 'vitest';
+import { SwitchoverStep } from '../../../proto/gen/standby.js';
 import { type Client, op } from '../../../src/client/index.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { limits } from '../../../src/limits.js';
@@ -63,10 +64,12 @@ it('copies several pages before it stops the source, and only the newer records 
   const events: (number | 'fence')[] = [];
   scene.wrapControl = (control) => ({
     ...control,
-    async switchOver(...args) {
-      await charge(scene.writer, 'late');
-      await control.switchOver?.(...args);
-      events.push('fence');
+    async exchange(request, signal) {
+      if (request.step === SwitchoverStep.PAUSE) {
+        await charge(scene.writer, 'late');
+        events.push('fence');
+      }
+      return control.exchange?.(request, signal);
     },
     async records(...args) {
       const pages = await control.records?.(...args);
@@ -100,6 +103,6 @@ it('executes the retry of a write that a forced promotion has lost after a faile
 
 it('switches over from an earlier release, and warns that its records are missing', async () => {
   const scene = await following();
-  scene.wrapControl = (control) => ({ ...control, records: async () => undefined });
+  scene.wrapControl = (control) => ({ ...control, records: async () => undefined, exchange: async () => undefined });
   expect((await scene.promote(SWITCHOVER)).warning).toMatch(/idempotency records.*applied again/);
 });

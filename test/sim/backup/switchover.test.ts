@@ -1,42 +1,18 @@
 // Operator mistakes around a switchover, and clients that it must stop. The search world `recoveries` has the rest.
 
 import { expect, it, vi } from 'vitest';
-import { Scene } from '../../../jepsen-lite/search/library/scene.js';
-import { startStandby } from '../../../jepsen-lite/search/recoveries/ways.js';
-import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { ServerService } from '../../../proto/gen/hexkeep.js';
 import { AlarmAction, AlarmType, LeaseService, MaintenanceService } from '../../../proto/gen/rpc.js';
-import { type StandbyPromoteRequestInit, StandbyService } from '../../../proto/gen/standby.js';
 import { LockService } from '../../../proto/gen/v3lock.js';
-import { type Client, op, RegionalClient } from '../../../src/client/index.js';
-import type { NodeConfig } from '../../../src/config.js';
+import { op, RegionalClient } from '../../../src/client/index.js';
 import { errors } from '../../../src/errors.js';
 import type { Node } from '../../../src/node/node.js';
+import { operatorOf, promote, withStandby } from './two-sites.js';
 
-const operatorOf = (cluster: SimCluster): Client => cluster.client('operator', { callTimeoutMs: 60_000 });
-const promote = (cluster: SimCluster, request: StandbyPromoteRequestInit = { switchover: true }) =>
-  operatorOf(cluster).call(StandbyService.promote, request, 'read');
+/** A source that is stopped with alarms. */
+const VERSION_8 = { partitions: 1, firstClusterVersion: 8 };
 
-async function withStandby(
-  test: (scene: Scene, source: SimCluster, standby: SimCluster) => Promise<void>,
-  config: Partial<NodeConfig> = { partitions: 1 },
-  size = 1,
-): Promise<void> {
-  const source = new SimCluster(1, size, config);
-  source.world.epochMs = Date.UTC(2027, 0);
-  const standby = new SimCluster(source, 1);
-  const scene = new Scene(source, true);
-  await source.startAll();
-  try {
-    await source.world.wait(startStandby(scene, standby, source), 60_000);
-    await source.world.wait(test(scene, source, standby), 120_000);
-  } finally {
-    for (const cluster of [source, standby]) cluster.closeClients();
-  }
-  expect([...source.failures, ...standby.failures]).toEqual([]);
-}
-
-it('does not give a waiter the lock when the lease of its holder expires at the former source', () =>
+it.each([{ partitions: 1 }, VERSION_8])('does not give a waiter the lock at the former source, with %o', (config) =>
   withStandby(async (scene, source, standby) => {
     const client = operatorOf(source);
     const lock = async (TTL: number) => {
@@ -48,7 +24,8 @@ it('does not give a waiter the lock when the lease of its holder expires at the 
     await scene.sleep(200);
     await promote(standby);
     expect(await waiter).toMatch(/switchover/);
-  }));
+  }, config),
+);
 
 it('ends the watches at the source also at a second attempt, after the first was given up', () =>
   withStandby(async (scene, source, standby) => {
@@ -62,9 +39,9 @@ it('ends the watches at the source also at a second attempt, after the first was
     await promote(standby);
     await scene.sleep(3_000);
     expect(isCurrent()).toBe(false);
-  }));
+  }, VERSION_8));
 
-it.each([{ partitions: 1 }, { partitions: 0, grows: true }])(
+it.each([VERSION_8, { partitions: 0, grows: true }])(
   'serves no outdated read at a member that was cut off during the switchover, with %o',
   (config) =>
     withStandby(
@@ -87,37 +64,41 @@ it.each([{ partitions: 1 }, { partitions: 0, grows: true }])(
     ),
 );
 
-it('serves no outdated read, with or without a replica, at a member whose system group lags', () =>
-  withStandby(
-    async (scene, source, standby) => {
-      await scene.until(() => source.isPlaced);
-      const keys = [...'abcdefgh'];
-      const late = source.names.find((name) => name !== source.leader) as string;
-      const { router } = (source.node(late) as Node).services;
-      expect(new Set(keys.map((key) => router.forKey(Buffer.from(key)).isHere)).size).toBe(2);
-      await promote(standby);
-      // The member sees the system group's state from before the switchover, and cannot catch up.
-      const { system } = router;
-      vi.spyOn(system.store, 'alarms', 'get').mockReturnValue([]);
-      Object.assign(system.store.users, { fence: 0 });
-      vi.spyOn(system, 'readIndex').mockRejectedValue(errors.noLeader());
-      const { kv } = source.client('app', { endpoints: [`${late}:2379`], callTimeoutMs: 300 });
-      for (const key of keys) await expect(kv.get(key)).rejects.toThrow(/switched over|no leader/);
-    },
-    { partitions: 3, replicationFactor: 1 },
-    3,
-  ));
+it.each([8, 9])(
+  'serves no outdated read, with or without a replica, at a member of version %i whose system group lags',
+  (firstClusterVersion) =>
+    withStandby(
+      async (scene, source, standby) => {
+        await scene.until(() => source.isPlaced);
+        const keys = [...'abcdefgh'];
+        const late = source.names.find((name) => name !== source.leader) as string;
+        const { router } = (source.node(late) as Node).services;
+        expect(new Set(keys.map((key) => router.forKey(Buffer.from(key)).isHere)).size).toBe(2);
+        await promote(standby);
+        // The member sees the system group's state from before the switchover, and cannot catch up.
+        const { system } = router;
+        vi.spyOn(system.store, 'alarms', 'get').mockReturnValue([]);
+        vi.spyOn(system.store.standby, 'isReadOnly', 'get').mockReturnValue(false);
+        Object.assign(system.store.users, { fence: 0 });
+        vi.spyOn(system, 'readIndex').mockRejectedValue(errors.noLeader());
+        const { kv } = source.client('app', { endpoints: [`${late}:2379`], callTimeoutMs: 300 });
+        for (const key of keys) await expect(kv.get(key)).rejects.toThrow(/switched over|no leader/);
+      },
+      { partitions: 3, replicationFactor: 1, firstClusterVersion },
+      3,
+    ),
+);
 
 it('refuses a second standby of a source that has been switched over', () =>
   withStandby(async (scene, source, standby) => {
     await promote(standby);
-    await startStandby(scene, standby, source);
+    await scene.startStandby(standby, source);
     await expect(promote(standby)).rejects.toThrow(/another standby.*has not changed the source/);
-  }));
+  }, VERSION_8));
 
 it('refuses a source that is itself a standby', () =>
   withStandby(async (scene, source, standby) => {
-    await startStandby(scene, source, standby);
+    await scene.startStandby(source, standby);
     await expect(promote(source)).rejects.toThrow(/itself a standby.*has not changed the source/);
   }));
 
@@ -132,25 +113,28 @@ it('switches over while the source is written without a pause, and loses nothing
       const writers = Array.from({ length: 8 }, () => write().catch(String));
       await scene.sleep(100);
       await promote(standby, { switchover: true, timeoutMs: 3_000 });
-      for (const error of await Promise.all(writers)) expect(error).toMatch(/switched over|corrupt/);
+      for (const error of await Promise.all(writers)) expect(error).toMatch(/switched over|read-only/);
       expect((await operatorOf(standby).kv.prefix('')).count).toBe(written);
     },
     { partitions: 2 },
   ));
 
-it('keeps a client that starts after a failback away from the former standby', () =>
-  withStandby(async (scene, source, standby) => {
-    await promote(standby);
-    await startStandby(scene, source, standby);
-    await promote(source);
-    expect((await operatorOf(standby).call(ServerService.describe, {}, 'read')).promoted).toBe(false);
-    await expect(promote(standby)).rejects.toThrow(/has been switched over/);
-    const { endpoints } = standby.connectionOptions('app');
-    const eu = { ...source.connectionOptions('app'), standby: endpoints, prefixes: ['eu/'] };
-    using regions = new RegionalClient({ local: 'eu', regions: { eu } });
-    await regions.kv.put('eu/ride', '');
-    expect(regions.local.hasFailedOver).toBe(false);
-  }));
+it.each([{ partitions: 1 }, VERSION_8])(
+  'keeps a client that starts after a failback to an emptied cluster away from the former standby, with %o',
+  (config) =>
+    withStandby(async (scene, source, standby) => {
+      await promote(standby);
+      await scene.startStandby(source, standby);
+      await promote(source);
+      expect((await operatorOf(standby).call(ServerService.describe, {}, 'read')).promoted).toBe(false);
+      await expect(operatorOf(standby).kv.get('eu/ride')).rejects.toThrow(/has been switched over/);
+      const { endpoints } = standby.connectionOptions('app');
+      const eu = { ...source.connectionOptions('app'), standby: endpoints, prefixes: ['eu/'] };
+      using regions = new RegionalClient({ local: 'eu', regions: { eu } });
+      await regions.kv.put('eu/ride', '');
+      expect(regions.local.hasFailedOver).toBe(false);
+    }, config),
+);
 
 it("refuses a forced promotion by a clock that contradicts the source's, and names the flag that confirms it", () =>
   withStandby(async (scene, source, standby) => {

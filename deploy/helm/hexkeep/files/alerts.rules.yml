@@ -223,6 +223,13 @@ groups:
         annotations:
           summary: Standby cluster {{ $labels.job }} is over a minute behind its source.
           runbook: docs/guide/runbooks.md#hexkeepstandbylagging
+      - alert: HexkeepStandbyUnusable
+        expr: max by (job, cluster) (hexkeep_standby_unusable) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Standby cluster {{ $labels.job }} could not take over from its source.
+          runbook: docs/guide/runbooks.md#hexkeepstandbyunusable
 
   - name: hexkeep-certificates
     rules:

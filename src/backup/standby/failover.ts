@@ -1,0 +1,201 @@
+// Changes a cluster's role and epoch (docs/design/failover.md). It belongs to one term of the first partition's leader.
+
+import { type Counterpart, FailoverState } from '../../../proto/gen/standby.js';
+import { errors, messageOf } from '../../errors.js';
+import { features, isEnabled } from '../../features.js';
+import type { NodeServices } from '../../kv/node-services.js';
+import { clientIncarnationOf } from '../../multiraft/switched-over.js';
+import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
+import { retry, retryPauses } from '../../runtime/retry.js';
+import { sleep } from '../../runtime/sleep.js';
+import type { Copier } from './copier.js';
+import {
+  comesFrom,
+  hasHandedOver,
+  isPrimary,
+  isSameCluster,
+  newsOf,
+  promotedState,
+  type Role,
+  supersededState,
+  supersedes,
+} from './epochs.js';
+
+type Services = Pick<NodeServices, 'clusterId' | 'runtime'>;
+
+export class Failover {
+  readonly #services: Services;
+  readonly #copier: Copier;
+  #last: Promise<unknown> = Promise.resolve();
+  /** When this leader last handed over, on the monotonic clock. */
+  handedOverAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(services: Services, copier: Copier) {
+    this.#services = services;
+    this.#copier = copier;
+  }
+
+  get hasEpochs(): boolean {
+    return isEnabled(this.#copier.system.store, features.failoverEpochs);
+  }
+
+  get state(): FailoverState {
+    const { role, phase } = this.#copier.partition.store.standby;
+    // A promotion from before cluster version 9 counts as the first.
+    return role.failover ?? { ...FailoverState.empty(), epoch: Number(phase === StandbyPhase.promoted) };
+  }
+
+  get role(): Role {
+    const { partition, system } = this.#copier;
+    const { revision, standby } = partition.store;
+    const { members, incarnation } = system.store.memberTable;
+    const urls = [...members.values()].flatMap(({ clientURLs }) => clientURLs).sort();
+    const { state } = this;
+    const bound = { clusterId: standby.source, incarnationId: standby.incarnation, urls: [] };
+    const isFirstStandby = standby.isReadOnly && !state.hasServed;
+    return {
+      cluster: { clusterId: this.#services.clusterId, incarnationId: incarnation, urls },
+      state: { ...state, counterpart: state.counterpart ?? (isFirstStandby ? bound : undefined) },
+      isReadOnly: standby.isReadOnly,
+      revision,
+      clientIncarnationId: clientIncarnationOf(system.store, state),
+    };
+  }
+
+  /** Runs `change` after all earlier ones. It must not wait for the counterpart, which may be waiting for this cluster. */
+  exclusively<T>(change: () => Promise<T>): Promise<T> {
+    const done = this.#last.then(change);
+    this.#last = done.catch(() => {});
+    return done;
+  }
+
+  /** Call it inside `exclusively`. */
+  record(change: Partial<FailoverState>): Promise<void> {
+    return this.#copier.roles.record({ ...this.state, ...change });
+  }
+
+  /** Acts on the role of a cluster that has logged in as root, or has responded at a counterpart's URLs. */
+  learn(other: Role): Promise<void> {
+    return this.exclusively(async () => {
+      const own = this.role;
+      if (supersedes(other, own)) {
+        await this.#demote(other.cluster, supersededState(own, other));
+        const fields = { epoch: other.state.epoch, urls: other.cluster.urls };
+        this.#services.runtime.logger.warn(fields, 'standby: the other cluster has been promoted; refusing clients');
+      } else if (hasHandedOver(other, own)) {
+        // Only a rollback of this cluster's volumes can have undone the copy.
+        if (own.revision < other.state.forkRevision) return;
+        await this.#succeed(other.clientIncarnationId, other.state.epoch);
+      } else {
+        const news = newsOf(own, other);
+        if (news !== undefined) await this.record(news);
+      }
+    });
+  }
+
+  async #demote({ clusterId, incarnationId }: Counterpart, failover: FailoverState): Promise<void> {
+    await this.#copier.roles.demote({ source: { clusterId, incarnationId }, failover });
+  }
+
+  /** Promotes a standby that has everything, and records that the clients of the source's incarnation may continue here. */
+  succeed(incarnationId = this.#copier.partition.store.standby.incarnation): Promise<void> {
+    return this.exclusively(() => this.#succeed(incarnationId, this.state.epoch + 1));
+  }
+
+  async #succeed(incarnationId: bigint, epoch: number): Promise<void> {
+    const { partition, system, roles } = this.#copier;
+    const { role } = this;
+    const { source } = partition.store.standby;
+    const succession = { clusterId: source, incarnationId, promotedIncarnationId: role.clientIncarnationId };
+    await roles.promote({
+      revision: role.revision,
+      compactRevision: 0,
+      succession: isEnabled(system.store, features.succession) ? succession : undefined,
+      failover: { ...promotedState(role, false), epoch },
+    });
+  }
+
+  /** Promotes a standby that may lack writes. Its next write gets a revision above `revision`. */
+  force(revision: number, compactRevision: number, detached: boolean): Promise<void> {
+    return this.exclusively(async () => {
+      const promoted = promotedState(this.role, true);
+      const failover = detached ? { ...promoted, epoch: 0, counterpart: undefined, detached } : promoted;
+      await this.#copier.roles.promote({ revision, compactRevision, failover });
+    });
+  }
+
+  /** Throws RpcError unless this cluster may hand over to `standby`. */
+  checkHandOver(standby: Role): void {
+    const own = this.role;
+    const { pause, epoch } = own.state;
+    if (!isPrimary(own))
+      throw errors.standbyRejected(
+        'the source is itself a standby, so the cluster that it follows would go on serving',
+      );
+    if (pause !== undefined && !isSameCluster(pause.standby, standby.cluster))
+      throw errors.standbyRejected('another standby has begun to take over from the source');
+    if (isPrimary(standby) || !comesFrom(standby, own) || standby.state.epoch < epoch)
+      throw errors.standbyRejected("the request is not from a standby of the source's current epoch");
+  }
+
+  /** Stops serving, so that `standby` can copy the rest. A repetition joins the pause, and does not extend it. */
+  pause(standby: Role, limitMs: number): Promise<void> {
+    return this.exclusively(async () => {
+      this.checkHandOver(standby);
+      const { clock, random, logger } = this.#services.runtime;
+      const startedMs = Math.round(clock.wallMs());
+      const pause = this.state.pause ?? {
+        pauseId: 1 + random.below(2 ** 32),
+        standby: standby.cluster,
+        startedMs,
+        limitMs,
+      };
+      logger.info({ limitMs }, 'standby: pausing clients for a switchover');
+      await this.#demote(standby.cluster, { ...this.state, hasServed: true, pause });
+    });
+  }
+
+  /** X4: a pause ends either here or in `resume`. This does nothing if it has ended. */
+  handOver(standby: Role, pauseId: number): Promise<void> {
+    return this.exclusively(async () => {
+      const { state, revision } = this.role;
+      if (state.pause?.pauseId !== pauseId) return;
+      this.checkHandOver(standby);
+      if (standby.revision !== revision)
+        throw errors.standbyRejected(`the standby is at revision ${standby.revision}, and the source at ${revision}`);
+      const epoch = standby.state.epoch + 1;
+      const decision = { epoch, counterpart: standby.cluster, handedOver: true, forkRevision: revision };
+      await this.record({ ...decision, pause: undefined, standbys: [], detached: false });
+      this.handedOverAtMs = this.#services.runtime.clock.monotonicMs();
+      this.#services.runtime.logger.info(
+        { epoch, revision },
+        'standby: switched over; this cluster is now the standby',
+      );
+    });
+  }
+
+  /** Serves again, in the same epoch. This does nothing if the pause has ended. */
+  resume(pauseId: number): Promise<void> {
+    return this.exclusively(async () => {
+      if (this.state.pause?.pauseId !== pauseId) return;
+      const { revision, standby } = this.#copier.partition.store;
+      const { succession } = standby;
+      const failover = { ...this.state, pause: undefined };
+      await this.#copier.roles.promote({ revision, compactRevision: 0, failover, succession });
+      this.#services.runtime.logger.warn({ revision }, 'standby: the switchover was given up; serving again');
+    });
+  }
+
+  /** Resumes when the current pause reaches its limit. A wrong clock changes only how long it lasts. */
+  async limitPause(signal: AbortSignal): Promise<void> {
+    const { pause } = this.state;
+    if (pause === undefined) return;
+    const { runtime } = this.#services;
+    const elapsedMs = Math.max(0, runtime.clock.wallMs() - pause.startedMs);
+    await sleep(runtime.timers, Math.max(0, pause.limitMs - elapsedMs), signal);
+    const onRetry = (error: unknown): void =>
+      runtime.logger.warn({ error: messageOf(error) }, 'standby: giving up the switchover failed; retrying');
+    const policy = { pauseMs: retryPauses.unreachableMs, onRetry };
+    await retry(runtime, policy, () => this.resume(pause.pauseId), { signal });
+  }
+}

@@ -1,0 +1,196 @@
+// The work of the first partition's leader during one term: it copies the source, and runs promotions.
+
+import type {
+  StandbyPromoteRequest,
+  StandbyPromoteResponseInit,
+  StandbyStatusInit,
+} from '../../../proto/gen/standby.js';
+import { errors } from '../../errors.js';
+import type { NodeServices } from '../../kv/node-services.js';
+import { limits } from '../../limits.js';
+import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
+import type { MvccStore } from '../../mvcc/state-machine.js';
+import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
+import { retry, retryPauses } from '../../runtime/retry.js';
+import { sleep } from '../../runtime/sleep.js';
+import { Copier } from './copier.js';
+import { type CounterpartAccess, Counterparts } from './counterparts.js';
+import { Failover } from './failover.js';
+import { Follower } from './follower.js';
+import { checkPromotion, promoteByForce, promoteWhenCaughtUp } from './promotion.js';
+import { Switchover } from './switchover.js';
+
+/** By StandbyPhase. */
+const STATES = ['none', 'loading', 'following', 'promoted'] as const;
+type State = (typeof STATES)[number] | 'paused' | 'superseded';
+
+const DIVERGED =
+  'The source was rolled back or restored: this standby has changes that the source lost, and lacks those that the source has made since';
+const SUPERSEDED =
+  'the other cluster was promoted in place of this one, which may have writes that the other lacks: run "kvctl standby rejoin" here';
+
+export interface StandbyHealth {
+  readonly lag: Follower['lag'];
+  /** Why the standby is not copying now. */
+  readonly problem: string;
+  /** Why it cannot take over until an operator acts. */
+  readonly obstacle: string;
+}
+
+/** A retry may have less time left than the first request. */
+const intentOf = (request: StandbyPromoteRequest): string => JSON.stringify({ ...request, timeoutMs: 0 });
+
+export class StandbyLeader {
+  readonly term: LeaderTerm;
+  readonly termEnd: AbortSignal;
+  readonly failover: Failover;
+  readonly counterparts: Counterparts;
+  readonly follower: Follower;
+  readonly #services: NodeServices;
+  readonly #store: MvccStore;
+  /** The state that the background work is for, and what ends that work. */
+  #period: { readonly state: State; readonly end: AbortController } | undefined;
+  #promotion: { readonly intent: string; readonly done: Promise<StandbyPromoteResponseInit> } | undefined;
+  #spaceProblem = '';
+
+  constructor(services: NodeServices, access: CounterpartAccess, term: LeaderTerm) {
+    const copier = new Copier(services, term);
+    const ending = new AbortController();
+    this.#services = services;
+    this.#store = copier.partition.store;
+    this.term = term;
+    this.termEnd = ending.signal;
+    this.failover = new Failover(services, copier);
+    this.counterparts = new Counterparts(this.failover, access, services.runtime);
+    this.follower = new Follower(copier, this.counterparts, services.runtime);
+    term.onEnd(() => {
+      ending.abort();
+      this.#period?.end.abort();
+      this.follower.stop();
+    });
+    this.roleChanged();
+  }
+
+  get #state(): State {
+    const { phase, isReadOnly, failover } = this.#store.standby;
+    if (failover.pause !== undefined) return 'paused';
+    if (failover.superseded) return 'superseded';
+    const hasOnlyResumed = !isReadOnly && failover.hasServed && failover.epoch === 0 && !failover.detached;
+    return hasOnlyResumed ? 'none' : STATES[phase];
+  }
+
+  get #copies(): boolean {
+    return this.#state === 'loading' || this.#state === 'following';
+  }
+
+  /** Starts and stops the background work. */
+  roleChanged(): void {
+    const { phase, role } = this.#store.standby;
+    if (phase === StandbyPhase.none && role.number === 0) return;
+    const state = this.#state;
+    if (state === this.#period?.state) return;
+    if (this.#period?.state === 'paused' || state === 'superseded') this.follower.reset();
+    this.#period?.end.abort();
+    this.#period = { state, end: new AbortController() };
+    const { signal } = this.#period.end;
+    const { runtime } = this.#services;
+    void retry(runtime, { pauseMs: retryPauses.unreachableMs }, () => this.follower.copier.roles.align(), { signal });
+    void this.failover.limitPause(signal);
+    this.counterparts.start(signal);
+    this.#updateFollower();
+    if (state === 'following') void this.#watchSpace(signal);
+  }
+
+  #updateFollower(): void {
+    if (this.#copies && this.#promotion === undefined && !this.term.isOver) this.follower.start();
+    else this.follower.stop();
+  }
+
+  async #watchSpace(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      await this.#checkSpace();
+      await sleep(this.#services.runtime.timers, limits.standbySpaceCheckMs, signal);
+    }
+  }
+
+  async #checkSpace(): Promise<void> {
+    this.#spaceProblem = (await this.#services.space.survey()).problem ?? '';
+  }
+
+  /** Undefined unless the cluster is a standby. */
+  get health(): StandbyHealth | undefined {
+    const { lag, problem, obstacle } = this.follower;
+    if (this.#state === 'superseded') return { lag, problem: SUPERSEDED, obstacle: SUPERSEDED };
+    return this.#copies ? { lag, problem, obstacle: obstacle || this.#spaceProblem } : undefined;
+  }
+
+  async status(): Promise<StandbyStatusInit> {
+    if (this.#state === 'following') await this.#checkSpace();
+    const { revision, standby } = this.#store;
+    const always = { state: this.#state, clusterId: standby.source, revision, epoch: standby.failover.epoch };
+    if (this.health === undefined) return always;
+    const { lag, problem, obstacle } = this.health;
+    const source = { sourceUrls: this.counterparts.sourceUrls, sourceRevision: this.follower.sourceRevision };
+    return { ...always, ...source, lagMs: lag.ms, problem, obstacle, warning: this.follower.copier.layout.problem };
+  }
+
+  /** A repeated request joins the one in progress. */
+  async promote(request: StandbyPromoteRequest): Promise<StandbyPromoteResponseInit> {
+    const intent = intentOf(request);
+    this.#promotion ??= {
+      intent,
+      done: this.#promote(request).finally(() => {
+        this.#promotion = undefined;
+        this.#updateFollower();
+      }),
+    };
+    if (this.#promotion.intent !== intent)
+      throw errors.standbyRejected('another promotion is in progress, with other options');
+    return { ...(await this.#promotion.done), epoch: this.#store.standby.failover.epoch };
+  }
+
+  async #promote(request: StandbyPromoteRequest): Promise<StandbyPromoteResponseInit> {
+    const { follower } = this;
+    const { runtime, checkedClock } = this.#services;
+    const store = this.#store;
+    if (this.#state === 'promoted') {
+      await follower.copier.roles.align();
+      return { alreadyPromoted: true, revision: store.revision };
+    }
+    await this.#checkPromotable(request);
+    follower.stop();
+    const { hasDiverged } = follower.copier;
+    const done = await (request.force
+      ? promoteByForce(this, request, checkedClock.wallMs())
+      : request.switchover
+        ? new Switchover(this, request, runtime).run()
+        : promoteWhenCaughtUp(this, request, runtime));
+    const warning = hasDiverged ? `${DIVERGED}. ${done.warning}` : (done.warning ?? '');
+    runtime.logger.warn({ revision: done.revision, warning }, 'standby: promoted; accepting writes');
+    return { ...done, warning };
+  }
+
+  async #checkPromotable(request: StandbyPromoteRequest): Promise<void> {
+    const { follower } = this;
+    const { revision, standby } = this.#store;
+    if (this.#state === 'none') throw errors.standbyRejected('this cluster is not a standby');
+    if (this.#state === 'paused')
+      throw errors.standbyRejected('this cluster has paused for a switchover, and resumes by itself if that fails');
+    if (standby.phase === StandbyPhase.loading) {
+      const why = follower.problem || `revision ${revision} of ${follower.sourceRevision}`;
+      throw errors.standbyRejected(`not promoted: the first load is not complete (${why})`);
+    }
+    checkPromotion(request, revision);
+    if (request.force) return;
+    if (this.#state === 'superseded') throw errors.standbyRejected(`not promoted: ${SUPERSEDED}`);
+    if (follower.copier.hasDiverged)
+      throw errors.standbyRejected(`not promoted. ${DIVERGED}. To serve this older timeline instead, use --force`);
+    if (!request.switchover && !request.fenceSource) return;
+    await this.#checkSpace();
+    const obstacle = this.health?.obstacle ?? '';
+    if (obstacle !== '')
+      throw errors.standbyRejected(
+        `not promoted: this standby could not take over (${obstacle}). This attempt has not changed the source`,
+      );
+  }
+}

@@ -1,0 +1,53 @@
+import { expect, it } from 'vitest';
+import { DescribeResponse } from '../../../proto/gen/hexkeep.js';
+import { ClusterChoice } from './cluster-choice.js';
+
+type Fields = Partial<DescribeResponse>;
+/** What the cluster at `endpoints` and the one at `standby` say in one poll. */
+type Poll = readonly [a: Fields | undefined, b: Fields | undefined];
+
+const A = { ...DescribeResponse.empty(), clusterId: 1n, incarnationId: 1n << 40n };
+const B = { ...DescribeResponse.empty(), clusterId: 2n, incarnationId: 2n << 40n };
+const NEW = { incarnationId: 3n << 40n };
+const serving = (epoch: number): Fields => ({ promoted: true, epoch });
+const following = ({ clusterId }: DescribeResponse, epoch: number): Fields => ({
+  isStandby: true,
+  followedClusterId: clusterId,
+  epoch,
+});
+const successorOf = ({ clusterId, incarnationId }: DescribeResponse): Fields => ({
+  promoted: true,
+  sourceClusterId: clusterId,
+  sourceIncarnationId: incarnationId,
+});
+
+// biome-ignore format: one case for each line
+it.each<[string, string, ...Poll[]]>([
+  ['the highest epoch', 'aab', [serving(2), serving(1)], [undefined, serving(1)], [undefined, serving(3)]],
+  ['the newer cluster once it is reachable', 'ba', [undefined, serving(1)], [serving(2), serving(1)]],
+  ['the higher cluster ID in a tie', 'bb', [serving(2), serving(2)], [serving(2), serving(2)]],
+  ['no member that lags', 'bb', [{}, serving(1)], [{}, following(A, 0)]],
+  ['no lost cluster after a restore', 'aa', [serving(2), undefined], [NEW, serving(1)]],
+  ["a restored cluster's standby", 'aab', [serving(2), undefined], [NEW, following(A, 0)], [undefined, serving(1)]],
+  ['the source of an emptied cluster', 'ba', [{}, serving(1)], [{}, { ...following(A, 0), ...NEW }]],
+  ['a failback without epochs', 'baa', [{}, serving(0)], [{ ...successorOf(B), ...NEW }, {}], [undefined, serving(0)]],
+  ['a forced failback without epochs', 'bba', [{}, serving(1)], [{ isStandby: true }, undefined], [serving(0), undefined]],
+  ['no lost cluster without epochs', 'aa', [{ ...serving(0), ...NEW }, undefined], [undefined, successorOf(A)]],
+])('follows %s', (_, expected, ...polls) => {
+  const choice = new ClusterChoice();
+  const used = polls.map(([a, b]) => {
+    const both = [a && { ...A, ...a }, b && { ...B, ...b }];
+    const [current, other] = choice.isAtStandby ? both.reverse() : both;
+    if (current !== undefined) choice.noteCurrent(current);
+    if (other !== undefined) choice.noteOther(other);
+    return choice.isAtStandby ? 'b' : 'a';
+  });
+  expect(used.join('')).toBe(expected);
+});
+
+it('reports a standby of another cluster', () => {
+  const choice = new ClusterChoice();
+  choice.noteCurrent(A);
+  expect(choice.problemOf({ ...B, ...following(A, 0) })).toBeUndefined();
+  expect(choice.problemOf({ ...B, isStandby: true, followedClusterId: 15n })).toBe('it follows cluster f, and not 1');
+});

@@ -1,0 +1,88 @@
+// Forced promotions, and the clusters that return after them (rules X1 to X3).
+
+import { expect, it } from 'vitest';
+import { op } from '../../../src/client/index.js';
+import { FORCE, operatorOf, promote, statusOf, withStandby } from './two-sites.js';
+
+it.each(['kept', 'emptied'])('keeps clients from a lost cluster that returns, if the first primary was %s', (way) =>
+  withStandby(async (scene, first, second) => {
+    await promote(second);
+    if (way === 'emptied') await scene.startStandby(first, second);
+    scene.powerOff(second);
+    expect((await promote(first, FORCE)).epoch).toBe(2);
+    const running = scene.regional();
+    await running.kv.put('eu/ride', 'taken');
+    // The cluster that returns cannot ask, and so serves.
+    scene.separate();
+    await scene.powerOn(second);
+    await operatorOf(second).kv.put('eu/ride', 'lost');
+    await scene.sleep(3_000);
+    for (const { kv } of [running, scene.regional()]) expect(await kv.getText('eu/ride')).toBe('taken');
+    first.network.healAll();
+    await scene.becomes(second, 'superseded');
+    await expect(operatorOf(second).kv.get('eu/ride')).rejects.toThrow(/switched over/);
+    await expect(promote(second)).rejects.toThrow(/standby rejoin/);
+  }),
+);
+
+it('serves no request at a returning cluster that can reach its promoted standby', () =>
+  withStandby(
+    async (scene, source, standby) => {
+      scene.powerOff(source);
+      await promote(standby, FORCE);
+      scene.around = (_, send) => scene.sleep(500).then(send);
+      await scene.powerOn(source);
+      await expect(operatorOf(source).kv.put('ride', '')).rejects.toThrow(/switched over/);
+    },
+    { partitions: 2 },
+  ));
+
+it('stops a running source at a forced promotion, which another one takes back', () =>
+  withStandby(async (scene, source, standby) => {
+    const { kv, local } = scene.regional();
+    await kv.put('eu/ride', 'open');
+    expect((await promote(standby, FORCE)).warning).toMatch(/source stops serving/);
+    await scene.becomes(source, 'superseded');
+    await kv.put('eu/ride', 'drill');
+    await promote(source, FORCE);
+    await scene.becomes(standby, 'superseded');
+    expect([await kv.getText('eu/ride'), local.hasFailedOver]).toEqual(['open', false]);
+  }));
+
+it('leaves the source and its clients alone if the promotion is detached', () =>
+  withStandby(async (scene, first, second) => {
+    await promote(second);
+    await promote(first, { ...FORCE, detach: true });
+    scene.powerOff(second);
+    await scene.powerOn(second);
+    const { kv, local } = scene.regional();
+    await kv.put('eu/ride', 'real');
+    await scene.sleep(7_000);
+    await operatorOf(first).kv.put('eu/ride', 'drill');
+    expect(await kv.getText('eu/ride')).toBe('real');
+    expect(await statusOf(first)).toMatchObject({ state: 'promoted', epoch: 0 });
+    expect(local.standbyProblem?.message).toMatch(/it is not a standby/);
+  }));
+
+it('fails a guard from before a switchover once the former primary is promoted by force', () =>
+  withStandby(async (scene, first, second) => {
+    const client = first.client('app', { detectRestores: true });
+    const lock = await client.lock.acquire('lock', await client.lease.session(60));
+    await scene.sleep(100);
+    await promote(second);
+    scene.powerOff(second);
+    await promote(first, FORCE);
+    expect((await client.kv.txn().if(lock.guard()).do(op.put('ride', '')).commit()).succeeded).toBe(false);
+  }));
+
+it('holds a write that was never sent until the promotion, and reports once that no standby is left', () =>
+  withStandby(async (scene, source, standby) => {
+    scene.powerOff(source);
+    const { kv } = scene.regional();
+    const written = kv.put('eu/ride', '');
+    await scene.sleep(8_000);
+    const { revision } = await promote(standby, FORCE);
+    expect((await written).revision).toBe(revision + 1);
+    await scene.sleep(15_000);
+    expect(scene.standbyProblems).toEqual([expect.stringMatching(/could not fail over.*no connection/)]);
+  }));
