@@ -11,7 +11,11 @@ const clientOfSource = { metadata: new Map([[INCARNATION, formatIdentity(SOURCE)
 
 /** A former standby whose promotion lost nothing, and which now has the given incarnation. */
 function promoted(incarnation: bigint, count = 0): NodeServices {
-  const standby = { isReadOnly: false, succession: { ...SOURCE, promotedIncarnationId: PROMOTED_INCARNATION } };
+  const standby = {
+    isReadOnly: false,
+    failover: { lostHistories: 0 },
+    succession: { ...SOURCE, promotedIncarnationId: PROMOTED_INCARNATION },
+  };
   const store = { standby, memberTable: { incarnation }, placement: { recovery: { count } } };
   return { clusterId: 3n, router: { system: { store } } } as unknown as NodeServices;
 }

@@ -45,8 +45,13 @@ async function history(
   upTo: number,
   eventsMax: number,
 ): Promise<(RevisionEvents & { readonly group: GroupHandle })[]> {
-  const read = async (group: GroupHandle) =>
-    (await historyAtLeader(group, after + 1, upTo, eventsMax, false)).map((part) => ({ ...part, group }));
+  const read = async (group: GroupHandle) => {
+    // This member leads the first partition. With --partitions 1, that serves no reads to peers.
+    const parts = await (group === groups[0]
+      ? group.store.history(after + 1, upTo, eventsMax, false)
+      : historyAtLeader(group, after + 1, upTo, eventsMax, false));
+    return parts.map((part) => ({ ...part, group }));
+  };
   const pages = await Promise.all(groups.map(read));
   const complete = Math.min(
     ...pages.map((page) => (weightOfAll(page) < eventsMax ? upTo : (page.at(-1)?.revision ?? upTo))),
