@@ -1,22 +1,24 @@
 import { describe, expect, it } from 'vitest';
+import { clientErrors } from '../../errors.js';
 import type { Connection } from '../connection/connection.js';
 import type { KeepAlives } from './keep-alive.js';
 import { Session } from './session.js';
 
 /** Creates a session with a manual clock. Its timer fires only when the test calls `fire`, so it can be late. */
-function setup(ttlSeconds = 2, isAdopted = false, isGuarded = false) {
+function setup(ttlSeconds = 2, isAdopted = false, isGuarded = false, failures = 0) {
   let revoked = 0;
   let nowMs = 1_000;
   let due: (() => void) | undefined;
   const environment = {
     nowMs: () => nowMs,
+    random: () => 0,
     after: (_: number, fn: () => void) => {
       due = fn;
       return { cancel: () => {} };
     },
   };
   const unary = async (): Promise<void> => {
-    revoked++;
+    if (revoked++ < failures) throw clientErrors.streamEnded();
   };
   const connection = { environment, unary } as unknown as Connection;
   const keepAlives = { add: () => {}, remove: () => {} } as unknown as KeepAlives;
@@ -80,6 +82,16 @@ describe('a session', () => {
       fire();
     }
     expect([own.revoked(), shared.revoked()]).toEqual([1, 0]);
+  });
+
+  it('repeats that revocation during an outage', async () => {
+    const { at, fire, revoked } = setup(2, false, false, 1);
+    at(2_901);
+    for (const expected of [1, 2, 2]) {
+      fire();
+      await new Promise((resolve) => setImmediate(resolve));
+      expect(revoked()).toBe(expected);
+    }
   });
 
   it('with guarded writes ends only when the server reports the lease as gone', () => {

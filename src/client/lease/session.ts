@@ -7,7 +7,7 @@ import { cleanupOptions } from '../arguments.js';
 import type { Connection } from '../connection/connection.js';
 import type { ClientTimer } from '../connection/environment.js';
 import type { Incarnation } from '../connection/incarnation.js';
-import { type CallOptions, callOptions } from '../connection/options.js';
+import { CALL_TIMEOUT_MS_DEFAULT, type CallOptions, callOptions } from '../connection/options.js';
 import { persistently, withCancellation } from '../connection/timing.js';
 import { withToJson } from '../json.js';
 import { type Sync, SyncTracker } from '../sync.js';
@@ -25,8 +25,8 @@ const MARGIN_MS_MAX = 1_000;
  */
 const TRUSTED_PART_OF_GRACE = 0.5;
 
-/** The longest time for which the revocation of a restored lease is retried. */
-const REVOKE_RESTORED_MS_MAX = 600_000;
+/** The longest time for which the revocation of a lost session's lease is retried. */
+const REVOKE_MS_MAX = 600_000;
 
 export interface Granted {
   readonly id: bigint;
@@ -173,7 +173,7 @@ export class Session {
    */
   #expire(): void {
     this.#end(clientErrors.sessionTimedOut());
-    if (!this.#isAdopted) this.#revoke().catch(() => {});
+    if (!this.#isAdopted) this.#revokeInBackground();
   }
 
   /**
@@ -182,9 +182,14 @@ export class Session {
    */
   #restored(): void {
     this.#end(clientErrors.sessionRestored());
+    this.#revokeInBackground();
+  }
+
+  /** The outage that has ended the session may still last, and a new leader or a promoted standby restarts the TTL. */
+  #revokeInBackground(): void {
     const { environment } = this.#connection;
     const revoke = (signal: AbortSignal) => persistently(environment, signal, (options) => this.#revoke(options));
-    const timeoutMs = Math.min(this.#ttlSeconds * 1_000, REVOKE_RESTORED_MS_MAX);
+    const timeoutMs = Math.min(this.#ttlSeconds * 1_000 + CALL_TIMEOUT_MS_DEFAULT, REVOKE_MS_MAX);
     withCancellation(environment, [], timeoutMs, clientErrors.canceled, revoke).catch(() => {});
   }
 
