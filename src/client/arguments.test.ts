@@ -358,6 +358,13 @@ describe('errors', () => {
     expect(nearest('signl', ['timeoutMs', 'signal'])).toBe('signal');
   });
 
+  it('suggest no unrelated option', async () => {
+    const put = (options: object) => client.kv.put('a', 'b', options);
+    await expect(put({ guard: {} })).rejects.toThrow('options.guard is not known: a guard is a condition, as in');
+    await expect(put({ session: {} })).rejects.toThrow(/options.session is not known: the known ones are .*lease/);
+    await expect(client.lease.session(5, { guard: true } as object)).rejects.toThrow('did you mean guarded?');
+  });
+
   it('do not reveal secrets', () => {
     expect(make({ credentials: { username: 'a', password: 12345 } })).toThrow(
       /password is a value of type number: give/,

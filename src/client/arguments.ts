@@ -174,29 +174,39 @@ export function refuseOptions<T extends object>(target: T, names: readonly (keyo
   }
 }
 
-/** Advice for options that other etcd clients have, or that only `Kv` has. */
+/** Advice for options that other etcd clients have, or that belong to another function. */
 const ADVICE: ReadonlyMap<string, string> = new Map([
+  ['guard', 'a guard is a condition, as in kv.txn().if(guard).do(op.put(key, value)), or an option of atomically'],
   ['limit', 'only reads of a range take it; to end a scan early, leave its loop'],
   ['prefix', 'use a function for prefixes or ranges, such as kv.prefix, op.prefix, op.deletePrefix or when.all'],
   ['ttlSeconds', 'only kv.put takes it; elsewhere, grant a lease and pass that'],
 ]);
 
 function unknown(name: string, option: string, known: readonly string[]): TypeError {
-  const advice =
-    ADVICE.get(option) ??
-    (known.length === 0 ? 'this function takes no options' : `did you mean ${nearest(option, known)}?`);
+  const similar = nearest(option, known);
+  const all = known.length === 0 ? 'this function takes no options' : `the known ones are ${known.join(', ')}`;
+  const suggestion = similar === undefined ? all : `did you mean ${similar}?`;
+  const isLongerName = similar?.startsWith(option) === true;
+  const advice = isLongerName ? suggestion : (ADVICE.get(option) ?? suggestion);
   return new TypeError(`${name}.${option} is not known: ${advice}`);
 }
 
-/** Returns the most similar known name. Substrings rank first, so `ttl` suggests `ttlSeconds` rather than `order`. */
-export function nearest(name: string, known: readonly string[]): string {
+/** A misspelled name differs in at most this many characters, and in at most this fraction of them. */
+const EDITS_MAX = 2;
+const MISSPELLED_FRACTION_MAX = 0.4;
+
+/** Returns the most similar known name, if one is similar. Substrings rank first, so `ttl` suggests `ttlSeconds`. */
+export function nearest(name: string, known: readonly string[]): string | undefined {
   const word = name.toLowerCase();
   const distance = (other: string): number => {
     const candidate = other.toLowerCase();
-    const isPart = word !== '' && (candidate.includes(word) || word.includes(candidate));
+    const isPart = word !== '' && (candidate.includes(word) || word.startsWith(candidate));
     return isPart ? Math.abs(candidate.length - word.length) / 100 : editDistance(word, candidate);
   };
-  return known.reduce((best, other) => (distance(other) < distance(best) ? other : best));
+  const similar = known.filter(
+    (other) => distance(other) <= Math.min(EDITS_MAX, MISSPELLED_FRACTION_MAX * word.length),
+  );
+  return similar.sort((a, b) => distance(a) - distance(b))[0];
 }
 
 /** The Levenshtein distance: how many characters must be inserted, deleted or replaced to turn `a` into `b`. */

@@ -20,7 +20,7 @@ export interface SyncStatus {
   readonly error: RpcError | undefined;
 }
 
-/** The `sync` property of a long-lived object. */
+/** The `sync` property of a long-lived object. `JSON.stringify` writes its status, with the message of the error. */
 export interface Sync extends SyncStatus {
   /** Calls `fn` after each change of the state or of its reason. Returns a function that unsubscribes. */
   onChange(fn: (status: SyncStatus) => void): () => void;
@@ -34,6 +34,13 @@ export interface SyncOptions {
 
 export const quoted = (key: string | Uint8Array | undefined): string =>
   JSON.stringify(Buffer.from(key ?? '').toString());
+
+/** `JSON.stringify` would omit getters, and the message of an error. */
+const jsonOfStatus = ({ resource, state, error }: SyncStatus): object => ({
+  resource,
+  state,
+  error: error && { ...error, message: error.message },
+});
 
 /**
  * The writable side of a `Sync`. Invariant: `closed` is final, and a closed tracker has no listeners.
@@ -64,11 +71,16 @@ export class SyncTracker implements Sync {
     return this.#cause === undefined ? undefined : clientErrors.about(this.resource, this.#cause);
   }
 
+  toJSON(): object {
+    return jsonOfStatus(this);
+  }
+
   onChange(fn: (status: SyncStatus) => void): () => void {
     check('fn', fn, callback);
     let isSubscribed = true;
     const stop = this.#listen(() => {
       const status = { resource: this.resource, state: this.#state, error: this.error };
+      Object.defineProperty(status, 'toJSON', { value: () => jsonOfStatus(status) });
       // The listener may close the object, so it must not run in the middle of one of the object's steps.
       queueMicrotask(() => callSafely(`a listener of ${status.resource}`, () => isSubscribed && fn(status)));
     });

@@ -58,6 +58,18 @@ it('a lagging member does not move progress below a delivered revision', async (
   expect(revisions).toEqual([126, 126, 130, 130, 131]);
 });
 
+it('the state of a watch survives JSON.stringify', async () => {
+  const { sync } = watches.key('a');
+  const reported: unknown[] = [];
+  sync.onChange((status) => reported.push(status));
+  expect(JSON.parse(JSON.stringify(sync))).toEqual({ resource: 'the watch of "a"', state: 'starting' });
+  await settle();
+  respond(1, { watchId: 1, created: true, canceled: true, cancelReason: 'refused' });
+  await settle();
+  const closed = { state: 'closed', error: { code: sync.error?.code, message: expect.stringContaining('refused') } };
+  expect(JSON.parse(JSON.stringify([sync, ...reported]))).toMatchObject([closed, closed]);
+});
+
 it('a watch ignores progress that the server sent before creating it', async () => {
   const early = follow(watches.key('a', { startRevision: 8 }));
   await settle();
