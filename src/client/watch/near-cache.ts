@@ -51,7 +51,12 @@ export interface Followed {
 
 const RELOAD_DELAY_MS = 200;
 const REFUSED_DELAY_MS_MAX = 5_000;
-const PROGRESS_RETRY_MS = 200;
+/** The pause between the progress requests of `caughtUp`. A member usually lags by a few milliseconds. */
+const PROGRESS_RETRY_MS_MIN = 4;
+const PROGRESS_RETRY_MS_MAX = 250;
+/** The pause before `caughtUp` checks the keys with a read, if the server may be ignoring those requests. */
+const VERIFY_MS_MIN = 100;
+const VERIFY_MS_MAX = 5_000;
 /** The codes of a missing permission, an invalid token and a wrong password. */
 const DENIALS: ReadonlySet<Code> = new Set([Code.permissionDenied, Code.unauthenticated, Code.invalidArgument]);
 
@@ -105,6 +110,9 @@ export class NearCache implements Disposable {
   /** Set while the cache holds the keys of an incarnation. */
   #stopListening: (() => void) | undefined;
   #revision = 0;
+  /** A read has confirmed the keys at this revision. Events up to it can only be of keys that have come and gone. */
+  #verified = 0;
+  #verifying: Promise<void> | undefined;
   /** Set from a reload that was denied until the next successful one. */
   #denial: RpcError | undefined;
 
@@ -191,15 +199,44 @@ export class NearCache implements Disposable {
 
   async #reach(revision: number, deadlineMs: number, signal: AbortSignal): Promise<void> {
     const { environment } = this.#connection;
-    while (this.#revision < revision) {
+    const beganMs = environment.nowMs();
+    let [requestAtMs, verifyAtMs] = [beganMs, beganMs + VERIFY_MS_MIN];
+    let requests = this.#watches.progressRequests;
+    for (let attempts = 0; this.#revision < revision; ) {
       if (signal.aborted) throw withCallerStack(clientErrors.canceled());
       if (this.#denial !== undefined) throw withCallerStack(this.#denial);
-      const leftMs = deadlineMs - environment.nowMs();
-      if (leftMs <= 0) throw clientErrors.cacheBehind(this.#sync.resource, revision);
-      // Writes outside the prefix produce no events, so the cache requests a progress notification.
-      this.#watch?.requestProgress();
-      await untilWoken(this.#connection.environment, this.#waiting, Math.min(PROGRESS_RETRY_MS, leftMs), signal);
+      const nowMs = environment.nowMs();
+      if (nowMs >= deadlineMs) throw clientErrors.cacheBehind(this.#sync.resource, revision);
+      if (nowMs >= requestAtMs) {
+        // Writes outside the prefix produce no events, so the cache needs a progress notification. All waiting calls share
+        // their repeated requests.
+        if (requests === this.#watches.progressRequests) this.#watch?.requestProgress();
+        requests = this.#watches.progressRequests;
+        requestAtMs = nowMs + backoffMs(environment, attempts++, PROGRESS_RETRY_MS_MIN, PROGRESS_RETRY_MS_MAX);
+      }
+      if (nowMs >= verifyAtMs && this.#watches.hasFutureStart) {
+        verifyAtMs = nowMs + Math.min(nowMs - beganMs, VERIFY_MS_MAX);
+        // Failures are left to the watch, which reports them in `sync`.
+        this.#verifying ??= this.#verify()
+          .catch(() => {})
+          .finally(() => {
+            this.#verifying = undefined;
+          });
+      }
+      await untilWoken(environment, this.#waiting, Math.ceil(Math.min(requestAtMs, deadlineMs) - nowMs), signal);
     }
+  }
+
+  /** Advances the revision without a progress notification, if a read finds no newer key and as many keys as the cache has. */
+  async #verify(): Promise<void> {
+    const [watch, revision] = [this.#watch, this.#revision];
+    const options = { minModRevision: revision + 1, keysOnly: true, limit: 1, signal: this.signal };
+    // The count disregards the filter and the limit.
+    const { kvs, count, header } = await this.#kv.prefix(this.#prefix, options);
+    if (watch !== this.#watch || watch?.sync.state !== 'current' || revision !== this.#revision) return;
+    if (kvs.length > 0 || count !== this.size) return;
+    this.#verified = header?.revision ?? 0;
+    this.#apply([], this.#verified);
   }
 
   /**
@@ -221,12 +258,15 @@ export class NearCache implements Disposable {
       try {
         watch ??= await this.#reload();
         this.#watch = watch;
+        this.#verified = 0;
         this.#denial = undefined;
         refusals = 0;
         stopFollowing = this.#sync.follow([watch.sync]);
         for await (const { revision, events } of watch) {
           const changes = events.flatMap(({ type, kv }) =>
-            kv === undefined ? [] : [{ key: kv.key, kv: type === EventType.DELETE ? undefined : kv }],
+            kv === undefined || kv.modRevision <= this.#verified
+              ? []
+              : [{ key: kv.key, kv: type === EventType.DELETE ? undefined : kv }],
           );
           this.#apply(changes, revision);
         }

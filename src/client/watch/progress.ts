@@ -16,8 +16,8 @@ export interface Position {
 export interface ProgressHandlers {
   /** Sends a progress request. */
   request(): void;
-  /** Called when a request has had no response for a whole interval. No response has had a revision above `revision`. */
-  overdue(revision: number): void;
+  /** Called when a request has had no response for a whole interval. */
+  overdue(): void;
 }
 
 /** The progress of one watch stream. */
@@ -46,6 +46,11 @@ export class Progress {
     return this.#wanted !== undefined || this.#timer === undefined;
   }
 
+  /** The highest revision of any response. */
+  get revision(): number {
+    return this.#revision;
+  }
+
   /** Sends a request of the application. */
   request(): void {
     this.#wanted = 'in this interval';
@@ -66,7 +71,7 @@ export class Progress {
     this.#schedule();
     if (this.#wanted === 'in this interval') this.#wanted = 'earlier';
     else if (!this.#isAwaited) this.#wanted = undefined;
-    if (this.#isAwaited) this.#handlers.overdue(this.#revision);
+    if (this.#isAwaited) this.#handlers.overdue();
     this.#isAwaited = true;
     this.#handlers.request();
   }

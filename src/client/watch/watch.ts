@@ -73,6 +73,7 @@ export class Watches {
   #nextId = 1;
   #attempt = 0;
   #progressWanted = false;
+  #progressRequests = 0;
   #closed = false;
 
   constructor(connection: Connection) {
@@ -93,6 +94,17 @@ export class Watches {
   /** Stale while the watches cannot be served. @internal */
   get sync(): Sync {
     return this.#sync;
+  }
+
+  /** Counts the calls of `requestProgress`. The response to each goes to all watches. @internal */
+  get progressRequests(): number {
+    return this.#progressRequests;
+  }
+
+  /** Whether a watch may start at a future revision. etcd 3.6 then ignores the progress requests of its stream. @internal */
+  get hasFutureStart(): boolean {
+    const revision = this.#progress?.revision ?? 0;
+    return [...this.#starts.values()].some((start) => start > revision);
   }
 
   /** Watches one key. */
@@ -183,6 +195,7 @@ export class Watches {
   }
 
   #requestProgress(): void {
+    this.#progressRequests++;
     if (this.#progress === undefined) this.#progressWanted = true;
     else this.#progress.request();
   }
@@ -224,7 +237,7 @@ export class Watches {
     this.#failure = undefined;
     this.#progress = new Progress(this.#connection.environment, stream.progressIntervalMs ?? 0, {
       request: () => stream.send({ progressRequest: {} }),
-      overdue: (revision) => this.#overdue(revision),
+      overdue: () => this.#overdue(),
     });
     for (const watcher of this.#watchers) {
       if (!watcher.isSuspended) this.#create(stream, watcher);
@@ -235,10 +248,8 @@ export class Watches {
   }
 
   /** The member is connected, but cannot serve some watch: for example, its partition has no quorum. */
-  #overdue(revision: number): void {
-    // Servers need not respond while a watch starts at a future revision.
-    for (const start of this.#starts.values()) if (start > revision) return;
-    this.#setStale(clientErrors.watchUnconfirmed());
+  #overdue(): void {
+    if (!this.hasFutureStart) this.#setStale(clientErrors.watchUnconfirmed());
   }
 
   #setStale(reason: unknown): void {
