@@ -10,6 +10,7 @@ import {
 } from '../../../src/client/index.js';
 import type { Run } from '../command-spec.js';
 import { onlyArgument, refuse } from '../exit.js';
+import type { Flag } from '../flag.js';
 import { anyAbort } from '../signals.js';
 import { toUtf8 } from '../text.js';
 import { Agent } from './agent.js';
@@ -28,7 +29,7 @@ interface Options {
   readonly prepareTimeout: number;
 }
 
-const traitsOf = (options: Options): Omit<JoinOptions, 'session'> => ({
+const traitsOf = (options: Options, given: readonly Flag[]): Omit<JoinOptions, 'session'> => ({
   name: toUtf8(options.name),
   address: toUtf8(options.address),
   zone: toUtf8(options.zone),
@@ -36,13 +37,14 @@ const traitsOf = (options: Options): Omit<JoinOptions, 'session'> => ({
   ...(options.resourcesMax > 0 && { resourcesMax: options.resourcesMax }),
   restartDelayMs: options.restartDelay,
   joinDelayMs: options.joinDelay,
-  handoverTimeoutMs: options.handoverTimeout,
+  // Unlike its default, this option also limits how long a leaving worker waits for others to prepare.
+  ...(given.some(({ title }) => title === 'handover-timeout') && { handoverTimeoutMs: options.handoverTimeout }),
 });
 
 export const own: Run = async (context, args) => {
   const name = toUtf8(onlyArgument(args, 'agent own needs one argument: the name of the group'));
   const options = context.options<Options>();
-  const traits = traitsOf(options);
+  const traits = traitsOf(options, [...context.commandLine.given.keys()]);
   if (traits.name === '') refuse('--name is missing: give the worker a name');
   await Agent.run(context, name, (agent) => {
     const { program } = agent;

@@ -35,7 +35,7 @@ const RETRY_PAUSE_MS = 50;
  * With default timeouts, a session of this TTL survives the loss of any one member. At worst that happens when a renewal is
  * due, which leaves 6.2 s: 2.5 s to give up on a silent member while the others elect a leader, and as much again to spare.
  */
-const SESSION_TTL_SECONDS_DEFAULT = 10;
+export const SESSION_TTL_SECONDS_DEFAULT = 10;
 
 /** The minimum TTL of etcd with its default election timeout. */
 const ETCD_TTL_SECONDS_MIN = 2;

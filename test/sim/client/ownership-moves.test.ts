@@ -137,6 +137,48 @@ describe('a prepared move', () => {
   });
 });
 
+describe('a slow preparation', () => {
+  it('keeps a leaving worker serving, unless nobody has room for its resources', async () => {
+    const { world, join, owns } = await start(3);
+    const a = await join('a');
+    await owns([a], [3]);
+    const prepare = ({ id }: { id: string }) => sleep(world, 14_000).then(() => id);
+    const b = await join('b', undefined, { prepare, resourcesMax: 2 });
+    const left = a.leave();
+    await world.advance(13_900);
+    expect(a.owned).toHaveLength(3);
+    await world.wait(left, 1_500);
+    expect(b.owned.filter((id) => b.get(id)?.prepared === id)).toHaveLength(2);
+  });
+
+  it.each(['leaves', 'crashes'])('is overtaken by a healthy worker if the owner %s', async (how) => {
+    const { world, join, owns } = await start(6);
+    const [a, b] = [await join('a'), await join('b', undefined, { prepare: () => {} })];
+    await owns([a, b], [3, 3]);
+    for (const name of ['c', 'd', 'e']) await join(name, undefined, { prepare: never });
+    if (how === 'leaves') await world.wait(a.leave(), 5_500);
+    else a.client.close();
+    await owns([b], [6], how === 'leaves' ? 100 : 8_000);
+  });
+
+  it('is not repeated by workers that are just as slow', async () => {
+    const { world, group, wait, join, owns } = await start(0);
+    const prepare = vi.fn(() => sleep(world, 12_000));
+    const workers = [await join('a', undefined, { prepare }), await join('b', undefined, { prepare })];
+    await wait(group.add(ids(4)));
+    await world.advance(11_900);
+    expect(prepare).toHaveBeenCalledTimes(4);
+    await owns(workers, [2, 2], 500);
+  });
+
+  it('makes its worker failing at its first timeout', async () => {
+    const { world, group, wait, join } = await start(1);
+    await join('a', undefined, { prepare: never, prepareTimeoutMs: 1_000 });
+    await world.advance(1_200);
+    expect((await wait(group.status())).workers).toMatchObject([{ state: 'failing' }]);
+  });
+});
+
 describe('a router', () => {
   it('holds a request until there is an owner, and repeats one that is refused', async () => {
     const { world, group, wait, join } = await start(1);

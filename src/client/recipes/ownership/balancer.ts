@@ -84,7 +84,7 @@ interface Worker extends Traits {
   readonly intake: Intake;
   /** Invariant: the sum of the weights in `classes`. */
   load: number;
-  /** The resources that the worker still serves although they count for their next workers. They use up its cap. */
+  /** The resources that the worker still serves, or has a hedge for, although they count for others. They use up its cap. */
   readonly outgoing: Set<string>;
   /** The IDs that are assigned to the worker, including those that are no longer resources. */
   readonly assigned: Set<string>;
@@ -184,6 +184,12 @@ export class Balancer {
 
   assignedTo(worker: string): ReadonlySet<string> {
     return this.#workers.get(worker)?.assigned ?? new Set();
+  }
+
+  /** How many more resources the worker may take. */
+  roomAt(id: string): number {
+    const worker = this.#workers.get(id);
+    return worker === undefined ? 0 : roomOf(worker);
   }
 
   /** Like `assignedTo`, but with the resources that the worker serves until their next workers have prepared. */

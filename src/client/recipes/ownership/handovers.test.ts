@@ -9,6 +9,7 @@ import { ROUND_MS_MAX } from './handovers.js';
 import { Layout } from './layout.js';
 import { Planner } from './planner.js';
 import { decodeProgress, encodeProgress, encodeWorker, type Offer, type Phase, type Progress } from './records.js';
+import { HEDGES_MAX } from './timeouts.js';
 
 const SEEDS = 100;
 const STEPS = 80;
@@ -103,13 +104,16 @@ class Group {
       if (after.filter((one) => one.worker === worker).length > (worker.resourcesMax ?? IDS.length))
         yield `${worker.name} is above its cap`;
     for (const id of IDS.filter((id) => this.#keys.has(layout.resource(id)))) {
-      const [[source, target], now] = [before, after].map((all) => all.filter(({ resource }) => resource === id)) as [
-        Assignment[],
-        Assignment[],
-      ];
-      if (now.length > 2) yield `${id} has ${now.length} workers`;
+      const [[source, ...targets], now] = [before, after].map((all) =>
+        all.filter(({ resource }) => resource === id),
+      ) as [Assignment[], Assignment[]];
+      const isServed = source?.worker.phase === 'active' && isReady(source) && source.error === undefined;
+      const workersMax = isServed ? Math.max(2, 1 + targets.length) : 2 + HEDGES_MAX;
+      if (now.length > workersMax) yield `${id} has ${now.length} workers`;
       if (source === undefined || source.error !== undefined || now[0]?.worker === source.worker) continue;
-      const isEarly = target === undefined ? isReady(source) && !now.some(isReady) : !isReady(target);
+      // A draining worker gives up a preparation, with or without hedges.
+      if (!isReady(source) && source.worker.phase === 'draining') continue;
+      const isEarly = targets.length === 0 ? isReady(source) && !now.some(isReady) : !targets.some(isReady);
       if (isEarly) yield `${source.worker.name} lost ${id} before another worker was ready`;
     }
   }
@@ -117,10 +121,10 @@ class Group {
   *#brokenAtRest(): Generator<string> {
     const all = this.assignments;
     for (const id of IDS) {
-      const [source, target] = all.filter(({ resource }) => resource === id);
+      const [source, target, ...hedges] = all.filter(({ resource }) => resource === id);
       if (source !== undefined && !this.#keys.has(layout.resource(id))) yield `${id} is removed, but assigned`;
       if (source === undefined || target === undefined) continue;
-      if (isReady(target)) yield `${id} stays although its next worker is ready`;
+      if ([target, ...hedges].some(isReady)) yield `${id} stays although its next worker is ready`;
       if (source.worker.phase === 'active' && target.worker.phase === 'draining')
         yield `${id} is still moving to a draining worker`;
     }

@@ -24,10 +24,10 @@ export interface Assignment extends Progress {
   readonly prepares: boolean;
 }
 
-const isReady = ({ prepares, isPrepared, token }: Assignment): boolean =>
+export const isReady = ({ prepares, isPrepared, token }: Assignment): boolean =>
   !prepares || isPrepared || token !== undefined;
 /** A worker that has just been handed the resource counts too, although it has not yet published its token. */
-const serves = (assignment: Assignment): boolean => isReady(assignment) && assignment.error === undefined;
+export const serves = (assignment: Assignment): boolean => isReady(assignment) && assignment.error === undefined;
 
 const include = (set: Set<string>, id: string, isIncluded: boolean): void =>
   void (isIncluded ? set.add(id) : set.delete(id));
@@ -80,6 +80,10 @@ export class Handovers {
 
   sourceOf(resource: string): string | undefined {
     return this.#sources.get(resource);
+  }
+
+  newestOf(resource: string): Assignment | undefined {
+    return this.#assignments.get(resource)?.at(-1);
   }
 
   /** Whether a move of the resource would interrupt a working handler. */

@@ -84,13 +84,14 @@ export class Health {
     whenAborted(signal, () => timer.cancel());
   }
 
-  failed(id: string, error: unknown, ranMs: number): void {
+  /** After a timeout, the resource should move at once, because each further attempt could take as long. */
+  failed(id: string, error: unknown, ranMs: number, isTimeout: boolean): void {
     const attempts = this.#assigned.get(id);
     if (attempts === undefined) return;
     this.#provenMs = Math.max(PROVEN_MS_MIN, 2 * Math.min(ranMs, SERIES_MS_MAX));
     this.#failed.add(id);
     attempts.failures = ranMs > SERIES_MS_MAX ? 1 : attempts.failures + 1;
-    if (attempts.failures < FAILURES_MAX) return;
+    if (attempts.failures < FAILURES_MAX && !isTimeout) return;
     attempts.error = messageOf(error).slice(0, ERROR_CHARS_MAX);
     if (this.#isMostlyFailing) this.#enter('failing');
   }

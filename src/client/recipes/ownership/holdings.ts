@@ -18,8 +18,7 @@ import { Meter } from './meter.js';
 import { OwnedResource, type UpcomingResource } from './owned.js';
 import type { Progress } from './records.js';
 import { Retries } from './retries.js';
-
-const PREPARE_TIMEOUT_MS_DEFAULT = 60_000;
+import { PREPARE_TIMEOUT_MS_DEFAULT } from './timeouts.js';
 
 /** How often a worker checks that nobody has deleted its owner keys. */
 const AUDIT_EVERY_MS = 5_000;
@@ -192,10 +191,12 @@ export class Holdings {
     const { id, step } = slot;
     const { prepareTimeoutMs = PREPARE_TIMEOUT_MS_DEFAULT } = this.#handling;
     let timer: ClientTimer | undefined;
+    let isTimeout = false;
     const prepared = new Promise((resolve, reject) => {
-      timer = this.#context.connection.environment.after(prepareTimeoutMs, () =>
-        reject(ownershipErrors.prepareTimedOut(id, prepareTimeoutMs)),
-      );
+      timer = this.#context.connection.environment.after(prepareTimeoutMs, () => {
+        isTimeout = true;
+        reject(ownershipErrors.prepareTimedOut(id, prepareTimeoutMs));
+      });
       // A listener that is added to an aborted signal never runs, so what the preparation opens would stay open.
       Promise.resolve()
         .then(() => step.signal.aborted || prepare({ id, signal: step.signal }))
@@ -205,7 +206,7 @@ export class Holdings {
       return await unlessAborted(prepared, step.signal);
     } catch (error) {
       if (step.signal.aborted) return undefined;
-      this.#fail(slot, error, 0);
+      this.#fail(slot, error, 0, isTimeout);
       throw error;
     } finally {
       timer?.cancel();
@@ -267,7 +268,7 @@ export class Holdings {
     let failure: { readonly error: unknown } | undefined;
     const startedMs = connection.environment.nowMs();
     const meter = new Meter(startedMs);
-    const resource = new OwnedResource(id, key, token, step.signal, session, meter);
+    const resource = new OwnedResource(id, key, token, step.signal, session, meter, prepared);
     // The handler starts after `running` is set, because it may call `leave` at once.
     const returned = Promise.resolve()
       .then(() => run(resource, prepared))
@@ -305,9 +306,9 @@ export class Holdings {
     if (failure !== undefined) throw failure.error;
   }
 
-  #fail(slot: Slot, error: unknown, ranMs: number): void {
+  #fail(slot: Slot, error: unknown, ranMs: number, isTimeout = false): void {
     slot.hasFailed = true;
-    this.#health.failed(slot.id, error, ranMs);
+    this.#health.failed(slot.id, error, ranMs, isTimeout);
     if (ranMs <= STABLE_MS) this.#retries.failed(ranMs);
     slot.step.abort(ownershipErrors.handlerFailed(error));
     this.#onProgress(slot.id);

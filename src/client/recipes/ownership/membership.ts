@@ -15,10 +15,13 @@ import { workerIdOf } from './layout.js';
 import { LoadSampler } from './meter.js';
 import { Publisher } from './publisher.js';
 import { decodeWorker, encodeLoads, encodeProgress, encodeWorker, type Offer, type Phase } from './records.js';
+import { HEDGE_AFTER_MS, successionMs } from './timeouts.js';
 
 export interface MemberSettings extends Handling, Offer {
   readonly joinDelayMs: number;
   readonly loadEveryMs: number;
+  /** The application's limit on how long `leave` waits for the next owners to prepare. */
+  readonly successionMsMax?: number | undefined;
 }
 
 /** The oldest worker coordinates, and the next one is its standby. */
@@ -191,22 +194,40 @@ export class Membership {
   /** Like `end`, but the resources are served until their next owners have prepared. */
   async leave(reason: unknown): Promise<void> {
     const { environment } = this.#context.connection;
-    const untilMs = environment.nowMs() + this.#settings.handoverTimeoutMs;
-    while (this.#awaitsSuccessors && environment.nowMs() < untilMs) {
+    const beganMs = environment.nowMs();
+    let checkAtMs = beganMs + this.#settings.handoverTimeoutMs;
+    while (environment.nowMs() < beganMs + this.#successionMs) {
+      if (environment.nowMs() >= checkAtMs) {
+        if (!(await this.#isAnyMoving().catch(() => false))) break;
+        checkAtMs = environment.nowMs() + HEDGE_AFTER_MS;
+      }
       this.drain();
       await pause(environment, DRAINED_POLL_MS, this.signal).catch(() => {});
     }
     return this.end(reason);
   }
 
-  /** With a restart delay, the resources wait for this worker instead. */
-  get #awaitsSuccessors(): boolean {
-    const { restartDelayMs } = this.#settings;
-    if (this.signal.aborted || (restartDelayMs > 0 && !this.#isDraining) || !this.#assignments?.size) return false;
-    return [...(this.#workers?.values() ?? [])].some(({ lease, value }) => {
-      const { prepares, phase } = decodeWorker(value);
-      return lease !== this.#context.session.lease && prepares && (phase === 'active' || phase === 'joining');
+  /** How long the next owners may take to prepare. With a restart delay, the resources wait for this worker instead. */
+  get #successionMs(): number {
+    const { restartDelayMs, successionMsMax } = this.#settings;
+    if (this.signal.aborted || (restartDelayMs > 0 && !this.#isDraining) || !this.#assignments?.size) return 0;
+    const waits = [...(this.#workers?.values() ?? [])].map(({ lease, value }) => {
+      const { prepares, prepareTimeoutMs, phase } = decodeWorker(value);
+      const isSuccessor = lease !== this.#context.session.lease && (phase === 'active' || phase === 'joining');
+      return isSuccessor && prepares ? (successionMsMax ?? successionMs(prepareTimeoutMs)) : 0;
     });
+    return Math.max(0, ...waits);
+  }
+
+  /** Whether another worker is preparing for one of this worker's resources. None is if all are full or drained. */
+  async #isAnyMoving(): Promise<boolean> {
+    const { kv, layout } = this.#context;
+    const options = { keysOnly: true, signal: this.signal, timeoutMs: HEDGE_AFTER_MS };
+    for await (const { key } of kv.scan(layout.assignments, options)) {
+      const other = layout.parse(key);
+      if (other?.kind === 'assignment' && other.worker !== this.#id && this.holdings.get(other.resource)) return true;
+    }
+    return false;
   }
 
   /** Hands over all resources and closes the session. Rejects with RpcError if the revocation of its lease is not confirmed. */

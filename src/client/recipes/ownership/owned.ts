@@ -18,7 +18,7 @@ export interface UpcomingResource {
 }
 
 /** A resource that this worker owns. States: owned; being handed over (`signal` has aborted, but the guard holds); ended. */
-export class OwnedResource {
+export class OwnedResource<Prepared = unknown> {
   readonly id: string;
   /** The key that exists exactly as long as this acquisition lasts. */
   readonly key: Uint8Array;
@@ -28,14 +28,29 @@ export class OwnedResource {
   readonly signal: AbortSignal;
   readonly #session: Session;
   readonly #meter: Meter;
+  readonly #prepared: Prepared;
 
-  constructor(id: string, key: Uint8Array, token: number, signal: AbortSignal, session: Session, meter = new Meter(0)) {
+  constructor(
+    id: string,
+    key: Uint8Array,
+    token: number,
+    signal: AbortSignal,
+    session: Session,
+    meter = new Meter(0),
+    prepared?: Prepared,
+  ) {
     this.id = id;
     this.key = bindKey(key, session);
     this.token = token;
     this.signal = signal;
     this.#session = session;
     this.#meter = meter;
+    this.#prepared = prepared as Prepared;
+  }
+
+  /** What `prepare` has returned for this acquisition. */
+  get prepared(): Prepared {
+    return this.#prepared;
   }
 
   /** Whether to start new work. It checks the clock, so it is correct even after the event loop was blocked. */

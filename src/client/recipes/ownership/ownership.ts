@@ -30,6 +30,7 @@ import type { OwnedResource, UpcomingResource } from './owned.js';
 import { DELAY_MS_MAX, decodeTraits, decodeWorker, isDelay, isWeight, WEIGHT_MAX } from './records.js';
 import { OwnerRouter, type RouterOptions, routerOptions } from './router.js';
 import { type GroupStatus, readStatus } from './status.js';
+import { HANDOVER_TIMEOUT_MS_DEFAULT } from './timeouts.js';
 import { OwnershipWorker } from './worker.js';
 
 export interface ResourceSpec {
@@ -74,23 +75,27 @@ export interface JoinOptions<Prepared = unknown> {
   readonly joinDelayMs?: number;
   /** How often the worker samples the loads of its resources. It writes them only if they have changed. Default: 5,000. */
   readonly loadEveryMs?: number;
-  /** How long a handler may run after its signal has aborted, before its resource is released anyway. Default: 10,000. */
+  /**
+   * How long a handler may run after its signal has aborted, before its resource is released anyway. Default: 10,000.
+   *
+   * If it is given, it also limits how long `leave` waits for other workers to prepare.
+   */
   readonly handoverTimeoutMs?: number;
   /**
    * Runs before each acquisition, for example to load the resource's state, and its result is passed to the handler. On
    * a planned move the previous owner serves until it has returned, so it must not act for the resource. An error
    * counts as a failure of the handler.
    *
-   * A preparation that is called off is not awaited, so it must stop when its signal aborts.
+   * If a resource urgently needs an owner and has waited for 5 seconds, another worker prepares for it too. A preparation
+   * that is called off is not awaited, so it must stop when its signal aborts.
    */
   readonly prepare?: (resource: UpcomingResource) => Prepared | Promise<Prepared>;
-  /** How long `prepare` may take before it counts as failed. Default: 60,000. */
+  /** How long `prepare` may take before it fails and the resource moves on. Default: 60,000. */
   readonly prepareTimeoutMs?: number;
   /** Receives the errors of handlers, lost sessions and failed requests. The worker retries. Default: a process warning. */
   readonly onError?: (error: unknown) => void;
 }
 
-const HANDOVER_TIMEOUT_MS_DEFAULT = 10_000;
 const LOAD_EVERY_MS_MIN = 100;
 
 const resourceId: Kind = {
@@ -208,8 +213,8 @@ export class OwnershipGroup {
    */
   async join<Prepared = undefined>(
     options: JoinOptions<Prepared>,
-    run: (resource: OwnedResource, prepared: Prepared) => unknown,
-  ): Promise<OwnershipWorker> {
+    run: (resource: OwnedResource<Prepared>, prepared: Prepared) => unknown,
+  ): Promise<OwnershipWorker<Prepared>> {
     checkOptions(options, joinOptions);
     const { name, session, weight = 1, zone = '', handoverTimeoutMs = HANDOVER_TIMEOUT_MS_DEFAULT, onError } = options;
     check('options.name', name, nonEmptyText);
@@ -217,8 +222,9 @@ export class OwnershipGroup {
     check('run', run, callback);
     const { prepare, prepareTimeoutMs } = options;
     const handling = { prepare, prepareTimeoutMs, run: run as Handling['run'], handoverTimeoutMs };
-    const settings = { ...options, ...handling, name, session, weight, zone, onError };
-    return OwnershipWorker.start(this.#access, settings, this.#closed);
+    const successionMsMax = options.handoverTimeoutMs;
+    const settings = { ...options, ...handling, successionMsMax, name, session, weight, zone, onError };
+    return OwnershipWorker.start(this.#access, settings, this.#closed) as Promise<OwnershipWorker<Prepared>>;
   }
 
   /**

@@ -9,6 +9,7 @@ import { WRITES_PER_TXN_MAX } from './context.js';
 import { CrashLoops, STEADY_MS } from './crash-loops.js';
 import { Failures } from './failures.js';
 import { Handovers } from './handovers.js';
+import { Hedges } from './hedges.js';
 import { type Clock, Homes } from './homes.js';
 import type { AnyGroupKey, Layout } from './layout.js';
 import {
@@ -69,6 +70,7 @@ export class Planner {
   readonly #balancer = new Balancer();
   readonly #weights = new Weights(this.#balancer);
   readonly #handovers = new Handovers(this.#balancer);
+  readonly #hedges = new Hedges(this.#balancer, this.#handovers);
   readonly #failures = new Failures();
   readonly #crashLoops = new CrashLoops();
   readonly #homes: Homes;
@@ -96,6 +98,7 @@ export class Planner {
       return key === undefined ? [] : [{ key, kv }];
     });
     for (const { key, kv } of parsed.sort((a, b) => STAGES[a.key.kind] - STAGES[b.key.kind])) this.#change(key, kv);
+    this.#hedges.prune();
   }
 
   #change(key: AnyGroupKey, kv: KeyValue | undefined): void {
@@ -139,7 +142,7 @@ export class Planner {
     const assignment = kv && { ...decodeProgress(kv.value), worker, createRevision: kv.createRevision, prepares };
     // After a quick deploy all workers are joining, but a crash must not wait for their delays.
     if (assignment !== undefined) this.#isColdStart = false;
-    this.#handovers.set(worker, resource, assignment);
+    this.#hedges.set(worker, resource, assignment, this.#clock.nowMs());
     this.#failures.set(worker, resource, assignment?.error !== undefined, this.#clock.nowMs());
     this.#homes.recheck(resource);
   }
@@ -149,6 +152,7 @@ export class Planner {
     if (kv === undefined) {
       for (const resource of this.#balancer.heldBy(id)) this.#setAssignment(id, resource, undefined);
       this.#workers.delete(id);
+      this.#hedges.forgetWorker(id);
       this.#balancer.setWorker(id, undefined);
       if (old === undefined || old.restartDelayMs === 0) return;
       this.#crashLoops.ended(old.name, nowMs - old.joinedMs, nowMs);
@@ -220,10 +224,14 @@ export class Planner {
     this.#endCrashLoops(nowMs, wakeAt);
     const named = new Map<string, string[]>();
     const healthy: string[] = [];
+    const draining = new Set<string>();
     for (const [id, worker] of this.#workers) {
       named.set(worker.name, [...(named.get(worker.name) ?? []), id]);
       if (['all', 'displaced'].includes(this.#intakeOf(worker))) healthy.push(id);
+      if (this.#intakeOf(worker) === 'none') draining.add(id);
     }
+    const hedging = this.#hedges.due(nowMs, { healthy, draining }, wakeAt);
+    if (hedging.length > 0) return hedging;
     const homesOf = (resource: string): readonly string[] | 'wait' => {
       const home = this.#homes.get(resource);
       const present = home && named.get(home.name);
@@ -239,7 +247,10 @@ export class Planner {
       failed: this.#failures.due(nowMs, healthy, wakeAt),
       isBusy: this.#handovers.isBusy,
       homesOf,
-      isPinned: (resource) => this.#pinnedUntilMs.has(resource) || this.#failures.isPinned(resource, nowMs),
+      isPinned: (resource) =>
+        this.#pinnedUntilMs.has(resource) ||
+        this.#failures.isPinned(resource, nowMs) ||
+        this.#hedges.isPinned(resource, nowMs, { healthy, draining }),
     });
     for (const { resource, needsRoom } of moves) if (needsRoom) this.#pinnedUntilMs.set(resource, nowMs + PINNED_MS);
     return moves;

@@ -53,6 +53,8 @@ export interface Offer extends Traits {
   readonly restartDelayMs: number;
   /** The worker prepares for a resource before it claims it. Workers of release 0.2.0 neither set nor read this. [compat:peer] */
   readonly prepares?: boolean;
+  /** Undefined for the default, and for workers of release 0.3.0. [compat:peer] */
+  readonly prepareTimeoutMs?: number | undefined;
 }
 
 const PHASES = ['active', 'joining', 'draining', 'failing', 'recovering'] as const;
@@ -67,14 +69,25 @@ export interface WorkerRecord extends Offer {
 }
 
 export const encodeWorker = (
-  { name, weight, zone, address, resourcesMax, restartDelayMs, prepares }: Offer,
+  { name, weight, zone, address, resourcesMax, restartDelayMs, prepares, prepareTimeoutMs }: Offer,
   phase: Phase,
 ): string =>
-  JSON.stringify({ name, weight, zone, protocol: PROTOCOL, phase, address, resourcesMax, restartDelayMs, prepares });
+  JSON.stringify({
+    name,
+    weight,
+    zone,
+    protocol: PROTOCOL,
+    phase,
+    address,
+    resourcesMax,
+    restartDelayMs,
+    prepares,
+    prepareTimeoutMs,
+  });
 
 export function decodeWorker(value: Uint8Array): WorkerRecord {
   const fields = fieldsOf(value);
-  const { name, address, resourcesMax, restartDelayMs, prepares, phase, protocol } = fields;
+  const { name, address, resourcesMax, restartDelayMs, prepares, prepareTimeoutMs, phase, protocol } = fields;
   return {
     ...traitsOf(fields),
     name: asText(name),
@@ -82,6 +95,7 @@ export function decodeWorker(value: Uint8Array): WorkerRecord {
     resourcesMax: isCount(resourcesMax) ? resourcesMax : undefined,
     restartDelayMs: isDelay(restartDelayMs) ? restartDelayMs : 0,
     prepares: prepares === true,
+    prepareTimeoutMs: isDelay(prepareTimeoutMs) ? prepareTimeoutMs : undefined,
     phase: PHASES.find((known) => known === phase) ?? 'active',
     isLegacy: !isCount(protocol) || protocol < PROTOCOL,
   };

@@ -12,6 +12,7 @@ import { type CacheOptions, cacheOptions } from '../../watch/near-cache.js';
 import type { GroupAccess } from './context.js';
 import { OwnerDirectory } from './directory.js';
 import type { Owner } from './status.js';
+import { SEND_TIMEOUT_MS_DEFAULT } from './timeouts.js';
 
 export interface RouterOptions extends CacheOptions {
   /**
@@ -36,8 +37,6 @@ export const routerOptions: Fields<RouterOptions> = { ...cacheOptions, requestsM
 const sendOptions: Fields<SendOptions> = { ...callOptions, shouldRepeat: callback };
 
 const REQUESTS_MAX_DEFAULT = 10_000;
-/** Longer than the takeover from a crashed worker with a default session. */
-const TIMEOUT_MS_DEFAULT = 30_000;
 /** The pause before the same owner is tried again. */
 const RETRY_MS_MIN = 10;
 const RETRY_MS_MAX = 500;
@@ -96,7 +95,7 @@ export class OwnerRouter implements Disposable {
     check('deliver', deliver, callback);
     checkOptions(options, sendOptions);
     const leave = this.#admit(id);
-    const { timeoutMs = TIMEOUT_MS_DEFAULT, shouldRepeat = () => true } = options;
+    const { timeoutMs = SEND_TIMEOUT_MS_DEFAULT, shouldRepeat = () => true } = options;
     const environment = this.#environment;
     const pending = this.#pending.get(id) ?? { requests: 0, listeners: new Set() };
     this.#pending.set(id, pending);

@@ -25,7 +25,7 @@ const usedSessions = new WeakSet<Session>();
 const LOAD_EVERY_MS_DEFAULT = 5_000;
 
 /** A member of a group. States: joined; rejoining (its session was lost); left. */
-export class OwnershipWorker {
+export class OwnershipWorker<Prepared = unknown> {
   readonly #access: GroupAccess;
   readonly #settings: WorkerSettings & MemberSettings;
   readonly #leaving = new AbortController();
@@ -76,10 +76,10 @@ export class OwnershipWorker {
     return this.#membership?.holdings.owned ?? [];
   }
 
-  /** Returns a resource that is in `owned`, for example to serve a request that was routed to this worker. */
-  get(id: string): OwnedResource | undefined {
+  /** Returns a resource that is in `owned`, with its `prepared` state, for example to serve a request that was routed to this worker. */
+  get(id: string): OwnedResource<Prepared> | undefined {
     check('id', id, text);
-    return this.#membership?.holdings.get(id);
+    return this.#membership?.holdings.get(id) as OwnedResource<Prepared> | undefined;
   }
 
   /**
@@ -156,7 +156,7 @@ export class OwnershipWorker {
 
   /**
    * Hands over all resources, and closes the session. If other workers prepare, it first keeps serving until they have done
-   * so. It waits for that, and then for the handlers, for `handoverTimeoutMs` each at most.
+   * so, for at most their `prepareTimeoutMs` plus 10 seconds. It then waits for the handlers. See `handoverTimeoutMs`.
    * Rejects with RpcError if the cluster does not confirm the end of the session; the resources then move when it expires.
    */
   async leave(): Promise<void> {
