@@ -1,5 +1,6 @@
 // Long-lived objects on quiet keys: after outages, compactions, restarts and password changes, each of them has seen the
-// latest change or says that it is not current. Those of a client with renewable credentials recover.
+// latest change or says that it is not current. Those of a client with renewable credentials recover. Neither they
+// nor calls that wait send requests in a loop.
 
 import assert from 'node:assert/strict';
 import {
@@ -13,6 +14,7 @@ import {
 } from '../../../src/client/index.js';
 import type { Activity } from './application.js';
 import { changePassword, restartGracefully } from './faults.js';
+import { withoutLoops } from './request-loops.js';
 import type { Scene } from './scene.js';
 
 const MACHINE = 'bystander';
@@ -39,6 +41,7 @@ class Bystander {
   reloads = 0;
   readonly #name: string;
   readonly #keys: Keys;
+  readonly #apart: Keys;
 
   constructor(scene: Scene, name: string, isRenewable: boolean) {
     this.#name = name;
@@ -46,12 +49,14 @@ class Bystander {
     this.progressIntervalMs = scene.pick([400, 5_000]);
     const credentials = isRenewable ? () => scene.credentials : scene.credentials;
     this.client = scene.cluster.client(MACHINE, {
+      environment: withoutLoops(scene, MACHINE),
       watchProgressIntervalMs: this.progressIntervalMs,
       callTimeoutMs: CALL_TIMEOUT_MS,
       detectRestores: true,
       ...(scene.hasUsers && { credentials }),
     });
     this.#keys = scene.namespace === '' ? this.client : this.client.namespace(scene.namespace);
+    this.#apart = this.#keys.namespace('quiet/');
   }
 
   async open(): Promise<void> {
@@ -80,6 +85,14 @@ class Bystander {
     this.#run('consumer', (see, onSync) =>
       keys.outbox.open<string>(`${name}-outbox`).consume(session, ({ value }) => see(value), { onSync }),
     );
+    // One bystander gets the lock and the permit. All other calls wait until the client is closed.
+    void Promise.allSettled([
+      keys.lock.acquire('quiet-lock', session),
+      keys.semaphore.acquire('quiet-permit', 1, session),
+      directory.waitFor('no cell'),
+      // In a namespace it has its own stream, so the other watches get no progress notifications from it.
+      this.#apart.cache('', options).then((other) => other.caughtUp(Number.MAX_SAFE_INTEGER)),
+    ]);
   }
 
   async #watch(see: (mark: string) => void, onSync: (status: SyncStatus) => void): Promise<void> {

@@ -10,6 +10,7 @@ import { drawLimits, restoreCatchUpSpeed, withDrawnLimits } from '../../sim/tigh
 import type { SeedResult } from '../types.js';
 import { type Activity, Application } from './application.js';
 import { counter, mergeableCounter, rateLimiter, sequence } from './counters.js';
+import { deploys } from './deploys.js';
 import { injectFault } from './faults.js';
 import { ownership, registry } from './groups.js';
 import { changeOf } from './history.js';
@@ -41,6 +42,8 @@ export interface Plan {
   readonly drawsLimits?: boolean;
   /** Ends with the checks of long-lived.ts, which take a minute of simulated time. */
   readonly checksLongLived?: boolean;
+  /** Ends with the checks of deploys.ts, which take about as long. */
+  readonly checksDeploys?: boolean;
   /** Whether the seed may end with a lasting fault. */
   readonly endsWithFault?: boolean;
   /** Default: drawn. */
@@ -65,6 +68,7 @@ export function planOf(seed: number): Plan {
     drawsLimits: random.float() < 0.2,
     checksLongLived: random.float() < 0.3,
     hasUsers: random.float() < 0.4,
+    checksDeploys: random.float() < 0.3,
     endsWithFault: true,
     steps: 400,
   };
@@ -108,6 +112,7 @@ class Run {
     for (let i = 0; i < 2; i++) scene.leases.push((await observer.lease.grant(100_000)).id);
     const creators = new Set(this.#plan.themes.flatMap((theme) => THEMES[theme]));
     if (this.#plan.checksLongLived) creators.add(longLived);
+    if (this.#plan.checksDeploys) creators.add(deploys);
     const activities = [...creators].map((create) => ({ name: create.name, ...create(scene) }));
     const steps = activities
       .flatMap((one) => one.steps)

@@ -27,6 +27,13 @@ it('long-lived objects are current or say that they are not', async () => {
   expect(operations).toBeGreaterThan(80);
 });
 
+it.each([1, 2, 3, 4, 5, 6])('good and bad deploys leave no resource unserved (seed %i)', async (seed) => {
+  const plan = { themes: [], members: 1, partitions: 1, hasFaults: false, checksDeploys: true, steps: 0 };
+  const { operations, anomalies } = await runSeed(seed, undefined, plan);
+  expect(anomalies).toEqual([]);
+  expect(operations).toBeGreaterThan(1);
+});
+
 it('a seed repeats exactly', async () => {
   const plan = { themes: Object.keys(THEMES) as Theme[], members: 1, partitions: 1, hasFaults: true, steps: 30 };
   const traces: string[][] = [[], []];
