@@ -1,10 +1,6 @@
 // Go's syntax for booleans and durations, which kvd and kvctl both accept. Each program words its own errors.
 
-/** Reads the spellings of strconv.ParseBool. Returns undefined for any other text. */
-export function boolOf(text: string): boolean | undefined {
-  if (['1', 't', 'T', 'TRUE', 'true', 'True'].includes(text)) return true;
-  return ['0', 'f', 'F', 'FALSE', 'false', 'False'].includes(text) ? false : undefined;
-}
+export { boolOf } from '../src/client/connection/flags.js';
 
 const UNIT_MS: Readonly<Record<string, number>> = {
   ns: 1e-6,

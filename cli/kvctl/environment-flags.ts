@@ -1,5 +1,6 @@
 // Reads global flags from the environment, such as `KVCTL_WRITE_OUT` or, if that is unset, `ETCDCTL_WRITE_OUT`.
 
+import { VARIABLE_PREFIXES, variableOf } from '../../src/client/connection/flags.js';
 import type { ParsedFlags } from './cobra.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { refuse } from './exit.js';
@@ -7,13 +8,10 @@ import { type Flag, GLOBAL_FLAGS } from './flag.js';
 import type { SyntaxProblem } from './go-format.js';
 import { fromUtf8, writeError } from './text.js';
 
-const PREFIXES = ['KVCTL', 'ETCDCTL'] as const;
 /** Variables that are not flags but cause no warning: `watch` reads two of them, and API is ignored. */
 const OTHERS = new Set(['API', 'WATCH_KEY', 'WATCH_RANGE_END']);
 /** etcdctl reads no variables for these commands, so a flag does not conflict with one. */
 const OFFLINE = new Set(['snapshot restore', 'snapshot status', 'version']);
-
-const variable = (prefix: string, flag: Flag): string => `${prefix}_${flag.title.toUpperCase().replaceAll('-', '_')}`;
 
 /** Returns the local time in the format of etcdctl's log lines: `2026-11-24 11:24:14.889695`. */
 function timestamp(): string {
@@ -53,8 +51,8 @@ export function withEnvironment(
   const given = new Map(parsed.given);
   const known = new Set<string>();
   for (const flag of [...GLOBAL_FLAGS, ...(group?.path === 'endpoint' ? group.flags : [])]) {
-    for (const prefix of PREFIXES) {
-      const name = variable(prefix, flag);
+    for (const prefix of VARIABLE_PREFIXES) {
+      const name = variableOf(prefix, flag.title);
       known.add(name);
       const value = env[name];
       if (value === undefined || value === '') continue;

@@ -1,6 +1,7 @@
 // Derives the credentials and TLS options from the global flags, as etcdctl does.
 
 import { Writable } from 'node:stream';
+import { credentialsOf, tlsOf } from '../../src/client/connection/flags.js';
 import type { Credentials, TlsOptions } from '../../src/client/index.js';
 import { readUserFile, type UserFile } from '../../src/runtime/user-file.js';
 import { refuse } from './exit.js';
@@ -8,21 +9,9 @@ import type { GlobalOptions } from './flag.js';
 import { readStdinLine } from './input.js';
 import { fromUtf8, toUtf8, warn, writeError } from './text.js';
 
-/**
- * Returns undefined if no flag enables TLS; then only `https://` endpoints use it. As in etcdctl,
- * --insecure-skip-tls-verify alone does not enable TLS. Throws ExitError if a file cannot be read.
- */
+/** Returns undefined if no flag enables TLS. Throws ExitError if a file cannot be read. */
 export function tlsOptions(options: GlobalOptions, endpoints: readonly string[]): TlsOptions | undefined {
-  const { cacert, cert, key, insecureSkipTlsVerify, insecureTransport } = options;
-  const isSkipped = insecureSkipTlsVerify && endpoints.some((endpoint) => /^(?:https|unixs):/.test(endpoint));
-  const isWanted = [cacert, cert, key].some((file) => file !== '') || !insecureTransport || isSkipped;
-  if (!isWanted) return undefined;
-  return {
-    ...(cacert !== '' && { ca: readFlagFile('cacert', cacert, bytesOf) }),
-    ...(cert !== '' && { cert: readFlagFile('cert', cert, bytesOf) }),
-    ...(key !== '' && { key: readFlagFile('key', key, bytesOf) }),
-    insecureSkipVerify: insecureSkipTlsVerify,
-  };
+  return tlsOf(options, endpoints, (flag, path) => readFlagFile(flag, path, bytesOf));
 }
 
 /** Returns what `parse` makes of the file of a flag. `path` is a byte string. Throws ExitError, which names the flag. */
@@ -45,9 +34,8 @@ export async function credentials(options: GlobalOptions): Promise<Credentials |
     if (password !== '') warn('--password is ignored without --user, as in etcdctl');
     return undefined;
   }
-  if (password !== '') return { username: user, password };
-  const colon = user.indexOf(':');
-  if (colon >= 0) return { username: user.slice(0, colon), password: user.slice(colon + 1) };
+  const given = credentialsOf(user, password);
+  if (given !== undefined) return given;
   const typed = await askPassword('Password: ');
   return { username: user, password: typed ?? refuse('--user: give its password with --password') };
 }

@@ -5,6 +5,7 @@ import type { MethodDescriptor } from '../../proto/wire.js';
 import { check, checkMessage, checkOptions, method as methodKind, oneOf } from './arguments.js';
 import { Cluster } from './cluster.js';
 import { EndpointsConnection } from './connection/connection.js';
+import { optionsFromEnv } from './connection/from-env.js';
 import { type CallKind, type CallOptions, type ConnectionOptions, callOptions } from './connection/options.js';
 import { type ClosableConnection, detectingRestores } from './connection/restore-detection.js';
 import { resolveGuards } from './guard.js';
@@ -127,6 +128,18 @@ export class Client extends Keys {
     this.users = new Users(connection);
     this.roles = new Roles(connection);
     this.time = new Times(connection);
+  }
+
+  /**
+   * Creates a client from the environment variables of `kvctl`. `options` take precedence. Throws if the endpoints are
+   * missing, a value is invalid or a file cannot be read.
+   *
+   * It reads `KVCTL_ENDPOINTS`, `KVCTL_CACERT`, `KVCTL_CERT`, `KVCTL_KEY`, `KVCTL_USER`, `KVCTL_PASSWORD`,
+   * `KVCTL_AUTH_JWT_TOKEN`, `KVCTL_INSECURE_TRANSPORT` and `KVCTL_INSECURE_SKIP_TLS_VERIFY`, or else their `ETCDCTL_`
+   * forms. The files are read again for each connection, so renewed certificates need no restart.
+   */
+  static fromEnv(options: Partial<ConnectionOptions> = {}): Client {
+    return new Client(optionsFromEnv(options, process.env));
   }
 
   /**

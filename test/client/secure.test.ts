@@ -4,7 +4,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { AuthService } from '../../proto/gen/auth.js';
 import { Client, Code, type ConnectionOptions } from '../../src/client/index.js';
 import { freePorts } from '../../src/net/free-ports.js';
@@ -71,6 +71,15 @@ describe('TLS', () => {
   afterAll(async () => {
     await cluster.close();
     removeFolder(folder);
+  });
+
+  it("connects with kvctl's variables", async () => {
+    onTestFinished(() => void vi.unstubAllEnvs());
+    vi.stubEnv('KVCTL_ENDPOINTS', endpoint);
+    for (const [name, file] of Object.entries({ CACERT: 'ca.crt', CERT: 'client.crt', KEY: 'client.key' }))
+      vi.stubEnv(`KVCTL_${name}`, join(folder, file));
+    using client = Client.fromEnv();
+    expect(await client.kv.get('missing')).toBeUndefined();
   });
 
   it.each(['https://', ''])('works with certificates on both sides, with endpoints as %sHOST:PORT', async (scheme) => {
