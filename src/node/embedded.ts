@@ -3,11 +3,19 @@
 
 import type { NodeConfig } from '../config.js';
 import { removeFolder, temporaryFolder } from '../disk/os/temporary-folder.js';
+import { errors } from '../errors.js';
+import type { NodeServices } from '../kv/node-services.js';
 import { freePorts, releasePorts } from '../net/free-ports.js';
 import { createFront } from '../net/listener/listener.js';
+import { TcpRelay } from '../net/tcp-relay.js';
+import type { RequestObserver } from '../server/request-observer.js';
+import { changeLeaders } from './embedded-leaders.js';
+import { type ClientProxy, RelayProxy } from './embedded-proxy.js';
 import { type Node, startNode } from './node.js';
 import { createNodeConfig } from './node-config.js';
 import { createRealRuntime } from './real-runtime.js';
+
+export type { ClientProxy };
 
 export interface EmbeddedOptions {
   /** Number of members. Default 3. */
@@ -62,6 +70,7 @@ export class EmbeddedCluster implements AsyncDisposable {
   readonly #folder: string;
   /** The reserved ports. The first `close` releases them. */
   readonly #ports: number[];
+  readonly #proxies: RelayProxy[] = [];
   #isClosed = false;
 
   private constructor(slots: readonly NodeSlot[], folder: string, ports: number[]) {
@@ -109,7 +118,11 @@ export class EmbeddedCluster implements AsyncDisposable {
   async start(index: number): Promise<void> {
     const slot = this.#at(index);
     if (this.#isClosed) throw new Error('the cluster is closed');
-    slot.node ??= run(slot);
+    slot.node ??= run(slot, {
+      completed: (call, method) => {
+        for (const proxy of this.#proxies) proxy.completed(index, call, method);
+      },
+    });
     const { node } = slot;
     try {
       await (await node).ready;
@@ -117,6 +130,48 @@ export class EmbeddedCluster implements AsyncDisposable {
       if (slot.node === node) await this.stop(index);
       throw error;
     }
+  }
+
+  /** Opens endpoints for one client, so that a test can cut it off or lose its responses. */
+  async proxy(): Promise<ClientProxy> {
+    const relays = this.endpoints.map((endpoint) => TcpRelay.start(Number(endpoint.split(':')[1])));
+    const proxy = new RelayProxy(await Promise.all(relays));
+    if (this.#isClosed) {
+      proxy.close();
+      throw new Error('the cluster is closed');
+    }
+    this.#proxies.push(proxy);
+    return proxy;
+  }
+
+  /**
+   * Ends a session as if its TTL had passed, and resolves when its keys are deleted. Given a `Session`, it also aborts its
+   * signal. Given a lease ID, it leaves the client to find out. The session may have ended already.
+   */
+  async endSession(session: bigint | { readonly lease: bigint }): Promise<void> {
+    const lease = typeof session === 'bigint' ? session : session?.lease;
+    if (typeof lease !== 'bigint') throw new TypeError('session: give a session, or the ID of its lease as a bigint');
+    const [services] = await this.#running();
+    if (services === undefined) throw new Error('no node is running');
+    try {
+      await services.lessor.revoke(BigInt.asIntN(64, lease));
+    } catch (error) {
+      if (!errors.leaseNotFound.is(error)) throw error;
+    }
+    // The session may come from another copy of the library, so its class is unknown.
+    (session as { gone?: () => void }).gone?.();
+  }
+
+  /** Moves the leadership of every partition to another running node. The cluster may balance them again later. */
+  async changeLeader(): Promise<void> {
+    await changeLeaders(await this.#running());
+  }
+
+  async #running(): Promise<NodeServices[]> {
+    if (this.#isClosed) throw new Error('the cluster is closed');
+    const nodes = await Promise.all(this.#slots.flatMap(({ node }) => node ?? []));
+    await Promise.all(nodes.map(({ ready }) => ready));
+    return nodes.map(({ services }) => services);
   }
 
   #at(index: number): NodeSlot {
@@ -129,6 +184,7 @@ export class EmbeddedCluster implements AsyncDisposable {
   /** Stops all nodes, including those that are still starting, and removes their data. */
   async close(): Promise<void> {
     this.#isClosed = true;
+    for (const proxy of this.#proxies.splice(0)) proxy.close();
     await Promise.all(this.#slots.map((_, index) => this.stop(index)));
     releasePorts(this.#ports.splice(0));
     await removeFolder(this.#folder);
@@ -139,10 +195,10 @@ export class EmbeddedCluster implements AsyncDisposable {
   }
 }
 
-async function run({ config, ended }: NodeSlot): Promise<Node> {
+async function run({ config, ended }: NodeSlot, observer: RequestObserver): Promise<Node> {
   await ended;
   const runtime = createRealRuntime({ logLevel: 'error', logDestination: 'stderr', unsafeNoFsync: true });
-  return startNode(config, runtime, { createFront, processMetrics: false });
+  return startNode(config, runtime, { createFront, processMetrics: false, requestObservers: [observer] });
 }
 
 /** Starts a cluster in this process. Writes are acknowledged without fsync, so a machine crash can lose them. */

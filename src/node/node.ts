@@ -382,7 +382,8 @@ class RunningNode implements Node {
     });
     this.#components.push(diagnostics);
     this.#diagnostics = diagnostics;
-    const deps = { ...this.#deps, diagnostics, usage, requestObservers: [...requests.observers, diagnostics.observer] };
+    const requestObservers = [...requests.observers, diagnostics.observer, ...(this.#deps.requestObservers ?? [])];
+    const deps = { ...this.#deps, diagnostics, usage, requestObservers };
     this.#server = await startServer(services, metrics, deps, health);
     // A stop during `startServer` found no server to close, so close it here.
     if (this.#stopping !== undefined) await this.#server.close(0);

@@ -96,3 +96,55 @@ describe('an embedded cluster', () => {
     await expect(startCluster({ nodes: 0 })).rejects.toThrow('nodes is 0: give 1 or more');
   });
 });
+
+describe('the faults of an embedded cluster', () => {
+  it('end a session, with or without telling its client', async () => {
+    cluster = await startCluster({ nodes: 1 });
+    using client = new Client({ endpoints: cluster.endpoints });
+    const session = await client.lease.session(600);
+    const lock = await client.lock.acquire('lock', session);
+    await cluster.endSession(session.lease);
+    expect([session.alive, await client.kv.get(lock.key)]).toEqual([true, undefined]);
+    await cluster.endSession(session);
+    expect([session.alive, lock.signal.aborted]).toEqual([false, true]);
+    await expect(cluster.endSession(7 as never)).rejects.toThrow('give a session');
+    await expect(cluster.changeLeader()).rejects.toThrow('needs two running nodes');
+  });
+
+  it('cut off one client, and lose only the chosen response', async () => {
+    cluster = await startCluster({ nodes: 1 });
+    const proxy = await cluster.proxy();
+    using other = new Client({ endpoints: cluster.endpoints });
+    for (const pipelining of [false, true]) {
+      using client = new Client({ endpoints: proxy.endpoints, pipelining, retryWrites: false });
+      const lost = proxy.loseResponse('rides/');
+      await Promise.all([other.kv.put('rides/1', 'other'), client.kv.put('elsewhere', ''), client.kv.get('rides/1')]);
+      await expect(client.kv.put('rides/1', 'lost')).rejects.toMatchObject({ retryable: false });
+      await lost;
+      expect(await client.kv.getText('rides/1')).toBe('lost');
+    }
+    using client = new Client({ endpoints: proxy.endpoints });
+    await Promise.all([proxy.loseResponse(), client.kv.put('once', '')]);
+    proxy.disconnect();
+    await expect(client.kv.get('once', { timeoutMs: 100 })).rejects.toThrow();
+    expect((await other.kv.get('once'))?.version).toBe(1);
+    proxy.reconnect();
+    expect((await client.kv.get('once'))?.version).toBe(1);
+    await cluster.close();
+    await expect(cluster.proxy()).rejects.toThrow('the cluster is closed');
+  });
+
+  it.each([{}, { partitions: 2 }])('change the leader, also while a node is stopped: %j', async (options) => {
+    cluster = await startCluster({ ...options, electionMs: 2_000 });
+    using client = new Client({ endpoints: cluster.endpoints.slice(0, 1) });
+    const leader = async (): Promise<bigint> => (await client.maintenance.status()).leader;
+    for (const stops of [false, true, false]) {
+      if (stops) await cluster.stop(2);
+      await client.kv.put('a', '');
+      const before = await leader();
+      await cluster.changeLeader();
+      await client.kv.put('a', '');
+      expect([0n, before]).not.toContain(await leader());
+    }
+  });
+});
