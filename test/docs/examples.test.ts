@@ -29,9 +29,10 @@ function examplesOf(page: string): Example[] {
 }
 
 const { PAGES }: { PAGES: readonly string[] } = await import(new URL('../../site/pages.mjs', import.meta.url).href);
-const examples = PAGES.filter((page) => /^(README|docs\/guide|docs\/reference|examples)\b/.test(page)).flatMap(
-  examplesOf,
-);
+const examples = PAGES.filter((page) => /^(README|docs\/guide|docs\/reference|examples)\b/.test(page))
+  .flatMap(examplesOf)
+  // dispatcher-guides.long.test.ts runs the examples that begin with the name of their file.
+  .filter(({ code }) => !/^\/\/ \S+\.mts\n/.test(code));
 
 /** Variables that the examples use without declaring them, because the surrounding text introduces them. */
 const CONTEXT = `

@@ -16,7 +16,7 @@ async function compile(folder: string, security: Omit<Access, 'endpoints'>): Pro
   const [, code] = /^```ts\n(.*?)^```$/ms.exec(guide) ?? [];
   if (code === undefined) throw new Error('the guide has no program');
   const [input, file] = [join(folder, 'dispatcher.mts'), join(folder, 'dispatcher.mjs')];
-  writeFileSync(input, code.replace('new Client({', `$& ...${JSON.stringify(security)},`));
+  writeFileSync(input, code.replace('Client.fromEnv(', `$&${JSON.stringify(security)}`));
   mkdirSync(join(folder, 'node_modules'));
   symlinkSync(ROOT, join(folder, 'node_modules', 'hexkeep'));
   await using build = await rolldown({ input, platform: 'node', external: 'hexkeep' });
