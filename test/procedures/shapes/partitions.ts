@@ -47,16 +47,10 @@ const routingRule: GuideProcedure = {
 
 /** Five replicas of the large shape's data would fill every member's quota. */
 export const tooManyReplicas: GuideProcedure = {
-  name: 'partitions: ask for more replicas than fit, and for three again',
+  name: 'partitions: ask for more replicas than fit',
   async run(site) {
-    await site.step('ask for five replicas', async () => {
-      await site.kvctl('partition balance --replication-factor=5');
-      await retry('waiting for a fourth replica', async () => {
-        expect((await site.ring()).partitions.some(({ voters }) => voters.length > REPLICAS)).toBe(true);
-      });
-      await site.data.verify(site.callers);
-    });
-    await site.kvctl(`partition balance --replication-factor=${REPLICAS}`);
+    expect((await site.run('partition balance --replication-factor=5')).stderr).toContain('there is no space for');
+    expect((await site.ring()).replicationFactor).toBe(REPLICAS);
   },
 };
 
