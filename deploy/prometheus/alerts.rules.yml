@@ -115,6 +115,13 @@ groups:
         annotations:
           summary: Cluster {{ $labels.job }} has the NOSPACE alarm and refuses writes.
           runbook: docs/guide/runbooks.md#hexkeepnospace
+      - alert: HexkeepReplicasLackSpace
+        expr: max by (job, cluster) (hexkeep_replicas_waiting_bytes) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Cluster {{ $labels.job }} has no space for {{ $value | humanize1024 }}B of missing replicas.
+          runbook: docs/guide/runbooks.md#hexkeepreplicaslackspace
       - alert: HexkeepQuotaAlmostFull
         expr: |
           etcd_mvcc_db_total_size_in_bytes{job=~".*hexkeep.*"}

@@ -643,6 +643,7 @@ export interface GrowthReport {
   splitsAutomatically: boolean;
   indivisible: IndivisiblePartition[];
   crossPartitionWritesPerSecond: number;
+  spaceNeeds: SpaceNeeds[];
 }
 
 /** GrowthReport as input to the encoder: omitted fields have their zero value. */
@@ -651,19 +652,21 @@ export interface GrowthReportInit {
   splitsAutomatically?: boolean | undefined;
   indivisible?: readonly IndivisiblePartitionInit[] | undefined;
   crossPartitionWritesPerSecond?: number | undefined;
+  spaceNeeds?: readonly SpaceNeedsInit[] | undefined;
 }
 
 export const GrowthReport: Codec<GrowthReport, GrowthReportInit> = {
   name: 'hexkeep.diagnostics.v1.GrowthReport',
-  fields: { replicationFactor: 'number', splitsAutomatically: 'bool', indivisible: [() => IndivisiblePartition], crossPartitionWritesPerSecond: 'number' },
+  fields: { replicationFactor: 'number', splitsAutomatically: 'bool', indivisible: [() => IndivisiblePartition], crossPartitionWritesPerSecond: 'number', spaceNeeds: [() => SpaceNeeds] },
   empty(): GrowthReport {
-    return { replicationFactor: 0, splitsAutomatically: false, indivisible: [], crossPartitionWritesPerSecond: 0 };
+    return { replicationFactor: 0, splitsAutomatically: false, indivisible: [], crossPartitionWritesPerSecond: 0, spaceNeeds: [] };
   },
   encodeTo(m: GrowthReportInit, w: Writer): Writer {
     if (m.replicationFactor !== undefined && m.replicationFactor !== 0) w.uint32(8).uint32(m.replicationFactor);
     if (m.splitsAutomatically === true) w.uint32(16).bool(m.splitsAutomatically);
     if (m.indivisible !== undefined) for (const v of m.indivisible) IndivisiblePartition.encodeTo(v, w.uint32(26).fork()).ldelim();
     if (m.crossPartitionWritesPerSecond !== undefined && m.crossPartitionWritesPerSecond !== 0) writeNumber(w.uint32(32), m.crossPartitionWritesPerSecond);
+    if (m.spaceNeeds !== undefined) for (const v of m.spaceNeeds) SpaceNeeds.encodeTo(v, w.uint32(42).fork()).ldelim();
     return w;
   },
   encode(m: GrowthReportInit): Uint8Array {
@@ -690,11 +693,145 @@ export const GrowthReport: Codec<GrowthReport, GrowthReportInit> = {
         case 32:
           m.crossPartitionWritesPerSecond = readUint64(r);
           break;
+        case 42:
+          m.spaceNeeds.push(SpaceNeeds.decodeFrom(r, r.uint32() + r.pos));
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.GrowthReport');
+    return m;
+  },
+};
+
+export interface SpaceNeeds {
+  memberIds: bigint[];
+  zone: string;
+  needs: SpaceNeed[];
+}
+
+/** SpaceNeeds as input to the encoder: omitted fields have their zero value. */
+export interface SpaceNeedsInit {
+  memberIds?: readonly bigint[] | undefined;
+  zone?: string | undefined;
+  needs?: readonly SpaceNeedInit[] | undefined;
+}
+
+export const SpaceNeeds: Codec<SpaceNeeds, SpaceNeedsInit> = {
+  name: 'hexkeep.diagnostics.v1.SpaceNeeds',
+  fields: { memberIds: ['bigint'], zone: 'string', needs: [() => SpaceNeed] },
+  empty(): SpaceNeeds {
+    return { memberIds: [], zone: '', needs: [] };
+  },
+  encodeTo(m: SpaceNeedsInit, w: Writer): Writer {
+    if (m.memberIds !== undefined && m.memberIds.length > 0) {
+      w.uint32(10).fork();
+      for (const v of m.memberIds) w.uint64(fromUnsigned(v));
+      w.ldelim();
+    }
+    if (m.zone !== undefined && m.zone.length > 0) w.uint32(18).string(m.zone);
+    if (m.needs !== undefined) for (const v of m.needs) SpaceNeed.encodeTo(v, w.uint32(26).fork()).ldelim();
+    return w;
+  },
+  encode(m: SpaceNeedsInit): Uint8Array {
+    return encodeMessage(m, SpaceNeeds.encodeTo);
+  },
+  decode(bytes: Uint8Array): SpaceNeeds {
+    return SpaceNeeds.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): SpaceNeeds {
+    if (end > r.len) throw new RangeError('truncated hexkeep.diagnostics.v1.SpaceNeeds');
+    const m = SpaceNeeds.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.memberIds.push(toUnsigned(r.uint64()));
+          break;
+        case 10: {
+          const stop = r.uint32() + r.pos;
+          while (r.pos < stop) m.memberIds.push(toUnsigned(r.uint64()));
+          break;
+        }
+        case 18:
+          m.zone = r.string();
+          break;
+        case 26:
+          m.needs.push(SpaceNeed.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.SpaceNeeds');
+    return m;
+  },
+};
+
+export interface SpaceNeed {
+  partition: number;
+  bytes: number;
+  memberId: bigint;
+  lacksDisk: boolean;
+  lackingBytes: number;
+}
+
+/** SpaceNeed as input to the encoder: omitted fields have their zero value. */
+export interface SpaceNeedInit {
+  partition?: number | undefined;
+  bytes?: number | undefined;
+  memberId?: bigint | undefined;
+  lacksDisk?: boolean | undefined;
+  lackingBytes?: number | undefined;
+}
+
+export const SpaceNeed: Codec<SpaceNeed, SpaceNeedInit> = {
+  name: 'hexkeep.diagnostics.v1.SpaceNeed',
+  fields: { partition: 'number', bytes: 'number', memberId: 'bigint', lacksDisk: 'bool', lackingBytes: 'number' },
+  empty(): SpaceNeed {
+    return { partition: 0, bytes: 0, memberId: 0n, lacksDisk: false, lackingBytes: 0 };
+  },
+  encodeTo(m: SpaceNeedInit, w: Writer): Writer {
+    if (m.partition !== undefined && m.partition !== 0) w.uint32(8).uint32(m.partition);
+    if (m.bytes !== undefined && m.bytes !== 0) writeNumber(w.uint32(16), m.bytes);
+    if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(24).uint64(fromUnsigned(m.memberId));
+    if (m.lacksDisk === true) w.uint32(32).bool(m.lacksDisk);
+    if (m.lackingBytes !== undefined && m.lackingBytes !== 0) writeNumber(w.uint32(40), m.lackingBytes);
+    return w;
+  },
+  encode(m: SpaceNeedInit): Uint8Array {
+    return encodeMessage(m, SpaceNeed.encodeTo);
+  },
+  decode(bytes: Uint8Array): SpaceNeed {
+    return SpaceNeed.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): SpaceNeed {
+    if (end > r.len) throw new RangeError('truncated hexkeep.diagnostics.v1.SpaceNeed');
+    const m = SpaceNeed.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.partition = r.uint32();
+          break;
+        case 16:
+          m.bytes = readUint64(r);
+          break;
+        case 24:
+          m.memberId = toUnsigned(r.uint64());
+          break;
+        case 32:
+          m.lacksDisk = r.bool();
+          break;
+        case 40:
+          m.lackingBytes = readUint64(r);
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4,5]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.SpaceNeed');
     return m;
   },
 };

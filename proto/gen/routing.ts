@@ -429,6 +429,7 @@ export interface RoutingFollowed {
   moreFrom: Uint8Array;
   stamp: RoutingStamp | undefined;
   leasePrefixes: number[];
+  leaving: LeavingBytes[];
 }
 
 /** RoutingFollowed as input to the encoder: omitted fields have their zero value. */
@@ -440,13 +441,14 @@ export interface RoutingFollowedInit {
   moreFrom?: Uint8Array | undefined;
   stamp?: RoutingStampInit | undefined;
   leasePrefixes?: readonly number[] | undefined;
+  leaving?: readonly LeavingBytesInit[] | undefined;
 }
 
 export const RoutingFollowed: Codec<RoutingFollowed, RoutingFollowedInit> = {
   name: 'hexkeep.routing.v1.RoutingFollowed',
-  fields: { keys: 'number', example: 'bytes', revision: 'number', compactRevision: 'number', moreFrom: 'bytes', stamp: () => RoutingStamp, leasePrefixes: ['number'] },
+  fields: { keys: 'number', example: 'bytes', revision: 'number', compactRevision: 'number', moreFrom: 'bytes', stamp: () => RoutingStamp, leasePrefixes: ['number'], leaving: [() => LeavingBytes] },
   empty(): RoutingFollowed {
-    return { keys: 0, example: EMPTY, revision: 0, compactRevision: 0, moreFrom: EMPTY, stamp: undefined, leasePrefixes: [] };
+    return { keys: 0, example: EMPTY, revision: 0, compactRevision: 0, moreFrom: EMPTY, stamp: undefined, leasePrefixes: [], leaving: [] };
   },
   encodeTo(m: RoutingFollowedInit, w: Writer): Writer {
     if (m.keys !== undefined && m.keys !== 0) writeNumber(w.uint32(8), m.keys);
@@ -460,6 +462,7 @@ export const RoutingFollowed: Codec<RoutingFollowed, RoutingFollowedInit> = {
       for (const v of m.leasePrefixes) w.uint32(v);
       w.ldelim();
     }
+    if (m.leaving !== undefined) for (const v of m.leaving) LeavingBytes.encodeTo(v, w.uint32(66).fork()).ldelim();
     return w;
   },
   encode(m: RoutingFollowedInit): Uint8Array {
@@ -500,11 +503,63 @@ export const RoutingFollowed: Codec<RoutingFollowed, RoutingFollowedInit> = {
           while (r.pos < stop) m.leasePrefixes.push(r.uint32());
           break;
         }
+        case 66:
+          m.leaving.push(LeavingBytes.decodeFrom(r, r.uint32() + r.pos));
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.routing.v1.RoutingFollowed');
+    return m;
+  },
+};
+
+export interface LeavingBytes {
+  to: number;
+  bytes: number;
+}
+
+/** LeavingBytes as input to the encoder: omitted fields have their zero value. */
+export interface LeavingBytesInit {
+  to?: number | undefined;
+  bytes?: number | undefined;
+}
+
+export const LeavingBytes: Codec<LeavingBytes, LeavingBytesInit> = {
+  name: 'hexkeep.routing.v1.LeavingBytes',
+  fields: { to: 'number', bytes: 'number' },
+  empty(): LeavingBytes {
+    return { to: 0, bytes: 0 };
+  },
+  encodeTo(m: LeavingBytesInit, w: Writer): Writer {
+    if (m.to !== undefined && m.to !== 0) w.uint32(8).uint32(m.to);
+    if (m.bytes !== undefined && m.bytes !== 0) writeNumber(w.uint32(16), m.bytes);
+    return w;
+  },
+  encode(m: LeavingBytesInit): Uint8Array {
+    return encodeMessage(m, LeavingBytes.encodeTo);
+  },
+  decode(bytes: Uint8Array): LeavingBytes {
+    return LeavingBytes.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): LeavingBytes {
+    if (end > r.len) throw new RangeError('truncated hexkeep.routing.v1.LeavingBytes');
+    const m = LeavingBytes.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.to = r.uint32();
+          break;
+        case 16:
+          m.bytes = readUint64(r);
+          break;
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.routing.v1.LeavingBytes');
     return m;
   },
 };
@@ -520,6 +575,7 @@ export interface RoutingEdit {
   settle: boolean;
   place: PlacementSetRequest | undefined;
   unplace: PlacementRemoveRequest | undefined;
+  isMeasured: boolean;
 }
 
 /** RoutingEdit as input to the encoder: omitted fields have their zero value. */
@@ -534,13 +590,14 @@ export interface RoutingEditInit {
   settle?: boolean | undefined;
   place?: PlacementSetRequestInit | undefined;
   unplace?: PlacementRemoveRequestInit | undefined;
+  isMeasured?: boolean | undefined;
 }
 
 export const RoutingEdit: Codec<RoutingEdit, RoutingEditInit> = {
   name: 'hexkeep.routing.v1.RoutingEdit',
-  fields: { add: () => RoutingRule, remove: 'bytes', first: 'bool', rules: [() => RoutingRule], countsOnly: 'bool', slots: () => SlotMove, plan: 'bool', settle: 'bool', place: () => PlacementSetRequest, unplace: () => PlacementRemoveRequest },
+  fields: { add: () => RoutingRule, remove: 'bytes', first: 'bool', rules: [() => RoutingRule], countsOnly: 'bool', slots: () => SlotMove, plan: 'bool', settle: 'bool', place: () => PlacementSetRequest, unplace: () => PlacementRemoveRequest, isMeasured: 'bool' },
   empty(): RoutingEdit {
-    return { add: undefined, remove: EMPTY, first: false, rules: [], countsOnly: false, slots: undefined, plan: false, settle: false, place: undefined, unplace: undefined };
+    return { add: undefined, remove: EMPTY, first: false, rules: [], countsOnly: false, slots: undefined, plan: false, settle: false, place: undefined, unplace: undefined, isMeasured: false };
   },
   encodeTo(m: RoutingEditInit, w: Writer): Writer {
     if (m.add !== undefined) RoutingRule.encodeTo(m.add, w.uint32(10).fork()).ldelim();
@@ -553,6 +610,7 @@ export const RoutingEdit: Codec<RoutingEdit, RoutingEditInit> = {
     if (m.settle === true) w.uint32(160).bool(m.settle);
     if (m.place !== undefined) PlacementSetRequest.encodeTo(m.place, w.uint32(170).fork()).ldelim();
     if (m.unplace !== undefined) PlacementRemoveRequest.encodeTo(m.unplace, w.uint32(178).fork()).ldelim();
+    if (m.isMeasured === true) w.uint32(240).bool(m.isMeasured);
     return w;
   },
   encode(m: RoutingEditInit): Uint8Array {
@@ -597,8 +655,11 @@ export const RoutingEdit: Codec<RoutingEdit, RoutingEditInit> = {
         case 178:
           m.unplace = PlacementRemoveRequest.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 240:
+          m.isMeasured = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,20,21,22]);
+          skipField(r, tag, [1,2,3,4,5,6,7,20,21,22,30]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.routing.v1.RoutingEdit');

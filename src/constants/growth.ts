@@ -31,8 +31,6 @@ export const growthLimits = {
   moveMeasureMs: fixed(3_000, POLICY),
   /** The consecutive samples in which the data must fit before NOSPACE is disarmed. */
   spaceAlarmSamples: fixed(3, POLICY),
-  /** That wait doubles whenever the alarm returns although the data fits, up to this factor: 32 minutes. */
-  spaceAlarmDelayFactorMax: fixed(128, POLICY),
   /** The wait for a merge doubles whenever a split undoes one, up to this factor. At the defaults that is 21 hours. */
   growthMergeDelayFactorMax: fixed(128, POLICY),
   /** A partition whose keys a split would not divide is not considered for splitting again for this long. */

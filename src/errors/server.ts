@@ -365,6 +365,11 @@ export const errors = {
       `hexkeep: the time is ambiguous, because a clock was set back: choose revision ${revisions.join(' or ')}`,
     ),
   invalidLimit: (reason: string): RpcError => new RpcError(Code.invalidArgument, `hexkeep: ${reason}`),
+  doesNotFit: (what: string, member: bigint, lack: string): RpcError =>
+    new RpcError(
+      Code.failedPrecondition,
+      `hexkeep: there is no space for ${what}: member ${member.toString(16)} ${lack}; a compaction or more members may also help`,
+    ),
   placementRejected: (code: Code, reason: string): RpcError => new RpcError(code, `hexkeep: ${reason}`),
   routingChangeRejected: (code: Code, reason: string): RpcError => new RpcError(code, `hexkeep: ${reason}`),
 } as const;

@@ -13,6 +13,7 @@ import type { Pauses } from '../multiraft/pauses.js';
 import type { Peer } from '../multiraft/transport/peer.js';
 import type { PlacementOperations } from '../placement/operator-requests.js';
 import type { PartitionRecovery } from '../placement/recovery/partition-recovery.js';
+import type { PlacementDriver } from '../placement/replicas/placement-driver.js';
 import type { Rerouting } from '../placement/routing/router.js';
 import type { Router } from '../placement/routing/router-types.js';
 import type { ClusterSpace } from '../placement/space/cluster-space.js';
@@ -51,6 +52,8 @@ export interface NodeServices {
   crossPartitionWrites?(): number;
   /** Undefined unless partitions are split automatically. */
   readonly growth?: Pick<Growth, 'indivisible'> | undefined;
+  /** Undefined with a single partition. */
+  readonly driver?: Pick<PlacementDriver, 'view' | 'waiting'> | undefined;
   readonly space: ClusterSpace;
   readonly watch: WatchHub;
   readonly lessor: Lessor;

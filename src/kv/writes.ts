@@ -22,7 +22,6 @@ import {
   checkDelete,
   checkPut,
   checkTxn,
-  exceedsQuota,
   hasAdd,
   hasPut,
   leasesOfPut,
@@ -34,6 +33,7 @@ import { withOrigin } from '../mvcc/format/alarm-origin.js';
 import { responseOfDeletion } from '../mvcc/format/long-responses.js';
 import { txnOfDeletion } from '../mvcc/read/deferred-reads.js';
 import { type ApplyResult, CommandKind, hasDeferredReads } from '../mvcc/state-machine-types.js';
+import { queryStanding } from '../placement/replicas/partition-status.js';
 import type { Routes } from '../placement/routing/router-types.js';
 import { onBehalfOf } from '../rpc/call-record.js';
 import type { CallContext } from '../rpc/handlers.js';
@@ -61,8 +61,6 @@ export class Writes {
   /** Serves read-only transactions. */
   readonly #reads: Pick<Reads, 'txn'>;
   readonly #writeReads: WriteReads;
-  /** The system group and all partitions. */
-  readonly #groups: readonly GroupHandle[];
   #raising: Promise<void> | undefined;
 
   constructor(services: NodeServices, answers: ResponseEncoder, reads: Pick<Reads, 'txn' | 'history'>) {
@@ -70,26 +68,25 @@ export class Writes {
     this.#responses = answers;
     this.#reads = reads;
     this.#writeReads = new WriteReads(services, reads.history);
-    const { groups, system } = services.router;
-    this.#groups = [...new Set([system, ...groups])];
   }
 
   readonly put = (request: PutRequest, context: CallContext, leftMs?: number): Encoded => {
     checkPut(request);
     this.#checkSize(context);
-    const wait = this.admit(context.raw.length);
+    const group = this.#services.router.routes.forPut(request.key);
+    const wait = this.admit(context.raw.length, [group]);
     return wait === undefined
-      ? this.#put(request, context, leftMs)
+      ? this.#put(request, context, leftMs, group)
       : wait.then(() => resumed(context, () => this.#put(request, context, leftMs)));
   };
 
-  #put(request: PutRequest, context: CallContext, leftMs = timeLeft(context)): Encoded {
+  #put(request: PutRequest, context: CallContext, leftMs = timeLeft(context), routed?: GroupHandle): Encoded {
     const { routes } = this.#services.router;
     if (routes.view.table.throttled) this.#throttle([request]);
-    const group = routes.forPut(request.key);
+    const group = routed ?? routes.forPut(request.key);
     const command = this.#commandOf(CommandKind.put, context, group);
     return this.#propose(group, command, leasesOfPut(request), context, leftMs).then((result) => {
-      if (result.error !== undefined) return this.#failed(result.error);
+      if (result.error !== undefined) return this.#failed(group, result.error);
       const { response } = result;
       invariant(response.kind === 'put', 'a put returned a response of the wrong kind');
       if (response.put.prevKv === undefined) return this.#responses.message(group, result.revision);
@@ -178,7 +175,7 @@ export class Writes {
     const groups = groupsOfTxn(router, request, true);
     this.#checkSize(context);
     if (router.routes.view.table.throttled) this.#throttle(spansOf(request));
-    const space = hasPut(request) ? this.admit(context.raw.length) : undefined;
+    const space = hasPut(request) ? this.admit(context.raw.length, groups) : undefined;
     const reads = this.#writeReads.check(
       request,
       context,
@@ -210,7 +207,7 @@ export class Writes {
     const { transactions } = this.#services;
     const mayBeBehind = transactions !== undefined && highestRequestedRevision(request) > 0;
     return (mayBeBehind ? this.#atNewestRevision(propose, leftMs) : propose(leftMs)).then((result) => {
-      if (result.error !== undefined) return this.#failed(result.error);
+      if (result.error !== undefined) return this.#failed(group, result.error);
       const { response } = result;
       invariant(response.kind === 'txn', 'a txn returned a response of the wrong kind');
       return { response: response.txn, revision: result.revision, isDeferredHere: hasDeferredReads(response) };
@@ -235,7 +232,8 @@ export class Writes {
     context: CallContext,
     leftMs: number,
   ): Promise<Written> {
-    const { router, lessor } = this.#services;
+    const { router, lessor, space } = this.#services;
+    if (groups.some((group) => space.lacksDisks(group.id)) && hasPut(request)) throw errors.noSpace();
     const { routes } = router;
     const wanted = groups.map((group) => ({ group, leases: leasesOf(request, (key) => mayOwn(routes, group, key)) }));
     const execute = (timeoutMs: number) =>
@@ -305,36 +303,41 @@ export class Writes {
     if (raw.length > this.#services.config.maxRequestBytes) throw errors.requestTooLarge();
   }
 
-  // ---- space quota: a member that would exceed it raises the NOSPACE alarm, and all members reject writes until it is
-  // disarmed (placement/space-alarm.ts) ----
+  // ---- space quota: a write that would exceed a member's raises the NOSPACE alarm for that member, and all members
+  // reject writes until it is disarmed (placement/space/space-alarm.ts) ----
 
   /**
-   * Returns undefined if a write of `bytes` may proceed at once; otherwise a promise that resolves if it may, or
-   * rejects with noSpace or corrupt. Only local replicas are checked here; the leaders of other partitions check
-   * theirs.
+   * Returns undefined if a write of `bytes` to `groups` may proceed at once; otherwise a promise that resolves if it may,
+   * or rejects with noSpace or corrupt.
    */
-  admit(bytes: number): Promise<void> | undefined {
-    const { router, disks } = this.#services;
+  admit(bytes: number, groups: readonly GroupHandle[] = this.#services.router.inUse): Promise<void> | undefined {
+    const { router, disks, space } = this.#services;
     if (disks !== undefined && disks.alarms.length > 0) return Promise.reject(errors.noSpace());
-    if (router.system.store.alarms.length > 0 || exceedsQuota(this.#groups, bytes)) return this.#admitSlowly(bytes);
-    return undefined;
+    const doubtful = space.doubtful(bytes, groups);
+    return router.system.store.alarms.length > 0 || doubtful.length > 0
+      ? this.#admitSlowly(bytes, doubtful)
+      : undefined;
   }
 
-  async #admitSlowly(bytes: number): Promise<void> {
-    const { system } = this.#services.router;
+  async #admitSlowly(bytes: number, doubtful: readonly bigint[]): Promise<void> {
+    const { router, space } = this.#services;
+    const { system } = router;
     // Alarms and writes are in different logs, so catch up first: an alarm that was disarmed before this request must
     // not reject it.
     if (system.store.alarms.length > 0) await system.readIndex();
     if (system.store.hasAlarm(AlarmType.NOSPACE)) throw errors.noSpace();
     if (corruptionStopsWrites(system.store)) throw errors.corrupt();
-    if (!exceedsQuota(this.#groups, bytes)) return;
-    await this.#raiseNoSpaceAlarm();
+    const full = doubtful.length > 0 ? await space.findFull(doubtful, bytes) : undefined;
+    if (full === undefined) return;
+    await this.#raiseNoSpaceAlarm(full);
     throw errors.noSpace();
   }
 
-  /** Throws the error of an applied write, after raising the NOSPACE alarm if the error is noSpace. */
-  async #failed(error: RpcError): Promise<never> {
-    if (errors.noSpace.is(error)) await this.#raiseNoSpaceAlarm();
+  /** Throws the error of a write. If the leader of a partition elsewhere had no space, it first raises the alarm for it. */
+  async #failed(group: GroupHandle, error: RpcError): Promise<never> {
+    if (!errors.noSpace.is(error) || group.isHere) throw error;
+    const status = await queryStanding(group, limits.spaceQueryTimeoutMs, { unconfirmed: true }).catch(() => undefined);
+    if (status !== undefined) await this.#raiseNoSpaceAlarm(status.leaderMemberId);
     throw error;
   }
 
@@ -342,14 +345,14 @@ export class Writes {
    * Raises the NOSPACE alarm unless it is active or being raised. After a failure, the next write that exceeds the
    * quota retries.
    */
-  #raiseNoSpaceAlarm(): Promise<void> {
-    const { router, memberId, runtime } = this.#services;
+  #raiseNoSpaceAlarm(memberId: bigint): Promise<void> {
+    const { router, runtime } = this.#services;
     if (router.system.store.hasAlarm(AlarmType.NOSPACE)) return Promise.resolve();
     const request = { action: AlarmAction.ACTIVATE, memberID: memberId, alarm: AlarmType.NOSPACE };
     this.#raising ??= router.system
       .propose(CommandKind.alarm, withOrigin(AlarmRequest.encode(request), AlarmOrigin.BY_MEMBER))
       .then(
-        () => runtime.logger.warn({}, 'space quota exceeded: raised the NOSPACE alarm'),
+        () => runtime.logger.warn({ full: memberId.toString(16) }, 'space quota exceeded: raised the NOSPACE alarm'),
         (error: unknown) =>
           runtime.logger.warn({ error: String(error) }, 'space quota exceeded, but raising the NOSPACE alarm failed'),
       )

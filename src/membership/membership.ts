@@ -32,6 +32,8 @@ export interface MembershipOptions {
   readonly hasCaughtUp: (id: NodeId) => Promise<boolean>;
   /** Whether the member is a voter in all groups where a ready member must be one. */
   readonly votes: (id: NodeId) => boolean;
+  /** Throws RpcError if the other members have no space for replicas that only this running member can keep. */
+  readonly checkSpaceWithout?: (id: NodeId) => void;
   /** Reconciles the groups immediately instead of at the next interval. */
   readonly kick: () => void;
 }
@@ -141,6 +143,8 @@ export class Membership {
     if (action === MemberAction.add && strict) this.#mayAdd(member);
     else if (action === MemberAction.promote) this.#mayPromote(member.ID);
     else if (action === MemberAction.leave && strict) this.#mayRemove(member.ID);
+    const isRunning = member.ID === this.#options.self || this.#options.connectedSinceMs(member.ID) !== undefined;
+    if (action === MemberAction.leave && isRunning) this.#options.checkSpaceWithout?.(member.ID);
   }
 
   get #voting(): Member[] {

@@ -99,11 +99,6 @@ export class DiskPolicy implements DiskStatus {
     return (this.state & DiskState.full) !== 0;
   }
 
-  /** Whether the disk of this node or of a connected peer is full. */
-  get isAnyFull(): boolean {
-    return this.#fullNodes().length > 0;
-  }
-
   /** Whether leader balancing must give this node no leadership. */
   get declinesLeadership(): boolean {
     return this.#probationBeats > 0 || this.#isOnSlowProbation;

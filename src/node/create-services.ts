@@ -24,7 +24,8 @@ import { PartitionRecovery } from '../placement/recovery/partition-recovery.js';
 import { failuresTolerated } from '../placement/replicas/failure-tolerance.js';
 import { createRouter, Rerouting } from '../placement/routing/router.js';
 import { ClusterSpace } from '../placement/space/cluster-space.js';
-import { SpaceAlarm } from '../placement/space-alarm.js';
+import { checkRemovalFits } from '../placement/space/shortfalls.js';
+import { SpaceAlarm } from '../placement/space/space-alarm.js';
 import { Growth } from '../placement/splits/growth.js';
 import { type Revisions, Sequencer } from '../sequencer/sequencer.js';
 import { Transactions } from '../txn/coordinator.js';
@@ -131,10 +132,10 @@ export function createServices(options: ServicesOptions): {
   );
   host.spareVoters = placement.systemVoters;
   const { creator, driver } = placement;
-  register(new RuleChanges({ groups, system, runtime, jobs, mover, creator, disks: host.disks }));
+  register(new RuleChanges({ groups, system, runtime, jobs, mover, creator, space }));
   const splits = grows && config.autoSplit !== false && creator !== undefined && driver !== undefined;
   const growth = splits ? new Growth({ router, creator, driver, self, runtime, jobs, isConnected }) : undefined;
-  new SpaceAlarm(router, jobs, runtime.logger);
+  new SpaceAlarm({ router, space, driver, jobs, logger: runtime.logger });
   let crossPartitionWrites = 0;
   const membership = new Membership({
     system,
@@ -147,8 +148,9 @@ export function createServices(options: ServicesOptions): {
       return peer?.up === true ? peer.upSinceMs : undefined;
     },
     isStalled,
-    hasCaughtUp: (id) => hasCaughtUp(router, placement.operations, id),
-    votes: (id) => votesWhereNeeded(router, id),
+    hasCaughtUp: (id) => hasCaughtUp(router, placement.operations, space, id),
+    votes: (id) => votesWhereNeeded(router, space, id),
+    checkSpaceWithout: (id) => driver && checkRemovalFits(driver.view(), id),
     kick: () => placement.kick(),
   });
   const recovery = register(new PartitionRecovery({ host, groups, system, placement, revisions, watch, jobs }));
@@ -195,6 +197,7 @@ export function createServices(options: ServicesOptions): {
     },
     crossPartitionWrites: () => crossPartitionWrites,
     growth,
+    driver,
     space,
     watch,
     lessor,

@@ -400,14 +400,14 @@ class RunningNode implements Node {
     await this.#host.transport.admission?.saving;
     await publishRegion(system, memberId, this.#config.region, runtime, (error) => this.#host.fail(error));
     const isStopping = (): boolean => this.#stopping !== undefined;
-    await waitUntilVoting(services.router, memberId, runtime, isStopping);
+    await waitUntilVoting(services.router, services.space, memberId, runtime, isStopping);
     if (this.#deps.standbyOf !== undefined) await this.#standby?.begin();
     if (routingRules !== undefined)
       await agreeOnRules({ system, given: parseRules(routingRules.join()), founds, runtime });
     if (this.#manager !== undefined) {
       // Only after the checks of the flags above: a voter that exits because of them may cost the cluster its quorum.
       await this.#manager.promoteSelf();
-      await waitUntilVoting(services.router, memberId, runtime, isStopping);
+      await waitUntilVoting(services.router, services.space, memberId, runtime, isStopping);
     }
     // Try only once to catch up with each group: a partition without a leader must not keep the others from being served.
     const awaited = new Set([system, ...services.router.inUse]);

@@ -119,6 +119,11 @@ function addServer(sources: Sources, services: NodeServices): void {
   sources.gauge('hexkeep_replicas_moving', 'Partitions whose voters do not yet match the placement table.', () =>
     movingIn(services),
   );
+  sources.gauge(
+    'hexkeep_replicas_waiting_bytes',
+    "The size of the missing replicas for which no member has space. Only the system group's leader reports it.",
+    () => (services.driver?.waiting ?? []).reduce((total, { bytes }) => total + bytes, 0),
+  );
   sources.counter('etcd_server_leader_changes_seen_total', 'The number of leader changes seen.', () => leaderChanges);
   sources.gauge('etcd_server_proposals_committed_total', 'The total number of consensus proposals committed.', () =>
     sum(services, (group) => group.status().commit),

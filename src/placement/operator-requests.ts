@@ -26,9 +26,11 @@ import type { Place } from './replicas/assignment.js';
 import type { PartitionGroups } from './replicas/partition-groups.js';
 import type { PartitionStatusCache } from './replicas/partition-status.js';
 import type { PlacementDriver } from './replicas/placement-driver.js';
-import { isSettled, targetsOf } from './replicas/planner.js';
+import { isSettled, ledgerInFlight, targetsOf } from './replicas/planner.js';
 import { followingMembers, setByOperator, shownFactor } from './replicas/replication-factor.js';
 import { Ring } from './replicas/ring.js';
+import { checkPlanFits } from './space/shortfalls.js';
+import { AS_REQUESTED, refuseIfShort } from './space/space-rule.js';
 
 export interface OperationsOptions {
   /** The partitions' groups. */
@@ -210,6 +212,10 @@ export class PlacementOperations {
       );
     }
     this.#checkDestination(partition, wanted, toMember);
+    refuseIfShort(
+      `partition ${partition}`,
+      ledgerInFlight(driver.view()).shortage(toMember, [partition], AS_REQUESTED),
+    );
     const voters = wanted.map((id) => (id === fromMember ? toMember : id)).sort((a, b) => (a < b ? -1 : 1));
     this.#checkStable(driver, partition, voters);
     await this.#write({ partitions: [{ partition, voters, pinned: true }] }, caller);
@@ -254,7 +260,8 @@ export class PlacementOperations {
     const { replicationFactor } = request;
     const { placement } = this.#options.system.store;
     const driver = this.#driver();
-    const { places, table } = driver.view();
+    const view = driver.view();
+    const { places, table } = view;
     if (replicationFactor > places.length) {
       refuse(
         Code.invalidArgument,
@@ -262,6 +269,9 @@ export class PlacementOperations {
       );
     }
     const change = this.#factorChange(request);
+    const factor = change?.replicationFactor ?? 0;
+    if (factor > table.replicationFactor)
+      checkPlanFits({ ...view, table: { ...table, replicationFactor: factor } }, () => true);
     driver.forgive();
     const unpinned = [...table.pinned].map((partition) => ({
       partition,

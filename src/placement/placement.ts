@@ -162,11 +162,15 @@ export class Placement {
     // Only the system group handles disconnected members here. For a partition, the placement planner takes them into
     // account.
     const isAbsent = (id: NodeId): boolean => isSystem && id !== self && !isConnected(id);
-    const isAllowed = (id: NodeId): boolean => mayHold(placement.regions.get(group.id), memberTable.regions.get(id));
+    const isAllowed = (id: NodeId): boolean =>
+      mayHold(placement.regions.get(group.id), memberTable.regions.get(id)) &&
+      (isSystem || this.#hasSpaceAsLearner(id, conf));
     const wanted = desiredConfiguration({ conf, table: memberTable, placed, keep, lingers, isAbsent, isAllowed });
     const isDone = driven.reconfigurer.step(isLimited ? this.systemVoters.limit(wanted) : wanted);
-    driven.done = isDone && !lingering ? now : undefined;
-    if (driven.done !== undefined) this.#forgetSurplus(group.id);
+    // A learner's space is in no table either.
+    const hasLearner = !isSystem && [...memberTable.members.values()].some(({ isLearner }) => isLearner);
+    driven.done = isDone && !lingering && !hasLearner ? now : undefined;
+    if (isDone && !lingering) this.#forgetSurplus(group.id);
   }
 
   /**
@@ -187,6 +191,13 @@ export class Placement {
       },
     );
     return false;
+  }
+
+  /** True for other members, whose space the planner considers. A learner that has not reported keeps what it has. */
+  #hasSpaceAsLearner(id: NodeId, conf: ConfState): boolean {
+    const { system, space } = this.#options;
+    if (space === undefined || system.store.memberTable.members.get(id)?.isLearner !== true) return true;
+    return space.canHoldAll(id) ?? conf.learners.includes(id);
   }
 
   #lingers(group: number, id: NodeId): boolean {

@@ -119,6 +119,7 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
   [POLICY]: [
     'replica-balancer.ts IDLE_HEDGE_MS',
     'multiraft/leadership/leader-balancer.ts',
+    'placement/space/relief.ts GAIN_MIN',
     'placement/splits/division.ts',
     'placement/splits/growth-planner.ts',
     'placement/splits/key-sample.ts HISTORY_READS_MAX VALUE_BYTES_MAX',

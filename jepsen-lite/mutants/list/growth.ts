@@ -29,6 +29,20 @@ export const growthMutants: readonly Mutant[] = [
         find: 'copiesBytes: store.movedBytes,',
         replace: 'copiesBytes: 0,',
       },
+      { file: 'src/placement/space/space-reports.ts', find: 'store.quotaUsedBytes', replace: 'store.sizeBytes' },
+    ],
+    hint,
+  },
+  {
+    name: 'repair-ignores-space',
+    layer: 'placement',
+    what: 'Replicas are placed whatever their size: the repair after one failure fills another member, and all writes get NOSPACE.',
+    patches: [
+      {
+        file: 'src/placement/space/space-rule.ts',
+        find: 'added.countedBytes + added.copiesBytes === 0',
+        replace: 'added.countedBytes + added.copiesBytes >= 0',
+      },
     ],
     hint,
   },

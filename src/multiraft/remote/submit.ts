@@ -50,8 +50,7 @@ export function serveSubmitted(
     const { store } = group;
     try {
       if (!isKnownKind(kind) || !Number.isSafeInteger(fence)) throw errors.malformedPeerCommand();
-      // Check the quota here, because the node that serves the client does not know how full the partition's members
-      // are.
+      // The sender has no report of this member's space if it has just connected, or runs a release before 0.4.0.
       if (payload.length >= bytesLeft && grows(kind, payload)) {
         const { appliedIndex: index, appliedTerm: term, revision } = store;
         return Promise.resolve({ index, term, revision, error: errors.noSpace(), response: { kind: 'none' } });

@@ -5,7 +5,7 @@ import { CompactionRequest, PutRequest } from '../../../proto/gen/rpc.js';
 import { type MemoryState, SlowState } from '../../../test/support/fakes/memory-state.js';
 import { NEVER, turn } from '../../../test/support/fakes/scheduler.js';
 import { EntryType } from '../../raft/raft-types.js';
-import { exceedsQuota } from '../eval/request-checks.js';
+import { quotaBytesLeft } from '../eval/request-checks.js';
 import { encodeCommand } from '../format/command.js';
 import { type MvccStore, openMvcc } from '../state-machine.js';
 import { CommandKind } from '../state-machine-types.js';
@@ -14,7 +14,7 @@ const VALUE_BYTES = 1_000;
 const QUOTA_BYTES = 10 * VALUE_BYTES;
 
 const open = (state: MemoryState) => openMvcc({ self: 1n, quotaBytes: QUOTA_BYTES, timers: NEVER, state });
-const isFull = (store: MvccStore): boolean => exceedsQuota([{ isHere: true, store }], VALUE_BYTES);
+const isFull = (store: MvccStore): boolean => quotaBytesLeft([{ isHere: true, store }]) <= VALUE_BYTES;
 
 function run(store: MvccStore, kind: CommandKind, payload: Uint8Array): Promise<void> {
   const index = store.appliedIndex + 1;

@@ -204,8 +204,6 @@ export function quotaBytesLeft(groups: Iterable<HostedGroup>): number {
   return quota > 0 ? quota - used - countedCopies(moved, quota) : Number.POSITIVE_INFINITY;
 }
 
-export const exceedsQuota = (groups: Iterable<HostedGroup>, bytes: number): boolean => bytes >= quotaBytesLeft(groups);
-
 /** A key or range that a transaction touches, in a compare or in either branch. */
 export interface Span {
   readonly key: Uint8Array;

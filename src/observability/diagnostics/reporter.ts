@@ -14,6 +14,7 @@ import { NEWEST_CLUSTER_VERSION } from '../../features.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { countedBytes, movedBytesOf } from '../../mvcc/eval/request-checks.js';
+import { spaceNeedsOf } from '../../placement/space/shortfalls.js';
 import type { ProcessInspector } from '../../runtime/ports.js';
 import { within } from '../../runtime/within.js';
 import { VERSION } from '../../version.js';
@@ -131,7 +132,7 @@ export class Reporter {
   }
 
   #growthReport(): GrowthReport {
-    const { router, growth } = this.#services;
+    const { router, growth, driver } = this.#services;
     const counts = this.#crossPartitionWrites;
     const crossing = ((counts.at(-1) ?? 0) - (counts[0] ?? 0)) / Math.max(1, counts.length - 1);
     const indivisible = growth?.indivisible ?? [];
@@ -140,6 +141,7 @@ export class Reporter {
       splitsAutomatically: growth !== undefined,
       indivisible: indivisible.map(({ partition, goal, reason }) => ({ partition, isLarge: goal === 'space', reason })),
       crossPartitionWritesPerSecond: Math.round(crossing),
+      spaceNeeds: driver !== undefined && router.system.leadership.ready ? spaceNeedsOf(driver.view()) : [],
     };
   }
 

@@ -132,11 +132,15 @@ const STALLED = { diskStall: 'writes to the state do not complete' };
 const disk = (freeMiB: number, sizeMiB: number, more: MemberReportInit = {}): Scene => ({
   report: { 3: { disks: [{ directory: 'data', availableBytes: freeMiB * MiB, sizeBytes: sizeMiB * MiB }], ...more } },
 });
+const needs = [{ partition: 1, memberId: 2n, lacksDisk: true, lackingBytes: MiB }];
+const needing = (memberIds: bigint[]): Scene => ({ report: { 1: { growth: { spaceNeeds: [{ memberIds, needs }] } } } });
 
 /** The scene; all its findings as `severity check members`; text that they must contain. */
 const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
   ['a healthy cluster', {}, []],
   ['a hot key', { report: { 2: { growth: { indivisible: [{ reason: 'key a' }] } } } }, ['note scale-limit'], 'key a'],
+  ['a waiting repair', needing([]), ['warning replica-space'], 'n2 needs 1 MiB more disk space'],
+  ['no space for a repair', needing([3n]), ['warning repair-space'], 'the loss of n3'],
   ['a single member', { size: 1 }, ['note failure-tolerance']],
   ['two members', { size: 2 }, ['warning failure-tolerance'], 'It has 2 voters'],
   [

@@ -17,6 +17,7 @@ import {
   versionSkew,
 } from './member-checks.js';
 import { scaleLimit } from './scale-checks.js';
+import { repairSpace, replicaSpace } from './space-checks.js';
 import { standby } from './standby-check.js';
 import {
   alarms,
@@ -38,6 +39,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
   'no-leader': noLeader,
   alarm: alarms,
   'member-down': memberDown,
+  'replica-space': replicaSpace,
   'failure-tolerance': failureTolerance,
   'broken-link': brokenLink,
   'unstable-link': unstableLink,
@@ -45,6 +47,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
   quota,
   compaction,
   'disk-space': diskSpace,
+  'repair-space': repairSpace,
   conversion,
   'state-repair': stateRepair,
   'slow-disk': slowDisk,

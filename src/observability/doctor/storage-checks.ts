@@ -126,10 +126,11 @@ export const alarms: Check = (evidence) => {
   return [...new Set(active.map(({ alarm }) => alarm))].map((alarm): Problem => {
     const members = active.filter((each) => each.alarm === alarm).map(({ memberId }) => memberOf(evidence, memberId));
     if (alarm === 'NOSPACE') {
+      const full = members.filter(({ memberId }) => memberId !== WHOLE_CLUSTER);
       return {
         severity: Severity.CRITICAL,
         summary: 'The NOSPACE alarm is active: writes that add data are refused.',
-        cause: 'The store has reached its quota, or an operator has raised the alarm.',
+        cause: `The store${full.length > 0 ? ` of ${namesText(full)}` : ''} has reached its quota, or an operator has raised the alarm.`,
         action: 'Free space. If the alarm does not end by itself, run "kvctl alarm disarm".',
       };
     }

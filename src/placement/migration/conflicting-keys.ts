@@ -1,6 +1,7 @@
 // Counts the keys that a change of routing rules would move, per partition and in total.
 
 import {
+  type LeavingBytes,
   RoutingFollow,
   RoutingFollowed,
   type RoutingFollowedInit,
@@ -12,6 +13,7 @@ import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import type { Timers } from '../../runtime/ports.js';
 import { within } from '../../runtime/within.js';
+import { VERSION_OVERHEAD_BYTES } from '../replicas/partition-status.js';
 import { RoutingView } from '../routing/routing-view.js';
 import { rangesToMove } from './key-move.js';
 
@@ -25,29 +27,33 @@ export async function findConflictingKeys(
   partitions: number,
   table: RoutingTable,
   page: boolean,
-): Promise<Pick<RoutingFollowedInit, 'keys' | 'example' | 'moreFrom'>> {
+): Promise<Pick<RoutingFollowedInit, 'keys' | 'example' | 'moreFrom' | 'leaving'>> {
   const { next } = new RoutingView(partitions, table);
   // Skip the scan if this partition keeps all keys. That matters during the switch to sequencer-assigned revisions,
   // when writes are blocked until this returns (I11).
   if (next.owners.every((owner) => owner === id)) return { keys: 0 };
   let [keys, scanned, bytes] = [0, 0, 0];
   let example: Uint8Array | undefined;
+  const bytesTo = new Map<number, number>();
+  const leaving = (): LeavingBytes[] => Array.from(bytesTo, ([to, sum]) => ({ to, bytes: sum }));
   for (const { key: from, end } of rangesToMove(table)) {
     for await (const batch of store.keys(from, end)) {
       for (const { key, value } of batch) {
         bytes += value.length;
-        if (next.partitionOf(key) === id) continue;
+        const to = next.partitionOf(key);
+        if (to === id) continue;
+        bytesTo.set(to, (bytesTo.get(to) ?? 0) + key.length + value.length + VERSION_OVERHEAD_BYTES);
         keys++;
         example ??= key;
       }
       scanned += batch.length;
       const last = batch.at(-1)?.key;
       if (page && last !== undefined && (scanned >= limits.routingPageKeys || bytes >= limits.routingPageBytes))
-        return { keys, example, moreFrom: Buffer.concat([last, NEXT_KEY]) };
+        return { keys, example, leaving: leaving(), moreFrom: Buffer.concat([last, NEXT_KEY]) };
       if (!page && keys >= limits.routingKeysCountedMax) break;
     }
   }
-  return { keys, example };
+  return { keys, example, leaving: leaving() };
 }
 
 /** Appended to a key, gives its immediate successor. */
@@ -80,11 +86,13 @@ export async function countConflictingKeys(
   };
 }
 
-async function countIn(
+/** Counts in one partition. */
+export async function countIn(
   group: GroupHandle,
   table: RoutingTable,
   leftMs: () => number,
   timers: Pick<Timers, 'after'>,
+  onPage?: (page: RoutingFollowed) => void,
 ): Promise<KeysCounted> {
   let keys = 0;
   let example: Uint8Array = EMPTY;
@@ -98,6 +106,7 @@ async function countIn(
       const page = RoutingFollowed.decode(await within(call, timeoutMs, timers));
       if (keys === 0) example = page.example;
       keys += page.keys;
+      onPage?.(page);
       // Releases before 0.1.0 do not paginate; they stop counting at a limit. [compat:peer]
       if (page.moreFrom.length === 0) return { keys, example, isPart: page.keys >= limits.routingKeysCountedMax };
       moved = page.moreFrom;

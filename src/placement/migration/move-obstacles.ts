@@ -1,15 +1,15 @@
 // The conditions under which no keys move between partitions.
 
 import { errors } from '../../errors.js';
-import type { DiskPolicy } from '../../multiraft/disk-policy.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { corruptionStopsWrites, hasCorruptAlarm, isSwitchedOver, tiedGroupOf } from '../../mvcc/apply/corrupt-alarm.js';
 import type { NodeId } from '../../raft/raft-types.js';
+import type { ClusterSpace } from '../space/cluster-space.js';
 
 export interface MoveConditions {
   readonly system: GroupHandle;
-  /** Moved keys are stored twice until history is compacted, and the space quota counts only one copy. */
-  readonly disks?: Pick<DiskPolicy, 'isAnyFull'> | undefined;
+  /** Undefined: space is unlimited. */
+  readonly space?: Pick<ClusterSpace, 'hasFullDisk' | 'view'> | undefined;
 }
 
 /**
@@ -25,8 +25,14 @@ export function alarmBlocksMoves({ store, leadership }: Pick<GroupHandle, 'store
   return isCorrupt(leadership.leader) || [...store.placement.voters.values()].some(hasNoSoundVoter);
 }
 
-/** Throws RpcError if a move that began now would have to wait for an operator. */
-export function checkKeysCanMove({ system, disks }: MoveConditions): void {
-  if (alarmBlocksMoves(system)) throw errors.moveBlockedByAlarm();
-  if (disks?.isAnyFull === true) throw errors.moveBlockedByDisk();
+/** Moved keys are stored twice until history is compacted, so a move would also fill the other disks of its partitions. */
+export function diskBlocksMove({ system, space }: MoveConditions, partitions: readonly number[]): boolean {
+  const { voters } = system.store.placement;
+  return partitions.some((partition) => voters.get(partition)?.some((id) => space?.hasFullDisk(id)));
+}
+
+/** Throws RpcError if a move among these partitions that began now would have to wait for an operator. */
+export function checkKeysCanMove(conditions: MoveConditions, partitions: readonly number[]): void {
+  if (alarmBlocksMoves(conditions.system)) throw errors.moveBlockedByAlarm();
+  if (diskBlocksMove(conditions, partitions)) throw errors.moveBlockedByDisk();
 }

@@ -46,17 +46,19 @@ import { checkSlotMove, PlacementChanges } from '../regions/placement-changes.js
 import type { GroupCreator } from '../replicas/group-creator.js';
 import { editedRules, formatRules, sameRules } from '../routing/routing-rules.js';
 import { RoutingView } from '../routing/routing-view.js';
+import { checkMoveFits } from '../space/move-space.js';
 import {
   movedSlots,
   type PageOutcome,
   type PagePlan,
+  partitionsOfMove,
   pastOf,
   retainedPast,
   tableAfterChange,
   tableAfterDrop,
 } from './key-move.js';
 import { startLeaseSpreading } from './lease-spreading.js';
-import { alarmBlocksMoves, checkKeysCanMove, type MoveConditions } from './move-obstacles.js';
+import { alarmBlocksMoves, checkKeysCanMove, diskBlocksMove, type MoveConditions } from './move-obstacles.js';
 import { MovePace } from './move-pace.js';
 
 export interface RuleChangesOptions extends MoveConditions {
@@ -198,15 +200,16 @@ export class RuleChanges {
     const nextSlots =
       slots === undefined ? table.slots : movedSlots(new RoutingView(groups.length, table).slots, slots);
     const canMove = supportsMoves && table.numbering === Numbering.settled;
-    if (canMove && !edit.countsOnly) checkKeysCanMove(this.#options);
     const version = table.version + 1;
     const pending = { ...table, version, pending: true, next, nextSlots, nextPlaced: table.placed, moving: canMove };
+    if (canMove && !edit.countsOnly) checkKeysCanMove(this.#options, this.#partitionsOf(pending));
     if (edit.countsOnly && edit.plan) return { table: { ...pending, moving: false }, canMove };
     if (slots !== undefined && !edit.countsOnly) await this.#options.creator?.create(slots.to, term);
     if (edit.countsOnly) {
       const { keys, example } = await this.#query({ table: { ...pending, moving: false }, countsOnly: true });
       return { table, keys, example, canMove };
     }
+    if (canMove && !edit.isMeasured) await checkMoveFits(this.#options, pending);
     const what = slots && {
       from: slots.from,
       to: slots.to,
@@ -266,9 +269,10 @@ export class RuleChanges {
   }
 
   async #move(version: number, term: LeaderTerm): Promise<void> {
-    const { system, mover, runtime, disks } = this.#options;
+    const { system, mover, runtime } = this.#options;
     const { clock, timers, logger } = runtime;
     const pace = new MovePace();
+    const partitions = this.#partitionsOf(system.store.routing.table);
     for (;;) {
       const { table } = system.store.routing;
       if (term.isOver) return;
@@ -276,7 +280,7 @@ export class RuleChanges {
       if (table.version !== version || !table.moving) break;
       const hasAlarm = alarmBlocksMoves(system);
       if (hasAlarm && table.step === 0) return this.#drop(table, term);
-      if (hasAlarm || disks?.isAnyFull === true) {
+      if (hasAlarm || diskBlocksMove(this.#options, partitions)) {
         await sleep(timers, limits.moveRetryMs);
         continue;
       }
@@ -305,7 +309,7 @@ export class RuleChanges {
     const { table } = system.store.routing;
     if (table.numbering === Numbering.first) {
       movedSlots(new RoutingView(groups.length, table).slots, slots);
-      checkKeysCanMove(this.#options);
+      checkKeysCanMove(this.#options, [slots.from, slots.to]);
       this.#options.creator?.check(slots.to);
     }
     return this.#settle(term);
@@ -400,6 +404,11 @@ export class RuleChanges {
       compactRevision: Math.min(...responses.map(({ compactRevision }) => compactRevision)),
       leasePrefixes: responses.flatMap(({ leasePrefixes }) => leasePrefixes),
     };
+  }
+
+  #partitionsOf(pending: RoutingTable): readonly number[] {
+    const { slots, next } = new RoutingView(this.#options.groups.length, pending);
+    return partitionsOfMove(pending, slots, next);
   }
 
   #ownersBy(table: RoutingTable): readonly GroupHandle[] {

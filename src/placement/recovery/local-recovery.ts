@@ -25,7 +25,7 @@ export interface LocalRecoveryOptions {
   /** The partitions' groups. */
   readonly groups: readonly Group[];
   readonly system: Group;
-  readonly placement: Pick<Placement, 'lifecycle' | 'existing'>;
+  readonly placement: Pick<Placement, 'driver' | 'lifecycle' | 'existing'>;
 }
 
 export class LocalRecovery {

@@ -202,6 +202,7 @@ export class PartitionRecovery {
       last,
       regions: system.store.placement.regions,
       restores,
+      ledger: placement.driver?.ledgerForRecovery(),
       routes: new RoutingView(groups.length, table),
       partitions: groups.length,
     });

@@ -15,6 +15,7 @@ import type { ConfState, NodeId } from '../../raft/raft-types.js';
 import { changedPrefixes, placedIn } from '../regions/placed-prefixes.js';
 import { sameRules } from '../routing/routing-rules.js';
 import { RoutingView } from '../routing/routing-view.js';
+import { AS_REQUESTED, refuseIfShort, type Shortage, SpaceLedger } from '../space/space-rule.js';
 
 export interface Survivor extends RecoveryMember {
   readonly report: RecoveryReport;
@@ -35,6 +36,8 @@ export interface PlanInput {
   readonly regions: ReadonlyMap<number, PartitionRegions>;
   /** Partitions without a surviving replica get their keys from a backup. Otherwise they start empty. */
   readonly restores: boolean;
+  /** What the members store, with the lost partitions at the last known size of their keys. Default: no limits. */
+  readonly ledger?: SpaceLedger | undefined;
   readonly routes: RoutingView;
   /** The cluster's number of partitions. */
   readonly partitions: number;
@@ -99,16 +102,27 @@ export function planRecovery(input: PlanInput): RecoveredPartition[] {
   });
 }
 
-/** Chooses the member that creates a partition again: one in the partition's regions, if any is left. */
-function planCreation({ survivors, regions, restores }: PlanInput, partition: number): Partial<RecoveredPartition> {
+/** Chooses the member that creates a partition again: the emptiest in the partition's regions, if any is left. */
+function planCreation(input: PlanInput, partition: number): Partial<RecoveredPartition> {
+  const { survivors, regions, restores, ledger = new SpaceLedger(undefined, []) } = input;
   const able = survivors.filter((one) => one.isVoting && isIntact(one));
   able.sort((a, b) => (a.memberId < b.memberId ? -1 : 1));
   const restriction = regions.get(partition);
   const inside = able.filter(({ region }) => mayHold(restriction, region));
-  const candidates = inside.length > 0 ? inside : able;
+  const allowed = inside.length > 0 ? inside : able;
+  // In tenths of the quota, so that writes between the preview and its confirmation rarely change the plan.
+  const fillOf = ({ memberId }: Survivor): number => Math.floor(10 * ledger.fillOf(memberId, [partition]));
+  const shortageAt = (id: NodeId): Shortage | undefined =>
+    restores ? ledger.shortage(id, [partition], AS_REQUESTED) : undefined;
+  const roomy = allowed.filter(({ memberId }) => shortageAt(memberId) === undefined);
+  const candidates = (roomy.length > 0 ? roomy : allowed).filter((one, _, all) =>
+    all.every((other) => fillOf(one) <= fillOf(other)),
+  );
   const { memberId, name } =
     candidates[partition % candidates.length] ??
     refuse(`no replica of partition ${partition} survives, and no intact voting member can create it again`);
+  refuseIfShort(`the keys of partition ${partition}`, shortageAt(memberId));
+  ledger.add(memberId, partition);
   const lostRegions = inside.length > 0 ? [] : (restriction?.regions ?? []);
   return { founder: { memberId, name }, lostRegions, restores, awaitsKeys: restores };
 }

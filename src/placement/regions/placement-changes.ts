@@ -11,14 +11,14 @@ import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
 import type { PlacementView } from '../../mvcc/tables/registry.js';
 import type { LogFields } from '../../runtime/ports.js';
-import { checkKeysCanMove, type MoveConditions } from '../migration/move-obstacles.js';
+import { checkKeysCanMove } from '../migration/move-obstacles.js';
 import type { GroupCreator } from '../replicas/group-creator.js';
 import { RoutingView } from '../routing/routing-view.js';
+import { checkMoveFits, type MoveSpaceOptions } from '../space/move-space.js';
 import { changedPrefixes, findPrefix } from './placed-prefixes.js';
 import { type PlacementPlan, planPlacement, quoted, refuse } from './placement-plan.js';
 
-export interface PlacementChangesOptions extends MoveConditions {
-  readonly groups: readonly GroupHandle[];
+export interface PlacementChangesOptions extends MoveSpaceOptions {
   readonly creator?: Pick<GroupCreator, 'has' | 'check' | 'create' | 'restrict'> | undefined;
 }
 
@@ -68,7 +68,7 @@ export class PlacementChanges {
     const { restriction, isNew, placed } = this.#plan(request, before);
     const movesKeys = placed.length > before.length;
     if (!isNew && !movesKeys) return { table };
-    this.#checkIdle();
+    this.#checkIdle(restriction.partition);
     creator.check(restriction.partition, restriction);
     const settled = await this.#steps.settle();
     try {
@@ -84,7 +84,7 @@ export class PlacementChanges {
     const rule = findPrefix([...table.placed, ...table.nextPlaced], prefix);
     if (rule === undefined) refuse(Code.notFound, `there is no placement rule for ${quoted(prefix)}`);
     if (table.pending && findPrefix(table.nextPlaced, prefix) === undefined) return Promise.resolve({ table });
-    this.#checkIdle();
+    this.#checkIdle(rule.partition);
     return this.#move(
       table,
       table.placed.filter((one) => one !== rule),
@@ -112,18 +112,20 @@ export class PlacementChanges {
     return planPlacement(request, { placed, members, placement, free });
   }
 
-  #checkIdle(): void {
+  #checkIdle(partition: number): void {
     const { routing } = this.#store;
     requireFeature(this.#store, features.regions);
     if (routing.table.moving) throw errors.keysMoving();
     if (routing.table.pending) throw errors.leaderChanged();
-    checkKeysCanMove(this.#options);
+    const { slotOwners } = new RoutingView(this.#options.groups.length, routing.table).slots;
+    checkKeysCanMove(this.#options, [...slotOwners, partition]);
   }
 
-  #move(table: RoutingTable, nextPlaced: PlacedPrefix[], caller: Caller | undefined): Promise<RoutingEditedInit> {
+  async #move(table: RoutingTable, nextPlaced: PlacedPrefix[], caller: Caller | undefined): Promise<RoutingEditedInit> {
     const { version, rules: next, slots: nextSlots } = table;
     const pending = { ...table, version: version + 1, pending: true, moving: true, next, nextSlots, nextPlaced };
     const prefixes = changedPrefixes(table.placed, nextPlaced).map(({ prefix }) => Buffer.from(prefix).toString());
+    await checkMoveFits(this.#options, pending);
     return this.#steps.start(table, pending, caller, { prefixes });
   }
 

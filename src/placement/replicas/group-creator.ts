@@ -11,13 +11,14 @@ import { withCaller } from '../../mvcc/apply/authorization.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
+import { checkPlanFits } from '../space/shortfalls.js';
 import type { PartitionGroups } from './partition-groups.js';
 import type { PlacementDriver } from './placement-driver.js';
 
 export interface GroupCreatorOptions {
   readonly system: Pick<GroupHandle, 'store'>;
   readonly existing: Pick<PartitionGroups, 'has'>;
-  readonly driver: Pick<PlacementDriver, 'foundersFor'>;
+  readonly driver: Pick<PlacementDriver, 'foundersFor' | 'view'>;
   readonly self: NodeId;
   readonly runtime: Pick<Runtime, 'logger'>;
   readonly isConnected: (id: NodeId) => boolean;
@@ -40,9 +41,14 @@ export class GroupCreator {
     return this.#options.driver.foundersFor(partition);
   }
 
-  /** Throws RpcError if the partition has no group and none can be created now. */
+  /** Throws RpcError if the partition has no group and none can be created now, or if it does not fit into its new regions. */
   check(partition: number, restriction?: PartitionRegions): void {
     if (!this.has(partition)) this.#checkedFounders(partition, restriction);
+    else if (restriction !== undefined) {
+      const view = this.#options.driver.view();
+      const regions = new Map([...(view.table.regions ?? []), [partition, restriction]]);
+      checkPlanFits({ ...view, table: { ...view.table, regions } }, (missing) => missing.partition === partition);
+    }
   }
 
   /** Resolves when the partition has a group, which may still have to elect its leader. Rejects with RpcError. */

@@ -58,7 +58,7 @@ export interface PartitionSize {
 export const NO_SIZE: PartitionSize = { countedBytes: 0, liveBytes: 0, copiesBytes: 0 };
 
 /** What the history stores for a moved version besides its key and its value. */
-const VERSION_OVERHEAD_BYTES = 38;
+export const VERSION_OVERHEAD_BYTES = 38;
 
 type Stored = Pick<Standing, 'keys' | 'sizeBytes' | 'liveBytes' | 'copiesBytes'>;
 

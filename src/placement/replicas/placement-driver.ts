@@ -16,7 +16,7 @@ import type { Runtime } from '../../runtime/ports.js';
 import type { ClusterSpace } from '../space/cluster-space.js';
 import { nextRelief } from '../space/relief.js';
 import { type Shortfall, shortfallsOf } from '../space/shortfalls.js';
-import type { SpaceView } from '../space/space-rule.js';
+import { SpaceLedger, type SpaceView } from '../space/space-rule.js';
 import type { PartitionGroups } from './partition-groups.js';
 import type { PartitionSize, PartitionStatusCache } from './partition-status.js';
 import { isSettled, nextPlacement, type PlannerView, targetsOf } from './planner.js';
@@ -101,6 +101,15 @@ export class PlacementDriver {
   /** The last known size of a partition. */
   sizeOf(group: GroupHandle): PartitionSize {
     return this.#options.standings.size(group);
+  }
+
+  /** A partition that no running member reports counts with the last known size of its keys, as a backup restores them. */
+  ledgerForRecovery(): SpaceLedger {
+    const { space, system } = this.#options;
+    const lost = new Map(
+      this.#groups.map((group) => [group.id, { countedBytes: this.sizeOf(group).liveBytes, copiesBytes: 0 }]),
+    );
+    return new SpaceLedger(space?.view(lost), system.store.placement.voters);
   }
 
   get #groups(): readonly GroupHandle[] {

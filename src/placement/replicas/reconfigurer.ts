@@ -122,7 +122,7 @@ export interface WantedOptions {
   readonly lingers?: (id: NodeId) => boolean;
   /** Whether a member is disconnected. */
   readonly isAbsent?: (id: NodeId) => boolean;
-  /** Whether the placement rules allow a replica on a member. */
+  /** Whether the placement rules and its space allow a replica on a member. */
   readonly isAllowed?: (id: NodeId) => boolean;
 }
 

@@ -8,15 +8,14 @@ import { errors } from '../../errors.js';
 import { features, isEnabled } from '../../features.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
-import type { MemberTableView } from '../../mvcc/tables/member-table.js';
 import { isRecovering } from '../../mvcc/tables/recovery-step.js';
 import { mayHold } from '../../mvcc/tables/region-checks.js';
-import type { PlacementView } from '../../mvcc/tables/registry.js';
 import { firstTable } from '../../mvcc/tables/routing-record.js';
 import { membersOf } from '../../raft/conf-change.js';
 import { NO_NODE, type NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { sleep } from '../../runtime/sleep.js';
+import type { ClusterSpace } from '../space/cluster-space.js';
 import { CREATION_TERM, type PartitionGroups } from './partition-groups.js';
 import { confOf, queryStanding } from './partition-status.js';
 
@@ -37,6 +36,7 @@ export interface ReplicaLifecycleOptions {
   readonly groups: readonly MovableGroup[];
   readonly system: GroupHandle;
   readonly existing: Pick<PartitionGroups, 'has'>;
+  readonly space?: Pick<ClusterSpace, 'canHoldAll'> | undefined;
   readonly self: NodeId;
   /** This member's `--region`. */
   readonly region?: string | undefined;
@@ -58,18 +58,6 @@ interface ReplicaState {
   isFrozen: boolean;
   /** Time since which the local replica has been unwanted. Undefined while it is wanted. */
   unwantedMs: number | undefined;
-}
-
-/** Whether a member should hold a replica of a partition. */
-export function isPlacedIn(
-  partition: number,
-  id: NodeId,
-  table: Pick<MemberTableView, 'members' | 'regions'>,
-  { voters, regions }: Pick<PlacementView, 'voters' | 'regions'>,
-): boolean {
-  // A member that was added as a learner holds all partitions that its region may, like an etcd learner.
-  if (table.members.get(id)?.isLearner === true) return mayHold(regions.get(partition), table.regions.get(id));
-  return voters.get(partition)?.includes(id) ?? true;
 }
 
 export class ReplicaLifecycle {
@@ -104,7 +92,7 @@ export class ReplicaLifecycle {
     if (state.isAbsent || state.isFrozen) return;
     const { system, self } = this.#options;
     const { memberTable, placement } = system.store;
-    const wanted = isPlacedIn(group.id, self, memberTable, placement);
+    const wanted = this.#isWanted(group);
     if (wanted) state.unwantedMs = undefined;
     if (wanted && membersOf(group.store.confState).has(self)) {
       // Prompt another election attempt: the other founders of a new group may have missed the first pre-vote.
@@ -115,6 +103,14 @@ export class ReplicaLifecycle {
     const holders = placement.voters.get(group.id) ?? [...memberTable.members.keys()];
     group.setElsewhere(holders.filter((id) => id !== self));
     if (!wanted) this.#discardIfDue(group, state);
+  }
+
+  /** Whether this member should hold a replica. Like etcd's, a learner holds all that its region may, if they fit. */
+  #isWanted({ id }: MovableGroup): boolean {
+    const { system, self, space } = this.#options;
+    const { memberTable, placement } = system.store;
+    if (memberTable.members.get(self)?.isLearner !== true) return placement.voters.get(id)?.includes(self) ?? true;
+    return mayHold(placement.regions.get(id), memberTable.regions.get(self)) && space?.canHoldAll(self) !== false;
   }
 
   /** P2: a replica takes no part in Raft while its partition is being recovered. */
@@ -208,8 +204,7 @@ export class ReplicaLifecycle {
       () => true,
       () => false,
     );
-    const { system, self } = this.#options;
-    const stays = isPlacedIn(group.id, self, system.store.memberTable, system.store.placement);
+    const stays = this.#isWanted(group);
     if (caughtUp && stays && !this.#closed) group.setElsewhere(undefined);
   }
 

@@ -3,11 +3,11 @@
 import type { ReplicaSize, SpaceReport } from '../../../proto/gen/peer.js';
 import { AlarmType } from '../../../proto/gen/rpc.js';
 import { bytesText } from '../../bytes.js';
-import type { DiskStatus } from '../../multiraft/disk-policy.js';
+import type { DiskPolicy } from '../../multiraft/disk-policy.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { KEY_OVERHEAD_BYTES, quotaBytesLeft } from '../../mvcc/eval/request-checks.js';
 import { mayHold } from '../../mvcc/tables/region-checks.js';
-import type { NodeId } from '../../raft/raft-types.js';
+import { DiskState, type NodeId } from '../../raft/raft-types.js';
 import type { PlannedMember } from './first-placement.js';
 import { SpaceReports, type SpaceReportsOptions } from './space-reports.js';
 import {
@@ -21,7 +21,7 @@ import {
 } from './space-rule.js';
 
 export interface ClusterSpaceOptions extends SpaceReportsOptions {
-  readonly disks?: Pick<DiskStatus, 'alarms'>;
+  readonly disks?: Pick<DiskPolicy, 'alarms' | 'stateOf'>;
 }
 
 export interface SurveyedMember extends PlannedMember {
@@ -47,6 +47,8 @@ export class ClusterSpace {
   readonly #options: ClusterSpaceOptions;
   /** How many more bytes this member may admit for a peer on the strength of a report. */
   readonly #credits = new WeakMap<SpaceReport, { bytes: number }>();
+  /** The results of `canHoldAll` in this event-loop tick. */
+  readonly #verdicts = new Map<NodeId, boolean | undefined>();
 
   constructor(options: ClusterSpaceOptions) {
     this.#options = options;
@@ -95,6 +97,13 @@ export class ClusterSpace {
    * on a report that it has not sent.
    */
   canHoldAll(id: NodeId): boolean | undefined {
+    // Every partition asks in the same reconciliation.
+    if (this.#verdicts.size === 0) this.#options.runtime.timers.defer(() => this.#verdicts.clear());
+    if (!this.#verdicts.has(id)) this.#verdicts.set(id, this.#fitsAll(id));
+    return this.#verdicts.get(id);
+  }
+
+  #fitsAll(id: NodeId): boolean | undefined {
     const { placement, memberTable } = this.#store;
     if (placement.voters.size === 0) return true;
     const view = this.view();
@@ -108,7 +117,17 @@ export class ClusterSpace {
     return shortage?.of === 'report' ? undefined : shortage === undefined;
   }
 
+  hasFullDisk(id: NodeId): boolean {
+    return ((this.#options.disks?.stateOf(id) ?? 0) & DiskState.full) !== 0;
+  }
+
   // ---- writes ----
+
+  /** Whether so many voters of a partition have full disks that the others are no quorum. */
+  lacksDisks(partition: number): boolean {
+    const voters = this.#store.placement.voters.get(partition) ?? NOBODY;
+    return voters.length > 0 && 2 * voters.filter((id) => this.hasFullDisk(id)).length >= voters.length;
+  }
 
   /**
    * The members that may lack space for a write of `bytes` to `groups`. Every member admits writes, so each may use only

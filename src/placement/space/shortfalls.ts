@@ -1,9 +1,11 @@
 // Finds the replicas for which no member has space: now, or after the loss or removal of members. Pure.
 
+import type { SpaceNeed, SpaceNeeds } from '../../../proto/gen/diagnostics.js';
+import { getOrAdd } from '../../collections.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import { crowdingOf, lowest } from '../replicas/assignment.js';
-import { type PlannerView, placesFor, targetsOf } from '../replicas/planner.js';
-import { allowanceAmong, Fill, type Shortage, SpaceLedger, shortageOf, totalOf } from './space-rule.js';
+import { type PlannerView, placesFor, replicasMin, targetsOf } from '../replicas/planner.js';
+import { allowanceAmong, Fill, refuseIfShort, type Shortage, SpaceLedger, shortageOf, totalOf } from './space-rule.js';
 
 /** One missing replica. */
 export interface Shortfall {
@@ -29,7 +31,10 @@ export function shortfallsOf(view: PlannerView): Shortfall[] {
     const holders = places.filter(({ id, down }) => !down && voters.includes(id));
     const others = places.filter(({ id, down }) => !down && !voters.includes(id));
     const [placed, wanted] = [holders.length, Math.min(factor, holders.length + others.length)];
-    const full = others.filter(({ id }) => planned.shortage(id, [partition], allowanceAmong(places, factor)));
+    const full = others.filter(
+      ({ id }) =>
+        !space?.members.get(id)?.isUnknown && planned.shortage(id, [partition], allowanceAmong(places, factor)),
+    );
     while (holders.length < wanted) {
       const options = full.flatMap((place) => {
         const member = holders.includes(place) ? undefined : space?.members.get(place.id);
@@ -48,7 +53,49 @@ export function shortfallsOf(view: PlannerView): Shortfall[] {
 }
 
 /** The replicas that would wait if these members were down for good. */
-export function shortfallsWithout(view: PlannerView, lost: readonly NodeId[]): Shortfall[] {
+function shortfallsWithout(view: PlannerView, lost: readonly NodeId[]): Shortfall[] {
   const places = view.places.map((place) => (lost.includes(place.id) ? { ...place, down: true } : place));
   return shortfallsOf({ ...view, places, present: new Set([...view.present].filter((id) => !lost.includes(id))) });
+}
+
+/** Throws RpcError if, in the cluster that a request would lead to, a replica that `matters` has no space. */
+export function checkPlanFits(view: PlannerView, matters: (shortfall: Shortfall) => boolean): void {
+  const last = shortfallsOf(view).filter(matters).at(-1);
+  if (last !== undefined) refuseIfShort(`${last.wanted} replicas of partition ${last.partition}`, last.shortage);
+}
+
+/** Throws RpcError if the removal of a running member could not complete, because too few replicas would be left. */
+export function checkRemovalFits(view: PlannerView, id: NodeId): void {
+  checkPlanFits(
+    { ...view, places: view.places.filter((place) => place.id !== id) },
+    ({ partition, placed, wanted }) =>
+      placed < replicasMin(wanted) && view.table.voters.get(partition)?.includes(id) === true,
+  );
+}
+
+/** For the doctor: what the waiting replicas need or, if there are none, what the loss of a member or a zone would. */
+export function spaceNeedsOf(view: PlannerView): SpaceNeeds[] {
+  const waiting = shortfallsOf(view);
+  if (waiting.length > 0) return [{ memberIds: [], zone: '', needs: waiting.map(needOf) }];
+  const running = view.places.filter(({ down }) => !down);
+  const zones = new Map<string, NodeId[]>();
+  for (const { id, region, zone } of running.filter((place) => place.zone !== ''))
+    getOrAdd(zones, region === undefined ? zone : `${region}/${zone}`, (): NodeId[] => []).push(id);
+  const losses = [
+    ...running.map(({ id }) => ({ zone: '', lost: [id] })),
+    ...Array.from(zones, ([zone, lost]) => ({ zone, lost })).filter(({ lost }) => lost.length > 1),
+  ];
+  return losses
+    .map(({ zone, lost }) => ({ zone, memberIds: lost, needs: shortfallsWithout(view, lost).map(needOf) }))
+    .filter(({ needs }) => needs.length > 0);
+}
+
+function needOf({ partition, bytes, shortage }: Shortfall): SpaceNeed {
+  return {
+    partition,
+    bytes,
+    memberId: shortage.member,
+    lacksDisk: shortage.of === 'disk',
+    lackingBytes: shortage.bytes,
+  };
 }

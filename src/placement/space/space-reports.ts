@@ -76,7 +76,6 @@ export class SpaceReports {
   async #query(id: NodeId): Promise<boolean> {
     const { router, runtime, self } = this.#options;
     const peer = this.#options.peer?.(id);
-    if (id === self) this.#measureVolume();
     if (peer?.up !== true || this.isOlder(id)) return id === self;
     const response = new Promise<Uint8Array>((resolve, reject) =>
       peer.call(router.system.id, PeerMethod.memberSpace, router.system.leadership.term, EMPTY, (error, body) =>

@@ -1,6 +1,8 @@
 // Decides whether a member can take data. Everything that places replicas or moves keys asks here
 // (docs/design/partitions.md). Pure.
 
+import { bytesText } from '../../bytes.js';
+import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { NodeId } from '../../raft/raft-types.js';
 
@@ -90,6 +92,40 @@ export function shortageOf(member: NodeId, space: MemberSpace, size: StoredSize,
   if (quotaBytes > 0 && quotaNeeded > quotaBytes) return { member, of: 'quota', bytes: quotaNeeded - quotaBytes };
   const volumeNeeded = Math.ceil((size.countedBytes + size.copiesBytes) / Math.min(1, fill));
   return volumeNeeded > volumeBytes ? { member, of: 'disk', bytes: volumeNeeded - volumeBytes } : undefined;
+}
+
+/** How many more bytes of keys fit into the fraction `fill` of a member's quota, and into its volume. */
+export function bytesLeft(space: MemberSpace, size: StoredSize, fill: number): Record<'quota' | 'disk', number> {
+  const { quotaBytes, volumeBytes = Number.POSITIVE_INFINITY } = space;
+  return {
+    quota: quotaBytes > 0 ? fill * quotaBytes - chargedBytes(size, quotaBytes) : Number.POSITIVE_INFINITY,
+    disk: volumeBytes - size.countedBytes - size.copiesBytes,
+  };
+}
+
+/** What a member lacks for a key move that changes what it stores. A limit that the move brings no closer is no obstacle. */
+export function moveShortage(
+  member: NodeId,
+  space: MemberSpace,
+  before: StoredSize,
+  after: StoredSize,
+  fill: number,
+): Shortage | undefined {
+  const [had, has] = [bytesLeft(space, before, fill), bytesLeft(space, after, fill)];
+  // The sums differ by rounding even if a member has both partitions.
+  const of = (['quota', 'disk'] as const).find((limit) => has[limit] < Math.min(0, had[limit] - 1));
+  return of && { member, of, bytes: Math.ceil(-has[of] / (of === 'quota' ? fill : 1)) };
+}
+
+/** Completes a sentence that begins with the member. */
+export function shortageText({ of, bytes }: Pick<Shortage, 'of' | 'bytes'>): string {
+  if (of === 'report') return 'has not reported its space yet';
+  return `needs ${bytesText(bytes)} more ${of === 'quota' ? 'in --quota-backend-bytes' : 'disk space'}`;
+}
+
+/** Throws RpcError if there is a shortage. `what` names the data. */
+export function refuseIfShort(what: string, shortage: Shortage | undefined): void {
+  if (shortage !== undefined) throw errors.doesNotFit(what, shortage.member, shortageText(shortage));
 }
 
 /** Which members hold which partitions, in fact or in a plan, and what more they can take. */

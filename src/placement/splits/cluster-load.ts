@@ -3,6 +3,7 @@
 import { limits } from '../../limits.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { PartitionSize } from '../replicas/partition-status.js';
+import { bytesLeft, type MemberSpace, moveShortage, type StoredSize } from '../space/space-rule.js';
 
 /** What a key move evens out: the stored bytes, or the writes. */
 export type Goal = 'space' | 'load';
@@ -34,24 +35,16 @@ export interface ClusterLoad {
   readonly partitionsMax: number;
   /** The most replicas that one running member would hold if there were `count` partitions. */
   replicasPerMember(count: number): number;
-  /** Storage quota per member, across all its replicas. 0 or less: no quota. */
+  /** The smallest quota among the members that store keys. 0 or less: they have none. */
   readonly quotaBytes: number;
+  /** A member without an entry has `quotaBytes`. */
+  readonly spaces?: ReadonlyMap<NodeId, MemberSpace> | undefined;
   /** Whether all members exempt the copies of moved keys from their quota. */
   readonly exemptsCopies: boolean;
   readonly hasSpaceAlarm: boolean;
   /** The goal of the last key move, until a sample calls for no further one. */
   readonly continues?: Goal | undefined;
 }
-
-export type StoredPartition = PartitionSize & Pick<PartitionLoad, 'voters'>;
-
-/** The part of the load that determines how full the members are. */
-export interface StoredData extends Pick<ClusterLoad, 'quotaBytes' | 'exemptsCopies'> {
-  readonly partitions: readonly StoredPartition[];
-}
-
-/** NOSPACE is disarmed if all members are below this fraction of the quota, and urgent moves fill no member further. */
-export const DISARM_SHARE = 0.97;
 
 export const sumOf = <T>(items: readonly T[], value: (item: T) => number): number =>
   items.reduce((sum, item) => sum + value(item), 0);
@@ -62,27 +55,47 @@ export const ownersOf = ({ partitions }: ClusterLoad): PartitionLoad[] => partit
 export const nominalQuota = ({ quotaBytes }: Pick<ClusterLoad, 'quotaBytes'>): number =>
   quotaBytes > 0 ? quotaBytes : limits.quotaBytesDefault;
 
-const storedBy = ({ partitions }: StoredData, id: NodeId, value: (partition: StoredPartition) => number): number =>
+const spaceOf = ({ spaces, quotaBytes }: ClusterLoad, id: NodeId): MemberSpace => spaces?.get(id) ?? { quotaBytes };
+
+const storedBy = ({ partitions }: ClusterLoad, id: NodeId, value: (partition: PartitionLoad) => number): number =>
   sumOf(partitions, (partition) => (partition.voters.includes(id) ? value(partition) : 0));
 
 /** How many more bytes of copies the member exempts from its quota. Negative if it already counts some. */
-export function exemptBytesLeft(load: StoredData, id: NodeId): number {
-  const exempt = load.quotaBytes > 0 ? limits.movedCopiesQuotasMax * load.quotaBytes : Number.POSITIVE_INFINITY;
+function exemptBytesLeft(load: ClusterLoad, id: NodeId): number {
+  const { quotaBytes } = spaceOf(load, id);
+  const exempt = quotaBytes > 0 ? limits.movedCopiesQuotasMax * quotaBytes : Number.POSITIVE_INFINITY;
   return (load.exemptsCopies ? exempt : 0) - storedBy(load, id, ({ copiesBytes }) => copiesBytes);
 }
 
 /** The bytes that count against the member's quota. */
-export const heldBy = (load: StoredData, id: NodeId): number =>
+const heldBy = (load: ClusterLoad, id: NodeId): number =>
   storedBy(load, id, ({ countedBytes }) => countedBytes) + Math.max(0, -exemptBytesLeft(load, id));
 
-/** The bytes that count against the quota of the fullest member. */
-export function fullestOf(load: StoredData): number {
+/** The bytes that count against the quota of the fullest member, scaled to `load.quotaBytes`. */
+export function fullestOf(load: ClusterLoad): number {
   const holders = new Set(load.partitions.flatMap(({ voters }) => voters));
-  return Math.max(0, ...[...holders].map((id) => heldBy(load, id)));
+  const scaleOf = (id: NodeId): number => nominalQuota(load) / nominalQuota(spaceOf(load, id));
+  return Math.max(0, ...[...holders].map((id) => heldBy(load, id) * scaleOf(id)));
 }
 
-export const fitsQuota = (load: StoredData): boolean =>
-  load.quotaBytes <= 0 || fullestOf(load) <= DISARM_SHARE * load.quotaBytes;
+/** What the member stores. Copies that it does not exempt from its quota count like keys. */
+function sizeAt(load: ClusterLoad, id: NodeId): StoredSize {
+  const countedBytes = heldBy(load, id);
+  return { countedBytes, copiesBytes: storedBy(load, id, (p) => p.countedBytes + p.copiesBytes) - countedBytes };
+}
+
+/** The most bytes that may move between two partitions if no member is to exceed the fraction `fill` of its quota. */
+export function movableBytes(load: ClusterLoad, from: PartitionLoad, to: PartitionLoad, fill: number): number {
+  const rooms = to.voters.map((id) => {
+    const { quota, disk } = bytesLeft(spaceOf(load, id), sizeAt(load, id), fill);
+    return from.voters.includes(id) ? disk : Math.min(quota, disk);
+  });
+  return Math.min(...rooms, ...from.voters.map((id) => exemptBytesLeft(load, id)));
+}
+
+/** Whether all members have space for the change from `before` to `after`. */
+export const haveSpace = (before: ClusterLoad, after: ClusterLoad, fill: number): boolean =>
+  before.members.every((id) => !moveShortage(id, spaceOf(before, id), sizeAt(before, id), sizeAt(after, id), fill));
 
 /** The sizes after keys of `bytes` have moved. The target counts as an owner of slots. */
 export function afterMove(load: ClusterLoad, from: number, to: number, bytes: number): ClusterLoad {

@@ -9,18 +9,17 @@
 // the need for one for space, and a merge leaves room for twice the data.
 
 import { limits } from '../../limits.js';
+import { Fill } from '../space/space-rule.js';
 import {
   afterMove,
   type ClusterLoad,
-  DISARM_SHARE,
-  exemptBytesLeft,
   fullestOf,
   type Goal,
-  heldBy,
+  haveSpace,
+  movableBytes,
   nominalQuota,
   ownersOf,
   type PartitionLoad,
-  type StoredData,
   sumOf,
 } from './cluster-load.js';
 import type { Portion } from './slot-cuts.js';
@@ -30,10 +29,6 @@ import type { Portion } from './slot-cuts.js';
 const SPREAD_SHARE = 0.6;
 /** A merge fills no member further than this, unless every member holds all data anyway. */
 const MERGE_SHARE = 0.7;
-/** Other moves fill no member further than this, unless space is urgent. */
-const FILL_SHARE = 0.8;
-/** From here on, space is urgent: history counts in full, and a small gain is worth a move. */
-const URGENT_SHARE = 0.9;
 
 /** Until space is urgent, history counts only up to this fraction of the current keys, because compaction removes it. */
 const HISTORY_SHARE_MAX = 0.5;
@@ -175,20 +170,18 @@ export function splitTargets(load: ClusterLoad): PartitionLoad[] {
 
 // ---- space ----
 
+/** Once space is urgent, history counts in full, and a small gain is worth a move. */
 const isUrgent = (load: ClusterLoad): boolean =>
-  load.quotaBytes > 0 && fullestOf(load) >= (load.hasSpaceAlarm ? SPREAD_SHARE : URGENT_SHARE) * load.quotaBytes;
+  load.quotaBytes > 0 && fullestOf(load) >= (load.hasSpaceAlarm ? SPREAD_SHARE : Fill.urgent) * load.quotaBytes;
 
-/** The size to which a move may fill a member. During NOSPACE nothing is lost if one exceeds its quota for a while. */
-function fillBytesMax(load: ClusterLoad): number {
-  if (load.quotaBytes <= 0 || load.hasSpaceAlarm) return Number.POSITIVE_INFINITY;
-  return (isUrgent(load) ? DISARM_SHARE : FILL_SHARE) * load.quotaBytes;
+/** How far a move may fill a member's quota. During NOSPACE nothing is lost if one exceeds it for a while. */
+function fillMax(load: ClusterLoad): number {
+  if (load.hasSpaceAlarm) return Number.POSITIVE_INFINITY;
+  return isUrgent(load) ? Fill.max : Fill.normal;
 }
 
 /** Whether every member that the change from `before` to `after` fills still has space. */
-export function fits(before: ClusterLoad, after: ClusterLoad, bytesMax = fillBytesMax(before)): boolean {
-  // The sums differ by rounding even if a member has both partitions.
-  return before.members.every((id) => heldBy(after, id) <= Math.max(bytesMax, heldBy(before, id) + 1));
-}
+export const fits = (before: ClusterLoad, after: ClusterLoad): boolean => haveSpace(before, after, fillMax(before));
 
 function forSpace(load: ClusterLoad): Transfer | undefined {
   // With so few members, each holds every partition, or soon will if it has just joined.
@@ -204,22 +197,15 @@ function forSpace(load: ClusterLoad): Transfer | undefined {
     const targets = evenShares(load, 'space', partitions).shares.map(({ target }) => target);
     return sumOf(targets.sort((a, b) => b - a).slice(0, load.replicasPerMember(partitions)), (target) => target);
   };
-  if (isUrgent(load) && fullestWith(count) >= FILL_SHARE * quota) count = denseCount(load, count, GAIN_SHARE_MIN);
+  if (isUrgent(load) && fullestWith(count) >= Fill.normal * quota) count = denseCount(load, count, GAIN_SHARE_MIN);
   if (fullestWith(count) > (1 - GAIN_SHARE_MIN) * fullest) return undefined;
-  const bytesMax = fillBytesMax(load);
-  return largestTransfer(load, 'space', count, (from, to) =>
-    Math.min(
-      ...from.voters.map((id) => exemptBytesLeft(load, id)),
-      ...to.voters.filter((id) => !from.voters.includes(id)).map((id) => bytesMax - heldBy(load, id)),
-    ),
-  );
+  const fill = fillMax(load);
+  return largestTransfer(load, 'space', count, (from, to) => movableBytes(load, from, to, fill));
 }
 
 /** Whether the data would nearly fill one member, but no member has all of it. */
-export function isSpread(data: StoredData): boolean {
-  const total = sumOf(data.partitions, ({ countedBytes }) => countedBytes);
-  return total >= SPREAD_SHARE * nominalQuota(data) && fullestOf(data) <= (1 - GAIN_SHARE_MIN) * total;
-}
+export const isSpread = (quota: Pick<ClusterLoad, 'quotaBytes'>, totalBytes: number, fullestBytes: number): boolean =>
+  totalBytes >= SPREAD_SHARE * nominalQuota(quota) && fullestBytes <= (1 - GAIN_SHARE_MIN) * totalBytes;
 
 // ---- load ----
 
@@ -266,6 +252,6 @@ function merge(load: ClusterLoad): Merge | undefined {
     .filter(({ from, to }) => (from.liveBytes - to.liveBytes || to.number - from.number) < 0)
     .filter(({ from, to }) => sharesMembers || from.writes + to.writes <= limits.partitionMergeWrites)
     .sort((a, b) => cost(a.from, a.to) - cost(b.from, b.to))
-    .filter(({ from, to }) => fits(load, afterMove(load, from.number, to.number, from.liveBytes), MERGE_SHARE * quota));
+    .filter(({ from, to }) => haveSpace(load, afterMove(load, from.number, to.number, from.liveBytes), MERGE_SHARE));
   return first && { kind: 'merge', from: first.from.number, to: first.to.number };
 }

@@ -239,7 +239,8 @@ export class Growth {
 
   async #request(edit: RoutingEditInit, goal: Goal | 'merge'): Promise<void> {
     this.#continues = undefined;
-    await this.#options.router.system.callLeader(PeerMethod.routingChange, RoutingEdit.encode(edit), undefined, true);
+    const body = RoutingEdit.encode({ ...edit, isMeasured: true });
+    await this.#options.router.system.callLeader(PeerMethod.routingChange, body, undefined, true);
     this.#continues = goal;
     this.#sampler.reset();
   }

@@ -55,7 +55,11 @@ export class LoadSampler {
     const groups = router.groups.filter((group) => creator.has(group.id) || group === unused);
     const partitions = await Promise.all(groups.map((group) => this.#loadOf(group, busy)));
     if (partitions.includes(undefined)) return undefined;
-    const { places } = driver.view();
+    const { places, space } = driver.view();
+    const holders = (partitions as PartitionLoad[]).flatMap(({ slots, voters }) => (slots > 0 ? voters : []));
+    const quotas = holders
+      .map((id) => space?.members.get(id)?.quotaBytes ?? store.quotaBytes)
+      .filter((bytes) => bytes > 0);
     const running = places.filter(({ id }) => id === self || isConnected(id));
     const { replicationFactor } = store.placement;
     return {
@@ -66,7 +70,8 @@ export class LoadSampler {
       partitions: partitions as PartitionLoad[],
       partitionsMax: free.length,
       replicasPerMember: this.#layoutsOf(running, replicationFactor),
-      quotaBytes: store.quotaBytes,
+      quotaBytes: quotas.length > 0 ? Math.min(...quotas) : 0,
+      spaces: space?.members,
       exemptsCopies: isEnabled(store, features.exemptCopies),
       hasSpaceAlarm: store.alarms.some(({ alarm }) => alarm === AlarmType.NOSPACE),
     };

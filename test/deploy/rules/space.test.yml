@@ -20,6 +20,24 @@ tests:
               runbook: docs/guide/runbooks.md#hexkeepnospace
       - { alertname: HexkeepCorruption, eval_time: 6m, exp_alerts: [] }
 
+  - name: a repair waits for space, also across a change of the leader
+    interval: 1m
+    input_series:
+      - series: 'hexkeep_replicas_waiting_bytes{job="hexkeep", instance="a"}'
+        values: '0 1073741824x2 0x8'
+      - series: 'hexkeep_replicas_waiting_bytes{job="hexkeep", instance="b"}'
+        values: '0x3 1073741824x4 0x3'
+    alert_rule_test:
+      - { alertname: HexkeepReplicasLackSpace, eval_time: 5m, exp_alerts: [] }
+      - alertname: HexkeepReplicasLackSpace
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: hexkeep }
+            exp_annotations:
+              summary: Cluster hexkeep has no space for 1GiB of missing replicas.
+              runbook: docs/guide/runbooks.md#hexkeepreplicaslackspace
+      - { alertname: HexkeepReplicasLackSpace, eval_time: 10m, exp_alerts: [] }
+
   - name: the store grows steadily
     interval: 1m
     input_series:

@@ -33,8 +33,8 @@ async function start(count: number): Promise<void> {
   await scene.cluster.world.advance(200);
 }
 
-async function move(from: number, to: number, all = false): Promise<void> {
-  await scene.wait(scene.begin({ slots: { from, to, all } }));
+async function move(from: number, to: number, all = false, isMeasured = false): Promise<void> {
+  await scene.wait(scene.begin({ slots: { from, to, all }, isMeasured }));
   await scene.cluster.world.advance(20);
   await scene.until('the keys have moved', () => !scene.table.pending);
   await scene.cluster.world.advance(500);
@@ -89,7 +89,8 @@ it('counts the copies beyond twice the quota', SLOW, async () => {
   await move(1, 2, true);
   await move(2, 1, true);
   await put(17);
-  await move(1, 2, true);
+  await expect(move(1, 2, true)).rejects.toThrow('there is no space for the keys that would move');
+  await move(1, 2, true, true);
   expect(counted()).toBe(storeOf(1).sizeBytes + storeOf(2).sizeBytes - 2 * QUOTA_BYTES);
   await expect(put(18)).rejects.toThrow(errors.noSpace().message);
 });

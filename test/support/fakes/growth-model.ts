@@ -5,10 +5,10 @@ import { SLOTS } from '../../../proto/slots.js';
 import { getOrAdd } from '../../../src/collections.js';
 import { type Place, replicasPerMember } from '../../../src/placement/replicas/assignment.js';
 import { targetsOf } from '../../../src/placement/replicas/planner.js';
+import { Fill, type StoredSize } from '../../../src/placement/space/space-rule.js';
 import {
   afterMove,
   type ClusterLoad,
-  fitsQuota,
   fullestOf,
   type Goal,
   type PartitionLoad,
@@ -91,7 +91,7 @@ export class GrowthModel {
     for (let attempts = 0; attempts < STEPS_MAX * 3 && steps.length < STEPS_MAX; attempts++) {
       const load = { ...this.load(), continues };
       const step = nextGrowth(load);
-      if (step === undefined && this.hasAlarm && fitsQuota(load)) {
+      if (step === undefined && this.hasAlarm && fullestOf(load) <= Fill.max * QUOTA) {
         this.hasAlarm = false;
         steps.push('disarm');
         continue;
@@ -180,8 +180,10 @@ export class GrowthModel {
   /** With `founded`, no other partition moves, as when a group is created. */
   #targets(founded?: number): Map<number, bigint[]> {
     const numbers = [...this.groups.keys(), ...(founded === undefined ? [] : [founded])];
-    const fillOf = (number: number, { history }: Group): number =>
-      Math.round((100 * (history + sumOf(this.#slotsOf(number), ({ bytes }) => bytes))) / QUOTA);
+    const sizeOf = (number: number, { history, copies }: Group): StoredSize => ({
+      countedBytes: history + sumOf(this.#slotsOf(number), ({ bytes }) => bytes),
+      copiesBytes: copies,
+    });
     const voters = new Map([...this.groups].map(([number, group]) => [number, group.voters]));
     const replicationFactor = this.#factor;
     const view = {
@@ -191,7 +193,10 @@ export class GrowthModel {
       partitions: numbers.map((number) => ({ number, conf: NO_CONF })),
       owners: founded === undefined ? this.owners : [...this.owners, founded],
       replicationFactor,
-      fills: new Map([...this.groups].map(([number, group]) => [number, fillOf(number, group)])),
+      space: {
+        members: new Map(this.#places.map(({ id }) => [id, { quotaBytes: QUOTA }])),
+        sizes: new Map([...this.groups].map(([number, group]) => [number, sizeOf(number, group)])),
+      },
     };
     return targetsOf(view, replicationFactor);
   }
