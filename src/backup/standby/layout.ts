@@ -24,7 +24,7 @@ import { type Layout, layoutFor, nextTable, tableWith } from './layout-plan.js';
 import { longestGap, nextPage } from './moved-pages.js';
 import type { Roles } from './roles.js';
 
-export type LayoutServices = Pick<NodeServices, 'router' | 'runtime' | 'hasGroup' | 'placement' | 'space'>;
+export type LayoutServices = Pick<NodeServices, 'config' | 'router' | 'runtime' | 'hasGroup' | 'placement' | 'space'>;
 
 /** Belongs to one term of the first partition's leader. */
 export class LayoutFollower {
@@ -54,6 +54,12 @@ export class LayoutFollower {
   get #mayDivide(): boolean {
     const { partition, system } = this.#log;
     return partition !== system && partition.store.standby.role.since > 0;
+  }
+
+  /** A new cluster may not have stored its --replication-factor yet. */
+  get #ownFactor(): number | undefined {
+    const { factorSource, replicationFactor } = this.#log.system.store.placement;
+    return factorSource === FactorSource.OPERATOR ? replicationFactor : this.#services.config.replicationFactor;
   }
 
   /** The source's layout, without the placement rules that the standby cannot follow. `unmet` describes those. */
@@ -90,9 +96,8 @@ export class LayoutFollower {
   }
 
   async #checkSpace({ sizes: given, routing }: SnapshotHead, layout: Layout, owners: readonly number[]): Promise<void> {
-    const { factorSource, replicationFactor: own } = this.#log.system.store.placement;
     const { members } = await this.#services.space.survey();
-    const chosen = factorSource === FactorSource.OPERATOR ? own : routing?.replicationFactor;
+    const chosen = this.#ownFactor ?? routing?.replicationFactor;
     const hasOneGroup = this.#log.partition === this.#log.system;
     const replicationFactor = hasOneGroup ? members.length : chosen || limits.replicationFactorDefault;
     const sizes = new Map(owners.map((owner) => [owner, 0]));
@@ -122,7 +127,7 @@ export class LayoutFollower {
     if (!this.#mayDivide) return;
     const { system } = this.#log;
     const { placement, memberTable } = system.store;
-    const takesFactor = replicationFactor > 0 && placement.factorSource !== FactorSource.OPERATOR;
+    const takesFactor = replicationFactor > 0 && this.#ownFactor === undefined;
     const hasRegion = sequencerRegion !== '' && [...memberTable.regions.values()].includes(sequencerRegion);
     const change = Placement.encode({
       ...(takesFactor && setByOperator(replicationFactor)),
