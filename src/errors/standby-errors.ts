@@ -1,4 +1,4 @@
-// Errors of a standby cluster (docs/design/recovery.md).
+// Errors of a standby cluster (docs/design/standby.md).
 
 import { Code, define, RpcError } from './rpc-error.js';
 

@@ -1,4 +1,4 @@
-// Applies the commands with which a standby cluster copies its source (docs/design/recovery.md). Each is checked
+// Applies the commands with which a standby cluster copies its source (docs/design/standby.md). Each is checked
 // against the replicated position before it changes anything.
 
 import type { ChangeBatch } from '../../../proto/gen/changes.js';

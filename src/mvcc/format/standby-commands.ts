@@ -1,4 +1,4 @@
-// Payloads of the commands with which a standby cluster copies its source (docs/design/recovery.md).
+// Payloads of the commands with which a standby cluster copies its source (docs/design/standby.md).
 
 import { ChangeBatch, type ChangeBatchInit } from '../../../proto/gen/changes.js';
 import type { SnapshotChange } from '../../../proto/gen/snapshot.js';
