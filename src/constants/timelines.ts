@@ -22,6 +22,8 @@ export const timelineLimits = {
   standbyPeriodMsMin: fixed(3_000, SAFETY),
   /** The standbys whose URLs a primary stores, to ask them whether it has been superseded. */
   standbysRememberedMax: local(4, [1, 2]),
+  /** The histories of its standbys that a member remembers as ended. For another one, a client must retry once. */
+  refusedHistoriesMax: fixed(16, NO_BRANCH),
   /** How long a starting member waits for their responses before it serves. */
   counterpartWaitMsMax: fixed(2_000, TIMEOUT),
   /** The timeout of an exchange of roles, the pause after one that was not delivered, and that between routine ones. */

@@ -96,12 +96,13 @@ export class Reads {
     this.#snapshots = new ReadSnapshots(services.runtime.clock, services.revisions);
   }
 
-  readonly range = (request: RangeRequest, context: CallContext): Encoded => {
-    checkRange(request);
+  readonly range = (given: RangeRequest, context: CallContext): Encoded => {
+    checkRange(given);
+    const ageMsMax = ageMsMaxOf(given.serializable, context);
+    const request = withExactFlag(given, ageMsMax);
     const { router, revisions } = this.#services;
     if (request.revision > 0) router.system.store.abandoned.check(request.revision);
     const { routes } = router;
-    const ageMsMax = ageMsMaxOf(request.serializable, context);
     const groups = routes.forRange(request.key, request.rangeEnd, request.revision);
     const [group] = groups;
     invariant(group !== undefined, 'no partition owns the range');
@@ -387,7 +388,7 @@ export class Reads {
         // An earlier attempt may have left ranges behind.
         encoder.discard();
         const response = await evaluateReads(now, request, async (range) =>
-          encoder.keep(await readRange(encoder, groups, range, now.range)),
+          encoder.keep(await readRange(encoder, groups, withExactFlag(range, ageMsMax), now.range)),
         );
         return this.#responses.txn(response, groups[0] as GroupHandle, now.revision);
       });
@@ -428,6 +429,10 @@ export class Reads {
     return snapshot;
   }
 }
+
+/** X5: a replica on another member sees only the range, so that may be serializable only if the whole request is. */
+const withExactFlag = (range: RangeRequest, ageMsMax: number): RangeRequest =>
+  range.serializable && ageMsMax !== SERIALIZABLE ? { ...range, serializable: false } : range;
 
 /**
  * Returns the maximum staleness of a response, in ms. A bound in the metadata also applies to serializable reads.

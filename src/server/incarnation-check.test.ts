@@ -13,7 +13,7 @@ const clientOfSource = { metadata: new Map([[INCARNATION, formatIdentity(SOURCE)
 function promoted(incarnation: bigint, count = 0): NodeServices {
   const standby = {
     isReadOnly: false,
-    failover: { lostHistories: 0 },
+    failover: { lostHistories: 0, standbys: [] },
     succession: { ...SOURCE, promotedIncarnationId: PROMOTED_INCARNATION },
   };
   const store = { standby, memberTable: { incarnation }, placement: { recovery: { count } } };

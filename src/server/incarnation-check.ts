@@ -5,6 +5,7 @@ import { formatIdentity, isSameHistory, parseIdentity } from '../../proto/identi
 import { INCARNATION } from '../../proto/metadata.js';
 import { errors } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
+import { limits } from '../limits.js';
 import { clientIncarnationOf } from '../multiraft/switched-over.js';
 import type { Caller } from './caller.js';
 
@@ -37,6 +38,8 @@ export class IncarnationCheck {
   /** The cluster's own identity, once a request has named it. Only a loss of writes changes it while the node runs. */
   #own: string | undefined;
   #losses: number;
+  /** The standbys' histories that this member has caught up for, newest first. */
+  #confirmed: readonly string[] = [];
 
   constructor(services: Services) {
     this.#services = services;
@@ -67,8 +70,20 @@ export class IncarnationCheck {
       if (named === undefined) return errors.invalidIncarnation();
       const isContinued = isSameHistory(named, history) || (source.clusterId !== 0n && isSameHistory(named, source));
       // A standby accepts no write, and its promotion decides which history it continues.
-      if (!isContinued && !history.isStandby) return errors.otherIncarnation();
+      if (!isContinued && !history.isStandby) return this.#refusalAfterCatchingUp(name, named.clusterId);
     }
     return undefined;
+  }
+
+  /** A client may come back from the standby before this member has applied either switchover. It then has to retry. */
+  #refusalAfterCatchingUp(name: string, clusterId: bigint): Error {
+    const { system } = this.#services.router;
+    const isOfStandby = system.store.standby.failover.standbys.some((one) => one.clusterId === clusterId);
+    if (!isOfStandby || this.#confirmed.includes(name)) return errors.otherIncarnation();
+    const confirm = (): void => {
+      this.#confirmed = [...new Set([name, ...this.#confirmed])].slice(0, limits.refusedHistoriesMax);
+    };
+    system.readIndex().then(confirm, () => {});
+    return errors.noLeader();
   }
 }

@@ -1,6 +1,7 @@
 // What a cluster refuses once a standby has begun to take over from it (docs/design/failover.md). Its clients must not
 // renew a lease or read here, because the standby may already have expired that lease or changed that key.
 
+import { MAX_STALENESS_MS } from '../../proto/metadata.js';
 import { errors } from '../errors.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { hasSwitchedOver, isDemoted, mayHaveSwitchedOver } from '../multiraft/switched-over.js';
@@ -25,16 +26,17 @@ export function checkNotSwitchedOver<Req>({ store }: GroupHandle, method: Method
 
 /**
  * Withholds the response of a read, or of a call that waits, if it was admitted before this member stopped serving. The
- * read could miss the standby's writes. Under a mark, leases still expire here, so a waiter would get a lock whose holder lives on at
- * the standby.
+ * read could miss the standby's writes. Under a mark, leases still expire here, so a waiter would get a lock whose holder
+ * lives on at the standby.
  */
 export function unlessSwitchedOver<Req, Res>(
   router: Pick<Router, 'system' | 'inUse'>,
   method: MethodInfo<Req>,
   handle: (request: Req, context: CallContext) => Res | Promise<Res>,
 ): typeof handle {
-  const checked = (request: Req, response: Res): Res | Promise<Res> => {
-    if (!mayHaveSwitchedOver(router.system, router.inUse) || isServedWhenDemoted(method, request)) return response;
+  const checked = (request: Req, { metadata }: CallContext, response: Res): Res | Promise<Res> => {
+    if (!mayHaveSwitchedOver(router.system, router.inUse)) return response;
+    if (isServedWhenDemoted(method, request) && metadata.get(MAX_STALENESS_MS) === undefined) return response;
     // The fence has admitted the write, so the standby has it.
     if (!method.waits && method.isWrite(request)) return response;
     return hasSwitchedOver(router.system).then(
@@ -45,7 +47,9 @@ export function unlessSwitchedOver<Req, Res>(
   };
   return (request, context) => {
     const result = handle(request, context);
-    return result instanceof Promise ? result.then((response) => checked(request, response)) : checked(request, result);
+    return result instanceof Promise
+      ? result.then((response) => checked(request, context, response))
+      : checked(request, context, result);
   };
 }
 

@@ -9,6 +9,7 @@ import { scan } from './scan.js';
 /** The code that stores, exchanges or matches the identities of clusters. */
 const IDENTITY_CODE = [
   'src/backup/standby/copier.ts',
+  'src/backup/standby/counterparts.ts',
   'src/client/connection/incarnation.ts',
   'src/membership/automatic/candidate.ts',
   'src/membership/automatic/channel.ts',

@@ -9,6 +9,7 @@ import { errors } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
+import { corruptionStopsWrites } from '../../mvcc/apply/corrupt-alarm.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import { retry, retryPauses } from '../../runtime/retry.js';
@@ -28,6 +29,8 @@ const DIVERGED =
   'The source was rolled back or restored: this standby has changes that the source lost, and lacks those that the source has made since';
 const SUPERSEDED =
   'the other cluster was promoted in place of this one, which may have writes that the other lacks: run "kvctl standby rejoin" here';
+const FENCED =
+  'a CORRUPT alarm would refuse all writes. If it remains from --fence-source, run "kvctl alarm disarm" here';
 
 export interface StandbyHealth {
   readonly lag: Follower['lag'];
@@ -121,7 +124,8 @@ export class StandbyLeader {
   get health(): StandbyHealth | undefined {
     const { lag, problem, obstacle } = this.follower;
     if (this.#state === 'superseded') return { lag, problem: SUPERSEDED, obstacle: SUPERSEDED };
-    return this.#copies ? { lag, problem, obstacle: obstacle || this.#spaceProblem } : undefined;
+    const alarm = corruptionStopsWrites(this.#services.router.system.store) ? FENCED : '';
+    return this.#copies ? { lag, problem, obstacle: obstacle || alarm || this.#spaceProblem } : undefined;
   }
 
   async status(): Promise<StandbyStatusInit> {

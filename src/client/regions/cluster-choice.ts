@@ -35,6 +35,15 @@ export class ClusterChoice {
   #left: DescribeResponse | undefined;
   #hasOtherFollowed = false;
 
+  get knowsCurrent(): boolean {
+    return this.#current !== undefined;
+  }
+
+  /** Whether `other` is a standby that agrees with what is known of the cluster in use. */
+  isOwnStandby(other: DescribeResponse): boolean {
+    return other.epoch === this.#current?.epoch && this.problemOf(other) === undefined;
+  }
+
   noteCurrent(described: DescribeResponse): void {
     if (this.#current !== undefined && isOutdated(described, this.#current)) return;
     this.#current = described;

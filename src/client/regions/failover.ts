@@ -19,7 +19,7 @@ import { isRefused, pause } from '../connection/timing.js';
 import { ClusterChoice } from './cluster-choice.js';
 import type { RegionOptions } from './options.js';
 
-/** The pause between two queries of the clusters, and the timeout of each. */
+/** The pause between two queries of the other cluster, and the timeout of each. */
 const POLL_MS = 1_000;
 /** The pause before a request that a switchover has refused is sent again. */
 const RESEND_MS = 100;
@@ -194,7 +194,7 @@ export class FailoverConnection implements OwnConnection {
     );
   }
 
-  /** Queries both clusters, and moves to the other if it has taken over. Concurrent callers share one query. */
+  /** Queries the other cluster, and moves to it if it has taken over. Concurrent callers share one query. */
   async #ask(): Promise<void> {
     if (this.#other === undefined) return;
     this.#query ??= this.#compare(this.#current, this.#other).finally(() => {
@@ -206,14 +206,16 @@ export class FailoverConnection implements OwnConnection {
   async #compare(current: EndpointsConnection, other: EndpointsConnection): Promise<void> {
     const describe = (connection: EndpointsConnection): Promise<DescribeResponse> =>
       connection.unary(ServerService.describe, {}, 'read', { timeoutMs: POLL_MS, signal: this.#closing.signal });
-    const noted = describe(current).then(
-      (described) => current === this.#current && this.#choice.noteCurrent(described),
-      () => {},
-    );
+    const describeCurrent = async (): Promise<void> => {
+      const found = await describe(current).catch(() => undefined);
+      if (found !== undefined && current === this.#current) this.#choice.noteCurrent(found);
+    };
+    const first = this.#choice.knowsCurrent ? undefined : describeCurrent();
     const described = await describe(other).catch((error: unknown) => this.#noteProblem(messageOf(error)));
     if (described === undefined) return;
-    // The cluster in use may have an even newer promotion.
-    if (!described.isStandby) await noted;
+    // A query that times out makes requests avoid its endpoint, so the cluster in use is asked only when that matters.
+    if (!described.isStandby) await (first ?? describeCurrent());
+    else if (first === undefined && !this.#choice.isOwnStandby(described)) void describeCurrent();
     if (this.closed) return;
     const hasTakenOver = this.#choice.noteOther(described);
     this.#noteProblem(hasTakenOver ? undefined : this.#choice.problemOf(described));

@@ -26,7 +26,7 @@ import type { DiskStatus } from '../disk-policy.js';
 import { type GroupHandle, type LeaderHandler, PeerMethod } from '../group-handle.js';
 import type { Pauses } from '../pauses.js';
 import type { SeenRevision } from '../seen-revision.js';
-import { hasSwitchedOver, mayHaveSwitchedOver } from '../switched-over.js';
+import { hasSwitchedOver, isDemoted, mayHaveSwitchedOver } from '../switched-over.js';
 import { packNumbers, unpackNumbers } from '../transport/wire.js';
 import { FollowServer } from './follow-server.js';
 import { serveGets } from './get-server.js';
@@ -137,7 +137,7 @@ export class ReadServer {
     if (this.#group.store.revision < revision) await this.#closedRevision(revision);
   }
 
-  /** Refuses a client's read after a switchover. The requester has no replica whose fence would reveal one. */
+  /** Refuses a client's read after a switchover. The requester has no replica that would reveal one. */
   async #forClient<T>(catchingUp: Promise<T>): Promise<T> {
     const result = await catchingUp;
     this.#system ??= [...this.#groups()].find(({ id }) => id === SYSTEM_GROUP) ?? this.#group;
@@ -196,8 +196,10 @@ export class ReadServer {
   }
 
   async #read(request: RangeRequest, at: number, take: TakeKeys | undefined) {
-    if (at === 0) return readNow(this.#group, request, await this.#forClient(this.#closedRevision(0)), take);
-    await this.#forClient(this.#reach(at));
+    const mayBeStale = request.serializable && isDemoted(this.#group.store);
+    const checked = <T>(catchingUp: Promise<T>): Promise<T> => (mayBeStale ? catchingUp : this.#forClient(catchingUp));
+    if (at === 0) return readNow(this.#group, request, await checked(this.#closedRevision(0)), take);
+    await checked(this.#reach(at));
     return { response: await this.#group.store.rangeAt(request, at, take), revision: at };
   }
 }

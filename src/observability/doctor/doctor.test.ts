@@ -361,6 +361,8 @@ const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
     ['warning backup-diverged n1'],
     '30 minutes ago',
   ],
+  ['a cut-off standby', { report: { 2: { standby: { problem: 'no route' } } } }, ['warning standby'], 'no route'],
+  ['a full standby', { report: { 2: { standby: { obstacle: 'n1 is full' } } } }, ['critical standby'], 'n1 is full'],
   [
     'a rollback two hours ago',
     { report: { 2: { backup: { ...backup, lastDivergenceMs: NOW_MS - 2 * HOUR_MS } } } },

@@ -2,8 +2,12 @@
 
 import { expect, it } from 'vitest';
 import { DiagnosticsService, Severity } from '../../../proto/gen/diagnostics.js';
+import { ServerService } from '../../../proto/gen/hexkeep.js';
 import { KVService, LeaseService, MaintenanceService } from '../../../proto/gen/rpc.js';
-import { SwitchoverStep } from '../../../proto/gen/standby.js';
+import { StandbyService, SwitchoverStep } from '../../../proto/gen/standby.js';
+import { type ClusterIdentity, formatIdentity } from '../../../proto/identity.js';
+import { INCARNATION } from '../../../proto/metadata.js';
+import { EndpointsConnection } from '../../../src/client/connection/connection.js';
 import { op } from '../../../src/client/index.js';
 import { errors } from '../../../src/errors.js';
 import { operatorOf, promote, statusOf, withStandby } from './two-sites.js';
@@ -135,3 +139,28 @@ it.each([
     await expect(promote(standby)).rejects.toThrow(/could not take over.*has not changed the source/);
   }),
 );
+
+it("does not end a client's history at a member that has missed a switchover and the failback", () =>
+  withStandby(
+    async (scene, first, second) => {
+      const late = first.names.find((name) => name !== first.leader) as string;
+      for (const name of [...first.names, ...second.names]) if (name !== late) first.network.cut(late, name);
+      await promote(second);
+      const identity = await operatorOf(second).call(ServerService.describe, {}, 'read');
+      await first
+        .client('app', { endpoints: [`${first.leader}:2379`], callTimeoutMs: 60_000 })
+        .call(StandbyService.promote, { switchover: true }, 'read');
+      const connection = new EndpointsConnection(
+        first.connectionOptions('app', { endpoints: [`${late}:2379`], callTimeoutMs: 30_000 }),
+      );
+      const put = (of: ClusterIdentity) =>
+        connection.unary(KVService.put, { key: Buffer.from('ride') }, 'write', {
+          metadata: { [INCARNATION]: formatIdentity(of) },
+        });
+      await Promise.all([put(identity), scene.sleep(100).then(() => first.network.healAll())]);
+      await expect(put({ ...identity, incarnationId: 7n })).rejects.toSatisfy(errors.otherIncarnation.is);
+      connection.close();
+    },
+    { partitions: 1 },
+    3,
+  ));

@@ -2,7 +2,7 @@
 
 import { expect, it, vi } from 'vitest';
 import { ServerService } from '../../../proto/gen/hexkeep.js';
-import { AlarmAction, AlarmType, LeaseService, MaintenanceService } from '../../../proto/gen/rpc.js';
+import { AlarmAction, AlarmType, KVService, LeaseService, MaintenanceService } from '../../../proto/gen/rpc.js';
 import { LockService } from '../../../proto/gen/v3lock.js';
 import { op, RegionalClient } from '../../../src/client/index.js';
 import { errors } from '../../../src/errors.js';
@@ -75,14 +75,25 @@ it.each([8, 9])(
         const { router } = (source.node(late) as Node).services;
         expect(new Set(keys.map((key) => router.forKey(Buffer.from(key)).isHere)).size).toBe(2);
         await promote(standby);
+        const client = source.client('app', { endpoints: [`${late}:2379`], callTimeoutMs: 300 });
+        const staleRead = (key: string) => ({ key: Buffer.from(key), serializable: true });
+        if (firstClusterVersion === 9)
+          for (const key of keys) await client.call(KVService.range, staleRead(key), 'read');
         // The member sees the system group's state from before the switchover, and cannot catch up.
         const { system } = router;
         vi.spyOn(system.store, 'alarms', 'get').mockReturnValue([]);
         vi.spyOn(system.store.standby, 'isReadOnly', 'get').mockReturnValue(false);
         Object.assign(system.store.users, { fence: 0 });
         vi.spyOn(system, 'readIndex').mockRejectedValue(errors.noLeader());
-        const { kv } = source.client('app', { endpoints: [`${late}:2379`], callTimeoutMs: 300 });
-        for (const key of keys) await expect(kv.get(key)).rejects.toThrow(/switched over|no leader/);
+        for (const key of keys) {
+          await expect(client.kv.get(key)).rejects.toThrow(/switched over|no leader/);
+          // The branch that does not run makes the transaction linearizable.
+          const mixed = {
+            success: [{ requestRange: staleRead(key) }],
+            failure: [{ requestRange: { key: Buffer.from(key) } }],
+          };
+          await expect(client.call(KVService.txn, mixed, 'read')).rejects.toThrow(/switched over|no leader/);
+        }
       },
       { partitions: 3, replicationFactor: 1, firstClusterVersion },
       3,

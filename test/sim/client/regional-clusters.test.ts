@@ -53,6 +53,8 @@ class Scene extends StandbyScene {
       },
       mirrored: { 'config/': 'eu' },
       counters: [DRIVERS],
+      // Most tests do not start the standby.
+      onStandbyProblem: () => {},
     });
     this.clients.push(client);
     return client;
