@@ -3,6 +3,7 @@ import { RecoveryPhase } from '../../../proto/gen/hexkeep.js';
 import { Recovery, RecoveryReport } from '../../../proto/gen/placement.js';
 import { RoutingTable } from '../../../proto/gen/routing.js';
 import { RoutingView } from '../routing/routing-view.js';
+import { SpaceLedger } from '../space/space-rule.js';
 import { planRecovery } from './recovery-plan.js';
 
 const slots = [
@@ -52,4 +53,20 @@ it('takes over a partition that was created again, although keys are moving', ()
   const last = Recovery.decode(Recovery.encode({ phase: RecoveryPhase.FENCED, partitions }));
   expect(recovered(moving, moving, last)).toEqual([2]);
   expect(() => recovered(moving, moving)).toThrow('keys are moving');
+});
+
+it('restores a lost partition on the member that has space, or refuses', () => {
+  const member = { name: '', isCorrupt: false, isVoting: true, region: undefined, report: RecoveryReport.empty() };
+  const survivors = [1n, 2n].map((memberId) => ({ ...member, memberId }));
+  const input = { survivors, existing: [2], last: undefined, regions: new Map(), restores: true, partitions: 2 };
+  const space = {
+    members: new Map(survivors.map(({ memberId }) => [memberId, { quotaBytes: 100 }])),
+    sizes: new Map([1, 2].map((partition) => [partition, { countedBytes: 60, copiesBytes: 0 }])),
+  };
+  const founderBeside = (holders: bigint[]): bigint | undefined => {
+    const ledger = new SpaceLedger(space, [[1, holders]]);
+    return planRecovery({ ...input, routes: new RoutingView(2, afterSplit), ledger })[0]?.founder?.memberId;
+  };
+  expect([founderBeside([1n]), founderBeside([2n])]).toEqual([2n, 1n]);
+  expect(() => founderBeside([1n, 2n])).toThrow('no space for the keys of partition 2');
 });
