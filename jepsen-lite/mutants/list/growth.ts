@@ -29,7 +29,7 @@ export const growthMutants: readonly Mutant[] = [
         find: 'copiesBytes: store.movedBytes,',
         replace: 'copiesBytes: 0,',
       },
-      { file: 'src/placement/space/space-reports.ts', find: 'store.quotaUsedBytes', replace: 'store.sizeBytes' },
+      { file: 'src/placement/space/space-reports.ts', find: '0, store.quotaUsedBytes', replace: '0, store.sizeBytes' },
     ],
     hint,
   },
