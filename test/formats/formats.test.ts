@@ -10,7 +10,9 @@
 //   anchors, compacted changes that are not collected yet, and a mass deletion whose sweep is unfinished.
 // - `staged`, `staged-flushed`: format 8, after a split. A transaction is decided, but its changes are only staged in
 //   the two partitions: in their logs, or in their state.
-// Each comes from a single-member cluster that was killed. The exceptions are `staged-flushed`, which was stopped, and
+// - `standby`, `standby-flushed`: format 9. A switchover has made a cluster with two partitions the standby, in epoch 1.
+//   It has then copied a lease and a transaction that both have keys in the two partitions.
+// Each comes from a single-member cluster that was killed. The exceptions are `*-flushed`, which were stopped, and
 // `given-a-snapshot`, which comes from one of three members after it received a snapshot from the leader.
 
 import { execFileSync } from 'node:child_process';
@@ -18,6 +20,7 @@ import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
+import { StandbyService } from '../../proto/gen/standby.js';
 import { UpgradeService } from '../../proto/gen/upgrade.js';
 import { Client, op } from '../../src/client/index.js';
 import { RealDisk } from '../../src/disk/real-disk.js';
@@ -210,6 +213,26 @@ it('staged-flushed: the state of both partitions has the staged changes', async 
   }
   await states.close();
 });
+
+it.each(['standby', 'standby-flushed'])(
+  '%s: a member keeps its role and its epoch, and can take over',
+  async (name) => {
+    // With a TLS flag, the member does not dial the stored http:// URL of its source, which is not this test's.
+    const member = await started(name, [`--standby-trusted-ca-file=${keyFile}`]);
+    using client = new Client({ endpoints: [member.endpoint] });
+    const { kv, lease } = client;
+    expect(await client.call(StandbyService.status, {}, 'read')).toMatchObject({ state: 'following', epoch: 1 });
+    expect(await client.call(StandbyService.promote, { force: true }, 'write')).toMatchObject({ epoch: 2 });
+    const { partitions } = await client.call(PartitionsService.list, {}, 'read');
+    expect(partitions.filter(({ slots }) => slots > 0).map(({ keys }) => keys)).toEqual([3, 5]);
+    for (const key of [...'abcdef'].map((folder) => `${folder}/1`))
+      expect([await kv.getText(key, { revision: 2 }), await kv.getText(key)]).toEqual(['first', 'second']);
+    const [id = 0n] = await lease.list();
+    await lease.revoke(id);
+    expect([await kv.get('a/leased'), await kv.get('c/leased')]).toEqual([undefined, undefined]);
+    expect(await member.stop()).toBe(0);
+  },
+);
 
 it('a member of an unfinished upgrade refuses a root password that it could never set', async () => {
   const file = join(folder, 'password');
