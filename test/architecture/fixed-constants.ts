@@ -159,7 +159,7 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'raft/replication.ts READ_APPENDS_MAX',
     'sequencer/sequencer.ts ATTEMPTS_MAX',
     'server/quotas/quotas.ts WATCHES_FRESH_MS',
-    'server/quotas/usage.ts FRESH_MS',
+    'server/quotas/remote-usage.ts FRESH_MS',
     'storage/key-space.ts SHORT_BYTES',
     'storage/log-cleaner.ts FILES_MIN',
     'txn/read-retries.ts ATTEMPTS_MAX REREADS_MAX',

@@ -277,7 +277,7 @@ export class Generator {
       });
     const puts = this.#keys.slice(at, at + count).map(put);
     // The lease has often just been granted again. A missing one in the branch that does not run must not matter.
-    const unused = lease !== 0n && at % 2 === 0 ? puts[0]?.requestPut : undefined;
+    const unused = lease !== 0n && at % 2 === 0 && !this.#profile.omitsUnusedLeases ? puts[0]?.requestPut : undefined;
     return txn(puts, [], unused ? [operation({ requestPut: { ...unused, lease: NEVER_GRANTED } })] : []);
   }
 

@@ -107,6 +107,8 @@ export interface Profile {
   readonly watchesPerStream: number;
   /** Watch streams send no progress requests. */
   readonly omitsProgressRequests?: boolean;
+  /** A transaction that only puts names no missing lease in its other branch. */
+  readonly omitsUnusedLeases?: boolean;
   /** No watch starts at a negative revision. */
   readonly omitsNegativeStarts?: boolean;
   /** The probability that a request is followed by an action on a watch stream. */
