@@ -63,8 +63,9 @@ export class SimCluster {
   #config: Partial<NodeConfig>;
   /** May be wrapped, to give nodes further dependencies or the code of another release. */
   startNode: (config: NodeConfig, runtime: Runtime, deps: NodeDeps) => Promise<Node> = startNode;
-  /** The `--region` of nodes, by name, from their next start on. */
+  /** The `--region` and `--zone` of nodes, by name, from their next start on. */
   readonly regions = new Map<string, string>();
+  readonly zones = new Map<string, string>();
   /** Called when the machine of a new member has been created. */
   onAdded: ((name: string) => void) | undefined;
   onLog: ((message: string, fields: LogFields) => void) | undefined;
@@ -152,6 +153,7 @@ export class SimCluster {
       // Its timer and log entries would change what the saved schedules replay.
       recordsTimes: false,
       region: this.regions.get(name) ?? '',
+      zone: this.zones.get(name) ?? '',
       ...this.#config,
       encryption,
     };

@@ -6,6 +6,7 @@ import { Code, errors, type RpcError } from '../../../src/errors.js';
 import { MvccStore } from '../../../src/mvcc/state-machine.js';
 import type { CallObserver } from '../../runtime/call-observer.js';
 import type { SimCluster } from '../../sim/cluster.js';
+import { isLarge } from '../../sim/large-shape.js';
 import { hasTightLimit } from '../../sim/tight-limits.js';
 import { Availability, EVERYWHERE } from './availability.js';
 import type { FailedCall } from './failed-calls.js';
@@ -34,6 +35,8 @@ export class ClusterAvailability {
   }
 
   checkCall(call: FailedCall): void {
+    if (call.error.message === NO_SPACE && isLarge(this.cluster))
+      this.cluster.failures.push(`${call.member} responds with NOSPACE although the data fits`);
     if (this.#availability.explains(call) || this.#isBeyondLimit(call) || this.#runsEarlierRelease(call.member)) return;
     this.#faults.sample();
     this.#availability.checkCall(call);

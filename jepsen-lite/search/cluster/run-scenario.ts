@@ -15,10 +15,13 @@ import { CheckingTracer } from './tracer.js';
 
 /** Longer than the workload waits, so that it reports what is missing. */
 const FINISH_MS = 1_000_000;
+const SET_UP_MS = 60_000;
 
 interface ScenarioOptions extends Pick<RunOptions, 'prepare'> {
   readonly dice: Dice;
   readonly profile: Profile;
+  /** Runs when the cluster has started, before the workload and the faults. */
+  readonly setUp?: ((cluster: SimCluster) => Promise<void>) | undefined;
   readonly activities: (scene: Scene) => readonly Activity[];
   /** Times at which requests should be in flight, besides those of the plan's faults. */
   readonly eventsMs?: readonly number[];
@@ -38,6 +41,7 @@ export async function runScenario(scenario: Scenario, options: ScenarioOptions):
   };
   const load = async (cluster: SimCluster): Promise<Load> => {
     const { world } = cluster;
+    if (options.setUp !== undefined) await world.wait(options.setUp(cluster), SET_UP_MS);
     const disks: SimDiskBehaviour[] = [...cluster.nodes.values()].map(({ disk }) => disk);
     for (const disk of disks) disk.entriesPerRead = dice.pick([5, 100, 1_000, 1_000]);
     const target = new ClusterTarget(cluster, scenario, dice, await world.wait(logIn(cluster, dice), FINISH_MS));

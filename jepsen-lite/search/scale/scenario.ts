@@ -4,14 +4,19 @@
 import type { Goal } from '../../../src/placement/splits/cluster-load.js';
 import { generateFaults } from '../../nemesis/generate.js';
 import { type Fault, type FaultKind, PARTIAL_FAULTS, TRANSIENT_FAULTS } from '../../nemesis/types.js';
+import { LARGE_CONFIG, LARGE_MEMBERS } from '../../sim/large-shape.js';
 import { drawLimits, type TightLimits } from '../../sim/tight-limits.js';
 import { EPOCH_MS, type Scenario, TOKEN_TTL_SECONDS } from '../cluster/scenario.js';
 import type { Dice } from '../model/profile.js';
 
 export const MEMBERS_MAX = 12;
+/** The large shape gets its data in this time, before the faults. */
+export const FILL_MS = 500;
 const REQUESTS = 1_500;
 /** A run with automatic growth is longer, and has requests of its own. */
 const GROWTH_REQUESTS = 80;
+/** Their history must fit beside the data of the large shape. */
+const LARGE_REQUESTS = 250;
 const PROCESS_FAULTS: readonly FaultKind[] = [
   'crash',
   'crashLeader',
@@ -54,6 +59,9 @@ export interface ScaleScenario extends Scenario {
   readonly growsFor: Goal | undefined;
   /** Multiplies the latency of a local network. Transactions then overlap more with each other and with faults. */
   readonly networkSlowness: number;
+  readonly isLarge?: boolean;
+  /** What the run ends with. */
+  readonly recoversFrom?: 'snapshot' | 'backup' | 'standby';
 }
 
 function drawFaults(dice: Dice, lengthMs: number, changes: Record<'keys' | 'replicas' | 'members', boolean>): Fault[] {
@@ -82,7 +90,7 @@ const drawGrowth = (dice: Dice, nodes: number): TightLimits => ({
   partitionSplitReplicasPerMemberMax: nodes === 4 || nodes === 5 ? 2 : 1,
 });
 
-export function drawScenario(seed: number, dice: Dice): ScaleScenario {
+function drawAnyShape(seed: number, dice: Dice): ScaleScenario {
   const growsFor = dice.chance(0.3) ? dice.pick(['space', 'space', 'load']) : undefined;
   const splitsByItself = growsFor !== undefined;
   const nodes =
@@ -156,3 +164,40 @@ export function drawScenario(seed: number, dice: Dice): ScaleScenario {
   const plan = { ...scenario.plan, faults: [], safetyMs: 1_000 };
   return { ...scenario, plan, aimedMs: [], resizesMs: [], changesRules: false, isUndisturbed: true };
 }
+
+/** Keeps the members and the release of a cluster as they are, and ends its run with a recovery. */
+function drawRecovery(seed: number, dice: Dice, isLarge: boolean): ScaleScenario {
+  let base = drawAnyShape(seed, dice);
+  while (base.growsFor !== undefined || base.plan.upgradeAtMs !== undefined || base.isUndisturbed)
+    base = drawAnyShape(seed, dice);
+  const { plan, config, aimedMs } = base;
+  const grows = !isLarge || dice.chance(0.5);
+  const partitions = isLarge ? dice.pick([4, 6]) : plan.partitions;
+  const faults = drawFaults(dice, 0.85 * plan.safetyMs, { keys: !isLarge, replicas: dice.chance(0.3), members: false })
+    // A full disk explains NOSPACE.
+    .filter(({ kind }) => !isLarge || kind !== 'diskFills')
+    .map((fault) => ({ ...fault, atMs: fault.atMs + FILL_MS }));
+  return {
+    ...base,
+    isLarge,
+    recoversFrom: dice.weighted({ snapshot: 1, backup: 2, standby: isLarge ? 2 : 7 }),
+    requests: isLarge ? LARGE_REQUESTS : REQUESTS / 3,
+    plan: {
+      ...plan,
+      nodes: isLarge ? LARGE_MEMBERS : dice.pick([2, 3]),
+      partitions,
+      grows,
+      faults,
+      safetyMs: plan.safetyMs + FILL_MS,
+      limits: { ...plan.limits, partitionsGrownMax: partitions },
+    },
+    config: { ...config, ...(isLarge ? LARGE_CONFIG : { replicationFactor: 1 }) },
+    aimedMs: aimedMs.map((atMs) => atMs + FILL_MS),
+    resizesMs: [],
+    changesRules: !isLarge && dice.chance(0.6),
+  };
+}
+
+/** Of eight seeds, one has the large shape, and one has two or three members with one replica of each partition. */
+export const drawScenario = (seed: number, dice: Dice): ScaleScenario =>
+  seed % 4 === 0 ? drawRecovery(seed, dice, seed % 8 === 0) : drawAnyShape(seed, dice);
