@@ -15,6 +15,7 @@ export const BENCHMARKS = {
   leases: ['scenarios/leases', 'the cost of granting and renewing a million leases'],
   overload: ['scenarios/overload', 'puts, reads and lease renewals while a client sends more than the peak rate'],
   recovery: ['scenarios/recovery', "a backup's lag and its effect on writes, and the time of a restore"],
+  restore: ['scenarios/restore', 'the rate and memory of a restore, and the write rate that a standby keeps up with'],
   grow: ['scenarios/grow', 'failed requests and pauses while a cluster grows to five members and shrinks'],
   split: ['scenarios/split', 'the rate at which a split moves keys, and the latency of puts meanwhile'],
   kubernetes: ['scenarios/kubernetes', 'Kubernetes-shaped load and automatic splits under CPU quotas; needs root'],

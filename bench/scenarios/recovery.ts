@@ -1,19 +1,17 @@
 // Measures a continuous backup of three members under 1,000 puts a second, then restore, export and import.
 
-import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { KVService } from '../../proto/gen/rpc.js';
 import { freePorts } from '../../src/net/free-ports.js';
-import { track } from '../../test/support/harness/cleanup.js';
 import { Cluster } from '../../test/support/harness/cluster.js';
 import type { Member } from '../../test/support/harness/member.js';
-import { ROOT } from '../../test/support/harness/paths.js';
 import { sleep, until } from '../../test/support/harness/wait.js';
 import { benchmark } from '../benchmarks.js';
 import { Connection } from '../load/connection.js';
 import { lagsOf, type StoredSample } from '../measure/backup-lag.js';
+import { kvctl } from '../measure/kvctl.js';
 import { percentiles } from '../measure/latencies.js';
 import { metricsOf, sum } from '../measure/member-metrics.js';
 
@@ -25,8 +23,6 @@ const POLL_MS = 50;
 /** With fewer writes, a period's p99 and largest lag say nothing. */
 const WRITES_MIN = 1_000;
 const BACKUP_MS_MAX = 900_000;
-/** Makes a Node.js process print its peak resident memory in KiB when it exits. */
-const REPORT_PEAK = `--import=data:text/javascript,process.on('exit',()=>console.error('peak',process.resourceUsage().maxRSS))`;
 
 const { keys, seconds } = benchmark('recovery')
   .option('--keys <n>', 'number of keys', Number, 1_000_000)
@@ -80,22 +76,6 @@ async function writeDuring(client: Connection, phase: () => Promise<unknown>): P
 }
 
 const p99Of = (writes: readonly Write[]): number => percentiles(writes.map(({ latencyMs }) => latencyMs)).p99;
-
-function kvctl(...args: string[]): { stop(): void; ended: Promise<{ seconds: number; peakBytes: number }> } {
-  const beganMs = performance.now();
-  const program = [REPORT_PEAK, join(ROOT, 'dist/cli/kvctl.js'), ...args];
-  const child = spawn(process.execPath, program, { stdio: ['ignore', 'ignore', 'pipe'] });
-  track(child);
-  let errors = '';
-  child.stderr.on('data', (chunk) => {
-    errors += chunk;
-  });
-  const ended = new Promise<number | null>((resolve) => child.once('close', resolve)).then((code) => {
-    if (code !== 0) throw new Error(`kvctl ${args.join(' ')} failed: ${errors}`);
-    return { seconds: (performance.now() - beganMs) / 1_000, peakBytes: 1_024 * sum(errors, /^peak (\d+)$/gm) };
-  });
-  return { stop: () => child.kill('SIGTERM'), ended };
-}
 
 /** Resolves to the path of the backup's full snapshot. */
 async function measureBackup(cluster: Cluster, target: string): Promise<string> {

@@ -83,7 +83,10 @@ async function writeAndCopy(source: Connection, standby: Connection): Promise<{ 
   let [puts, revision] = [0, 0];
   const writer = async (): Promise<void> => {
     while (performance.now() < beganMs + seconds * 1_000) {
-      const response = await source.unary(KVService.put, { key: keyOf(puts++ % keys), value: randomBytes(VALUE_BYTES) });
+      const response = await source.unary(KVService.put, {
+        key: keyOf(puts++ % keys),
+        value: randomBytes(VALUE_BYTES),
+      });
       revision = Math.max(revision, response.header?.revision ?? 0);
     }
   };
@@ -110,7 +113,11 @@ async function measureStandby(partitions: number): Promise<void> {
     await writeAndCopy(source, standby);
     const results: { rate: number; lagMs: number }[] = [];
     for (let run = 0; run < runs; run++) results.push(await writeAndCopy(source, standby));
-    row(`${partitions}`, whole(median(results.map(({ rate }) => rate))), whole(median(results.map(({ lagMs }) => lagMs))));
+    row(
+      `${partitions}`,
+      whole(median(results.map(({ rate }) => rate))),
+      whole(median(results.map(({ lagMs }) => lagMs))),
+    );
   } finally {
     for (const one of opened.reverse()) await one.close();
   }
