@@ -184,7 +184,7 @@ async function restorePlanned(source: PlannedSource, given: RestoreOptions, on: 
       throw found.isInWalDir ? notEmpty('wal-dir', found.place) : notEmpty('data-dir', dataDir);
     }
     try {
-      await checkDisk(source.plan.storedBytes.get(given.name) ?? 0, source.sizes?.compressedShare, given);
+      await checkDisk(source.plan.storedBytes.get(given.name) ?? 0, source.sizes?.diskShare, given);
       // A first start that failed to join may have left an encryption key file.
       await disk.remove(keyFileIn(dataDir));
       await markRestore(given, disk);

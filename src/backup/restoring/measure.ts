@@ -13,12 +13,12 @@ import { type FirstLayout, sourceRunsOf } from '../first-layout.js';
 export class DataSizes {
   /** One entry for each slot, followed by one for each partition of placement rules. */
   readonly #bytes: Float64Array;
-  /** The fraction of the bytes that is left after compression. Undefined unless the data was measured. */
-  readonly compressedShare: number | undefined;
+  /** A low estimate of the bytes on disk for each of these. Undefined unless the data was measured. */
+  readonly diskShare: number | undefined;
 
-  constructor(bytes: Float64Array, compressedShare?: number) {
+  constructor(bytes: Float64Array, diskShare?: number) {
     this.#bytes = bytes;
-    this.compressedShare = compressedShare;
+    this.diskShare = diskShare;
   }
 
   get bySlot(): Float64Array {
@@ -65,6 +65,9 @@ export async function measure(
     all[index] = (all[index] as number) + bytes;
   };
   const survivors = new NewestVersions();
+  // Small current values are stored a second time, with their keys.
+  const inlined = new NewestVersions();
+  const inlineBytesMax = Math.min(limits.inlineValueBytesMax, limits.encryptedInlineValueBytesMax);
   let [readBytes, compressedBytes] = [0, 0];
   for await (const { events } of blocks) {
     let blockBytes = 0;
@@ -75,15 +78,19 @@ export async function measure(
       const home = slots.placedIn(kv.key);
       const index = home === undefined ? slots.slotOf(kv.key) : SLOTS + placed.findIndex((p) => p.partition === home);
       const bytes = changeBytes({ type: isPut ? 'put' : 'delete', kv, moved: came > 0 });
+      const hash = Math.imul(crc32(kv.key), HASH_MULTIPLIER);
+      inlined.replace(hash, index, kv.value.length <= inlineBytesMax ? kv.value.length : 0);
       if (kv.modRevision > compactRevision) add(index, bytes);
-      else survivors.replace(kv.key, index, isPut ? bytes : 0);
+      else survivors.replace(hash, index, isPut ? bytes : 0);
       blockBytes += bytes;
     }
     readBytes += blockBytes;
     compressedBytes += blockBytes * compressedShareOf(events);
   }
-  survivors.estimate(add);
-  return new DataSizes(all, compressedBytes / Math.max(1, readBytes));
+  for (const { index, bytes } of survivors.estimates()) add(index, bytes);
+  const countedBytes = all.reduce((sum, bytes) => sum + bytes, 1);
+  const storedBytes = inlined.estimates().reduce((sum, { bytes }) => sum + bytes, countedBytes);
+  return new DataSizes(all, (storedBytes / countedBytes) * (compressedBytes / Math.max(1, readBytes)));
 }
 
 const COMPRESSION_SAMPLE_BYTES = 16 * 1024;
@@ -103,17 +110,22 @@ function compressedShareOf(events: readonly SnapshotChange[]): number {
 /** An odd multiplier that spreads the similar checksums of similar keys. */
 const HASH_MULTIPLIER = 0x9e3779b1;
 
+interface SampledVersion {
+  /** Its position in DataSizes. */
+  readonly index: number;
+  readonly bytes: number;
+}
+
 /**
  * A sample of the keys' newest versions. A version is in it with the probability `bytes / threshold`, and then stands
  * for `threshold` bytes. The key's hash decides, so all members get the same result. It is exact for few keys.
  */
 class NewestVersions {
-  readonly #byHash = new Map<number, { readonly index: number; readonly bytes: number }>();
+  readonly #byHash = new Map<number, SampledVersion>();
   #thresholdBytes = 1;
 
   /** `bytes` is 0 for a deletion. */
-  replace(key: Uint8Array, index: number, bytes: number): void {
-    const hash = Math.imul(crc32(key), HASH_MULTIPLIER);
+  replace(hash: number, index: number, bytes: number): void {
     if (this.#includes(hash, bytes)) this.#byHash.set(hash, { index, bytes });
     else this.#byHash.delete(hash);
     while (this.#byHash.size > limits.restoreSampleKeys) {
@@ -127,7 +139,10 @@ class NewestVersions {
     return (hash >>> 0) / 2 ** 32 < bytes / this.#thresholdBytes;
   }
 
-  estimate(add: (index: number, bytes: number) => void): void {
-    for (const { index, bytes } of this.#byHash.values()) add(index, Math.max(bytes, this.#thresholdBytes));
+  estimates(): SampledVersion[] {
+    return [...this.#byHash.values()].map(({ index, bytes }) => ({
+      index,
+      bytes: Math.max(bytes, this.#thresholdBytes),
+    }));
   }
 }

@@ -47,9 +47,9 @@ describe('measuring a snapshot', () => {
   });
 
   it('refuses only a disk that is too small for the compressed data', async () => {
-    const { compressedShare } = await measure(rounds(1), preferred, -1);
+    const { diskShare } = await measure(rounds(1), preferred, -1);
     const check = (share: number, skipsSpaceCheck = false) =>
-      checkDisk(ROUND_BYTES, compressedShare, { freeBytes: async () => share * ROUND_BYTES, skipsSpaceCheck });
+      checkDisk(ROUND_BYTES, diskShare, { freeBytes: async () => share * ROUND_BYTES, skipsSpaceCheck });
     await check(0.5);
     await expect(check(0.01)).rejects.toThrow('needs at least');
     await check(0.01, true);

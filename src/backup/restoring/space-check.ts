@@ -27,16 +27,16 @@ export function checkQuota(bytes: number, quotaBytes: number, isGiven: boolean, 
   report(`${problem}: give the members a larger --quota-backend-bytes, ${REMEDIES}`, isGiven, options);
 }
 
-/** Without `compressedShare`, the data may take much less than `bytes` on disk, so this only warns. */
+/** Without `diskShare`, the data may take much less than `bytes` on disk, so this only warns. */
 export async function checkDisk(
   bytes: number,
-  compressedShare: number | undefined,
+  diskShare: number | undefined,
   options: SpaceCheckOptions,
 ): Promise<void> {
   const freeBytes = await options.freeBytes?.();
-  const neededBytes = Math.floor(bytes * (compressedShare ?? 1));
+  const neededBytes = Math.floor(bytes * (diskShare ?? 1));
   if (freeBytes === undefined || neededBytes <= freeBytes) return;
-  const isMeasured = compressedShare !== undefined;
+  const isMeasured = diskShare !== undefined;
   const problem = `this member ${isMeasured ? 'needs at least' : 'may need'} ${bytesText(neededBytes)}, but --data-dir has ${bytesText(freeBytes)} free`;
   report(
     `${problem}: use a larger volume, give a --quota-backend-bytes that fits the volumes, ${REMEDIES}`,

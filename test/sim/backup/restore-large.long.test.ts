@@ -149,7 +149,9 @@ class Scene {
   async serves(contents: readonly string[]): Promise<void> {
     const { cluster, client } = this;
     for (const name of cluster.names.length > 1 ? cluster.names : [])
-      expect(await this.wait(cluster.machine(name).runtime().disk.usedBytes(`/${name}`))).toBeLessThan(KEYS * VALUE_BYTES);
+      expect(await this.wait(cluster.machine(name).runtime().disk.usedBytes(`/${name}`))).toBeLessThan(
+        KEYS * VALUE_BYTES,
+      );
     await cluster.startAll();
     expect(await this.contents()).toEqual(contents);
     for (const name of cluster.names)
