@@ -93,11 +93,12 @@ export async function restore(file: SnapshotSource, given: RestoreOptions, on: R
     const options = resolved(given, head);
     const { compactRevision } = endOf(head, options).end;
     const planner = new RestorePlanner(head, options);
-    const sizes =
-      file.again && (await measure(watched(blocks, head, options, [0, 0.5]), planner.preferred, compactRevision));
+    const firstPass = watched(blocks, head, options, [0, file.again ? 0.5 : 1]);
+    const isEncrypted = given.encryption !== undefined;
+    const sizes = file.again && (await measure(firstPass, planner.preferred, compactRevision, isEncrypted));
     const plan = planner.plan(sizes);
     checkQuota(fullestOf(plan), planner.quotaBytes, Boolean(given.quotaBytes), options);
-    const rest = sizes ? watched(readAgain(file), head, options, [0.5, 1]) : watched(blocks, head, options, [0, 1]);
+    const rest = sizes ? watched(readAgain(file), head, options, [0.5, 1]) : firstPass;
     return restorePlanned({ file, head, blocks: rest, planner, plan, sizes }, options, on);
   });
 }

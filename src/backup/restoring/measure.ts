@@ -59,6 +59,7 @@ export async function measure(
   blocks: AsyncIterable<SnapshotBlock>,
   { slots, placed }: FirstLayout,
   compactRevision: number,
+  isEncrypted = false,
 ): Promise<DataSizes> {
   const all = new Float64Array(SLOTS + placed.length);
   const add = (index: number, bytes: number): void => {
@@ -67,7 +68,7 @@ export async function measure(
   const survivors = new NewestVersions();
   // Small current values are stored a second time, with their keys.
   const inlined = new NewestVersions();
-  const inlineBytesMax = Math.min(limits.inlineValueBytesMax, limits.encryptedInlineValueBytesMax);
+  const inlineBytesMax = isEncrypted ? limits.encryptedInlineValueBytesMax : limits.inlineValueBytesMax;
   let [readBytes, compressedBytes] = [0, 0];
   for await (const { events } of blocks) {
     let blockBytes = 0;

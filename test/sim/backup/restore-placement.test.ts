@@ -45,6 +45,7 @@ async function saved(placedValue = 'old'): Promise<() => SnapshotSource> {
   const client = old.client('eu');
   await old.wait(client.placement.set(['vienna/', 'graz/'], { regions: ['eu'] }));
   await old.wait(client.placement.set('boston/', { regions: ['us'] }));
+  await old.wait(client.placement.pinSequencer('eu'));
   await old.wait(client.lease.grant(600, { id: 7n }));
   for (const key of ['boston/a', 'other', 'vienna/a'])
     await old.wait(client.kv.put(key, key === 'vienna/a' ? placedValue : 'old', { lease: 7n }));
@@ -82,7 +83,7 @@ it.each([
   await restoreAll(scene, open, { memberRegions, replicationFactor: 3 });
   expect(await scene.wait(scene.client('us').kv.getText('vienna/a'))).toBe(MARK);
   expect(await rulesOf(scene)).toContainEqual(expect.stringMatching(`^vienna/ .* ${holder}$`));
-  expect(scene.writers()).toEqual([holder]);
+  expect([scene.writers(), scene.store.placement.sequencerRegion]).toEqual([[holder], 'eu']);
   expect(scene.close()).toEqual([]);
 });
 

@@ -298,6 +298,23 @@ describe('a cluster restored from a snapshot', () => {
     await scene.wait(base.return());
   });
 
+  it.each([3, 0])('keeps the slots of a source whose first partition has none (partitions: %i)', async (partitions) => {
+    const old = await new Scene(28, 1, partitions).start();
+    await old.fill();
+    if (partitions === 0) await old.wait(old.client.call(PartitionsService.split, { from: 1, to: 3 }, 'write'));
+    await old.cluster.world.advance(2_000);
+    await old.wait(old.client.call(PartitionsService.merge, { from: 1, into: 3 }, 'write'));
+    const scene = new Scene(29, 2, partitions);
+    await scene.restore(await old.save(), { replicationFactor: 1 });
+    await scene.start();
+    expect(scene.cluster.node('n1')?.services.router.routes.view.owners).toEqual(partitions === 0 ? [3] : [2, 3]);
+    expect(await scene.at(0)).toEqual(await old.at(0));
+    await scene.wait(scene.client.call(PartitionsService.split, { from: 3, to: 1 }, 'write'));
+    await scene.wait(scene.client.lease.revoke(11n));
+    expect((await scene.at(0)).map(({ key }) => String(key))).toEqual(['k7', 'single']);
+    expect(scene.cluster.failures).toEqual([]);
+  });
+
   it('may have routing rules that the old cluster did not have', async () => {
     const old = await new Scene(19, 1, 2).start();
     const keys = Array.from({ length: 16 }, (_, i) => `cells/${i}/x`);
