@@ -100,14 +100,14 @@ async function writeAndCopy(source: Connection, standby: Connection): Promise<{ 
 async function measureStandby(partitions: number): Promise<void> {
   const opened: { close(): unknown }[] = [];
   const start = async (...flags: string[]): Promise<[Cluster, Connection]> => {
-    const cluster = await Cluster.start({ kind: 'hexkeep', flags: [`--partitions=${partitions}`, ...flags] });
+    const cluster = await Cluster.start({ kind: 'hexkeep', flags });
     opened.push(cluster);
     const connection = new Connection((await cluster.leader()).endpoint);
     opened.push(connection);
     return [cluster, connection];
   };
   try {
-    const [{ endpoints }, source] = await start();
+    const [{ endpoints }, source] = await start(`--partitions=${partitions}`);
     const [, standby] = await start(`--standby-of=${endpoints.map((endpoint) => `http://${endpoint}`)}`);
     // The first run warms up both clusters.
     await writeAndCopy(source, standby);
