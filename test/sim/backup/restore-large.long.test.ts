@@ -125,7 +125,7 @@ class Scene {
   async contents(revision = 0): Promise<string[]> {
     const { kvs } = await this.wait(this.client.kv.prefix('key', { revision }));
     return kvs.map((kv) =>
-      [kv.key, kv.createRevision, kv.modRevision, kv.version, kv.lease, kv.value.toString('hex')].join(),
+      [kv.key, kv.createRevision, kv.modRevision, kv.version, kv.lease, Buffer.from(kv.value).toString('hex')].join(),
     );
   }
 
