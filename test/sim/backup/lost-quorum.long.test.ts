@@ -2,10 +2,10 @@
 
 import { describe, expect, it } from 'vitest';
 import { PartitionsService } from '../../../proto/gen/hexkeep.js';
+import { StandbyRole } from '../../../proto/gen/standby_log.js';
 import { withStoppedMembers } from '../../../src/backup/offline/stopped-members.js';
 import { op } from '../../../src/client/index.js';
 import { NEWEST_CLUSTER_VERSION } from '../../../src/features.js';
-import { encodeSource, encodeStep } from '../../../src/mvcc/format/standby-commands.js';
 import { CommandKind } from '../../../src/mvcc/state-machine-types.js';
 import { StandbyPhase } from '../../../src/mvcc/tables/standby-table.js';
 import { CALL_MS, KEYS, Scene } from './lost-quorum-scene.js';
@@ -172,9 +172,9 @@ describe('--force-new-cluster', { timeout: 120_000 }, () => {
     const { cluster } = scene;
     const partition = () => cluster.node('n1')!.services.router.groups[0]!;
     await cluster.startAll(CALL_MS);
-    await scene.wait(partition().propose(CommandKind.standbyBegin, encodeSource(9n, 5n)));
-    for (const kind of [CommandKind.standbyLoaded, CommandKind.standbyPromote])
-      await scene.wait(partition().propose(kind, encodeStep(0, 1)));
+    const source = { sourceClusterId: 9n, sourceIncarnationId: 5n };
+    const role = { number: 1, since: 1, phase: StandbyPhase.promoted, failover: { epoch: 3 }, ...source };
+    await scene.wait(partition().propose(CommandKind.standbyRole, StandbyRole.encode(role)));
     await cluster.world.advance(5_000);
     await scene.fill();
     await scene.wait(scene.client.call(PartitionsService.split, { from: 1, to: 2 }, 'write'));
@@ -182,6 +182,7 @@ describe('--force-new-cluster', { timeout: 120_000 }, () => {
     scene.crashAll();
     await scene.start('n1', true);
     expect(partition().store.standby).toMatchObject({ phase: StandbyPhase.promoted, source: 9n, incarnation: 5n });
+    expect(partition().store.standby.failover.epoch).toBe(3);
     expect(await scene.keys()).toEqual(before);
   });
 });
