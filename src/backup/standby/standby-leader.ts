@@ -99,7 +99,8 @@ export class StandbyLeader {
     const { runtime } = this.#services;
     void retry(runtime, { pauseMs: retryPauses.unreachableMs }, () => this.follower.copier.roles.align(), { signal });
     void this.failover.limitPause(signal);
-    this.counterparts.start(signal);
+    // A login would slow the standby down while clients wait for it.
+    if (state !== 'paused') this.counterparts.start(signal);
     this.#updateFollower();
     if (state === 'following') void this.#watchSpace(signal);
   }

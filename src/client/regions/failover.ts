@@ -25,6 +25,8 @@ const POLL_MS = 1_000;
 const RESEND_MS = 100;
 /** A shorter problem with the other cluster, such as a restart, is not reported. */
 const PROBLEM_MS = 5_000;
+/** How often the token for the standby is checked. */
+const LOGIN_CHECK_MS = 30_000;
 
 /** The request had no effect, and one of the two clusters is probably about to take over. */
 export const isFenced = (error: unknown): boolean =>
@@ -60,6 +62,7 @@ export class FailoverConnection implements OwnConnection {
   /** Resolves after the first query of the standby, which the first request starts. */
   #firstPoll: Promise<void> | undefined;
   #hasPolled = false;
+  #loginCheckAtMs = Number.NEGATIVE_INFINITY;
   #query: Promise<void> | undefined;
 
   /** Throws TypeError for an invalid endpoint or option. */
@@ -220,6 +223,15 @@ export class FailoverConnection implements OwnConnection {
     const hasTakenOver = this.#choice.noteOther(described);
     this.#noteProblem(hasTakenOver ? undefined : this.#choice.problemOf(described));
     if (hasTakenOver) this.#move(other, described);
+    else if (described.isStandby) this.#logInAhead(other);
+  }
+
+  /** Each login costs the server a password hash, so a switchover would otherwise last until all clients have had theirs. */
+  #logInAhead(other: EndpointsConnection): void {
+    const nowMs = this.environment.nowMs();
+    if (this.#options.credentials === undefined || nowMs < this.#loginCheckAtMs) return;
+    this.#loginCheckAtMs = nowMs + LOGIN_CHECK_MS;
+    other.unary(ServerService.routes, {}, 'read', { signal: this.#closing.signal }).catch(() => {});
   }
 
   #noteProblem(reason: string | undefined): undefined {
@@ -239,6 +251,7 @@ export class FailoverConnection implements OwnConnection {
   #move(to: EndpointsConnection, described: DescribeResponse): void {
     const former = this.#current;
     this.#current = to;
+    this.#loginCheckAtMs = Number.NEGATIVE_INFINITY;
     this.#other = this.#connectOther();
     const isForced = described.sourceClusterId === 0n;
     // A session with a grace period outlives only a deliberate end of its stream.

@@ -468,10 +468,8 @@ describe('diagnose', () => {
   });
 
   it('needs the usage only of a large store', () => {
-    expect([1, 30].map((mib) => needsStoredUsage(evidenceOf({ store: { sizeBytes: mib * MiB } }).reports))).toEqual([
-      false,
-      true,
-    ]);
+    const needs = (mib: number) => needsStoredUsage(evidenceOf({ store: { sizeBytes: mib * MiB } }).reports);
+    expect([1, 30].map(needs)).toEqual([false, true]);
   });
 
   it.each(Object.keys(CHECKS))('has a case and a runbook entry for %s', (check) => {

@@ -143,7 +143,7 @@ test('mirrors and counters catch up after a cut, whatever was compacted, with tw
   scene.source.network.healAll();
   await scene.becomes(configOf(us), ['config/b=1', 'config/c=1']);
   await scene.becomes(counts, [13, 13]);
-  expect(synced.sort()).toEqual(['config/', DRIVERS, DRIVERS]);
+  await scene.becomes(async () => synced.sort(), ['config/', 'config/', DRIVERS, DRIVERS]);
 
   // A client without the region's layout changes the copy.
   await scene.wait(scene.source.client('in-us', { endpoints: ['u1:2379'] }).kv.put('config/b', 'changed'));
