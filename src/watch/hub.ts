@@ -228,9 +228,9 @@ export class Hub implements StreamHost, ReroutingHost {
     if (isMerged(watcher.feed)) this.#rerouting.added(watcher);
   }
 
-  /** The newest revision known to be assigned. Without a sequencer it is 0, which every feed has reached. */
+  /** The newest revision known to be assigned. Even without a sequencer, a standby or a promotion can skip some without an event. */
   known(): number {
-    return this.#known?.() ?? 0;
+    return this.#known?.() ?? Math.max(0, ...[...this.#feeds.values()].map(({ present }) => present));
   }
 
   /** The newest revision of any group, for responses that belong to no watch. */
