@@ -103,6 +103,7 @@ export function sourceControl(options: ConnectionOptions, clusterId: bigint): So
         .unary(StandbyService.exchange, request, 'read', { signal, timeoutMs })
         .catch((error: unknown) => (errors.switchedOver.is(error) ? undefined : unlessUnimplemented(error)));
     },
+    range: (request, signal) => client.read(KVService.range, request, signal),
     close: () => connection.close(),
   };
 }

@@ -4,7 +4,7 @@ import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
 
 export const STANDBY_GROUPS: readonly GroupSpec[] = [
-  { path: 'standby', summary: 'Inspects and promotes a cluster that was started with --standby-of', flags: [] },
+  { path: 'standby', summary: 'Inspects a standby cluster, and changes which cluster serves', flags: [] },
 ];
 
 export const STANDBY_COMMANDS: readonly CommandSpec[] = [
@@ -37,6 +37,22 @@ export const STANDBY_COMMANDS: readonly CommandSpec[] = [
     ],
     refusesProtobuf: true,
     load: async () => (await import('./commands/standby.js')).promote,
+  },
+  {
+    path: 'standby rejoin',
+    usage: 'standby rejoin [<file>] [flags]',
+    summary: 'Makes a cluster that has returned after a forced promotion the standby',
+    description: [
+      'Run it at the returned cluster. It saves the writes that only this cluster has to <file>, in the format of',
+      '"kvctl changes", and never overwrites a file. Then the cluster replaces the keys that differ, and follows the promoted one.',
+      'Until that is complete, it serves no keys and cannot be promoted. Its history is compacted afterwards.',
+      'The command also reloads a standby whose source has compacted the changes that it lacks. That needs no file.',
+      'If it fails or is interrupted, run it again: that is always safe.',
+    ].join('\n'),
+    examples: ['kvctl standby rejoin lost-writes.jsonl --endpoints=old-1:2379'],
+    flags: [],
+    refusesProtobuf: true,
+    load: async () => (await import('./commands/standby-rejoin.js')).standbyRejoin,
   },
   {
     path: 'standby status',

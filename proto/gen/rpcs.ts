@@ -105,6 +105,7 @@ export const RPCS = {
   'Standby.status': StandbyService.status,
   'Standby.promote': StandbyService.promote,
   'Standby.exchange': StandbyService.exchange,
+  'Standby.rejoin': StandbyService.rejoin,
   'Diagnostics.doctor': DiagnosticsService.doctor,
   'Diagnostics.report': DiagnosticsService.report,
   'Diagnostics.overview': DiagnosticsService.overview,

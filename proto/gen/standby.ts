@@ -1,5 +1,6 @@
 // Generated from proto/standby.proto by scripts/generate-codec.mjs. Do not edit.
-import { type Codec, encodeMessage, fromUnsigned, Reader, readUint64, skipField, toUnsigned, type Writer, writeNumber } from '../wire.js';
+import { type Codec, EMPTY, encodeMessage, fromUnsigned, Reader, readUint64, skipField, toUnsigned, type Writer, writeNumber } from '../wire.js';
+import { Event, type EventInit } from './kv.js';
 
 export const SwitchoverStep = {
   NONE: 0,
@@ -8,6 +9,7 @@ export const SwitchoverStep = {
   PAUSE: 3,
   HAND_OVER: 4,
   RESUME: 5,
+  SKIP: 10,
 } as const;
 export type SwitchoverStep = (typeof SwitchoverStep)[keyof typeof SwitchoverStep];
 
@@ -333,10 +335,225 @@ export const StandbyPromoteResponse: Codec<StandbyPromoteResponse, StandbyPromot
   },
 };
 
+export interface RejoinRequest {
+  list: KeyCursor | undefined;
+  saved: LostRevisions | undefined;
+}
+
+/** RejoinRequest as input to the encoder: omitted fields have their zero value. */
+export interface RejoinRequestInit {
+  list?: KeyCursorInit | undefined;
+  saved?: LostRevisionsInit | undefined;
+}
+
+export const RejoinRequest: Codec<RejoinRequest, RejoinRequestInit> = {
+  name: 'hexkeep.standby.v1.RejoinRequest',
+  fields: { list: () => KeyCursor, saved: () => LostRevisions },
+  empty(): RejoinRequest {
+    return { list: undefined, saved: undefined };
+  },
+  encodeTo(m: RejoinRequestInit, w: Writer): Writer {
+    if (m.list !== undefined) KeyCursor.encodeTo(m.list, w.uint32(10).fork()).ldelim();
+    if (m.saved !== undefined) LostRevisions.encodeTo(m.saved, w.uint32(18).fork()).ldelim();
+    return w;
+  },
+  encode(m: RejoinRequestInit): Uint8Array {
+    return encodeMessage(m, RejoinRequest.encodeTo);
+  },
+  decode(bytes: Uint8Array): RejoinRequest {
+    return RejoinRequest.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): RejoinRequest {
+    if (end > r.len) throw new RangeError('truncated hexkeep.standby.v1.RejoinRequest');
+    const m = RejoinRequest.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.list = KeyCursor.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 18:
+          m.saved = LostRevisions.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.RejoinRequest');
+    return m;
+  },
+};
+
+export interface RejoinResponse {
+  lost: LostRevisions | undefined;
+  events: Event[];
+  next: KeyCursor | undefined;
+  isLoading: boolean;
+}
+
+/** RejoinResponse as input to the encoder: omitted fields have their zero value. */
+export interface RejoinResponseInit {
+  lost?: LostRevisionsInit | undefined;
+  events?: readonly EventInit[] | undefined;
+  next?: KeyCursorInit | undefined;
+  isLoading?: boolean | undefined;
+}
+
+export const RejoinResponse: Codec<RejoinResponse, RejoinResponseInit> = {
+  name: 'hexkeep.standby.v1.RejoinResponse',
+  fields: { lost: () => LostRevisions, events: [() => Event], next: () => KeyCursor, isLoading: 'bool' },
+  empty(): RejoinResponse {
+    return { lost: undefined, events: [], next: undefined, isLoading: false };
+  },
+  encodeTo(m: RejoinResponseInit, w: Writer): Writer {
+    if (m.lost !== undefined) LostRevisions.encodeTo(m.lost, w.uint32(10).fork()).ldelim();
+    if (m.events !== undefined) for (const v of m.events) Event.encodeTo(v, w.uint32(18).fork()).ldelim();
+    if (m.next !== undefined) KeyCursor.encodeTo(m.next, w.uint32(26).fork()).ldelim();
+    if (m.isLoading === true) w.uint32(32).bool(m.isLoading);
+    return w;
+  },
+  encode(m: RejoinResponseInit): Uint8Array {
+    return encodeMessage(m, RejoinResponse.encodeTo);
+  },
+  decode(bytes: Uint8Array): RejoinResponse {
+    return RejoinResponse.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): RejoinResponse {
+    if (end > r.len) throw new RangeError('truncated hexkeep.standby.v1.RejoinResponse');
+    const m = RejoinResponse.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.lost = LostRevisions.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 18:
+          m.events.push(Event.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 26:
+          m.next = KeyCursor.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 32:
+          m.isLoading = r.bool();
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.RejoinResponse');
+    return m;
+  },
+};
+
+export interface LostRevisions {
+  after: number;
+  upTo: number;
+  compactRevision: number;
+}
+
+/** LostRevisions as input to the encoder: omitted fields have their zero value. */
+export interface LostRevisionsInit {
+  after?: number | undefined;
+  upTo?: number | undefined;
+  compactRevision?: number | undefined;
+}
+
+export const LostRevisions: Codec<LostRevisions, LostRevisionsInit> = {
+  name: 'hexkeep.standby.v1.LostRevisions',
+  fields: { after: 'number', upTo: 'number', compactRevision: 'number' },
+  empty(): LostRevisions {
+    return { after: 0, upTo: 0, compactRevision: 0 };
+  },
+  encodeTo(m: LostRevisionsInit, w: Writer): Writer {
+    if (m.after !== undefined && m.after !== 0) writeNumber(w.uint32(8), m.after);
+    if (m.upTo !== undefined && m.upTo !== 0) writeNumber(w.uint32(16), m.upTo);
+    if (m.compactRevision !== undefined && m.compactRevision !== 0) writeNumber(w.uint32(24), m.compactRevision);
+    return w;
+  },
+  encode(m: LostRevisionsInit): Uint8Array {
+    return encodeMessage(m, LostRevisions.encodeTo);
+  },
+  decode(bytes: Uint8Array): LostRevisions {
+    return LostRevisions.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): LostRevisions {
+    if (end > r.len) throw new RangeError('truncated hexkeep.standby.v1.LostRevisions');
+    const m = LostRevisions.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 8:
+          m.after = readUint64(r);
+          break;
+        case 16:
+          m.upTo = readUint64(r);
+          break;
+        case 24:
+          m.compactRevision = readUint64(r);
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.LostRevisions');
+    return m;
+  },
+};
+
+export interface KeyCursor {
+  key: Uint8Array;
+  limit: number;
+}
+
+/** KeyCursor as input to the encoder: omitted fields have their zero value. */
+export interface KeyCursorInit {
+  key?: Uint8Array | undefined;
+  limit?: number | undefined;
+}
+
+export const KeyCursor: Codec<KeyCursor, KeyCursorInit> = {
+  name: 'hexkeep.standby.v1.KeyCursor',
+  fields: { key: 'bytes', limit: 'number' },
+  empty(): KeyCursor {
+    return { key: EMPTY, limit: 0 };
+  },
+  encodeTo(m: KeyCursorInit, w: Writer): Writer {
+    if (m.key !== undefined && m.key.length > 0) w.uint32(10).bytes(m.key);
+    if (m.limit !== undefined && m.limit !== 0) w.uint32(16).uint32(m.limit);
+    return w;
+  },
+  encode(m: KeyCursorInit): Uint8Array {
+    return encodeMessage(m, KeyCursor.encodeTo);
+  },
+  decode(bytes: Uint8Array): KeyCursor {
+    return KeyCursor.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): KeyCursor {
+    if (end > r.len) throw new RangeError('truncated hexkeep.standby.v1.KeyCursor');
+    const m = KeyCursor.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.key = r.bytes();
+          break;
+        case 16:
+          m.limit = r.uint32();
+          break;
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.KeyCursor');
+    return m;
+  },
+};
+
 export interface StandbyCall {
   promote: StandbyPromoteRequest | undefined;
   exchange: ExchangeRequest | undefined;
   awaitCounterparts: boolean;
+  rejoin: RejoinRequest | undefined;
 }
 
 /** StandbyCall as input to the encoder: omitted fields have their zero value. */
@@ -344,18 +561,20 @@ export interface StandbyCallInit {
   promote?: StandbyPromoteRequestInit | undefined;
   exchange?: ExchangeRequestInit | undefined;
   awaitCounterparts?: boolean | undefined;
+  rejoin?: RejoinRequestInit | undefined;
 }
 
 export const StandbyCall: Codec<StandbyCall, StandbyCallInit> = {
   name: 'hexkeep.standby.v1.StandbyCall',
-  fields: { promote: () => StandbyPromoteRequest, exchange: () => ExchangeRequest, awaitCounterparts: 'bool' },
+  fields: { promote: () => StandbyPromoteRequest, exchange: () => ExchangeRequest, awaitCounterparts: 'bool', rejoin: () => RejoinRequest },
   empty(): StandbyCall {
-    return { promote: undefined, exchange: undefined, awaitCounterparts: false };
+    return { promote: undefined, exchange: undefined, awaitCounterparts: false, rejoin: undefined };
   },
   encodeTo(m: StandbyCallInit, w: Writer): Writer {
     if (m.promote !== undefined) StandbyPromoteRequest.encodeTo(m.promote, w.uint32(10).fork()).ldelim();
     if (m.exchange !== undefined) ExchangeRequest.encodeTo(m.exchange, w.uint32(18).fork()).ldelim();
     if (m.awaitCounterparts === true) w.uint32(24).bool(m.awaitCounterparts);
+    if (m.rejoin !== undefined) RejoinRequest.encodeTo(m.rejoin, w.uint32(82).fork()).ldelim();
     return w;
   },
   encode(m: StandbyCallInit): Uint8Array {
@@ -379,8 +598,11 @@ export const StandbyCall: Codec<StandbyCall, StandbyCallInit> = {
         case 24:
           m.awaitCounterparts = r.bool();
           break;
+        case 82:
+          m.rejoin = RejoinRequest.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,10]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.StandbyCall');
@@ -399,6 +621,7 @@ export interface FailoverState {
   pause: Pause | undefined;
   handedOver: boolean;
   detached: boolean;
+  reloads: boolean;
 }
 
 /** FailoverState as input to the encoder: omitted fields have their zero value. */
@@ -413,13 +636,14 @@ export interface FailoverStateInit {
   pause?: PauseInit | undefined;
   handedOver?: boolean | undefined;
   detached?: boolean | undefined;
+  reloads?: boolean | undefined;
 }
 
 export const FailoverState: Codec<FailoverState, FailoverStateInit> = {
   name: 'hexkeep.standby.v1.FailoverState',
-  fields: { epoch: 'number', counterpart: () => Counterpart, standbys: [() => Counterpart], hasServed: 'bool', superseded: 'bool', forkRevision: 'number', lostHistories: 'number', pause: () => Pause, handedOver: 'bool', detached: 'bool' },
+  fields: { epoch: 'number', counterpart: () => Counterpart, standbys: [() => Counterpart], hasServed: 'bool', superseded: 'bool', forkRevision: 'number', lostHistories: 'number', pause: () => Pause, handedOver: 'bool', detached: 'bool', reloads: 'bool' },
   empty(): FailoverState {
-    return { epoch: 0, counterpart: undefined, standbys: [], hasServed: false, superseded: false, forkRevision: 0, lostHistories: 0, pause: undefined, handedOver: false, detached: false };
+    return { epoch: 0, counterpart: undefined, standbys: [], hasServed: false, superseded: false, forkRevision: 0, lostHistories: 0, pause: undefined, handedOver: false, detached: false, reloads: false };
   },
   encodeTo(m: FailoverStateInit, w: Writer): Writer {
     if (m.epoch !== undefined && m.epoch !== 0) writeNumber(w.uint32(8), m.epoch);
@@ -432,6 +656,7 @@ export const FailoverState: Codec<FailoverState, FailoverStateInit> = {
     if (m.pause !== undefined) Pause.encodeTo(m.pause, w.uint32(66).fork()).ldelim();
     if (m.handedOver === true) w.uint32(72).bool(m.handedOver);
     if (m.detached === true) w.uint32(80).bool(m.detached);
+    if (m.reloads === true) w.uint32(160).bool(m.reloads);
     return w;
   },
   encode(m: FailoverStateInit): Uint8Array {
@@ -476,8 +701,11 @@ export const FailoverState: Codec<FailoverState, FailoverStateInit> = {
         case 80:
           m.detached = r.bool();
           break;
+        case 160:
+          m.reloads = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,20]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.FailoverState');
@@ -798,6 +1026,13 @@ export const StandbyService = {
     path: '/hexkeep.standby.v1.Standby/Exchange',
     request: ExchangeRequest,
     response: ExchangeResponse,
+    requestStream: false,
+    responseStream: false,
+  },
+  rejoin: {
+    path: '/hexkeep.standby.v1.Standby/Rejoin',
+    request: RejoinRequest,
+    response: RejoinResponse,
     requestStream: false,
     responseStream: false,
   },

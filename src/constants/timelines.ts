@@ -41,6 +41,17 @@ export const timelineLimits = {
   /** How long a standby moves keys before it copies again, and the revisions that it requests for that. */
   standbyMoveMs: local(500, [1, 200]),
   standbySpareRevisions: local(64, [1, 4]),
+  /** The keys, and approximately the bytes, that a rejoining cluster compares with its source at a time. */
+  reloadPageKeysMax: local(1_000, [2, 20]),
+  reloadPageBytes: local(MiB, [200, 5_000]),
+  /** The differences that it holds while the source has no revision left at which they could be written. */
+  reloadHeldBytesMax: fixed(64 * MiB, SAFETY),
+  /** How often it moves on to the source's newest revision, so that a compaction there does not make it start again. */
+  reloadAdvanceMs: local(10_000, [0, 200]),
+  /** The revisions that the source skips if too few are left. A page of differences takes two. */
+  reloadSpareRevisions: fixed(100_000, SAFETY),
+  /** How long a step of a rejoin may wait for the source. */
+  rejoinStepTimeoutMs: fixed(30_000, TIMEOUT),
   /** The start of 2026 in UTC. */
   clockEpochMs: fixed(1_767_225_600_000, SAFETY),
   /** The revisions that a recovery skips for each millisecond since 2026: more than any cluster issues. */

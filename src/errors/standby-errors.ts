@@ -30,5 +30,10 @@ export const standbyErrors = {
       Code.dataLoss,
       `hexkeep: standby: ${reason}, so copying cannot continue. To load the source again, stop all members of the standby, delete their data directories and start them`,
     ),
+  standbyBehind: (reason: string): RpcError =>
+    new RpcError(
+      Code.dataLoss,
+      `hexkeep: standby: ${reason}, so copying cannot continue. To load the source again, run "kvctl standby rejoin" at the standby`,
+    ),
   standbyRejected: (reason: string): RpcError => new RpcError(Code.failedPrecondition, `hexkeep: standby: ${reason}`),
 } as const;

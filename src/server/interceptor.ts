@@ -125,6 +125,11 @@ export class Interceptor {
     onSwitchover(services.router.system, () => {
       for (const stream of [...this.#access.streams]) if (!stream.isPublic) stream.cut(errors.switchingOver());
     });
+    // A reload changes keys without events, so a watcher must resume, and learn that the history is compacted.
+    for (const { store } of [services.router.system, ...services.router.groups.slice(0, 1)])
+      store.standby.onChange(() => {
+        if (health.isLoading) for (const stream of [...this.#dataStreams]) stream.cut(errors.standbyLoading());
+      });
     health.onQuarantined(() => {
       for (const stream of [...this.#access.streams]) if (!stream.isPublic) stream.cut(errors.memberCorrupt());
     });

@@ -180,6 +180,7 @@ export const ROWS: readonly Row[] = [
   row(UpgradeService.status, 'root', {}),
   row(UpgradeService.finish, 'root', {}),
   row(StandbyService.status, 'root', {}),
+  row(StandbyService.rejoin, 'root', {}),
   row(StandbyService.promote, 'root', {}),
   row(StandbyService.exchange, 'root', {}),
   row(MaintenanceService.downgrade, 'root', { version: text }),

@@ -1,6 +1,6 @@
-// Runs every command of "Backup and recovery" and "Migrating from etcd", and checks that it has the promised effect.
+// Runs every command of the guides for recovery, standby clusters and migration, and checks that it has the promised effect.
 
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type PartitionRingResponse, PartitionsService } from '../../proto/gen/hexkeep.js';
@@ -124,18 +124,6 @@ describe('Backup and recovery', () => {
     expect(await shell.run(`${at(1, 'kvctl endpoint health --cluster')} 2>&1`)).toContain('is healthy');
   });
 
-  it('promotes a standby whose source is gone', async () => {
-    const shell = await Shell.open();
-    const source = await shell.serve('kvd');
-    await shell.run('kvctl put config/limit 20');
-    await shell.serve(`${SECOND_CLUSTER} --standby-of=http://127.0.0.1:2379`);
-    await shell.waitFor(`${GET} --endpoints=127.0.0.1:3379`, '20');
-    await source.stop('SIGKILL');
-    await shell.run(guide.take('standby promote'));
-    const { header } = JSON.parse(await shell.run('kvctl put config/limit 30 -w json --endpoints=127.0.0.1:3379'));
-    expect(header.revision).toBeGreaterThan(1_000_000_000);
-  });
-
   it('recovers from a lost quorum in both ways', async () => {
     const shell = await Shell.open();
     const members = await startCluster(shell, 3);
@@ -224,6 +212,37 @@ describe('Backup and recovery', () => {
   it('shows no output that was not printed', () => expect(guide.unseenOutput).toEqual([]));
 });
 
+it('sets up a standby, switches over and back, promotes it by force, and brings the lost cluster back', async () => {
+  const guide = new Guide('standby.md');
+  const shell = await Shell.open();
+  const source = await shell.serve('kvd');
+  const startStandby = guide.take('--standby-of');
+  const standby = await shell.serve(startStandby);
+  await shell.waitFor(guide.take('standby status'), 'following');
+  await shell.run(guide.take('3379 standby switchover'));
+  await shell.run('kvctl put config/limit 20 --endpoints=127.0.0.1:3379');
+  await shell.run(guide.take('2379 standby switchover'));
+  expect(await shell.run(GET)).toBe('20');
+
+  await standby.stop();
+  await shell.run('kvctl put config/limit 25');
+  await source.stop('SIGKILL');
+  await shell.serve(startStandby);
+  await shell.run(guide.take('standby promote'));
+  const { header } = JSON.parse(await shell.run('kvctl put config/limit 30 -w json --endpoints=127.0.0.1:3379'));
+  expect(header.revision).toBeGreaterThan(1_000_000_000);
+
+  await shell.serve('kvd');
+  await shell.run('kvctl standby rejoin', 128);
+  await shell.run('kvctl standby rejoin missing/file', 1);
+  await shell.run('kvctl standby status', 1);
+  await shell.run(guide.take('standby rejoin'));
+  const saved = JSON.parse(readFileSync(join(shell.folder, 'lost-writes.jsonl'), 'utf8'));
+  expect(saved).toMatchObject({ type: 'put', key: 'config/limit', value: '25' });
+  expect(await shell.run(`${GET} --consistency=s`)).toBe('30');
+  expect([...guide.remaining, ...guide.unseenOutput]).toEqual([]);
+});
+
 describe('Migrating from etcd', () => {
   const guide = new Guide('migrating.md');
   /** The key with its revisions, version and lease. */
@@ -243,8 +262,9 @@ describe('Migrating from etcd', () => {
   it('moves to a standby', async () => {
     const shell = await Shell.open();
     const { etcd, key } = await startEtcd(shell);
-    await shell.serve(guide.take('--standby-of'));
-    await shell.waitFor(guide.take('standby status'), 'following');
+    const setUp = new Guide('standby.md');
+    await shell.serve(setUp.take('--standby-of'));
+    await shell.waitFor(setUp.take('standby status'), 'following');
     await shell.run(guide.take('standby promote'));
     expect(await shell.run('etcdctl alarm list')).toContain('CORRUPT');
     await etcd.stop();

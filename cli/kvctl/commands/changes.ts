@@ -1,8 +1,7 @@
-import { isUtf8 } from 'node:buffer';
 import { once } from 'node:events';
-import { EventType, KeyValue } from '../../../proto/gen/kv.js';
 import { KVService } from '../../../proto/gen/rpc.js';
-import { type WatchBatch, WatchCompactedError, type Watcher, WatchRestoredError } from '../../../src/client/index.js';
+import { WatchCompactedError, type Watcher, WatchRestoredError } from '../../../src/client/index.js';
+import { linesOf } from '../change-lines.js';
 import type { Run } from '../command-spec.js';
 import { Exit, ExitError, refuse, refuseFormat } from '../exit.js';
 import { keyRange } from '../key-range.js';
@@ -43,31 +42,11 @@ export const changes: Run = async (context, args) => {
 };
 
 async function print(watcher: Watcher): Promise<void> {
-  for await (const batch of watcher) {
-    for (const line of linesOf(batch)) {
+  for await (const { events, revision } of watcher) {
+    const lines = events.length > 0 ? linesOf(events) : [{ revision, type: 'progress', resume: revision + 1 }];
+    for (const line of lines) {
       write(fromUtf8(`${JSON.stringify(line)}\n`));
       if (process.stdout.writableNeedDrain) await once(process.stdout, 'drain');
     }
-  }
-}
-
-function textField(name: string, bytes: Uint8Array): Record<string, string> {
-  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  return isUtf8(buffer) ? { [name]: buffer.toString() } : { [`${name}_base64`]: buffer.toString('base64') };
-}
-
-function* linesOf({ events, revision: covered }: WatchBatch): Generator<object> {
-  if (events.length === 0) yield { revision: covered, type: 'progress', resume: covered + 1 };
-  for (const [i, { type, kv = KeyValue.empty() }] of events.entries()) {
-    const { modRevision: revision, createRevision, version, lease } = kv;
-    const resume = events[i + 1]?.kv?.modRevision === revision ? revision : revision + 1;
-    const key = textField('key', kv.key);
-    if (type === EventType.DELETE) {
-      yield { revision, type: 'delete', ...key, resume };
-      continue;
-    }
-    const leased = lease === 0n ? {} : { lease: lease.toString(16).padStart(lease < 0n ? 0 : 16, '0') };
-    const value = textField('value', kv.value);
-    yield { revision, type: 'put', ...key, ...value, create_revision: createRevision, version, ...leased, resume };
   }
 }

@@ -34,7 +34,7 @@ export const status: Run = async (context, args) => {
     writeLine(`Revision: ${revision}`);
     if (sourceRevision > 0) writeLine(`Source revision: ${sourceRevision}`);
     if (state === 'following') writeLine(`Lag: ${(lagMs / 1_000).toFixed(1)} s`);
-    if (warning !== '') writeLine(fromUtf8(`Warning: ${warning}`));
+    if (warning !== '') writeLine(`Warning: ${warning}`);
   }
   const trouble = troubleOf(found);
   if (trouble !== undefined) throw new ExitError(Exit.error, fromUtf8(trouble));

@@ -187,14 +187,14 @@ export class EtcdSnapshot implements SnapshotSource {
       const kv = KeyValue.decode(value);
       const type = isTombstone ? EventType.DELETE : EventType.PUT;
       if (kv.key.length === 0) return { revision: main, change: { type, kv: undefined, sub, came: 0 } };
-      const isPut = kv.createRevision > 0 && kv.createRevision <= kv.modRevision && kv.modRevision <= main;
+      const isPut = kv.createRevision > 0 && kv.createRevision <= kv.modRevision;
       const hasVersion = kv.version > 0 && Number.isSafeInteger(kv.version);
       if (main === 0 || sub >= SUB_BY_KEY || !(isTombstone || (isPut && hasVersion))) {
         throw new RangeError(`the change at revision ${main} is inconsistent`);
       }
       const stored = isTombstone ? { ...KeyValue.empty(), key: kv.key, modRevision: main } : kv;
-      // Only an export has an earlier mod revision: that of a key which moved between partitions.
-      return { revision: main, change: { type, kv: stored, sub, came: stored.modRevision < main ? main : 0 } };
+      // Only an export has another mod revision: that of a key which moved between partitions, or was reloaded.
+      return { revision: main, change: { type, kv: stored, sub, came: stored.modRevision !== main ? main : 0 } };
     });
   }
 
@@ -213,7 +213,7 @@ export class EtcdSnapshot implements SnapshotSource {
         survey.lastRevision = revision;
         number++;
         if (kv === undefined) continue;
-        if (change.came > compacted)
+        if (change.came > 0 && Math.max(change.came, kv.modRevision) > compacted)
           throw damaged(this.#file, -1, `the change at revision ${revision} is inconsistent`);
         if (revision > finished && revision <= compacted) survey.kept.set(toName(kv.key), number);
         if (kv.lease !== 0n && !leases.has(kv.lease)) survey.orphans.set(toName(kv.key), number);

@@ -82,6 +82,13 @@ describe('an export', () => {
     expect(blocks.at(-1)?.events.map(({ came }) => came)).toEqual([0, 0, 10, 11, 0, 0]);
   });
 
+  it('keeps a reloaded key, which is stored below its mod revision', async () => {
+    const given = { revision: 30, compactRevision: 30, removedRevision: 30 };
+    const { blocks } = await roundTrip(given, [put('a', 25, {}, 4), put('b', 3, {}, 6)]);
+    expect(historyOf(blocks)).toEqual(['put a@25', 'put b@3']);
+    expect(blocks.at(-1)?.events.map(({ came }) => came)).toEqual([4, 6]);
+  });
+
   it('marks abandoned revisions as compacted for etcd, and keeps the older history for Hexkeep', async () => {
     const given = { revision: 101, abandoned: [{ after: 3, until: 100 }] };
     const { file, summary, head, blocks } = await roundTrip(given, [put('a', 2), put('a', 3), put('a', 101)]);

@@ -116,6 +116,7 @@ export class Counterparts implements SourceFinder {
     if (step === SwitchoverStep.PAUSE) await failover.pause(other, limitMs);
     if (step === SwitchoverStep.HAND_OVER) await failover.handOver(other, pauseId);
     if (step === SwitchoverStep.RESUME) await failover.resume(pauseId);
+    if (step === SwitchoverStep.SKIP) await failover.skipRevisions(other);
     if (step === SwitchoverStep.CHECK) {
       failover.checkHandOver(other);
       followProblem = await this.#reach(other.cluster, { step: SwitchoverStep.PROBE }, signal).then(
@@ -143,6 +144,14 @@ export class Counterparts implements SourceFinder {
       return told;
     });
     this.asked = within(Promise.all(first), limits.counterpartWaitMsMax, this.#runtime.timers).catch(() => {});
+  }
+
+  /** Exchanges roles with each known cluster now. */
+  async askAgain(): Promise<void> {
+    const once = new AbortController();
+    this.start(once.signal);
+    await this.asked;
+    once.abort();
   }
 
   async #repeat(cluster: Counterpart, told: Promise<number | undefined>, signal: AbortSignal): Promise<void> {

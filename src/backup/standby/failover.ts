@@ -4,6 +4,7 @@ import { type Counterpart, FailoverState } from '../../../proto/gen/standby.js';
 import { errors, messageOf } from '../../errors.js';
 import { features, isEnabled } from '../../features.js';
 import type { NodeServices } from '../../kv/node-services.js';
+import { limits } from '../../limits.js';
 import { clientIncarnationOf } from '../../multiraft/switched-over.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import { retry, retryPauses } from '../../runtime/retry.js';
@@ -175,15 +176,26 @@ export class Failover {
   }
 
   /** Serves again, in the same epoch. This does nothing if the pause has ended. */
-  resume(pauseId: number): Promise<void> {
+  resume(pauseId: number, revisionMin = 0): Promise<void> {
     return this.exclusively(async () => {
       if (this.state.pause?.pauseId !== pauseId) return;
-      const { revision, standby } = this.#copier.partition.store;
-      const { succession } = standby;
+      const { store } = this.#copier.partition;
+      const revision = Math.max(store.revision, revisionMin);
+      const { succession } = store.standby;
       const failover = { ...this.state, pause: undefined };
       await this.#copier.roles.promote({ revision, compactRevision: 0, failover, succession });
-      this.#services.runtime.logger.warn({ revision }, 'standby: the switchover was given up; serving again');
+      const reason = revisionMin > 0 ? 'skipped revisions for a rejoin' : 'the switchover was given up';
+      this.#services.runtime.logger.warn({ revision }, `standby: ${reason}; serving again`);
     });
+  }
+
+  /** Leaves unused revisions above those of `standby`. Only a promotion can do that in a cluster without a sequencer. */
+  async skipRevisions(standby: Role): Promise<void> {
+    const revision = standby.revision + limits.reloadSpareRevisions;
+    if (this.role.revision >= revision) return;
+    if (!Number.isSafeInteger(2 * revision)) throw errors.standbyRejected("the standby's revision is too high");
+    await this.pause(standby, limits.counterpartWaitMsMax);
+    await this.resume(this.state.pause?.pauseId ?? 0, revision);
   }
 
   /** Resumes when the current pause reaches its limit. A wrong clock changes only how long it lasts. */

@@ -30,7 +30,7 @@ export async function firstLoad(
   };
   const checkSameStart = (): void => {
     if (checksum !== loaded.checksum)
-      throw errors.standbyDiverged('the first load was interrupted, and the source has compacted its history since');
+      throw errors.standbyBehind('the first load was interrupted, and the source has compacted its history since');
   };
   for await (const block of blocks) {
     head ??= block.head;

@@ -37,6 +37,7 @@ export class Follower {
   readonly copier: Copier;
   readonly #finder: SourceFinder;
   readonly #runtime: Runtime;
+  readonly #reload: (signal: AbortSignal) => Promise<void>;
   #running: AbortController | undefined;
   /** The monotonic time at which the standby last had everything; undefined if it has not in this term. */
   #currentAtMs: number | undefined;
@@ -50,7 +51,8 @@ export class Follower {
   /** Why copying cannot continue until an operator acts. Empty otherwise. */
   obstacle = '';
 
-  constructor(copier: Copier, finder: SourceFinder, runtime: Runtime) {
+  constructor(copier: Copier, finder: SourceFinder, runtime: Runtime, reload: (signal: AbortSignal) => Promise<void>) {
+    this.#reload = reload;
     this.copier = copier;
     this.#finder = finder;
     this.#runtime = runtime;
@@ -87,6 +89,15 @@ export class Follower {
     this.#running = undefined;
   }
 
+  /** Ends the long pause after an obstacle, which a reload removes. */
+  retryNow(): void {
+    if (this.#running === undefined) return;
+    this.stop();
+    this.problem = '';
+    this.obstacle = '';
+    this.start();
+  }
+
   async #run(signal: AbortSignal): Promise<void> {
     const { copier } = this;
     const { standby } = copier.partition.store;
@@ -98,9 +109,10 @@ export class Follower {
         await this.withSource(signal, async (source) => {
           if (standby.phase === StandbyPhase.loading) {
             this.problem = '';
-            logger.info({ revision: this.sourceRevision }, 'standby: loading a snapshot of the source');
-            await firstLoad(copier, source.base(signal), signal);
-            logger.info({ revision: copier.partition.store.revision }, 'standby: the first load is complete');
+            const { reloads } = standby.failover;
+            logger.info({ revision: this.sourceRevision, reloads }, 'standby: loading a snapshot of the source');
+            await (reloads ? this.#reload(signal) : firstLoad(copier, source.base(signal), signal));
+            logger.info({ revision: copier.partition.store.revision, reloads }, 'standby: the first load is complete');
           }
           for await (const batch of this.changes(source, signal)) {
             await this.copy(batch, source, signal);
@@ -173,7 +185,7 @@ export class Follower {
       }
     } catch (error) {
       if (errors.compacted.is(error))
-        throw errors.standbyDiverged(`the source has compacted the changes after revision ${store.revision}`);
+        throw errors.standbyBehind(`the source has compacted the changes after revision ${store.revision}`);
       const cause = errors.futureRevision.is(error) ? wentBack(store.revision) : error;
       if (!(cause instanceof DivergenceError)) throw cause;
       await this.copier.markDiverged();

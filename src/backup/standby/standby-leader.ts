@@ -19,6 +19,7 @@ import { type CounterpartAccess, Counterparts } from './counterparts.js';
 import { Failover } from './failover.js';
 import { Follower } from './follower.js';
 import { checkPromotion, promoteByForce, promoteWhenCaughtUp } from './promotion.js';
+import { Rejoin } from './rejoin.js';
 import { Switchover } from './switchover.js';
 
 /** By StandbyPhase. */
@@ -49,6 +50,7 @@ export class StandbyLeader {
   readonly failover: Failover;
   readonly counterparts: Counterparts;
   readonly follower: Follower;
+  readonly rejoin: Rejoin;
   readonly #services: NodeServices;
   readonly #store: MvccStore;
   /** The state that the background work is for, and what ends that work. */
@@ -65,7 +67,8 @@ export class StandbyLeader {
     this.termEnd = ending.signal;
     this.failover = new Failover(services, copier);
     this.counterparts = new Counterparts(this.failover, access, services.runtime);
-    this.follower = new Follower(copier, this.counterparts, services.runtime);
+    this.follower = new Follower(copier, this.counterparts, services.runtime, (signal) => this.rejoin.reload(signal));
+    this.rejoin = new Rejoin(services, this);
     term.onEnd(() => {
       ending.abort();
       this.#period?.end.abort();

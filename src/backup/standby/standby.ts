@@ -1,7 +1,13 @@
 // A member's part in a standby cluster, and in the cluster that it follows (docs/design/failover.md). In any other cluster
 // it sets no timer and sends nothing.
 
-import { ExchangeResponse, StandbyCall, StandbyPromoteResponse, StandbyStatus } from '../../../proto/gen/standby.js';
+import {
+  ExchangeResponse,
+  RejoinResponse,
+  StandbyCall,
+  StandbyPromoteResponse,
+  StandbyStatus,
+} from '../../../proto/gen/standby.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { Code, ConfigError, errors, messageOf, type RpcError } from '../../errors.js';
 import { features, requireFeature } from '../../features.js';
@@ -41,10 +47,14 @@ export class Standby {
     });
   }
 
-  async #handle(leader: StandbyLeader, { promote, exchange, awaitCounterparts }: StandbyCall): Promise<Uint8Array> {
+  async #handle(
+    leader: StandbyLeader,
+    { promote, exchange, rejoin, awaitCounterparts }: StandbyCall,
+  ): Promise<Uint8Array> {
     if (promote !== undefined) return StandbyPromoteResponse.encode(await leader.promote(promote));
     if (exchange !== undefined)
       return ExchangeResponse.encode(await leader.counterparts.serve(exchange, leader.termEnd));
+    if (rejoin !== undefined) return RejoinResponse.encode(await leader.rejoin.serve(rejoin));
     if (awaitCounterparts) return leader.counterparts.asked.then(() => EMPTY);
     return StandbyStatus.encode(await leader.status());
   }

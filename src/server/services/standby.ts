@@ -2,6 +2,7 @@
 
 import {
   ExchangeResponse,
+  RejoinResponse,
   StandbyCall,
   StandbyPromoteResponse,
   StandbyService,
@@ -42,6 +43,14 @@ export function createStandbyMethods({ interceptor, services }: Api): RpcMethod[
       const timeoutMs = promotionTimeoutMs(promote) + limits.requestTimeoutMs;
       const response = await first.callLeader(PeerMethod.standby, StandbyCall.encode({ promote }), timeoutMs);
       return StandbyPromoteResponse.decode(response);
+    }),
+    interceptor.unary(StandbyService.rejoin, async (rejoin) => {
+      await system.readIndex();
+      requireFeature(system.store, features.failoverEpochs);
+      const timeoutMs = limits.rejoinStepTimeoutMs + limits.requestTimeoutMs;
+      return RejoinResponse.decode(
+        await first.callLeader(PeerMethod.standby, StandbyCall.encode({ rejoin }), timeoutMs),
+      );
     }),
     interceptor.unary(StandbyService.exchange, async (exchange) => {
       if (!isEnabled(system.store, features.failoverEpochs)) await system.readIndex();

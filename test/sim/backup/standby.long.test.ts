@@ -176,7 +176,7 @@ it.each([false, true])('hides an interrupted first load, and then continues it (
   if (compacts) await scene.wait(writer.call(KVService.compact, { revision, physical: true }, 'write'));
   scene.wrap = (real) => real;
   await source.world.advance(10_000);
-  if (compacts) expect((await scene.status()).problem).toMatch(/interrupted.*delete their data directories/);
+  if (compacts) expect((await scene.status()).problem).toMatch(/interrupted.*kvctl standby rejoin/);
   else expect(await scene.keysAt(reader)).toEqual(await scene.keysAt(writer));
 });
 

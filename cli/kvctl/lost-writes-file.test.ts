@@ -1,0 +1,33 @@
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { EventType, KeyValue } from '../../proto/gen/kv.js';
+import { removeFolder, temporaryFolder } from '../../test/support/harness/cleanup.js';
+import type { LostChanges } from '../changes/rejoin.js';
+import { saveLostWrites } from './lost-writes-file.js';
+
+async function* changes(value: string, failure?: Error): AsyncGenerator<LostChanges> {
+  const kv = { ...KeyValue.empty(), key: Buffer.from('a'), modRevision: 5 };
+  yield { events: [{ type: EventType.DELETE, kv }], isCompacted: true };
+  if (failure !== undefined) throw failure;
+  const put = { ...kv, value: Buffer.from(value), createRevision: 6, modRevision: 6, version: 1 };
+  yield { events: [{ type: EventType.PUT, kv: put }], isCompacted: false };
+}
+
+it('writes a complete file or none, accepts a repetition, and never overwrites', async () => {
+  const folder = temporaryFolder('lost-writes');
+  onTestFinished(() => removeFolder(folder));
+  const path = join(folder, 'lost');
+  await expect(saveLostWrites(path, changes('x', new Error('cut off')))).rejects.toThrow('cut off');
+  expect(readdirSync(folder)).toEqual([]);
+  expect(await saveLostWrites(path, changes('x'))).toBe(2);
+  expect(await saveLostWrites(path, changes('x'))).toBe(2);
+  await expect(saveLostWrites(path, changes('y'))).rejects.toThrow('name a new file');
+  expect(readFileSync(path, 'utf8').split('\n')).toEqual([
+    '{"revision":5,"type":"delete","key":"a","compacted":true}',
+    '{"revision":6,"type":"put","key":"a","value":"x","create_revision":6,"version":1,"resume":7}',
+    '',
+  ]);
+  expect(statSync(path).mode & 0o777).toBe(0o600);
+  expect(readdirSync(folder)).toEqual(['lost']);
+});

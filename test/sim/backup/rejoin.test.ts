@@ -1,0 +1,90 @@
+import { expect, it } from 'vitest';
+import { WatchCompactedError } from '../../../src/client/index.js';
+import { limits } from '../../../src/limits.js';
+import { RejoinScene } from './rejoin-scene.js';
+
+async function started(): Promise<RejoinScene> {
+  const scene = new RejoinScene(1, 1, { partitions: 1 });
+  await scene.start();
+  return scene;
+}
+
+it('discards nothing before it is saved, and replaces a version whose revision both clusters have used', async () => {
+  const scene = await started();
+  scene.crash(scene.other);
+  await scene.wait(scene.serving.client.kv.put('fare', 'lost'));
+  scene.crash(scene.serving);
+  await scene.other.cluster.startAll();
+  await scene.promote({ force: true });
+  await scene.wait(scene.serving.client.kv.put('fare', 'kept'));
+  await scene.other.cluster.startAll();
+
+  await expect(scene.wait(scene.rejoin(scene.serving))).rejects.toThrow('this cluster serves');
+  await expect(scene.wait(scene.rejoin(scene.other, () => expect.fail('disk full')))).rejects.toThrow('disk full');
+  expect(await scene.status()).toMatchObject({ state: 'superseded' });
+  expect(await scene.wait(scene.rejoin())).toMatchObject({ wasFollowing: false });
+  expect(scene.withSaved({})).toEqual({ fare: expect.stringMatching(/^lost,/) });
+  expect(await scene.wait(scene.rejoin())).toMatchObject({ wasFollowing: true });
+  await scene.expectEqualAfterSwitchover();
+});
+
+it('applies the retry of a lost write after a failback', async () => {
+  const scene = await started();
+  const add = () => scene.wait(scene.serving.client.kv.add('fare', 12, { idempotencyKey: 'ride-7' }));
+  scene.crash(scene.other);
+  await add();
+  scene.crash(scene.serving);
+  await scene.other.cluster.startAll();
+  await scene.promote({ force: true, bumpByClock: true });
+  await scene.other.cluster.startAll();
+  await scene.wait(scene.rejoin());
+  await scene.promote({ switchover: true });
+  await add();
+  expect(await scene.wait(scene.serving.client.kv.getText('fare'))).toBe('12');
+});
+
+it('keeps the returned cluster complete if the promoted one fails before the reload', async () => {
+  const scene = await started();
+  await scene.promote({ force: true, bumpByClock: true });
+  await expect(scene.wait(scene.rejoin(scene.other, () => scene.crash(scene.serving)))).rejects.toThrow('not rejoined');
+  expect(await scene.status()).toMatchObject({ state: 'superseded' });
+});
+
+it('makes a source that is behind skip revisions', async () => {
+  const scene = await started();
+  scene.crash(scene.other);
+  await scene.wait(scene.write(10));
+  scene.crash(scene.serving);
+  await scene.other.cluster.startAll();
+  await scene.promote({ force: true });
+  await scene.other.cluster.startAll();
+  const { revision } = await scene.wait(scene.rejoin());
+  expect(revision).toBeGreaterThan(limits.reloadSpareRevisions);
+  await scene.expectEqual();
+});
+
+it('removes the fence of a promotion', async () => {
+  const scene = await started();
+  await scene.promote({ fenceSource: true });
+  await scene.wait(scene.rejoin());
+  await scene.expectEqualAfterSwitchover();
+  await scene.wait(scene.write(5));
+});
+
+it('reloads a standby whose source has compacted what it lacks, and tells its watchers', async () => {
+  const scene = await started();
+  scene.crash(scene.other);
+  await scene.wait(scene.write(20));
+  await scene.wait(scene.compact());
+  await scene.other.cluster.startAll();
+  const watched = scene.other.client.watch
+    .prefix('')
+    [Symbol.asyncIterator]()
+    .next()
+    .catch((error: unknown) => error);
+  await scene.world.advance(3_000);
+  expect((await scene.status()).problem).toContain('kvctl standby rejoin');
+  await scene.wait(scene.rejoin(scene.other, () => expect.fail('there is nothing to save')));
+  expect(await scene.wait(watched)).toBeInstanceOf(WatchCompactedError);
+  await scene.expectEqualAfterSwitchover();
+});
