@@ -2,10 +2,11 @@
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { RegionalClient } from '../../../dist/src/client/index.js';
 
-/** @type {{ folder: string, endpoints: string[], standby: string[], sink: string, name: string, cells: string[] }} */
+/** @type {{ library: string, folder: string, endpoints: string[], standby: string[], sink: string, name: string, cells: string[] }} */
 export const settings = JSON.parse(process.argv[2] ?? '');
+
+export const { RegionalClient, op, when } = await import(settings.library);
 
 const read = (/** @type {string} */ name) => readFileSync(join(settings.folder, name), 'utf8');
 

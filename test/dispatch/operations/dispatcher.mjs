@@ -3,8 +3,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { op, when } from '../../../dist/src/client/index.js';
-import { cells, regions, report, settings } from './application.mjs';
+import { cells, op, regions, report, settings, when } from './application.mjs';
 
 const PREPARE_MS = 500;
 const { name } = settings;
@@ -38,7 +37,11 @@ const worker = await cells.join(
   {
     name,
     address: `http://127.0.0.1:${server.address().port}`,
-    session: () => regions.local.lease.session(),
+    session: async () => {
+      const session = await regions.local.lease.session();
+      await report({ sessionOf: name });
+      return session;
+    },
     prepare: ({ signal }) => sleep(PREPARE_MS, undefined, { signal }),
   },
   async (cell) => {

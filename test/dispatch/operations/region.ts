@@ -1,4 +1,4 @@
-// A region's two clusters with TLS and a login, and the operator's procedures from the security and regions guides.
+// A region's two clusters with TLS and a login, and the operator's procedures from the security and standby guides.
 
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,6 +24,11 @@ export const endpointsOf = ({ clientPorts }: Site): string[] => clientPorts.map(
 
 async function newSite(name: string): Promise<Site> {
   return { name, clientPorts: await freePorts(MEMBERS), peerPorts: await freePorts(MEMBERS), members: [] };
+}
+
+export async function startAll(members: readonly Member[]): Promise<void> {
+  for (const member of members) member.start();
+  await Promise.all(members.map((member) => member.ready(READY_MS)));
 }
 
 export class Region {
@@ -53,6 +58,13 @@ export class Region {
     await this.#certs('client', 'unused');
     const [revocationFlag = ''] = /--client-crl-file \S+/.exec(await this.#revoke('unused')) ?? [];
     this.#flags.push(...revocationFlag.split(' '));
+    this.#flags.push(
+      `--standby-trusted-ca-file=${this.#file('ca.pem')}`,
+      `--standby-cert-file=${this.#file('client-standby.pem')}`,
+      `--standby-key-file=${this.#file('client-standby-key.pem')}`,
+      '--standby-user=standby',
+      `--standby-password-file=${this.#file('password-standby')}`,
+    );
     for (const user of USERS) this.#writePassword(user, `first-of-${user}`);
     await this.#start(this.serving, [`--auth-root-password-file=${this.#file('password-root')}`]);
     await this.kvctl('role', 'add', 'app');
@@ -68,15 +80,8 @@ export class Region {
   async rebuildStandby(): Promise<void> {
     await Promise.all(this.other.members.map((member) => member.stop()));
     for (const { options } of this.other.members) rmSync(options.dataDir, { recursive: true });
-    await this.#start(this.other, [
-      `--standby-of=${endpointsOf(this.serving)}`,
-      `--standby-trusted-ca-file=${this.#file('ca.pem')}`,
-      `--standby-cert-file=${this.#file('client-standby.pem')}`,
-      `--standby-key-file=${this.#file('client-standby-key.pem')}`,
-      '--standby-user=standby',
-      `--standby-password-file=${this.#file('password-standby')}`,
-    ]);
-    await this.#untilFollowing();
+    await this.#start(this.other, [`--standby-of=${endpointsOf(this.serving)}`]);
+    await this.untilFollowing();
   }
 
   async restartMembers(): Promise<void> {
@@ -86,7 +91,7 @@ export class Region {
       member.start();
       await member.ready(READY_MS);
     }
-    await this.#untilFollowing();
+    await this.untilFollowing();
   }
 
   /** Replaces every password and certificate, and revokes the clients' former certificates. */
@@ -102,17 +107,36 @@ export class Region {
       outputOf(await run('kvctl', args, { env: this.#variables(this.serving), stdin: password }));
     }
     this.#rootPassword = 'second-of-root';
-    await this.#untilFollowing();
+    await this.untilFollowing();
   }
 
-  async switchOver(): Promise<void> {
-    outputOf(await this.#run(this.other, 'standby', 'switchover'));
+  /** Resolves to the milliseconds for which neither cluster served. */
+  async switchOver(): Promise<number> {
+    return (await this.#takeOver('switchover')).pause_ms;
+  }
+
+  /** Resolves to the revision at which the standby continues. */
+  async promoteByForce(): Promise<number> {
+    return (await this.#takeOver('promote', '--force', '--mark-compacted')).revision;
+  }
+
+  async #takeOver(...args: string[]): Promise<{ revision: number; pause_ms: number }> {
+    const printed = outputOf(await this.run(this.other, 'standby', ...args, '-w', 'json'));
     [this.serving, this.other] = [this.other, this.serving];
+    return JSON.parse(printed);
+  }
+
+  /** The leader of the first partition, which carries out the site's part of a switchover. */
+  async leaderOf(site: Site): Promise<Member> {
+    const printed = outputOf(await this.run(site, 'partition', 'list'));
+    const id = /^1, (\w+)/m.exec(printed)?.[1];
+    const leader = new RegExp(`${id}, \\w+, ([\\w-]+)`).exec(outputOf(await this.run(site, 'member', 'list')))?.[1];
+    return site.members.find(({ name }) => name === leader) ?? Promise.reject(new Error(`no leader in ${printed}`));
   }
 
   /** Runs a command as root at the serving site, and rejects if it fails. */
   async kvctl(...args: string[]): Promise<string> {
-    return outputOf(await this.#run(this.serving, ...args));
+    return outputOf(await this.run(this.serving, ...args));
   }
 
   /** The tail of each member's log. */
@@ -130,10 +154,10 @@ export class Region {
     return [...this.serving.members, ...this.other.members];
   }
 
-  async #untilFollowing(): Promise<void> {
+  async untilFollowing(): Promise<void> {
     let printed = '';
     const isFollowing = async (): Promise<boolean> => {
-      const { code, stdout, stderr } = await this.#run(this.other, 'standby', 'status');
+      const { code, stdout, stderr } = await this.run(this.other, 'standby', 'status');
       printed = stdout + stderr;
       return code === 0 && stdout.includes('following');
     };
@@ -160,8 +184,7 @@ export class Region {
           nodeOptions: [],
         }),
     );
-    for (const member of site.members) member.start();
-    await Promise.all(site.members.map((member) => member.ready(READY_MS)));
+    await startAll(site.members);
   }
 
   /** Resolves to the members' flags, as the commands print them. */
@@ -179,7 +202,7 @@ export class Region {
     return outputOf(await this.#kvctl.run(['certs', ...args, '--dir', this.folder]));
   }
 
-  #run(site: Site, ...args: string[]): Promise<Outcome> {
+  run(site: Site, ...args: string[]): Promise<Outcome> {
     return this.#kvctl.run(args, { env: this.#variables(site) });
   }
 

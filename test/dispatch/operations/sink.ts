@@ -8,6 +8,7 @@ import { json } from 'node:stream/consumers';
 /** From a dispatcher, without `ride` when it acquires the cell; or from the sender. */
 type Report =
   | { name: string; cell: string; token: number; ride?: string }
+  | { sessionOf: string }
   | { sent: string; waitedMs: number; failure?: string };
 
 export class Sink {
@@ -21,6 +22,10 @@ export class Sink {
   readonly problems: string[] = [];
   /** The longest wait of a ride since it was last reset. */
   waitedMsMax = 0;
+  /** The sessions that dispatchers have opened. */
+  sessions = 0;
+  /** While a site is lost, a ride may fail or be assigned again. Tokens must still rise. */
+  toleratesLoss = false;
   readonly #server = createServer(async (request, response) => {
     this.#record((await json(request)) as Report);
     response.end();
@@ -38,10 +43,14 @@ export class Sink {
   }
 
   #record(report: Report): void {
+    if ('sessionOf' in report) {
+      this.sessions++;
+      return;
+    }
     if ('sent' in report) {
       this.waitedMsMax = Math.max(this.waitedMsMax, report.waitedMs);
       if (report.failure === undefined) this.answered.push(report.sent);
-      else this.problems.push(`${report.sent} failed: ${report.failure}`);
+      else if (!this.toleratesLoss) this.problems.push(`${report.sent} failed: ${report.failure}`);
       return;
     }
     const { name, cell, token, ride } = report;
@@ -51,7 +60,7 @@ export class Sink {
       this.problems.push(`${cell} has the token ${token} after ${newest}`);
     this.tokens.set(cell, Math.max(token, newest));
     if (ride === undefined) return;
-    if (this.assigned.has(ride)) this.problems.push(`${ride} is assigned twice`);
+    if (this.assigned.has(ride) && !this.toleratesLoss) this.problems.push(`${ride} is assigned twice`);
     this.assigned.add(ride);
   }
 }
