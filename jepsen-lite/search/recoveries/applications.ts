@@ -1,25 +1,36 @@
 // Applications that keep running while their cluster goes back in time: each owns cells, takes a lock, caches keys and
 // writes rides.
 
-import { type Held, type NearCache, type OwnedResource, RegionalClient, textOf } from '../../../src/client/index.js';
+import type { KeyValue } from '../../../proto/gen/kv.js';
+import {
+  type Held,
+  type NearCache,
+  type OwnedResource,
+  op,
+  RegionalClient,
+  type Session,
+  textOf,
+} from '../../../src/client/index.js';
 import type { Scene } from '../library/scene.js';
 import { Fares, LEDGERS } from './fares.js';
+import { RIDES, Rides } from './rides.js';
 
 const CELLS = ['a', 'b', 'c', 'd'];
 const GROUP = 'eu/cells';
-const RIDES = 'eu/rides/';
 /** Longer than any outage of a run, so that only the client's checks can end what is held. */
 const TTL_SECONDS = 120;
+/** Long enough for each writer to begin a write. */
+const MOMENT_MS = 300;
 
 type Holding = Pick<Held | OwnedResource, 'held' | 'token'>;
 
 export class Applications {
-  /** The rides that were acknowledged, and the errors of the others. */
-  readonly rides = { written: [] as string[], failures: [] as string[] };
+  readonly rides: Rides;
+  readonly hasGrace: boolean;
   readonly fares: Fares[] = [];
   readonly #scene: Scene;
   readonly #standby: readonly string[] | undefined;
-  readonly #hasGrace: boolean;
+  readonly #sessions: Session[] = [];
   readonly #clients: RegionalClient[] = [];
   readonly #caches: NearCache[] = [];
   /** The newest holder of each cell and of the lock, as an external system that checks tokens sees it. */
@@ -29,12 +40,13 @@ export class Applications {
   #isClosed = false;
 
   constructor(scene: Scene, standby?: readonly string[], hasGrace = false) {
-    this.#hasGrace = hasGrace;
+    this.rides = new Rides(scene);
+    this.hasGrace = hasGrace;
     this.#scene = scene;
     this.#standby = standby;
   }
 
-  connect(machine: string): RegionalClient {
+  #connect(machine: string): RegionalClient {
     const scene = this.#scene;
     const options = scene.cluster.connectionOptions(machine, {
       detectRestores: true,
@@ -43,18 +55,21 @@ export class Applications {
       pipelining: scene.chance(0.7),
       routing: scene.chance(0.5),
     });
-    const eu = { ...options, prefixes: ['eu/', ...LEDGERS], ...(this.#standby && { standby: this.#standby }) };
-    const client = new RegionalClient({ local: 'eu', regions: { eu } });
-    this.#clients.push(client);
-    return client;
+    const eu = { ...options, prefixes: ['eu/', 'G', ...LEDGERS], ...(this.#standby && { standby: this.#standby }) };
+    return new RegionalClient({ local: 'eu', regions: { eu } });
   }
 
   async start(name: string): Promise<void> {
-    const client = this.connect(name);
+    const client = this.#connect(name);
+    this.#clients.push(client);
     const { local } = client;
     const guarded = this.#scene.chance(0.5);
-    const grace = this.#hasGrace ? { graceMs: 250 } : {};
-    const session = () => local.lease.session(TTL_SECONDS, { guarded, ...grace });
+    const grace = this.hasGrace ? { graceMs: 250 } : {};
+    const session = async (): Promise<Session> => {
+      const opened = await local.lease.session(TTL_SECONDS, { guarded, ...grace });
+      this.#sessions.push(opened);
+      return opened;
+    };
     this.#caches.push(await local.cache(RIDES, { onError: () => {} }));
     await local.ownership.group(GROUP).join({ name, session, onError: () => {} }, (cell) => this.#admit(cell.id, cell));
     void this.#repeat(async () => {
@@ -67,17 +82,74 @@ export class Applications {
         await own.close();
       }
     });
-    this.#keepWriting(() => {
-      const key = `${RIDES}${this.#scene.nextId()}`;
-      return local.kv.put(key, '').then(
-        () => this.rides.written.push(key),
-        (error: unknown) => this.rides.failures.push(String(error)),
-      );
-    });
+    this.#keepWriting(() => this.rides.write(this.#scene.pick(this.#clients)));
     if (this.#standby === undefined) return;
     const fares = new Fares(this.#scene, client);
     this.fares.push(fares);
     this.#keepWriting(() => fares.charge());
+  }
+
+  /** Starts a process that knows nothing of earlier procedures. It takes a share of the rides, and contends for locks. */
+  startLateClient(): void {
+    if (this.#isClosed || this.#standby === undefined) return;
+    const name = `late${this.#clients.length}`;
+    this.#scene.trace?.(`the client ${name} starts`);
+    const client = this.#connect(name);
+    this.#clients.push(client);
+    client.kv.get(RIDES).catch(() => {});
+  }
+
+  /** All clients try to take a new lock. Resolves to whether one has got it. */
+  async contend(): Promise<boolean> {
+    const name = `eu/contests/${this.#scene.nextId()}`;
+    const sessions: Session[] = [];
+    const attempts = this.#clients.map(async ({ local }) => {
+      const session = await local.lease.session(TTL_SECONDS);
+      sessions.push(session);
+      return local.lock.tryAcquire(name, session);
+    });
+    const locks = await Promise.all(attempts.map((attempt) => attempt.catch(() => undefined)));
+    const holders = locks.flatMap((lock) => (lock?.held ? [lock] : []));
+    const tokens = holders.map(({ token }) => token);
+    this.#scene.expect(holders.length <= 1, `two clients hold one lock, with the tokens ${tokens.join(' and ')}`);
+    for (const holder of holders) this.#admit('the contested locks', holder);
+    await Promise.allSettled(sessions.map((session) => session.close()));
+    return holders.length > 0;
+  }
+
+  /** Attaches keys in several partitions to a lease. The result revokes it, which must delete them all. */
+  async beginShift(): Promise<(after: string) => Promise<void>> {
+    const { lease, kv } = this.#first.local;
+    const session = await lease.session(TTL_SECONDS);
+    const keys = LEDGERS.map((ledger) => `${ledger}shift-${this.#scene.nextId()}`);
+    await kv
+      .txn()
+      .do(...keys.map((key) => op.put(key, '', { lease: session.lease })))
+      .commit();
+    const count = async (): Promise<number> =>
+      (await Promise.all(keys.map((key) => kv.get(key)))).filter(Boolean).length;
+    return async (after) => {
+      this.#scene.expect((await count()) === keys.length, `${after} has deleted keys of a live lease`);
+      await session.close();
+      this.#scene.expect((await count()) === 0, `after ${after}, keys outlive the revocation of their lease`);
+    };
+  }
+
+  get #first(): RegionalClient {
+    return this.#clients[0] as RegionalClient;
+  }
+
+  async read(prefix: string): Promise<readonly KeyValue[]> {
+    return (await this.#first.kv.prefix(prefix)).kvs;
+  }
+
+  /** A restore can bring these leases back. No client remembers them, so they last for their TTL unless revoked. */
+  get endedLeases(): bigint[] {
+    return this.#sessions.filter(({ alive }) => !alive).map(({ lease }) => lease);
+  }
+
+  async revoke(leases: readonly bigint[]): Promise<void> {
+    await Promise.allSettled(leases.map((id) => this.#first.local.lease.revoke(id)));
   }
 
   #keepWriting(write: () => Promise<unknown>): void {
@@ -116,9 +188,9 @@ export class Applications {
   /** Writes rides until `action` has ended, and for a moment before and after it. */
   async whileWriting(action: () => Promise<unknown>): Promise<void> {
     this.#isWriting = true;
-    await this.#scene.sleep(600);
+    await this.#scene.sleep(MOMENT_MS);
     await action();
-    await this.#scene.sleep(600);
+    await this.#scene.sleep(MOMENT_MS);
     this.#isWriting = false;
     await this.#scene.until(() => this.#writes === 0);
   }
@@ -126,11 +198,12 @@ export class Applications {
   /** Resolves to the stored rides, once every cache has them, and every cell and the lock have a current holder. */
   async settle(): Promise<string[]> {
     const scene = this.#scene;
-    const client = this.connect('operator');
+    const client = this.#connect('operator');
     let rides: string[] = [];
     const isSettled = async (): Promise<boolean> => {
       // The cells may have been lost with a partition.
       await client.local.ownership.group(GROUP).add(CELLS);
+      if (this.held.length <= CELLS.length) return false;
       rides = (await client.kv.prefix(RIDES)).kvs.map(({ key }) => textOf(key));
       const tokens = [...(await client.kv.prefix(`${GROUP}/`)).kvs, ...(await client.kv.prefix('eu/lock/')).kvs].map(
         ({ createRevision }) => createRevision,
