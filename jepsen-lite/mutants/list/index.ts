@@ -4,6 +4,7 @@ import { clientsMutants } from './clients.js';
 import { consensusMutants } from './consensus.js';
 import { countersMutants } from './counters.js';
 import { disksMutants } from './disks.js';
+import { failoverMutants } from './failover.js';
 import { growthMutants } from './growth.js';
 import { joiningMutants } from './joining.js';
 import { linksMutants } from './links.js';
@@ -38,4 +39,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...countersMutants,
   ...ownershipMutants,
   ...outageMutants,
+  ...failoverMutants,
 ];
