@@ -56,7 +56,7 @@ export class Applications {
       routing: scene.chance(0.5),
     });
     const eu = { ...options, prefixes: ['eu/', 'G', ...LEDGERS], ...(this.#standby && { standby: this.#standby }) };
-    return new RegionalClient({ local: 'eu', regions: { eu } });
+    return new RegionalClient({ local: 'eu', regions: { eu }, onStandbyProblem: () => {} });
   }
 
   async start(name: string): Promise<void> {

@@ -2,14 +2,12 @@
 
 import { PartitionsService, RecoveryPhase } from '../../../proto/gen/hexkeep.js';
 import { LeaseService } from '../../../proto/gen/rpc.js';
-import { StandbyService } from '../../../proto/gen/standby.js';
 import { automaticContinuation, REVISION_MARGIN } from '../../../src/backup/continuation.js';
 import type { Client } from '../../../src/client/index.js';
 import type { SimCluster } from '../../sim/cluster.js';
 import { outage } from '../../sim/large-shape.js';
 import { restoreInPlace } from '../../sim/restore-in-place.js';
 import { type OpenSaved, saveSnapshot } from '../../sim/saved-data.js';
-import { restartAsStandby } from '../../sim/standby.js';
 import type { Scene } from '../library/scene.js';
 import { difference } from '../model/difference.js';
 import { RIDES } from './rides.js';
@@ -89,12 +87,4 @@ export function partitionRecovery(scene: Scene): Way {
 export function memberOutage(scene: Scene, cluster: SimCluster): Way {
   const run = (): Promise<void> => outage(cluster, scene.random, scene.trace).then(() => startAll(scene, cluster));
   return { name: 'the loss of a member or a zone', loses: 'nothing', run };
-}
-
-/** Empties `cluster`, and starts it as a standby of `source` with one partition. */
-export async function startStandby(scene: Scene, cluster: SimCluster, source: SimCluster): Promise<void> {
-  restartAsStandby(cluster, source, 1);
-  await startAll(scene, cluster);
-  const operator = operatorOf(cluster);
-  await scene.until(async () => (await operator.call(StandbyService.status, {}, 'read')).state === 'following');
 }
