@@ -161,6 +161,13 @@ describe('a slow preparation', () => {
     await owns([b], [6], how === 'leaves' ? 100 : 8_000);
   });
 
+  it('of an unserved resource is not discarded for a worker that joins', async () => {
+    const { world, join, owns } = await start(4);
+    const a = await join('a', undefined, { prepare: () => sleep(world, PREPARE_MS) });
+    await join('b', undefined, { prepare: never });
+    await owns([a], [4], PREPARE_MS + 100);
+  });
+
   it('is not repeated by workers that are just as slow', async () => {
     const { world, group, wait, join, owns } = await start(0);
     const prepare = vi.fn(() => sleep(world, 12_000));

@@ -100,11 +100,14 @@ export class Hedges {
       if (regular === undefined || (isReady(regular) && hedges.size === 0)) this.#waits.delete(resource);
   }
 
-  /** Whether a move for the sake of balance would restart a preparation that is already overdue. */
-  isPinned(resource: string, nowMs: number, workers: HedgeWorkers): boolean {
+  /**
+   * Whether a move for the sake of balance would discard an urgent preparation. That may even have finished, so that its
+   * worker serves the resource and is about to publish its token.
+   */
+  isPinned(resource: string, workers: HedgeWorkers): boolean {
     const wait = this.#waits.get(resource);
     if (wait === undefined) return false;
-    return wait.hedges.size > 0 || (wait.sinceMs + HEDGE_AFTER_MS <= nowMs && this.#isUrgent(resource, workers));
+    return wait.hedges.size > 0 || this.#isUrgent(resource, workers);
   }
 
   #isUrgent(resource: string, { draining }: HedgeWorkers): boolean {

@@ -250,7 +250,7 @@ export class Planner {
       isPinned: (resource) =>
         this.#pinnedUntilMs.has(resource) ||
         this.#failures.isPinned(resource, nowMs) ||
-        this.#hedges.isPinned(resource, nowMs, { healthy, draining }),
+        this.#hedges.isPinned(resource, { healthy, draining }),
     });
     for (const { resource, needsRoom } of moves) if (needsRoom) this.#pinnedUntilMs.set(resource, nowMs + PINNED_MS);
     return moves;
