@@ -305,7 +305,7 @@ it('runs the examples with TLS and a login through a rotation, a switchover, a f
   await until('the member has closed the old connections', () => /revoked/.test(a.logs()), WAIT_MS);
   expect(await working(atA, 'with a new certificate')).toEqual(tokens);
 
-  expect(await standby(b, 'switchover')).toMatchObject({ code: 0 });
+  expect(await standby(b, 'switchover', '--one-way')).toMatchObject({ code: 0 });
   expect(await working(atB, 'after the switchover')).toEqual(tokens);
   await startStandby(a, b);
   expect(await standby(a, 'switchover')).toMatchObject({ code: 0 });

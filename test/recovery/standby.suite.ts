@@ -119,10 +119,16 @@ it.each(['etcd', 'hexkeep'] as const)('fences %s, and waits for the holder of a 
   expect(refused.stderr).toMatch(new RegExp(`${renews}.*alarm disarm`));
   expect(await writing).toContain('corrupt cluster');
   await holder.close();
+  await expect(old.kv.delete('kept')).rejects.toThrow('corrupt cluster');
+  const keys = await keysAt(old);
   const promoted = await kvctl(standby, 'standby', 'promote', '--fence-source');
   expect(promoted).toMatchObject({ code: 0, stdout: `Promoted at revision ${last}\n` });
+  expect(await keysAt(clientOf(standby))).toEqual(keys);
+  if (kind === 'hexkeep') {
+    await expect.poll(async () => (await kvctl(source, 'standby', 'status')).stdout, POLL).toMatch(/superseded/);
+    expect((await kvctl(source, 'standby', 'promote', '--force')).code).toBe(0);
+  }
   await expect(old.kv.delete('kept')).rejects.toThrow('corrupt cluster');
-  expect(await keysAt(clientOf(standby))).toEqual(await keysAt(old));
   expect((await kvctl(source, 'alarm', 'disarm')).code).toBe(0);
   await put(old, 'again');
 });
@@ -181,8 +187,8 @@ it('switches a region over and back while a dispatcher assigns rides', async () 
   await dispatching;
   expect((await clientOf(primary).kv.prefix('eu/rides/')).count).toBe(rides);
   expect([cells.length, cell.held]).toEqual([1, true]);
-  expect((await kvctl(standby, 'alarm', 'disarm')).code).toBe(0);
-  await put(clientOf(standby), 'disarmed');
+  expect((await kvctl(standby, 'alarm', 'list')).stdout).toBe('');
+  expect((await kvctl(standby, 'standby', 'status')).stdout).toMatch(/following/);
 });
 
 it('skips revisions by default at a forced promotion', async () => {

@@ -6,7 +6,8 @@ import { encodePieces, encodeSource, encodeStep } from '../../../src/mvcc/format
 import { CommandKind } from '../../../src/mvcc/state-machine-types.js';
 
 it.each([false, true])('expires leases only after promotion (automatic partitioning: %s)', async (grows) => {
-  const cluster = new SimCluster(1, 3, grows ? { grows, partitions: 0 } : {});
+  // From version 9 on, the leader would log roles of its own between these commands.
+  const cluster = new SimCluster(1, 3, { firstClusterVersion: 8, ...(grows && { grows, partitions: 0 }) });
   const { world } = cluster;
   const groupOf = (name: string) => cluster.node(name)?.services.router.groups[0] ?? expect.fail(`${name} is down`);
   const run = async (kind: CommandKind, payload: Uint8Array): Promise<void> => {
