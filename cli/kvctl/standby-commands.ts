@@ -82,7 +82,7 @@ export const STANDBY_COMMANDS: readonly CommandSpec[] = [
         '0s',
         "give up if clients would wait longer; the default is half of the shortest lease's TTL, and at least 2s",
       ),
-      switchFlag('one-way', 'switch over even if the source could not follow this cluster afterwards'),
+      switchFlag('require-swap', 'fail instead of warning if the source could not follow this cluster afterwards'),
       new Flag('timeout', 'duration', '30s', 'how long the standby may take to catch up'),
     ],
     refusesProtobuf: true,

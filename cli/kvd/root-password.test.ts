@@ -26,3 +26,7 @@ it('refuses an empty password, a missing file and a standby', () => {
   expect(() => read(`--auth-root-password-file=${join(folder, 'missing')}`)).toThrow(/password-file .*no such file/);
   expect(() => read(flagFor('secret'), '--standby-of=http://127.0.0.1:1')).toThrow(/conflicts with --standby-of/);
 });
+
+it('leaves the users of a standby to a source with a login', () => {
+  expect(read(flagFor('secret'), '--standby-of=http://127.0.0.1:1', '--standby-user=root')).toBeUndefined();
+});

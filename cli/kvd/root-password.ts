@@ -6,11 +6,14 @@ import type { Settings } from './settings.js';
 
 const FLAG = 'auth-root-password-file';
 
-/** Returns undefined without the flag. Throws ConfigError. */
+/** Returns undefined without the flag, and for a standby. Throws ConfigError. */
 export function rootPasswordOf(settings: Settings): string | undefined {
   const path = settings.get(FLAG) ?? '';
   if (path === '') return undefined;
-  if (settings.get('standby-of'))
-    throw new ConfigError(`--${FLAG} conflicts with --standby-of: a standby copies its source's users`);
-  return readUserFile(`--${FLAG}`, path).firstLine();
+  if (!settings.get('standby-of')) return readUserFile(`--${FLAG}`, path).firstLine();
+  // Both clusters can then have the same settings. A source without a login would leave the standby open.
+  if (settings.get('standby-user')) return undefined;
+  throw new ConfigError(
+    `--${FLAG} conflicts with --standby-of: a standby copies its source's users, so give it --standby-user`,
+  );
 }

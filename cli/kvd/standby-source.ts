@@ -26,7 +26,9 @@ export function standbySourceOf(settings: Settings, config: NodeConfig): Standby
   const own = urls.find((url) => config.advertiseClientUrls.includes(url));
   if (own !== undefined) throw new ConfigError(`--standby-of: ${own} is this member's own URL`);
   if (config.partitions > 1 && config.grows !== true)
-    throw new ConfigError('--standby-of requires --partitions auto or 1: a standby is split only after promotion');
+    throw new ConfigError(
+      '--standby-of requires --partitions auto or 1: with auto, a standby takes the partitions of its source',
+    );
   if (config.routingRules !== undefined)
     throw new ConfigError("--standby-of conflicts with --routing-rules: a standby copies its source's rules");
   return clusterAt(settings, config, urls);

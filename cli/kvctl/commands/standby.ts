@@ -61,7 +61,7 @@ interface PromoteOptions {
 
 interface SwitchoverOptions {
   readonly maxPause: number;
-  readonly oneWay: boolean;
+  readonly requireSwap: boolean;
   readonly timeout: number;
 }
 
@@ -100,7 +100,7 @@ export const promote: Run = async (context, args) => {
 
 export const switchover: Run = async (context, args) => {
   const isJson = wantsJson('standby', context, args);
-  const { timeout, maxPause, oneWay } = context.options<SwitchoverOptions>();
+  const { timeout, maxPause, requireSwap } = context.options<SwitchoverOptions>();
   checkTimeout(timeout);
   if (maxPause < 0 || maxPause > timeout) refuse('--max-pause must be between 0s and --timeout');
   const { state, canSwitchOver } = await context.ask(StandbyService.status, {}, 'read');
@@ -109,7 +109,7 @@ export const switchover: Run = async (context, args) => {
   if (!canSwitchOver)
     throw new ExitError(Exit.error, 'a switchover needs cluster version 8 at the standby: finish its upgrade first');
   const durations = { timeoutMs: Math.ceil(timeout), maxPauseMs: Math.ceil(maxPause) };
-  await requestPromotion(context, { switchover: true, requireSwap: !oneWay, ...durations }, isJson);
+  await requestPromotion(context, { switchover: true, requireSwap, ...durations }, isJson);
 };
 
 async function requestPromotion(

@@ -93,7 +93,7 @@ export class Switchover {
     if (checked === undefined) return this.#markSource(source, control);
     if (checked.followProblem !== '') {
       const problem = `source cannot follow this cluster (${checked.followProblem}). ${FOLLOW_ADVICE}`;
-      if (this.#request.requireSwap) throw new Error(`the ${problem}. To switch over without a standby, add --one-way`);
+      if (this.#request.requireSwap) throw new Error(`the ${problem}`);
       this.#warnings.push(`The former ${problem}.`);
       this.#isFollowed = false;
     }

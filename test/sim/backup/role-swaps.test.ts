@@ -115,7 +115,7 @@ it.each([
 it('says before the pause that the source could not follow', () =>
   withStandby(async (scene, source, standby) => {
     scene.around = (step, send) => (step === SwitchoverStep.PROBE ? Promise.reject(errors.permissionDenied()) : send());
-    const refusal = /cannot follow.*permission denied.*--one-way.*has not changed the source/;
+    const refusal = /cannot follow.*permission denied.*--standby-.*has not changed the source/;
     await expect(promote(standby, { switchover: true, requireSwap: true })).rejects.toThrow(refusal);
     await operatorOf(source).kv.put('ride', '');
     expect(await promote(standby)).toMatchObject({ swapped: false, warning: expect.stringMatching(/cannot follow/) });
