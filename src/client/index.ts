@@ -139,7 +139,7 @@ export class Client extends Keys {
    * forms. The files are read again for each connection, so renewed certificates need no restart.
    */
   static fromEnv(options: Partial<ConnectionOptions> = {}): Client {
-    return new Client(optionsFromEnv(options, process.env));
+    return new Client(optionsFromEnv(options));
   }
 
   /**

@@ -1,15 +1,16 @@
 // Turns the environment variables of kvctl into the options of a client.
 
 import { readUserFile } from '../../runtime/user-file.js';
+import type { Environment } from '../../x509/system-store.js';
 import { checkOptions, flag, refusal } from '../arguments.js';
 import type { TlsOptions } from './environment.js';
 import { boolOf, cleanEndpoints, credentialsOf, tlsOf, VARIABLE_PREFIXES, variableOf } from './flags.js';
 import { type ConnectionOptions, connectionOptions } from './options.js';
 
 class Variables {
-  readonly #env: Readonly<Record<string, string | undefined>>;
+  readonly #env: Environment;
 
-  constructor(env: Readonly<Record<string, string | undefined>>) {
+  constructor(env: Environment) {
     this.#env = env;
   }
 
@@ -70,10 +71,7 @@ class Variables {
 }
 
 /** Completes `options`. The variables of an option that is given are not read. */
-export function optionsFromEnv(
-  options: Partial<ConnectionOptions>,
-  env: Readonly<Record<string, string | undefined>>,
-): ConnectionOptions {
+export function optionsFromEnv(options: Partial<ConnectionOptions>, env: Environment = process.env): ConnectionOptions {
   checkOptions(options, connectionOptions);
   const variables = new Variables(env);
   const { endpoints = variables.endpoints() } = options;
