@@ -152,7 +152,7 @@ class RulesWorld implements PlainWorld {
       router,
       space: new ClusterSpace({ router, self: BigInt(number + 1), runtime }),
       rerouting: new Rerouting(router, runtime),
-      revisions,
+      revisions: Object.assign(revisions, { take: () => Promise.reject(errors.noLeader()) }),
       // A request spans partitions here only while a routing change is pending. Reject it as misrouted, so that it
       // waits until the change is activated or dropped.
       transactions: { execute: () => Promise.reject(errors.misrouted()) },

@@ -101,8 +101,8 @@ describe('rules', () => {
   /**
    * Matches a reference to a numbered design rule; B4.2c cites B4. It does not match 0xA1, 'B2', A1-B2 or hex dumps.
    */
-  const CITED = /(?<![\w%#&.-]|\b[\dA-F]{2} )([A-ILMPQSU][1-9]\d?)(?:\.\d[a-c]?)?(?![\w'"`-]| [\dA-F]{2}\b)/g;
-  const RANGE = /\b([A-ILMPQSU])(\d+) to[\s/*]+\1(\d+)\b/g;
+  const CITED = /(?<![\w%#&.-]|\b[\dA-F]{2} )([A-ILMPQSUXY][1-9]\d?)(?:\.\d[a-c]?)?(?![\w'"`-]| [\dA-F]{2}\b)/g;
+  const RANGE = /\b([A-ILMPQSUXY])(\d+) to[\s/*]+\1(\d+)\b/g;
 
   function citedIn([path, whole]: readonly [path: string, text: string]): string[] {
     if (isOther(path)) return [];

@@ -6,6 +6,7 @@ import { StandbyRole } from '../../../proto/gen/standby_log.js';
 import { withStoppedMembers } from '../../../src/backup/offline/stopped-members.js';
 import { op } from '../../../src/client/index.js';
 import { NEWEST_CLUSTER_VERSION } from '../../../src/features.js';
+import { encodeSource } from '../../../src/mvcc/format/standby-commands.js';
 import { CommandKind } from '../../../src/mvcc/state-machine-types.js';
 import { StandbyPhase } from '../../../src/mvcc/tables/standby-table.js';
 import { CALL_MS, KEYS, Scene } from './lost-quorum-scene.js';

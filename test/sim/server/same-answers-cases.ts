@@ -256,6 +256,7 @@ export const CASES: { readonly [N in Name]: Case<N> } = {
   'Upgrade.finish': asks({}),
   'Standby.exchange': asks({}),
   'Standby.status': asks({}),
+  'Standby.rejoin': refuses({}, 'standby'),
   'Standby.promote': refuses({}, 'standby'),
   'Partitions.list': asks({}, ({ partitions }) => partitions.map(({ slots, voters }) => [slots, voters])),
   'Partitions.locate': agrees('Partitions.locate', { key }, (location) => ({ ...location, header: undefined })),
