@@ -15,6 +15,8 @@ export class RecordCopy {
   #positions: readonly RecordPosition[] = [];
   /** The records that have been read but not stored, by page. */
   readonly #waiting: (readonly DecidedAnswer[])[] = [];
+  /** For each record that has been read, the length of its longest response. */
+  readonly #seen = new Map<string, number>();
 
   constructor(copier: Copier) {
     this.#copier = copier;
@@ -32,7 +34,7 @@ export class RecordCopy {
       const pages = await control.records(this.#positions, signal);
       if (pages === undefined) return false;
       this.#positions = pages.flatMap(({ next }) => next ?? []);
-      for (const records of [...this.#waiting.splice(0), ...pages.map((page) => page.records)]) {
+      for (const records of [...this.#waiting.splice(0), ...pages.map((page) => page.records.filter(this.#isNew))]) {
         signal.throwIfAborted();
         const ahead = records.filter(this.#isAhead);
         if (ahead.length > 0) this.#waiting.push(ahead);
@@ -43,6 +45,15 @@ export class RecordCopy {
         return true;
     }
   }
+
+  /** After an earlier promotion, every partition of the source has each record, but only one has its placed values. */
+  readonly #isNew = ({ id, answer }: DecidedAnswer): boolean => {
+    const name = JSON.stringify([id?.user, id?.name, id?.number, id?.settled, answer?.revision]);
+    const length = answer?.response.length ?? 0;
+    if (length <= (this.#seen.get(name) ?? -1)) return false;
+    this.#seen.set(name, length);
+    return true;
+  };
 
   readonly #isAhead = ({ answer }: DecidedAnswer): boolean =>
     (answer?.revision ?? 0) > this.#copier.partition.store.revision;
