@@ -3,6 +3,7 @@
 
 import type { DecidedAnswer } from '../../../proto/gen/answers.js';
 import { ChangeBatch } from '../../../proto/gen/changes.js';
+import { RangeRequest } from '../../../proto/gen/rpc.js';
 import type { SnapshotHead } from '../../../proto/gen/snapshot.js';
 import { RecordTime } from '../../../proto/gen/time.js';
 import { TxnDecision, TxnName } from '../../../proto/gen/txn.js';
@@ -20,6 +21,7 @@ import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { compactionCovering } from '../../mvcc/tables/abandoned-revisions.js';
 import { DIVERGED } from '../../mvcc/tables/standby-table.js';
 import { withoutPlacedValues } from '../../txn/placed-values.js';
+import { snapshotAt } from '../../txn/read-snapshots.js';
 import type { ChangeSource, SourceStatus } from '../changes/source.js';
 import type { Trail } from '../changes/trail.js';
 import { BatchLog, proposeTo } from './batch-log.js';
@@ -130,6 +132,13 @@ export class Copier {
       if (compactRevision > Math.max(0, this.system.store.compactRevision)) await this.#toSystem({ compactRevision });
     });
     this.#recordTime(batch);
+  }
+
+  /** Whether the standby has the key with a lease. */
+  async isLeased(key: Uint8Array): Promise<boolean> {
+    const snapshot = snapshotAt([this.#services.router.forKey(key)], this.partition.store.revision);
+    const { kvs } = await snapshot.range({ ...RangeRequest.empty(), key, keysOnly: true, serializable: true });
+    return kvs.some(({ lease }) => lease !== 0n);
   }
 
   /** The end of the standby's own timeline. */

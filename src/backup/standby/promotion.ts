@@ -5,6 +5,7 @@ import { EventType } from '../../../proto/gen/kv.js';
 import type { StandbyPromoteRequest, StandbyPromoteResponseInit } from '../../../proto/gen/standby.js';
 import { toName } from '../../bytes.js';
 import { errors, messageOf } from '../../errors.js';
+import { ttlSecondsOf } from '../../mvcc/format/snapshot-lease.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { within } from '../../runtime/within.js';
@@ -133,6 +134,8 @@ class CatchUp {
   readonly #records: RecordCopy;
   /** The source's revision that the standby must reach. Undefined until the source has responded. */
   #target: number | undefined;
+  /** The TTLs of the source's leases, in seconds. This member may have no replica of their partitions. */
+  readonly #leases = new Map<bigint, number>();
   #hasLeases = false;
   #hasUsers = false;
   /** `requested` from the moment at which the source may have its alarm. `partial` if it still accepts deletions. */
@@ -190,13 +193,13 @@ class CatchUp {
     let sample: LeaseSample | undefined;
     let isFinal = false;
     for await (const batch of this.#follower.changes(source, signal)) {
-      const activity = this.#activityIn(batch, start);
+      const activity = await this.#activityIn(batch, start);
       await this.#follower.copy(batch);
       if (activity !== undefined) return `the source is still being written (${activity})`;
-      this.#hasLeases ||= batch.hasAllLeases;
+      this.#noteLeases(batch);
       this.#hasUsers ||= batch.users !== undefined;
       if (this.#hasLeases && control !== undefined && sample === undefined) {
-        const leases = [...this.#store.leases()].filter(({ revoking }) => !revoking);
+        const leases = [...this.#leases].map(([id, ttlSeconds]) => ({ id, ttlSeconds }));
         sample = await LeaseSample.take(control, leases, clock, signal);
         // A source that refuses all writes needs to be watched only for keep-alives.
         if (this.#fence === 'complete') quietUntilMs = sample.takenAtMs + Math.min(quietMs, sample.conclusiveMs);
@@ -214,6 +217,13 @@ class CatchUp {
       if (this.#lacking.length === 0) return undefined;
     }
     throw errors.contextCanceled();
+  }
+
+  #noteLeases({ leases, endedLeases, hasAllLeases }: ChangeBatch): void {
+    if (hasAllLeases) this.#leases.clear();
+    this.#hasLeases ||= hasAllLeases;
+    for (const lease of leases) if (!lease.ending) this.#leases.set(lease.ID, ttlSecondsOf(lease));
+    for (const id of endedLeases) this.#leases.delete(id);
   }
 
   /** Resolves to the source's revision once it refuses writes. */
@@ -252,19 +262,19 @@ class CatchUp {
   }
 
   /** Deletions of leased keys do not count: the source expires the leases of the clients that have been stopped. */
-  #activityIn({ events, leases, users }: ChangeBatch, start: number): string | undefined {
-    const store = this.#store;
+  async #activityIn({ events, leases, users }: ChangeBatch, start: number): Promise<string | undefined> {
+    const { copier } = this.#follower;
     const leased = new Set<string>();
     for (const { type, kv } of events) {
       if (kv === undefined) continue;
       const name = toName(kv.key);
       if (kv.lease !== 0n) leased.add(name);
       if (kv.modRevision <= start) continue;
-      const isExpiry = type === EventType.DELETE && (leased.has(name) || (store.current(name)?.kv.lease ?? 0n) !== 0n);
+      const isExpiry = type === EventType.DELETE && (leased.has(name) || (await copier.isLeased(kv.key)));
       if (!isExpiry)
         return `key ${JSON.stringify(Buffer.from(kv.key).toString('utf8', 0, 200))} changed at revision ${kv.modRevision}`;
     }
-    const granted = this.#hasLeases ? leases.find(({ ID, ending }) => !ending && !store.lease(ID)) : undefined;
+    const granted = this.#hasLeases ? leases.find(({ ID, ending }) => !ending && !this.#leases.has(ID)) : undefined;
     if (granted !== undefined) return `lease ${granted.ID.toString(16)} was granted`;
     return this.#hasUsers && users !== undefined ? 'users or roles changed' : undefined;
   }
