@@ -192,6 +192,8 @@ class Follower {
   #timeMs = 0;
   /** The versions of the tables, and the compaction revision, that have been sent. */
   readonly #sent = { users: -1, limits: -1, rules: '', compactRevision: 0 };
+  /** `since` of the cluster's role in the last round. */
+  #roleSince: number | undefined;
 
   constructor(services: Services, after: number, missing: Missing, signal: AbortSignal) {
     this.#services = services;
@@ -255,6 +257,7 @@ class Follower {
       routing: versions.rules === sent.rules ? undefined : routing,
     };
     const { revision } = await newest(this.#services, this.#missing);
+    this.#checkNotReloaded();
     const timeMs = checkedClock.wallMs();
     // A partition is in use before it gets its first lease, so this includes the homes of all keys up to `revision`.
     for (const group of groupsWithout(this.#services, this.#missing)) {
@@ -266,6 +269,16 @@ class Follower {
     const leases = this.#missing.length === 0 ? polled : { ...polled, isComplete: false };
     Object.assign(sent, versions);
     return { tables, revision, timeMs, leases };
+  }
+
+  /** A standby's reload changes keys without events. It takes two changes of the role, and the second one compacts. */
+  #checkNotReloaded(): void {
+    checkLoaded(this.#services);
+    const { standby, compactRevision } = this.#services.router.system.store;
+    const { since } = standby.role;
+    const mayHaveReloaded = this.#roleSince === undefined ? standby.failover.reloads : since >= this.#roleSince + 2;
+    if (mayHaveReloaded && compactRevision > this.#revision) throw errors.compacted();
+    this.#roleSince = since;
   }
 
   async *#send(round: Round, previous: LeaseDelta, queue: EventQueue): AsyncGenerator<ChangeBatch, void, void> {
