@@ -717,6 +717,7 @@ export interface Counterpart {
   clusterId: bigint;
   incarnationId: bigint;
   urls: string[];
+  regions: string[];
 }
 
 /** Counterpart as input to the encoder: omitted fields have their zero value. */
@@ -724,18 +725,20 @@ export interface CounterpartInit {
   clusterId?: bigint | undefined;
   incarnationId?: bigint | undefined;
   urls?: readonly string[] | undefined;
+  regions?: readonly string[] | undefined;
 }
 
 export const Counterpart: Codec<Counterpart, CounterpartInit> = {
   name: 'hexkeep.standby.v1.Counterpart',
-  fields: { clusterId: 'bigint', incarnationId: 'bigint', urls: ['string'] },
+  fields: { clusterId: 'bigint', incarnationId: 'bigint', urls: ['string'], regions: ['string'] },
   empty(): Counterpart {
-    return { clusterId: 0n, incarnationId: 0n, urls: [] };
+    return { clusterId: 0n, incarnationId: 0n, urls: [], regions: [] };
   },
   encodeTo(m: CounterpartInit, w: Writer): Writer {
     if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(8).uint64(fromUnsigned(m.clusterId));
     if (m.incarnationId !== undefined && m.incarnationId !== 0n) w.uint32(16).uint64(fromUnsigned(m.incarnationId));
     if (m.urls !== undefined) for (const v of m.urls) w.uint32(26).string(v);
+    if (m.regions !== undefined) for (const v of m.regions) w.uint32(34).string(v);
     return w;
   },
   encode(m: CounterpartInit): Uint8Array {
@@ -759,8 +762,11 @@ export const Counterpart: Codec<Counterpart, CounterpartInit> = {
         case 26:
           m.urls.push(r.string());
           break;
+        case 34:
+          m.regions.push(r.string());
+          break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,4]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.Counterpart');

@@ -47,15 +47,15 @@ export class Failover {
   }
 
   get role(): Role {
-    const { partition, system } = this.#copier;
+    const { partition, system, layout } = this.#copier;
     const { revision, standby } = partition.store;
     const { members, incarnation } = system.store.memberTable;
     const urls = [...members.values()].flatMap(({ clientURLs }) => clientURLs).sort();
     const { state } = this;
-    const bound = { clusterId: standby.source, incarnationId: standby.incarnation, urls: [] };
+    const bound = { clusterId: standby.source, incarnationId: standby.incarnation, urls: [], regions: [] };
     const isFirstStandby = standby.isReadOnly && !state.hasServed;
     return {
-      cluster: { clusterId: this.#services.clusterId, incarnationId: incarnation, urls },
+      cluster: { clusterId: this.#services.clusterId, incarnationId: incarnation, urls, regions: layout.regions },
       state: { ...state, counterpart: state.counterpart ?? (isFirstStandby ? bound : undefined) },
       isReadOnly: standby.isReadOnly,
       revision,

@@ -73,6 +73,7 @@ export class Follower {
   reset(): void {
     this.#currentAtMs = this.#runtime.clock.monotonicMs();
     this.#trail = undefined;
+    this.copier.layout.reset();
     this.sourceRevision = 0;
     this.problem = '';
     this.obstacle = '';

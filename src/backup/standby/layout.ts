@@ -19,6 +19,7 @@ import { retryPauses } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 import type { ChangeSource } from '../changes/source.js';
 import { placementText } from '../first-layout.js';
+import { routingOf } from '../head-tables.js';
 import { type BatchLog, proposeTo } from './batch-log.js';
 import { type Layout, layoutFor, nextTable, tableWith } from './layout-plan.js';
 import { longestGap, nextPage } from './moved-pages.js';
@@ -46,6 +47,18 @@ export class LayoutFollower {
     this.#roles = roles;
   }
 
+  /** Forgets the source's layout, which has changed with this cluster's while that served. */
+  reset(): void {
+    this.#source = undefined;
+    this.problem = '';
+  }
+
+  /** The regions in which this cluster can place keys. */
+  get regions(): string[] {
+    const all = new Set(this.#log.system.store.memberTable.regions.values());
+    return this.#table.leaseHomes > 0 ? [...all].filter(Boolean).sort() : [];
+  }
+
   get #table(): RoutingTable {
     return this.#services.router.routes.view.table;
   }
@@ -64,13 +77,26 @@ export class LayoutFollower {
 
   /** The source's layout, without the placement rules that the standby cannot follow. `unmet` describes those. */
   #layoutOf(source: SnapshotRouting): { layout: Layout; unmet: string } {
-    const own = new Set(this.#log.system.store.memberTable.regions.values());
-    const mayPlace = this.#mayDivide && this.#table.leaseHomes > 0;
-    const placement = source.placement.filter(({ regions }) => mayPlace && regions.some((region) => own.has(region)));
+    const own = new Set(this.#mayDivide ? this.regions : []);
+    const placement = source.placement.filter(({ regions }) => regions.some((region) => own.has(region)));
     const rest = source.placement.filter((rule) => !placement.includes(rule));
     const unmet = `the source's placement rules (${placementText(rest)}) need members in those regions, and --partitions auto`;
     const layout = layoutFor({ ...source, placement }, this.#table, this.#services.router.groups.length);
     return { layout, unmet: rest.length > 0 ? unmet : '' };
+  }
+
+  /** The layout of a former primary whose successor could not take its placement rules. Following would remove them. */
+  #keptLayout({ rules }: SnapshotRouting): { layout: Layout; unmet: string } | undefined {
+    const { hasServed, counterpart } = this.#log.partition.store.standby.failover;
+    if (!hasServed) return undefined;
+    const partitions = this.#services.router.groups.length;
+    const own = routingOf(this.#log.system.store, partitions, this.#table);
+    const kept = own.placement.filter(({ regions }) => !regions.some((one) => counterpart?.regions.includes(one)));
+    if (kept.length === 0) return undefined;
+    return {
+      layout: layoutFor({ ...own, rules }, this.#table, partitions),
+      unmet: `this cluster keeps its own partitions, because the source cannot hold its placement rules (${placementText(kept)})`,
+    };
   }
 
   /** Prepares an empty standby for its first load. Rejects, and changes nothing, if it cannot hold the snapshot. */
@@ -122,9 +148,9 @@ export class LayoutFollower {
     }
   }
 
-  /** A factor or a pin that the standby already has stays. */
+  /** A factor or a pin that the standby already has stays, and so do the defaults of a former primary. */
   async #copySettings({ replicationFactor, sequencerRegion }: SnapshotRouting): Promise<void> {
-    if (!this.#mayDivide) return;
+    if (!this.#mayDivide || this.#log.partition.store.standby.failover.hasServed) return;
     const { system } = this.#log;
     const { placement, memberTable } = system.store;
     const takesFactor = replicationFactor > 0 && this.#ownFactor === undefined;
@@ -147,7 +173,7 @@ export class LayoutFollower {
     if (this.#source === undefined || batch.after !== store.revision) return batch;
     if (!this.#mayDivide && batch.routing !== undefined) await this.#editRules(batch.routing);
     if (clock.monotonicMs() < this.#retriesAtMs) return batch;
-    let { layout, unmet: problem } = this.#layoutOf(this.#source);
+    let { layout, unmet: problem } = this.#keptLayout(this.#source) ?? this.#layoutOf(this.#source);
     try {
       await this.#copySettings(this.#source);
       if (this.#mayDivide) await this.#takeSteps(layout, batch, source && signal);

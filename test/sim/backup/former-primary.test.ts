@@ -1,0 +1,67 @@
+// What a cluster keeps, and what it must forget, when it follows the cluster that has taken over from it.
+
+import { expect, it } from 'vitest';
+import type { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { PartitionsService, RoutingService } from '../../../proto/gen/hexkeep.js';
+import { memberSource } from '../../../src/backup/changes/member-source.js';
+import type { Node } from '../../../src/node/node.js';
+import { RejoinScene } from './rejoin-scene.js';
+import { operatorOf, promote, statusOf, withStandby } from './two-sites.js';
+
+const GROWS = { partitions: 0, grows: true };
+const servicesOf = (cluster: SimCluster) => (cluster.node(cluster.names[0] as string) as Node).services;
+
+it("ends the change stream of a member's backup at a reload, which has no events", async () => {
+  const scene = new RejoinScene(1, 1, { partitions: 1 });
+  await scene.start();
+  const changes = memberSource(servicesOf(scene.serving.cluster)).follow(1, new AbortController().signal);
+  let failure = '';
+  const read = async (): Promise<void> => {
+    for await (const _ of changes);
+  };
+  read().catch((error: Error) => {
+    failure = error.message;
+  });
+  await scene.promote({ force: true, bumpByClock: true });
+  await scene.wait(scene.write(5));
+  await scene.wait(scene.rejoin());
+  await scene.expectEqual();
+  expect(failure).toMatch(/compacted/);
+});
+
+it('does not return to the layout of its last period as a standby', async () => {
+  const scene = new RejoinScene(1, 1, GROWS);
+  await scene.start();
+  await scene.promote({ switchover: true });
+  const { client, cluster } = scene.serving;
+  await scene.wait(client.call(RoutingService.add, { rule: { prefix: Buffer.from('1/'), segments: 1 } }, 'once'));
+  await scene.expectEqual();
+  const { routing } = servicesOf(cluster).router.system.store;
+  const { version } = routing.table;
+  await scene.promote({ force: true, bumpByClock: true });
+  await scene.wait(scene.rejoin());
+  await scene.expectEqual();
+  expect(routing.table.version).toBe(version);
+});
+
+it('keeps its placement rules and its factor while a smaller cluster without regions serves', () =>
+  withStandby(async (scene, first, second) => {
+    scene.powerOff(first);
+    first.regions.set('n1', 'eu');
+    await scene.powerOn(first);
+    second.reconfigure({ replicationFactor: 1 });
+    await scene.startStandby(second, first);
+    const { placement, kv } = operatorOf(first);
+    await placement.set('vienna/', { regions: ['eu'] });
+    await kv.put('vienna/a', '');
+    const { store } = servicesOf(first).router.system;
+    const { replicationFactor } = store.placement;
+    await promote(second);
+    await operatorOf(second).call(PartitionsService.split, { from: 1, to: 2 }, 'once');
+    await scene.sleep(4_000);
+    const { warning } = await statusOf(first);
+    await promote(first);
+    expect.soft((await placement.list()).map(({ prefix }) => String(prefix))).toEqual(['vienna/']);
+    expect.soft(store.placement.replicationFactor).toBe(replicationFactor);
+    expect(warning).toContain('keeps its own partitions');
+  }, GROWS));
