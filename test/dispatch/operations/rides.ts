@@ -86,9 +86,15 @@ export class Rides {
   }
 
   async untilShared(): Promise<void> {
+    const { problems } = this.sink;
     const hasShare = (name: string): boolean =>
       [...this.sink.owners.values()].filter((owner) => owner === name).length === CELLS.length / DISPATCHERS.length;
-    await until(`${this.#dispatchers} to share the cells`, () => this.#dispatchers.every(hasShare), WAIT_MS);
+    await until(
+      `${this.#dispatchers} to share the cells`,
+      () => this.#dispatchers.every(hasShare) || problems.length > 0,
+      WAIT_MS,
+    );
+    expect(problems).toEqual([]);
   }
 
   /** The rides that the serving cluster has, sorted. */
