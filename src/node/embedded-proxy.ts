@@ -2,6 +2,7 @@
 // package, language or process.
 
 import { Code } from '../errors.js';
+import { rangeContains } from '../mvcc/format/key-range.js';
 import type { TcpRelay } from '../net/tcp-relay.js';
 import type { CallRecord } from '../rpc/call-record.js';
 import type { MethodInfo } from '../server/method-info.js';
@@ -53,7 +54,9 @@ export class RelayProxy implements ClientProxy {
     if (this.#losses.size === 0 || code !== Code.ok || request === undefined || !method.isBulk) return;
     const written = method.keys(request).filter(({ access }) => access === 'write');
     const loss = [...this.#losses].find(({ prefix }) =>
-      written.some(({ key }) => prefix.equals(key.subarray(0, prefix.length))),
+      written.some(
+        ({ key, rangeEnd }) => prefix.equals(key.subarray(0, prefix.length)) || rangeContains(key, rangeEnd, prefix),
+      ),
     );
     if (loss === undefined || !this.#relays[node]?.drop(caller.peer)) return;
     this.#losses.delete(loss);

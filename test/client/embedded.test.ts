@@ -124,6 +124,7 @@ describe('the faults of an embedded cluster', () => {
       expect(await client.kv.getText('rides/1')).toBe('lost');
     }
     using client = new Client({ endpoints: proxy.endpoints });
+    await Promise.all([proxy.loseResponse('rides/1'), client.kv.deletePrefix('rides/')]);
     await Promise.all([proxy.loseResponse(), client.kv.put('once', '')]);
     proxy.disconnect();
     await expect(client.kv.get('once', { timeoutMs: 100 })).rejects.toThrow();
