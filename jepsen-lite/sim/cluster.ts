@@ -95,12 +95,13 @@ export class SimCluster {
   readonly failures: string[] = [];
   readonly checks: ClusterChecks;
 
-  /** Given a cluster instead of a seed, it shares that cluster's world and network, and names its nodes s1, s2 and so on. */
+  /** Given a cluster instead of a seed, it shares that cluster's world and network, and names its nodes s1, s2 and so on (a third: t1). */
   constructor(seed: number | SimCluster, size: number, config: Partial<NodeConfig> = {}, events: ClusterEvents = {}) {
     const isFirst = typeof seed === 'number';
     this.world = isFirst ? new SimWorld(seed) : seed.world;
     this.network = isFirst ? new SimNetwork(this.world) : seed.network;
-    this.names = Array.from({ length: size }, (_, i) => `${isFirst ? 'n' : 's'}${i + 1}`);
+    const letter = isFirst ? 'n' : seed.nodes.has('s1') ? 't' : 's';
+    this.names = Array.from({ length: size }, (_, i) => `${letter}${i + 1}`);
     this.#founders = this.names;
     for (const name of this.names) this.nodes.set(name, new SimNode(name, this.world, this.network));
     this.#config = config;

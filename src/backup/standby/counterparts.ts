@@ -13,7 +13,7 @@ import { limits } from '../../limits.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { sleep } from '../../runtime/sleep.js';
 import { within } from '../../runtime/within.js';
-import { hasHandedOver, isPrimary, isSameCluster, type Role, roleOf, supersedes } from './epochs.js';
+import { comesFrom, hasHandedOver, isPrimary, isSameCluster, type Role, roleOf, supersedes } from './epochs.js';
 import type { Failover } from './failover.js';
 import type { SourceFinder, StandbySource } from './follower.js';
 import type { SourceControl } from './source-control.js';
@@ -35,6 +35,8 @@ export class Counterparts implements SourceFinder {
   readonly #runtime: Runtime;
   /** Resolves once each known cluster has responded or failed to, or after a short time. */
   asked: Promise<unknown> = Promise.resolve();
+  /** As of the last exchange. Such a source still serves its change stream, so its standby sees no lag. */
+  isSourceSuperseded = false;
 
   constructor(failover: Failover, access: CounterpartAccess, runtime: Runtime) {
     this.#failover = failover;
@@ -72,6 +74,8 @@ export class Counterparts implements SourceFinder {
     if (response?.role === undefined) return undefined;
     const role = roleOf(response.role);
     await this.#failover.learn(role);
+    const own = this.#failover.role;
+    if (comesFrom(own, role)) this.isSourceSuperseded = role.state.superseded && !comesFrom(role, own);
     return { ...response, role };
   }
 

@@ -30,6 +30,8 @@ const DIVERGED =
   'The source was rolled back or restored: this standby has changes that the source lost, and lacks those that the source has made since';
 const SUPERSEDED =
   'the other cluster was promoted in place of this one, which may have writes that the other lacks: run "kvctl standby rejoin" here';
+const SOURCE_SUPERSEDED =
+  'another cluster was promoted in place of the source, and its writes do not arrive here: run "kvctl standby rejoin" at the source, and then here';
 const FENCED =
   'a CORRUPT alarm would refuse all writes. If it remains from --fence-source, run "kvctl alarm disarm" here';
 
@@ -129,7 +131,8 @@ export class StandbyLeader {
     const { lag, problem, obstacle } = this.follower;
     if (this.#state === 'superseded') return { lag, problem: SUPERSEDED, obstacle: SUPERSEDED };
     const alarm = corruptionStopsWrites(this.#services.router.system.store) ? FENCED : '';
-    return this.#copies ? { lag, problem, obstacle: obstacle || alarm || this.#spaceProblem } : undefined;
+    const outdated = this.counterparts.isSourceSuperseded ? SOURCE_SUPERSEDED : '';
+    return this.#copies ? { lag, problem, obstacle: obstacle || outdated || alarm || this.#spaceProblem } : undefined;
   }
 
   async status(): Promise<StandbyStatusInit> {

@@ -1,6 +1,7 @@
 // Forced promotions, and the clusters that return after them (rules X1 to X3).
 
 import { expect, it } from 'vitest';
+import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { op } from '../../../src/client/index.js';
 import { FORCE, operatorOf, promote, statusOf, withStandby } from './two-sites.js';
 
@@ -47,6 +48,19 @@ it('stops a running source at a forced promotion, which another one takes back',
     await promote(source, FORCE);
     await scene.becomes(standby, 'superseded');
     expect([await kv.getText('eu/ride'), local.hasFailedOver]).toEqual(['open', false]);
+  }));
+
+it('reports a second standby as unusable for as long as its source is superseded', () =>
+  withStandby(async (scene, source, standby) => {
+    const third = new SimCluster(standby, 1, { partitions: 1 });
+    await scene.startStandby(third, source);
+    await promote(standby, FORCE);
+    await scene.sleep(11_000);
+    expect((await statusOf(third)).obstacle).toMatch(/promoted in place of the source/);
+    await promote(source, FORCE);
+    await scene.sleep(11_000);
+    expect((await statusOf(third)).obstacle).not.toMatch(/promoted in place of the source/);
+    third.closeClients();
   }));
 
 it('leaves the source and its clients alone if the promotion is detached', () =>
