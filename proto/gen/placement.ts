@@ -9,6 +9,7 @@ export const FactorSource = {
   UNRECORDED: 0,
   MEMBERS: 1,
   OPERATOR: 2,
+  RESTORED: 3,
 } as const;
 export type FactorSource = (typeof FactorSource)[keyof typeof FactorSource];
 

@@ -45,11 +45,12 @@ export function routingOf(
   const startedWithOne = partitions === 1 || table.leaseHomes > 0;
   const isUndivided = startedWithOne && runs.every(({ partition }) => partition === FIRST_PARTITION);
   const { factorSource, replicationFactor, sequencerRegion } = system.placement;
+  const isFixed = factorSource === FactorSource.OPERATOR || factorSource === FactorSource.RESTORED;
   return {
     rules: (isMoving ? table.next : table.rules).map(formatRule),
     placement: [...placement.values()],
     slots: isUndivided ? [] : [...runs],
-    replicationFactor: factorSource === FactorSource.OPERATOR ? replicationFactor : 0,
+    replicationFactor: isFixed ? replicationFactor : 0,
     leaseRanges: table.leaseRanges
       .filter(({ active }) => active)
       .map(({ prefix, partition }) => ({ prefix, partition })),

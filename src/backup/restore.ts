@@ -4,7 +4,7 @@
 // have the same state at the same log index, so the cluster needs no seed member and is consistent from the start.
 
 import { createHash } from 'node:crypto';
-import { MemberRecords, Placement } from '../../proto/gen/placement.js';
+import { FactorSource, MemberRecords, Placement } from '../../proto/gen/placement.js';
 import { RoutingTable } from '../../proto/gen/routing.js';
 import type { SnapshotBlock, SnapshotHead, SnapshotMember, SnapshotPlacement } from '../../proto/gen/snapshot.js';
 import type { EncryptionConfig } from '../config.js';
@@ -22,7 +22,6 @@ import { keyFileIn, openDisk } from '../disk/encryption/open-disk.js';
 import { ConfigError, invariant } from '../errors.js';
 import { features } from '../features.js';
 import { giveUp } from '../multiraft/replica/reconcile.js';
-import { setByOperator } from '../placement/replicas/replication-factor.js';
 import { firstConf, sortedIds } from '../raft/conf-change.js';
 import type { ConfState } from '../raft/raft-types.js';
 import type { Disk, Runtime } from '../runtime/ports.js';
@@ -284,8 +283,10 @@ function tablesOf({ head, planner, plan }: PlannedSource, options: RestoreOption
   const { members: founders } = foundingIdentity(options, origin);
   const ids = new Map(options.initialCluster.map(({ name }, i) => [name, founders[i]?.memberId]));
   const idOf = (name: string): bigint => ids.get(name) as bigint;
+  const { replicationFactor } = planner;
+  const factorSource = options.replicationFactor ? FactorSource.OPERATOR : FactorSource.RESTORED;
   const placement = {
-    ...(planner.replicationFactor > 0 && setByOperator(planner.replicationFactor)),
+    ...(replicationFactor > 0 && { replicationFactor, factorSource }),
     partitions: [...plan.holders].map(([partition, names]) => ({ partition, voters: sortedIds(names.map(idOf)) })),
     sequencerRegion: options.dropsPlacement === true ? undefined : head.routing?.sequencerRegion || undefined,
   };

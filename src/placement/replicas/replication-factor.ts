@@ -34,6 +34,7 @@ export function nextFactor(table: Table, { configured, grows, isUpgraded }: Fact
   if (!isUpgraded)
     return stored === 0 ? { replicationFactor: configured ?? limits.replicationFactorDefault } : undefined;
   if (source === FactorSource.MEMBERS) return configured === undefined ? undefined : setByOperator(configured);
+  if (source === FactorSource.RESTORED) return setByOperator(configured ?? stored);
   if (configured !== undefined) return setByOperator(stored === 0 ? configured : stored);
   return stored === 0 || wasDefault(stored, grows) ? followingMembers() : setByOperator(stored);
 }
