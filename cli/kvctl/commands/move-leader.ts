@@ -3,6 +3,7 @@ import type { Connection } from '../../../src/client/connection/connection.js';
 import type { Run } from '../command-spec.js';
 import { onlyArgument, refuse } from '../exit.js';
 import { resolveMemberId } from '../member-id.js';
+import { warn } from '../text.js';
 
 export const moveLeader: Run = async (context, args) => {
   const targetID = await resolveMemberId(context, onlyArgument(args, 'move-leader command needs 1 argument'));
@@ -18,4 +19,7 @@ export const moveLeader: Run = async (context, args) => {
   if (leader === undefined) refuse(`no leader endpoint given at [${endpoints.join(' ')}]`);
   const response = await context.call(leader.connection, MaintenanceService.moveLeader, { targetID }, 'write');
   (await context.printer()).moveLeader(leader.id, targetID, response);
+  const after = await context.call(leader.connection, MaintenanceService.status, {}, 'read').catch(() => undefined);
+  if (after !== undefined && ![0n, leader.id, targetID].includes(after.leader))
+    warn(`the leader is now ${after.leader.toString(16)}; a member can lead only the partitions that it holds`);
 };
