@@ -175,7 +175,7 @@ interface HostedGroup {
 }
 
 /** How much of the copies that moved keys have left on a member counts against its quota. */
-const countedCopies = (movedBytes: number, quotaBytes: number): number =>
+export const countedCopies = (movedBytes: number, quotaBytes: number): number =>
   quotaBytes > 0 ? Math.max(0, movedBytes - limits.movedCopiesQuotasMax * quotaBytes) : 0;
 
 /** The copies that moved keys have left on the member that hosts `groups`. */

@@ -137,15 +137,21 @@ export class ClusterSpace {
     const { self } = this.#options;
     const isNearQuota = bytes >= quotaBytesLeft(this.reports.groups);
     let found = isNearQuota && groups.some(({ id }) => this.#isPlaced(self, id)) ? [self] : NOBODY;
-    for (const group of groups) {
-      for (const id of this.#store.placement.voters.get(group.id) ?? NOBODY) {
-        const credit = id === self ? undefined : this.#creditFor(id);
-        if (credit === undefined) continue;
-        credit.bytes -= bytes + KEY_OVERHEAD_BYTES;
-        if (credit.bytes <= 0) found = [...found, id];
-      }
+    for (const id of this.#votersOf(groups)) {
+      const credit = id === self ? undefined : this.#creditFor(id);
+      if (credit === undefined) continue;
+      credit.bytes -= bytes + KEY_OVERHEAD_BYTES;
+      if (credit.bytes <= 0) found = [...found, id];
     }
     return found;
+  }
+
+  /** Lists each member once, because it stores a write once however many of the groups it holds. */
+  #votersOf(groups: readonly GroupHandle[]): readonly NodeId[] {
+    const { placement, memberTable } = this.#store;
+    if (groups.length === 1) return placement.voters.get((groups[0] as GroupHandle).id) ?? NOBODY;
+    const isVoter = (member: NodeId): boolean => groups.some(({ id }) => placement.voters.get(id)?.includes(member));
+    return [...memberTable.members.keys()].filter(isVoter);
   }
 
   /** The first of these members whose current report has no space for `bytes`. One that does not respond refuses nothing. */

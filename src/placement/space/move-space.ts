@@ -45,11 +45,16 @@ export async function checkMoveFits(options: MoveSpaceOptions, pending: RoutingT
   const [view, { voters }] = [space.view(), system.store.placement];
   // Nothing needs to be read if each member could take all keys of the sources.
   const ledger = new SpaceLedger(view, voters);
-  const all = totalOf(sources.map((partition) => view.sizes.get(partition)));
   const couldTakeAll = [...view.members].every(([id, member]) => {
     const before = ledger.storedBy(id);
+    const added = sources.map((partition) => {
+      const bytes = ledger.bytesOf(partition);
+      // Keys that the member already has take none of its quota, but leave copies.
+      const copiesBytes = voters.get(partition)?.includes(id) ? bytes : 0;
+      return { countedBytes: bytes - copiesBytes, copiesBytes };
+    });
     const isInvolved = involved.some((partition) => voters.get(partition)?.includes(id));
-    return !isInvolved || !moveShortage(id, member, before, totalOf([before, all]), Fill.max);
+    return !isInvolved || !moveShortage(id, member, before, totalOf([before, ...added]), Fill.max);
   });
   if (couldTakeAll) return;
   const flows = await Promise.all(

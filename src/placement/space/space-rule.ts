@@ -4,6 +4,7 @@
 import { bytesText } from '../../bytes.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
+import { countedCopies } from '../../mvcc/eval/request-checks.js';
 import type { NodeId } from '../../raft/raft-types.js';
 
 /** Fractions of a member's quota. */
@@ -73,7 +74,7 @@ export interface Shortage {
 
 /** The bytes that count against a quota. Copies of moved keys are exempt, up to a limit. */
 export function chargedBytes({ countedBytes, copiesBytes }: StoredSize, quotaBytes: number): number {
-  return countedBytes + (quotaBytes > 0 ? Math.max(0, copiesBytes - limits.movedCopiesQuotasMax * quotaBytes) : 0);
+  return countedBytes + countedCopies(copiesBytes, quotaBytes);
 }
 
 export function totalOf(sizes: Iterable<StoredSize | undefined>): StoredSize {
