@@ -111,6 +111,7 @@ export function createServices(options: ServicesOptions): {
     peer: (id) => host.peer(id),
     disks: host.disks,
     spareBytes: async () => (await data.spareBytes()) + (config.walDir ? 0 : reclaimableBytes(data.stores.log)),
+    isStagingSnapshot: () => groups.some((group) => group.isStagingSnapshot),
   });
   host.space = space.reports;
   const placement = register(

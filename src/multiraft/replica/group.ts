@@ -210,6 +210,10 @@ export class Group implements GroupHandle {
     return this.#leader.knownTerm;
   }
 
+  get isStagingSnapshot(): boolean {
+    return this.#ready.installer.isStaging;
+  }
+
   get leadership(): Leadership {
     return this.#leadership;
   }

@@ -177,6 +177,10 @@ class SnapshotReceiver {
     return this.#busy === 0;
   }
 
+  get isStaging(): boolean {
+    return this.#incoming !== undefined || !this.isIdle;
+  }
+
   /**
    * Stores a chunk, and calls `use` with the snapshot after the last one. Rejects if the chunk is damaged or out of
    * order.
@@ -291,6 +295,11 @@ export class Installer {
   /** Whether no snapshot is being received or installed. */
   get isIdle(): boolean {
     return !this.busy && this.#receiver.isIdle;
+  }
+
+  /** Whether a snapshot takes disk space that the store's size does not include yet. */
+  get isStaging(): boolean {
+    return this.#receiver.isStaging;
   }
 
   applied(index: number): void {

@@ -20,6 +20,7 @@ export interface SpaceReportsOptions {
   readonly peer?: (id: NodeId) => Pick<Peer, 'up' | 'call' | 'clusterVersion' | 'liveness'> | undefined;
   /** The free space of this member's volume; infinite if it is unknown. */
   readonly spareBytes?: () => Promise<number>;
+  readonly isStagingSnapshot?: () => boolean;
 }
 
 export class SpaceReports {
@@ -79,8 +80,7 @@ export class SpaceReports {
     if (peer?.up !== true || this.isOlder(id)) return id === self;
     const response = new Promise<Uint8Array>((resolve, reject) =>
       peer.call(router.system.id, PeerMethod.memberSpace, router.system.leadership.term, EMPTY, (error, body) =>
-        // The transport may reuse the buffer.
-        error === undefined ? resolve(Buffer.from(body)) : reject(error),
+        error === undefined ? resolve(body) : reject(error),
       ),
     );
     peer.liveness.space = SpaceReport.decode(await within(response, limits.spaceQueryTimeoutMs, runtime.timers));
@@ -118,7 +118,9 @@ export class SpaceReports {
       .catch(() => Number.POSITIVE_INFINITY)
       .then((spareBytes) => {
         const bytes = Math.floor(spareBytes + this.#storedBytes);
-        this.#volumeBytes = Number.isSafeInteger(bytes) ? Math.max(1, bytes) : 0;
+        // An arriving snapshot is neither free space nor a replica. A learner would give it up halfway, again and again.
+        const bytesMin = this.#options.isStagingSnapshot?.() === true ? this.#volumeBytes : 0;
+        this.#volumeBytes = Number.isSafeInteger(bytes) ? Math.max(1, bytesMin, bytes) : 0;
         this.#measuring = undefined;
       });
   }
