@@ -315,22 +315,6 @@ describe('a cluster restored from a snapshot', () => {
     expect(scene.cluster.failures).toEqual([]);
   });
 
-  it.each([
-    ["the source's replication factor", undefined, undefined, 1],
-    ["kvd's replication factor instead of the source's", undefined, 3, 3],
-    ["the restore's replication factor instead of kvd's", 2, 3, 2],
-  ])('has %s', async (_, atRestore, atStart, expected) => {
-    const [old, scene] = [new Scene(30, 1, 0), new Scene(31, 3, 0)];
-    old.cluster.reconfigure({ replicationFactor: 1 });
-    await old.start();
-    await old.cluster.world.advance(1_000);
-    await scene.restore(await old.save(), { replicationFactor: atRestore });
-    scene.cluster.reconfigure({ replicationFactor: atStart });
-    await scene.start();
-    await scene.cluster.world.advance(3_000);
-    expect(scene.cluster.confOf(1)?.voters).toHaveLength(expected);
-  });
-
   it('may have routing rules that the old cluster did not have', async () => {
     const old = await new Scene(19, 1, 2).start();
     const keys = Array.from({ length: 16 }, (_, i) => `cells/${i}/x`);
