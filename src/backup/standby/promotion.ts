@@ -49,7 +49,10 @@ export function checkPromotion(request: StandbyPromoteRequest, revision: number)
 
 /** What a promotion without the source's confirmation loses. */
 function possibleLoss({ copier, sourceRevision, lag }: Follower): string {
-  const { revision } = copier.partition.store;
+  const { revision, standby } = copier.partition.store;
+  // The lag counts only from when this cluster learned of the promotion, and its own last revisions were not copied.
+  if (standby.failover.superseded)
+    return `loses all changes at the source since the clusters diverged after revision ${standby.failover.forkRevision}.`;
   const known = sourceRevision > revision ? ` The source had reached revision ${sourceRevision}.` : '';
   return `loses any changes at the source after revision ${revision}, from up to ${Math.ceil(lag.ms / 1_000)} s ago.${known}`;
 }

@@ -45,7 +45,7 @@ it('stops a running source at a forced promotion, which another one takes back',
     expect((await promote(standby, FORCE)).warning).toMatch(/source stops serving/);
     await scene.becomes(source, 'superseded');
     await kv.put('eu/ride', 'drill');
-    await promote(source, FORCE);
+    expect((await promote(source, FORCE)).warning).toMatch(/loses all changes at the source since/);
     await scene.becomes(standby, 'superseded');
     expect([await kv.getText('eu/ride'), local.hasFailedOver]).toEqual(['open', false]);
   }));
