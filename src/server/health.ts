@@ -74,7 +74,9 @@ export class Health {
   get isLoading(): boolean {
     const { system, groups } = this.#services.router;
     const { loading } = StandbyPhase;
-    return system.store.standby.phase === loading || groups[0]?.store.standby.phase === loading;
+    const [first] = groups;
+    // A replica that has moved away during the load never learns of its end.
+    return system.store.standby.phase === loading || (first?.isHere === true && first.store.standby.phase === loading);
   }
 
   /** This member has a CORRUPT alarm and serves no data. */
