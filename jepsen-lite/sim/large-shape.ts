@@ -38,8 +38,9 @@ const large = new WeakSet<SimCluster>();
 export const isLarge = (cluster: SimCluster): boolean => large.has(cluster);
 
 function spaceProblem({ services: { router } }: Node): string | undefined {
-  const replicas = router.groups.filter(({ isHere }) => isHere);
-  const counted = countedBytes(replicas);
+  // A replica that serves no reads yet, or not any more, takes space too.
+  const replicas = router.groups.filter(({ store }) => store.confState.voters.length > 0);
+  const counted = countedBytes(replicas.map(({ store }) => ({ store, isHere: true })));
   if (sumOf(replicas, ({ store }) => store.sizeInUseBytes) >= DATA_BYTES) return 'stores all data';
   if (counted > QUOTA_BYTES) return `exceeds its quota with ${counted} bytes in ${replicas.map(({ id }) => id)}`;
   return router.system.store.hasAlarm(AlarmType.NOSPACE) ? 'knows of a NOSPACE alarm' : undefined;
@@ -101,8 +102,8 @@ export function largeData(cluster: SimCluster, mark = ''): { key: Buffer; value:
 export async function outage(cluster: SimCluster, random: SimRandom, trace?: (line: string) => void): Promise<void> {
   const { names, zones, world } = cluster;
   const victim = names[random.below(names.length)] as string;
-  const lost = random.float() < 0.5 ? [victim] : names.filter((name) => zones.get(name) === zones.get(victim));
-  const forMs = (random.float() < 0.5 ? REPLACE_AFTER_MS : REACTION_MS) + 2_000 + random.below(2_000);
+  const lost = random.float() < 0.35 ? [victim] : names.filter((name) => zones.get(name) === zones.get(victim));
+  const forMs = (random.float() < 0.5 ? 2 * REPLACE_AFTER_MS : REACTION_MS) + 2_000 + random.below(2_000);
   trace?.(`an outage of ${lost} for ${forMs} ms`);
   for (const name of lost) cluster.retire(name);
   await sleep(world, forMs);

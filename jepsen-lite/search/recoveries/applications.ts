@@ -14,18 +14,18 @@ import {
 import type { Scene } from '../library/scene.js';
 import { Fares, LEDGERS } from './fares.js';
 import { RIDES, Rides } from './rides.js';
+import { Traffic } from './traffic.js';
 
 const CELLS = ['a', 'b', 'c', 'd'];
 const GROUP = 'eu/cells';
 /** Longer than any outage of a run, so that only the client's checks can end what is held. */
 const TTL_SECONDS = 120;
-/** Long enough for each writer to begin a write. */
-const MOMENT_MS = 300;
 
 type Holding = Pick<Held | OwnedResource, 'held' | 'token'>;
 
 export class Applications {
   readonly rides: Rides;
+  readonly traffic: Traffic;
   readonly hasGrace: boolean;
   readonly fares: Fares[] = [];
   readonly #scene: Scene;
@@ -35,12 +35,11 @@ export class Applications {
   readonly #caches: NearCache[] = [];
   /** The newest holder of each cell and of the lock, as an external system that checks tokens sees it. */
   readonly #holders = new Map<string, Holding>();
-  #isWriting = false;
-  #writes = 0;
   #isClosed = false;
 
   constructor(scene: Scene, standby?: readonly string[], hasGrace = false) {
     this.rides = new Rides(scene);
+    this.traffic = new Traffic(scene);
     this.hasGrace = hasGrace;
     this.#scene = scene;
     this.#standby = standby;
@@ -82,11 +81,11 @@ export class Applications {
         await own.close();
       }
     });
-    this.#keepWriting(() => this.rides.write(this.#scene.pick(this.#clients)));
+    this.traffic.add(() => this.rides.write(this.#scene.pick(this.#clients)));
     if (this.#standby === undefined) return;
     const fares = new Fares(this.#scene, client);
     this.fares.push(fares);
-    this.#keepWriting(() => fares.charge());
+    this.traffic.add(() => fares.charge());
   }
 
   /** Starts a process that knows nothing of earlier procedures. It takes a share of the rides, and contends for locks. */
@@ -152,14 +151,6 @@ export class Applications {
     await Promise.allSettled(leases.map((id) => this.#first.local.lease.revoke(id)));
   }
 
-  #keepWriting(write: () => Promise<unknown>): void {
-    void this.#repeat(async () => {
-      if (!this.#isWriting) return;
-      this.#writes++;
-      await write().finally(() => this.#writes--);
-    });
-  }
-
   async #repeat(step: () => Promise<void>): Promise<void> {
     while (!this.#isClosed) {
       await step().catch(() => {});
@@ -183,16 +174,6 @@ export class Applications {
   /** For a rollback that no procedure has accompanied, after which tokens are issued again. */
   forgetTokens(): void {
     this.#holders.clear();
-  }
-
-  /** Writes rides until `action` has ended, and for a moment before and after it. */
-  async whileWriting(action: () => Promise<unknown>): Promise<void> {
-    this.#isWriting = true;
-    await this.#scene.sleep(MOMENT_MS);
-    await action();
-    await this.#scene.sleep(MOMENT_MS);
-    this.#isWriting = false;
-    await this.#scene.until(() => this.#writes === 0);
   }
 
   /** Resolves to the stored rides, once every cache has them, and every cell and the lock have a current holder. */

@@ -7,7 +7,7 @@ import type { Scene } from '../library/scene.js';
 export const LEDGERS = ['fares/', 'taxes/', 'tips/', 'tolls/'];
 /** A write may be repeated for a minute, less the time that the repetition may take. */
 const REPEAT_MS_MAX = 45_000;
-const REPEATED_MAX = 20;
+const REPEATED_MAX = 8;
 
 interface Fare {
   readonly id: number;

@@ -24,7 +24,8 @@ const EPOCH_MS = Date.UTC(2027, 0);
 const STEP_MS_MAX = 60_000;
 /** How soon after a procedure every holder must know of it. */
 const NOTICE_MS = 10_000;
-const PARTITIONS_MAX = 8;
+const PARTITIONS_MAX = 6;
+const LASTING_FAULT_SHARE = 0.3;
 
 class Run {
   readonly #clusters: Clusters;
@@ -36,7 +37,10 @@ class Run {
 
   constructor(seed: number, trace: Trace) {
     this.#clusters = drawClusters(seed, {
-      log: (name, _level, message, fields) => this.#scene.trace?.(`${name}: ${message} ${show(fields)}`),
+      log: (name, _level, message, fields) => {
+        this.#scene.trace?.(`${name}: ${message} ${show(fields)}`);
+        this.#apps.traffic.noteLog(message);
+      },
     });
     const { shape, cluster, standby } = this.#clusters;
     trace?.(`the shape is ${shape}, with ${cluster.names} and ${standby?.names ?? 'no standby'}`);
@@ -64,7 +68,7 @@ class Run {
     await cluster.startAll();
     if (scene.chance(0.25)) await enableAuthentication(cluster);
     const availability = new ClusterAvailability(cluster);
-    const rounds = shape === 'large' ? 2 : 3;
+    const rounds = scene.pick(shape === 'large' ? [1, 2] : [2, 2, 2, 3, 4]);
     if (standby !== undefined) {
       new ClusterAvailability(standby);
       await this.#step('the start', () => this.#start());
@@ -78,7 +82,7 @@ class Run {
     apps.close();
     cluster.closeClients();
     // The large shape has had its outages, and a full disk would explain NOSPACE.
-    if (shape !== 'large') await surviveLastingFault(availability, this.#trace);
+    if (shape !== 'large') await surviveLastingFault(availability, this.#trace, LASTING_FAULT_SHARE);
   }
 
   async #start(): Promise<void> {
@@ -96,7 +100,7 @@ class Run {
 
   #serve(): Promise<void> {
     const { shape, cluster } = this.#clusters;
-    return this.#apps.whileWriting(async () => {
+    return this.#apps.traffic.during(async () => {
       if (shape !== 'partitioned') return;
       for (let left = this.#scene.random.below(4); left > 0; left--) await changeLayout(this.#scene, cluster);
     });
@@ -150,7 +154,7 @@ class Run {
     const { held, endedLeases } = apps;
     if (loses === 'tokens') apps.forgetTokens();
     let endedAt = 0;
-    await this.#step(name, () => apps.whileWriting(() => run().then(() => (endedAt = scene.nextId()))));
+    await this.#step(name, () => apps.traffic.during(() => run().then(() => (endedAt = scene.nextId()))));
     if (scene.chance(0.5)) apps.startLateClient();
     for (const fares of apps.fares) fares.forget();
     await scene.cluster.world.until(`what was held ends after ${name}`, NOTICE_MS, () => !held.some((one) => one.held));
@@ -160,14 +164,16 @@ class Run {
     apps.rides.check(name, stored, endedAt);
   }
 
-  async #goKeeping({ name, run }: Way): Promise<void> {
+  async #goKeeping({ name, run, isAtStandby }: Way): Promise<void> {
     const [scene, apps] = [this.#scene, this.#apps];
     const { held } = apps;
-    const endShift = await this.#step('the start of a shift', () => apps.beginShift());
-    await this.#step(name, () => apps.whileWriting(run));
+    const endShift = isAtStandby ? undefined : await this.#step('the start of a shift', () => apps.beginShift());
+    await this.#step(name, () => apps.traffic.during(run));
     apps.rides.check(name, await this.#step(`the recovery from ${name}`, () => apps.settle()));
-    await this.#step('repeating fares', () => Promise.all(apps.fares.map((fares) => fares.repeat(name))));
-    await this.#step('the end of a shift', () => endShift(name));
+    if (endShift !== undefined) {
+      await this.#step('repeating fares', () => Promise.all(apps.fares.map((fares) => fares.repeat(name))));
+      await this.#step('the end of a shift', () => endShift(name));
+    }
     scene.expect(
       held.every((one) => one.held),
       `${name} has ended what was held`,

@@ -11,7 +11,7 @@ import { Dice } from '../model/profile.js';
  * - `large`: see large-shape.ts.
  * - `unreplicated`: three members have one partition each, and one of them is lost.
  */
-const SHAPES = { small: 50, partitioned: 34, large: 8, unreplicated: 8 };
+const SHAPES = { small: 57, partitioned: 30, large: 6, unreplicated: 7 };
 const STANDBY_SHARE = 0.6;
 const GROWS = { partitions: 0, grows: true };
 

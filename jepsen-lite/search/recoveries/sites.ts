@@ -16,6 +16,13 @@ import { memberOutage, operatorOf, startAll, type Way } from './ways.js';
 /** Time for every client to reconnect to a cluster, and to ask for its role. */
 const DISCOVERY_MS = 3_000;
 
+const atStandby = (name: string, run: Way['run']): Way => ({
+  name,
+  run,
+  loses: 'nothing, unnoticed',
+  isAtStandby: true,
+});
+
 export class Sites {
   readonly #scene: Scene;
   readonly #apps: Applications;
@@ -42,7 +49,7 @@ export class Sites {
     const forced: Way = { name: 'a forced promotion', loses: 'writes', run: () => this.#force() };
     for (let left = promotions; left > 0; left--) {
       if (this.#otherIs !== 'a standby' || scene.chance(0.15))
-        yield { name: 'a standby on empty directories', loses: 'nothing, unnoticed', run: () => this.#empty() };
+        yield atStandby('a standby on empty directories', () => this.#empty());
       if (this.#shape === 'partitioned' && scene.chance(0.6))
         yield { name: 'changes of the layout', loses: 'nothing, unnoticed', run: () => this.#followChanges() };
       if (this.#shape === 'large' && scene.chance(0.3))
@@ -50,8 +57,8 @@ export class Sites {
       // A crash may end a session with a grace period.
       yield scene.pick([switchover, this.#apps.hasGrace ? switchover : interrupted, forced]);
       if (this.#otherIs !== 'lost' || scene.chance(0.15)) continue;
-      yield { name: 'the return of the lost cluster', loses: 'nothing, unnoticed', run: () => this.#return() };
-      if (scene.chance(0.8)) yield { name: 'a rejoin', loses: 'nothing, unnoticed', run: () => this.#rejoin() };
+      yield atStandby('the return of the lost cluster', () => this.#return());
+      if (scene.chance(0.8)) yield atStandby('a rejoin', () => this.#rejoin());
     }
   }
 
@@ -101,6 +108,7 @@ export class Sites {
     await scene.sleep(scene.random.float() * withinMs);
     const victim = (scene.chance(0.6) && cluster.leader) || scene.pick(cluster.names);
     scene.trace?.(`${victim} crashes`);
+    this.#apps.traffic.burst();
     cluster.crash(victim);
     await scene.sleep(scene.random.below(1_500));
     await startAll(scene, cluster);
@@ -177,7 +185,8 @@ export class Sites {
     const [lost, standby] = [this.#active, this.#other];
     await this.#beginKeyMove();
     for (const one of lost.names) for (const other of standby.names) lost.network.cut(one, other);
-    await scene.sleep(scene.random.below(1_000));
+    this.#apps.traffic.burst();
+    await scene.sleep(scene.random.below(scene.pick([30, 1_000])));
     const keepsRunning = scene.chance(0.2);
     if (!keepsRunning) for (const name of lost.names) lost.crash(name);
     const markCompacted = scene.chance(0.5);

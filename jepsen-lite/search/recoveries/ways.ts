@@ -19,6 +19,8 @@ export interface Way {
   readonly name: string;
   /** `nothing`: no write is lost. `nothing, unnoticed`: nor does one fail. `tokens`: they are issued again too. */
   readonly loses: 'nothing' | 'nothing, unnoticed' | 'writes' | 'tokens';
+  /** It changes only the cluster that is not in use. */
+  readonly isAtStandby?: boolean;
   run(): Promise<void>;
 }
 

@@ -15,7 +15,7 @@ import { FILL_MS } from './scenario.js';
 
 const WRITE_PAUSE_MS = 200;
 
-/** Stores the data of the large shape. Most seeds then lose a member or a zone, while a client keeps writing. */
+/** Stores the data of the large shape. Then it loses a member or a zone, while a client keeps writing. */
 export function largeCluster(scene: Scene): Activity {
   const { cluster, dice, trace } = scene;
   const put = (pair: { key: Buffer; value: Buffer }): Promise<boolean> =>
@@ -23,7 +23,6 @@ export function largeCluster(scene: Scene): Activity {
   return {
     async run() {
       await Promise.all(largeData(cluster, VALUE_PREFIX).map(put));
-      if (dice.chance(0.3)) return;
       await scene.sleep(dice.below(FILL_MS));
       let isOver = false;
       const work: Promise<unknown>[] = [outage(cluster, dice, trace).then(() => (isOver = true))];
