@@ -192,8 +192,8 @@ class Follower {
   #timeMs = 0;
   /** The versions of the tables, and the compaction revision, that have been sent. */
   readonly #sent = { users: -1, limits: -1, rules: '', compactRevision: 0 };
-  /** `since` of the cluster's role in the last round. */
-  #roleSince: number | undefined;
+  /** The number of the cluster's role in the last round. */
+  #roleNumber: number | undefined;
 
   constructor(services: Services, after: number, missing: Missing, signal: AbortSignal) {
     this.#services = services;
@@ -275,10 +275,10 @@ class Follower {
   #checkNotReloaded(): void {
     checkLoaded(this.#services);
     const { standby, compactRevision } = this.#services.router.system.store;
-    const { since } = standby.role;
-    const mayHaveReloaded = this.#roleSince === undefined ? standby.failover.reloads : since >= this.#roleSince + 2;
+    const { since, number } = standby.role;
+    const mayHaveReloaded = this.#roleNumber === undefined ? standby.failover.reloads : since >= this.#roleNumber + 2;
     if (mayHaveReloaded && compactRevision > this.#revision) throw errors.compacted();
-    this.#roleSince = since;
+    this.#roleNumber = number;
   }
 
   async *#send(round: Round, previous: LeaseDelta, queue: EventQueue): AsyncGenerator<ChangeBatch, void, void> {

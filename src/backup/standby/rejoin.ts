@@ -150,7 +150,12 @@ export class Rejoin {
       if (range === undefined) throw errors.standbyRejected("this source's keys cannot be read");
       return use({
         changes,
-        readKeys: (request) => range(request, signal),
+        readKeys: (request) =>
+          range(request, signal).catch((error: unknown) => {
+            // A source that is a former primary serves no other kind of read. At a given revision, it is exact.
+            if (!errors.switchedOver.is(error) || !request.revision) throw error;
+            return range({ ...request, serializable: true }, signal);
+          }),
         skipRevisions: () => counterparts.exchange(control, { step: SwitchoverStep.SKIP }, signal),
       });
     });

@@ -1,12 +1,13 @@
 // What a cluster keeps, and what it must forget, when it follows the cluster that has taken over from it.
 
 import { expect, it } from 'vitest';
-import type { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { rejoin } from '../../../cli/changes/rejoin.js';
+import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { PartitionsService, RoutingService } from '../../../proto/gen/hexkeep.js';
 import { memberSource } from '../../../src/backup/changes/member-source.js';
 import type { Node } from '../../../src/node/node.js';
 import { RejoinScene } from './rejoin-scene.js';
-import { operatorOf, promote, statusOf, withStandby } from './two-sites.js';
+import { FORCE, operatorOf, promote, statusOf, withStandby } from './two-sites.js';
 
 const GROWS = { partitions: 0, grows: true };
 const servicesOf = (cluster: SimCluster) => (cluster.node(cluster.names[0] as string) as Node).services;
@@ -28,6 +29,37 @@ it("ends the change stream of a member's backup at a reload, which has no events
   await scene.expectEqual();
   expect(failure).toMatch(/compacted/);
 });
+
+it("continues the change stream of a standby's backup across its forced promotion", () =>
+  withStandby(async (scene, first, second) => {
+    await promote(second);
+    await scene.sleep(2_000);
+    const read = async (): Promise<void> => {
+      for await (const { events } of memberSource(servicesOf(first)).follow(1, new AbortController().signal))
+        if (events.length > 0) return;
+    };
+    const takeOver = async (): Promise<void> => {
+      await scene.sleep(2_000);
+      await promote(first, FORCE);
+      await operatorOf(first).kv.put('ride', '');
+    };
+    await expect(Promise.all([read(), takeOver()])).resolves.toBeDefined();
+  }));
+
+it('reloads a second standby from a source that has rejoined', () =>
+  withStandby(async (scene, first, second) => {
+    const third = new SimCluster(second, 1, GROWS);
+    await scene.startStandby(third, first);
+    await promote(second, FORCE);
+    await operatorOf(second).kv.put('ride', 'taken');
+    await operatorOf(second).kv.put('fare', '12');
+    for (const cluster of [first, third]) {
+      const connection = cluster.connection('operator');
+      await rejoin(connection, { save: async () => {} }).finally(() => connection.close());
+    }
+    expect(await operatorOf(third).kv.getText('ride')).toBe('taken');
+    third.closeClients();
+  }, GROWS));
 
 it('does not return to the layout of its last period as a standby', async () => {
   const scene = new RejoinScene(1, 1, GROWS);
