@@ -4,6 +4,7 @@
 import type { RoutingTable } from '../../../proto/gen/routing.js';
 import { StandbyDelivery, type StandbyDeliveryInit, StandbyStage } from '../../../proto/gen/standby_log.js';
 import type { TxnName } from '../../../proto/gen/txn.js';
+import { errors } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
@@ -53,6 +54,8 @@ export class BatchLog {
   readonly #services: Services;
   #last: Promise<unknown> = Promise.resolve();
   #names = 0;
+  #urgent = 0;
+  #interrupt = (): void => {};
   /** The role in which all groups are known to have every decided batch, and no other. */
   #completeSince: number | undefined;
 
@@ -68,6 +71,22 @@ export class BatchLog {
     const done = this.#last.then(work);
     this.#last = done.catch(() => {});
     return done;
+  }
+
+  /** Waits for calls to other groups, unless `urgently` interrupts that. The calls may still take effect. */
+  awaitGroups(calls: readonly (Promise<unknown> | undefined)[]): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      this.#interrupt = () => reject(errors.standbyRejected('a partition did not respond within the pause'));
+      Promise.all(calls).then(resolve, reject);
+      if (this.#urgent > 0) this.#interrupt();
+    });
+  }
+
+  /** While `work` runs, no earlier work keeps it waiting for a partition without a quorum. */
+  urgently(work: () => Promise<void>): Promise<void> {
+    this.#urgent++;
+    this.#interrupt();
+    return work().finally(() => this.#urgent--);
   }
 
   /** The partitions besides the first that have a group. */
@@ -127,7 +146,7 @@ export class BatchLog {
     const { store } = this.partition;
     const { standby } = store;
     const delivery = StandbyDelivery.encode({ ...deliveryOf(store), fence: this.#nextName(), route });
-    await Promise.all([
+    await this.awaitGroups([
       ...this.others.map((group) => proposeTo(group, CommandKind.standbyDeliver, delivery)),
       route && proposeTo(this.system, CommandKind.standbyDeliver, StandbyDelivery.encode({ route })),
     ]);

@@ -208,6 +208,6 @@ export class Failover {
     const onRetry = (error: unknown): void =>
       runtime.logger.warn({ error: messageOf(error) }, 'standby: giving up the switchover failed; retrying');
     const policy = { pauseMs: retryPauses.unreachableMs, onRetry };
-    await retry(runtime, policy, () => this.resume(pause.pauseId), { signal });
+    await retry(runtime, policy, () => this.#copier.roles.givingUp(() => this.resume(pause.pauseId)), { signal });
   }
 }

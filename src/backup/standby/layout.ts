@@ -15,6 +15,7 @@ import { setByOperator } from '../../placement/replicas/replication-factor.js';
 import { differing, parseRule } from '../../placement/routing/routing-rules.js';
 import { RoutingView } from '../../placement/routing/routing-view.js';
 import { firstPlacement } from '../../placement/space/first-placement.js';
+import { membersOf } from '../../raft/conf-change.js';
 import { retryPauses } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 import type { ChangeSource } from '../changes/source.js';
@@ -143,7 +144,12 @@ export class LayoutFollower {
     while (!signal.aborted && runtime.clock.monotonicMs() < untilMs) {
       const { partitions } = await placement.ring();
       const used = partitions.filter(({ voters }) => voters.length > 0);
-      if (used.every(({ voters, target }) => String([...voters].sort()) === String([...target].sort()))) return;
+      const { placement: table, memberTable } = this.#log.system.store;
+      const isWanted = (id: bigint): boolean =>
+        table.voters.get(FIRST_PARTITION)?.includes(id) === true || memberTable.members.get(id)?.isLearner === true;
+      const isPlanned = used.every(({ voters, target }) => String([...voters].sort()) === String([...target].sort()));
+      // Until a new cluster has placed the partition, its target is all members.
+      if (isPlanned && [...membersOf(this.#log.partition.store.confState)].every(isWanted)) return;
       await sleep(runtime.timers, retryPauses.backgroundMs);
     }
   }

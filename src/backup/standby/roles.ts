@@ -68,8 +68,9 @@ export class Roles {
       const { phase, isReadOnly } = this.#standby;
       if (phase === StandbyPhase.loading) throw errors.standbyRejected('the first load is not complete');
       if (!isReadOnly) return this.#align();
-      if (!this.#hasRoles) await this.#align();
       const { store } = this.#log.partition;
+      // Y5: a prepared transaction could no longer commit below a higher revision.
+      if (!this.#hasRoles || (this.#standby.role.isDraining && revision > store.revision)) await this.#align();
       const at = Math.max(revision, store.revision);
       // A demotion that is still draining has had no batch, but a page of its own may be on its way to a partition.
       const delivery = this.#standby.role.isDraining
@@ -123,6 +124,11 @@ export class Roles {
     });
   }
 
+  /** Runs `work`, which takes back a demotion, and makes that demotion fail instead of waiting for a partition. */
+  givingUp(work: () => Promise<void>): Promise<void> {
+    return this.#log.urgently(work);
+  }
+
   /** Completes the last change, and a standby's last batch. A crash may have interrupted either. */
   align(): Promise<void> {
     return this.#log.exclusively(() => this.#complete());
@@ -158,7 +164,7 @@ export class Roles {
         await this.#enter(standby.phase, {});
     }
     if (standby.role.isDraining) await this.#drain();
-    if (standby.isReadOnly) await Promise.all(this.#tellPartitions());
+    if (standby.isReadOnly) await this.#log.awaitGroups(this.#tellPartitions());
     // Y6: a partition that misses a promotion learns of it from the system group, so it need not keep the others waiting.
     else if (system.store.standby.role.since < standby.role.since)
       await Promise.allSettled(this.#tellPartitions(limits.standbyRoleWaitMs));
@@ -169,9 +175,9 @@ export class Roles {
   async #drain(): Promise<void> {
     const { partition, system } = this.#log;
     await this.#tellSystem();
-    await Promise.all(this.#tellPartitions());
+    await this.#log.awaitGroups(this.#tellPartitions());
     // B4: this waits for the transactions that were prepared before.
-    await Promise.all([partition, ...this.#log.others].map(({ reader }) => reader.closedRevision()));
+    await this.#log.awaitGroups([partition, ...this.#log.others].map(({ reader }) => reader.closedRevision()));
     const revision = Math.max(partition.store.revision, system.store.revisionBound);
     // A partition may have missed the last compaction.
     const compactRevision = Math.max(0, system.store.compactRevision);

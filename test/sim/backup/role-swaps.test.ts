@@ -10,6 +10,7 @@ import { INCARNATION } from '../../../proto/metadata.js';
 import { EndpointsConnection } from '../../../src/client/connection/connection.js';
 import { op } from '../../../src/client/index.js';
 import { errors } from '../../../src/errors.js';
+import type { GroupHandle } from '../../../src/multiraft/group-handle.js';
 import { operatorOf, promote, statusOf, withStandby } from './two-sites.js';
 
 it.each([{ partitions: 1 }, { partitions: 0, grows: true }, { partitions: 3 }])(
@@ -72,6 +73,22 @@ it('resumes the source in time for its sessions if the standby is cut off during
       source.network.healAll();
       await promote(standby);
       expect([await holds(), local.hasFailedOver]).toEqual([true, true]);
+    },
+    { partitions: 2 },
+  ));
+
+it('resumes the source in time if one of its partitions stops responding as the pause begins', () =>
+  withStandby(
+    async (scene, source, standby) => {
+      const second = source.node('n1')?.services.router.groups[1] as GroupHandle;
+      second.propose = (_, __, timeoutMs = 7_000) =>
+        scene.sleep(timeoutMs).then(() => Promise.reject(errors.timeout()));
+      const beganMs = source.world.nowMs;
+      const failure = promote(standby, { switchover: true, maxPauseMs: 1_000 }).catch(String);
+      await scene.becomes(source, 'paused');
+      await scene.until(() => source.node('n1')?.services.router.system.store.standby.isReadOnly === false);
+      expect(source.world.nowMs - beganMs).toBeLessThan(3_000);
+      expect(await failure).toMatch(/not switched over/);
     },
     { partitions: 2 },
   ));
