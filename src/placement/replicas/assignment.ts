@@ -111,8 +111,14 @@ class Assignment {
     return this.#loads.get(id) ?? 0;
   }
 
-  #fits(partition: number, id: NodeId): boolean {
-    return this.#ledger.shortage(id, [partition], this.#options.allowance ?? AS_REQUESTED) === undefined;
+  /** If `id` replaces a replica at `from` that was only planned, `from` will never be a fuller holder. */
+  #fits(partition: number, id: NodeId, from?: NodeId): boolean {
+    const { current, allowance = AS_REQUESTED } = this.#options;
+    const isOnlyPlanned = from !== undefined && current.get(partition)?.includes(from) !== true;
+    if (isOnlyPlanned) this.#ledger.remove(from, partition);
+    const shortage = this.#ledger.shortage(id, [partition], allowance);
+    if (isOnlyPlanned) this.#ledger.add(from, partition);
+    return shortage === undefined;
   }
 
   /** By how much the member, with this partition, is fuller than the cluster would normally make it. */
@@ -135,11 +141,11 @@ class Assignment {
     return this.#options.avoid?.(partition, id) === true;
   }
 
-  #candidates(partition: number): NodeId[] {
+  #candidates(partition: number, from?: NodeId): NodeId[] {
     const free = (this.#orders.get(partition) ?? []).filter((id) => !this.#holders(partition).has(id));
     const may = free.filter((id) => !this.#avoids(partition, id));
     // Fall back to an avoided member if there is no other.
-    return (may.length > 0 ? may : free).filter((id) => this.#fits(partition, id));
+    return (may.length > 0 ? may : free).filter((id) => this.#fits(partition, id, from));
   }
 
   #fill(partition: number): void {
@@ -182,7 +188,7 @@ class Assignment {
       const from = lowest([...this.#holders(partition)], rank);
       if (from === undefined) return;
       const beside = (id: NodeId): number => this.#inZoneOf(partition, id, from);
-      const free = this.#candidates(partition).filter((id) => beside(id) < beside(from));
+      const free = this.#candidates(partition, from).filter((id) => beside(id) < beside(from));
       const to = lowest(
         free,
         (id) => beside(id) * ZONE + this.#load(id) * REPLICA - this.#affinity(partition, id, from),
@@ -229,7 +235,7 @@ class Assignment {
         !this.#avoids(partition, to) &&
         this.#inZoneOf(partition, to, from) <= this.#inZoneOf(partition, from) &&
         this.#ledger.fillOf(to, [partition]) <= Math.max(FILL_FREE, this.#ledger.fillOf(from)) &&
-        this.#fits(partition, to),
+        this.#fits(partition, to, from),
     );
     return lowest(may, (partition) => {
       const affinityLoss = this.#affinity(partition, from) - this.#affinity(partition, to, from);

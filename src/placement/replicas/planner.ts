@@ -102,9 +102,8 @@ function withUnreplaced(view: PlannerView, partition: PartitionState, factor: nu
   const places = placesFor(view, partition.number);
   const wanted = Math.min(factor, places.length);
   const outgoing = voters.filter((id) => !target.includes(id));
-  const needed = outgoing
-    .filter((id) => view.present.has(id))
-    .slice(0, Math.max(0, replicasMin(wanted) - target.length));
+  const running = (ids: readonly NodeId[]): NodeId[] => ids.filter((id) => view.present.has(id));
+  const needed = running(outgoing).slice(0, Math.max(0, replicasMin(wanted) - running(target).length));
   const down = outgoing.filter((id) => places.some((place) => place.id === id && place.down));
   return sortedIds([...new Set([...target, ...needed, ...down])].slice(0, wanted));
 }

@@ -4,15 +4,14 @@ import type { SpaceNeed, SpaceNeeds } from '../../../proto/gen/diagnostics.js';
 import { getOrAdd } from '../../collections.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import { crowdingOf, lowest } from '../replicas/assignment.js';
-import { type PlannerView, placesFor, replicasMin, targetsOf } from '../replicas/planner.js';
+import { type PlannerView, placesFor, targetsOf } from '../replicas/planner.js';
 import { allowanceAmong, Fill, refuseIfShort, type Shortage, SpaceLedger, shortageOf, totalOf } from './space-rule.js';
 
 /** One missing replica. */
 export interface Shortfall {
   readonly partition: number;
   readonly bytes: number;
-  /** How many replicas of the partition the running members have space for, and how many they should hold. */
-  readonly placed: number;
+  /** How many replicas of the partition the running members should hold. */
   readonly wanted: number;
   /** What the best member for it lacks, if that also takes its earlier replicas of the list. */
   readonly shortage: Shortage;
@@ -30,7 +29,7 @@ export function shortfallsOf(view: PlannerView): Shortfall[] {
     const places = placesFor(view, partition);
     const holders = places.filter(({ id, down }) => !down && voters.includes(id));
     const others = places.filter(({ id, down }) => !down && !voters.includes(id));
-    const [placed, wanted] = [holders.length, Math.min(factor, holders.length + others.length)];
+    const wanted = Math.min(factor, holders.length + others.length);
     const full = others.filter(
       ({ id }) =>
         !space?.members.get(id)?.isUnknown && planned.shortage(id, [partition], allowanceAmong(places, factor)),
@@ -46,7 +45,7 @@ export function shortfallsOf(view: PlannerView): Shortfall[] {
       if (best === undefined) break;
       holders.push(best.place);
       needed.add(best.place.id, partition);
-      found.push({ partition, bytes: needed.bytesOf(partition), placed, wanted, shortage: best.shortage });
+      found.push({ partition, bytes: needed.bytesOf(partition), wanted, shortage: best.shortage });
     }
   }
   return found;
@@ -66,11 +65,9 @@ export function checkPlanFits(view: PlannerView, matters: (shortfall: Shortfall)
 
 /** Throws RpcError if the removal of a running member could not complete, because too few replicas would be left. */
 export function checkRemovalFits(view: PlannerView, id: NodeId): void {
-  checkPlanFits(
-    { ...view, places: view.places.filter((place) => place.id !== id) },
-    ({ partition, placed, wanted }) =>
-      placed < replicasMin(wanted) && view.table.voters.get(partition)?.includes(id) === true,
-  );
+  const without = { ...view, places: view.places.filter((place) => place.id !== id) };
+  const targets = targetsOf(without, view.table.replicationFactor || view.replicationFactor);
+  checkPlanFits(without, ({ partition }) => targets.get(partition)?.includes(id) === true);
 }
 
 /** For the doctor: what the waiting replicas need or, if there are none, what the loss of a member or a zone would. */

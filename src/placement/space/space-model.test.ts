@@ -9,6 +9,8 @@ import { nextRelief } from './relief.js';
 import { checkRemovalFits, shortfallsOf } from './shortfalls.js';
 
 const SEEDS = Number(process.env['SEEDS'] ?? 40);
+/** A removal that left no running quorum (636, 925), and a target that could never be reached (909, 1500). */
+const PAST_FAILURES = [636, 925, 909, 1500];
 const ROUNDS_MAX = 300;
 const QUOTA = 1_000_000;
 
@@ -149,7 +151,9 @@ class Model {
   }
 }
 
-it.each(Array.from({ length: SEEDS }, (_, i) => i + 1))('no copy takes the space of clients: seed %i', (seed) => {
+const seeds = [...PAST_FAILURES, ...Array.from({ length: SEEDS }, (_, i) => i + 1)];
+
+it.each(seeds)('no copy takes the space of clients: seed %i', (seed) => {
   const dice = new Dice(seed);
   const model = new Model(dice);
   for (let event = 0; event < 10; event++) {
