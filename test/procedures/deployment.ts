@@ -11,7 +11,7 @@ import { type Kind, Member, type MemberOptions } from '../support/harness/member
 import { KVD } from '../support/harness/paths.js';
 import { Caller } from '../support/harness/rpc.js';
 import { Volume } from '../support/harness/volume.js';
-import { COMMAND_MS, retry } from './retry.js';
+import { COMMAND_MS, COPY_MS, retry } from './retry.js';
 import { flagsOf, type Shape } from './shapes/shape.js';
 
 /** Where a member runs, and the flags that this place requires. */
@@ -123,7 +123,7 @@ export class Deployment {
 
   /** Runs `member remove` until it succeeds, then stops the member's process. */
   async remove(member: Member): Promise<void> {
-    await retry(`member remove ${member.name}`, (attempt) => this.requestRemoval(member, attempt));
+    await retry(`member remove ${member.name}`, (attempt) => this.requestRemoval(member, attempt), this.#copyMs);
     await this.awaitRemoval(member);
   }
 
@@ -144,7 +144,7 @@ export class Deployment {
   /** Starts members with their usual flags, and waits until they serve. */
   async start(members: readonly Member[]): Promise<void> {
     for (const member of members) member.start();
-    await Promise.all(members.map((member) => member.ready(COMMAND_MS)));
+    await Promise.all(members.map((member) => member.ready(this.#copyMs)));
   }
 
   async kill(members: readonly Member[]): Promise<void> {
@@ -213,6 +213,11 @@ export class Deployment {
     await this.kill([...this.#callers.keys()]);
     for (const volume of this.#volumes.values()) await volume.unmount();
     removeFolder(this.folder);
+  }
+
+  /** The deadline for a start or a removal, which may have to copy replicas. */
+  get #copyMs(): number {
+    return this.shape === undefined ? COMMAND_MS : COPY_MS;
   }
 
   async #newAddress(position = this.members.length): Promise<Address> {

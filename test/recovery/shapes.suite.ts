@@ -8,8 +8,8 @@ import { MIGRATIONS } from './shapes/migrations.js';
 import { RESTORES } from './shapes/restores.js';
 import { standbyOfSite } from './shapes/standbys.js';
 
-const COMMON = [...MEMBER_RECOVERIES, ...RESTORES, standbyOfSite, ...MIGRATIONS];
+const COMMON = [...RESTORES, standbyOfSite, ...MIGRATIONS, ...MEMBER_RECOVERIES];
 
 onShape(SMALL, COMMON);
 onShape(MEDIUM, [oneReplicaSurvives]);
-onShape(LARGE, [oneReplicaSurvives, noReplicaSurvives, ...COMMON]);
+onShape(LARGE, [...COMMON, oneReplicaSurvives, noReplicaSurvives]);

@@ -8,7 +8,7 @@ import { buildRelease, hasRelease, LAST_RELEASE } from '../../support/harness/re
 import { sleep } from '../../support/harness/wait.js';
 import { peerUrlOf } from '../deployment.js';
 import { grow, namesOf, REPLACEMENTS, replace } from '../membership.js';
-import { retry } from '../retry.js';
+import { retry, retryWhileCopying } from '../retry.js';
 import { install, upgrade } from '../upgrades.js';
 import type { GuideProcedure } from './on-shape.js';
 import { REPLACE_AFTER_MS, REPLICAS } from './shape.js';
@@ -67,7 +67,7 @@ const loseMember: GuideProcedure = {
     const member = await site.fullest();
     await lose(site, [member]);
     if (site.shape.members > REPLICAS) {
-      await retry('waiting for the repair', async () => {
+      await retryWhileCopying('waiting for the repair', async () => {
         const { members, partitions } = await site.ring();
         expect(partitions.flatMap(({ voters }) => voters)).not.toContain(members.find(({ down }) => down)?.memberId);
       });

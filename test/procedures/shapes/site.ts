@@ -9,7 +9,7 @@ import { type Outcome, outputOf, ResidentKvctl } from '../../kvctl/run.js';
 import type { Kind, Member } from '../../support/harness/member.js';
 import type { Caller } from '../../support/harness/rpc.js';
 import { Deployment } from '../deployment.js';
-import { COMMAND_MS, retry } from '../retry.js';
+import { COPY_MS, retry, retryWhileCopying } from '../retry.js';
 import { Procedure } from '../run.js';
 import type { DataSet } from './data-set.js';
 import { REPLICAS, type Shape } from './shape.js';
@@ -75,7 +75,7 @@ export class Site extends Procedure<StockWorkload> {
 
   runAt({ endpoint }: Member, line: string, ...args: string[]): Promise<Outcome> {
     const login = this.user === undefined ? [] : [`--user=${this.user}`];
-    const options = [`--endpoints=${endpoint}`, `--command-timeout=${2 * COMMAND_MS}ms`, ...login];
+    const options = [`--endpoints=${endpoint}`, `--command-timeout=${COPY_MS}ms`, ...login];
     return this.#kvctl.run([...options, ...line.split(' '), ...args]);
   }
 
@@ -112,7 +112,7 @@ export class Site extends Procedure<StockWorkload> {
 
   /** Waits until nothing moves, and each partition has a replica in every zone. */
   settle(): Promise<void> {
-    return retry('waiting for the placement', async () => {
+    return retryWhileCopying('waiting for the placement', async () => {
       const { members, partitions, keyMove } = await this.ring();
       if (keyMove !== undefined) throw new Error('keys are moving');
       for (const { number, voters, wanted, target } of partitions) {

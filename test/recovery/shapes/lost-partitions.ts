@@ -18,6 +18,17 @@ async function votersOfAPartition(site: Site): Promise<Member[]> {
 
 const recoverWithout = (lost: readonly Member[]): string => `partition recover --lost=${lost.map(({ name }) => name)}`;
 
+/** Until a leader without a quorum steps down, it appends the clients' writes, and each of them changes the plan. */
+const awaitLeaderless = (site: Site): Promise<void> =>
+  retry('waiting for leaders to step down', async () => {
+    const lists = await Promise.all(site.callers.map((caller) => caller.unary(PartitionsService.list, {})));
+    const running = lists.map(({ header }) => header?.memberId);
+    for (const { voters, leaderMemberId } of lists.flatMap(({ partitions }) => partitions)) {
+      const hasQuorum = 2 * voters.filter((id) => running.includes(id)).length > voters.length;
+      if (!hasQuorum) expect(running).not.toContain(leaderMemberId);
+    }
+  });
+
 async function addAgain(site: Site, lost: readonly Member[]): Promise<void> {
   for (const member of lost) await site.cluster.awaitRemoval(member);
   for (const at of lost) await site.step(`add ${at.name} again`, () => site.cluster.add({ at }));
@@ -32,6 +43,7 @@ export const oneReplicaSurvives: GuideProcedure = {
       expect((await site.run(recover)).stderr).toContain('is reachable');
       const writes = await site.replicatedWrites();
       await site.cluster.kill(lost);
+      await awaitLeaderless(site);
       const preview = await retry('the preview', () => site.kvctl(recover));
       site.workload.require(writes);
       expect(preview).toMatch(/writes after revision \d+ may be missing/);
@@ -83,6 +95,7 @@ export const noReplicaSurvives: GuideProcedure = {
     await cluster.kill(lost.slice(0, 2));
     await awaitSystemVoters(site);
     await cluster.kill(lost);
+    await awaitLeaderless(site);
     const recover = [recoverWithout(lost), `--from-backup=${target}`] as const;
     const preview = await retry('the preview', () => site.kvctl(...recover));
     site.workload.require(writes);

@@ -2,7 +2,7 @@
 
 import { expect, onTestFinished } from 'vitest';
 import { outputOf, run } from '../../kvctl/run.js';
-import { retry } from '../../procedures/retry.js';
+import { retryWhileCopying } from '../../procedures/retry.js';
 import type { GuideProcedure } from '../../procedures/shapes/on-shape.js';
 import { REPLICAS } from '../../procedures/shapes/shape.js';
 import type { Site } from '../../procedures/shapes/site.js';
@@ -46,7 +46,7 @@ const withStandby: GuideProcedure = {
     onTestFinished(() => void mirror.child.kill('SIGKILL'));
     const keysAt = (at: Site): Promise<string> => at.kvctl('get data- --prefix --keys-only');
     const keys = await keysAt(site);
-    await retry('waiting for the mirror', async () => expect(await keysAt(etcd)).toBe(keys));
+    await retryWhileCopying('waiting for the mirror', async () => expect(await keysAt(etcd)).toBe(keys));
     mirror.child.kill('SIGKILL');
     await site.cluster.kill(site.cluster.members);
 

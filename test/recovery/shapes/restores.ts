@@ -2,7 +2,7 @@
 
 import { expect } from 'vitest';
 import { outputOf } from '../../kvctl/run.js';
-import { retry } from '../../procedures/retry.js';
+import { retryWhileCopying } from '../../procedures/retry.js';
 import type { GuideProcedure } from '../../procedures/shapes/on-shape.js';
 import { QUOTA_BYTES } from '../../procedures/shapes/shape.js';
 import { type Site, zoneOf } from '../../procedures/shapes/site.js';
@@ -49,7 +49,7 @@ export async function restore(old: Site, { command, writes, isForeign }: Restore
 export async function backedUp(site: Site, target: string): Promise<ReadonlyMap<string, number>> {
   const writes = new Map(site.workload.acknowledged);
   const revision = await site.revision();
-  await retry('waiting for the backup', async () => {
+  await retryWhileCopying('waiting for the backup', async () => {
     const { histories } = JSON.parse(await site.kvctl('backup list -w json', target));
     expect(histories[0]?.restorable.at(-1)?.to.revision ?? 0).toBeGreaterThanOrEqual(revision);
   });

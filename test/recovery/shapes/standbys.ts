@@ -1,12 +1,9 @@
 // The procedures with a standby cluster of the same shape. Stock clients try to write through the members of both.
 
 import { expect } from 'vitest';
-import { COMMAND_MS, retry } from '../../procedures/retry.js';
+import { retry, retryWhileCopying } from '../../procedures/retry.js';
 import type { GuideProcedure } from '../../procedures/shapes/on-shape.js';
 import type { Site } from '../../procedures/shapes/site.js';
-
-/** A first load waits for the placement, and then copies all data. */
-const LOAD_MS = 4 * COMMAND_MS;
 
 /** Waits until the standby is healthy and has copied every write so far, which it must have from then on. */
 async function catchUp(standby: Site, source: Site): Promise<void> {
@@ -16,7 +13,7 @@ async function catchUp(standby: Site, source: Site): Promise<void> {
     expect(status).toContain('following');
     expect(Number(/Revision: (\d+)/.exec(status)?.[1])).toBeGreaterThanOrEqual(Math.max(...writes.values()));
   };
-  await retry('waiting for the standby', check, LOAD_MS);
+  await retryWhileCopying('waiting for the standby', check);
   standby.workload.require(writes);
 }
 
@@ -56,7 +53,7 @@ export const standbyOfSite: GuideProcedure = {
     await retry('waiting until the site knows', async () => {
       expect((await first.run('standby status')).stdout).toContain('superseded');
     });
-    await first.kvctl('standby rejoin', `--save=${first.path('lost-writes')}`);
+    await first.kvctl('standby rejoin', first.path('lost-writes.jsonl'));
     await catchUp(first, second);
     await takeOver(first, second, 'standby switchover');
   },
