@@ -27,9 +27,8 @@ async function switchOverWithKills(region: Region, victims: readonly Member[]): 
   const first = region.run(region.other, 'standby', 'switchover');
   await until('the pause', () => logs.some(({ member, from }) => PAUSED.test(member.log.slice(from))), WAIT_MS, 1);
   await killAll(victims);
-  const { stdout, stderr } = await first;
+  const [{ stdout, stderr }] = await Promise.all([first, startAll(victims)]);
   console.log(`with ${victims.map(({ name }) => name)} killed: ${(stdout + stderr).trim()}`);
-  await startAll(victims);
   await region.switchOver();
 }
 
