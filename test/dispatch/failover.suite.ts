@@ -63,12 +63,10 @@ it('accounts for every ride after ten switchovers, and a forced promotion and a 
   await region.found();
   const rides = await Rides.start(region);
   const { sink } = rides;
-  await rides.untilMore('the start');
 
   const pausesMs: number[] = [];
   let endedSessions = 0;
   for (let n = 1; n <= SWITCHOVERS; n++) {
-    await region.untilFollowing();
     const victims = await Promise.all((KILLS[n] ?? []).map((site) => region.leaderOf(region[site])));
     if (victims.length > 0) {
       await rides.during(`switchover ${n}, interrupted`, () => switchOverWithKills(region, victims));
@@ -84,7 +82,7 @@ it('accounts for every ride after ten switchovers, and a forced promotion and a 
 
   const saved: string[] = [];
   for (const { name } of [region.serving, region.other]) {
-    await rides.during(`the loss of ${name}`, () => loseServingSite(region, rides));
+    await rides.during(`the loss of ${name}`, () => loseServingSite(region, rides), false);
     await rides.keepingTokens(`the return of ${name}`, async () => saved.push(...(await rejoin(region))));
   }
 

@@ -154,12 +154,13 @@ export class Region {
     return [...this.serving.members, ...this.other.members];
   }
 
-  async untilFollowing(): Promise<void> {
+  /** Waits until the standby is healthy and has reached `revision`. */
+  async untilFollowing(revision = 0): Promise<void> {
     let printed = '';
     const isFollowing = async (): Promise<boolean> => {
       const { code, stdout, stderr } = await this.run(this.other, 'standby', 'status');
       printed = stdout + stderr;
-      return code === 0 && stdout.includes('following');
+      return code === 0 && stdout.includes('following') && Number(/^Revision: (\d+)/m.exec(stdout)?.[1]) >= revision;
     };
     await until('the standby to follow', isFollowing, READY_MS, 500).catch((cause: unknown) => {
       throw new Error(`kvctl standby status prints: ${printed}`, { cause });

@@ -46,6 +46,7 @@ export class Rides {
     for (const name of DISPATCHERS) rides.#start('dispatcher', name);
     await rides.untilShared();
     rides.#start('sender', 'sender');
+    await rides.untilMore('the start');
     return rides;
   }
 
@@ -59,7 +60,7 @@ export class Rides {
   }
 
   /** Runs a procedure, waits for more rides, and compacts the history from before them. */
-  async during(what: string, procedure: () => Promise<unknown>): Promise<void> {
+  async during(what: string, procedure: () => Promise<unknown>, hasStandby = true): Promise<void> {
     const { sink } = this;
     const { sessions } = sink;
     sink.waitedMsMax = 0;
@@ -70,6 +71,7 @@ export class Rides {
       `${what}: the slowest ride took ${Math.round(sink.waitedMsMax)} ms; sessions replaced: ${sink.sessions - sessions}`,
     );
     expect(sink.problems, what).toEqual([]);
+    if (hasStandby) await this.#region.untilFollowing(header.revision);
     await this.#region.kvctl('compaction', String(header.revision));
   }
 
