@@ -98,12 +98,20 @@ export function largeData(cluster: SimCluster, mark = ''): { key: Buffer; value:
   return data;
 }
 
-/** Switches a member or a zone off for longer than `--replace-after`, and often than the reaction time. */
-export async function outage(cluster: SimCluster, random: SimRandom, trace?: (line: string) => void): Promise<void> {
+/**
+ * Switches a member or a zone off for longer than `--replace-after`, and often than the reaction time.
+ * Other faults delay a repair, so the time for which they last is added.
+ */
+export async function outage(
+  cluster: SimCluster,
+  random: SimRandom,
+  trace?: (line: string) => void,
+  faultsMs = 0,
+): Promise<void> {
   const { names, zones, world } = cluster;
   const victim = names[random.below(names.length)] as string;
   const lost = random.float() < 0.35 ? [victim] : names.filter((name) => zones.get(name) === zones.get(victim));
-  const forMs = (random.float() < 0.5 ? 2 * REPLACE_AFTER_MS : REACTION_MS) + 2_000 + random.below(2_000);
+  const forMs = faultsMs + (random.float() < 0.5 ? 2 * REPLACE_AFTER_MS : REACTION_MS) + 2_000 + random.below(2_000);
   trace?.(`an outage of ${lost} for ${forMs} ms`);
   for (const name of lost) cluster.retire(name);
   await sleep(world, forMs);

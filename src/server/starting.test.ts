@@ -6,8 +6,10 @@ import { FakeCaller } from '../../test/support/fakes/call.js';
 import { FakeNode, MEMBER } from '../../test/support/fakes/node.js';
 import { turn } from '../../test/support/fakes/scheduler.js';
 import { limits } from '../limits.js';
+import { StandbyPhase } from '../mvcc/tables/standby-table.js';
 import { Exchange, httpHandlerFor } from '../net/listener/exchange.js';
 import { createMetrics } from '../observability/metrics.js';
+import type { Router } from '../placement/routing/router-types.js';
 import type { HttpResponse, RpcListenerOptions } from '../rpc/handlers.js';
 import { Health } from './health.js';
 import { startServer } from './server.js';
@@ -99,4 +101,10 @@ describe('a member that has not joined', () => {
     await Promise.all(Array.from({ length: 50 }, () => request(0, '/health')));
     expect(node.readIndexes).toBe(1);
   });
+});
+
+it.each([true, false])("heeds a replica's phase of loading only while it is here: %s", (isHere) => {
+  const first = { isHere, store: { standby: { phase: StandbyPhase.loading } } };
+  const router = { system: node.services.router.system, groups: [first] } as unknown as Router;
+  expect(new Health({ ...node.services, router }).isLoading).toBe(isHere);
 });

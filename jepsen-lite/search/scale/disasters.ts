@@ -25,7 +25,9 @@ export function largeCluster(scene: Scene): Activity {
       await Promise.all(largeData(cluster, VALUE_PREFIX).map(put));
       await scene.sleep(dice.below(FILL_MS));
       let isOver = false;
-      const work: Promise<unknown>[] = [outage(cluster, dice, trace).then(() => (isOver = true))];
+      const work: Promise<unknown>[] = [
+        outage(cluster, dice, trace, scene.scenario.plan.safetyMs).then(() => (isOver = true)),
+      ];
       for (let serial = 0; !isOver; serial++) {
         work.push(put({ key: Buffer.from(`H${serial}/key`), value: Buffer.from(`${VALUE_PREFIX}H${serial}`) }));
         await scene.sleep(WRITE_PAUSE_MS);
