@@ -116,7 +116,9 @@ export class Rides {
 
   #start(program: string, name: string): void {
     const file = join(ROOT, 'test', 'dispatch', 'operations', `${program}.mjs`);
-    const child = spawn(process.execPath, [file, JSON.stringify({ ...this.#settings, name })], { stdio: 'pipe' });
+    // The procedures stop the standby on purpose.
+    const args = ['--disable-warning=HEXKEEP_NO_STANDBY', file, JSON.stringify({ ...this.#settings, name })];
+    const child = spawn(process.execPath, args, { stdio: 'pipe' });
     track(child);
     onTestFinished(() => void child.kill('SIGKILL'));
     createInterface(child.stderr).on('line', (line) => this.sink.problems.push(`${name}: ${line}`));
