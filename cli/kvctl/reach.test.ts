@@ -3,6 +3,7 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { REPAIRING, STARTING, WAITING_FOR_SPACE } from '../../src/errors/waiting-reasons.js';
+import { errors } from '../../src/errors.js';
 import { limits } from '../../src/limits.js';
 import { diagnoseEndpoint, explainTimeout, fetchMetrics } from './reach.js';
 
@@ -52,6 +53,14 @@ it.each([
 it('waits for metrics that take over a second', async () => {
   const endpoint = await serve((_, response) => void setTimeout(() => response.end(metrics(0)), 1_100));
   expect(await fetchMetrics(endpoint, undefined)).toEqual({ status: 200, body: metrics(0) });
+});
+
+it("does not blame the quorum for a standby's first load", async () => {
+  const health = { health: 'false', reason: `RANGE ERROR:${errors.standbyLoading().message}` };
+  const endpoint = await serve(({ url }, response) =>
+    response.end(JSON.stringify(url === '/version' ? { etcdserver: '3.6.14' } : health)),
+  );
+  expect(await diagnoseEndpoint(endpoint, undefined)).toContain('check "kvctl standby status"');
 });
 
 it('does not blame the quorum for an alarm', async () => {

@@ -7,7 +7,7 @@ import { createSecurer } from '../../src/client/connection/tls.js';
 import type { TlsOptions } from '../../src/client/index.js';
 import { socketHostOf } from '../../src/config.js';
 import { REPAIRING, WAITING_FOR_READS, WAITING_FOR_SPACE } from '../../src/errors/waiting-reasons.js';
-import { explainTlsError } from '../../src/errors.js';
+import { errors, explainTlsError } from '../../src/errors.js';
 import { groupText, listText } from '../../src/observability/doctor/wording.js';
 
 /** Timeout of one probe. It adds to the run time of a command that has already failed. */
@@ -21,6 +21,7 @@ const TLS_ALERT = 0x15;
 
 const NO_SERVER = 'not an etcd or Hexkeep server; check the port';
 export const HAS_ALARM = 'the server is running, but an alarm is active: check "kvctl alarm list"';
+const LOADING = 'the server is a standby that has not loaded its source yet: check "kvctl standby status"';
 const NO_CLUSTER = 'the server is running but belongs to no cluster yet: its log says what it is waiting for';
 
 const CONNECTION: Readonly<Record<string, string>> = {
@@ -114,6 +115,7 @@ export async function diagnoseEndpoint(endpoint: string, tls: TlsOptions | undef
     if (!isUnhealthy) return hasVersion ? undefined : NO_SERVER;
     const reason = /"reason":\s*"([^"]+)"/.exec(body)?.[1];
     if (reason?.startsWith('ALARM ') === true) return HAS_ALARM;
+    if (reason?.endsWith(errors.standbyLoading().message) === true) return LOADING;
     // A node that waits for a cluster, a repair or disk space serves only the probes.
     if (!hasVersion)
       return [REPAIRING, WAITING_FOR_READS, WAITING_FOR_SPACE].find((known) => known === reason) ?? NO_CLUSTER;

@@ -1,9 +1,10 @@
-import { AlarmAction, AlarmType, KVService, MaintenanceService } from '../../../proto/gen/rpc.js';
+import { AlarmAction, AlarmType, MaintenanceService } from '../../../proto/gen/rpc.js';
 import { Code, RpcError } from '../../../src/errors.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, ignoreArguments, SilentExit } from '../exit.js';
 import type { EndpointHash, EndpointHealth, EndpointStatus } from '../printers/printer.js';
+import { probeQuorum } from '../quorum-probe.js';
 import { writeError } from '../text.js';
 import { endpointsOf } from './endpoints.js';
 
@@ -17,8 +18,7 @@ async function healthOf(context: Context, endpoint: string): Promise<EndpointHea
   });
   const connection = await context.connection([endpoint]);
   try {
-    // The key is arbitrary: a linearizable read succeeds only if a quorum responds.
-    await connection.unary(KVService.range, { key: Buffer.from('health') }, 'read');
+    await probeQuorum(connection);
   } catch (error) {
     const denied = error instanceof RpcError && error.code === Code.permissionDenied;
     const tookMs = performance.now() - startedMs;

@@ -123,7 +123,9 @@ export async function promoteWhenCaughtUp(
     stop.abort();
   }
   if (activity !== undefined)
-    throw errors.standbyRejected(`not promoted: ${activity}. Stop its clients first${check.fenceNote}`);
+    throw errors.standbyRejected(
+      `not promoted: ${activity}. Stop its clients first, or use "kvctl standby switchover" if it is a Hexkeep cluster${check.fenceNote}`,
+    );
   const { revision } = follower.copier.partition.store;
   await failover.succeed(check.incarnationId);
   return { revision, warning: check.warnings.join(' ') };

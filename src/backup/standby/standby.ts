@@ -98,8 +98,9 @@ export class Standby {
       return undefined;
     };
     const onRetry = (error: unknown): void => {
+      const advice = errors.standbyHasData.is(error) ? '. To serve this data, as after a restore, remove the flag' : '';
       if ((error as RpcError).code === Code.failedPrecondition)
-        throw new ConfigError(`--standby-of: ${messageOf(error)}`);
+        throw new ConfigError(`--standby-of: ${messageOf(error)}${advice}`);
     };
     await retry(runtime, { pauseMs: retryPauses.backgroundMs, retries: isRequestFailure, onRetry }, attempt, {
       until: () => this.#isClosed,

@@ -36,7 +36,10 @@ export function createStandbyMethods({ interceptor, services }: Api): RpcMethod[
       };
     }),
     interceptor.unary(StandbyService.promote, async (promote) => {
-      if (!(await wasStandby())) throw errors.standbyRejected('this cluster was not started with --standby-of');
+      if (!(await wasStandby()))
+        throw errors.standbyRejected(
+          "this cluster was not started with --standby-of: give the standby's addresses in --endpoints",
+        );
       if (promote.fenceSource) requireFeature(system.store, features.writeFence);
       if (promote.switchover) requireFeature(system.store, features.switchover);
       if (promote.detach) requireFeature(system.store, features.failoverEpochs);
