@@ -6,8 +6,8 @@ import { KiB } from '../../../src/constants/units.js';
 import type { Caller } from '../../support/harness/rpc.js';
 import { retry } from '../retry.js';
 
-const VALUE_BYTES = 128 * KiB;
-const PAGE_KEYS = 16;
+const VALUE_BYTES = 512 * KiB;
+const PAGE_KEYS = 8;
 
 /** A key without a slash is hashed as a whole, so these keys spread over all partitions. */
 const keyOf = (index: number): Buffer => Buffer.from(`data-${String(index).padStart(5, '0')}`);
