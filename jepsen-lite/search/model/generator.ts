@@ -283,7 +283,8 @@ export class Generator {
 
   #delete(isRange: boolean): DeleteRangeRequest {
     const { key, rangeEnd } = this.#bounds(isRange);
-    return { key, rangeEnd, prevKv: this.uses('prevKv') };
+    const first = fromName(this.#profile.deletesFrom ?? '');
+    return { key: isRange && Buffer.compare(key, first) < 0 ? first : key, rangeEnd, prevKv: this.uses('prevKv') };
   }
 
   #add(): AddRequest {

@@ -92,6 +92,8 @@ export interface Profile {
   /** The longest pause of a caller between two requests. */
   readonly pauseMsMax: number;
   readonly keys: number;
+  /** Deleted ranges begin here at the earliest, so that other keys before it stay. */
+  readonly deletesFrom?: string;
   /** Keys begin with `a/`, `b/` and so on, except for a few with unusual bytes. At most 26. */
   readonly folders: number;
   readonly keyPaddingBytes: number;

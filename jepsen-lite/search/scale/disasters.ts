@@ -1,6 +1,6 @@
 // Outages, restores and a standby beside the model's workload. Whichever cluster serves afterwards must match the model.
 
-import { PutRequest } from '../../../proto/gen/rpc.js';
+import { Compare, PutRequest } from '../../../proto/gen/rpc.js';
 import { StandbyService } from '../../../proto/gen/standby.js';
 import { ClusterAvailability } from '../../checking/availability/cluster-availability.js';
 import { SimCluster } from '../../sim/cluster.js';
@@ -10,6 +10,7 @@ import { saveSnapshot, startBackup } from '../../sim/saved-data.js';
 import { differenceFromSource, haveSameLayout, restartAsStandby } from '../../sim/standby.js';
 import type { Activity, Scene } from '../cluster/scene.js';
 import { show } from '../model/difference.js';
+import { operation } from '../model/validation.js';
 import { VALUE_PREFIX } from './profile.js';
 import { FILL_MS } from './scenario.js';
 
@@ -20,9 +21,16 @@ export function largeCluster(scene: Scene): Activity {
   const { cluster, dice, trace } = scene;
   const put = (pair: { key: Buffer; value: Buffer }): Promise<boolean> =>
     scene.send({ method: 'put', request: { ...PutRequest.empty(), ...pair } });
+  const data = largeData(cluster, VALUE_PREFIX);
+  // A repetition must not store a second version.
+  const create = ({ key, value }: (typeof data)[number]): Promise<void> => {
+    const success = [operation({ requestPut: { ...PutRequest.empty(), key, value } })];
+    const request = { compare: [{ ...Compare.empty(), key, version: 0 }], success, failure: [] };
+    return scene.until(`${key} is stored`, () => scene.send({ method: 'txn', request }));
+  };
   return {
     async run() {
-      await Promise.all(largeData(cluster, VALUE_PREFIX).map(put));
+      await Promise.all(data.map(create));
       await scene.sleep(dice.below(FILL_MS));
       let isOver = false;
       const work: Promise<unknown>[] = [
@@ -33,6 +41,10 @@ export function largeCluster(scene: Scene): Activity {
         await scene.sleep(WRITE_PAUSE_MS);
       }
       await Promise.all(work);
+    },
+    async check() {
+      const stored = scene.keysAt().filter((kv) => data.some(({ key }) => key.equals(kv.key)));
+      scene.expect('the number of large values', stored.length, data.length);
     },
   };
 }
