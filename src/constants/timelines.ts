@@ -37,7 +37,7 @@ export const timelineLimits = {
   /** How long a promotion waits for a partition, before it lets the others serve. */
   standbyRoleWaitMs: local(1_000, [1, 100]),
   /** How long the first load waits for the replicas to reach their members, one of which may be down. */
-  standbyPlacementWaitMs: local(20_000, [5_000, 20_000]),
+  standbyPlacementWaitMs: local(60_000, [20_000, 60_000]),
   /** How long a standby moves keys before it copies again, and the revisions that it requests for that. */
   standbyMoveMs: local(500, [1, 200]),
   standbySpareRevisions: local(64, [1, 4]),

@@ -1,6 +1,7 @@
 // Gives a standby the partitions, rules and replication factor of its source, and follows their changes.
 
 import { ChangeBatch } from '../../../proto/gen/changes.js';
+import type { RingPartition } from '../../../proto/gen/hexkeep.js';
 import { FactorSource, Placement } from '../../../proto/gen/placement.js';
 import { RoutingEdit, type RoutingEditInit, type RoutingTable } from '../../../proto/gen/routing.js';
 import { type SnapshotHead, SnapshotRouting } from '../../../proto/gen/snapshot.js';
@@ -15,7 +16,6 @@ import { setByOperator } from '../../placement/replicas/replication-factor.js';
 import { differing, parseRule } from '../../placement/routing/routing-rules.js';
 import { RoutingView } from '../../placement/routing/routing-view.js';
 import { firstPlacement } from '../../placement/space/first-placement.js';
-import { membersOf } from '../../raft/conf-change.js';
 import { retryPauses } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 import type { ChangeSource } from '../changes/source.js';
@@ -137,19 +137,20 @@ export class LayoutFollower {
       throw errors.standbyRejected(`the source's data does not fit: ${planned.problem}`);
   }
 
-  /** Every founder starts with a replica of the first partition, which it must give up before that is filled. */
+  /** Every founder starts with the first partition, and new groups may still move. Surplus replicas must not be filled. */
   async #awaitReplicas(signal: AbortSignal): Promise<void> {
     const { placement, runtime } = this.#services;
+    const { store } = this.#log.system;
+    const isPlaced = async ({ number, target }: RingPartition): Promise<boolean> => {
+      const holders = (await placement.show(number)).replicas.map(({ memberId }) => memberId);
+      const voting = holders.filter((id) => store.memberTable.members.get(id)?.isLearner !== true);
+      // Until a new cluster has placed the partition, its target is all members.
+      return store.placement.voters.has(number) && String(voting.sort()) === String([...target].sort());
+    };
     const untilMs = runtime.clock.monotonicMs() + limits.standbyPlacementWaitMs;
     while (!signal.aborted && runtime.clock.monotonicMs() < untilMs) {
-      const { partitions } = await placement.ring();
-      const used = partitions.filter(({ voters }) => voters.length > 0);
-      const { placement: table, memberTable } = this.#log.system.store;
-      const isWanted = (id: bigint): boolean =>
-        table.voters.get(FIRST_PARTITION)?.includes(id) === true || memberTable.members.get(id)?.isLearner === true;
-      const isPlanned = used.every(({ voters, target }) => String([...voters].sort()) === String([...target].sort()));
-      // Until a new cluster has placed the partition, its target is all members.
-      if (isPlanned && [...membersOf(this.#log.partition.store.confState)].every(isWanted)) return;
+      const used = (await placement.ring()).partitions.filter(({ wanted }) => wanted.length > 0);
+      if ((await Promise.all(used.map(isPlaced))).every(Boolean)) return;
       await sleep(runtime.timers, retryPauses.backgroundMs);
     }
   }
