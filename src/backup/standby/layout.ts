@@ -41,6 +41,8 @@ export class LayoutFollower {
   #retriesAtMs = 0;
   /** Why the layout stays different from the source's. Copying continues meanwhile. */
   problem = '';
+  /** Why the first load cannot begin until an operator acts. */
+  obstacle = '';
 
   constructor(services: LayoutServices, log: BatchLog, roles: Roles) {
     this.#services = services;
@@ -107,10 +109,11 @@ export class LayoutFollower {
     const source = head.routing ?? SnapshotRouting.empty();
     const { layout, unmet } = this.#layoutOf(source);
     if (unmet !== '' && [...system.store.memberTable.regions.values()].some(Boolean))
-      throw errors.standbyRejected(`${unmet}. To store those keys anywhere, start all members without --region`);
+      this.#refuse(`${unmet}. To store those keys anywhere, start all members without --region`);
     const table = this.#mayDivide ? tableWith(this.#table, layout) : this.#table;
     const { owners } = new RoutingView(this.#services.router.groups.length, table);
     await this.#checkSpace(head, layout, owners);
+    this.obstacle = '';
     await this.#copySettings(source);
     if (owners.every((owner) => owner === FIRST_PARTITION)) return;
     // An interrupted load may have copied leases, whose homes must not change.
@@ -120,6 +123,11 @@ export class LayoutFollower {
       await this.#route({ ...table, leaseRanges: ranges.map((range) => ({ ...range, active: true })) }, layout);
     }
     await this.#awaitReplicas(signal);
+  }
+
+  #refuse(reason: string): never {
+    this.obstacle = reason;
+    throw errors.standbyRejected(reason);
   }
 
   async #checkSpace({ sizes: given, routing }: SnapshotHead, layout: Layout, owners: readonly number[]): Promise<void> {
@@ -133,8 +141,7 @@ export class LayoutFollower {
       for (const heir of heirs) sizes.set(heir, (sizes.get(heir) ?? 0) + bytes / heirs.length);
     }
     const planned = firstPlacement({ members, replicationFactor, regions: layout.regions, sizes });
-    if (planned.problem !== undefined)
-      throw errors.standbyRejected(`the source's data does not fit: ${planned.problem}`);
+    if (planned.problem !== undefined) this.#refuse(`the source's data does not fit: ${planned.problem}`);
   }
 
   /** Every founder starts with the first partition, and new groups may still move. Surplus replicas must not be filled. */

@@ -132,7 +132,13 @@ export class StandbyLeader {
     if (this.#state === 'superseded') return { lag, problem: SUPERSEDED, obstacle: SUPERSEDED };
     const alarm = corruptionStopsWrites(this.#services.router.system.store) ? FENCED : '';
     const outdated = this.counterparts.isSourceSuperseded ? SOURCE_SUPERSEDED : '';
-    return this.#copies ? { lag, problem, obstacle: obstacle || outdated || alarm || this.#spaceProblem } : undefined;
+    return this.#copies
+      ? {
+          lag,
+          problem,
+          obstacle: obstacle || outdated || alarm || this.follower.copier.layout.obstacle || this.#spaceProblem,
+        }
+      : undefined;
   }
 
   async status(): Promise<StandbyStatusInit> {

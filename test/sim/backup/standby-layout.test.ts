@@ -60,9 +60,9 @@ it('loads no key if the source does not fit', async () => {
   const { standby, statusAfter, routerOf, fill } = await pair({ partitions: 2 }, { quotaBytes: 50_000 });
   await fill();
   await standby.startAll();
-  const { state, revision, problem } = await statusAfter(2_000);
+  const { state, revision, obstacle } = await statusAfter(2_000);
   expect([state, revision, routerOf('s1').inUse.length]).toEqual(['loading', 1, 1]);
-  expect(problem).toMatch(/does not fit: .*raise --quota-backend-bytes/);
+  expect(obstacle).toMatch(/does not fit: .*raise --quota-backend-bytes/);
 });
 
 it('keeps placed values in their region during the load, and follows later rules', async () => {
