@@ -117,8 +117,11 @@ export class SimNetwork implements LinkNetwork {
 
   /** A random latency for one frame, in ms. */
   delay(from: string, to: string): number {
-    const slowness = this.slowness * (this.#slow.get(`${from}>${to}`) ?? 1);
-    return (DELAY_MIN_MS + this.#random.float() * DELAY_SPREAD_MS) * slowness + this.#latencyMs(from, to);
+    const factor = this.#slow.get(`${from}>${to}`) ?? 1;
+    const delayMs = (DELAY_MIN_MS + this.#random.float() * DELAY_SPREAD_MS) * (this.slowness * factor);
+    // The frame holds up those behind it, even if the fault ends first.
+    if (factor > 1) this.noteDisturbance(from, to, delayMs);
+    return delayMs + this.#latencyMs(from, to);
   }
 
   #latencyMs(from: string, to: string): number {
@@ -141,8 +144,9 @@ export class SimNetwork implements LinkNetwork {
     return this.isCut(a, b) || this.isCut(b, a);
   }
 
-  noteDisturbance(from: string, to: string): void {
-    this.#disturbedMs.set(`${from}>${to}`, this.world.nowMs);
+  noteDisturbance(from: string, to: string, forMs = 0): void {
+    const direction = `${from}>${to}`;
+    this.#disturbedMs.set(direction, Math.max(this.#disturbedMs.get(direction) ?? 0, this.world.nowMs + forMs));
   }
 
   /** The two machines of each direction that has a fault, or has had one since `sinceMs`. */
