@@ -201,7 +201,8 @@ export class HistoryWriter {
     if (revision > this.#revision) this.#endMoves();
     // Renumber changes that are ordered by key: they may come from several partitions, each of which numbered its own.
     this.#byKey = revision === this.#revision && this.#byKey > 0 ? this.#byKey : SUB_BY_KEY;
-    const place = sub < SUB_BY_KEY && came === 0 ? sub : this.#byKey++;
+    // A reload mixes moved keys and puts in one revision, so a change that follows a renumbered one is renumbered too.
+    const place = sub < SUB_BY_KEY && came === 0 && this.#byKey === SUB_BY_KEY ? sub : this.#byKey++;
     this.#revision = revision;
     const name = toName(kv.key);
     const deleted = type === EventType.DELETE;

@@ -357,6 +357,24 @@ describe('a removal in the records layout', () => {
   });
 });
 
+it('restores a put that follows a moved key in one revision, as in the export of a reloaded standby', async () => {
+  const state = new MemoryState();
+  const writer = new HistoryWriter(state, false, 'segments');
+  for (const [sub, modRevision] of [2, 4].entries()) {
+    const kv = {
+      ...KeyValue.empty(),
+      key: Buffer.from(`k${sub}`),
+      createRevision: modRevision,
+      modRevision,
+      version: 1,
+    };
+    await writer.add({ type: EventType.PUT, kv, sub, came: modRevision === 4 ? 0 : 4 });
+  }
+  await writer.finish({ revision: 4, compactRevision: 4, removedRevision: 0, revisionBound: 4 }, { index: 1, term: 1 });
+  const store = await open(state);
+  expect(['k0', 'k1'].map((name) => store.current(name)?.kv.modRevision)).toEqual([2, 4]);
+});
+
 describe('a conversion', () => {
   it('accepts a restored key whose deletion is missing', async () => {
     const state = new MemoryState();
