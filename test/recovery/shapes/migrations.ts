@@ -36,8 +36,8 @@ const withSnapshots: GuideProcedure = {
   },
 };
 
-const withStandby: GuideProcedure = {
-  name: 'migrating: mirror the data to etcd, and return with a standby',
+const mirrorToEtcd: GuideProcedure = {
+  name: 'migrating: mirror the data to etcd',
   async run(site) {
     const etcd = site.successor([], 'etcd');
     await etcd.step('start etcd', () => etcd.cluster.bootstrap(1));
@@ -48,13 +48,21 @@ const withStandby: GuideProcedure = {
     const keys = await keysAt(site);
     await retryWhileCopying('waiting for the mirror', async () => expect(await keysAt(etcd)).toBe(keys));
     mirror.child.kill('SIGKILL');
-    await site.cluster.kill(site.cluster.members);
+    await etcd.data.verify(etcd.callers);
+  },
+};
 
-    // etcd has no layout that the standby could adopt.
+/** A standby of etcd has one partition, like its source, so it cannot hold the data of the large shape. */
+export const standbyOfEtcd: GuideProcedure = {
+  name: 'migrating: take over from etcd with a standby',
+  async run(site) {
+    const etcd = site.successor([], 'etcd');
+    await etcd.step('start etcd', () => etcd.cluster.bootstrap(1));
+    await etcd.data.write(etcd.callers);
     const standby = await startStandby(etcd, [FACTOR]);
     await takeOver(standby, etcd, 'standby promote --fence-source');
     return standby;
   },
 };
 
-export const MIGRATIONS: readonly GuideProcedure[] = [withSnapshots, withStandby];
+export const MIGRATIONS: readonly GuideProcedure[] = [withSnapshots, mirrorToEtcd];
