@@ -107,6 +107,11 @@ class Assignment {
     this.#loads.set(id, this.#load(id) - 1);
   }
 
+  #move(partition: number, from: NodeId, to: NodeId): void {
+    this.#unassign(partition, from);
+    this.#assign(partition, to);
+  }
+
   #load(id: NodeId): number {
     return this.#loads.get(id) ?? 0;
   }
@@ -155,10 +160,25 @@ class Assignment {
         this.#excessPercent(partition, id) * OVERFULL +
         this.#load(id) * REPLICA -
         this.#affinity(partition, id);
-      const best = lowest(this.#candidates(partition), rank);
+      const best = lowest(this.#candidates(partition), rank) ?? this.#makeSpace(partition);
       if (best === undefined) return;
       this.#assign(partition, best);
     }
+  }
+
+  /** Frees a member for `partition` by choosing another one for a replica that is only planned there. Returns that member. */
+  #makeSpace(partition: number): NodeId | undefined {
+    for (const [other, holders] of this.#held) {
+      for (const from of [...holders]) {
+        if (this.#options.current.get(other)?.includes(from) || this.#holders(partition).has(from)) continue;
+        const to = lowest(this.#candidates(other, from), (id) => this.#inZoneOf(other, id, from));
+        if (to === undefined) continue;
+        this.#move(other, from, to);
+        if (this.#candidates(partition).includes(from)) return from;
+        this.#move(other, to, from);
+      }
+    }
+    return undefined;
   }
 
   #shrink(partition: number): void {
@@ -194,8 +214,7 @@ class Assignment {
         (id) => beside(id) * ZONE + this.#load(id) * REPLICA - this.#affinity(partition, id, from),
       );
       if (to === undefined) return;
-      this.#unassign(partition, from);
-      this.#assign(partition, to);
+      this.#move(partition, from, to);
     }
   }
 
@@ -209,8 +228,7 @@ class Assignment {
         if (this.#load(from) - this.#load(to) < 2) break;
         const partition = this.#movable(from, to);
         if (partition === undefined) continue;
-        this.#unassign(partition, from);
-        this.#assign(partition, to);
+        this.#move(partition, from, to);
         return true;
       }
     }

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { NodeId } from '../../raft/raft-types.js';
+import { SpaceLedger } from '../space/space-rule.js';
 import { type Place, type TargetOptions, targetOf } from './assignment.js';
 
 type Assigned = Map<number, NodeId[]>;
@@ -169,4 +170,29 @@ describe('the target', () => {
     expect(target(nodes, 8, 3, { avoid }).get(3)).not.toContain(id(2));
     expect(target(nodes, 8, 4, { avoid }).get(3)).toContain(id(2));
   });
+});
+
+it('repairs two partitions if only one choice leaves space for both', () => {
+  // Members 1 and 2 have space for one more replica. The last partition is on one of them already.
+  for (const [taken, free] of [
+    [1, 2],
+    [2, 1],
+  ] as const) {
+    const holders = [
+      [3, 4],
+      [3, 4, 5],
+      [free, 5, 6],
+      [taken, 6],
+    ];
+    const current = new Map(holders.map((ids, i) => [i + 1, ids.map(id)]));
+    const members = new Map(range(6).map((n) => [id(n), { quotaBytes: 100 }]));
+    const sizes = new Map(range(4).map((partition) => [partition, { countedBytes: 35, copiesBytes: 0 }]));
+    const repaired = target(places(6), 4, 3, {
+      current,
+      ledger: new SpaceLedger({ members, sizes }, current),
+      allowance: { fill: 0.8, fillLikeHolder: 0.9 },
+    });
+    expect([...repaired.values()].map((ids) => ids.length)).toEqual([3, 3, 3, 3]);
+    expect(moved(current, repaired)).toBe(2);
+  }
 });
