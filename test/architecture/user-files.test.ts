@@ -15,6 +15,7 @@ const READERS: Readonly<Record<string, readonly string[]>> = {
     'cli/kvctl/cluster/',
     'cli/kvctl/commands/snapshot-export.ts',
     'cli/kvctl/commands/snapshot-save.ts',
+    'cli/kvctl/lost-writes-file.ts',
     'cli/kvctl/restore-record.ts',
     'cli/kvctl/snapshot-file.ts',
   ],

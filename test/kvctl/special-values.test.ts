@@ -90,6 +90,8 @@ describe('a restore', () => {
     expect(await restore(kind, '--partitions=auto')).toMatch(/^partitions auto;/);
     expect(await restore(kind, '--routing-rules=cells/ +1')).toBe(kept);
     expect(await restore(kind, '--routing-rules=none')).not.toBe(kept);
+    expect(await restore(kind, '--quota-backend-bytes=0', '--replication-factor=0')).toBe(kept);
+    expect(await restore(kind, '--replication-factor=1')).not.toBe(kept);
   });
 
   test.each(['snapshot', 'backup'])('of a %s continues higher each time with --continue-at=auto', async (kind) => {

@@ -126,7 +126,7 @@ export const REQUESTS: Readonly<Record<string, Sample>> = {
   '/hexkeep.upgrade.v1.Upgrade/Status': ['root', {}, 'reads'],
   '/hexkeep.upgrade.v1.Upgrade/Finish': ['root', {}, 'writes'],
   '/hexkeep.standby.v1.Standby/Status': ['root', {}, 'reads'],
-  '/hexkeep.standby.v1.Standby/Rejoin': ['root', {}, 'writes'],
+  '/hexkeep.standby.v1.Standby/Rejoin': ['root', {}, 'writes', 'read \\0..\\0'],
   '/hexkeep.standby.v1.Standby/Promote': ['root', {}, 'writes'],
   '/hexkeep.standby.v1.Standby/Exchange': ['root', {}, 'writes'],
   '/hexkeep.usage.v1.Usage/Stored': ['users', {}, 'reads'],
