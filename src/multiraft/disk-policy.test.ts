@@ -72,3 +72,20 @@ it('hands over from a hung disk to slow ones once it has waited four times as lo
   pass(400, true);
   expect(group.abstains).toBe(true);
 });
+
+it('hands over once in a probation after a failed read, if the others are a quorum', () => {
+  const { policy, group, peers, pass } = member();
+  const afterFailure = (): boolean[] => {
+    const handsOver = policy.readFailed(group.store.confState);
+    pass(100);
+    return [handsOver, group.abstains, policy.declinesLeadership];
+  };
+  peers[0]!.up = false;
+  expect(afterFailure()).toEqual([false, false, false]);
+  peers[0]!.up = true;
+  expect(afterFailure()).toEqual([true, true, true]);
+  pass(1_000);
+  expect(afterFailure()).toEqual([false, false, true]);
+  pass(9_000);
+  expect(afterFailure()).toEqual([true, true, true]);
+});

@@ -77,6 +77,8 @@ export class DiskPolicy implements DiskStatus {
   #beatsSinceSlow = 0;
   /** Heartbeat intervals for which the node still reports its disks, so that its peers also learn of the recovery. */
   #reportingBeats = 0;
+  /** Heartbeat intervals for which the node still gives up leadership because a read has failed. */
+  #unreadableBeats = 0;
 
   constructor(host: DiskPolicyHost, monitor: Monitor) {
     this.#host = host;
@@ -126,6 +128,23 @@ export class DiskPolicy implements DiskStatus {
   /** Whether a node is connected but acknowledges no entries, so that a quorum for writes cannot count on it. */
   readonly isStalled = (id: NodeId): boolean => ((this.stateOf(id) ?? 0) & DiskState.stalled) !== 0;
 
+  /**
+   * Call it when the leader of a group with this configuration could not read for a peer. Returns whether it hands over.
+   * It does so once in a probation, because the other members do not report whether their reads work.
+   */
+  readFailed(conf: ConfState): boolean {
+    if (!this.#hasQuorumWithoutSelf(conf)) return false;
+    if (this.#probationBeats === 0) {
+      this.#unreadableBeats = this.#host.beatsPerElection;
+      this.#probationBeats = limits.diskProbationElections * this.#host.beatsPerElection;
+    }
+    return this.#unreadableBeats > 0;
+  }
+
+  #hasQuorumWithoutSelf(conf: ConfState): boolean {
+    return isQuorum(conf, (id) => id !== this.#host.self && ((this.stateOf(id) ?? DISK_FLAGS) & DISK_FLAGS) === 0);
+  }
+
   /** Called once per heartbeat interval. */
   beat(): void {
     const monitor = this.#monitor;
@@ -144,6 +163,7 @@ export class DiskPolicy implements DiskStatus {
     else if (this.#reportingBeats === 0) return;
     else this.#reportingBeats--;
     this.#yieldLeadership();
+    if (this.#unreadableBeats > 0) this.#unreadableBeats--;
     // A node with one group sends no heartbeats otherwise.
     for (const peer of this.#host.peers) peer.beat();
   }
@@ -160,6 +180,7 @@ export class DiskPolicy implements DiskStatus {
   #hasBetterQuorum(group: Replica): boolean {
     const monitor = this.#monitor;
     const isStalled = monitor.stall !== undefined;
+    if (this.#unreadableBeats > 0 && this.#hasQuorumWithoutSelf(group.store.confState)) return true;
     if (this.isFull) return this.#hasQuorum(group, isStalled ? DiskState.stalled : DISK_FLAGS);
     if (!isStalled)
       return monitor.isSlow && this.#hasQuorum(group, DISK_FLAGS, monitor.typicalSyncMs / limits.slowDiskRatio);

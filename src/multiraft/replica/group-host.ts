@@ -1,6 +1,6 @@
 // What a replica needs from the node that runs it. MultiRaft (host.ts) implements it.
 
-import type { DiskStatus } from '../disk-policy.js';
+import type { DiskPolicy } from '../disk-policy.js';
 import type { GroupHandle } from '../group-handle.js';
 import type { SpareVoters } from '../leadership/spare-voters.js';
 import type { Pauses } from '../pauses.js';
@@ -12,7 +12,7 @@ import type { WriteRounds } from '../write-rounds.js';
 export interface GroupHost<G extends GroupHandle> extends LeaderClientHost {
   readonly seen: SeenRevision;
   readonly rounds: WriteRounds;
-  readonly disks: Pick<DiskStatus, 'stall' | 'alarms' | 'isExhausted'>;
+  readonly disks: Pick<DiskPolicy, 'stall' | 'alarms' | 'isExhausted' | 'readFailed'>;
   readonly pauses: Pauses;
   readonly groups: Iterable<G>;
   readonly ticks: number;

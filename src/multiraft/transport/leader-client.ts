@@ -4,6 +4,7 @@
 // hint.
 
 import type { PeerCall } from '../../../proto/gen/peer.js';
+import { isFailedRead } from '../../errors/failed-reads.js';
 import { Code, type ErrorKind, errors, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { NO_NODE, type NodeId, type RaftCore } from '../../raft/raft-types.js';
@@ -12,6 +13,7 @@ import type { TraceContext, Tracer } from '../../rpc/tracer.js';
 import type { Runtime, Timer } from '../../runtime/ports.js';
 import { retryPauses } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
+import type { DiskPolicy } from '../disk-policy.js';
 import { type GroupHandle, type LeaderHandler, PeerMethod } from '../group-handle.js';
 import { startPeerSpans, toPeerTraces } from '../timing/peer-spans.js';
 import type { Peer, PeerResponseFn, ReplyFn } from './peer.js';
@@ -22,6 +24,7 @@ export interface LeaderClientHost {
   readonly runtime: Runtime;
   readonly peers: Iterable<Peer>;
   readonly tracer?: Tracer | undefined;
+  readonly disks: Pick<DiskPolicy, 'readFailed'>;
   peer(id: NodeId): Peer | undefined;
 }
 
@@ -218,7 +221,13 @@ export class LeaderClient {
   serve(call: PeerCall, reply: ReplyFn): void {
     this.#run(call.method as PeerMethod, call.body).then(
       (body) => reply(undefined, body),
-      (error) => reply(error, errors.notLeaderOfTerm.is(error) ? packNode(this.#raft.leader) : undefined),
+      (error) => {
+        // The sender may have no replica to read from, so it retries at this leader's successor.
+        const isLeader = this.#raft.role === 'leader';
+        if (isLeader && isFailedRead(error) && this.#host.disks.readFailed(this.#raft.status().conf))
+          return reply(errors.leaderChanged());
+        reply(error, errors.notLeaderOfTerm.is(error) ? packNode(this.#raft.leader) : undefined);
+      },
     );
   }
 
