@@ -88,8 +88,7 @@ const loseZone = (zone: string): GuideProcedure => ({
 const freeSpace: GuideProcedure = {
   name: 'operating: compact, defragment and check the health',
   async run(site) {
-    await site.step('compact', () => site.compact());
-    await site.step('defragment', () => site.kvctl('defrag --cluster'));
+    await site.step('compact and defragment', () => site.freeSpace());
     await site.kvctl('endpoint health --cluster');
     for (const { endpoint } of site.cluster.members) {
       for (const path of ['livez', 'readyz'])

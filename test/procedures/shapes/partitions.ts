@@ -1,6 +1,7 @@
 // The procedures of "Partitions", and those of "Regions" that need only one cluster.
 
 import { expect } from 'vitest';
+import { grow } from '../membership.js';
 import { retry } from '../retry.js';
 import type { GuideProcedure } from './on-shape.js';
 import { REPLICAS, ZONES } from './shape.js';
@@ -19,16 +20,22 @@ async function expectCells(site: Site, prefix: string, ...flags: string[]): Prom
 const splitAndMerge: GuideProcedure = {
   name: 'partitions: split and merge',
   async run(site) {
+    const { cluster, shape } = site;
+    // Moved keys are stored twice for a while, for which a zone of two small volumes has no space.
+    await grow(site, ZONES.length * Math.ceil(shape.members / ZONES.length));
+    await site.settle();
     const before = (await site.ring()).partitions.map(({ number }) => number);
     const added = Math.max(...before) + 1;
     await site.step('split', () => site.kvctl(`partition split 1 --to=${added}`));
     expect((await site.ring()).partitions.map(({ number }) => number)).toContain(added);
     // The old copies of moved keys are history, which takes space until it is compacted.
-    await site.compact();
+    await site.freeSpace();
     await site.settle();
     await site.step('merge', () => site.kvctl(`partition merge ${added} --into=1`));
     expect((await site.ring()).partitions.map(({ number }) => number)).not.toContain(added);
-    await site.compact();
+    await site.freeSpace();
+    for (const member of cluster.members.slice(shape.members))
+      await site.step(`remove ${member.name}`, () => cluster.remove(member));
   },
 };
 

@@ -129,8 +129,9 @@ export class Site extends Procedure<StockWorkload> {
     return (await this.workload.read(this.cluster.running[0] as Member)).revision;
   }
 
-  async compact(): Promise<void> {
+  async freeSpace(): Promise<void> {
     await this.kvctl(`compaction --physical ${await this.revision()}`);
+    await this.kvctl('defrag --cluster');
   }
 
   /** Stops a member with SIGTERM, and starts it with further flags, which it keeps. */
