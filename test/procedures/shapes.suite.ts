@@ -6,7 +6,7 @@ import { PARTITIONS, tooManyReplicas } from './shapes/partitions.js';
 import { peerTls, SECURITY } from './shapes/security.js';
 import { LARGE, SMALL } from './shapes/shape.js';
 
-const COMMON = [rollingUpgrade, ...OPERATING, ...SECURITY, ...PARTITIONS];
+const COMMON = [...OPERATING, ...SECURITY, ...PARTITIONS];
 
-onShape(SMALL, [...COMMON, peerTls]);
-onShape(LARGE, [...COMMON, tooManyReplicas, peerTls]);
+onShape(SMALL, [...COMMON, peerTls, rollingUpgrade]);
+onShape(LARGE, [...COMMON, tooManyReplicas, peerTls, rollingUpgrade]);

@@ -18,10 +18,14 @@ export const rollingUpgrade: GuideProcedure = {
   name: 'upgrading: upgrade a member from the last release, roll it back, and upgrade all',
   isSkipped: !hasRelease(LAST_RELEASE),
   async prepare(site) {
+    // Release 0.3.0 does not limit its log by the free space, so the log would fill a small volume.
+    site.cluster.shape = { ...site.shape, flags: ['--snapshot-count=4', '--snapshot-catchup-entries=4'] };
     mkdirSync(site.path('release'));
     site.cluster.kvd = await buildRelease(LAST_RELEASE, site.path('release'));
   },
   async run(site) {
+    for (const { addedFlags } of site.cluster.members)
+      addedFlags.push('--snapshot-count=10000', '--snapshot-catchup-entries=5000');
     const member = await site.fullest();
     await site.step(`upgrade ${member.name}`, () => install(site, member, KVD));
     await site.step(`roll ${member.name} back`, () => install(site, member, site.cluster.kvd));

@@ -122,7 +122,7 @@ const encryption: GuideProcedure = {
   },
 };
 
-/** No procedure can follow this one, because the others expect peer URLs without TLS. */
+/** No procedure can continue on its cluster, because the others expect peer URLs without TLS. */
 export const peerTls: GuideProcedure = {
   name: 'security: move to peer TLS in two rolling restarts',
   async run(site) {
