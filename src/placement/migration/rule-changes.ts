@@ -236,7 +236,10 @@ export class RuleChanges {
       return this.#decide(pending, term);
     }
     const begun = { ...pending, past, holdersKnown: true, step: 0, moved: EMPTY, keysMoved: 0, hasMoved: true };
-    await this.#write(table, begun, term, caller);
+    await this.#write(table, begun, term, caller).catch((error: unknown) => {
+      // The entry will never be applied, so even a split can be requested again at the next leader.
+      throw errors.leaderChanged.is(error) ? errors.notLeader() : error;
+    });
     this.#options.runtime.logger.info(what, 'moving keys between partitions');
     await this.#follow(begun, term);
     return { table: begun };
@@ -252,7 +255,8 @@ export class RuleChanges {
         () => true,
         () => false,
       );
-      term.check();
+      // The next leader continues the change, and its requester learns the outcome from the routing table.
+      if (term.isOver) return;
       if (!isKnown) {
         await this.#drop(moving, term);
         throw errors.routingCheckTimedOut();
