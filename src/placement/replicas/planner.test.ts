@@ -162,3 +162,21 @@ describe('one step', () => {
     expect(oneStep(voters(...from), voters(...to), may)).toEqual(voters(...next));
   });
 });
+
+it('gives a replica back to a member only after it has deleted an old copy that leaves no space for a snapshot', () => {
+  const ids = voters(1, 2, 3);
+  const planFor = (replicas: number[], volumeBytes: number) =>
+    nextPlacement({
+      table: { replicationFactor: 4, voters: new Map([[1, ids]]), pinned: new Set() },
+      places: [...ids, 4n].map((id) => ({ id, zone: '', down: false })),
+      present: new Set([...ids, 4n]),
+      partitions: [{ number: 1, conf: conf(1, 2, 3) }],
+      replicationFactor: 4,
+      space: {
+        members: new Map([[4n, { quotaBytes: 100, volumeBytes, replicas }]]),
+        sizes: new Map([[1, { countedBytes: 40, copiesBytes: 0 }]]),
+      },
+    });
+  const added = { partitions: [{ partition: 1, voters: [...ids, 4n] }] };
+  expect([planFor([1], 70), planFor([], 70), planFor([1], 90)]).toEqual([undefined, added, added]);
+});

@@ -152,17 +152,20 @@ export function nextPlacement(view: PlannerView): PlacementInit | undefined {
   const may = new Set(places.filter((p) => !p.down).map((p) => p.id));
   const due = partitions
     .filter((p) => !moving.includes(p))
-    .map(({ number }) => ({ number, from: table.voters.get(number) ?? [], to: targets.get(number) ?? [] }))
+    .map(({ number, conf }) => ({ number, conf, from: table.voters.get(number) ?? [], to: targets.get(number) ?? [] }))
     .filter(({ from, to }) => !sameSet(from, to))
     // Under-replicated partitions first.
     .sort((a, b) => missing(b.from, may) - missing(a.from, may) || a.number - b.number);
   const ledger = ledgerInFlight(view);
   const steps: PartitionReplicasInit[] = [];
-  for (const { number, from, to } of due) {
+  for (const { number, conf, from, to } of due) {
     if (moving.length + steps.length >= limits.replicaMovesMax) break;
     const allowance = allowanceAmong(placesFor(view, number), table.replicationFactor);
     // The target may count on space that another replica has yet to leave.
-    const ready = to.filter((id) => from.includes(id) || !ledger.shortage(id, [number], allowance));
+    const hasSpace = (id: NodeId): boolean =>
+      !ledger.shortage(id, [number], allowance) &&
+      (conf.learners.includes(id) || !ledger.isBlockedByOldCopy(id, number));
+    const ready = to.filter((id) => from.includes(id) || hasSpace(id));
     if (ready.length < to.length && ready.every((id) => from.includes(id))) continue;
     const voters = oneStep(from, ready, may);
     for (const id of voters) ledger.add(id, number);

@@ -179,6 +179,13 @@ export class SpaceLedger {
     return shortageOf(id, space, after, isAlone ? Number.POSITIVE_INFINITY : allowance.fillLikeHolder) && shortage;
   }
 
+  /** Whether the member still stores a former replica, beside which its volume has no space for a snapshot. */
+  isBlockedByOldCopy(id: NodeId, partition: number): boolean {
+    const { replicas, volumeBytes = Number.POSITIVE_INFINITY } = this.#spaceOf(id);
+    const { countedBytes, copiesBytes } = totalOf([this.storedBy(id), this.#view.sizes.get(partition)]);
+    return replicas?.includes(partition) === true && countedBytes + copiesBytes > volumeBytes;
+  }
+
   /** Whether another holder of one of the partitions has no more of its quota left than `id` would have. */
   #hasFullerHolder(id: NodeId, partitions: readonly number[]): boolean {
     const left = this.#bytesLeft(id, partitions);
