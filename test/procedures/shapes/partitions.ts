@@ -26,7 +26,7 @@ const splitAndMerge: GuideProcedure = {
     await site.settle();
     const before = (await site.ring()).partitions.map(({ number }) => number);
     const added = Math.max(...before) + 1;
-    await site.step('split', () => site.split(1, added));
+    await site.step('split', () => site.kvctl(`partition split 1 --to=${added}`));
     expect((await site.ring()).partitions.map(({ number }) => number)).toContain(added);
     // The old copies of moved keys are history, which takes space until it is compacted.
     await site.freeSpace();

@@ -57,19 +57,10 @@ export class Site extends Procedure<StockWorkload> {
     await this.settle();
     // Each split halves one of the largest partitions.
     for (let count = 1; count < shape.partitions; count++) {
-      await this.split(count + 1 - 2 ** Math.floor(Math.log2(count)), count + 1);
+      await this.kvctl(`partition split ${count + 1 - 2 ** Math.floor(Math.log2(count))} --to=${count + 1}`);
     }
     await this.settle();
     await this.step('write the data', () => this.data.write(this.callers));
-  }
-
-  /** Balancing may move the system group's leader as a split begins. The error then says to check the list and retry. */
-  async split(from: number, to: number): Promise<void> {
-    const command = `partition split ${from} --to=${to}`;
-    const outcome = await this.run(command);
-    if (!outcome.stderr.includes('the outcome of the routing change is unknown')) return void outputOf(outcome);
-    await this.settle();
-    if (!(await this.ring()).partitions.some(({ number }) => number === to)) await this.kvctl(command);
   }
 
   /** A site of the same shape that is to take over this one's data. */
