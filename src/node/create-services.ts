@@ -28,7 +28,6 @@ import { checkRemovalFits } from '../placement/space/shortfalls.js';
 import { SpaceAlarm } from '../placement/space/space-alarm.js';
 import { Growth } from '../placement/splits/growth.js';
 import { type Revisions, Sequencer } from '../sequencer/sequencer.js';
-import { reclaimableBytes } from '../storage/log-budget.js';
 import { Transactions } from '../txn/coordinator.js';
 import { createWatchHub } from '../watch/hub.js';
 import { LayoutConversion } from './compat/layout-conversion.js';
@@ -110,7 +109,7 @@ export function createServices(options: ServicesOptions): {
     runtime,
     peer: (id) => host.peer(id),
     disks: host.disks,
-    spareBytes: async () => (await data.spareBytes()) + (config.walDir ? 0 : reclaimableBytes(data.stores.log)),
+    spareBytes: async () => (await data.spareBytes()) + (config.walDir ? 0 : data.stores.log.reclaimableBytes),
     isStagingSnapshot: () => groups.some((group) => group.isStagingSnapshot),
   });
   host.space = space.reports;

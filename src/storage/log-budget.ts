@@ -19,10 +19,6 @@ export interface LogShare {
 type Log = Pick<LogStore, 'path' | 'liveBytes' | 'groups'>;
 type Reserve = Pick<SpaceReserve, 'shortage' | 'spareBytes'>;
 
-/** What the logs give back when their disk runs short. */
-export const reclaimableBytes = ({ liveBytes }: Pick<Log, 'liveBytes'>): number =>
-  Math.max(0, liveBytes - limits.logBytesMin);
-
 export class LogBudget {
   readonly #log: Log;
   readonly #reserve: Reserve | undefined;

@@ -33,6 +33,11 @@ export class LogCleaner {
     this.#live = live;
   }
 
+  /** The size of the files that cleaning removes once the groups keep nothing in them. */
+  get removableBytes(): number {
+    return this.#log.segments.slice(0, 1 - FILES_MIN).reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
   /** Forces a rewrite of all live records in batches below `end`, which must be the first batch of a log file. */
   force(end: number): void {
     this.#forcedEnd = end;

@@ -93,6 +93,11 @@ export class LogStore implements WriteProgress {
     return [...this.#groups.places.keys()];
   }
 
+  /** What the log gives back when its disk runs short. Its files also hold records that no group keeps any more. */
+  get reclaimableBytes(): number {
+    return Math.max(0, Math.max(this.liveBytes, this.#cleaner.removableBytes) - limits.logBytesMin);
+  }
+
   /** Bytes of the records that the groups still keep. */
   get liveBytes(): number {
     return this.#groups.live.bytes;
