@@ -52,9 +52,11 @@ const mayFollowSuccess = (method: PeerMethod, error: unknown): boolean =>
   (method === PeerMethod.changeMember && isAny(error, [errors.memberNotFound, errors.memberNotLearner])) ||
   (method === PeerMethod.placementMove && error instanceof RpcError && error.code === Code.failedPrecondition);
 
+type LocalRaft = Pick<RaftCore, 'role' | 'leader' | 'term' | 'status'>;
+
 export class LeaderClient {
   readonly #group: number;
-  readonly #raft: Pick<RaftCore, 'role' | 'leader' | 'term'>;
+  readonly #raft: LocalRaft;
   readonly #host: LeaderClientHost;
   readonly #handlers = new Map<PeerMethod, Handler>();
   /** The members known to hold active replicas; undefined if the local replica is active. */
@@ -66,7 +68,7 @@ export class LeaderClient {
   readonly #inFlight = new Set<InFlight>();
   #closed = false;
 
-  constructor(group: number, raft: Pick<RaftCore, 'role' | 'leader' | 'term'>, host: LeaderClientHost) {
+  constructor(group: number, raft: LocalRaft, host: LeaderClientHost) {
     this.#group = group;
     this.#raft = raft;
     this.#host = host;

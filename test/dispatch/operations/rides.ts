@@ -15,6 +15,8 @@ import { Sink } from './sink.js';
 const CELLS = Array.from({ length: 30 }, (_, i) => `cell-${i}`);
 const DISPATCHERS = ['old-0', 'old-1', 'old-2'];
 export const WAIT_MS = 60_000;
+/** What a dispatcher prints after a forced promotion, and the hint that Node adds to a first warning. */
+const REPLACED_CLUSTER_WARNING = /\[HEXKEEP_RETRYING\].*restored or replaced|--trace-warnings/;
 /** Every cell gets several rides after each procedure. */
 const RIDES_AFTER = 4 * CELLS.length;
 
@@ -121,7 +123,10 @@ export class Rides {
     const child = spawn(process.execPath, args, { stdio: 'pipe' });
     track(child);
     onTestFinished(() => void child.kill('SIGKILL'));
-    createInterface(child.stderr).on('line', (line) => this.sink.problems.push(`${name}: ${line}`));
+    createInterface(child.stderr).on('line', (line) => {
+      if (!(this.sink.toleratesLoss && REPLACED_CLUSTER_WARNING.test(line)))
+        this.sink.problems.push(`${name}: ${line}`);
+    });
     this.#running.set(name, child);
   }
 
