@@ -48,7 +48,11 @@ export async function waysBack(scene: Scene, finishBackup: () => Promise<OpenSav
     for (const [name, volume] of volumes) cluster.machine(name).disk.restore(volume);
     cluster.reconfigure({ forceNewCluster, forceBumpRevision: REVISION_MARGIN, forceBumpsByClock: true });
     await startAll(scene, cluster);
+    if (!forceNewCluster) return;
+    // Until the member has started without the flag, it treats the flag as forgotten and ignores it.
     cluster.reconfigure({ forceNewCluster: false });
+    for (const name of cluster.names) cluster.crash(name);
+    await startAll(scene, cluster);
   };
   const restore = async (open: OpenSaved): Promise<void> => {
     // The record of earlier restores is lost with the machines.
