@@ -65,14 +65,25 @@ export function standby(scene: Scene): Activity {
     const force = dice.chance(0.4);
     const bumpRevision = force ? dice.pick([0, 1_000]) : 0;
     const markCompacted = bumpRevision > 0 && dice.chance(0.5);
-    await client.call(StandbyService.promote, { force, bumpRevision, markCompacted, quietMs: 500 }, 'write');
+    const settings = await settingsOf(scene.client());
+    const promotion = { force, bumpRevision, markCompacted, quietMs: 500, detach: force };
+    await client.call(StandbyService.promote, promotion, 'write');
     if (!markCompacted) await scene.expectHistory('the promoted standby', client);
-    if (!force) scene.expect('the promoted standby', await settingsOf(client), await settingsOf(scene.client()));
+    if (!force) scene.expect('the promoted standby', await settingsOf(client), settings);
     await scene.expectRevocations('the promoted standby', client);
     const { revision } = await client.kv.put('own', '');
     scene.expect(`the novelty of revision ${revision}`, revision > history.revision + bumpRevision, true);
     await expectAlarm(scene, client, AlarmType.CORRUPT);
     await cluster.checks.now();
+    if (!force) await returnToSource();
+  };
+  /** The promotion has stopped the source, which later checks need. */
+  const returnToSource = async (): Promise<void> => {
+    const client = scene.client();
+    const isSuperseded = async () => (await client.call(StandbyService.status, {}, 'read')).state === 'superseded';
+    await scene.until('the source is superseded', isSuperseded);
+    await client.call(StandbyService.promote, { force: true }, 'write');
+    await scene.expectHistory('the source after its return', client);
   };
   return {
     async run() {

@@ -106,20 +106,21 @@ it('backs up a standby only after its first load, and continues after the promot
     expect((await world.wait(services.router.system.propose(kind, payload), WAIT_MS)).error).toBeUndefined();
     await world.advance(5_000);
   };
-  const copy = async (step: number, after: number, revision: number, key: string): Promise<void> => {
+  const step = (): number => services.router.system.store.standby.step;
+  const copy = async (after: number, revision: number, key: string): Promise<void> => {
     const kv = { key: Buffer.from(key), createRevision: revision, modRevision: revision, version: 1 };
-    for (const piece of encodePieces(step, { after, revision, events: [{ kv }] }, 1_000))
+    for (const piece of encodePieces(step(), { after, revision, events: [{ kv }] }, 1_000))
       await apply(CommandKind.standbyChanges, piece);
   };
   const store = new MemoryStore();
   const repository = new Repository(store, { random: world.randomOf('backup') });
   await apply(CommandKind.standbyBegin, encodeSource(1n));
   new MemberBackup(services, { repository }, () => true).start();
-  await copy(0, 1, 9, 'loaded');
+  await copy(1, 9, 'loaded');
   expect([...store.objects.keys()]).toEqual([]);
-  await apply(CommandKind.standbyLoaded, encodeStep(1, 0));
-  await copy(1, 9, 10, 'followed');
-  await apply(CommandKind.standbyPromote, encodeStep(2, 0));
+  await apply(CommandKind.standbyLoaded, encodeStep(step(), 0));
+  await copy(9, 10, 'followed');
+  await apply(CommandKind.standbyPromote, encodeStep(step(), 0));
   await world.wait(cluster.client('writer').kv.put('own', ''), WAIT_MS);
   await world.advance(2_000);
   expect(await restoredKeys(repository)).toEqual(['loaded', 'followed', 'own']);
