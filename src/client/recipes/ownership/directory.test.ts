@@ -31,7 +31,8 @@ it('drops an owner as soon as its worker leaves, although its assignment still e
   const sync = new SyncTracker(() => 'a watch');
   async function* batches(prefix: string) {
     await left;
-    if (prefix === layout.workers) yield { revision: 8, events: [{ type: EventType.DELETE, kv: worker }] };
+    if (prefix === layout.workers)
+      yield { revision: 8, events: [{ type: EventType.DELETE, kv: { ...worker, modRevision: 8 } }] };
     await new Promise(() => {});
   }
   const watches = { prefix: (prefix: string) => Object.assign(batches(prefix), { sync }) };
