@@ -18,6 +18,7 @@ import {
 } from '../../mvcc/format/standby-commands.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
+import { SerialQueue } from '../../runtime/serial.js';
 import { UNTIL_LEADERSHIP_ENDS } from '../../txn/participant.js';
 import { divide, type RoutedBatch } from './batch-parts.js';
 
@@ -52,7 +53,7 @@ export class BatchLog {
   readonly system: GroupHandle;
   readonly term: LeaderTerm;
   readonly #services: Services;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
   #names = 0;
   #urgent = 0;
   #interrupt = (): void => {};
@@ -68,9 +69,7 @@ export class BatchLog {
 
   /** Runs `work` after all earlier work. The other methods must be called from there. */
   exclusively<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.#last.then(work);
-    this.#last = done.catch(() => {});
-    return done;
+    return this.#queue.run(work);
   }
 
   /** Waits for calls to other groups, unless `urgently` interrupts that. The calls may still take effect. */

@@ -20,6 +20,7 @@ import { encodePieces, encodeSource } from '../../mvcc/format/standby-commands.j
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { compactionCovering } from '../../mvcc/tables/abandoned-revisions.js';
 import { DIVERGED } from '../../mvcc/tables/standby-table.js';
+import { SerialQueue } from '../../runtime/serial.js';
 import { withoutPlacedValues } from '../../txn/placed-values.js';
 import { snapshotAt } from '../../txn/read-snapshots.js';
 import type { ChangeSource, SourceStatus } from '../changes/source.js';
@@ -45,7 +46,7 @@ export class Copier {
   readonly #term: LeaderTerm;
   readonly #log: BatchLog;
   /** A batch can take several operations of the log. */
-  #copying = Promise.resolve();
+  readonly #queue = new SerialQueue();
   /** The source's time in the last sample that this leader has proposed. */
   #sampledMs = 0;
   #hasDiverged = false;
@@ -62,7 +63,7 @@ export class Copier {
 
   /** Resolves when earlier operations have ended. */
   idle(): Promise<void> {
-    return this.#copying.then(() => this.#log.exclusively(async () => {}));
+    return this.#queue.run(async () => {}).then(() => this.#log.exclusively(async () => {}));
   }
 
   /** Records the source's identity. Rejects if the standby follows another cluster or, unless `replaces`, incarnation. */
@@ -108,9 +109,7 @@ export class Copier {
 
   /** With `source`, keys may also move between the standby's partitions, which delays the batch. */
   copy(batch: ChangeBatch, source?: ChangeSource, signal?: AbortSignal): Promise<void> {
-    const done = this.#copying.then(() => this.#copy(batch, source, signal));
-    this.#copying = done.catch(() => {});
-    return done;
+    return this.#queue.run(() => this.#copy(batch, source, signal));
   }
 
   async #copy(whole: ChangeBatch, source?: ChangeSource, signal?: AbortSignal): Promise<void> {

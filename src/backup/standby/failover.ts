@@ -8,6 +8,7 @@ import { limits } from '../../limits.js';
 import { clientIncarnationOf } from '../../multiraft/switched-over.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import { retry, retryPauses } from '../../runtime/retry.js';
+import { SerialQueue } from '../../runtime/serial.js';
 import { sleep } from '../../runtime/sleep.js';
 import type { Copier } from './copier.js';
 import {
@@ -27,7 +28,7 @@ type Services = Pick<NodeServices, 'clusterId' | 'runtime'>;
 export class Failover {
   readonly #services: Services;
   readonly #copier: Copier;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
   /** When this leader last handed over, on the monotonic clock. */
   handedOverAtMs = Number.NEGATIVE_INFINITY;
 
@@ -65,9 +66,7 @@ export class Failover {
 
   /** Runs `change` after all earlier ones. It must not wait for the counterpart, which may be waiting for this cluster. */
   exclusively<T>(change: () => Promise<T>): Promise<T> {
-    const done = this.#last.then(change);
-    this.#last = done.catch(() => {});
-    return done;
+    return this.#queue.run(change);
   }
 
   /** Call it inside `exclusively`. */
