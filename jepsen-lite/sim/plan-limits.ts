@@ -56,13 +56,7 @@ export const tightPlacement = sometimes(0.5, some('replicaMovesMax', 'replicaMov
 /** For data that is sent in parts to members without a replica. */
 export const tightParts = sometimes(0.5, some('remoteResponseBytesMax', 'snapshotBlockRecords'));
 /** Makes a migration of a few keys take several batches. */
-export const smallPages = all(
-  'movePageKeys',
-  'movePageBytes',
-  'movePageScanKeys',
-  'movePageIdempotencyBytes',
-  'moveRetryMs',
-);
+export const smallPages = all('movePageKeys', 'movePageBytes', 'movePageScanKeys', 'idempotencyPageBytes');
 export const smallTables = all('encryptedPageBytes', 'encryptedTableBytes');
 /** Makes mass deletions of a few keys. Without frequent flushes, a crash hardly ever finds an unfinished sweep on disk. */
 export const tightDeletions = sometimes(

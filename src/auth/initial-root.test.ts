@@ -1,8 +1,8 @@
 import { beforeEach, expect, it, vi } from 'vitest';
 import { FakeNode } from '../../test/support/fakes/node.js';
 import { errors } from '../errors.js';
-import { limits } from '../limits.js';
 import { UserAction } from '../mvcc/tables/user-table.js';
+import { retryPauses } from '../runtime/retry.js';
 import type { Auth } from './auth.js';
 import { ensureAuthentication } from './initial-root.js';
 
@@ -48,7 +48,7 @@ it('resumes an interrupted setup, and keeps the password of an existing root', a
 it('retries after a failed change', async () => {
   vi.spyOn(auth, 'change').mockRejectedValueOnce(errors.noLeader());
   const done = ensure('secret');
-  await node.scheduler.advance(2 * limits.authSetupRetryMs);
+  await node.scheduler.advance(2 * retryPauses.unreachableMs);
   await done;
   expect(auth.enabled).toBe(true);
 });
@@ -56,7 +56,7 @@ it('retries after a failed change', async () => {
 it('gives up when the member stops', async () => {
   const change = vi.spyOn(auth, 'change').mockRejectedValue(errors.noLeader());
   const done = ensure('secret', () => change.mock.calls.length > 0);
-  await node.scheduler.advance(2 * limits.authSetupRetryMs);
+  await node.scheduler.advance(2 * retryPauses.unreachableMs);
   await done;
   expect([auth.enabled, change.mock.calls.length]).toEqual([false, 1]);
 });

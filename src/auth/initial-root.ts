@@ -1,10 +1,9 @@
 // Enables authentication before a member serves its first client (--auth-root-password-file).
 
 import { errors, messageOf, RpcError } from '../errors.js';
-import { limits } from '../limits.js';
 import { ROOT, UserAction } from '../mvcc/tables/user-table.js';
 import type { Runtime } from '../runtime/ports.js';
-import { retry } from '../runtime/retry.js';
+import { retry, retryPauses } from '../runtime/retry.js';
 import type { Auth } from './auth.js';
 
 type Users = Pick<Auth, 'enabled' | 'read' | 'change' | 'enable' | 'hashOf'>;
@@ -44,5 +43,5 @@ export async function ensureAuthentication(
     }
   };
   const retries = (error: unknown): boolean => error instanceof RpcError;
-  await retry(runtime, { pauseMs: limits.authSetupRetryMs, retries, onRetry }, attempt, { until: isStopping });
+  await retry(runtime, { pauseMs: retryPauses.unreachableMs, retries, onRetry }, attempt, { until: isStopping });
 }

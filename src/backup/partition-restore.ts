@@ -69,7 +69,7 @@ async function readPartition(
       for await (const { kv } of changes()) {
         if (live.get(toName(kv.key)) !== at++) continue;
         const size = kv.key.length + kv.value.length + KEY_OVERHEAD_BYTES;
-        if (kvs.length > 0 && bytes + size > limits.recoveryPageBytes) {
+        if (kvs.length > 0 && bytes + size > limits.snapshotChunkBytes) {
           yield { kvs, last: false };
           [kvs, bytes] = [[], 0];
         }

@@ -9,8 +9,8 @@ export const encryptionLimits = {
   /** Encrypted store: bytes of changes buffered in memory before they are merged into the tree. */
   encryptedTableBytes: local(8 * MiB, [500, 20_000]),
 
-  /** Decryption blocks the event loop, so a read yields after about this many blocks. */
-  decryptionStepBlocks: local(64, [1, 3]),
+  /** The cipher blocks the event loop, so a read or a re-encryption yields after about this many blocks or pages. */
+  cipherStepBlocks: local(64, [1, 3]),
   /** Records that are read from or deleted in the underlying store at a time. */
   encryptedBatchRecords: local(1_000, [5, 50]),
   /** Maximum number of keys in a row of the sorted index. A longer row is split in two. */
@@ -21,8 +21,4 @@ export const encryptionLimits = {
   encryptedReadBytes: local(128 * KiB, [16, 2_000]),
   /** Pages that an iterator reads ahead. */
   encryptedReadAheadPagesMax: local(32, [1, 4]),
-  /** Uncached pages that are read together. */
-  encryptedReadPages: local(64, [1, 4]),
-  /** Records that are encrypted with a new key in one step, which blocks the event loop. */
-  resealStepRecords: local(50, [2, 10]),
 } as const;

@@ -37,8 +37,6 @@ export const growthLimits = {
   growthIndivisibleMs: fixed(10 * 60_000, POLICY),
   /** The stored keys, and the latest writes, that are sampled to decide how to divide a partition. */
   growthSampleKeys: local(4_096, [16, 64]),
-  /** Keys that are read at a time to sample a partition for a split. */
-  growthSamplePageKeys: local(1_000, [2, 10]),
   /** Sampled keys whose sizes are read together. */
   growthSampleReads: local(16, [1, 4]),
 } as const;

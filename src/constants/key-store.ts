@@ -17,7 +17,7 @@ export const keyStoreLimits = {
   encryptedInlineValueBytesMax: local(64, [0, 2]),
   /** A segment ends with the first flush after its changes have this size. */
   segmentBytes: local(4 * MiB, [100, 4_000]),
-  /** A group's changes are flushed at once when they make this many records. */
+  /** A group's changes, and those of a compaction, are flushed at once when they make this many records. */
   flushRecords: local(2_000, [1, 4]),
   /** Bytes of a group's in-memory key index; a larger index is discarded. */
   keyIndexBytesMax: local(64 * MiB, [500, 5_000]),
@@ -29,7 +29,7 @@ export const keyStoreLimits = {
   massDeletionSliceKeys: local(500, [1, 2]),
   /** A revision with more events than this is read from history in pages. Large events count as several. */
   historyRevisionEventsMax: local(2_000, [1, 3], 'slows'),
-  /** Keys that a range request reads from disk per batch. */
+  /** Keys that are read per batch: of a range, of a lease, or for the sample of a split. */
   rangeBatchKeys: local(1_000, [1, 10]),
 
   /** The memory that the groups' caches of current values may borrow, as a multiple of one group's own. */
@@ -60,8 +60,6 @@ export const keyStoreLimits = {
   shortSegmentsMerged: local(16, [2, 4]),
   /** Changes in one step of a compaction. A step writes one record for each segment that it touches, so it should be long. */
   removalStepChanges: local(20_000, [1, 20]),
-  /** Records that a compaction may accumulate for one flush. */
-  removalStepRecords: local(2_000, [1, 10]),
   /** Small flushes make small blocks, and the index of a segment should stay small too. */
   segmentBlocksMax: local(2_048, [1, 8]),
   /** Limits the blocks that one `read` decompresses in one event-loop tick. */
@@ -70,8 +68,6 @@ export const keyStoreLimits = {
   segmentPieceBytes: local(1 * MiB, [100, 2_000]),
   /** Blocks in such a piece. */
   segmentPieceBlocksMax: local(512, [1, 4]),
-  /** A restore writes the changes of all its partitions after it has read this much. */
-  restoreUnwrittenBytesMax: local(32 * MiB, [100, 20_000]),
   /** Keys in the sample from which a restore estimates what a compaction leaves. The error is about 0.5%. */
   restoreSampleKeys: fixed(100_000, 'Members that are restored separately must derive the same plan.'),
   /** Bytes per write when a state is built. */
@@ -98,7 +94,10 @@ export const keyStoreLimits = {
   flushBytes: local(2 * MiB, [100, 5_000]),
   /** Smaller changes are flushed after a longer delay, because a node has many groups. */
   flushSoonBytes: local(256 * KiB, [1, 500]),
-  /** Limits on the changes that may accumulate during a flush, which LevelDB can stall for a long time. */
+  /**
+   * Limits on the changes that may accumulate during a flush, which LevelDB can stall for a long time. A restore also
+   * writes its changes when they have this size.
+   */
   flushBacklogRecords: local(10_000, [2, 20], 'slows'),
   flushBacklogBytes: local(32 * MiB, [200, 5_000], 'slows'),
   /**
@@ -122,11 +121,11 @@ export const keyStoreLimits = {
   pagedListBoundsBytesMax: local(4_096, [4, 30]),
   /** A page of a large revision ends once the previous values of its events have this size. */
   revisionPagePreviousBytes: local(1 * MiB, [1, 500], 'slows'),
-  /** Permissions for up to this many keys of a lease are checked one by one. */
-  leaseKeysCheckedMax: local(32, [0, 3]),
-  /** Up to this many keys of a lease are stored as strings. More are sorted and compressed, to a fifth of the memory. */
+  /**
+   * Up to this many keys of a lease are stored as strings, and their permissions are checked one by one. More are sorted
+   * and compressed, to a fifth of the memory.
+   */
   leaseKeysUnsortedMax: local(32, [0, 3]),
-  leaseKeysPerRead: local(1_000, [1, 4]),
   /** Estimated memory for a group's log of created and deleted keys. Beyond it, the older half is dropped. */
   keyLogBytesMax: local(8 * MiB, [1, 2_000]),
 } as const;

@@ -7,11 +7,6 @@ export const leaseLimits = {
   leaseTtlSecondsMax: fixed(9_000_000_000, CONTRACT),
   /** The minimum TTL of a lease that is granted in milliseconds (hexkeep.v1.Sessions). */
   leaseTtlMsMin: fixed(100, CONTRACT),
-  /**
-   * The timeout for telling the partition that stores a lease that the lease's client has disconnected. If that fails,
-   * the lease lasts for its full TTL.
-   */
-  leaseAbandonTimeoutMs: fixed(1_000, TIMEOUT),
   /** Lease revocations that the leader proposes per second (etcd's figure). */
   leaseRevocationsPerSecondMax: local(1_000, [20, 100], 'slows'),
   leasesMax: shared(2_000_000, [20, 100], 'rejects'),
@@ -38,8 +33,11 @@ export const leaseLimits = {
    * A check wakes those partitions, so the interval must leave them time to become quiescent.
    */
   leaseStubCheckIntervalMs: local(10_000, [3_000, 5_000]),
-  /** A lease revocation waits this long for an unreachable partition, and then proceeds in the other partitions. */
-  leaseSettleTimeoutMs: fixed(1_000, TIMEOUT),
+  /**
+   * How long the end of a lease waits for an unreachable partition. A revocation then proceeds in the other partitions,
+   * and the lease of a client that has disconnected lasts for its full TTL.
+   */
+  leasePartitionWaitMs: fixed(1_000, TIMEOUT),
   /** The maximum backoff between attempts to revoke a lease in an unreachable partition. */
   leaseRetryPauseMsMax: local(2_000, [50, 200]),
   /** Pending keep-alive requests on one stream; at this number the server stops reading from the stream. */

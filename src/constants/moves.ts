@@ -31,8 +31,8 @@ export const moveLimits = {
    * longer than this are left for the next batch.
    */
   moveLeasesMs: local(500, [10, 100], 'slows'),
-  /** Approximate bytes of idempotency records that are copied with one batch of a key migration. */
-  movePageIdempotencyBytes: local(1024 * 1024, [1, 500]),
+  /** Approximate bytes of idempotency records that a key migration, or a standby's promotion, copies at a time. */
+  idempotencyPageBytes: local(1024 * 1024, [1, 500]),
   /**
    * While clients write, partitions stay unlocked between two pages of a key migration for `movePauseFactor` times as
    * long as the page locked them, but at most for `movePauseMsMax`.
@@ -44,8 +44,6 @@ export const moveLimits = {
    * pauses from taking most of the time where every page is slow.
    */
   movePauseBaseMs: local(80, [1, 20]),
-  /** The delay before retrying a failed batch of a key migration. */
-  moveRetryMs: local(100, [10, 90]),
   /**
    * A key migration that falls this many bytes behind clients' writes throttles writes to the keys that still have to
    * move.

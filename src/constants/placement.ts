@@ -4,7 +4,7 @@ import { CONTRACT, fixed, local, NO_BRANCH, REAL_IO, SAFETY, SETTING, TIMEOUT } 
 import { MiB } from './units.js';
 
 export const placementLimits = {
-  /** Routing rules in a cluster, and bytes of one rule's prefix. */
+  /** Routing rules in a cluster, and bytes of the prefix that a rule or a usage report names. */
   routingRulesMax: fixed(256, CONTRACT),
   routingPrefixBytesMax: fixed(1_024, CONTRACT),
   /** Placement rules in a cluster. Each request's keys are compared with all of them. */
@@ -13,22 +13,21 @@ export const placementLimits = {
   routingPastMax: fixed(1_024, CONTRACT),
   /** Routing rule changes that may be queued. */
   routingChangesWaitingMax: local(16, [1, 2], 'rejects'),
-  /** The time for all partitions to report keys that conflict with a rule change; after it the change is aborted. */
-  routingCheckTimeoutMs: fixed(3_000, TIMEOUT),
+  /**
+   * How long a request waits for all partitions to compact, or to report keys that conflict with a rule change: longer
+   * than an election, and less than etcdctl's 5 s.
+   */
+  allPartitionsTimeoutMs: fixed(3_000, TIMEOUT),
   /**
    * When a routing rule is checked, each partition stops counting the keys that would have to move at this number: one
    * key is enough to reject the change, and time is limited.
    */
   routingKeysCountedMax: fixed(10_000, CONTRACT),
   /**
-   * For a request that only counts the keys that a routing rule would move: the approximate number of keys and bytes
-   * that a partition scans per batch.
+   * For a request that only counts the keys that a routing rule would move: the approximate bytes that a partition
+   * scans per batch, of at most `movePageScanKeys` keys.
    */
-  routingPageKeys: local(5_000, [1, 5]),
   routingPageBytes: local(16 * MiB, [1, 500]),
-  /** The timeout for notifying a partition of a routing change, and the delay before the retry. */
-  routingNotifyTimeoutMs: fixed(2_000, TIMEOUT),
-  routingNotifyRetryMs: local(50, [5, 20]),
   /** Requests that may wait for a routing change, and the longest delay before they retry without having been notified. */
   reroutedWaitingMax: local(20_000, [1, 8], 'rejects'),
   reroutePauseMs: local(100, [10, 50]),
@@ -40,22 +39,15 @@ export const placementLimits = {
   replicaMoveTimeoutMs: local(120_000, [500, 20_000]),
   /** After a rollback, the partition is not moved to the same member again for this long. */
   replicaQuarantineMs: local(600_000, [500, 5_000]),
-  /** A demoted voter remains a learner for this long, so that its requests in flight can finish. */
-  replicaLingerMs: fixed(1_000, SAFETY),
+  /**
+   * The time in which a replica's messages in flight arrive. A demoted voter remains a learner for this long, and a
+   * replica ignores all messages for this long before it is deleted.
+   */
+  replicaDrainMs: fixed(1_000, SAFETY),
   /** The minimum time for which a replica is kept after it is no longer needed. */
   replicaKeepMs: fixed(3_000, SAFETY),
-  /** A replica ignores all messages for this long before it is deleted, so that none of its own messages are still in flight. */
-  replicaDormantMs: fixed(1_000, SAFETY),
-  /** How long a compaction request waits for a partition: longer than an election, and less than etcdctl's 5 s. */
-  compactionFollowTimeoutMs: fixed(3_000, TIMEOUT),
-  /** How long a partition recovery waits for the system group, and for a member's response. */
-  recoveryCallTimeoutMs: fixed(2_000, TIMEOUT),
   /** How long a partition recovery waits for a member to store a page of restored keys. */
   recoveryPageTimeoutMs: fixed(10_000, TIMEOUT),
-  /** A page of restored keys ends before it exceeds this size, unless it has only one key. */
-  recoveryPageBytes: local(256 * 1024, [1, 500]),
-  /** The pause before a step of a partition recovery is retried. */
-  recoveryRetryMs: fixed(100, NO_BRANCH),
   /**
    * How long the system group's leader caches the status of a partition of which it has no replica: `partitionStatusChangingTtlMs` while the
    * status may be changing, otherwise `partitionStatusTtlMs`.

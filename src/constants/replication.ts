@@ -4,7 +4,7 @@ import { CONTRACT, fixed, local, NO_BRANCH, REAL_IO, SAFETY, SETTING, TIMEOUT } 
 import { KiB, MiB } from './units.js';
 
 export const replicationLimits = {
-  /** Raft: total bytes of the entries in one append message. */
+  /** Total bytes of the entries in one append message, and of the commands in one request that forwards them. */
   appendBytesMax: local(1 * MiB, [100, 2_000]),
   /** Raft: how far the term of a message may exceed that of its receiver. */
   termSkipMax: fixed(2 ** 31, SAFETY),
@@ -31,6 +31,7 @@ export const replicationLimits = {
   /** Bytes of recent log entries cached in memory, in total for all groups of a node. */
   logCacheBytesMax: local(16 * MiB, [500, 5_000]),
 
+  /** Bytes of state in one message: of a snapshot, or of the keys that a partition recovery restores. */
   snapshotChunkBytes: local(256 * KiB, [200, 2_000]),
   /** Snapshots that a node sends to one peer concurrently. A joining member needs a snapshot of every group. */
   snapshotsPerPeerMax: local(4, [1, 2]),
@@ -86,17 +87,11 @@ export const replicationLimits = {
   closedRevisionPeersPerBeat: local(4, [1, 2]),
   /** Maximum claims per group that wait for their index. Beyond that, a new claim replaces the newest one. */
   closedRevisionsWaitingMax: local(4, [2, 3]),
-  /** Maximum bytes of forwarded commands per request. */
-  forwardBytesMax: local(1 * MiB, [1, 500]),
   /**
-   * Maximum batches read by one size-limited `entries` call. Reads block the event loop, and a batch may hold only one
-   * entry of the group.
+   * Maximum batches read by one size-limited `entries` call, or one step of log cleaning. Reads block the event loop,
+   * and a batch may hold only one entry of the group.
    */
   logBatchesReadMax: local(64, [1, 4]),
-  /** Batches that one step of log cleaning reads, however small they are, because each read is a system call. */
-  logCleaningStepBatches: local(64, [2, 8]),
-  /** Dropped slots at the front of a log's index, above which its array is compacted. */
-  logIndexDroppedSlotsMax: local(4_096, [0, 32]),
   /** The initial size of the buffer for a batch of the log. */
   logBufferFirstBytes: local(64 * KiB, [64, 256]),
   /** A buffer larger than this is freed after its batch. */

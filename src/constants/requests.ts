@@ -29,8 +29,6 @@ export const requestLimits = {
   memoryTurnStallMs: fixed(30_000, TIMEOUT),
   /** The retry delay for a request that the memory budget rejected. */
   memoryRetryMs: fixed(500, NO_BRANCH),
-  /** Pause after a failed attempt to enable authentication at startup. */
-  authSetupRetryMs: fixed(500, NO_BRANCH),
   /** Memory charged for each unary request, open stream and watch, in addition to its messages. */
   callOverheadBytes: fixed(4 * KiB, NO_BRANCH),
   streamOverheadBytes: fixed(8 * KiB, NO_BRANCH),

@@ -26,14 +26,11 @@ export const timelineLimits = {
   refusedHistoriesMax: fixed(16, NO_BRANCH),
   /** How long a starting member waits for their responses before it serves. */
   counterpartWaitMsMax: fixed(2_000, TIMEOUT),
-  /** The timeout of an exchange of roles, the pause after one that was not delivered, and that between routine ones. */
+  /** The timeout of an exchange of roles, and the pause between routine ones. */
   exchangeTimeoutMs: fixed(10_000, TIMEOUT),
-  counterpartRetryMs: fixed(500, NO_BRANCH),
   counterpartRefreshMs: fixed(10_000, NO_BRANCH),
   /** How often a standby checks, for its metrics and the doctor, that it has the space to take over. */
   standbySpaceCheckMs: fixed(10_000, REPORTING),
-  /** Approximate bytes of one group's idempotency records that a promotion copies at a time. */
-  standbyRecordPageBytes: local(MiB, [500, 5_000]),
   /** How long a promotion waits for a partition, before it lets the others serve. */
   standbyRoleWaitMs: local(1_000, [1, 100]),
   /** How long the first load waits for the replicas to reach their members, one of which may be down. */

@@ -21,17 +21,16 @@ export const transactionLimits = {
    */
   revisionRetryMs: local(200, [20, 100]),
   /**
-   * The timeout of one request to the sequencer, the leader that assigns revisions. The retry goes to the current
-   * leader.
+   * The timeout of a short request that a member sends to a leader for its own work: for revisions, with a transaction's
+   * outcome or a routing change, or in a recovery or a usage scan. A retry goes to the current leader.
    */
-  revisionCallTimeoutMs: fixed(2_000, TIMEOUT),
+  leaderCallTimeoutMs: fixed(2_000, TIMEOUT),
   /**
    * How long reads wait for a new sequencer (the leader that assigns revisions) after one is lost. After that, response
-   * headers carry the latest revision that the partition knows.
+   * headers carry the latest revision that the partition knows. A transaction that gets no revision within this time is
+   * aborted, because its partitions serve no reads while it waits.
    */
   sequencerWaitMs: fixed(1_000, TIMEOUT),
-  /** The interval between probes for an available sequencer. */
-  sequencerProbeMs: local(100, [10, 50]),
   /** Revisions that the sequencer reserves with one entry in the system group's log. */
   revisionStride: local(100_000, [5, 500]),
   /** How far a peer's revision may exceed the reserved ones. It allows for a system replica that is far behind. */
@@ -62,16 +61,13 @@ export const transactionLimits = {
    * instead.
    */
   txnReplicaWaitMs: local(100, [0, 5]),
-  /** A transaction that gets no revision within this time is aborted, because its partitions serve no reads while it waits. */
-  txnRevisionTimeoutMs: fixed(1_000, TIMEOUT),
   /**
    * A partition that has waited this long between the prepare and commit phases of a transaction starts polling the
    * coordinator for the outcome.
    */
   txnOutcomePollMs: local(500, [5, 100]),
-  /** The timeout for sending a transaction's outcome to a partition, and the delay before retrying it or a prepare. */
-  txnNotifyTimeoutMs: fixed(2_000, TIMEOUT),
-  txnNotifyRetryMs: local(50, [5, 20]),
+  /** The pause before a partition is sent a transaction's outcome, a prepare or a routing change again. */
+  notifyRetryMs: local(50, [5, 20]),
   /** Bytes of keys and values that one batch of cross-partition transactions may write. A partition's part is one log entry. */
   txnChangesBytesMax: local(8 * MiB, [2_000, 10_000], 'rejects'),
   /**

@@ -5,13 +5,10 @@ export const usageLimits = {
   /** Levels of a prefix tree, when keys are split at a separator and when each byte is a level. */
   usageDepthMax: fixed(6, REPORTING),
   usageByteDepthMax: fixed(24, REPORTING),
-  /** Prefixes that each level of such a tree keeps. While it is built, a level holds up to twice as many. */
-  usageLevelPrefixes: fixed(1_024, REPORTING),
-  usageByteLevelPrefixes: fixed(256, REPORTING),
+  /** Prefixes that such a tree keeps, in equal shares for its levels. While it is built, it holds up to twice as many. */
+  usageTreePrefixes: fixed(6_144, REPORTING),
   /** A longer part of a key is split into several levels. */
   usageSegmentBytesMax: fixed(128, REPORTING),
-  /** The longest prefix that a request may name. */
-  usagePrefixBytesMax: fixed(1_024, REPORTING),
   /** Children of one prefix in a response, and prefixes in a whole response. */
   usageChildrenDefault: fixed(20, REPORTING),
   usageChildrenMax: fixed(1_000, REPORTING),
@@ -30,14 +27,12 @@ export const usageLimits = {
   usageScanAbandonMs: fixed(3_000, REPORTING),
   /** How long a partition's leader waits for its scan before it reports progress. */
   usageScanPollMs: fixed(500, REPORTING),
-  /** How long a scan waits for a partition's leader. */
-  usageLeaderTimeoutMs: fixed(2_000, REPORTING),
   /**
-   * A result is cached for `usageCacheFactor` times the duration of its scan, within these bounds. An open dashboard asks
-   * again and again, so this is also what keeps a member from scanning a large store most of the time.
+   * A result is cached for `usageCacheFactor` times the duration of its scan: at least for `usageScanAbandonMs`, in which
+   * its client returns, and at most for this long. An open dashboard asks again and again, so this is also what keeps a
+   * member from scanning a large store most of the time.
    */
   usageCacheFactor: fixed(10, REPORTING),
-  usageCacheMsMin: fixed(3_000, REPORTING),
   usageCacheMsMax: fixed(3_600_000, REPORTING),
   usageCachedScansMax: fixed(8, REPORTING),
 
@@ -47,13 +42,13 @@ export const usageLimits = {
   trafficScannedKeyLoadBytes: fixed(32, REPORTING),
   /** Requests are sampled separately for each interval of this length. */
   trafficIntervalMs: fixed(5_000, REPORTING),
-  /** Samples kept per interval, and for how long: of all requests, and of each user's own. */
+  /** Samples kept per interval: of all requests, for at most this long, and of each user's own. */
   trafficSamples: fixed(512, REPORTING),
   trafficWindowMsMax: fixed(300_000, REPORTING),
   trafficUserSamples: fixed(32, REPORTING),
-  trafficUserWindowMsMax: fixed(60_000, REPORTING),
   /** Users that have a sample of their own on one member. */
   trafficUsersMax: fixed(256, REPORTING),
+  /** The window of a report that names none. A user's own samples are kept for this long. */
   trafficWindowMsDefault: fixed(60_000, REPORTING),
   /** Longer keys are truncated in samples. */
   trafficKeyBytesMax: fixed(256, REPORTING),

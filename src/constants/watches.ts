@@ -8,14 +8,12 @@ export const watchLimits = {
   changeStreamsMax: fixed(16, CONTRACT),
   /** Bytes of events after which a batch of a change stream takes no further revision. */
   changeBatchBytes: local(1 * MiB, [1, 2_000]),
-  /** Bytes of events queued for a change stream; beyond this, it catches up from history instead. */
-  changeQueueBytesMax: local(4 * MiB, [1, 2_000]),
   /** Recent lease grants and ends that a replica remembers for change streams. Slower streams list all leases again. */
   leaseJournalEntriesMax: local(100_000, [1, 5]),
   /** Leases in one peer message, when a change stream lists all of them. */
   leaseListPageLeases: local(50_000, [1, 5]),
 
-  /** Bytes of undelivered watch responses on one stream; beyond this, its watches catch up from history instead. */
+  /** Bytes of undelivered events of one watch stream or change stream; beyond this, it reads from history instead. */
   watchStreamBufferBytesMax: local(4 * MiB, [500, 5_000]),
   /** Replaces `watchStreamBufferBytesMax` while the transport applies backpressure. */
   watchBlockedStreamBufferBytesMax: local(256 * KiB, [200, 2_000]),
@@ -25,7 +23,7 @@ export const watchLimits = {
   watchSliceEvents: local(5_000, [1, 2]),
   /** Small watch responses whose encoding a member keeps for other watchers of the same events. */
   watchEncodingsCachedMax: fixed(8, 'Every workload with watches exceeds it.'),
-  /** Events read from history per batch, for one group of lagging watches. */
+  /** Events read from history per batch, for one group of lagging watches or for a standby's comparison with its source. */
   watchCatchUpEvents: local(1_000, [1, 20]),
   /**
    * In a catch-up batch, a large event counts as one more event for each multiple of this size, so that a batch fits in a
@@ -38,11 +36,6 @@ export const watchLimits = {
    * watches catch up from stored history instead.
    */
   watchMergeBufferBytesMax: local(64 * MiB, [200, 5_000]),
-  /**
-   * The retry delay after a partition failed to confirm that it has no more events up to a revision that watches are
-   * waiting for.
-   */
-  watchClaimRetryMs: local(30, [5, 20]),
   /** Estimated memory for the ranges by which a replica filters the events of one feed. A feed with more gets all events. */
   watchFilterBytesMax: local(8 * MiB, [400, 1_500]),
   /** The same for all feeds that poll one replica. */
@@ -59,8 +52,6 @@ export const watchLimits = {
   watchStallMs: local(10_000, [50, 1_000], 'rejects'),
   /** How often it checks whether that history is still needed. */
   watchKeptHistoryCheckMs: local(50, [10, 30]),
-  /** Sent responses at the front of a stream's queue, above which its array is compacted. */
-  watchSentSlotsMax: local(1_000, [0, 4]),
   /** How long a stream's events wait for a progress response that must precede them. After that, the response waits. */
   watchProgressDeferralMsMax: local(1_000, [1, 100], 'slows'),
   watchProgressIntervalMs: fixed(600_000, SETTING),
@@ -69,8 +60,6 @@ export const watchLimits = {
 
   /** A backup joins small batches into chunks of this size, so that each does not cost a write or an encryption. */
   backupChunkBytes: local(64 * KiB, [1, 500]),
-  /** Events that a standby reads at a time from its history, to compare it with its source. */
-  trailPageEvents: local(1_000, [1, 10]),
   /** A continuous backup uploads its unwritten batches at once at this size, and does not read the stream meanwhile. */
   backupPendingBytesMax: local(4 * MiB, [500, 5_000], 'slows'),
   /** The log objects of a backup that a merge or a restore fetches before it needs them. */

@@ -37,7 +37,7 @@ export async function compact(services: Services, revision: number, raw?: Uint8A
   // This member has applied the system group's log up to the compaction, so it knows every partition with older history.
   const followed = await Promise.all(
     router.inUse.map((group) =>
-      follow(group, payload, limits.compactionFollowTimeoutMs).catch((error: unknown) =>
+      follow(group, payload, limits.allPartitionsTimeoutMs).catch((error: unknown) =>
         isUnavailable(error) ? DONE : Promise.reject(error),
       ),
     ),

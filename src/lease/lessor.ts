@@ -306,7 +306,7 @@ class NodeLessor {
     if (this.#closed) return;
     for (const [group, list] of byHome(this.#router, leases)) {
       // Best effort: if the message is lost, the leases run out their TTL.
-      group.callLeader(PeerMethod.leaseAbandon, encodeAbandoned(list), limits.leaseAbandonTimeoutMs).catch(() => {});
+      group.callLeader(PeerMethod.leaseAbandon, encodeAbandoned(list), limits.leasePartitionWaitMs).catch(() => {});
     }
   }
 

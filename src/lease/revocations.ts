@@ -121,7 +121,7 @@ export class Revocations {
     const lives = encodeLeaseIncarnations(leases);
     // First have the other partitions cancel their pending registrations for these leases, so that none adds a stub
     // afterwards (F2). This also avoids locking partitions for a transaction while one of them has no leader.
-    const settled = others.map((group) => group.callLeader(PeerMethod.leaseSettle, lives, limits.leaseSettleTimeoutMs));
+    const settled = others.map((group) => group.callLeader(PeerMethod.leaseSettle, lives, limits.leasePartitionWaitMs));
     await Promise.all(settled);
     await transactions.endLeases(
       [home, ...others].sort((a, b) => a.id - b.id),

@@ -205,7 +205,7 @@ export class Placement {
     const key = `${group}/${id}`;
     const since = this.#surplusSince.get(key) ?? now;
     this.#surplusSince.set(key, since);
-    return now - since < limits.replicaLingerMs;
+    return now - since < limits.replicaDrainMs;
   }
 
   #forgetSurplus(group: number): void {

@@ -15,6 +15,7 @@ import { NO_NODE } from '../raft/raft-types.js';
 import { beginWait } from '../rpc/call-record.js';
 import type { TraceContext } from '../rpc/tracer.js';
 import type { Logger, Timers } from '../runtime/ports.js';
+import { retryPauses } from '../runtime/retry.js';
 import { sleep } from '../runtime/sleep.js';
 
 interface RevisionRequest<T> {
@@ -373,7 +374,7 @@ export class Revisions {
     const system = this.#system;
     if (system === undefined) throw errors.noLeader();
     // Without a leader, use a separate timeout: a successor is either elected soon or not at all.
-    const timeoutMs = system.leadership.leader === NO_NODE ? limits.sequencerWaitMs : limits.revisionCallTimeoutMs;
+    const timeoutMs = system.leadership.leader === NO_NODE ? limits.sequencerWaitMs : limits.leaderCallTimeoutMs;
     const body = packNumbers(this.#seen.revision, count);
     const call = system.callLeader(PeerMethod.sequence, body, timeoutMs, false, NO_NODE, traces);
     let abandon = (): void => {};
@@ -404,7 +405,7 @@ export class Revisions {
   async #probe(): Promise<void> {
     this.#isProbing = true;
     while (this.#isUnresponsive) {
-      await sleep(this.#timers, limits.sequencerProbeMs);
+      await sleep(this.#timers, retryPauses.backgroundMs);
       const error = await this.#send([]).then(
         () => undefined,
         (reason: unknown) => reason,

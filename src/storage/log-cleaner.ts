@@ -109,7 +109,7 @@ export class LogCleaner {
   fill(writer: RecordWriter, batch: number, bytes: number): void {
     /** The lowest and highest moved entry index of each group. */
     const moved = new Map<LogLocations, readonly [number, number]>();
-    for (let batches = 0, read = 0; batches < limits.logCleaningStepBatches && read < bytes; ) {
+    for (let batches = 0, read = 0; batches < limits.logBatchesReadMax && read < bytes; ) {
       const [old, all] = this.#work.pop() ?? [0, []];
       if (old === 0) break;
       if (!all.some((needed) => this.#isStillIn(old, needed))) continue;

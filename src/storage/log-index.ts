@@ -2,7 +2,6 @@
 // in order.
 
 import { firstIndex } from '../collections.js';
-import { limits } from '../limits.js';
 
 /** Bytes of live records, summed over all groups. */
 export interface LiveBytes {
@@ -169,7 +168,8 @@ export class LogLocations {
     if (this.#begin < this.#runs.length && this.#at(this.#begin, FIRST) <= index) {
       this.#runs[this.#begin + FIRST] = index + 1;
     }
-    if (this.#begin <= limits.logIndexDroppedSlotsMax && this.#begin < this.#runs.length) return;
+    // Waiting until half of the slots are dropped keeps the cost of each one constant.
+    if (2 * this.#begin < this.#runs.length) return;
     this.#runs.splice(0, this.#begin);
     this.#begin = 0;
   }

@@ -147,14 +147,14 @@ export class BatchPartitions {
     const body = TxnOutcome.encode({ name, state: TxnState.ABORTED });
     for (const group of groups) {
       if (this.#excluded.has(group.id)) void this.#abortAndReadmit(group, body);
-      else group.callLeader(PeerMethod.txnOutcome, body, limits.txnNotifyTimeoutMs).catch(() => {});
+      else group.callLeader(PeerMethod.txnOutcome, body, limits.leaderCallTimeoutMs).catch(() => {});
     }
   }
 
   async #abortAndReadmit(group: TxnGroup, body: Uint8Array): Promise<void> {
     await this.#delivery.sendOutcome(group, body);
     // An overloaded partition refuses at once. Retries without a pause would take the CPU that it needs to catch up.
-    if (this.#suspected.has(group.id)) await sleep(this.#runtime.timers, limits.txnNotifyRetryMs);
+    if (this.#suspected.has(group.id)) await sleep(this.#runtime.timers, limits.notifyRetryMs);
     this.#suspected.add(group.id);
     this.#excluded.delete(group.id);
     this.#onReadmitted();

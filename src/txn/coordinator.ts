@@ -124,7 +124,7 @@ export class Transactions {
     invariant(groups.length > 1, 'a coordinated lease revocation must span several partitions');
     // Fail early if the sequencer is unavailable, rather than lock the partitions for a revocation that cannot get a
     // revision.
-    await within(this.#revisions.current(), limits.txnRevisionTimeoutMs, this.#timers);
+    await within(this.#revisions.current(), limits.sequencerWaitMs, this.#timers);
     const waitMs = limits.txnPrepareTimeoutMs;
     await this.#call({ leases, groups: groups.map(({ id }) => id), waitMs }, limits.requestTimeoutMs);
   }
@@ -348,7 +348,7 @@ class Coordinator {
 
   #takeRevisions(count: number): Promise<number> {
     const { revisions, runtime } = this.#parts;
-    return within(revisions.take(count), limits.txnRevisionTimeoutMs, runtime.timers);
+    return within(revisions.take(count), limits.sequencerWaitMs, runtime.timers);
   }
 
   /**

@@ -62,11 +62,11 @@ export class Delivery {
 
   /** Sends `outcome` to the leader of `group`, retrying until it responds or the term ends. */
   sendOutcome(group: TxnGroup, outcome: Uint8Array): Promise<void> {
-    return this.#retry(() => group.callLeader(PeerMethod.txnOutcome, outcome, limits.txnNotifyTimeoutMs));
+    return this.#retry(() => group.callLeader(PeerMethod.txnOutcome, outcome, limits.leaderCallTimeoutMs));
   }
 
   /** Retries after any error: the outcome is final and must be applied. */
   async #retry(attempt: () => Promise<unknown>): Promise<void> {
-    await retry(this.#parts.runtime, { pauseMs: limits.txnNotifyRetryMs }, attempt, { until: () => this.#term.isOver });
+    await retry(this.#parts.runtime, { pauseMs: limits.notifyRetryMs }, attempt, { until: () => this.#term.isOver });
   }
 }

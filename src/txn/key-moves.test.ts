@@ -156,7 +156,7 @@ describe('a split', () => {
     const keys = await start(10);
     cluster.partition(2).cutOff = true;
     const split = cluster.edit({ slots: { from: 1, to: 3, all: true } });
-    await cluster.scheduler.advance(limits.routingCheckTimeoutMs);
+    await cluster.scheduler.advance(limits.allPartitionsTimeoutMs);
     expect(split.error).toBe(errors.routingCheckTimedOut().message);
     expect(cluster.system.store.routing.table).toMatchObject({ pending: false, slots: [] });
     await cluster.partition(2).heal();
@@ -177,7 +177,7 @@ describe('a split', () => {
     silent.callLeader = (method, body) =>
       method === PeerMethod.routingFollow && ++asked > 1 ? new Promise(() => {}) : callLeader(method, body);
     const back = cluster.edit({ slots: { from: 3, to: 1, all: true } });
-    await cluster.scheduler.advance(limits.routingCheckTimeoutMs);
+    await cluster.scheduler.advance(limits.allPartitionsTimeoutMs);
     expect(back.error).toBe(errors.routingCheckTimedOut().message);
     expect(keys.map((key) => cluster.placesOf(key))).toEqual(keys.map(() => [3]));
     expect(keys.map(ownerOf)).toEqual(keys.map(() => 3));

@@ -199,7 +199,7 @@ export class KeyMoves {
     const [revision, answers] = await Promise.all([pendingRevision, this.#collect(groups, view, plan, name)]);
     if (answers.some((response) => revision <= response.revision)) throw errors.timeout();
     const after = before.get(SYSTEM_GROUP)?.answersIndex ?? 0;
-    const own = store.answers.since(after, table.version, limits.movePageIdempotencyBytes);
+    const own = store.answers.since(after, table.version, limits.idempotencyPageBytes);
     // I4: no key moves until all idempotency records are copied. Leaders of releases before 0.1.0 report only whether
     // records are left, not their size. [compat:peer]
     const recordsLeftBytes = answers.reduce(

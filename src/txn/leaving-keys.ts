@@ -219,7 +219,7 @@ export class LeavingKeys {
   #records({ view, ranges }: Move, query: TxnMove, term: number): IdempotencyRecordPage {
     if (ranges.length === 0) return NO_RECORDS;
     const { table, slots, next } = view;
-    const bytesMax = limits.movePageIdempotencyBytes / sourcePartitions(table, slots, next).length;
+    const bytesMax = limits.idempotencyPageBytes / sourcePartitions(table, slots, next).length;
     const byCaller = query.plannedOn === undefined;
     const after = byCaller || query.answersTerm === term ? query.answersAfter : 0;
     return this.#group.store.answers.since(after, table.version, bytesMax, byCaller);

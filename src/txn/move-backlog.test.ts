@@ -29,7 +29,7 @@ it('throttles writers once its backlog exceeds the limit, until the backlog is c
 });
 
 it('throttles only if the idempotency records left do not shrink, and then until keys move', () => {
-  const left = (pages: number[]) => pages.map((n) => ({ recordsLeftBytes: n * limits.movePageIdempotencyBytes }));
+  const left = (pages: number[]) => pages.map((n) => ({ recordsLeftBytes: n * limits.idempotencyPageBytes }));
   expect(states(left([4, 3, 2, 1, 0]))).toBe('bbbb.');
   expect(states(left([2, 2, 1, 0]))).toBe('bTT.');
 });

@@ -45,7 +45,7 @@ export class MoveBacklog {
     this.#debtBytes = Math.max(0, this.#debtBytes + REPAID_TIMES * added - passedBytes);
     this.#isRepaying = this.#debtBytes > (this.#isRepaying ? 0 : limits.moveDebtBytesMax);
     if (recordsLeftBytes > 0) {
-      if (recordsLeftBytes > this.#recordsLeftBytes - limits.movePageIdempotencyBytes / 2) this.#recordStalls++;
+      if (recordsLeftBytes > this.#recordsLeftBytes - limits.idempotencyPageBytes / 2) this.#recordStalls++;
     } else if (waitsForLease) this.#leaseStalls++;
     else [this.#recordStalls, this.#leaseStalls] = [0, 0];
     this.#recordsLeftBytes = recordsLeftBytes;

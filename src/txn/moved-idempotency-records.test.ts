@@ -130,13 +130,13 @@ it('idempotency records are copied before the keys, even if they need several pa
   const names = ['a', 'b', 'c', 'd'];
   const first: number[] = [];
   for (const name of names) first.push((await once(1, name, put(key))).revision);
-  const { movePageIdempotencyBytes } = limits;
-  Object.assign(limits, { movePageIdempotencyBytes: 3 });
+  const { idempotencyPageBytes } = limits;
+  Object.assign(limits, { idempotencyPageBytes: 3 });
   try {
     cluster.edit({ slots: { from: 1, to: 3, all: true } });
     await cluster.scheduler.advance(LONG_MS);
   } finally {
-    Object.assign(limits, { movePageIdempotencyBytes });
+    Object.assign(limits, { idempotencyPageBytes });
   }
   const again: number[] = [];
   for (const name of names) again.push((await once(3, name, put(key))).revision);
@@ -156,13 +156,13 @@ it('the idempotency records of the coordinator are also copied before the keys',
     await cluster.scheduler.settle();
     first.push(done.value?.revision);
   }
-  const { movePageIdempotencyBytes } = limits;
-  Object.assign(limits, { movePageIdempotencyBytes: 3 });
+  const { idempotencyPageBytes } = limits;
+  Object.assign(limits, { idempotencyPageBytes: 3 });
   try {
     cluster.edit({ slots: { from: 2, to: 1, all: true } });
     await cluster.scheduler.advance(LONG_MS);
   } finally {
-    Object.assign(limits, { movePageIdempotencyBytes });
+    Object.assign(limits, { idempotencyPageBytes });
   }
   const again: number[] = [];
   for (const name of names) again.push((await once(1, name, request, CommandKind.txn)).revision);

@@ -242,7 +242,7 @@ class Participant {
   async #queryOutcome(name: TxnName): Promise<void> {
     const { group, system } = this.#parts;
     const query = TxnQuery.encode({ name, group: group.id });
-    const body = await system.callLeader(PeerMethod.txnQuery, query, limits.txnNotifyTimeoutMs);
+    const body = await system.callLeader(PeerMethod.txnQuery, query, limits.leaderCallTimeoutMs);
     const outcome = outcomeOf(body);
     this.#term.check();
     if (outcome !== undefined) await this.end(outcome);

@@ -65,7 +65,7 @@ describe('E10: staged changes', () => {
     expect(cluster.kinds('a').slice(0, 3)).toEqual([txnPrepare, txnStage, txnAbort]);
     expect([done, cluster.value('a')]).toEqual([{}, undefined]);
     cluster.groupOf('b').lost.clear();
-    await cluster.scheduler.advance(2 * limits.txnNotifyRetryMs);
+    await cluster.scheduler.advance(2 * limits.notifyRetryMs);
     const revision = done.value?.revision;
     expect([cluster.value('a'), cluster.value('b')]).toEqual([`1@${revision}`, `1@${revision}`]);
   });

@@ -154,7 +154,7 @@ describe('a cross-partition transaction', () => {
     await scheduler.settle();
     expect([late[0], late[1]?.value?.revision]).toEqual([{}, 12]);
     await groups[2]!.heal();
-    await scheduler.advance(limits.txnNotifyTimeoutMs + limits.txnNotifyRetryMs);
+    await scheduler.advance(limits.leaderCallTimeoutMs + limits.notifyRetryMs);
     expect([waits.value?.revision, late[0]?.value?.revision]).toEqual([13, 14]);
   });
 });

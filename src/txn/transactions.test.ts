@@ -97,7 +97,7 @@ describe('a cross-partition transaction', () => {
     const { scheduler } = await start();
     cluster.silent = true;
     const txn = cluster.put(['a', 'b'], 'x');
-    await scheduler.advance(limits.txnRevisionTimeoutMs);
+    await scheduler.advance(limits.sequencerWaitMs);
     expect(txn.error).toBe('etcdserver: request timed out');
     expect(cluster.kinds('b')).toEqual([txnPrepare, txnAbort]);
     cluster.answerAll();
@@ -310,7 +310,7 @@ describe('a cross-partition transaction', () => {
     const { scheduler, groups } = await start();
     cluster.current = () => new Promise(() => {});
     const ended = track(cluster.transactions.endLeases(groups, encodeLeaseIncarnations([{ id: 5n, incarnation: 1 }])));
-    await scheduler.advance(limits.txnRevisionTimeoutMs);
+    await scheduler.advance(limits.sequencerWaitMs);
     expect(ended.error).toBe('etcdserver: request timed out');
     expect(groups.map(({ log }) => log.length)).toEqual([0, 0, 0]);
   });

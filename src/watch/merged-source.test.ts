@@ -3,6 +3,7 @@ import { type FakePartition, FakePartitions } from '../../test/support/fakes/par
 import { WatchClient } from '../../test/support/fakes/watch-client.js';
 import { limits } from '../limits.js';
 import type { MvccEvent } from '../mvcc/state-machine-types.js';
+import { retryPauses } from '../runtime/retry.js';
 import type { FeedSource, SourceListener } from './feed-source.js';
 import { createWatchHub, type WatchHub } from './hub.js';
 import { MergedSource } from './merged-source.js';
@@ -111,10 +112,10 @@ describe('order', () => {
     await taken();
     c.failure = new Error('no leader');
     a.put('a');
-    await cluster.scheduler.advance(10 * limits.watchClaimRetryMs);
+    await cluster.scheduler.advance(10 * retryPauses.requestMs);
     expect([client.take(), c.claims < 15]).toEqual([[], true]);
     c.failure = undefined;
-    await cluster.scheduler.advance(limits.watchClaimRetryMs);
+    await cluster.scheduler.advance(retryPauses.requestMs);
     expect(client.take()).toEqual(['0@2 +a=']);
   });
 });

@@ -177,7 +177,7 @@ export class SendQueue {
     if (this.#sent === this.#items.length) {
       this.#items = [];
       this.#sent = 0;
-    } else if (this.#sent > limits.watchSentSlotsMax && this.#sent * 2 > this.#items.length) {
+    } else if (this.#sent * 2 > this.#items.length) {
       this.#items = this.#items.slice(this.#sent);
       this.#sent = 0;
     }

@@ -1,7 +1,6 @@
 // Sources of a feed's events: a group's local replica, one on another node (remote-source.ts), or all
 // partitions merged (merged-source.ts).
 
-import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { KeptHistory } from '../multiraft/remote/kept-history.js';
 import { pageAtLeader } from '../multiraft/remote/replica-reader.js';
@@ -9,6 +8,7 @@ import { ReplicaView } from '../multiraft/remote/replica-view.js';
 import { pagesOf } from '../mvcc/read/revision-page.js';
 import type { MvccEvent, RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Timer, Timers } from '../runtime/ports.js';
+import { retryPauses } from '../runtime/retry.js';
 import type { FeedSource, SourceListener } from './feed-source.js';
 import { RemoteSource, type RemoteSourceOptions } from './remote-source.js';
 import type { WatchedRanges } from './watched-ranges.js';
@@ -107,7 +107,7 @@ export class GroupSource implements FeedSource {
       // A higher revision may have been demanded meanwhile.
       if (this.revision >= requested) return this.#requestReadIndex();
       // There is no leader, or it has not seen the demanded revision yet.
-      this.#retry ??= this.#timers.after(limits.watchClaimRetryMs, () => {
+      this.#retry ??= this.#timers.after(retryPauses.requestMs, () => {
         this.#retry = undefined;
         this.#requestReadIndex();
       });

@@ -38,7 +38,7 @@ export const FOCUSES: readonly Focus[] = [
   {
     name: 'leases across partitions',
     partitions: [2, 3, 4],
-    limits: ['leaseStubCheckIntervalMs', 'leaseRevocationsPerSecondMax', 'leaseKeysCheckedMax'],
+    limits: ['leaseStubCheckIntervalMs', 'leaseRevocationsPerSecondMax', 'leaseKeysUnsortedMax'],
     faults: ['moveLeader', 'moveSlots', 'delay', 'reset', 'isolate'],
     weights: LEASE_WEIGHTS,
     chances: { lease: 0.9, shortTtl: 0.5, fillLease: 0.1 },
@@ -134,7 +134,7 @@ export const FOCUSES: readonly Focus[] = [
     limits: [
       'movePageKeys',
       'movePageScanKeys',
-      'movePageIdempotencyBytes',
+      'idempotencyPageBytes',
       'moveDebtBytesMax',
       'moveThrottleMs',
       'moveStallsRepeat',

@@ -88,7 +88,7 @@ export class EventQueue {
     }
     this.#covered = Math.max(this.#covered, header?.revision ?? 0);
     this.#waiters.wake();
-    return this.#bytes < limits.changeQueueBytesMax;
+    return this.#bytes < limits.watchStreamBufferBytesMax;
   }
 
   #fail(error: RpcError): void {
@@ -126,7 +126,7 @@ export class EventQueue {
     const revision = isComplete ? upTo : last?.revision;
     if (revision === undefined) return undefined;
     this.#bytes -= bytes;
-    if (this.#bytes < limits.changeQueueBytesMax) this.#stream.drained();
+    if (this.#bytes < limits.watchStreamBufferBytesMax) this.#stream.drained();
     return { events: taken.flatMap(({ events }) => events), revision, timeMs: last?.timeMs };
   }
 

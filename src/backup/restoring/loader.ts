@@ -135,7 +135,7 @@ export class SnapshotLoader {
         const written = this.#writers.get(partition)?.add(event);
         if (written !== undefined) await written;
       }
-      if (readBytes < limits.restoreUnwrittenBytesMax) continue;
+      if (readBytes < limits.flushBacklogBytes) continue;
       // An unwritten change keeps its whole block in memory.
       for (const writer of this.#writers.values()) await writer.flush();
       readBytes = 0;

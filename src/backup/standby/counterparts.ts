@@ -11,6 +11,7 @@ import {
 import { Code, errors, messageOf, type RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { Runtime } from '../../runtime/ports.js';
+import { retryPauses } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 import { within } from '../../runtime/within.js';
 import { comesFrom, hasHandedOver, isPrimary, isSameCluster, type Role, roleOf, supersedes } from './epochs.js';
@@ -170,13 +171,13 @@ export class Counterparts implements SourceFinder {
     try {
       const { role: other } = await this.#reach(cluster, {}, signal);
       const own = this.#failover.role;
-      if (supersedes(own, other) || hasHandedOver(own, other)) return limits.counterpartRetryMs;
+      if (supersedes(own, other) || hasHandedOver(own, other)) return retryPauses.unreachableMs;
       return isPrimary(own) ? undefined : limits.counterpartRefreshMs;
     } catch (error) {
       this.#runtime.logger.debug({ urls: cluster.urls, error: messageOf(error) }, 'standby: exchanging roles failed');
       const { code } = error as RpcError;
       const isOutage = code === Code.unavailable || code === Code.deadlineExceeded;
-      return isOutage ? limits.counterpartRetryMs : limits.counterpartRefreshMs;
+      return isOutage ? retryPauses.unreachableMs : limits.counterpartRefreshMs;
     }
   }
 }

@@ -66,7 +66,7 @@ const changeOf = ({ type, kv }: MvccEvent) => ({ type: type === 'put' ? EventTyp
 
 async function fill(trail: Trail, upTo: number, groups: readonly GroupHandle[]): Promise<void> {
   while (trail.revision < upTo) {
-    const parts = await history(groups, trail.revision, upTo, limits.trailPageEvents);
+    const parts = await history(groups, trail.revision, upTo, limits.watchCatchUpEvents);
     if (parts.length === 0) trail.add({ revision: upTo, events: [] });
     for (const { revision, events, isOmitted, group } of parts) {
       const pages = isOmitted ? pagesOf((sub) => pageAtLeader(group, revision, sub, false)) : [events];

@@ -111,8 +111,8 @@ export class Pages {
       return node === undefined;
     });
     // Decryption blocks the event loop, so pages are read in small batches.
-    for (let at = 0; at < unknown.length; at += limits.encryptedReadPages) {
-      const some = unknown.slice(at, at + limits.encryptedReadPages);
+    for (let at = 0; at < unknown.length; at += limits.cipherStepBlocks) {
+      const some = unknown.slice(at, at + limits.cipherStepBlocks);
       const read = await this.#store.getMany(some.map((page) => keyOf(PAGE, page)));
       for (const [i, page] of some.entries()) found.set(page, this.#decode(page, read[i], scan));
     }

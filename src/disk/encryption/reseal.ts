@@ -17,8 +17,8 @@ export interface RecordRange {
  * be removed meanwhile. Rejects with CorruptionError.
  */
 export async function reseal(store: OrderedStore, sealer: Sealer, { kind, from, end }: RecordRange): Promise<number> {
-  const iterator = store.iterate({ gte: keyOf(kind, from), lt: keyOf(kind, end), limit: limits.resealStepRecords });
-  const records = await iterator.nextMany(limits.resealStepRecords).finally(() => iterator.close());
+  const iterator = store.iterate({ gte: keyOf(kind, from), lt: keyOf(kind, end), limit: limits.cipherStepBlocks });
+  const records = await iterator.nextMany(limits.cipherStepBlocks).finally(() => iterator.close());
   const batch = store.batch();
   for (const [key, sealed] of records) {
     if (sealer.isCurrent(sealed)) continue;

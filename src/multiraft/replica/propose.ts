@@ -163,7 +163,7 @@ export class Proposer {
     const isTogether = isEnabled(peer, features.submitMany);
     // Send writes and other commands separately: writes may wait for a transaction, and must not delay the others.
     for (const part of this.#splitByKind(all)) {
-      for (const batch of splitBySize(part, isTogether ? limits.forwardBytesMax : 0)) this.#submit(peer, batch);
+      for (const batch of splitBySize(part, isTogether ? limits.appendBytesMax : 0)) this.#submit(peer, batch);
     }
   }
 
@@ -234,7 +234,7 @@ export class Proposer {
 }
 
 /** Splits a batch into parts that each fit in one request. With `bytesMax` 0, every command gets its own. */
-function* splitBySize(batch: Pending[], bytesMax = limits.forwardBytesMax): Iterable<Pending[]> {
+function* splitBySize(batch: Pending[], bytesMax = limits.appendBytesMax): Iterable<Pending[]> {
   let part: Pending[] = [];
   let bytes = 0;
   for (const pending of batch) {

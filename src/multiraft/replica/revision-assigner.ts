@@ -217,7 +217,7 @@ export class RevisionAssigner {
   /** Allows for twice the time of this response, because a request may first wait for that of another group. */
   #adaptTimeout(request: RevisionRequest): void {
     const decayMs = this.#inFlight === request ? limits.revisionRetryMs : 0;
-    const waitedMs = Math.min(request.waitedMs, limits.revisionCallTimeoutMs);
+    const waitedMs = Math.min(request.waitedMs, limits.leaderCallTimeoutMs);
     this.#extraWaitMs = Math.max(2 * waitedMs, this.#extraWaitMs - decayMs);
   }
 

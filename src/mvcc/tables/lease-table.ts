@@ -125,7 +125,7 @@ export class LeaseTable {
   keyOutside(id: bigint, permitted: readonly Interval[]): string | undefined {
     const holder = this.#holder(id);
     if (holder === undefined) return undefined;
-    if (holder.keys.size <= limits.leaseKeysCheckedMax)
+    if (holder.keys.size <= limits.leaseKeysUnsortedMax)
       return [...holder.keys].find((name) => !isKeyWithin(permitted, name));
     let from = '';
     for (const { start, end } of permitted) {

@@ -32,7 +32,7 @@ function atMost(name: string, value: number, max: number): number {
 /** Checks the fields that both requests have, and fills in their defaults. */
 function checked<T extends StoredRequest | TrafficRequest>(request: T, orders: object): T {
   const { prefix, separator, depth, order } = request;
-  atMost('the length of the prefix', prefix.length, limits.usagePrefixBytesMax);
+  atMost('the length of the prefix', prefix.length, limits.routingPrefixBytesMax);
   atMost('the length of the separator', separator.length, 1);
   atMost('the depth', depth, limits.usageDepthMax);
   if (!Object.values(orders).includes(order)) throw errors.invalidUsageRequest(`unknown order ${order}`);
@@ -67,7 +67,7 @@ export class ClusterUsage implements UsageReports {
     const limit = atMost('the limit', given.limit, limits.trafficRowsMax) || limits.trafficRowsDefault;
     const wantedMs =
       atMost('the window in ms', given.windowMs, limits.trafficWindowMsMax) || limits.trafficWindowMsDefault;
-    const keptMs = viewer === undefined ? limits.trafficWindowMsMax : limits.trafficUserWindowMsMax;
+    const keptMs = viewer === undefined ? limits.trafficWindowMsMax : limits.trafficWindowMsDefault;
     const request = { ...checked(given, TrafficOrder), windowMs: Math.min(wantedMs, keptMs) };
     const { responses, absent } = await this.#members.all(MemberTrafficRequest.encode({ request, viewer }));
     // This member is never down, so it has refused. A report of no members would look like an idle cluster.

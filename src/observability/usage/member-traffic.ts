@@ -138,7 +138,7 @@ export class MemberTraffic implements RequestObserver, StreamObserver {
     if (known !== undefined) return known;
     if (nowMs >= this.#sweepAtMs) {
       this.#sweepAtMs = nowMs + limits.trafficIntervalMs;
-      const idleMs = nowMs - limits.trafficUserWindowMsMax;
+      const idleMs = nowMs - limits.trafficWindowMsDefault;
       for (const [name, { endMs }] of this.#byUser) if (endMs <= idleMs) this.#byUser.delete(name);
     }
     return this.#byUser.size < limits.trafficUsersMax ? this.#addUser(user) : undefined;
@@ -148,7 +148,7 @@ export class MemberTraffic implements RequestObserver, StreamObserver {
   #addUser(user: string): PrioritySample<Sample> {
     const [oldest] = this.#byUser.keys();
     if (oldest !== undefined && this.#byUser.size >= limits.trafficUsersMax) this.#byUser.delete(oldest);
-    const sample = new PrioritySample<Sample>(limits.trafficUserSamples, limits.trafficUserWindowMsMax, this.#seed);
+    const sample = new PrioritySample<Sample>(limits.trafficUserSamples, limits.trafficWindowMsDefault, this.#seed);
     this.#byUser.set(user, sample);
     return sample;
   }

@@ -40,7 +40,7 @@ export class PartitionScans {
 
   async #scanAtLeader(group: GroupHandle, request: PartitionScanRequest, control: ScanControl): Promise<PrefixNode> {
     const body = PartitionScanRequest.encode(request);
-    const timeoutMs = limits.usageScanPollMs + limits.usageLeaderTimeoutMs;
+    const timeoutMs = limits.usageScanPollMs + limits.leaderCallTimeoutMs;
     for (;;) {
       control.check();
       const response = await group.callLeader(PeerMethod.usageScan, body, timeoutMs);
@@ -71,7 +71,7 @@ export class PartitionScans {
   async #scanHere(group: GroupHandle, request: PartitionScanRequest, control: ScanControl): Promise<PrefixNode> {
     // Include the writes that were acknowledged before the request. Without a leader, the replica's state must do: a
     // cluster that has lost its quorum to full disks is one that an operator wants to examine.
-    if (group.leadership.leader !== 0n) await group.readIndex(limits.usageLeaderTimeoutMs).catch(() => 0);
+    if (group.leadership.leader !== 0n) await group.readIndex(limits.leaderCallTimeoutMs).catch(() => 0);
     return this.#queue.run(
       () => this.#count(group, request, control),
       () => control.check(),

@@ -115,7 +115,7 @@ describe('a prefix tree', () => {
       sizeMax = Math.max(sizeMax, tree.size);
     }
     tree.addKey(fromName('large'), 30_000 - OVERHEAD, OVERHEAD);
-    expect(sizeMax).toBeLessThanOrEqual(4 * limits.usageLevelPrefixes);
+    expect(sizeMax).toBeLessThanOrEqual((4 * limits.usageTreePrefixes) / limits.usageDepthMax);
     expect(names(tree).slice(0, 2)).toEqual(['busy/', 'large']);
     expect(isCrowded(tree.root)).toBe(true);
   }, 30_000);

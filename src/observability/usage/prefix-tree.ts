@@ -68,8 +68,9 @@ export class PrefixTree {
     const isByByte = separator === undefined;
     this.prefix = prefix;
     this.separator = separator;
-    this.#kept = kept ?? (isByByte ? limits.usageByteLevelPrefixes : limits.usageLevelPrefixes);
-    this.#levels = Array.from({ length: isByByte ? limits.usageByteDepthMax : limits.usageDepthMax }, () => []);
+    const depth = isByByte ? limits.usageByteDepthMax : limits.usageDepthMax;
+    this.#kept = kept ?? Math.floor(limits.usageTreePrefixes / depth);
+    this.#levels = Array.from({ length: depth }, () => []);
   }
 
   /** The number of prefixes in memory. */

@@ -32,7 +32,7 @@ interface Entry {
 
 function isExpired({ beganMs, endedMs }: SharedScan<Scanned>, nowMs: number): boolean {
   if (endedMs === undefined) return false;
-  const keptMs = Math.max(limits.usageCacheMsMin, limits.usageCacheFactor * (endedMs - beganMs));
+  const keptMs = Math.max(limits.usageScanAbandonMs, limits.usageCacheFactor * (endedMs - beganMs));
   return nowMs - endedMs > Math.min(keptMs, limits.usageCacheMsMax);
 }
 

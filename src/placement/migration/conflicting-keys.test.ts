@@ -12,7 +12,7 @@ const { timers } = new Scheduler().host().runtime;
 const P = 3;
 const RULE = parseRule('fleet/ +1');
 const TABLE = RoutingTable.decode(RoutingTable.encode({ version: 1, pending: true, next: [RULE] }));
-const KEYS = 5 * limits.routingPageKeys - 7;
+const KEYS = 5 * limits.movePageScanKeys - 7;
 const names = Array.from({ length: KEYS }, (_, i) => Buffer.from(`fleet/v${String(i).padStart(6, '0')}`));
 const OWNER = new SlotMap(P).partitionOf(names[0] as Buffer);
 const MOVED = names.filter((name) => new SlotMap(P, [RULE]).partitionOf(name) !== OWNER);
@@ -56,7 +56,7 @@ it('counts all keys that a rule would move, in pages of bounded size', async () 
     example: MOVED[0],
     isPart: false,
   });
-  expect(Math.max(...pages)).toBe(limits.routingPageKeys);
+  expect(Math.max(...pages)).toBe(limits.movePageScanKeys);
 });
 
 it.each([

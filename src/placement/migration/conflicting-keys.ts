@@ -48,7 +48,7 @@ export async function findConflictingKeys(
       }
       scanned += batch.length;
       const last = batch.at(-1)?.key;
-      if (page && last !== undefined && (scanned >= limits.routingPageKeys || bytes >= limits.routingPageBytes))
+      if (page && last !== undefined && (scanned >= limits.movePageScanKeys || bytes >= limits.routingPageBytes))
         return { keys, example, leaving: leaving(), moreFrom: Buffer.concat([last, NEXT_KEY]) };
       if (!page && keys >= limits.routingKeysCountedMax) break;
     }
@@ -100,7 +100,7 @@ export async function countIn(
     const remainingMs = leftMs();
     if (remainingMs <= 0) return { keys, example, isPart: true };
     const body = RoutingFollow.encode({ table: { ...table, moved }, countsOnly: true, page: true });
-    const timeoutMs = Math.min(remainingMs, limits.routingCheckTimeoutMs);
+    const timeoutMs = Math.min(remainingMs, limits.allPartitionsTimeoutMs);
     try {
       const call = group.callLeader(PeerMethod.routingFollow, body, timeoutMs);
       const page = RoutingFollowed.decode(await within(call, timeoutMs, timers));
@@ -112,7 +112,7 @@ export async function countIn(
       moved = page.moreFrom;
     } catch (error) {
       const hasResponded = moved !== table.moved;
-      const isCallerGone = timeoutMs < limits.routingCheckTimeoutMs && errors.timeout.is(error);
+      const isCallerGone = timeoutMs < limits.allPartitionsTimeoutMs && errors.timeout.is(error);
       if (!hasResponded || !isCallerGone) throw errors.routingCheckTimedOut();
       return { keys, example, isPart: true };
     }

@@ -42,7 +42,7 @@ export function followRules(group: GroupHandle, partitions: number): void {
 async function follow(group: GroupHandle, table: RoutingTable): Promise<void> {
   if (rankOf(group.store.routing.table) >= rankOf(table)) return;
   const payload = RoutingTable.encode(table);
-  const { error } = await group.propose(CommandKind.route, payload, limits.routingNotifyTimeoutMs);
+  const { error } = await group.propose(CommandKind.route, payload, limits.leaderCallTimeoutMs);
   if (error !== undefined) throw error;
 }
 

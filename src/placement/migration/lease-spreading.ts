@@ -73,7 +73,7 @@ export function startLeaseSpreading({ store }: GroupHandle, jobs: Jobs, changes:
   };
   return jobs.onDemand({
     name: 'lease-spreading',
-    intervalMs: limits.routingCheckTimeoutMs,
+    intervalMs: limits.allPartitionsTimeoutMs,
     feature: features.leaseSpreading,
     due: () => !isComplete(store.routing.table),
     run: () => (isRecovering(store.placement.recovery) ? AGAIN : changes.exclusively(step)),

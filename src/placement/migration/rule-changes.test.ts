@@ -206,11 +206,11 @@ describe('a change of the rules', () => {
     // Meanwhile no partition accepts the key.
     expect(world.tables[0]).toBe('1?');
     expect(await world.put(OLD, KEY)).toBe(MISROUTED);
-    await scheduler.advance(limits.routingCheckTimeoutMs);
+    await scheduler.advance(limits.allPartitionsTimeoutMs);
     expect(added.error).toBe(errors.routingCheckTimedOut().message);
     expect(await world.put(OLD, KEY)).toBeUndefined();
     await late.heal();
-    await scheduler.advance(limits.routingNotifyTimeoutMs + limits.routingNotifyRetryMs);
+    await scheduler.advance(limits.leaderCallTimeoutMs + limits.notifyRetryMs);
     expect(world.tables).toEqual(everywhere('1'));
   });
 
@@ -239,7 +239,7 @@ describe('a change of the rules', () => {
       return propose.call(system, kind, ...rest);
     };
     const added = world.edit(ADD);
-    await scheduler.advance(limits.routingNotifyRetryMs);
+    await scheduler.advance(limits.notifyRetryMs);
     expect(added.value).toMatchObject({ keys: 0, table: { version: 1, pending: false } });
     expect(world.tables).toEqual(everywhere('1 cells/ +1'));
   });
@@ -274,7 +274,7 @@ describe('a change of the rules', () => {
     system.depose(false);
     await system.lead();
     late.lost.clear();
-    await scheduler.advance(limits.routingNotifyRetryMs);
+    await scheduler.advance(limits.notifyRetryMs);
     const { log } = late;
     expect(log.length).toBe(late.store.appliedIndex);
     expect(world.tables).toEqual(everywhere('1 cells/ +1'));
@@ -328,7 +328,7 @@ describe('while the first partition owns all keys and assigns revisions', () => 
     expect(numbering()).toEqual([Numbering.passing, Numbering.first]);
     system.depose(false);
     world.partition(1).lost.clear();
-    await scheduler.advance(limits.routingNotifyTimeoutMs);
+    await scheduler.advance(limits.leaderCallTimeoutMs);
     await system.lead();
     await scheduler.settle();
     expect(numbering()).toEqual([Numbering.settled, Numbering.settled]);
@@ -410,7 +410,7 @@ describe('H8: unused partitions', () => {
       return callLeader.call(one, method, body);
     };
     const edited = cluster.edit({ slots: { from: 1, to: 3 } });
-    await cluster.scheduler.advance(limits.routingCheckTimeoutMs);
+    await cluster.scheduler.advance(limits.allPartitionsTimeoutMs);
     expect(edited.error).toBe(errors.routingCheckTimedOut().message);
     expect(tableOf(three)).toMatchObject({ version: 2, pending: false });
     cluster.close();

@@ -39,7 +39,7 @@ import { isRecovering } from '../../mvcc/tables/recovery-step.js';
 import { isFirstTable, Numbering, rankOf } from '../../mvcc/tables/routing-record.js';
 import { checkStamp, stampForLog, stampOf } from '../../mvcc/tables/routing-stamp.js';
 import type { LogFields, Runtime } from '../../runtime/ports.js';
-import { retry } from '../../runtime/retry.js';
+import { retry, retryPauses } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 import { within } from '../../runtime/within.js';
 import { checkSlotMove, PlacementChanges } from '../regions/placement-changes.js';
@@ -285,11 +285,11 @@ export class RuleChanges {
       const hasAlarm = alarmBlocksMoves(system);
       if (hasAlarm && table.step === 0) return this.#drop(table, term);
       if (hasAlarm || diskBlocksMove(this.#options, partitions)) {
-        await sleep(timers, limits.moveRetryMs);
+        await sleep(timers, retryPauses.backgroundMs);
         continue;
       }
       const beganMs = clock.monotonicMs();
-      let pauseMs: number = limits.moveRetryMs;
+      let pauseMs: number = retryPauses.backgroundMs;
       try {
         const outcome = await mover?.movePage({ stamp: stampOf(table, term.number), ...pace.next });
         if (outcome === 'moved') pauseMs = pace.pauseMs(clock.monotonicMs() - beganMs);
@@ -357,7 +357,7 @@ export class RuleChanges {
    */
   #queryUntilSuccess(table: RoutingTable, term: LeaderTerm): Promise<PartitionsReport> {
     const query = () => this.#query({ table }, this.#options.groups.slice(0, 1)).finally(() => term.check());
-    return retry(this.#options.runtime, { pauseMs: limits.routingNotifyRetryMs, retries: () => !term.isOver }, query);
+    return retry(this.#options.runtime, { pauseMs: limits.notifyRetryMs, retries: () => !term.isOver }, query);
   }
 
   /**
@@ -384,7 +384,7 @@ export class RuleChanges {
   ): Promise<PartitionsReport> {
     const { runtime } = this.#options;
     const body = RoutingFollow.encode(request);
-    const timeoutMs = limits.routingCheckTimeoutMs;
+    const timeoutMs = limits.allPartitionsTimeoutMs;
     if (!request.countsOnly) for (const group of groups) this.#involved.add(group);
     const responses = await Promise.all(
       groups.map(async (group) => {
@@ -437,7 +437,7 @@ export class RuleChanges {
   async #log(kind: CommandKind, payload: Uint8Array, term: LeaderTerm): Promise<void> {
     const retries = (error: unknown): boolean => !term.isOver && errors.tooManyRequests.is(error);
     const log = () => term.log(kind, payload, UNTIL_TERM_ENDS);
-    const policy = { pauseMs: limits.routingNotifyRetryMs, retries };
+    const policy = { pauseMs: limits.notifyRetryMs, retries };
     if (!(await retry(this.#options.runtime, policy, log, { until: () => term.isOver }))) term.check();
   }
 
@@ -447,8 +447,8 @@ export class RuleChanges {
     const body = RoutingFollow.encode({ table });
     const isNewest = (): boolean => system.store.routing.table.version === table.version;
     const notify = async (group: GroupHandle): Promise<void> => {
-      const call = group.callLeader(PeerMethod.routingFollow, body, limits.routingNotifyTimeoutMs);
-      await within(call, limits.routingNotifyTimeoutMs, runtime.timers);
+      const call = group.callLeader(PeerMethod.routingFollow, body, limits.leaderCallTimeoutMs);
+      await within(call, limits.leaderCallTimeoutMs, runtime.timers);
       if (isNewest()) this.#involved.delete(group);
     };
     const until = (): boolean => term.isOver || !isNewest();
@@ -459,7 +459,7 @@ export class RuleChanges {
       !holders.includes(group.id) && !this.#involved.has(group) && group.isHere && group.store.routing.isInReserve;
     for (const group of groups)
       if (this.#options.creator?.has(group.id) !== false && !staysQuiescent(group))
-        void retry(runtime, { pauseMs: limits.routingNotifyRetryMs }, () => notify(group), { until });
+        void retry(runtime, { pauseMs: limits.notifyRetryMs }, () => notify(group), { until });
   }
 }
 

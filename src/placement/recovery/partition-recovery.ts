@@ -33,7 +33,7 @@ import { isRecovering } from '../../mvcc/tables/recovery-step.js';
 import { votingMembers } from '../../mvcc/tables/region-checks.js';
 import { Numbering } from '../../mvcc/tables/routing-record.js';
 import { stampOf } from '../../mvcc/tables/routing-stamp.js';
-import { AGAIN, retry } from '../../runtime/retry.js';
+import { AGAIN, retry, retryPauses } from '../../runtime/retry.js';
 import { CREATION_TERM } from '../replicas/partition-groups.js';
 import { RoutingView } from '../routing/routing-view.js';
 import { LocalRecovery, type LocalRecoveryOptions } from './local-recovery.js';
@@ -78,7 +78,7 @@ export class PartitionRecovery {
     this.#leading = new WhileLeading(system, (term) => term);
     const wake = options.jobs.onDemand({
       name: JOB,
-      intervalMs: limits.recoveryRetryMs,
+      intervalMs: retryPauses.backgroundMs,
       runsOnStandby: true,
       due: () =>
         this.#recovery !== undefined && isRecovering(this.#recovery) && !awaitsKeys(this.#recovery) && this.#recovery,
@@ -106,7 +106,7 @@ export class PartitionRecovery {
     const { system, groups } = this.#options;
     if ((request.lost ?? []).length === 0)
       throw errors.placementRejected(Code.invalidArgument, 'no lost member is named: list them with --lost');
-    await system.readIndex(limits.recoveryCallTimeoutMs).catch(() => {
+    await system.readIndex(limits.leaderCallTimeoutMs).catch(() => {
       throw errors.placementRejected(Code.unavailable, NO_SYSTEM_QUORUM);
     });
     const body = withCaller(PartitionRecoverRequest.encode(request), caller);
@@ -233,7 +233,7 @@ export class PartitionRecovery {
     const call = async (member: RecoveryMember): Promise<Survivor> => {
       const { memberId } = member;
       const body = RecoveryRequest.encode({ ...request, memberId });
-      const timeoutMs = request.keys === undefined ? limits.recoveryCallTimeoutMs : limits.recoveryPageTimeoutMs;
+      const timeoutMs = request.keys === undefined ? limits.leaderCallTimeoutMs : limits.recoveryPageTimeoutMs;
       const response = await system.callLeader(PeerMethod.recoverReplicas, body, timeoutMs, true, memberId);
       const isCorrupt = system.store.alarms.some((a) => a.alarm === AlarmType.CORRUPT && a.memberID === memberId);
       const { memberTable } = system.store;
@@ -273,9 +273,9 @@ export class PartitionRecovery {
     const keysRevision = table.numbering === Numbering.settled ? ((await revisions?.take(1)) ?? 0) : 0;
     checkRestoredKeys(keys, new RoutingView(groups.length, table), keysRevision);
     const { founder } = plan;
-    const deadlineMs = host.runtime.clock.monotonicMs() + limits.recoveryCallTimeoutMs;
+    const deadlineMs = host.runtime.clock.monotonicMs() + limits.leaderCallTimeoutMs;
     const policy = {
-      pauseMs: limits.recoveryRetryMs,
+      pauseMs: retryPauses.backgroundMs,
       deadlineMs,
       retries: (error: unknown) => errors.recoveryNotReady.is(error),
     };
@@ -333,6 +333,6 @@ export class PartitionRecovery {
     const { table } = system.store.routing;
     if (table.version === 0 || table.pending) return;
     const send = async () => group?.callLeader(PeerMethod.routingFollow, RoutingFollow.encode({ table }));
-    await retry(host.runtime, { pauseMs: limits.routingNotifyRetryMs }, send, { until: () => term.isOver });
+    await retry(host.runtime, { pauseMs: limits.notifyRetryMs }, send, { until: () => term.isOver });
   }
 }

@@ -230,7 +230,7 @@ export class ReplicaLifecycle {
     // could no longer transfer leadership.
     if (group.status().role === 'leader') return;
     await group.setDormant(true);
-    await sleep(timers, limits.replicaDormantMs);
+    await sleep(timers, limits.replicaDrainMs);
     if (!(await this.#isInConfiguration(group)) && !group.isHere && !this.#closed) {
       await group.discard();
       logger.info({ group: group.id }, 'removed the local replica, which has moved to another member');

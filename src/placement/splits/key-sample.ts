@@ -42,7 +42,7 @@ export async function* keysUnder({ reader }: KeySource, prefix: Uint8Array): Asy
   const all = {
     ...RangeRequest.empty(),
     rangeEnd: prefixEnd(prefix) ?? ZERO,
-    limit: limits.growthSamplePageKeys,
+    limit: limits.rangeBatchKeys,
     keysOnly: true,
   };
   let key = prefix.length === 0 ? ZERO : prefix;

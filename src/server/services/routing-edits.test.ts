@@ -11,6 +11,7 @@ import { limits } from '../../limits.js';
 import { PeerMethod } from '../../multiraft/group-handle.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { parseRule } from '../../placement/routing/routing-rules.js';
+import { retryPauses } from '../../runtime/retry.js';
 import { RoutingEdits } from './routing-edits.js';
 
 const auth = { callerOf: () => ({ user: '', since: 0, isServer: false }) };
@@ -69,7 +70,7 @@ describe('near the deadline', () => {
     async (deadlineMs) => {
       const { error, leastMs } = await asked(SPLIT, deadlineMs, errors.keysMoving());
       expect(error).toBe(errors.keysMoving().message);
-      expect(leastMs).toBeGreaterThanOrEqual(limits.moveRetryMs);
+      expect(leastMs).toBeGreaterThanOrEqual(retryPauses.backgroundMs);
     },
   );
 
@@ -131,7 +132,7 @@ describe('the client learns the outcome of', () => {
     cluster.system.depose(false);
     cluster.partition(2).lost.add(PeerMethod.routingFollow);
     await cluster.system.lead();
-    await cluster.scheduler.advance(limits.routingCheckTimeoutMs);
+    await cluster.scheduler.advance(limits.allPartitionsTimeoutMs);
     expect(asked).toEqual({ error: errors.routingCheckTimedOut().message });
   });
 
@@ -142,7 +143,7 @@ describe('the client learns the outcome of', () => {
       if (routing.table.step > 0) cluster.partition(1).lost.add(PeerMethod.txnMove);
     });
     const asked = ask(SPLIT, true);
-    await cluster.scheduler.advance(limits.moveRetryMs);
+    await cluster.scheduler.advance(retryPauses.backgroundMs);
     expect(asked.value).toMatchObject({ rules: [], pending: true });
   });
 
@@ -163,7 +164,7 @@ describe('the client learns the outcome of', () => {
     const { routing } = cluster.system.store;
     while (routing.table.pending || routing.table.version === 0) await cluster.scheduler.advance(1);
     cluster.edit({ slots: { from: 2, to: 3 } });
-    await cluster.scheduler.advance(limits.moveRetryMs);
+    await cluster.scheduler.advance(retryPauses.backgroundMs);
     expect(routing.table.version).toBe(2);
     expect(asked.value).toEqual({ rules: [], pending: false });
   });

@@ -12,6 +12,7 @@ import { alarmBlocksMoves } from '../../placement/migration/move-obstacles.js';
 import { changedPrefixes } from '../../placement/regions/placed-prefixes.js';
 import { sameRules } from '../../placement/routing/routing-rules.js';
 import type { CallContext } from '../../rpc/handlers.js';
+import { retryPauses } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 import { callSignal } from '../streams.js';
 
@@ -63,7 +64,7 @@ export class RoutingEdits {
         if (!errors.keysMoving.is(error) || noWait) throw error;
         await this.#pause();
         // A retry without enough time for its response would turn this definite failure into an unknown outcome.
-        if (leftMs() < limits.moveRetryMs) throw error;
+        if (leftMs() < retryPauses.backgroundMs) throw error;
       }
     }
   }
@@ -120,7 +121,7 @@ export class RoutingEdits {
   }
 
   #pause(): Promise<void> {
-    return sleep(this.#services.runtime.timers, limits.moveRetryMs / 2);
+    return sleep(this.#services.runtime.timers, retryPauses.backgroundMs / 2);
   }
 
   /**
@@ -130,7 +131,7 @@ export class RoutingEdits {
   #timeLeft(context: CallContext): () => number {
     const { clock } = this.#services.runtime;
     const { deadlineMs = Number.POSITIVE_INFINITY } = context;
-    const endMs = clock.monotonicMs() + deadlineMs - Math.min(2 * limits.moveRetryMs, deadlineMs / 4);
+    const endMs = clock.monotonicMs() + deadlineMs - Math.min(2 * retryPauses.backgroundMs, deadlineMs / 4);
     const caller = callSignal(context);
     return () => (caller.aborted ? 0 : endMs - clock.monotonicMs());
   }

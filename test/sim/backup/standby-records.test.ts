@@ -55,7 +55,7 @@ it.each([
 
 it('copies several pages before it stops the source, and only the newer records afterwards', async () => {
   const scene = await following();
-  const value = Buffer.alloc(limits.standbyRecordPageBytes / 2);
+  const value = Buffer.alloc(limits.idempotencyPageBytes / 2);
   const putAll = async ({ kv }: Client): Promise<void> => {
     for (let i = 0; i < 6; i++) await kv.put('large', value, { idempotencyKey: `put ${i}`, prevKv: true });
   };

@@ -104,7 +104,7 @@ test(
     await scene.wait(client.placement.remove(VIENNA));
     expect(await keysIn(scene)).toEqual(['a', 'b', 'c', 'owner']);
   },
-  { recoveryPageBytes: 1 },
+  { snapshotChunkBytes: 1 },
 );
 
 test('a partition never serves a part of its restored keys', LOSABLE, async (scene) => {

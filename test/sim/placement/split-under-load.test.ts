@@ -46,13 +46,13 @@ it('finishes during retryable writes of large values, without throttling', SLOW,
 });
 
 it('throttles writes whose idempotency records accumulate faster than the split copies them', SLOW, () =>
-  withLimits({ movePageIdempotencyBytes: 1_000 }, async () => {
+  withLimits({ idempotencyPageBytes: 1_000 }, async () => {
     expect(await splitWhile(8, 0, replace(LAST, 2_000))).toBe(true);
   }),
 );
 
 it('does not wait for the idempotency records of keys that stay', SLOW, () =>
-  withLimits({ movePageIdempotencyBytes: 20_000 }, async () => {
+  withLimits({ idempotencyPageBytes: 20_000 }, async () => {
     expect(await splitWhile(8, 0, replace(STAYING, 20_000))).toBe(false);
   }),
 );

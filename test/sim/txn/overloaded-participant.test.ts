@@ -29,6 +29,6 @@ it('pauses between the prepare requests to a partition that keeps refusing them'
   expect((await world.wait(txn.commit(), WAIT_MS)).succeeded).toBe(true);
   expect(preparedAtMs).toHaveLength(REFUSALS + 1);
   const [first, ...later] = preparedAtMs.slice(1).map((atMs, i) => atMs - (preparedAtMs[i] as number));
-  expect(first).toBeLessThan(limits.txnNotifyRetryMs);
-  expect(Math.min(...later)).toBeGreaterThanOrEqual(limits.txnNotifyRetryMs);
+  expect(first).toBeLessThan(limits.notifyRetryMs);
+  expect(Math.min(...later)).toBeGreaterThanOrEqual(limits.notifyRetryMs);
 });

@@ -74,7 +74,7 @@ export async function removeFromSegments(list: SegmentList, to: number, work: Ma
       for (const change of changes) if (change.revision <= to) pass(change);
       if ((changes.at(-1) as StoredChange).revision > to) break;
       if (marked >= limits.removalStepChanges) await endStep(replaced.revision - 1);
-      else if (work.batch.length >= limits.removalStepRecords) await work.flushed();
+      else if (work.batch.length >= limits.flushRecords) await work.flushed();
     }
   }
   if (!work.isCancelled()) await endStep(to);
