@@ -4,7 +4,7 @@
 import { basename } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { MUTANTS } from './mutants/list/index.js';
-import { keptSchedules } from './mutants/run.js';
+import { keptSchedules } from './mutants/saved-schedules.js';
 import { parsePlan } from './sim/plan.js';
 import { runPlan } from './sim/run.js';
 import { SMALL_WORLDS } from './sim/small-worlds.js';

@@ -2,10 +2,10 @@ import { availableParallelism } from 'node:os';
 import Table from 'cli-table3';
 import type { Command } from 'commander';
 import { MUTANTS } from '../mutants/list/index.js';
-import { KEPT, keptSchedules, type MutantResult, mutantsNamed, runMutants, stillShows } from '../mutants/run.js';
-import { TABLE_FILE, writeMutantsPage } from '../mutants/table.js';
+import { KEPT, type MutantResult, mutantsNamed, runMutants } from '../mutants/run.js';
+import { keptSchedules } from '../mutants/saved-schedules.js';
+import { lastSeeds, TABLE_FILE, writeMutantsPage } from '../mutants/table.js';
 import { MutantError } from '../mutants/types.js';
-import { counted } from '../report/format.js';
 import { CannotRun, whole } from './options.js';
 
 interface MutantFlags {
@@ -21,12 +21,17 @@ export function addMutants(program: Command): void {
     .command('mutants')
     .summary('check that the simulator finds planted bugs')
     .description(
-      'Plants each known bug in a copy of the source, builds the copy, and runs the simulator until it finds the bug. The source itself contains no switches for these bugs. A full run takes about an hour on two cores.',
+      `Builds the simulator with each known bug, and runs it until it finds the bug. It begins with the seed in ${TABLE_FILE}, which found the bug last time. The source itself contains no switches for these bugs.`,
     )
     .argument('[names...]', 'mutants to run; default: all')
     .option('--list', 'list the mutants')
     .option('--kept', 'check only that each schedule in jepsen-lite/seeds still reproduces its bug')
-    .option('--seeds-max <number>', 'maximum number of seeds per mutant', whole(1), 3_000)
+    .option(
+      '--seeds-max <number>',
+      'maximum number of seeds per mutant, besides the one that found it last time',
+      whole(0),
+      3_000,
+    )
     .option('--jobs <number>', 'mutants to test in parallel', whole(1), availableParallelism())
     .option('--write', `write the table of results to ${TABLE_FILE}`)
     .addHelpText(
@@ -38,27 +43,13 @@ Examples:
     )
     .action(async (names: string[], flags: MutantFlags) => {
       if (flags.list === true) return list();
-      const all = await (flags.kept === true ? tryKept(names) : search(names, flags)).catch(cannotRun);
-      if (!all) process.exitCode = 1;
+      await search(names, flags).catch(cannotRun);
     });
 }
 
-/** Turns a MutantError (no source checkout, or a mutant that no longer applies) into exit code 2. */
+/** Turns a MutantError (an unknown name, or no source checkout) into exit code 2. */
 function cannotRun(error: unknown): never {
   throw error instanceof MutantError ? new CannotRun(error.message) : error;
-}
-
-async function tryKept(names: readonly string[]): Promise<boolean> {
-  mutantsNamed(names);
-  const all = keptSchedules().filter(({ mutant }) => names.length === 0 || names.includes(mutant));
-  let shown = 0;
-  for (const kept of all) {
-    const shows = await stillShows(kept);
-    if (shows) shown++;
-    process.stdout.write(`${kept.mutant}: ${shows ? 'shown' : 'NOT SHOWN any more'}: ${kept.was}\n`);
-  }
-  process.stdout.write(`\n${shown} of ${counted(all.length, 'kept schedule')} show their bug\n`);
-  return shown === all.length;
 }
 
 function list(): void {
@@ -72,27 +63,31 @@ function list(): void {
   process.stdout.write(`${table.toString()}\n`);
 }
 
-async function search(names: readonly string[], flags: MutantFlags): Promise<boolean> {
-  const results = await run(names, flags);
-  const missed = results.filter((r) => !r.found);
-  process.stdout.write(`\n${results.length - missed.length} of ${results.length} planted bugs were found\n`);
-  for (const { mutant } of missed) process.stdout.write(`not found: ${mutant.name}: ${mutant.what}\n`);
-  return missed.length === 0;
-}
-
-function run(names: readonly string[], flags: MutantFlags): Promise<MutantResult[]> {
-  return runMutants({
-    ...(names.length > 0 && { names }),
-    seedsMax: flags.seedsMax,
+async function search(names: readonly string[], flags: MutantFlags): Promise<void> {
+  const chosen = names.length > 0 ? mutantsNamed(names) : MUTANTS;
+  const onlyKept = flags.kept === true;
+  const mutants = onlyKept ? chosen.filter(({ name }) => keptSchedules().some((kept) => kept.mutant === name)) : chosen;
+  if (mutants.length === 0) throw new CannotRun('--kept: none of these mutants has a saved schedule');
+  const results = await runMutants(mutants, {
+    ...(onlyKept ? { seedsMax: 0 } : { seedsMax: flags.seedsMax, lastSeeds: lastSeeds() }),
     parallel: flags.jobs,
     onProgress: (result, done, total) => {
-      const { mutant, found, seed, checker, anomaly, seconds } = result;
-      const outcome = found
-        ? `found by ${checker} (${anomaly})${seed === KEPT ? '' : ` with ${counted(seed, 'seed')}`}`
-        : `NOT FOUND: ${anomaly}`;
-      process.stdout.write(`${done} of ${total} ${mutant.name}: ${outcome}, ${seconds.toFixed(0)} s\n`);
-      // Write each result immediately, because a long search may be interrupted.
-      if (flags.write === true) writeMutantsPage([result]);
+      const { mutant, status, seconds } = result;
+      process.stdout.write(`${done} of ${total} ${mutant.name}: ${describe(result)}, ${seconds.toFixed(0)} s\n`);
+      // Write each result immediately, because a long search may be interrupted. A broken mutant keeps its seed.
+      if (flags.write === true && !onlyKept && status !== 'broken') writeMutantsPage(result);
     },
   });
+  const [missed, broken] = [results.filter((r) => r.status === 'missed'), results.filter((r) => r.status === 'broken')];
+  process.stdout.write(
+    `\n${results.length - missed.length - broken.length} of ${results.length} planted bugs were found\n`,
+  );
+  for (const { mutant } of missed) process.stdout.write(`not found: ${mutant.name}: ${mutant.what}\n`);
+  if (broken.length > 0) throw new CannotRun(`broken mutants: ${broken.map(({ mutant }) => mutant.name).join(', ')}`);
+  if (missed.length > 0) process.exitCode = 1;
+}
+
+function describe({ status, seed, checker, anomaly }: MutantResult): string {
+  if (status === 'found') return `found by ${checker} (${anomaly})${seed === KEPT ? '' : ` with seed ${seed}`}`;
+  return `${status === 'missed' ? 'NOT FOUND' : 'BROKEN'}: ${anomaly}`;
 }

@@ -5,8 +5,10 @@ import { FAULT_KINDS } from '../nemesis/generate.js';
 import { projectFolder } from '../real/project.js';
 import { ALL_WORKLOADS } from '../workloads/index.js';
 import { MUTANTS } from './list/index.js';
-import { argumentsOf, keptArguments, mutantsNamed } from './run.js';
-import { LAYERS, MutantError } from './types.js';
+import { find, KEPT, mutantsNamed } from './run.js';
+import { keptTrial } from './saved-schedules.js';
+import { trialOf } from './simulator.js';
+import { LAYERS, type Mutant, MutantError } from './types.js';
 
 const project = projectFolder();
 const source = (file: string): string => readFileSync(join(project, file), 'utf8');
@@ -62,15 +64,32 @@ describe('the list of planted bugs', () => {
 });
 
 describe('searching for a failing seed', () => {
-  it('builds the simulator arguments from the hint', () => {
-    const hint = { workloads: ['register', 'set'], faults: ['crash', 'reset'] as const };
-    const words = argumentsOf({ first: 3, seeds: 7, hint }).join(' ');
-    const rest = '--features none --workloads register,set --faults crash,reset --partitions 1';
-    expect(words).toBe(`sim --first 3 --seeds 7 --stop --json --jobs 1 ${rest}`);
-    expect(argumentsOf({ first: 1, seeds: 2, hint: { world: 'core' } }).slice(-2)).toEqual(['--world', 'core']);
-    expect(argumentsOf({ first: 1, seeds: 2, hint: { partitions: 4 } }).join(' ')).toMatch(/ --partitions 4$/);
-    expect(argumentsOf({ first: 1, seeds: 2, hint: { ...hint, allFaults: true } })).toContain('--all-faults');
-    expect(argumentsOf({ first: 1, seeds: 2, hint: { partitions: 2, grows: true } }).at(-1)).toBe('--grows');
+  it('derives the run from the hint', () => {
+    const hint = { workloads: ['register', 'set'], faults: ['crash', 'reset'] as const, allFaults: true };
+    expect(trialOf(3, hint)).toEqual({ seed: 3, world: 'cluster', plan: { features: [], partitions: 1, ...hint } });
+    expect(trialOf(1, { partitions: 2, grows: true })).toMatchObject({ plan: { partitions: 2, grows: true } });
+    expect(trialOf(1, { world: 'core' })).toMatchObject({ world: 'core' });
+    expect(trialOf(1, { search: 'scale' })).toEqual({ seed: 1, search: 'scale' });
+  });
+
+  async function search(name: string, lastSeed: number, failing: number): Promise<object> {
+    const tried: number[] = [];
+    const { status, seed } = await find(
+      mutantsNamed([name])[0] as Mutant,
+      async (trial) => {
+        tried.push(trial.seed);
+        return trial.seed === failing ? { checker: 'register', name: 'stale', message: '' } : undefined;
+      },
+      { seedsMax: 4, lastSeeds: new Map([[name, lastSeed]]) },
+    );
+    return { status, seed, tried };
+  }
+
+  it('tries the saved schedule, then the last seed, and then the other seeds', async () => {
+    expect(await search('answered-on-another-stream', 9, 1)).toEqual({ status: 'found', seed: KEPT, tried: [1] });
+    expect(await search('noop-missing', 9, 9)).toEqual({ status: 'found', seed: 9, tried: [9] });
+    expect(await search('noop-missing', 2, 3)).toEqual({ status: 'found', seed: 3, tried: [2, 1, 3] });
+    expect(await search('noop-missing', 2, 5)).toEqual({ status: 'missed', seed: 4, tried: [2, 1, 3, 4] });
   });
 
   it('rejects an unknown mutant name', () => {
@@ -85,7 +104,7 @@ describe('searching for a failing seed', () => {
 describe('saved schedules', () => {
   it('replay as a plan, or as a seed of a world', () => {
     const [plan, core] = [{ path: '/a.json', was: '', mutant: 'a', plan: {} }, { world: 'core', seed: 7 } as const];
-    expect(keptArguments(plan).join(' ')).toBe('replay --plan /a.json --no-shrink --no-steps');
-    expect(keptArguments({ ...plan, ...core }).join(' ')).toBe('sim --world core --first 7 --seeds 1');
+    expect(keptTrial(plan)).toMatchObject({ world: 'cluster', savedPlan: plan.plan });
+    expect(keptTrial({ ...plan, ...core })).toEqual({ world: 'core', seed: 7, plan: {} });
   });
 });

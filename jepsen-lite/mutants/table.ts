@@ -13,15 +13,16 @@ const ABOUT = `# Planted bugs
 A simulation that finds no bugs is evidence only if it can find them. So bugs that are known from consensus stores are
 planted one at a time, and the simulation has to find each of them.
 
-The source has no switches for these bugs. A planted bug (a *mutant*) is a patch of a few lines, which is applied to a copy of
-the source, compiled and run (\`jepsen-lite/mutants\`). The search tries seeds 1, 2, 3, … with workloads and faults that suit
-the bug. A failing seed counts only if it passes on the unmodified source. Some real bugs of Hexkeep take thousands of seeds
-to find. These are marked *kept*, and are reproduced by the schedule that first exposed them (\`jepsen-lite/seeds\`).
+The source has no switches for these bugs. A planted bug (a *mutant*) is a patch of a few lines, which is type-checked and built
+into a copy of the simulation (\`jepsen-lite/mutants\`). The search uses workloads and faults that suit the bug. It tries the seed in this
+table first, and then seeds 1, 2, 3, … A failing seed counts only if it passes on the unmodified source. Some real bugs of Hexkeep take
+thousands of seeds to find. These are marked *kept*, and are reproduced by the schedule that first exposed them (\`jepsen-lite/seeds\`).
 
-\`npx jepsen-lite mutants\` runs all of them, and exits with 0 only if every bug is found.
+\`npx jepsen-lite mutants\` runs all of them, and exits with 0 only if every bug is found. A patch that does not apply, type-check or
+load is reported as broken, with exit code 2. \`--write\` updates this table, which keeps the next run short.
 `;
 
-const COLUMNS = ['bug', 'layer', 'description', 'seeds to find', 'found by'] as const;
+const COLUMNS = ['bug', 'layer', 'description', 'seed', 'found by'] as const;
 
 /** How a bug was found: the last two cells of its row. */
 type Finding = readonly [seeds: string, by: string];
@@ -34,7 +35,7 @@ export function mutantsPage(findings: ReadonlyMap<string, Finding>): string {
   const found = [...findings.values()].filter(([seeds]) => !seeds.startsWith(NOT_FOUND)).length;
   const rows = [
     `| ${COLUMNS.join(' | ')} |`,
-    `| ${COLUMNS.map((name) => (name === 'seeds to find' ? '---:' : '---')).join(' | ')} |`,
+    `| ${COLUMNS.map((name) => (name === 'seed' ? '---:' : '---')).join(' | ')} |`,
     ...known.map(({ name, layer, what }) => {
       const cells = [`\`${name}\``, layer, what, ...(findings.get(name) as Finding)];
       return `| ${cells.map(escaped).join(' | ')} |`;
@@ -50,8 +51,8 @@ export function readMutantsPage(page: string): Map<string, Finding> {
   return new Map(findings.filter(([name]) => MUTANTS.some((mutant) => mutant.name === name)));
 }
 
-const findingOf = ({ found, seed, checker }: MutantResult): Finding => [
-  seed === KEPT ? 'kept' : found ? String(seed) : `${NOT_FOUND} ${seed}`,
+const findingOf = ({ status, seed, checker }: MutantResult): Finding => [
+  status !== 'found' ? `${NOT_FOUND} ${seed}` : seed === KEPT ? 'kept' : String(seed),
   describeChecker(checker),
 ];
 
@@ -66,14 +67,20 @@ const CHECKER_DESCRIPTIONS: Readonly<Record<string, string>> = {
 const describeChecker = (checker: string): string => CHECKER_DESCRIPTIONS[checker] ?? checker;
 const escaped = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\n', ' ');
 
+const pageFile = (): string => join(projectFolder(), TABLE_FILE);
+const savedFindings = (): Map<string, Finding> =>
+  readMutantsPage(existsSync(pageFile()) ? readFileSync(pageFile(), 'utf8') : '');
+
+/** The seed that found each bug, according to the documentation page. */
+export function lastSeeds(): Map<string, number> {
+  const seeds = [...savedFindings()].map(([name, [seed]]) => [name, Number(seed)] as const);
+  return new Map(seeds.filter(([, seed]) => Number.isInteger(seed)));
+}
+
 /**
- * Merges results into the documentation page and returns its path. Other bugs keep their rows, so that a subset can be
- * rerun. The update is synchronous because several searches may finish at the same time.
+ * Merges a result into the documentation page. Other bugs keep their rows, so that a subset can be rerun. The update
+ * is synchronous because several searches may finish at the same time.
  */
-export function writeMutantsPage(results: readonly MutantResult[]): string {
-  const file = join(projectFolder(), TABLE_FILE);
-  const findings = existsSync(file) ? readMutantsPage(readFileSync(file, 'utf8')) : new Map<string, Finding>();
-  for (const result of results) findings.set(result.mutant.name, findingOf(result));
-  writeFileSync(file, mutantsPage(findings));
-  return file;
+export function writeMutantsPage(result: MutantResult): void {
+  writeFileSync(pageFile(), mutantsPage(savedFindings().set(result.mutant.name, findingOf(result))));
 }

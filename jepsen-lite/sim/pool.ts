@@ -29,6 +29,8 @@ export interface SeedRequest {
   readonly seed: number;
   readonly world: WorldKind;
   readonly plan: PlanOptions;
+  /** A plan that was read from a file. It runs instead of the plan that the seed determines. */
+  readonly savedPlan?: unknown;
 }
 export type SeedResponse = { readonly summary: SeedSummary } | { readonly error: string };
 
