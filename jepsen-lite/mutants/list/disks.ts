@@ -36,7 +36,7 @@ export const disksMutants: readonly Mutant[] = [
       {
         file: 'src/lease/home.ts',
         find: 'confirmLeadership((index) => (commitIndex = index));',
-        replace: 'confirmState(undefined);',
+        replace: 'confirmState(); // This also waits for the disk.',
       },
     ],
     hint: { search: 'network' },
