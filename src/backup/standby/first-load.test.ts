@@ -10,7 +10,7 @@ const EVENTS = REVISIONS.map((modRevision, i) => ({ kv: { key: Buffer.from(`k${i
 const blockOf = (init: SnapshotBlockInit): SnapshotBlock => SnapshotBlock.decode(SnapshotBlock.encode(init));
 
 async function* snapshot(revision: number, blockEvents: number): AsyncGenerator<SnapshotBlock> {
-  yield blockOf({ head: { revision } });
+  yield blockOf({ head: { revision, sizes: [{ partition: 1, bytes: 100 }] } });
   for (let at = 0; at < EVENTS.length; at += blockEvents) yield blockOf({ events: EVENTS.slice(at, at + blockEvents) });
 }
 
@@ -28,7 +28,7 @@ it.each([1, 2, 3, 7])('copies each event once although every batch interrupts it
   };
   const copier = { partition: { store }, copy, layout: { adopt: vi.fn() }, finishLoad: vi.fn() };
   const load = (revision: number): Promise<void> =>
-    firstLoad(copier as unknown as Copier, snapshot(revision, size), new AbortController().signal);
+    firstLoad(copier as unknown as Copier, { base: () => snapshot(revision, size) }, new AbortController().signal);
   while (store.revision < 6) await expect(load(6)).rejects.toThrow(/^interrupted/);
   await expect(load(5)).rejects.toThrow('out of date');
   await load(6);

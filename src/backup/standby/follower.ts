@@ -32,6 +32,8 @@ const RETRY_MS_MIN = 200;
 const RETRY_MS_MAX = 5_000;
 /** The pause after a failure that needs the operator. An attempt may download a whole snapshot. */
 const DIVERGED_RETRY_MS = 60_000;
+/** How many times longer than an attempt that lacked space the pause after it is. */
+const REFUSED_PAUSE_RATIO = 4;
 
 export class Follower {
   readonly copier: Copier;
@@ -102,8 +104,9 @@ export class Follower {
   async #run(signal: AbortSignal): Promise<void> {
     const { copier } = this;
     const { standby } = copier.partition.store;
-    const { logger } = this.#runtime;
+    const { logger, clock } = this.#runtime;
     const attempt: Attempt<undefined> = async (pause) => {
+      const beganMs = clock.monotonicMs();
       try {
         await copier.roles.align();
         if (!standby.isReadOnly) return;
@@ -112,7 +115,7 @@ export class Follower {
             this.problem = '';
             const { reloads } = standby.failover;
             logger.info({ revision: this.sourceRevision, reloads }, 'standby: loading a snapshot of the source');
-            await (reloads ? this.#reload(signal) : firstLoad(copier, source.base(signal), signal));
+            await (reloads ? this.#reload(signal) : firstLoad(copier, source, signal));
             logger.info({ revision: copier.partition.store.revision, reloads }, 'standby: the first load is complete');
           }
           for await (const batch of this.changes(source, signal)) {
@@ -128,6 +131,9 @@ export class Follower {
         if (error instanceof RpcError && error.code === Code.dataLoss) {
           this.obstacle = this.problem;
           pause.ms = DIVERGED_RETRY_MS;
+        } else if (errors.spoolFull.is(error) || copier.layout.obstacle !== '') {
+          // The attempt may have read a whole snapshot before it was refused.
+          pause.ms = Math.max(pause.ms, REFUSED_PAUSE_RATIO * (clock.monotonicMs() - beganMs));
         }
       }
       return AGAIN;

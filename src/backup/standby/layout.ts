@@ -4,7 +4,7 @@ import { ChangeBatch } from '../../../proto/gen/changes.js';
 import type { RingPartition } from '../../../proto/gen/hexkeep.js';
 import { FactorSource, Placement } from '../../../proto/gen/placement.js';
 import { RoutingEdit, type RoutingEditInit, type RoutingTable } from '../../../proto/gen/routing.js';
-import { type SnapshotHead, SnapshotRouting } from '../../../proto/gen/snapshot.js';
+import { type SnapshotBlock, type SnapshotHead, SnapshotRouting } from '../../../proto/gen/snapshot.js';
 import { StandbyPartitions } from '../../../proto/gen/standby_log.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
 import { errors, messageOf } from '../../errors.js';
@@ -24,6 +24,7 @@ import { routingOf } from '../head-tables.js';
 import { type BatchLog, proposeTo } from './batch-log.js';
 import { type Layout, layoutFor, nextTable, tableWith } from './layout-plan.js';
 import { longestGap, nextPage } from './moved-pages.js';
+import { withOwnLayout } from './own-layout.js';
 import type { Roles } from './roles.js';
 
 export type LayoutServices = Pick<NodeServices, 'config' | 'router' | 'runtime' | 'hasGroup' | 'placement' | 'space'>;
@@ -102,10 +103,24 @@ export class LayoutFollower {
     };
   }
 
+  /** Reads a snapshot whose head has no sizes. Resolves to the head to adopt in its place. */
+  async measure(head: SnapshotHead, blocks: AsyncIterable<SnapshotBlock>): Promise<SnapshotHead> {
+    // `layoutFor` keeps the other slots of such a source in one partition.
+    if (head.routing !== undefined && head.routing.placement.length > 0) return head;
+    const { members } = await this.#services.space.survey();
+    const partitions = this.#mayDivide ? this.#services.router.groups.length : 1;
+    const replicationFactor = this.#factorFor(head, members.length);
+    return withOwnLayout(head, blocks, { members, replicationFactor, partitions });
+  }
+
+  #factorFor({ routing }: SnapshotHead, memberCount: number): number {
+    if (this.#log.partition === this.#log.system) return memberCount;
+    return (this.#ownFactor ?? routing?.replicationFactor) || limits.replicationFactorDefault;
+  }
+
   /** Prepares an empty standby for its first load. Rejects, and changes nothing, if it cannot hold the snapshot. */
   async adopt(head: SnapshotHead, signal: AbortSignal): Promise<void> {
     const { partition, system } = this.#log;
-    if (partition.store.revision > 1) return;
     const source = head.routing ?? SnapshotRouting.empty();
     const { layout, unmet } = this.#layoutOf(source);
     if (unmet !== '' && [...system.store.memberTable.regions.values()].some(Boolean))
@@ -130,13 +145,11 @@ export class LayoutFollower {
     throw errors.standbyRejected(reason);
   }
 
-  async #checkSpace({ sizes: given, routing }: SnapshotHead, layout: Layout, owners: readonly number[]): Promise<void> {
+  async #checkSpace(head: SnapshotHead, layout: Layout, owners: readonly number[]): Promise<void> {
     const { members } = await this.#services.space.survey();
-    const chosen = this.#ownFactor ?? routing?.replicationFactor;
-    const hasOneGroup = this.#log.partition === this.#log.system;
-    const replicationFactor = hasOneGroup ? members.length : chosen || limits.replicationFactorDefault;
+    const replicationFactor = this.#factorFor(head, members.length);
     const sizes = new Map(owners.map((owner) => [owner, 0]));
-    for (const { partition, bytes } of given) {
+    for (const { partition, bytes } of head.sizes) {
       const heirs = sizes.has(partition) ? [partition] : owners.filter((owner) => !layout.regions.has(owner));
       for (const heir of heirs) sizes.set(heir, (sizes.get(heir) ?? 0) + bytes / heirs.length);
     }

@@ -5,18 +5,39 @@ import { remoteSource } from '../../../cli/changes/remote-source.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { simEnvironment } from '../../../jepsen-lite/sim/environment.js';
 import { MARK } from '../../../jepsen-lite/sim/regions-scene.js';
+import { KVService } from '../../../proto/gen/rpc.js';
 import { StandbyService } from '../../../proto/gen/standby.js';
+import type { ChangeSource } from '../../../src/backup/changes/source.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { limits } from '../../../src/limits.js';
 import type { Node } from '../../../src/node/node.js';
 
 const GROWS = { partitions: 0, grows: true };
+const ALL = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 const usual = { ...limits };
 beforeEach(() => void Object.assign(limits, { partitionsGrownMax: 4 }));
 afterEach(() => void Object.assign(limits, usual));
 
+/** Like etcd and 0.3.0, the result names neither its slots nor its sizes. */
+function withoutLayout(source: ChangeSource): ChangeSource {
+  return {
+    follow: (...args) => source.follow(...args),
+    status: (signal) => source.status(signal),
+    close: () => source.close(),
+    async *base(signal) {
+      for await (const { head, ...rest } of source.base(signal))
+        yield { ...rest, head: head && { ...head, sizes: [], routing: undefined } };
+    },
+  };
+}
+
 /** Both clusters have two members, and the source one replica. */
-async function pair(sourceConfig: Partial<NodeConfig>, config: Partial<NodeConfig> = {}, regions: string[] = []) {
+async function pair(
+  sourceConfig: Partial<NodeConfig>,
+  config: Partial<NodeConfig> = {},
+  regions: string[] = [],
+  adapt = (source: ChangeSource) => source,
+) {
   const source = new SimCluster(1, 2, { replicationFactor: 1, ...sourceConfig });
   const standby = new SimCluster(source, 2, { ...GROWS, ...config });
   for (const [i, region] of regions.entries())
@@ -27,7 +48,10 @@ async function pair(sourceConfig: Partial<NodeConfig>, config: Partial<NodeConfi
       ...source.connectionOptions('writer'),
       environment: simEnvironment(standby.machine(own.name).runtime()),
     };
-    return startNode(own, runtime, { ...deps, standbyOf: { urls: [], open: async () => remoteSource(options) } });
+    return startNode(own, runtime, {
+      ...deps,
+      standbyOf: { urls: [], open: async () => adapt(remoteSource(options)) },
+    });
   };
   await source.startAll();
   await source.world.until('the replicas are placed', 20_000, () => source.isPlaced);
@@ -63,6 +87,39 @@ it('loads no key if the source does not fit', async () => {
   const { state, revision, obstacle } = await statusAfter(2_000);
   expect([state, revision, routerOf('s1').inUse.length]).toEqual(['loading', 1, 1]);
   expect(obstacle).toMatch(/does not fit: .*raise --quota-backend-bytes/);
+});
+
+it.each([
+  { quotaBytes: 1_000_000, partitions: 1 },
+  { quotaBytes: 110_000, partitions: 2 },
+])('divides a source without a layout only as far as it must: %j', async ({ quotaBytes, partitions }) => {
+  const own = { quotaBytes, replicationFactor: 1 };
+  const { standby, writer, reader, wait, statusAfter, routerOf, fill } = await pair(GROWS, own, [], withoutLayout);
+  await fill();
+  const { id: lease } = await wait(writer.lease.grant(600));
+  for (let i = 0; i < 8; i++) await wait(writer.kv.put(`before${i}/`, '', { lease }));
+  await standby.startAll();
+  expect(await statusAfter(5_000)).toMatchObject({ state: 'following', problem: '', obstacle: '' });
+  for (let i = 0; i < 8; i++) await wait(writer.kv.put(`after${i}/`, '', { lease }));
+  expect(await statusAfter(2_000)).toMatchObject({ problem: '', obstacle: '', warning: '' });
+  expect(routerOf('s1').inUse).toHaveLength(partitions);
+  const keysAt = async (client: typeof reader) => (await wait(client.call(KVService.range, ALL, 'read'))).kvs;
+  expect(await keysAt(reader)).toEqual(await keysAt(writer));
+  await wait(reader.call(StandbyService.promote, { force: true }, 'read'));
+  await wait(reader.lease.revoke(lease));
+  expect(await keysAt(reader)).toHaveLength(40);
+});
+
+it('loads no key if a source without a layout does not fit', async () => {
+  const { standby, statusAfter, fill } = await pair(
+    GROWS,
+    { quotaBytes: 50_000, replicationFactor: 1 },
+    [],
+    withoutLayout,
+  );
+  await fill();
+  await standby.startAll();
+  expect(await statusAfter(2_000)).toMatchObject({ revision: 1, obstacle: expect.stringContaining('does not fit') });
 });
 
 it('keeps placed values in their region during the load, and follows later rules', async () => {
