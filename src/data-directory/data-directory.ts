@@ -2,7 +2,7 @@
 
 import type { NodeConfig } from '../config.js';
 import { encryptedPath } from '../disk/encryption/encrypted-disk.js';
-import { type KeysInUse, type OpenedDisk, openDisk } from '../disk/encryption/open-disk.js';
+import { type EncryptionOptions, type KeysInUse, type OpenedDisk, openDisk } from '../disk/encryption/open-disk.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
 import { DAMAGED_FOLDER, type Disk, type Logger, type Runtime, type SpaceReserve } from '../runtime/ports.js';
 import { formsOf, LockedDirectory, type Places } from '../storage/locked-directory.js';
@@ -69,10 +69,13 @@ export async function openDataDirectory(
       await given.disk.remove(repairRecordIn(dataDir));
     }
     const repairs = await settleRepair(directory, given.disk);
-    const { disk, keys } = await openCheckedDisk(directory, stamps, config.encryption, {
-      ...given,
-      disk: directory.disk,
-    });
+    const spareBytesAt = async (isEncrypted: boolean): Promise<number | undefined> =>
+      reserve?.spareBytes?.(isEncrypted ? encryptedPath(directory.state) : directory.state);
+    // A folder that does not exist yet will be on the volume of the other.
+    const spareBytesFor = async (isEncrypted: boolean): Promise<number | undefined> =>
+      (await spareBytesAt(isEncrypted)) ?? spareBytesAt(!isEncrypted);
+    const relocated = { ...given, disk: directory.disk };
+    const { disk, keys } = await openCheckedDisk(directory, stamps, config.encryption, relocated, spareBytesFor);
     const isEncrypted = keys !== undefined;
     const runtime = { ...given, disk };
     let identity = await identify(config, runtime, firstIdentity);
@@ -80,7 +83,7 @@ export async function openDataDirectory(
     if (prepare !== undefined) identity = await prepare(identity, runtime);
     const stores = await openStores(`${dataDir}/member`, runtime, { onLocked: () => writeFormat(dataDir, runtime) });
     opened = stores;
-    // Left over from snapshots that were in progress when the member last stopped.
+    // Releases before 0.4.0 leave a store here if they stop during a snapshot. [compat:data]
     for (const spool of spools) await directory.disk.clear(spool);
     // A restore that was killed right after it wrote the identity is complete, but has left its marker.
     if (await given.disk.exists(restoreMarkerIn(dataDir))) await given.disk.remove(restoreMarkerIn(dataDir));
@@ -97,9 +100,7 @@ export async function openDataDirectory(
       damagedState: `${statePlaceOf(directory, isEncrypted)}/${DAMAGED_FOLDER}`,
       passwordReset: await readPasswordReset(dataDir, runtime, isEncrypted ? given.disk : undefined),
       usedBytes: () => usedBytes(directory, isEncrypted),
-      spareBytes: async () =>
-        (await reserve?.spareBytes?.(isEncrypted ? encryptedPath(directory.state) : directory.state)) ??
-        Number.POSITIVE_INFINITY,
+      spareBytes: async () => (await spareBytesAt(isEncrypted)) ?? Number.POSITIVE_INFINITY,
       async close(onError) {
         await reserve?.close();
         await closeStores(stores, onError);
@@ -122,11 +123,13 @@ export const openCheckedDisk = (
   stamps: Stamps,
   encryption: NodeConfig['encryption'],
   runtime: Runtime,
+  spareBytesFor?: EncryptionOptions['spareBytesFor'],
 ): Promise<OpenedDisk> =>
   openDisk(runtime, {
     encryption,
     ...dataIn(directory.dataDir),
     isNested: directory.hasNestedStore,
+    spareBytesFor,
     check: (...found) => stamps.check(...found),
   });
 
@@ -187,9 +190,9 @@ async function warnOfUnusedFolders(directory: LockedDirectory, isEncrypted: bool
  * Measures each folder separately, because a folder may be a symlink and the data directory may contain other programs'
  * files.
  */
-async function usedBytes({ disk, dataDir, log, state }: LockedDirectory, isEncrypted: boolean): Promise<number> {
+async function usedBytes({ disk, log, state }: LockedDirectory, isEncrypted: boolean): Promise<number> {
   let bytes = 0;
-  for (const folder of [log, state, spoolIn(dataDir)]) {
+  for (const folder of [log, state]) {
     bytes += await disk.usedBytes(isEncrypted ? encryptedPath(folder) : folder);
   }
   return bytes;

@@ -33,6 +33,7 @@ class Machine {
   readonly lines: string[] = [];
   readonly #random = this.world.randomOf('test');
   endsAt = Number.POSITIVE_INFINITY;
+  spareBytes: number | undefined;
 
   /** Resolves to undefined if the process crashed. */
   async open(encryption: EncryptionConfig | undefined): Promise<Disk | undefined> {
@@ -66,7 +67,10 @@ class Machine {
     const log = (_: LogFields, message: string): void => void this.lines.push(message);
     const logger = { debug: log, info: log, warn: log, error: log, child: () => logger };
     const clock = { monotonicMs: () => this.world.nowMs, wallMs: () => 0 };
-    const opened = openDisk({ disk: mortal, random: this.#random, clock, logger }, { encryption, ...dataIn(DIR) });
+    const opened = openDisk(
+      { disk: mortal, random: this.#random, clock, logger },
+      { encryption, ...dataIn(DIR), spareBytesFor: async () => this.spareBytes },
+    );
     return this.world.wait(Promise.race([opened.then((result) => result.disk), ended]), 600_000);
   }
 
@@ -321,4 +325,18 @@ describe('corruption', () => {
       machine.disk.crash(false);
     }
   });
+});
+
+it('begins no conversion for which the volume has no space', async () => {
+  const machine = new Machine();
+  const { disk } = machine;
+  await machine.fill((await machine.open(undefined)) as Disk);
+  machine.spareBytes = (await disk.usedBytes(STATE)) - 1;
+  await expect(machine.open(given(KEY))).rejects.toThrow(/^encrypting the data needs .* Nothing was changed/);
+  expect(await machine.count((await machine.open(undefined)) as Disk)).toBe(2 * RECORDS);
+  machine.spareBytes = await disk.usedBytes(DIR);
+  await machine.open(given(KEY));
+  machine.spareBytes = 0;
+  await expect(machine.open({ ...given(KEY), isOff: true })).rejects.toThrow(/^decrypting the data needs/);
+  expect(await machine.count((await machine.open(given(KEY))) as Disk)).toBe(2 * RECORDS);
 });

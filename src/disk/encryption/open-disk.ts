@@ -1,5 +1,6 @@
 // Opens a member's disk with or without encryption, depending on its configuration and on the data that exists.
 
+import { bytesText } from '../../bytes.js';
 import type { EncryptionConfig } from '../../config.js';
 import { ConfigError } from '../../errors.js';
 import { type Disk, type Logger, type OrderedStore, type Runtime, STAMP_FILE } from '../../runtime/ports.js';
@@ -22,6 +23,8 @@ export interface EncryptionOptions {
   readonly isNested?: boolean;
   /** Runs before anything is changed, and may reject. `disk` reads the authoritative form of the data. */
   readonly check?: (disk: Disk, isEncrypted: boolean) => Promise<void>;
+  /** The free space for the encrypted or the plaintext form of the stores. Undefined if it is unknown. */
+  readonly spareBytesFor?: ((isEncrypted: boolean) => Promise<number | undefined>) | undefined;
 }
 
 /** The keys in use, as shown to operators. */
@@ -60,7 +63,11 @@ export async function openDisk(runtime: Dependencies, options: EncryptionOptions
   const isOff = encryption?.isOff === true;
   if (operatorKey === undefined || (keys === undefined && isOff)) return { disk, keys: undefined };
   const mustConvert = isOff ? isEncrypted : !isEncrypted;
-  if (mustConvert) await verifyStores(source, options, runtime.logger);
+  if (mustConvert) {
+    await verifyStores(source, options, runtime.logger);
+    // An interrupted conversion has used a part of its space already.
+    if (keys === undefined || keys.phase === 'encrypted') await checkSpace(source, options, !isEncrypted);
+  }
   if (keys === undefined) keys = await KeyRing.create(files, 'encrypting', operatorKey);
   else if (keys.name !== nameOfKey(operatorKey)) await keys.renew(operatorKey);
   const encrypted = encryptedWith(keys);
@@ -87,6 +94,18 @@ async function verifyStores(disk: Disk, { stores, declareFiles }: EncryptionOpti
     const store = await disk.openStore(path);
     await verifyFiles(store, declareFiles).finally(() => store.close());
   }
+}
+
+/** A conversion that runs out of space leaves a member that no longer starts with its former flags. */
+async function checkSpace(disk: Disk, options: EncryptionOptions, isEncrypting: boolean): Promise<void> {
+  const spareBytes = await options.spareBytesFor?.(isEncrypting);
+  if (spareBytes === undefined) return;
+  let neededBytes = 0;
+  for (const path of options.stores) neededBytes += await disk.usedBytes(isEncrypting ? path : encryptedPath(path));
+  if (neededBytes <= spareBytes) return;
+  throw new ConfigError(
+    `${isEncrypting ? 'encrypting' : 'decrypting'} the data needs ${bytesText(neededBytes)} for a second copy, but the volume has ${bytesText(spareBytes)} to spare. Nothing was changed. Enlarge the volume, or replace this member with a new one`,
+  );
 }
 
 class Converter {

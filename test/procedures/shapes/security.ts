@@ -103,6 +103,15 @@ const encryption: GuideProcedure = {
     } else {
       // A conversion needs space for a second copy, so this takes the guide's other way: a member on a new disk.
       const old = await site.fullest();
+      await site.step(`fail to encrypt ${old.name}`, async () => {
+        expect(await old.stop()).toBe(0);
+        old.addedFlags.push(...flags);
+        old.start();
+        await old.exited;
+        expect(old.logOfLastRun).toContain('Nothing was changed. Enlarge the volume');
+        old.addedFlags.pop();
+        await cluster.start([old]);
+      });
       expect(isPlain(old)).toBe(true);
       await site.step('add an encrypted member', () => cluster.add({ flags: [...old.options.flags, ...flags] }));
       await site.step(`remove ${old.name}`, () => cluster.remove(old));
