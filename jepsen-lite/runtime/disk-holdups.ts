@@ -21,6 +21,8 @@ export class DiskHoldups {
   #isReserveInUse = false;
   /** Retries of the writes that are held up, oldest first. */
   #held: (() => void)[] = [];
+  /** The free space that the disk reports while it is not full. Undefined: it reports none. */
+  spareBytes: (() => number | undefined) | undefined;
 
   /** `defer` runs a function on the machine in a later tick, unless the machine has crashed by then. */
   constructor(defer: (fn: () => void) => void) {
@@ -76,6 +78,7 @@ export class DiskHoldups {
       get shortage() {
         return shortage();
       },
+      spareBytes: async () => (this.#shortage === undefined ? this.spareBytes?.() : undefined),
       start: () => use(true),
       close: async () => use(false),
     };

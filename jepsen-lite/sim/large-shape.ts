@@ -14,6 +14,8 @@ import type { SimCluster } from './cluster.js';
 const ZONES = ['east', 'north', 'west'];
 const QUOTA_BYTES = 1_000_000;
 const DATA_BYTES = 1.4 * QUOTA_BYTES;
+/** No member's volume can hold all data. */
+const VOLUME_BYTES = DATA_BYTES - 1;
 const VALUES = 48;
 const REPLACE_AFTER_MS = 2_500;
 const POLL_MS = 100;
@@ -37,16 +39,23 @@ const large = new WeakSet<SimCluster>();
 /** The data of such a cluster fits, so nothing explains NOSPACE. */
 export const isLarge = (cluster: SimCluster): boolean => large.has(cluster);
 
-function spaceProblem({ services: { router } }: Node): string | undefined {
-  // A replica that serves no reads yet, or not any more, takes space too.
-  const replicas = router.groups.filter(({ store }) => store.confState.voters.length > 0);
+/** A replica that serves no reads yet, or not any more, takes space too. */
+const replicasOf = ({ services: { router } }: Node) =>
+  router.groups.filter(({ store }) => store.confState.voters.length > 0);
+
+const spareBytesOf = (node: Node): number =>
+  VOLUME_BYTES - sumOf(replicasOf(node), ({ store }) => store.sizeInUseBytes);
+
+function spaceProblem(node: Node): string | undefined {
+  const { router } = node.services;
+  const replicas = replicasOf(node);
   const counted = countedBytes(replicas.map(({ store }) => ({ store, isHere: true })));
-  if (sumOf(replicas, ({ store }) => store.sizeInUseBytes) >= DATA_BYTES) return 'stores all data';
+  if (spareBytesOf(node) < 0) return 'stores more than its volume holds';
   if (counted > QUOTA_BYTES) return `exceeds its quota with ${counted} bytes in ${replicas.map(({ id }) => id)}`;
   return router.system.store.hasAlarm(AlarmType.NOSPACE) ? 'knows of a NOSPACE alarm' : undefined;
 }
 
-/** Gives the members their zones, and keeps checking what they store. Call it before they start. */
+/** Gives the members their zones and volumes, and keeps checking what they store. Call it before they start. */
 export function makeLarge(cluster: SimCluster): void {
   const { world, failures } = cluster;
   large.add(cluster);
@@ -55,6 +64,7 @@ export function makeLarge(cluster: SimCluster): void {
   const poll = (): void => {
     for (const name of cluster.names) {
       const node = cluster.node(name);
+      cluster.machine(name).disk.holdups.spareBytes = node && (() => spareBytesOf(node));
       const problem = node && spaceProblem(node);
       if (problem !== undefined) return void failures.push(`${name} ${problem}, at ${Math.round(world.nowMs)} ms`);
     }
