@@ -9,8 +9,9 @@ import { type Connection, EndpointsConnection } from '../../src/client/connectio
 import type { ConnectionOptions } from '../../src/client/connection/options.js';
 import type { ClientStream } from '../../src/client/connection/stream.js';
 import { whenAborted } from '../../src/client/connection/timing.js';
-import { RandomAccessFile } from '../../src/disk/random-access-file.js';
+import { openSpoolFile } from '../../src/disk/spool-file.js';
 import { Code, clientErrors, errors, RpcError, recognise } from '../../src/errors.js';
+import type { TemporaryFile } from '../../src/runtime/ports.js';
 
 /** The lowest key. As the end of a range, it means no upper bound. */
 export const ZERO = Buffer.of(0);
@@ -192,8 +193,8 @@ export class EtcdClient {
   }
 
   /** Downloads a snapshot into an encrypted temporary file, which the caller must close. */
-  async snapshot(signal: AbortSignal): Promise<RandomAccessFile> {
-    const file = await RandomAccessFile.temporary(this.#temporaryFolder, 'the snapshot of etcd');
+  async snapshot(signal: AbortSignal): Promise<TemporaryFile> {
+    const file = await openSpoolFile(this.#temporaryFolder, 'the snapshot of etcd');
     let responses: Responses<{ blob: Uint8Array }> | undefined;
     try {
       responses = await Responses.open(this.connection, MaintenanceService.snapshot, {}, (r) => r.blob.length, signal);

@@ -28,7 +28,7 @@ const EVENT_BYTES = 200;
 
 /**
  * Opens its own connection. With authentication enabled, the user needs the root role. Snapshots are downloaded into
- * `temporaryFolder`, which must exist. Each call of `follow` reads all leases and users anew, and sends them in the
+ * `temporaryFolder`. Each call of `follow` reads all leases and users anew, and sends them in the
  * batch that has `hasAllLeases`. Throws TypeError for an invalid option.
  */
 export function etcdSource(

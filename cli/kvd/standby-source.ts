@@ -3,6 +3,7 @@
 import type { StandbySource } from '../../src/backup/standby/follower.js';
 import type { ConnectionOptions } from '../../src/client/connection/options.js';
 import { isSecure, type NodeConfig } from '../../src/config.js';
+import { spoolIn } from '../../src/data-directory/spool-folder.js';
 import { ConfigError } from '../../src/errors.js';
 import { readUserFileAsync, type UserFile } from '../../src/runtime/user-file.js';
 import type { Settings } from './settings.js';
@@ -41,7 +42,7 @@ export function clusterAt(settings: Settings, config: NodeConfig, urls: readonly
     open: async (signal) => {
       const options = await connectionOptions(settings, urls);
       const { detectServer, etcdSource } = await import('../changes/etcd-source.js');
-      if ((await detectServer(options, signal)) === 'etcd') return etcdSource(options, config.dataDir);
+      if ((await detectServer(options, signal)) === 'etcd') return etcdSource(options, spoolIn(config.dataDir));
       return (await import('../changes/remote-source.js')).remoteSource(options);
     },
     control: async (clusterId) => {

@@ -1,7 +1,6 @@
 // The snapshot data of a partition without a local replica must arrive complete, whatever happens to the partition's
 // leader during the transfer.
 
-import { Readable } from 'node:stream';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { SimNetwork } from '../../jepsen-lite/runtime/sim-network.js';
 import { SimNode } from '../../jepsen-lite/runtime/sim-node.js';
@@ -21,7 +20,7 @@ import { type MvccStore, openMvcc } from '../mvcc/state-machine.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { EntryType } from '../raft/raft-types.js';
 import type { Runtime } from '../runtime/ports.js';
-import { partsOf, spoolOf } from './partition-sources.js';
+import { partsOf } from './partition-sources.js';
 
 /** Records per block. */
 const RECORDS = 5;
@@ -113,7 +112,6 @@ describe('a snapshot part from another node', () => {
     const blocks = await wait(read());
     expect(blocks[0]?.head?.revision).toBe(REVISION);
     expect(keysOf(blocks)).toEqual(ALL);
-    expect(await runtime.disk.exists(`${config.dataDir}/spool`)).toBe(false);
   });
 
   it('waits for a slow caller without using the disk, unaffected by later compactions', async () => {
@@ -129,7 +127,6 @@ describe('a snapshot part from another node', () => {
     const services = newServices();
     const parts = await wait(Promise.all([0, 1_000, 10].map((takeMs) => read(takeMs, services))));
     expect(parts.map(keysOf)).toEqual([ALL, ALL, ALL]);
-    expect(await runtime.disk.exists(`${config.dataDir}/spool`)).toBe(false);
   });
 
   it('continues with the next leader if the leader is lost during the transfer', async () => {
@@ -159,7 +156,7 @@ describe('a snapshot part from another node', () => {
     expect(keysOf(await wait(read(limits.requestTimeoutMs)))).toEqual(ALL);
   });
 
-  it('fails and cleans up if the revision is compacted or there is no leader for a long time', async () => {
+  it('fails if the revision is compacted or there is no leader for a long time', async () => {
     before = () => {
       throw errors.timeout();
     };
@@ -171,7 +168,6 @@ describe('a snapshot part from another node', () => {
       throw errors.timeoutConnectionLost();
     };
     await expect(wait(read())).rejects.toThrow('connection lost');
-    expect(await runtime.disk.exists(`${config.dataDir}/spool`)).toBe(false);
   });
 
   it('is closed at the leader if the rest is never requested', async () => {
@@ -190,13 +186,4 @@ describe('a snapshot part from another node', () => {
     for (let i = 0; i < limits.remoteCursorsMax; i++) await handler(ReadPart.encode({ revision: REVISION }));
     await expect(handler(ReadPart.encode({ revision: REVISION }))).rejects.toThrow('too many requests');
   });
-});
-
-it('the spool detects wrong data, and is removed with its last part', async () => {
-  machine.disk.misdirected = 1;
-  const part = await wait(spoolOf(newServices()).open());
-  for (const byte of [1, 2, 3]) await wait(part.add(Buffer.of(byte)));
-  await expect(wait(Readable.from(part.blocks()).toArray())).rejects.toThrow('a part of a snapshot is damaged');
-  await wait(part.close());
-  expect(await runtime.disk.exists(`${config.dataDir}/spool`)).toBe(false);
 });

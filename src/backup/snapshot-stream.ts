@@ -2,6 +2,7 @@
 
 import type { ResponseHeader, SnapshotResponseInit } from '../../proto/gen/rpc.js';
 import type { SnapshotBlock, SnapshotHead } from '../../proto/gen/snapshot.js';
+import { spoolIn } from '../data-directory/spool-folder.js';
 import { errors, invariant } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
@@ -11,8 +12,9 @@ import { closedIn, newestRevision } from '../txn/read-snapshots.js';
 import { clusterVersionOf, reportedBy, VERSION } from '../version.js';
 import { cut, type Moment } from './cluster-snapshot.js';
 import { encodeEtcdSnapshot } from './etcd/export.js';
+import { fileSpool, memorySpool } from './etcd/spool.js';
 import { headQuotaOf, headTablesOf } from './head-tables.js';
-import { partsOf, type ReadPart, spoolOf } from './partition-sources.js';
+import { partsOf, type ReadPart } from './partition-sources.js';
 import { encodeSnapshot, SnapshotFormat } from './snapshot-file.js';
 
 type Services = Pick<
@@ -88,7 +90,8 @@ export class SnapshotService {
 
   /** The file is built on disk before it is sent, so building must stop when the client has gone. */
   #encodeForEtcd(blocks: Blocks, cancelled: () => boolean): AsyncGenerator<Uint8Array> {
-    const { logger } = this.#services.runtime;
+    const { logger, disk } = this.#services.runtime;
+    const folder = spoolIn(this.#services.config.dataDir);
     async function* untilCancelled(): Blocks {
       for await (const block of blocks) {
         yield block;
@@ -96,7 +99,10 @@ export class SnapshotService {
       }
     }
     return encodeEtcdSnapshot(untilCancelled(), {
-      openSpool: () => spoolOf(this.#services).open(),
+      openSpool: async () => {
+        const file = await disk.temporaryFile?.(folder, "a snapshot in etcd's format");
+        return file === undefined ? memorySpool() : fileSpool(file);
+      },
       onSummary: ({ losses }) => {
         if (losses.length > 0) logger.warn({ losses }, 'etcd cannot restore everything in this snapshot; Hexkeep can');
       },

@@ -1,2 +1,2 @@
-/** The folder that holds partitions fetched from other members while a snapshot is streamed. It is emptied at startup. */
+/** The folder for temporary copies of snapshots in etcd's format. An operator may link it to another volume. */
 export const spoolIn = (dataDir: string): string => `${dataDir}/spool`;

@@ -13,6 +13,7 @@ import type {
   OrderedStore,
   SpaceReserve,
   StoreOptions,
+  TemporaryFile,
   Workload,
 } from '../runtime/ports.js';
 import { hasLevel, openLevel, refuseIfOpen, removeLevel } from './leveldb/level-store.js';
@@ -33,6 +34,7 @@ import {
 import { deviceOf, type ReserveOf, Reserves } from './os/reserves.js';
 import { syncFolder } from './os/sync.js';
 import { forgetUnreadable } from './os/unreadable-files.js';
+import { openSpoolFile } from './spool-file.js';
 import { openFileLog } from './wal/file-log.js';
 import { isLogFile, RealLogFolder } from './wal/real-log-files.js';
 
@@ -223,5 +225,9 @@ export class RealDisk implements Disk {
 
   usedBytes(path: string): Promise<number> {
     return bytesUnder(path);
+  }
+
+  temporaryFile(folder: string, label: string): Promise<TemporaryFile> {
+    return explained(folder, openSpoolFile(folder, label));
   }
 }

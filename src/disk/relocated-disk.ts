@@ -24,5 +24,6 @@ export function relocatedDisk(disk: Disk, places: ReadonlyMap<string, string>): 
     readFile: (path) => disk.readFile(at(path)),
     remove: (path) => disk.remove(at(path)),
     usedBytes: (path) => disk.usedBytes(at(path)),
+    temporaryFile: disk.temporaryFile?.bind(disk),
   };
 }

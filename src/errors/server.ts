@@ -370,6 +370,10 @@ export const errors = {
       Code.failedPrecondition,
       `hexkeep: there is no space for ${what}: member ${member.toString(16)} ${lack}; a compaction or more members may also help`,
     ),
+  spoolFull: define(
+    Code.failedPrecondition,
+    'hexkeep: there is no space for a temporary copy of a snapshot in etcd\'s format: make the folder "spool" in the member\'s data directory a link to a larger volume',
+  ),
   placementRejected: (code: Code, reason: string): RpcError => new RpcError(code, `hexkeep: ${reason}`),
   routingChangeRejected: (code: Code, reason: string): RpcError => new RpcError(code, `hexkeep: ${reason}`),
 } as const;

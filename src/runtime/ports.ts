@@ -281,6 +281,18 @@ export interface SpaceReserve {
   close(): Promise<void>;
 }
 
+/** A file without a name, which disappears when it is closed or the process ends. Nobody can read it from the disk. */
+export interface TemporaryFile {
+  /** Stands for the file in error messages. */
+  readonly path: string;
+  readonly size: number;
+  /** Wait for one append before the next. */
+  append(data: Uint8Array): Promise<void>;
+  /** Returns a new buffer, which is shorter than `bytes` only at the end of the file. */
+  read(position: number, bytes: number): Promise<Buffer>;
+  close(): Promise<void>;
+}
+
 export interface Disk {
   /**
    * Opens the reserve of the file systems of `folders`, and releases what opening their stores needs. Folders that do
@@ -332,6 +344,11 @@ export interface Disk {
   remove(path: string): Promise<void>;
   /** Bytes that files under `path` occupy. Missing and unreadable entries count as 0, and links below `path` are not followed. */
   usedBytes(path: string): Promise<number>;
+  /**
+   * Creates a file in `folder`, whose appends fail before the member runs out of space. Without this method, snapshots in
+   * etcd's format are built in memory.
+   */
+  readonly temporaryFile?: ((folder: string, label: string) => Promise<TemporaryFile>) | undefined;
 }
 
 /** One side of a stream between two nodes. Frames arrive complete, in order and at most once. */

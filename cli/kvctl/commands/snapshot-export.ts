@@ -7,8 +7,9 @@ import type { SnapshotBlock, SnapshotHead } from '../../../proto/gen/snapshot.js
 import type { UserTable } from '../../../proto/gen/users.js';
 import { BCRYPT_COST, BCRYPT_PASSWORD_BYTES_MAX } from '../../../src/auth/passwords.js';
 import { type ExportSummary, encodeEtcdSnapshot } from '../../../src/backup/etcd/export.js';
-import { type ExportSpool, revisionOf } from '../../../src/backup/etcd/export-history.js';
+import { revisionOf } from '../../../src/backup/etcd/export-history.js';
 import { locksOut } from '../../../src/backup/etcd/export-losses.js';
+import { type ExportSpool, fileSpool } from '../../../src/backup/etcd/spool.js';
 import { RandomAccessFile } from '../../../src/disk/random-access-file.js';
 import { ConfigError, invariant } from '../../../src/errors.js';
 import { ROOT } from '../../../src/mvcc/tables/user-table.js';
@@ -103,24 +104,8 @@ function usersOf({ users }: SnapshotHead, rootHash: string | undefined, flags: E
   );
 }
 
-async function spoolIn(folder: string): Promise<ExportSpool> {
-  const file = await RandomAccessFile.temporary(folder, 'the temporary file of the export');
-  const sizes: number[] = [];
-  return {
-    add: (block) => {
-      sizes.push(block.length);
-      return file.append(block);
-    },
-    async *blocks() {
-      let at = 0;
-      for (const size of sizes) {
-        yield await file.read(at, size);
-        at += size;
-      }
-    },
-    close: () => file.close(),
-  };
-}
+const spoolIn = async (folder: string): Promise<ExportSpool> =>
+  fileSpool(await RandomAccessFile.temporary(folder, 'the temporary file of the export'));
 
 /** The file appears under its name only when it is complete and durable. */
 async function writeWhole(path: string, pieces: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {

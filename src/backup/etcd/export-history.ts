@@ -4,13 +4,7 @@ import { EventType } from '../../../proto/gen/kv.js';
 import { SnapshotBlock, type SnapshotChange, type SnapshotHead } from '../../../proto/gen/snapshot.js';
 import { toName } from '../../bytes.js';
 import { invariant } from '../../errors.js';
-
-/** Temporary storage for a sequence of byte strings. */
-export interface ExportSpool {
-  add(block: Uint8Array): Promise<void>;
-  blocks(): AsyncIterable<Uint8Array>;
-  close(): Promise<void>;
-}
+import type { ExportSpool } from './spool.js';
 
 type Changes = AsyncIterable<readonly SnapshotChange[]>;
 

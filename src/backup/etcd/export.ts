@@ -11,7 +11,7 @@ import { limits } from '../../limits.js';
 import { compactionCovering } from '../../mvcc/tables/abandoned-revisions.js';
 import { SHA256_BYTES } from './bolt-format.js';
 import { BOLT_START, BoltWriter } from './bolt-writer.js';
-import { type ExportSpool, revisionOf, withoutCompacted, withoutMoves } from './export-history.js';
+import { revisionOf, withoutCompacted, withoutMoves } from './export-history.js';
 import { losesPassword, lossesOf } from './export-losses.js';
 import {
   Bucket,
@@ -23,6 +23,7 @@ import {
   plainLease,
   putNumber,
 } from './schema.js';
+import type { ExportSpool } from './spool.js';
 
 /** Matches no password. With an empty hash the user would count as one who may never get a password. */
 const NO_MATCH = '!';

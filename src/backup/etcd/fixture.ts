@@ -3,7 +3,7 @@
 import type { SnapshotBlock } from '../../../proto/gen/snapshot.js';
 import { EtcdSnapshot } from './etcd-snapshot.js';
 import { type ExportSummary, encodeEtcdSnapshot } from './export.js';
-import type { ExportSpool } from './export-history.js';
+import { memorySpool } from './spool.js';
 
 export async function importBytes(bytes: Buffer, skipHashCheck = false): Promise<SnapshotBlock[]> {
   const read = async (at: number, length: number): Promise<Buffer> => Buffer.from(bytes.subarray(at, at + length));
@@ -17,17 +17,13 @@ async function* streamOf<T>(items: readonly T[]): AsyncGenerator<T> {
   yield* items;
 }
 
-async function openSpool(): Promise<ExportSpool> {
-  const blocks: Uint8Array[] = [];
-  return { add: async (block) => void blocks.push(block), blocks: () => streamOf(blocks), close: async () => {} };
-}
-
 export async function exportBlocks(
   blocks: readonly SnapshotBlock[],
 ): Promise<{ file: Buffer; summary: ExportSummary }> {
   const summaries: ExportSummary[] = [];
   const pieces: Uint8Array[] = [];
   const onSummary = (summary: ExportSummary): void => void summaries.push(summary);
+  const openSpool = async () => memorySpool();
   for await (const piece of encodeEtcdSnapshot(streamOf(blocks), { openSpool, onSummary })) pieces.push(piece);
   return { file: Buffer.concat(pieces), summary: summaries[0] as ExportSummary };
 }

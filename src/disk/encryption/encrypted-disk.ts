@@ -37,6 +37,7 @@ export interface EncryptedDiskOptions {
 }
 
 export class EncryptedDisk implements Disk {
+  readonly temporaryFile: Disk['temporaryFile'];
   readonly #disk: Disk;
   readonly #options: EncryptedDiskOptions;
   /** Serializes file writes: a re-encryption concurrent with a write would restore the previous content. */
@@ -45,6 +46,7 @@ export class EncryptedDisk implements Disk {
   constructor(options: EncryptedDiskOptions) {
     this.#disk = options.disk;
     this.#options = options;
+    this.temporaryFile = options.disk.temporaryFile?.bind(options.disk);
   }
 
   lock(path: string, stores: readonly string[]): Promise<DiskLock> {

@@ -29,6 +29,12 @@ const UNUSABLE_BYTES_MAX = 16 * MiB;
 /** Free space and reserve together, as a multiple of the wanted reserve, below which a shortage begins and ends. */
 const SHORT_BELOW = { begins: 2, ends: 2.25 };
 
+/** The free space with which a volume of this size has no shortage, even if the reserve grows to its maximum. */
+export function freeBytesNeeded(sizeBytes: number): number {
+  const wanted = Math.min(limits.diskReserveBytesMax, limits.diskReserveShareMax * sizeBytes);
+  return FLUSH_BYTES_MAX + SHORT_BELOW.ends * wanted;
+}
+
 export type Measure = (
   path: string,
 ) => Promise<Record<'bsize' | 'blocks' | 'bfree' | 'bavail' | 'files' | 'ffree', number>>;
@@ -108,8 +114,7 @@ export class VolumeReserve {
   /** Measures how much can be written without a shortage, even if the reserve grows to its maximum. */
   async spareBytes(): Promise<number> {
     await this.#measure();
-    const wanted = Math.min(limits.diskReserveBytesMax, limits.diskReserveShareMax * this.#sizeBytes);
-    return Math.max(0, this.#freeBytes + this.#heldBytes - FLUSH_BYTES_MAX - SHORT_BELOW.ends * wanted);
+    return Math.max(0, this.#freeBytes + this.#heldBytes - freeBytesNeeded(this.#sizeBytes));
   }
 
   get #heldBytes(): number {

@@ -86,6 +86,7 @@ function withBlockFiles(disk: OwnDisk): Disk {
     ...forwarded(disk),
     ...(disk.openReserve && { openReserve: disk.openReserve.bind(disk) }),
     ...(disk.folderInfo && { folderInfo: disk.folderInfo.bind(disk) }),
+    temporaryFile: disk.temporaryFile?.bind(disk),
     ...(disk.moveStore && {
       async moveStore(from: string, to: string) {
         if (await disk.hasStore(pagesPath(from))) await disk.moveStore?.(pagesPath(from), pagesPath(to));

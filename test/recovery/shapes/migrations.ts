@@ -1,6 +1,8 @@
 // The procedures of "Migrating from etcd". etcd has one member, with its default quota, on the disk of the machine.
 
+import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { expect, onTestFinished } from 'vitest';
+import { spoolIn } from '../../../src/data-directory/spool-folder.js';
 import { outputOf, run } from '../../kvctl/run.js';
 import { retryWhileCopying } from '../../procedures/retry.js';
 import type { GuideProcedure } from '../../procedures/shapes/on-shape.js';
@@ -9,7 +11,7 @@ import type { Site } from '../../procedures/shapes/site.js';
 import type { Member } from '../../support/harness/member.js';
 import { startKvctl } from '../backup-programs.js';
 import { identityOf, restore } from './restores.js';
-import { startStandby, takeOver } from './standbys.js';
+import { catchUp, startStandby, takeOver } from './standbys.js';
 
 const FACTOR = `--replication-factor=${REPLICAS}`;
 
@@ -52,17 +54,50 @@ const mirrorToEtcd: GuideProcedure = {
   },
 };
 
-/** A standby of etcd has one partition, like its source, so it cannot hold the data of the large shape. */
-export const standbyOfEtcd: GuideProcedure = {
+/** Gives each member's temporary files a folder outside its volume. */
+function linkSpools(site: Site): void {
+  for (const { name, options } of site.cluster.members) {
+    const [spool, elsewhere] = [spoolIn(options.dataDir), site.path(`spool-of-${name}`)];
+    mkdirSync(elsewhere);
+    rmSync(spool, { recursive: true, force: true });
+    symlinkSync(elsewhere, spool);
+  }
+}
+
+const standbyOfEtcd: GuideProcedure = {
   name: 'migrating: take over from etcd with a standby',
   async run(site) {
+    await site.cluster.kill(site.cluster.members);
     const etcd = site.successor([], 'etcd');
     await etcd.step('start etcd', () => etcd.cluster.bootstrap(1));
     await etcd.data.write(etcd.callers);
     const standby = await startStandby(etcd, [FACTOR]);
+    if (site.shape.volumeBytes !== undefined) {
+      await retryWhileCopying('waiting for the refusal', async () =>
+        expect((await standby.run('standby status')).stderr).toContain('a link to a larger volume'),
+      );
+      linkSpools(standby);
+    }
+    await catchUp(standby, etcd);
     await takeOver(standby, etcd, 'standby promote --fence-source');
     return standby;
   },
 };
 
-export const MIGRATIONS: readonly GuideProcedure[] = [withSnapshots, mirrorToEtcd];
+const backupJobs: GuideProcedure = {
+  name: "migrating: keep backup jobs that check etcd's format",
+  async run(site) {
+    const [member, file] = [await site.fullest(), site.path('nightly.db')];
+    await site.restart(member, ['--snapshot-format=etcd']);
+    if (site.shape.volumeBytes !== undefined) {
+      await expect(etcdctl(member, 'snapshot', 'save', file)).rejects.toThrow('a link to a larger volume');
+      expect(member.logOfLastRun).not.toContain('the disk is full');
+      linkSpools(site);
+    }
+    await etcdctl(member, 'snapshot', 'save', file);
+    const { totalSize } = JSON.parse(await etcdctl(member, 'snapshot', 'status', file, '-w', 'json'));
+    expect(totalSize).toBeGreaterThan(site.shape.dataBytes);
+  },
+};
+
+export const MIGRATIONS: readonly GuideProcedure[] = [withSnapshots, mirrorToEtcd, backupJobs, standbyOfEtcd];

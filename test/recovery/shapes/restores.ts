@@ -4,7 +4,7 @@ import { expect } from 'vitest';
 import { outputOf } from '../../kvctl/run.js';
 import { retryWhileCopying } from '../../procedures/retry.js';
 import type { GuideProcedure } from '../../procedures/shapes/on-shape.js';
-import { QUOTA_BYTES } from '../../procedures/shapes/shape.js';
+import { QUOTA_BYTES, REPLICAS } from '../../procedures/shapes/shape.js';
 import { type Site, zoneOf } from '../../procedures/shapes/site.js';
 import type { Member } from '../../support/harness/member.js';
 
@@ -128,4 +128,31 @@ const fromSurvivors: GuideProcedure = {
   },
 };
 
-export const RESTORES: readonly GuideProcedure[] = [undoFromHistory, fromSnapshot, fromBackup, fromSurvivors];
+const FORCE = ['--force-new-cluster', '--force-new-cluster-bump-revision=auto'];
+
+const forced: GuideProcedure = {
+  name: 'recovery: lose the quorum, and force a new cluster if one survivor has every partition',
+  async run(site) {
+    const { cluster, shape } = site;
+    const survivor = await site.fullest();
+    const lost = cluster.members.filter((member) => member !== survivor);
+    const writes = await site.replicatedWrites();
+    await cluster.kill(cluster.members);
+    survivor.addedFlags.push(...FORCE);
+    survivor.start();
+    survivor.addedFlags.splice(-FORCE.length);
+    if (shape.members > REPLICAS) {
+      await survivor.exited;
+      expect(survivor.logOfLastRun).toMatch(/has no replica of partition .* Nothing was changed/);
+      return site.step('start the members again', () => cluster.start(cluster.members));
+    }
+    site.workload.require(writes);
+    cluster.members = [survivor];
+    await survivor.ready();
+    await site.restart(survivor);
+    expect(await site.revision()).toBeGreaterThan(1_000_000_000);
+    for (const at of lost) await site.step(`add ${at.name} again`, () => cluster.add({ at }));
+  },
+};
+
+export const RESTORES: readonly GuideProcedure[] = [undoFromHistory, fromSnapshot, fromBackup, forced, fromSurvivors];

@@ -6,7 +6,7 @@ import type { GuideProcedure } from '../../procedures/shapes/on-shape.js';
 import type { Site } from '../../procedures/shapes/site.js';
 
 /** Waits until the standby is healthy and has copied every write so far, which it must have from then on. */
-async function catchUp(standby: Site, source: Site): Promise<void> {
+export async function catchUp(standby: Site, source: Site): Promise<void> {
   const writes = new Map(source.workload.acknowledged);
   const check = async (): Promise<void> => {
     const status = await standby.kvctl('standby status');
@@ -21,7 +21,6 @@ export async function startStandby(source: Site, flags: readonly string[] = []):
   const urls = source.cluster.members.map(({ endpoint }) => `http://${endpoint}`);
   const standby = source.successor([`--standby-of=${urls}`, ...flags]);
   await standby.cluster.bootstrap(standby.shape.members);
-  await catchUp(standby, source);
   return standby;
 }
 
@@ -38,6 +37,7 @@ export const standbyOfSite: GuideProcedure = {
   name: 'standby: switch over, fail back, lose the site, and let it rejoin',
   async run(first) {
     const second = await startStandby(first);
+    await catchUp(second, first);
     await takeOver(second, first, 'standby switchover');
     await second.verify();
     await catchUp(first, second);

@@ -238,7 +238,6 @@ describe.each([1, 2])('with seed %i', { timeout: 240_000 }, (seed) => {
     const blocks: SnapshotBlock[] = [];
     while (blocks.length < 12) blocks.push((await old.wait(reading.next())).value ?? expect.unreachable());
     await cluster.world.advance(2 * limits.requestTimeoutMs);
-    expect(await cluster.machine('n1').disk.exists('/n1/spool')).toBe(false);
     cluster.crash(
       cluster.names.find((name) => old.services(name).router.groups[remote - 1]?.leadership.isLeader) as string,
     );

@@ -372,9 +372,6 @@ describe('a cluster restored from a snapshot', () => {
           shown,
         ),
       );
-      const { disk } = cluster.machine(name).runtime();
-      await cluster.world.advance(100);
-      expect(await disk.exists(`/${name}/spool`)).toBe(false);
     }
     expect(contents.size).toBe(1);
     const scene = new Scene(18, 1, 1);
