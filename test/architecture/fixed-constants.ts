@@ -14,7 +14,6 @@ import {
 /** An entry is a folder or a file of src/. Names after a file restrict the entry to those constants. */
 export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
   [REAL_IO]: [
-    'backup/partition-sources.ts CACHE_BYTES WRITE_BUFFER_BYTES',
     'backup/restore.ts OPEN_TABLES_MAX',
     'disk/blocks/',
     'disk/directory-store.ts',
