@@ -1,7 +1,7 @@
-// Earlier releases, built from the repository's history.
+// Earlier releases and other commits, built from the repository's history.
 
 import { execFile, spawnSync } from 'node:child_process';
-import { symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { ROOT } from './paths.js';
@@ -30,14 +30,40 @@ const run = promisify(execFile);
 export const hasRelease = (commit: string): boolean =>
   spawnSync('git', ['-C', ROOT, 'cat-file', '-e', `${commit}^{commit}`]).status === 0;
 
-/** Builds `commit` in the empty directory `folder`. Resolves to the path of its kvd.js. */
+/** Compiles the checkout in `source` into `folder`/dist. It checks no types, because the result is only run. */
+export async function compile(source: string, folder: string): Promise<void> {
+  const onlyCode = ['--noCheck', '--declaration', 'false', '--sourceMap', 'false'];
+  const args = ['-p', 'tsconfig.build.json', '--outDir', join(folder, 'dist'), ...onlyCode];
+  await run(join(ROOT, 'node_modules', '.bin', 'tsc'), args, { cwd: source });
+}
+
+/** Builds `commit` in the empty directory `folder`, with this checkout's dependencies. Resolves to the path of its kvd.js. */
 export async function buildRelease(commit: string, folder: string): Promise<string> {
   const archive = join(folder, 'source.tar');
   await run('git', ['-C', ROOT, 'archive', `--output=${archive}`, commit]);
   await run('tar', ['-x', '-f', archive, '-C', folder]);
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
-  // Its types were checked when it was released, and tests only run it.
-  const onlyCode = ['--noCheck', '--declaration', 'false', '--sourceMap', 'false'];
-  await run(join(ROOT, 'node_modules', '.bin', 'tsc'), ['-p', 'tsconfig.build.json', ...onlyCode], { cwd: folder });
+  await compile(folder, folder);
   return join(folder, 'dist', 'cli', 'kvd.js');
+}
+
+/** Builds in this folder use the checkout's dependencies, because it is inside the checkout. */
+export const BUILDS_FOLDER = join(ROOT, '.verify', 'builds');
+
+/** Resolves to a folder with the `dist` and `package.json` of `commit`, which is built once and then reused. */
+export async function cachedBuild(commit: string): Promise<string> {
+  // A branch or tag can move, so the folder is named after the commit's hash.
+  const { stdout: hash } = await run('git', ['-C', ROOT, 'rev-parse', '--verify', `${commit}^{commit}`]);
+  const folder = join(BUILDS_FOLDER, hash.slice(0, 12));
+  if (existsSync(join(folder, 'dist'))) return folder;
+  mkdirSync(folder, { recursive: true });
+  const source = mkdtempSync(join(folder, 'source-'));
+  try {
+    await buildRelease(hash.trim(), source);
+    // `dist` comes last, because it marks the build as complete.
+    for (const name of ['package.json', 'dist']) renameSync(join(source, name), join(folder, name));
+  } finally {
+    rmSync(source, { recursive: true });
+  }
+  return folder;
 }
