@@ -201,8 +201,9 @@ class PlacementWorld {
         group.conf = changeConf(group.conf, encodeConfChange(changes, true));
         return { ok: true, term: group.term, firstIndex: 1 };
       },
-      transferLeadership: async (to: NodeId) => {
-        if (this.#isUp(to)) this.#lead(group, to);
+      handOver: async (_: unknown, among: (id: NodeId) => boolean) => {
+        const to = group.conf.voters.find((id) => among(id) && this.#isUp(id));
+        if (to !== undefined) this.#lead(group, to);
       },
       propose: async (kind: CommandKind, payload: Uint8Array) => {
         const batch = this.#state.batch();

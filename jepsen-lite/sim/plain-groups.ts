@@ -217,6 +217,10 @@ export class PlainReplica implements GroupHandle {
 
   onMoved(): void {}
 
+  handOver(): Promise<void> {
+    return Promise.reject(errors.notLeader());
+  }
+
   transferLeadership(): Promise<void> {
     return Promise.reject(errors.notLeader());
   }

@@ -8,10 +8,6 @@ export const diskLimits = {
   logStallElections: fixed(2, TIMEOUT),
   /** The same for the state. It is longer, because LevelDB also holds writes back while its compactions lag. */
   stateStallElections: fixed(5, TIMEOUT),
-  /** Election timeouts after a disk's recovery during which leader balancing gives the member no leadership. */
-  diskProbationElections: fixed(10, POLICY),
-  /** That time doubles, up to this limit, whenever slow syncs return within twice the limit. */
-  diskProbationElectionsMax: fixed(640, POLICY),
   /** A disk is judged by the median of this many log writes. */
   slowDiskSamples: fixed(5, POLICY),
   /** Election timeouts without a write after which that median is forgotten, and after which a single write is. */

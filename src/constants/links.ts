@@ -1,4 +1,5 @@
-// Limits for broken links between members (docs/design/operation.md). Use them through src/limits.ts.
+// Limits for broken links between members, and for the probation after a fault (docs/design/operation.md).
+// Use them through src/limits.ts.
 
 import { fixed, POLICY, TIMEOUT } from './declare.js';
 
@@ -8,9 +9,9 @@ export const linkLimits = {
   /** Election timeouts until the cluster's only leader moves, since its broken link affects just one follower. */
   linkSoleLeaderElections: fixed(30, TIMEOUT),
   /**
-   * Election timeouts for which leader balancing avoids the ends of a repaired link, or the target of failed transfers.
-   * Each further failure doubles them.
+   * Election timeouts for which leader balancing avoids a member after a fault of its disk, of one of its links, or of
+   * transfers to it. They double whenever the fault returns within twice the maximum.
    */
-  linkProbationElectionsMin: fixed(30, POLICY),
-  linkProbationElectionsMax: fixed(960, POLICY),
+  probationElectionsMin: fixed(30, POLICY),
+  probationElectionsMax: fixed(960, POLICY),
 } as const;

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { NO_CONF } from '../raft/conf-change.js';
+import { DiskState } from '../raft/raft-types.js';
 import type { Logger } from '../runtime/ports.js';
 import { DiskMonitor } from '../storage/disk-monitor.js';
 import { DiskPolicy } from './disk-policy.js';
@@ -21,7 +22,7 @@ function member(disk = 0) {
     abstains: false,
     abstain: (abstains: boolean): void => void Object.assign(group, { abstains }),
   };
-  const peers = [2n, 3n].map((id) => ({ id, up: true, liveness: { disk }, beat: ignore }));
+  const peers = [2n, 3n].map((id) => ({ id, up: true, liveness: { disk, leaving: false }, beat: ignore }));
   const peer = (id: bigint) => peers.find((one) => one.id === id);
   const policy = new DiskPolicy({ self: 1n, groups: [group], peers, beatsPerElection: 10, peer }, monitor);
   const pass = (ms: number, isWriting = false): void => {
@@ -46,9 +47,9 @@ it('doubles the probation of a disk that is slow again and again, and forgets th
     for (; policy.declinesLeadership; seconds++) pass(1_000);
     return seconds;
   };
-  expect(Array.from({ length: 8 }, probationSeconds)).toEqual([10, 20, 40, 80, 160, 320, 640, 640]);
-  pass(700_000);
-  expect(probationSeconds()).toBe(10);
+  expect(Array.from({ length: 7 }, probationSeconds)).toEqual([30, 60, 120, 240, 480, 960, 960]);
+  pass(1_000_000);
+  expect(probationSeconds()).toBe(30);
 });
 
 it('lets a slow member lead again when it is needed for a quorum, or has long been idle', () => {
@@ -73,7 +74,7 @@ it('hands over from a hung disk to slow ones once it has waited four times as lo
   expect(group.abstains).toBe(true);
 });
 
-it('hands over once in a probation after a failed read, if the others are a quorum', () => {
+it('hands over after a failed read, if the others are a quorum and one of them accepts leadership', () => {
   const { policy, group, peers, pass } = member();
   const afterFailure = (): boolean[] => {
     const handsOver = policy.readFailed(group.store.confState);
@@ -85,7 +86,17 @@ it('hands over once in a probation after a failed read, if the others are a quor
   peers[0]!.up = true;
   expect(afterFailure()).toEqual([true, true, true]);
   pass(1_000);
+  expect([group.abstains, policy.declinesLeadership]).toEqual([false, true]);
+  for (const { liveness } of peers) liveness.leaving = true;
   expect(afterFailure()).toEqual([false, false, true]);
-  pass(9_000);
+  peers[1]!.liveness.leaving = false;
   expect(afterFailure()).toEqual([true, true, true]);
+});
+
+it('declines leadership no longer than a stall lasts if the other disks are stalled too', () => {
+  const { policy, pass } = member(DiskState.stalled);
+  pass(5_000, true);
+  expect(policy.declinesLeadership).toBe(true);
+  pass(200);
+  expect(policy.declinesLeadership).toBe(false);
 });

@@ -9,10 +9,14 @@ import { limits } from '../limits.js';
 import { isQuorum } from '../raft/quorum.js';
 import { type ConfState, DISK_FLAGS, DiskState, type NodeId } from '../raft/raft-types.js';
 import type { DiskMonitor, StoreName } from '../storage/disk-monitor.js';
+import { Probation } from './leadership/probation.js';
 import type { Liveness } from './quiescence/liveness.js';
 
 /** A node reports its flags and, above them, DiskMonitor.worstSyncMs. Release 0.2.0 reports only the flags. [compat:peer] */
 const FLAG_BITS = 8;
+
+/** The sync time in a node's report. */
+export const syncMsOf = (state: number): number => state >>> FLAG_BITS;
 
 type Monitor = Pick<
   DiskMonitor,
@@ -27,7 +31,7 @@ interface Replica {
 interface DiskPeer {
   readonly id: NodeId;
   readonly up: boolean;
-  readonly liveness: Pick<Liveness, 'disk'>;
+  readonly liveness: Pick<Liveness, 'disk' | 'leaving'>;
   beat(): void;
 }
 
@@ -69,12 +73,11 @@ export class DiskPolicy implements DiskStatus {
   readonly #host: DiskPolicyHost;
   readonly #monitor: Monitor;
   readonly #listeners: (() => void)[] = [];
-  /** Heartbeat intervals for which the node still declines leadership, so that a disk that flaps moves no leaders. */
-  #probationBeats = 0;
-  /** The length of the probation after slow syncs, in election timeouts; 0 if there have been none for a long time. */
-  #slowProbationElections = 0;
-  /** Heartbeat intervals since slow syncs last kept this node from leading. */
-  #beatsSinceSlow = 0;
+  /**
+   * It is renewed while this node gives up leadership because of its disks. A disk may be slow only under a leader's load,
+   * so without it leaders would move back and forth. A fault that all members share puts none of them on probation.
+   */
+  readonly #probation: Probation;
   /** Heartbeat intervals for which the node still reports its disks, so that its peers also learn of the recovery. */
   #reportingBeats = 0;
   /** Heartbeat intervals for which the node still gives up leadership because a read has failed. */
@@ -83,6 +86,7 @@ export class DiskPolicy implements DiskStatus {
   constructor(host: DiskPolicyHost, monitor: Monitor) {
     this.#host = host;
     this.#monitor = monitor;
+    this.#probation = new Probation(host.beatsPerElection);
   }
 
   get stall(): string | undefined {
@@ -103,11 +107,7 @@ export class DiskPolicy implements DiskStatus {
 
   /** Whether leader balancing must give this node no leadership. */
   get declinesLeadership(): boolean {
-    return this.#probationBeats > 0 || this.#isOnSlowProbation;
-  }
-
-  get #isOnSlowProbation(): boolean {
-    return this.#beatsSinceSlow < this.#slowProbationElections * this.#host.beatsPerElection;
+    return (this.state & DISK_FLAGS) !== 0 || this.#probation.isActive;
   }
 
   waitingMs(store: StoreName): number {
@@ -130,19 +130,23 @@ export class DiskPolicy implements DiskStatus {
 
   /**
    * Call it when the leader of a group with this configuration could not read for a peer. Returns whether it hands over.
-   * It does so once in a probation, because the other members do not report whether their reads work.
    */
   readFailed(conf: ConfState): boolean {
-    if (!this.#hasQuorumWithoutSelf(conf)) return false;
-    if (this.#probationBeats === 0) {
-      this.#unreadableBeats = this.#host.beatsPerElection;
-      this.#probationBeats = limits.diskProbationElections * this.#host.beatsPerElection;
-    }
-    return this.#unreadableBeats > 0;
+    if (!this.#mayOthersRead(conf)) return false;
+    this.#unreadableBeats = this.#host.beatsPerElection;
+    return true;
   }
 
-  #hasQuorumWithoutSelf(conf: ConfState): boolean {
-    return isQuorum(conf, (id) => id !== this.#host.self && ((this.stateOf(id) ?? DISK_FLAGS) & DISK_FLAGS) === 0);
+  /**
+   * Whether the other voters are a quorum with sound disks, and one of them accepts leadership. A member whose reads have
+   * failed declines it, so if reads fail everywhere, the last leader stays.
+   */
+  #mayOthersRead(conf: ConfState): boolean {
+    const host = this.#host;
+    const isSound = (id: NodeId): boolean => id !== host.self && ((this.stateOf(id) ?? DISK_FLAGS) & DISK_FLAGS) === 0;
+    return (
+      isQuorum(conf, isSound) && conf.voters.some((id) => isSound(id) && host.peer(id)?.liveness.leaving === false)
+    );
   }
 
   /** Called once per heartbeat interval. */
@@ -155,11 +159,9 @@ export class DiskPolicy implements DiskStatus {
       (Math.min(monitor.worstSyncMs, limits.reportedSyncMsMax) << FLAG_BITS);
     this.alarms = this.#findAlarms();
     const { beatsPerElection } = this.#host;
-    if ((this.state & DISK_FLAGS) !== 0) this.#probationBeats = limits.diskProbationElections * beatsPerElection;
-    else if (this.#probationBeats > 0) this.#probationBeats--;
-    if (++this.#beatsSinceSlow > 2 * limits.diskProbationElectionsMax * beatsPerElection)
-      this.#slowProbationElections = 0;
-    if (this.state !== DiskState.sound || this.declinesLeadership) this.#reportingBeats = beatsPerElection;
+    this.#probation.beat();
+    const hasFault = this.state !== DiskState.sound || this.#unreadableBeats > 0;
+    if (hasFault || this.#probation.isActive) this.#reportingBeats = beatsPerElection;
     else if (this.#reportingBeats === 0) return;
     else this.#reportingBeats--;
     this.#yieldLeadership();
@@ -172,7 +174,7 @@ export class DiskPolicy implements DiskStatus {
   #hasQuorum({ store }: Replica, without: number, syncMsMax = Number.POSITIVE_INFINITY): boolean {
     return isQuorum(store.confState, (id) => {
       const state = this.stateOf(id) ?? without;
-      return (state & without) === 0 && state >>> FLAG_BITS <= syncMsMax;
+      return (state & without) === 0 && syncMsOf(state) <= syncMsMax;
     });
   }
 
@@ -180,22 +182,13 @@ export class DiskPolicy implements DiskStatus {
   #hasBetterQuorum(group: Replica): boolean {
     const monitor = this.#monitor;
     const isStalled = monitor.stall !== undefined;
-    if (this.#unreadableBeats > 0 && this.#hasQuorumWithoutSelf(group.store.confState)) return true;
+    if (this.#unreadableBeats > 0 && this.#mayOthersRead(group.store.confState)) return true;
     if (this.isFull) return this.#hasQuorum(group, isStalled ? DiskState.stalled : DISK_FLAGS);
     if (!isStalled)
       return monitor.isSlow && this.#hasQuorum(group, DISK_FLAGS, monitor.typicalSyncMs / limits.slowDiskRatio);
     // Disks that are all very slow are stalled in turn. One that hangs exceeds any ratio in time.
     const ownMs = Math.max(monitor.worstSyncMs, monitor.waitingMs('state'));
     return this.#hasQuorum(group, DiskState.stalled, ownMs / limits.slowDiskRatio);
-  }
-
-  /** A disk may be slow only under a leader's load, so each recurrence doubles the probation. */
-  #extendSlowProbation(): void {
-    if (!this.#isOnSlowProbation) {
-      const elections = Math.max(limits.diskProbationElections, 2 * this.#slowProbationElections);
-      this.#slowProbationElections = Math.min(elections, limits.diskProbationElectionsMax);
-    }
-    this.#beatsSinceSlow = 0;
   }
 
   #yieldLeadership(): void {
@@ -206,7 +199,7 @@ export class DiskPolicy implements DiskStatus {
       group.abstain(abstains, 'disk');
       isNeeded ||= !abstains;
       // A group without a replica here has no voters, and so any quorum.
-      if (abstains && this.#monitor.isSlow && group.store.confState.voters.length > 0) this.#extendSlowProbation();
+      if (abstains && group.store.confState.voters.length > 0) this.#probation.renew();
     }
     const was = this.isLeftBehind;
     this.isLeftBehind = isStalled && this.isFull && !isNeeded;

@@ -4,6 +4,7 @@ import type { MvccStore } from '../mvcc/state-machine.js';
 import type { ApplyResult, CommandKind } from '../mvcc/state-machine-types.js';
 import type { LogReader, NodeId, RaftStatus } from '../raft/raft-types.js';
 import type { TraceContext } from '../rpc/tracer.js';
+import type { Reason } from './leadership/ranking.js';
 import type { GroupReader } from './remote/group-reader.js';
 import type { ClosedRevision } from './replica/closed-revision.js';
 
@@ -248,5 +249,7 @@ export interface GroupHandle {
   onLeadership(fn: (l: Leadership) => void): void;
   /** Resolves when `to` leads; rejects with notLeader, badLeaderTransferee or timeout. */
   transferLeadership(to: NodeId): Promise<void>;
+  /** Like transferLeadership, to the voter that leadership/ranking.ts chooses from those that `among` accepts. */
+  handOver(reason: Reason, among?: (node: NodeId) => boolean): Promise<void>;
   status(): RaftStatus;
 }

@@ -15,10 +15,10 @@ import { ClosedRevisionBroadcast } from './closed-revision-broadcast.js';
 import { DiskPolicy } from './disk-policy.js';
 import { PeerMethod } from './group-handle.js';
 import { Connectivity } from './leadership/connectivity.js';
-import { LeaderBalancer, planHandOver } from './leadership/leader-balancer.js';
+import { LeaderBalancer } from './leadership/leader-balancer.js';
 import { logLeaders, logTransfer } from './leadership/leader-log.js';
-import { LinkFailover } from './leadership/link-failover.js';
 import type { SpareVoters } from './leadership/spare-voters.js';
+import { TransferDriver } from './leadership/transfer-driver.js';
 import { Pauses } from './pauses.js';
 import type { Liveness } from './quiescence/liveness.js';
 import { Group } from './replica/group.js';
@@ -66,7 +66,7 @@ export class MultiRaft implements GroupHost<Group> {
   /** Set when the node's services are created. */
   spareVoters: SpareVoters | undefined;
   space: { readonly recent: SpaceReport } | undefined;
-  readonly #linkFailover = new LinkFailover(this);
+  readonly transfers: TransferDriver = new TransferDriver(this);
   /** The election timeout in Raft ticks. */
   readonly electionTicks: number;
   readonly #tickMs: number;
@@ -103,8 +103,8 @@ export class MultiRaft implements GroupHost<Group> {
     this.#options = options;
     this.pauses = new Pauses(options.runtime.clock);
     this.rounds = new WriteRounds(options.runtime);
-    this.disks = new DiskPolicy(this, options.disk);
     this.electionTicks = electionTicks(options.config);
+    this.disks = new DiskPolicy(this, options.disk);
     this.#tickMs = options.config.heartbeatMs / TICKS_PER_HEARTBEAT;
     this.transport = new Transport(
       {
@@ -125,7 +125,7 @@ export class MultiRaft implements GroupHost<Group> {
         removed: options.onRemoved,
       },
     );
-    this.#balancer = new LeaderBalancer(this);
+    this.#balancer = new LeaderBalancer(this, this.transfers);
     this.#broadcast = new ClosedRevisionBroadcast(this);
   }
 
@@ -233,19 +233,13 @@ export class MultiRaft implements GroupHost<Group> {
     return peer?.up === true ? peer.liveness : undefined;
   }
 
+  /** L5: whether `node` is outside the region that a placement rule or the sequencer's pin prefers for the leader. */
   isOutsideLeaderRegion(group: number, node: NodeId): boolean {
     const store = this.#groups.get(SYSTEM_GROUP)?.store;
     const isSequencer = group === SYSTEM_GROUP || (group === FIRST_PARTITION && this.isSinglePartition);
     const wanted =
       (isSequencer ? store?.placement.sequencerRegion : store?.placement.regions.get(group)?.leaderRegion) ?? '';
     return wanted !== '' && store?.memberTable.regions.get(node) !== wanted;
-  }
-
-  moved(group: number, to: NodeId, error: unknown): void {
-    const { logger } = this.runtime;
-    const fields = { group, to: to.toString(16) };
-    if (error === undefined) logger.info(fields, 'transferred leadership for balancing');
-    else logger.info({ ...fields, error: String(error) }, 'leadership transfer for balancing failed');
   }
 
   /** Tells peers to transfer no more leadership to this node, because it is about to stop or be removed. */
@@ -263,15 +257,7 @@ export class MultiRaft implements GroupHost<Group> {
   /** Before a planned stop, transfers leadership of every group that another node could lead. */
   async handOver(): Promise<void> {
     this.leave();
-    const transfers = planHandOver(this).map(async ({ group, to }) => {
-      await group.transferLeadership(to).catch((error: unknown) => {
-        this.runtime.logger.warn(
-          { group: group.id, error: String(error) },
-          'leadership transfer before shutdown failed',
-        );
-      });
-    });
-    await Promise.all(transfers);
+    await this.transfers.handOverAll();
   }
 
   /** Starts or stops Raft ticks for the group. */
@@ -365,7 +351,7 @@ export class MultiRaft implements GroupHost<Group> {
       if (interval) this.disks.beat();
       if (interval) this.#limitLogs();
       if (interval) this.links.beat();
-      if (interval) this.#linkFailover.beat();
+      if (interval) this.transfers.beat();
       // Node heartbeats replace those of idle groups. A node with one group sends none: between all nodes they would
       // cost more than the group's own heartbeats.
       const beats = interval && this.hostsMany;

@@ -180,6 +180,8 @@ export interface RaftConfig {
   readonly heartbeatPhase?: () => number;
   /** The DiskState flags that a node last reported, if any. Default: all disks are sound. */
   readonly diskOf?: (id: NodeId) => number | undefined;
+  /** The best of these active voters for a leader that abstains or has lost its vote. Default: the longest log. */
+  readonly chooseSuccessor?: (voters: readonly NodeId[]) => NodeId | undefined;
   /** Whether appends to a node are still queued in the transport, where heartbeats overtake them. Default: never. */
   readonly hasQueuedAppends?: (id: NodeId) => boolean;
   /** Whether learners need a command only with the next heartbeat, ReadIndex round or other entry. Default: never. */

@@ -8,7 +8,6 @@ import { FollowerProgress } from './progress.js';
 import { isQuorum } from './quorum.js';
 import {
   type ConfState,
-  DISK_FLAGS,
   DiskState,
   EntryType,
   type Message,
@@ -132,24 +131,14 @@ export class Replication {
     return this.#isRecent(this.followers.get(id)?.lastResponseTick ?? Number.NEGATIVE_INFINITY);
   }
 
-  #diskOf(id: NodeId): number {
-    return this.#config.diskOf?.(id) ?? DiskState.sound;
-  }
-
-  /** The active candidate with the best disk and then the longest log, as the target of a leadership transfer. */
+  /**
+   * The target of a transfer that the core starts itself: the host's choice among the active candidates, or else the one
+   * with the longest log.
+   */
   successor(candidates: readonly NodeId[]): NodeId | undefined {
-    let best: NodeId | undefined;
-    for (const id of candidates) {
-      // Skip inactive nodes: each transfer to one would time out, and proposals are blocked meanwhile.
-      if (!this.hears(id)) continue;
-      if (best === undefined || this.#isBetter(id, best)) best = id;
-    }
-    return best;
-  }
-
-  #isBetter(id: NodeId, than: NodeId): boolean {
-    const [disk, other] = [this.#diskOf(id), this.#diskOf(than)];
-    return ((other & DISK_FLAGS) - (disk & DISK_FLAGS) || other - disk || this.reached(id) - this.reached(than)) > 0;
+    // Skip inactive nodes: each transfer to one would time out, and proposals are blocked meanwhile.
+    const active = candidates.filter((id) => this.hears(id));
+    return this.#config.chooseSuccessor?.(active) ?? active.sort((a, b) => this.reached(b) - this.reached(a))[0];
   }
 
   /** Whether this node and the followers that responded within an election timeout form a quorum. */
@@ -312,7 +301,7 @@ export class Replication {
     const follower = this.followers.get(from);
     if (follower === undefined) return;
     follower.lastResponseTick = this.#ticks;
-    follower.isStalled = (this.#diskOf(from) & DiskState.stalled) !== 0;
+    follower.isStalled = ((this.#config.diskOf?.(from) ?? DiskState.sound) & DiskState.stalled) !== 0;
     // Queued appends are not lost, and repeating them would only add to a slow link's backlog.
     if (follower.isStalled || this.#config.hasQueuedAppends?.(from) === true) return;
     if (follower.probeSent) {

@@ -9,7 +9,7 @@ export const linksMutants: readonly Mutant[] = [
     what: "Leaders stay at both ends of a broken link: a partition's leader does not reach the sequencer, and its writes stop.",
     patches: [
       {
-        file: 'src/multiraft/leadership/link-failover.ts',
+        file: 'src/multiraft/leadership/transfer-driver.ts',
         find: 'links.cutBeats >= elections * beatsPerElection;',
         replace: 'links.cutBeats >= elections * beatsPerElection * Number.POSITIVE_INFINITY;',
       },

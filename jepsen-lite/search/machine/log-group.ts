@@ -164,6 +164,10 @@ export class LogGroup implements GroupHandle {
 
   onMoved(): void {}
 
+  handOver(): Promise<void> {
+    return Promise.reject(errors.notLeader());
+  }
+
   transferLeadership(): Promise<void> {
     return Promise.reject(errors.notLeader());
   }

@@ -11,6 +11,7 @@ import { NO_NODE, type NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 import type { GroupHandle } from '../group-handle.js';
 import type { Liveness } from '../quiescence/liveness.js';
+import { Probation } from './probation.js';
 
 interface LinkedPeer {
   readonly id: NodeId;
@@ -40,13 +41,11 @@ class LinkHistory {
   cutBeats = 0;
   /** Whether the link has broken since `cutBeats` was 0. */
   hasBroken = false;
-  /** Heartbeat intervals since the link was broken, or was cut again during its probation. */
-  soundBeats = 0;
-  /** The length of the latest probation; 0 if there was none recently. */
-  probationBeats = 0;
+  /** It begins when the link breaks, and starts over whenever the link is cut again. */
+  readonly probation: Probation;
 
-  get isOnProbation(): boolean {
-    return this.soundBeats < this.probationBeats;
+  constructor(beatsPerElection: number) {
+    this.probation = new Probation(beatsPerElection);
   }
 }
 
@@ -74,10 +73,10 @@ export class Connectivity {
     for (const id of this.#histories.keys()) if (host.peer(id) === undefined) this.#histories.delete(id);
     this.cutBeats = 0;
     for (const peer of host.peers) {
-      const { isCut, cutBeats, isOnProbation } = this.#observe(peer);
+      const { isCut, cutBeats, probation } = this.#observe(peer);
       if (isCut) this.cutBeats = Math.max(this.cutBeats, cutBeats);
       if (!peer.up) unreached.push(peer.id);
-      if (isOnProbation) unreliable.push(peer.id);
+      if (probation.isActive) unreliable.push(peer.id);
     }
     this.#own = { unreached, unreliable };
     // A node with one group sends no heartbeats otherwise.
@@ -86,21 +85,18 @@ export class Connectivity {
 
   #observe({ id, up }: LinkedPeer): LinkHistory {
     const { beatsPerElection, runtime } = this.#host;
-    const link = this.#histories.get(id) ?? new LinkHistory();
+    const link = this.#histories.get(id) ?? new LinkHistory(beatsPerElection);
     this.#histories.set(id, link);
     const isCut = !up && (this.#isReachedByOthers(id) || this.#seemsToRun(id, link));
     const cutBeatsMax = limits.linkSoleLeaderElections * beatsPerElection;
     link.isCut = isCut;
     link.cutBeats = isCut ? Math.min(cutBeatsMax, link.cutBeats + 1) : Math.max(0, link.cutBeats - 1);
     if (link.cutBeats === 0) link.hasBroken = false;
-    link.soundBeats = isCut && link.isOnProbation ? 0 : link.soundBeats + 1;
-    const longest = limits.linkProbationElectionsMax * beatsPerElection;
-    if (link.soundBeats > 2 * longest) link.probationBeats = 0;
+    if (isCut && link.probation.isActive) link.probation.renew();
+    else link.probation.beat();
     if (!link.hasBroken && link.cutBeats >= limits.linkBrokenElections * beatsPerElection) {
       link.hasBroken = true;
-      const shortest = limits.linkProbationElectionsMin * beatsPerElection;
-      link.probationBeats = Math.min(longest, Math.max(shortest, 2 * link.probationBeats));
-      link.soundBeats = 0;
+      link.probation.begin();
       runtime.logger.warn({ peer: id.toString(16) }, 'the link to a peer is broken; other members still reach it');
     }
     return link;
@@ -123,7 +119,7 @@ export class Connectivity {
       leadership.leader === NO_NODE &&
       voters.includes(id) &&
       2 * voters.filter((voter) => this.#reaches(voter)).length > voters.length;
-    return link.isOnProbation || [...this.#host.groups].some(hasHiddenLeader);
+    return link.probation.isActive || [...this.#host.groups].some(hasHiddenLeader);
   }
 
   #reaches(id: NodeId): boolean {
@@ -166,12 +162,6 @@ export class Connectivity {
   /** The number of links of `node` that are broken or on probation. */
   unreliableLinks(node: NodeId): number {
     return this.#listed(node, 'unreliable').length;
-  }
-
-  /** S11: whether `node` has worse links than this node, and so must get no leadership from it. */
-  isWorseConnected(node: NodeId): boolean {
-    const { self } = this.#host;
-    return this.cuts(node) > this.cuts(self) || this.unreliableLinks(node) > this.unreliableLinks(self);
   }
 
   /** The partitions whose leaders are connected to this node but not to the sequencer, so that they cannot write. */

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { BEATS_PER_ELECTION, HEALTHY_BEATS, Nodes, type TestGroup } from '../../../test/support/fakes/leading-nodes.js';
 import type { NodeId } from '../../raft/raft-types.js';
-import { planHandOver } from './leader-balancer.js';
 
 const spread = (counts: readonly number[]): number => Math.max(...counts) - Math.min(...counts);
 
@@ -394,80 +393,5 @@ describe('leaders of groups with the same voters', () => {
     nodes.busy = (node) => (nodes.groups[1]?.leader === node ? 0.9 : 0.1);
     await nodes.beats(200);
     expect(nodes.moves).toEqual([]);
-  });
-});
-
-describe('leadership transfer before a stop', () => {
-  const plan = (nodes: Nodes, self: NodeId) => planHandOver(nodes.hostOf(self)).map(({ group, to }) => [group.id, to]);
-
-  it('evens out the leader counts of the other nodes', async () => {
-    const nodes = new Nodes(3);
-    nodes.lead(10, 2, 6);
-    await nodes.beats(1);
-    const given = plan(nodes, 1n);
-    expect(given.length).toBe(10);
-    expect(given.filter(([, to]) => to === 2n).length).toBe(7);
-  });
-
-  it('S6: keeps groups with the same voters on one node when load-based balancing is enabled', async () => {
-    const nodes = new Nodes(4);
-    nodes.busy = () => 0.9;
-    const [some, others] = [[1n, 2n, 3n] as const, [1n, 3n, 4n] as const];
-    for (let i = 0; i < 4; i++) for (const voters of [some, others]) nodes.add(1n, voters);
-    await nodes.beats(1);
-    const given = new Map(plan(nodes, 1n).map(([group, to]) => [group, to]));
-    const ofVoters = (voters: readonly NodeId[]) => {
-      const groups = nodes.groups.filter((group) => group.id !== 0 && group.voters === voters);
-      return [...new Set(groups.map(({ id }) => given.get(id)))];
-    };
-    expect([ofVoters(some).length, ofVoters(others).length]).toEqual([1, 1]);
-    expect(ofVoters(some)).not.toEqual(ofVoters(others));
-  });
-
-  it('transfers each group to an up-to-date voter, however many groups that voter leads', async () => {
-    const nodes = new Nodes(3);
-    nodes.lead(4, 0, 30);
-    for (const group of nodes.groups) group.behind.add(2n);
-    await nodes.beats(1);
-    expect(plan(nodes, 1n).map(([, to]) => to)).toEqual([3n, 3n, 3n, 3n]);
-  });
-
-  it('S4: prefers a node that has not just started for the system group', async () => {
-    const nodes = new Nodes(3);
-    nodes.lead(1, 0, 1);
-    await nodes.beats(HEALTHY_BEATS);
-    expect(plan(nodes, 1n)).toEqual([[0, 2n]]);
-    nodes.liveness(1n, 2n).connected();
-    await nodes.beats(1);
-    expect(plan(nodes, 1n)).toEqual([[0, 3n]]);
-    nodes.liveness(1n, 3n).connected();
-    await nodes.beats(1);
-    expect(plan(nodes, 1n)).toEqual([[0, 2n]]);
-  });
-
-  it('S5: transfers the only partition in use and the system group to the same node', async () => {
-    const nodes = new Nodes(3);
-    nodes.isSinglePartition = true;
-    nodes.lead(2, 0, 0);
-    await nodes.beats(HEALTHY_BEATS);
-    expect(new Set(plan(nodes, 1n).map(([, to]) => to)).size).toBe(1);
-  });
-
-  it('keeps the partitions together, but apart from the system group, if members report their load', async () => {
-    const nodes = new Nodes(3);
-    nodes.busy = () => 0;
-    nodes.lead(4, 0, 0);
-    await nodes.beats(1);
-    expect(plan(nodes, 1n).map(([, to]) => to)).toEqual([2n, 3n, 3n, 3n]);
-  });
-
-  it('skips nodes that cannot lead', async () => {
-    const nodes = new Nodes(3);
-    nodes.lead(4, 0, 0);
-    await nodes.beats(1);
-    nodes.leaving.add(2n);
-    await nodes.beats(1);
-    nodes.down.add(3n);
-    expect(plan(nodes, 1n)).toEqual([]);
   });
 });

@@ -4,14 +4,6 @@ import { errors } from '../../errors.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { GroupHandle } from '../group-handle.js';
 
-/** `target` if it votes in the group, or else the active follower with the longest log, if there is one. */
-function successorIn(group: GroupHandle, target: NodeId): NodeId {
-  const { conf, progress, leader } = group.status();
-  if (conf.voters.includes(target)) return target;
-  const rank = (id: NodeId): number => (progress.get(id)?.state === 'replicate' ? (progress.get(id)?.match ?? 0) : -1);
-  return conf.voters.filter((id) => id !== leader).sort((a, b) => rank(b) - rank(a))[0] ?? target;
-}
-
 /**
  * Gives up all groups that this member leads. etcd's tools choose any voting member as the target, so a partition of
  * which it has no replica goes to another voter. Rejects with RpcError unless `main` is transferred.
@@ -21,7 +13,9 @@ export async function moveLeader(
   target: NodeId,
 ): Promise<void> {
   const transfer = (group: GroupHandle): Promise<void> =>
-    group.transferLeadership(group === system ? target : successorIn(group, target));
+    group === system || group.status().conf.voters.includes(target)
+      ? group.transferLeadership(target)
+      : group.handOver('moveLeader');
   if (main !== system && !main.status().conf.voters.includes(target)) {
     await system.readIndex();
     if (system.store.memberTable.members.get(target)?.isLearner !== false) throw errors.badLeaderTransferee();

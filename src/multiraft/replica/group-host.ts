@@ -3,6 +3,7 @@
 import type { DiskPolicy } from '../disk-policy.js';
 import type { GroupHandle } from '../group-handle.js';
 import type { SpareVoters } from '../leadership/spare-voters.js';
+import type { TransferDriver } from '../leadership/transfer-driver.js';
 import type { Pauses } from '../pauses.js';
 import type { SeenRevision } from '../seen-revision.js';
 import type { LeaderClientHost } from '../transport/leader-client.js';
@@ -19,6 +20,7 @@ export interface GroupHost<G extends GroupHandle> extends LeaderClientHost {
   readonly beatsPerElection: number;
   readonly hostsMany: boolean;
   readonly spareVoters?: SpareVoters | undefined;
+  readonly transfers: Pick<TransferDriver, 'handOver'>;
   schedule(group: G): void;
   needsTicks(group: G, needed: boolean): void;
   fail(error: unknown): void;

@@ -23,6 +23,7 @@ import { beginWait } from '../../rpc/call-record.js';
 import { type GroupHandle, type Leadership, type OpenWork, PeerMethod } from '../group-handle.js';
 import { ticksUntilCampaign } from '../leadership/election-order.js';
 import { FirstElection } from '../leadership/first-election.js';
+import type { Reason } from '../leadership/ranking.js';
 import { transferLeadership } from '../leadership/transfer.js';
 import { Quiescence } from '../quiescence/quiescence.js';
 import { ReadServer } from '../remote/read-server.js';
@@ -234,6 +235,10 @@ export class Group implements GroupHandle {
 
   transferLeadership(to: NodeId): Promise<void> {
     return transferLeadership(this, to, this.#parts, this.#host, () => this.#closed);
+  }
+
+  handOver(reason: Reason, among?: (node: NodeId) => boolean): Promise<void> {
+    return this.#host.transfers.handOver(this, reason, among);
   }
 
   /** While true for any reason, this replica does not lead and sends none of its state. See RaftCore.abstain. */

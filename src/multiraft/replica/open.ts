@@ -78,6 +78,7 @@ export async function openGroup(options: OpenGroupOptions): Promise<Group> {
     heartbeatTicks: TICKS_PER_HEARTBEAT,
     heartbeatPhase: () => host.heartbeatPhase,
     diskOf: host.disks.stateOf,
+    chooseSuccessor: (voters) => host.transfers.choose(group, 'unfit', { among: (node) => voters.includes(node) }),
     hasQueuedAppends: (node) => host.peer(node)?.hasQueuedAppends(id) === true,
     mayDelayForLearners: id === SYSTEM_GROUP ? (command) => mayDelayForLearners(store, command) : undefined,
     log,
@@ -99,7 +100,7 @@ export async function openGroup(options: OpenGroupOptions): Promise<Group> {
   const raft = isLeased ? new LeasedRaft(raftConfig, leasesOf(host)) : createRaft(raftConfig);
   const truncateEveryEntries = config.snapshotCount;
   const catchUpEntries = config.catchUpEntries ?? limits.logCatchUpEntries;
-  return host.addGroup({
+  const group: Group = host.addGroup({
     id,
     raft,
     log,
@@ -113,6 +114,7 @@ export async function openGroup(options: OpenGroupOptions): Promise<Group> {
     requestRevisions: options.requestRevisions,
     candidacyNumber: options.candidacyNumber,
   });
+  return group;
 }
 
 const leasesOf = (host: MultiRaft): LeaseConfig => ({

@@ -12,7 +12,7 @@ function conf(text: string): ConfState {
 const set = (ids: readonly NodeId[]): Set<NodeId> => new Set(ids);
 const shown = (step: Step): string => {
   if (step.kind === 'change') return step.changes.map((c) => `${c.type} ${c.node}`).join(', ');
-  return step.kind === 'transfer' ? `transfer ${step.to}` : step.kind;
+  return step.kind === 'transfer' ? `transfer ${step.among.join(' or ')}` : step.kind;
 };
 
 interface Case {
@@ -47,12 +47,12 @@ const CASES: readonly Case[] = [
   // The inactive voter is removed first: removing 2 would leave no reachable quorum.
   { has: '1 2 3', wants: '1', step: 'remove 3', silent: [3n] },
   // The leader is removed last, and transfers leadership first.
-  { has: '1 2 3', wants: '2 3', step: 'transfer 2' },
+  { has: '1 2 3', wants: '2 3', step: 'transfer 2 or 3' },
   { has: '1 2 3', wants: '2 3', step: 'transfer 3', behind: [2n] },
   { has: '1 2 3', wants: '2 3', step: 'wait', silent: [2n, 3n] },
   { has: '1 2 3 | 4', wants: '2 3 4', step: 'addVoter 4' },
   { has: '1 2 3 | 4', wants: '1 2 3 4', step: 'wait', silent: [2n, 3n] },
-  { has: '1 2 3 4', wants: '2 3 4', step: 'transfer 2' },
+  { has: '1 2 3 4', wants: '2 3 4', step: 'transfer 2 or 3 or 4' },
   { has: '1 | 2', wants: '2', step: 'addVoter 2' },
   { has: '1 2', wants: '2', step: 'transfer 2' },
   { has: '1 2', wants: '2', step: 'remove 1', self: 2n },
@@ -148,7 +148,7 @@ function walk(random: SimRandom): void {
       expect(set(now.learners)).toEqual(wanted.learners);
       return;
     }
-    if (step.kind === 'transfer') self = step.to;
+    if (step.kind === 'transfer') self = step.among[random.below(step.among.length)] as NodeId;
     if (step.kind === 'leaveJoint') now = changeConf(now, encodeConfChange([], false));
     if (step.kind !== 'change') continue;
     checkStep(
@@ -162,11 +162,3 @@ function walk(random: SimRandom): void {
   }
   throw new Error(`no end: ${now.voters} | ${now.learners} is not yet ${[...wanted.voters]} | ${[...wanted.learners]}`);
 }
-
-it('a leader that is being removed picks another voter after a failed leadership transfer', () => {
-  const conf = { voters: [1n, 2n, 3n], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
-  const replicas = { self: 1n, conf, caughtUp: () => true, active: () => true, declined: 2n };
-  const wanted = { voters: new Set([2n, 3n]), learners: new Set<bigint>() };
-  expect(nextStep(replicas, wanted)).toEqual({ kind: 'transfer', to: 3n });
-  expect(nextStep({ ...replicas, active: (id) => id !== 3n }, wanted)).toEqual({ kind: 'transfer', to: 2n });
-});

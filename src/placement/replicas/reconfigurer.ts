@@ -6,7 +6,7 @@
 // - A leader that is to be removed transfers leadership first.
 // - No step produces a configuration without a reachable quorum.
 
-import { errors, invariant } from '../../errors.js';
+import { invariant } from '../../errors.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { MemberTableView } from '../../mvcc/tables/member-table.js';
 import { changeConf, encodeConfChange, isJoint, membersOf, sortedIds } from '../../raft/conf-change.js';
@@ -34,8 +34,6 @@ export class Reconfigurer {
    */
   #commits: number[] = [];
   #transferring = false;
-  /** The target of the last failed leadership transfer. For example, a member with a CORRUPT alarm never takes over. */
-  #declined: NodeId | undefined;
 
   constructor(group: PlacedGroup, self: NodeId, logger: Logger) {
     this.#group = group;
@@ -54,7 +52,7 @@ export class Reconfigurer {
       this.#commits = [];
       return false;
     }
-    const replicas = { ...replicasOf(status, this.#self, this.#commits), declined: this.#declined };
+    const replicas = replicasOf(status, this.#self, this.#commits);
     this.#commits = [...this.#commits, status.commit].slice(-CATCH_UP_STEPS);
     const step = nextStep(replicas, wanted);
     if (step.kind === 'change') checkStep(replicas, wanted, step.changes);
@@ -69,30 +67,22 @@ export class Reconfigurer {
     else if (step.kind === 'change') {
       const { ok } = this.#group.changeConf(step.changes);
       if (ok)
-        this.#log(
-          { changes: step.changes.map(({ type, node }) => `${type} ${node.toString(16)}`) },
+        this.#logger.info(
+          { group: this.#group.id, changes: step.changes.map(({ type, node }) => `${type} ${node.toString(16)}`) },
           'changing the voters or learners of a Raft group',
         );
-    } else if (step.kind === 'transfer') this.#transfer(step.to);
+    } else if (step.kind === 'transfer') this.#transfer(step.among);
   }
 
-  #transfer(to: NodeId): void {
-    this.#log({ to: to.toString(16) }, 'transferring leadership before a configuration change');
+  #transfer(among: readonly NodeId[]): void {
     this.#transferring = true;
     this.#group
-      .transferLeadership(to)
-      .catch((error) => {
-        this.#declined = to;
-        if (!errors.stopped.is(error))
-          this.#log({ error: String(error) }, 'leadership transfer failed; configuration change postponed');
-      })
+      .handOver('removal', (id) => among.includes(id))
+      // A failed transfer is logged, and the next step prefers another voter.
+      .catch(() => {})
       .finally(() => {
         this.#transferring = false;
       });
-  }
-
-  #log(fields: Record<string, unknown>, message: string): void {
-    this.#logger.info({ group: this.#group.id, ...fields }, message);
   }
 }
 
@@ -176,8 +166,6 @@ export interface Replicas {
   readonly caughtUp: (id: NodeId) => boolean;
   /** Whether a replica has responded within an election timeout. */
   readonly active: (id: NodeId) => boolean;
-  /** A voter that is chosen as the new leader only if no other voter qualifies. */
-  readonly declined?: NodeId | undefined;
 }
 
 export type Step =
@@ -185,7 +173,8 @@ export type Step =
   /** Nothing can be done until a replica catches up or responds. */
   | { readonly kind: 'wait' }
   | { readonly kind: 'leaveJoint' }
-  | { readonly kind: 'transfer'; readonly to: NodeId }
+  /** The leader must hand over to one of these voters. */
+  | { readonly kind: 'transfer'; readonly among: readonly NodeId[] }
   | { readonly kind: 'change'; readonly changes: readonly ConfChange[] };
 
 const DONE: Step = { kind: 'done' };
@@ -219,9 +208,8 @@ function voters(replicas: Replicas, wanted: Wanted): Step {
   }
   if (outgoing === undefined) return WAIT;
   if (outgoing === self) {
-    const able = conf.voters.filter((id) => wanted.voters.has(id) && caughtUp(id) && active(id));
-    const to = able.find((id) => id !== replicas.declined) ?? able[0];
-    return to === undefined ? WAIT : { kind: 'transfer', to };
+    const among = conf.voters.filter((id) => wanted.voters.has(id) && caughtUp(id) && active(id));
+    return among.length === 0 ? WAIT : { kind: 'transfer', among };
   }
   const leave: ConfChange = { type: wanted.learners.has(outgoing) ? 'addLearner' : 'remove', node: outgoing };
   const left = conf.voters.filter((id) => id !== outgoing);

@@ -203,7 +203,7 @@ it.each([[[0]], [[1]], [[2]], [[0, 2]], [[1, 2]]])(
     const scene = await Scene.start(13, 3, SPREAD);
     const { members, cluster } = scene;
     for (const name of members.filter((_, i) => earlier.includes(i))) {
-      const ignoring = { beat: () => {}, reportFor: () => undefined, isWorseConnected: () => false };
+      const ignoring = { beat: () => {}, reportFor: () => undefined, cuts: () => 0, unreliableLinks: () => 0 };
       Object.assign(scene.services(name).links!, ignoring);
     }
     const [a, b, c] = members;

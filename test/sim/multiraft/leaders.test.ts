@@ -33,3 +33,16 @@ it('S5: the system group follows the leader of the only partition in use', async
     expect([system.leadership.isLeader, groups[0]?.leadership.isLeader]).toEqual([true, true]);
   }
 });
+
+it.each([1, 3])('a leader of %i partitions hands over before a planned stop', async (partitions) => {
+  const cluster = new SimCluster(1, 3, { partitions });
+  await cluster.startAll();
+  await cluster.world.advance(10_000);
+  const transferred = new Set<unknown>();
+  cluster.onLog = (message, { group }) => {
+    if (message === 'received a leadership transfer') transferred.add(group);
+  };
+  const leader = cluster.node(cluster.leader ?? '')!;
+  await cluster.world.wait(leader.stop(), 5_000);
+  expect(transferred).toContain(leader.services.router.system.id);
+});

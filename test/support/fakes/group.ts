@@ -80,6 +80,7 @@ export class FakeMember {
         return member.#leadership;
       },
       onLeadership: (fn) => void this.#listeners.push(fn),
+      handOver: () => Promise.reject(errors.notLeader()),
       transferLeadership: () => Promise.reject(errors.notLeader()),
       status: () => ({ commit: cluster.log.length }) as RaftStatus,
     });

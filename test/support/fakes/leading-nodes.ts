@@ -3,15 +3,18 @@
 
 import { seeded } from '../../../jepsen-lite/raft/cluster.js';
 import { Beat } from '../../../proto/gen/peer.js';
-import { type BalancedGroup, LeaderBalancer } from '../../../src/multiraft/leadership/leader-balancer.js';
+import { LeaderBalancer, type LeaderBalancerHost } from '../../../src/multiraft/leadership/leader-balancer.js';
+import { type LedGroup, TransferDriver } from '../../../src/multiraft/leadership/transfer-driver.js';
 import { Liveness } from '../../../src/multiraft/quiescence/liveness.js';
 import { NO_NODE, type NodeId, type Progress, type RaftStatus } from '../../../src/raft/raft-types.js';
+import type { Logger } from '../../../src/runtime/ports.js';
 
 export const BEATS_PER_ELECTION = 10;
 const TICKS_PER_BEAT = 4;
 const ELECTION_TICKS = BEATS_PER_ELECTION * TICKS_PER_BEAT;
 export const HEALTHY_BEATS = 50;
 const MATCH = 5;
+const QUIET: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {}, child: () => QUIET };
 
 export interface TestGroup {
   readonly id: number;
@@ -40,7 +43,13 @@ export class Nodes {
   /** Each node's load. Undefined simulates members of a release that does not report load. */
   busy: ((node: NodeId) => number) | undefined;
   readonly #liveness = new Map<string, Liveness>();
-  readonly #spreads = new Map<NodeId, LeaderBalancer>();
+  readonly #drivers = new Map<NodeId, TransferDriver>();
+  readonly #balancers = new Map<NodeId, LeaderBalancer>();
+  /** The number of each node's cut links, all of which have long been broken. */
+  readonly cuts = new Map<NodeId, number>();
+  /** Nodes that seem sound, but to which transfers fail. */
+  readonly failing = new Set<NodeId>();
+  isOutsideLeaderRegion: (group: number, node: NodeId) => boolean = () => false;
   /** While true, leadership transfers fail. */
   broken = false;
   /** While true, elections take longer than a heartbeat, and the group has no leader meanwhile. */
@@ -55,11 +64,18 @@ export class Nodes {
     for (const self of this.ids) {
       for (const other of this.ids)
         if (other !== self) this.#liveness.set(`${self} ${other}`, new Liveness(ELECTION_TICKS));
-      this.#spreads.set(self, new LeaderBalancer(this.hostOf(self, (bound) => random.below(bound))));
+      const host = this.#hostOf(self, (bound) => random.below(bound));
+      this.#drivers.set(self, new TransferDriver(host));
+      this.#balancers.set(self, new LeaderBalancer(host, this.driver(self)));
     }
   }
 
-  hostOf(self: NodeId, below: (bound: number) => number = () => 0): ConstructorParameters<typeof LeaderBalancer>[0] {
+  driver(self: NodeId): TransferDriver {
+    return this.#drivers.get(self) as TransferDriver;
+  }
+
+  #hostOf(self: NodeId, below: (bound: number) => number): LeaderBalancerHost {
+    const cuts = (node: NodeId): number => this.cuts.get(node) ?? 0;
     const nodes = this;
     return {
       self,
@@ -80,14 +96,23 @@ export class Nodes {
         return nodes.busy?.(self);
       },
       get groups() {
-        return nodes.groups.map((group) => nodes.#seenBy(self, group));
+        return nodes.groups.map((group) => nodes.seenBy(self, group));
       },
       get livenesses() {
         return nodes.ids.filter((id) => id !== self).map((id) => nodes.liveness(self, id));
       },
       liveness: (node) => (this.down.has(node) ? undefined : this.liveness(self, node)),
-      links: { cuts: () => 0, isWorseConnected: () => false },
-      moved: () => {},
+      links: {
+        get cutBeats() {
+          return cuts(self) > 0 ? Number.POSITIVE_INFINITY : 0;
+        },
+        cuts,
+        unreliableLinks: cuts,
+      },
+      hostsMany: true,
+      isAnyLinkCongested: false,
+      isOutsideLeaderRegion: (group, node) => this.isOutsideLeaderRegion(group, node),
+      runtime: { logger: QUIET },
     };
   }
 
@@ -118,7 +143,7 @@ export class Nodes {
     return group;
   }
 
-  #seenBy(self: NodeId, group: TestGroup): BalancedGroup {
+  seenBy(self: NodeId, group: TestGroup): LedGroup {
     const isLeader = group.leader === self;
     const progress = (id: NodeId): Progress => ({
       match: group.behind.has(id) ? MATCH - 1 : MATCH,
@@ -144,7 +169,7 @@ export class Nodes {
       status,
       transferLeadership: async (to) => {
         this.moves.push(`${group.id}: ${self} -> ${to}`);
-        if (this.broken) throw new Error('no');
+        if (this.broken || this.failing.has(to)) throw new Error('no');
         group.term++;
         group.leader = this.isSlow ? NO_NODE : to;
         if (this.isSlow) this.#elected.push(() => Object.assign(group, { leader: to }));
@@ -161,7 +186,8 @@ export class Nodes {
       const elected = this.#elected.splice(0);
       for (const self of this.ids) {
         if (this.down.has(self)) continue;
-        this.#spreads.get(self)?.beat();
+        this.driver(self).beat();
+        this.#balancers.get(self)?.beat();
         this.#tellOthers(self);
       }
       await new Promise<void>((resolve) => setImmediate(resolve));

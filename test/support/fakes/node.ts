@@ -118,6 +118,7 @@ export class FakeNode {
         return node.leadership;
       },
       onLeadership: (fn) => void this.leadershipListeners.push(fn),
+      handOver: () => Promise.reject(errors.badLeaderTransferee()),
       transferLeadership: async (to) => {
         if (!store.confState.voters.includes(to)) throw errors.badLeaderTransferee();
         this.transfers.push(to);

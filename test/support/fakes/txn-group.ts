@@ -194,6 +194,10 @@ export class FakeTxnGroup implements TxnGroup {
     return Promise.reject(errors.noLeader());
   }
 
+  handOver(): Promise<void> {
+    return Promise.reject(errors.notLeader());
+  }
+
   transferLeadership(): Promise<void> {
     return Promise.reject(errors.notLeader());
   }
