@@ -299,7 +299,7 @@ function tablesOf({ head, planner, plan }: PlannedSource, options: RestoreOption
   return { placement, members: records.filter(({ zone, region }) => zone !== '' || region !== '') };
 }
 
-/** Open tables are mapped into memory. Without this limit, a restore's resident memory would grow with the data. */
+/** Each open table keeps its index and filter in memory. Without this limit, a restore's memory would grow with the data. */
 const OPEN_TABLES_MAX = 90;
 
 async function withStores<T>(folder: string, runtime: Runtime, use: (stores: Stores) => Promise<T>): Promise<T> {

@@ -150,8 +150,10 @@ export class RealDisk implements Disk {
     // Only a member opens a reserve. An offline tool would end before the scrub has verified what it has read.
     const isScrubbed = options?.onDamage !== undefined && this.#reserves !== undefined;
     const unverified: UnverifiedTables = { countMax: isScrubbed ? scrubbedOpenMax() : 0, tables: [] };
+    // The pages of a mapped table count as the process's memory for as long as the table is open.
+    const mapsNothing = isScrubbed || options?.openTablesMax !== undefined;
     try {
-      await Promise.all([prepareLevel(path, unverified), isScrubbed && avoidMappings()]);
+      await Promise.all([prepareLevel(path, unverified), mapsNothing && avoidMappings()]);
       await markUnverified(path, unverified.tables.length > 0);
       return await openLevel(path, options, this.#sync, await this.#reserveOf(path), unverified.tables);
     } catch (error) {
