@@ -7,11 +7,12 @@
 // Watchers at different positions would advance at the same pace and never meet, so each would read the rest of the
 // history on its own. Every second round therefore starts at the lowest position, and collects the others on its way.
 //
+// A watcher whose receiver has no buffer space reads up to its next event, and waits there. Without one it becomes synced.
+//
 // Events applied while a chunk is being read are buffered and delivered right after it. Otherwise a watcher would never
 // catch up with a writer that is faster than one read.
 
 import { toName } from '../bytes.js';
-import { getOrAdd } from '../collections.js';
 import { Code, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import { weightOfAll } from '../mvcc/read/history.js';
@@ -24,14 +25,6 @@ import { collectTurn, type Turn } from './large-revision.js';
 import type { Feed, Receiver, Watcher, WatcherIndex } from './watcher.js';
 
 const ENCODING_CHECK_MS = 10;
-
-/** A receiver's flow-control state within one round. */
-interface Admission {
-  /** The latest revision for which the receiver had buffer space. */
-  admitted: number;
-  /** The first revision for which the receiver had no buffer space. It gets nothing from there on in this round. */
-  stalledAt: number;
-}
 
 interface Chunk {
   readonly from: number;
@@ -145,15 +138,14 @@ export class CatchUp {
   }
 
   #next(): Watcher | undefined {
-    for (const watcher of this.#queue) if (watcher.receiver.hasRoom) return watcher;
+    for (const watcher of this.#queue) if (watcher.canAdvance) return watcher;
     return undefined;
   }
 
   #lowest(): Watcher | undefined {
     let lowest: Watcher | undefined;
     for (const watcher of this.#queue) {
-      if ((lowest === undefined || watcher.nextRevision < lowest.nextRevision) && watcher.receiver.hasRoom)
-        lowest = watcher;
+      if ((lowest === undefined || watcher.nextRevision < lowest.nextRevision) && watcher.canAdvance) lowest = watcher;
     }
     return lowest;
   }
@@ -223,59 +215,57 @@ export class CatchUp {
   }
 
   #serve(chunk: Chunk): void {
-    const admissions = new Map<Receiver, Admission>();
+    const admitted = new Map<Receiver, number>();
+    /** The watchers that have reached an event for which there is no buffer space. */
+    const stopped = new Set<Watcher>();
     const matched: Watcher[] = [];
     for (const { revision, events } of chunk.batches) {
       for (const event of events) {
         matched.length = 0;
         this.#index.match(toName(event.kv.key), matched);
         for (const watcher of matched) {
-          if (watcher.state !== 'lagging' || watcher.nextRevision > revision) continue;
-          if (revision > coveredFor(watcher, chunk)) continue;
-          if (this.#takesPart(watcher, chunk) && admit(admissions, watcher.receiver, revision)) {
-            watcher.deliver(revision, event);
+          if (watcher.state !== 'lagging' || watcher.nextRevision > revision || stopped.has(watcher)) continue;
+          if (revision > coveredFor(watcher, chunk) || !this.#takesPart(watcher, chunk)) continue;
+          if (admit(admitted, watcher.receiver, revision)) watcher.deliver(revision, event);
+          else if (watcher.wants(event)) {
+            watcher.stopAt(revision);
+            stopped.add(watcher);
           }
         }
       }
     }
     for (const watcher of [...this.#queue]) {
-      if (watcher.nextRevision > this.#feed.lastRevision) {
-        // The watcher has no history to read (nothing happened, or it starts in the future). It is synced once its
-        // receiver has buffer space.
-        if (watcher.receiver.hasRoom) this.#requeue(watcher);
-        continue;
+      if (this.#takesPart(watcher, chunk)) {
+        if (!stopped.has(watcher)) watcher.advance(coveredFor(watcher, chunk) + 1);
+        this.#requeue(watcher);
+      } else if (watcher.nextRevision > this.#feed.lastRevision) {
+        // The watcher has no history to read: nothing happened, or it starts in the future.
+        this.#requeue(watcher);
       }
-      if (!this.#takesPart(watcher, chunk)) continue;
-      watcher.advance(
-        Math.min(
-          coveredFor(watcher, chunk) + 1,
-          admissions.get(watcher.receiver)?.stalledAt ?? Number.MAX_SAFE_INTEGER,
-        ),
-      );
-      this.#requeue(watcher);
     }
   }
 
-  /** Delivers one large revision to the watchers that have reached it, have buffer space and are in the current turn. */
+  /** Delivers one large revision to the watchers that have reached it, are in the current turn and have space for their events. */
   async #serveLarge(revision: number): Promise<void> {
     const { logger, timers } = this.#runtime;
     const isWaiting = (watcher: Watcher): boolean => this.#queue.has(watcher) && watcher.nextRevision === revision;
     const waiting = [...this.#queue].filter(isWaiting);
+    for (const watcher of waiting) watcher.stopAt(revision);
     const ready = waiting.filter(({ receiver }) => receiver.hasRoom);
     if (ready.length === 0) return;
     if (this.#turn?.revision !== revision || !ready.some(({ selection }) => this.#turn?.lists.has(selection)))
       await this.#nextTurn(revision, [...ready, ...waiting.filter(({ receiver }) => !receiver.hasRoom)]);
     this.#turnExpiry?.cancel();
     let [delivered, cancelled] = [0, 0];
-    for (const watcher of ready) {
+    for (const watcher of waiting) {
       if (delivered > limits.watchSliceEvents) {
         delivered = 0;
         await nextTick(timers);
       }
       if (this.#closed) return;
-      if (!isWaiting(watcher) || !watcher.receiver.hasRoom) continue;
+      if (!isWaiting(watcher)) continue;
       const shared = this.#turn?.lists.get(watcher.selection);
-      if (shared === undefined) continue;
+      if (shared === undefined || (shared?.events.length !== 0 && !watcher.receiver.hasRoom)) continue;
       if (shared === null) {
         // Clients handle a compaction by reading the keys again and watching from a later revision.
         this.#feed.remove(watcher);
@@ -349,16 +339,10 @@ const coveredFor = ({ completeAfter }: Watcher, { covered, liveAfter = covered }
 
 /**
  * Whether the receiver takes `revision`. Buffer space is checked once per revision, so a revision is delivered whole or
- * not at all.
+ * not at all. `admitted` has the last revision that each receiver has taken.
  */
-function admit(admissions: Map<Receiver, Admission>, receiver: Receiver, revision: number): boolean {
-  const admission = getOrAdd(admissions, receiver, () => ({ admitted: 0, stalledAt: Number.MAX_SAFE_INTEGER }));
-  if (admission.stalledAt <= revision) return false;
-  if (admission.admitted === revision) return true;
-  if (!receiver.hasRoom) {
-    admission.stalledAt = revision;
-    return false;
-  }
-  admission.admitted = revision;
+function admit(admitted: Map<Receiver, number>, receiver: Receiver, revision: number): boolean {
+  if (admitted.get(receiver) !== revision && !receiver.hasRoom) return false;
+  admitted.set(receiver, revision);
   return true;
 }

@@ -4,6 +4,9 @@
 // lagging and reads history up to `lastRevision`. It switches synchronously, when its next revision is exactly the one
 // that the other side delivers next, so there are no gaps or duplicates. Watcher.deliver and GroupFeed.join assert
 // this.
+//
+// A full buffer makes a watcher lag only at an event of its own. The other watchers of its receiver stay synced, so a
+// compaction cannot cancel them.
 
 import { toName } from '../bytes.js';
 import { MisledError } from '../errors/repair-errors.js';
@@ -32,7 +35,6 @@ export class GroupFeed implements Feed {
   /** Synced watchers for which the next live events may be incomplete. See Watcher.completeAfter. */
   readonly #incomplete = new Set<Watcher>();
   readonly #matched: Watcher[] = [];
-  readonly #overflowed = new Set<Receiver>();
 
   constructor(source: FeedSource, runtime: Pick<Runtime, 'clock' | 'timers' | 'logger' | 'memory'>) {
     this.source = source;
@@ -167,12 +169,11 @@ export class GroupFeed implements Feed {
       for (const watcher of matched) {
         // A callback for an earlier event may have closed this watcher, or created it to start at the next revision.
         if (watcher.state !== 'synced' || watcher.nextRevision > revision) continue;
-        watcher.deliver(revision, event);
-        if (watcher.receiver.overflowing) this.#overflowed.add(watcher.receiver);
+        if (watcher.receiver.admits(revision)) watcher.deliver(revision, event);
+        else if (watcher.wants(event)) this.#fallBehind(watcher, revision);
       }
     }
     matched.length = 0;
-    if (this.#overflowed.size > 0) this.#fallBehind();
   }
 
   #onAdvance(revision: number): void {
@@ -189,19 +190,11 @@ export class GroupFeed implements Feed {
     for (const receiver of waiting) receiver.advanced();
   }
 
-  /**
-   * Makes the watchers of overflowing receivers lag. Runs only after a whole revision, so that they all have the same
-   * next revision.
-   */
-  #fallBehind(): void {
-    for (const receiver of this.#overflowed) {
-      for (const watcher of receiver.watchers) {
-        // While this member encodes a large response, the backlog does not show that the client is slow.
-        if (watcher.feed === this && watcher.state === 'synced')
-          this.#leave(watcher, this.#lastRevision + 1, receiver.isEncoding);
-      }
-    }
-    this.#overflowed.clear();
+  /** Makes a watcher lag at a live revision for which its receiver has no buffer space. */
+  #fallBehind(watcher: Watcher, revision: number): void {
+    watcher.stopAt(revision);
+    // While this member encodes a large response, the backlog does not show that the client is slow.
+    this.#leave(watcher, revision, watcher.receiver.isEncoding);
   }
 
   #leave(watcher: Watcher, nextRevision: number, isKept: boolean): void {

@@ -79,6 +79,7 @@ const PROGRESS_CHECKS = 8;
 const isMerged = ({ source }: Feed): boolean => source instanceof MergedSource;
 
 export class Hub implements StreamHost, ReroutingHost {
+  readonly blockedStreams = new Set<Stream>();
   readonly #router: Router;
   readonly #runtime: WatchHubOptions['runtime'];
   readonly #known: (() => number) | undefined;
@@ -250,6 +251,7 @@ export class Hub implements StreamHost, ReroutingHost {
 
   streamClosed(stream: Stream): void {
     this.#streams.delete(stream);
+    this.blockedStreams.delete(stream);
   }
 
   get timers(): StreamHost['timers'] {
@@ -313,7 +315,6 @@ export class Hub implements StreamHost, ReroutingHost {
 /** A watch inside the node. Its listener gets events synchronously, as they are applied. */
 class LocalSubscription implements Receiver {
   readonly hasRoom = true;
-  readonly overflowing = false;
   readonly isEncoding = false;
   readonly isStalled = false;
   readonly watchers: Watcher[] = [];
@@ -339,6 +340,10 @@ class LocalSubscription implements Receiver {
     if (watcher === undefined) return;
     watcher.feed.remove(watcher);
     this.#closed();
+  }
+
+  admits(): boolean {
+    return true;
   }
 
   event(_watcher: Watcher, revision: number, event: MvccEvent): void {

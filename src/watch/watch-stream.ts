@@ -32,6 +32,8 @@ export interface WatchSink extends Sink {
 /** What a stream needs from the hub. */
 export interface StreamHost {
   readonly timers: Pick<Timers, 'after'>;
+  /** The open streams whose transport is full. Each stream adds and removes itself. */
+  readonly blockedStreams: Set<Stream>;
   feedFor(key: Uint8Array, rangeEnd: Uint8Array, startRevision: number, without?: readonly number[]): Feed;
   /** The first revision at or after this one that no restore has abandoned. */
   notAbandoned(revision: number): number;
@@ -85,6 +87,8 @@ export class Stream implements Receiver {
   #isScheduled = false;
   /** While the transport is full: since when the client has accepted nothing. */
   #blockedSinceMs: number | undefined;
+  /** The last live revision for which there was buffer space. */
+  #admitted = 0;
   lagging = 0;
 
   constructor(host: StreamHost, sink: WatchSink) {
@@ -126,6 +130,7 @@ export class Stream implements Receiver {
   drained(): void {
     this.#sendQueue.unblock();
     this.#blockedSinceMs = undefined;
+    this.#host.blockedStreams.delete(this);
     this.#send();
   }
 
@@ -156,9 +161,17 @@ export class Stream implements Receiver {
     return !this.#sendQueue.blocked && this.#sendQueue.bytes < limits.watchStreamBufferBytesMax / 2;
   }
 
-  get overflowing(): boolean {
-    const max = this.#sendQueue.blocked ? limits.watchBlockedStreamBufferBytesMax : limits.watchStreamBufferBytesMax;
-    return this.#sendQueue.bytes > max;
+  admits(revision: number): boolean {
+    if (revision !== this.#admitted && this.#sendQueue.bytes > this.#bufferBytesMax) return false;
+    this.#admitted = revision;
+    return true;
+  }
+
+  /** One client may pause during a burst, but many that have stopped reading must not fill the member's memory. */
+  get #bufferBytesMax(): number {
+    if (this.#blockedSinceMs === undefined) return limits.watchStreamBufferBytesMax;
+    const share = limits.watchBlockedStreamBufferBytesMax / this.#host.blockedStreams.size;
+    return Math.min(share, limits.watchStreamBufferBytesMax);
   }
 
   get isEncoding(): boolean {
@@ -223,7 +236,10 @@ export class Stream implements Receiver {
       const watch = this.#byWatcher.get(watcher);
       if (watch !== undefined) watch.lastSentMs = now;
     });
-    if (this.#sendQueue.blocked) this.#blockedSinceMs ??= now;
+    if (this.#sendQueue.blocked && !this.#closed) {
+      this.#blockedSinceMs ??= now;
+      this.#host.blockedStreams.add(this);
+    }
     if (this.#sendQueue.controls === 0) this.#sizeMax = this.size;
     if (this.lagging > 0 && this.hasRoom) this.#resume();
   }

@@ -42,10 +42,8 @@ export interface Receiver {
   readonly isStalled: boolean;
   /** Whether there is buffer space for events from history. Checked only between revisions. */
   readonly hasRoom: boolean;
-  /**
-   * Whether the buffer is over its limit, so that the watchers must fall back to history. Checked after a live event.
-   */
-  readonly overflowing: boolean;
+  /** Whether there is buffer space for a live revision. The result is the same for all events of that revision. */
+  admits(revision: number): boolean;
   /** Called after the watcher was closed because its history is compacted, or is unavailable for this `reason`. */
   compacted(watcher: Watcher, compactRevision: number, reason?: string): void;
   /** Called when the watcher goes from lagging to synced. */
@@ -102,6 +100,8 @@ export class Watcher {
   completeAfter = 0;
   /** The queued response that further events may join. Maintained by SendQueue, in which a map would cost more. */
   openItem: EventsItem | undefined;
+  /** The last revision at which the watcher had to stop, because it needed buffer space for it. */
+  #stoppedAt = 0;
   /** Revision of the newest event delivered. */
   #deliveredRevision = 0;
 
@@ -164,6 +164,17 @@ export class Watcher {
     throw new InvariantViolation(
       `watch: revision ${revision} is repeated or out of order, after ${this.#deliveredRevision} (next ${this.nextRevision})`,
     );
+  }
+
+  /** Advances to a revision for which the watcher needs buffer space. */
+  stopAt(revision: number): void {
+    this.advance(revision);
+    this.#stoppedAt = revision;
+  }
+
+  /** Whether reading history can advance a lagging watcher. Up to its next event, it needs no buffer space. */
+  get canAdvance(): boolean {
+    return this.#stoppedAt !== this.nextRevision || this.receiver.hasRoom;
   }
 
   /** Marks everything below `revision` as delivered. */

@@ -126,13 +126,14 @@ export class ReplicaPair implements Target {
   watch(listener: WatchListener): WatchConnection {
     const replica = this.#replica();
     const onFailure = this.#observeCall(replica, WatchService.watch.path);
-    return replica.endpoint.watch({
+    const connection = replica.endpoint.watch({
       response: (response) => listener.response(response),
       ended: (error) => {
         onFailure(error);
         listener.ended();
       },
     });
+    return { ...connection, skipsNoRevision: replica === this.#leader };
   }
 
   observe(listener: (event: Event) => void): void {

@@ -27,6 +27,8 @@ export type Response<M extends Method = Method> = Messages[M][1];
 export type Metadata = Readonly<Record<string, string>>;
 
 export interface WatchConnection {
+  /** Whether the member applies every revision itself. After a snapshot, it cannot know which watches have missed events. */
+  readonly skipsNoRevision?: boolean;
   send(request: rpc.WatchRequest): void;
   /** Reads again after the listener has returned false. */
   resume(): void;

@@ -13,6 +13,8 @@ interface Watch {
   readonly span: Span;
   /** Everything below this revision has been delivered. */
   next: number;
+  /** It began after the member's revision and has had no event, so it has never needed history. */
+  isQuiet: boolean;
   /** The events of an unfinished series of fragments. */
   readonly pending: Event[];
 }
@@ -21,14 +23,17 @@ export class WatchChecker {
   /** The number of requests whose response has been checked. */
   operations = 0;
   readonly #history: History;
+  readonly #skipsNoRevision: boolean;
   /** Create requests without a checked response. Responses come in the same order. */
   readonly #creates: WatchCreateRequest[] = [];
   readonly #cancelled = new Set<number>();
   readonly #unchecked: { readonly response: WatchResponse; readonly end: number }[] = [];
   readonly #watches = new Map<number, Watch>();
 
-  constructor(history: History) {
+  /** See WatchConnection for `skipsNoRevision`. */
+  constructor(history: History, skipsNoRevision = false) {
     this.#history = history;
+    this.#skipsNoRevision = skipsNoRevision;
   }
 
   sent({ createRequest, cancelRequest }: WatchRequest): void {
@@ -83,10 +88,13 @@ export class WatchChecker {
       this.#watches.delete(watchId);
       if (watch.pending.length > 0) return 'it is cancelled between two fragments';
       if (compactRevision === 0) return this.#cancelled.has(watchId) ? undefined : 'nobody has cancelled it';
+      if (this.#skipsNoRevision && watch.isQuiet && this.#due(watch, compactRevision).length === 0)
+        return 'it is cancelled as compacted, but has missed nothing';
       const isLost = mayBeCompactedAt(compactRevision) || response.cancelReason.includes('too many events');
       return isLost && watch.next <= compactRevision ? undefined : `revision ${watch.next} is not compacted`;
     }
     if (events.length === 0) return watch.request.progressNotify ? this.#progress(watch, revision) : 'it has no events';
+    watch.isQuiet = false;
     for (const event of events) watch.pending.push(event);
     if (response.fragment) return watch.request.fragment ? undefined : 'it does not accept fragments';
     const [actual, last] = [watch.pending.splice(0), lastRevision(events)];
@@ -110,7 +118,7 @@ export class WatchChecker {
     if (canceled) return undefined;
     if (this.#watches.has(watchId) || watchId !== (request.watchId || watchId)) return 'it has the wrong ID';
     const next = request.startRevision > 0 ? request.startRevision : revision + 1;
-    this.#watches.set(watchId, { request, span, next, pending: [] });
+    this.#watches.set(watchId, { request, span, next, isQuiet: next > revision, pending: [] });
     return undefined;
   }
 

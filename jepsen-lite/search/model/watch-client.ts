@@ -36,10 +36,10 @@ export class WatchClient implements WatchListener {
   constructor(parts: WatchClientParts) {
     const { dice, generator, history, target } = parts;
     this.#parts = parts;
-    this.checker = new WatchChecker(history);
     this.pauseChance = generator.uses('slowWatch') ? dice.pick([0.02, 0.3, 1]) : 0;
     this.#pauseMsMax = dice.scale(1, 1_000);
     this.#connection = target.watch(this);
+    this.checker = new WatchChecker(history, this.#connection.skipsNoRevision);
   }
 
   act(): void {

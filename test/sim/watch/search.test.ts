@@ -12,3 +12,12 @@ it.each(Array.from({ length: 5 }, (_, i) => i + 101))('watches match the model: 
   expect(anomalies).toEqual([]);
   expect(operations).toBeGreaterThan(20);
 });
+
+it.each([3, 6])('a full stream cancels no quiet watch: seed %i', async (seed) => {
+  const { anomalies } = await runSeed(seed, undefined, {
+    steps: 3_000,
+    profile: { callers: 2, pauseMsMax: 5, keys: 40, watchStreams: 4, watchesPerStream: 6, watchActionChance: 0.3 },
+    tightLimits: ['watchStreamBufferBytesMax', 'watchBlockedStreamBufferBytesMax'],
+  });
+  expect(anomalies).toEqual([]);
+});
