@@ -11,6 +11,7 @@ import type { Clock, Runtime, Timer } from '../runtime/ports.js';
 import { retryPauses } from '../runtime/retry.js';
 import { TokenBucket } from '../runtime/token-bucket.js';
 import type { Deadlines, LeaseDeadline } from './deadlines.js';
+import { logWithOwnRevisions } from './own-revisions.js';
 
 /** Delay before rechecking an overdue lease that has a keep-alive in flight. */
 const RENEWING_MS = 10;
@@ -133,7 +134,11 @@ export class Expiry {
     const incarnations = ending.map(({ id }) => group.store.lease(id)).filter((lease) => lease !== undefined);
     // The command is bound to this term. If a later leader appended it, it could expire leases that this later leader
     // has renewed.
-    term.log(kind, encodeLeaseIncarnations(incarnations)).then(
+    const logged =
+      kind === CommandKind.leaseRevoking
+        ? term.log(kind, encodeLeaseIncarnations(incarnations))
+        : logWithOwnRevisions(group, term, kind, incarnations);
+    logged.then(
       () => this.#retryRemaining(ending, undefined),
       (error: unknown) => this.#retryRemaining(ending, error),
     );

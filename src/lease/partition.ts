@@ -21,6 +21,7 @@ import type { Runtime } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
 import { byHome, HomeCalls, LeaderCalls } from './calls.js';
 import { ATTACHED, encodePartitionIds, GONE, UNDECIDED } from './lease-messages.js';
+import { logWithOwnRevisions } from './own-revisions.js';
 
 /** A registration in progress. */
 interface Registering {
@@ -175,13 +176,13 @@ export class LeasePartition {
   }
 
   /**
-   * Logs a leaseCut entry, which deletes the leases' stubs and keys in this partition, and resolves once it is applied
-   * in this term. No pending stub entry can follow it.
+   * Logs leaseCut entries, which delete the leases' stubs and keys in this partition, and resolves once they are applied
+   * in this term. No pending stub entry can follow them.
    */
   async #cut(attempts: Attempts, lives: readonly LeaseLife[]): Promise<void> {
     await this.#settle(attempts, lives);
     // Log the deletion even if there is no stub, because one may be in the log but not yet applied (F3).
-    await attempts.term.log(CommandKind.leaseCut, encodeLeaseIncarnations(lives));
+    await logWithOwnRevisions(this.#group, attempts.term, CommandKind.leaseCut, lives);
   }
 
   // ---- F9: periodic cleanup of stubs whose lease was deleted without this partition being notified ----

@@ -16,6 +16,7 @@ import type { Runtime } from '../runtime/ports.js';
 import { retry } from '../runtime/retry.js';
 import type { Transactions } from '../txn/coordinator.js';
 import { Batches } from './calls.js';
+import { logWithOwnRevisions } from './own-revisions.js';
 
 export interface RevocationsOptions {
   readonly home: GroupHandle;
@@ -166,7 +167,7 @@ export class Revocations {
 
   #logged(kind: CommandKind): Batches<LeaseLife> {
     return this.#retryingBatches(
-      (lives) => this.#term.log(kind, encodeLeaseIncarnations(lives)),
+      (lives) => logWithOwnRevisions(this.#options.home, this.#term, kind, lives),
       () => {},
     );
   }
