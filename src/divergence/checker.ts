@@ -9,7 +9,7 @@ import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import type { Jobs } from '../multiraft/jobs.js';
 import { hasTieAlarm, tiedGroupOf, tieMarkOf } from '../mvcc/apply/corrupt-alarm.js';
 import type { Router } from '../placement/routing/router-types.js';
-import { AGAIN } from '../runtime/retry.js';
+import { AGAIN, backoffMs } from '../runtime/retry.js';
 import { sleep } from '../runtime/sleep.js';
 import { Comparison, type ComparisonHost } from './comparison.js';
 import { Hasher } from './hasher.js';
@@ -33,7 +33,8 @@ interface Schedule {
    */
   isOwed: boolean;
   notBeforeMs: number;
-  retryMs: number;
+  /** Counts the retries for the backoff. */
+  retries: number;
   /** Comparisons since the last conclusive one that found a mismatch without a majority. */
   undecided: number;
   /** The voters and their connections when this member last led the group during a tie. */
@@ -116,7 +117,7 @@ export class DivergenceChecker implements CheckCounters {
       compactRevision: group.store.compactRevision,
       isOwed: false,
       notBeforeMs: Number.NEGATIVE_INFINITY,
-      retryMs: limits.hashCheckRetryMsMin,
+      retries: 0,
       undecided: 0,
       witnesses: '',
     };
@@ -186,7 +187,7 @@ export class DivergenceChecker implements CheckCounters {
     if (witnesses === schedule.witnesses) return;
     schedule.witnesses = witnesses;
     schedule.notBeforeMs = Number.NEGATIVE_INFINITY;
-    schedule.retryMs = limits.hashCheckRetryMsMin;
+    schedule.retries = 0;
   }
 
   /** Disarms the alarms of removed members and of partitions that are no longer in use, which would block key moves. */
@@ -223,10 +224,10 @@ export class DivergenceChecker implements CheckCounters {
     schedule.isOwed = !isSettled;
     if (isSettled) schedule.undecided = 0;
     const isTied = this.#isTied(group);
-    if (!isTied && verdict.kind !== 'inconclusive') schedule.retryMs = limits.hashCheckRetryMsMin;
+    if (!isTied && verdict.kind !== 'inconclusive') schedule.retries = 0;
     if (isSettled && !isTied) return;
-    schedule.notBeforeMs = this.#nowMs + schedule.retryMs * 2 ** schedule.undecided;
-    schedule.retryMs = Math.min(2 * schedule.retryMs, limits.hashCheckRetryMsMax);
+    const pauseMs = backoffMs(schedule.retries++, limits.hashCheckRetryMsMin, limits.hashCheckRetryMsMax);
+    schedule.notBeforeMs = this.#nowMs + pauseMs * 2 ** schedule.undecided;
   }
 
   /** Resolves to false if the comparison has to be repeated. */

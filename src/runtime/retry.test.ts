@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Scheduler } from '../../test/support/fakes/scheduler.js';
 import { errors } from '../errors.js';
-import { AGAIN, type Attempt, isRequestFailure, type RetryPolicy, retry } from './retry.js';
+import { AGAIN, type Attempt, backoffMs, isRequestFailure, type RetryPolicy, retry } from './retry.js';
 import { Waiters } from './sleep.js';
 
 /** Runs for ten seconds. `outcome` is the result or the error, and `times` has the start of each attempt. */
@@ -82,4 +82,8 @@ it('wakes the waiters of one key, of all keys, or after their time', async () =>
   waiters.wakeAll();
   await scheduler.advance(0);
   expect(woken.slice(3)).toEqual(['b at 10', 'c at 10']);
+});
+
+it('doubles the backoff up to its limit, however many attempts have failed', () => {
+  expect([0, 1, 2, 3, 5_000].map((failures) => backoffMs(failures, 100, 500))).toEqual([100, 200, 400, 500, 500]);
 });

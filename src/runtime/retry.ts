@@ -1,4 +1,4 @@
-// The server's retry loop. It adds no jitter, so that it draws no random numbers in a simulation.
+// The server's retry loop and backoff. They add no jitter, so that they draw no random numbers in a simulation.
 
 import { Code, errors, RpcError } from '../errors.js';
 import type { Runtime } from './ports.js';
@@ -31,6 +31,13 @@ export const retryPauses = {
   /** Reaching a member or a quorum that may be down for a while. */
   unreachableMs: 500,
 } as const;
+
+/**
+ * The pause after a failure, for work that keeps its own schedule instead of running inside `retry`. It starts at `firstMs`,
+ * and doubles with each of the `earlierFailures` in a row.
+ */
+export const backoffMs = (earlierFailures: number, firstMs: number, maxMs: number): number =>
+  Math.min(firstMs * 2 ** earlierFailures, maxMs);
 
 /** Ends the retries without a result or an error. `signal` also ends the current pause. */
 type Stop = { readonly until?: () => boolean; readonly signal?: AbortSignal };

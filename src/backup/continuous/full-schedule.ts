@@ -1,6 +1,7 @@
 // Runs the full snapshots of one history, one at a time, and says when the next one is due.
 
 import type { SnapshotHead } from '../../../proto/gen/snapshot.js';
+import { backoffMs } from '../../runtime/retry.js';
 import type { ChangeSource } from '../changes/source.js';
 import type { Catalog } from '../repository/catalog.js';
 import { agesIn } from '../repository/log-times.js';
@@ -99,7 +100,7 @@ export class FullSchedule {
         this.#doubtsBeforeLast = doubts;
       } catch (error) {
         if (takesFailure(error) || signal.aborted) return;
-        const retryMs = Math.min(backupLimits.roundMs * 2 ** this.#failures++, backupLimits.fullRetryMsMax);
+        const retryMs = backoffMs(this.#failures++, backupLimits.roundMs, backupLimits.fullRetryMsMax);
         this.#nextAttemptMs = runtime.clock.monotonicMs() + retryMs;
         onFailure('full', error);
       }

@@ -1,6 +1,7 @@
 // Decides when to dial one peer, and what failed attempts say about its process.
 
 import type { Runtime, Timer } from '../../runtime/ports.js';
+import { backoffMs } from '../../runtime/retry.js';
 
 const REDIAL_MIN_MS = 20;
 const REDIAL_MAX_MS = 500;
@@ -101,7 +102,7 @@ export class Dialer {
 
   #dialLater(): void {
     const { timers, random } = this.#runtime;
-    const cap = Math.min(REDIAL_MAX_MS, REDIAL_MIN_MS * 2 ** this.#failures);
+    const cap = backoffMs(this.#failures, REDIAL_MIN_MS, REDIAL_MAX_MS);
     const delayMs = (this.#events.yields() ? YIELD_MS : REDIAL_MIN_MS) + random.below(cap);
     this.#timer = timers.after(delayMs, () => this.#dial());
   }

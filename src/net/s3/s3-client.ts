@@ -6,6 +6,7 @@ import { isIP } from 'node:net';
 import { AwsV4Signer } from 'aws4fetch';
 import { MissingObjectError, StoreError } from '../../runtime/object-store.js';
 import type { Timers } from '../../runtime/ports.js';
+import { backoffMs } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 import { escapeControlCharacters } from '../../terminal-text.js';
 import type { CredentialSource, S3Credentials } from './credentials.js';
@@ -163,11 +164,11 @@ export class S3Client {
       const failingMsMax = this.#hasSucceeded ? FAILING_MS_MAX : FIRST_CONTACT_MS_MAX;
       // A request is repeated at least once, even if its first attempt has used up the time.
       const isLate = spentMs[kind] >= (isThrottled ? THROTTLED_MS_MAX : failingMsMax);
-      const backoffMs = Math.min(PAUSE_MS_MIN * 2 ** failures++, PAUSE_MS_MAX);
+      const longestMs = backoffMs(failures++, PAUSE_MS_MIN, PAUSE_MS_MAX);
       if (attemptsMax === undefined ? isLate : failures >= attemptsMax)
         throw new StoreError(`${what} failed: ${problem}`);
       // The jitter keeps the clients of a throttled bucket from retrying in step.
-      const pauseMs = backoffMs * (1 - Math.random() / 2);
+      const pauseMs = longestMs * (1 - Math.random() / 2);
       spentMs[kind] += performance.now() - startMs + pauseMs;
       await sleep(timers, pauseMs, signal);
     }
