@@ -15,6 +15,7 @@ import { membersOf } from '../raft/conf-change.js';
 import type { NodeId } from '../raft/raft-types.js';
 import { poll } from '../runtime/poll.js';
 import type { Runtime } from '../runtime/ports.js';
+import { SerialQueue } from '../runtime/serial.js';
 import { isInSync } from './joining.js';
 
 export interface MembershipOptions {
@@ -43,8 +44,7 @@ const NOTHING = Buffer.alloc(0);
 
 export class Membership {
   readonly #options: MembershipOptions;
-  /** Serializes changes. */
-  #tail: Promise<unknown> = Promise.resolve();
+  readonly #changes = new SerialQueue();
   #isRemoved = false;
 
   constructor(options: MembershipOptions) {
@@ -108,9 +108,7 @@ export class Membership {
   // ---- on the leader ----
 
   #serve(change: MemberChange, caller: Caller | undefined): Promise<Uint8Array> {
-    const work = this.#tail.then(() => this.#decide(change, caller));
-    this.#tail = work.catch(() => {});
-    return work;
+    return this.#changes.run(() => this.#decide(change, caller));
   }
 
   async #decide({ action, member, learnersMax }: MemberChange, caller: Caller | undefined): Promise<Uint8Array> {

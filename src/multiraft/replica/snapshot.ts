@@ -20,7 +20,8 @@ import {
   type SnapshotMeta,
 } from '../../raft/raft-types.js';
 import type { Logger, Runtime, Timers } from '../../runtime/ports.js';
-import { retryPauses } from '../../runtime/retry.js';
+import { backoffMs, retryPauses } from '../../runtime/retry.js';
+import { SerialQueue } from '../../runtime/serial.js';
 import { sleep } from '../../runtime/sleep.js';
 import type { GroupState, StateReplacement } from '../../storage/storage-types.js';
 import { PeerMethod } from '../group-handle.js';
@@ -158,12 +159,13 @@ class SnapshotReceiver {
    * Serializes chunks in arrival order. A complete snapshot is used before the next transfer starts, which would clear
    * the staging area.
    */
-  #tail: Promise<unknown> = Promise.resolve();
+  readonly #chunks = new SerialQueue();
   #busy = 0;
   readonly #host: ReceiverHost;
   readonly #closing = new AbortController();
   #stagedBytes = 0;
-  #noSpacePauseMs: number = limits.snapshotNoSpacePauseMsMin;
+  /** Snapshots in a row that did not fit on the disk. */
+  #refusals = 0;
 
   constructor(state: GroupState, store: MvccStore, host: ReceiverHost, onBegin: (snapshot: ReceivedSnapshot) => void) {
     this.#host = host;
@@ -188,14 +190,14 @@ class SnapshotReceiver {
   receive(from: NodeId, body: Uint8Array, use: (whole: ReceivedSnapshot) => Promise<void>): Promise<void> {
     const chunk = SnapshotChunk.decode(body);
     this.#busy++;
-    const work = this.#tail
-      .then(() => this.#take(from, chunk))
-      .then((whole) => whole && use(whole))
-      .finally(() => {
+    return this.#chunks.run(async () => {
+      try {
+        const whole = await this.#take(from, chunk);
+        if (whole !== undefined) await use(whole);
+      } finally {
         this.#busy--;
-      });
-    this.#tail = work.catch(() => {});
-    return work;
+      }
+    });
   }
 
   /** Drops the chunks of an unfinished transfer. */
@@ -218,8 +220,7 @@ class SnapshotReceiver {
 
   /** Delays the refusal, because the leader starts again as soon as it has it. */
   async #refuseForSpace(): Promise<never> {
-    const pauseMs = this.#noSpacePauseMs;
-    this.#noSpacePauseMs = Math.min(2 * pauseMs, limits.snapshotNoSpacePauseMsMax);
+    const pauseMs = backoffMs(this.#refusals++, limits.snapshotNoSpacePauseMsMin, limits.snapshotNoSpacePauseMsMax);
     const fields = { group: this.#state.group, receivedBytes: this.#stagedBytes, pauseMs };
     this.#host.logger.error(fields, 'a snapshot does not fit on the disk; dropping it until the next attempt');
     await this.abandon();
@@ -247,7 +248,7 @@ class SnapshotReceiver {
     incoming.nextSeq++;
     if (chunk.data.length > 0) await this.#store.importChunk(incoming.replacement, chunk.data);
     if (!chunk.last) return undefined;
-    this.#noSpacePauseMs = limits.snapshotNoSpacePauseMsMin;
+    this.#refusals = 0;
     this.#incoming = undefined;
     return incoming;
   }
