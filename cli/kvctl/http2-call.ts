@@ -2,6 +2,7 @@
 
 import { type ClientHttp2Session, constants, type IncomingHttpHeaders, type OutgoingHttpHeaders } from 'node:http2';
 import type { ChannelStream, ChannelStreamHandlers } from '../../src/client/connection/environment.js';
+import { PUSHBACK_TRAILER, STREAM_REFUSED, statusError } from '../../src/client/connection/status-error.js';
 import { Code, clientErrors, type RpcError } from '../../src/errors.js';
 import { VERSION } from '../../src/version.js';
 
@@ -20,8 +21,6 @@ const CODES_BY_HTTP_STATUS: Readonly<Record<string, Code>> = {
   504: Code.unavailable,
 };
 
-export const notSent = (text: string): RpcError => clientErrors.fromStatus(Code.unavailable, text, { notSent: true });
-
 function percentDecoded(text: string): string {
   try {
     return decodeURIComponent(text);
@@ -30,24 +29,18 @@ function percentDecoded(text: string): string {
   }
 }
 
-/** Returns undefined for success. `headers` includes the trailers. Only a refused stream is known to have had no effect. */
+/** Returns undefined for success. `headers` includes the trailers. */
 function errorOf(headers: IncomingHttpHeaders, resetCode: number): RpcError | undefined {
-  const { ':status': http, 'grpc-status': status, 'grpc-message': message, 'grpc-retry-pushback-ms': delay } = headers;
+  const { ':status': http, 'grpc-status': status, 'grpc-message': message, [PUSHBACK_TRAILER]: pushback } = headers;
   if (status === '0') return undefined;
   if (status !== undefined) {
     const code = /^\d+$/.test(String(status)) ? Number(status) : Code.unknown;
-    // A proxy may add the delay to other failures, after which the request may have taken effect.
-    const isDelayed = code === Code.resourceExhausted && /^\d+$/.test(String(delay));
-    const text = percentDecoded(String(message ?? ''));
-    return clientErrors.fromStatus(code, text, { retryAfterMs: isDelayed ? Number(delay) : undefined });
+    return statusError(code, percentDecoded(String(message ?? '')), { pushback });
   }
   if (http !== undefined && String(http) !== '200')
-    return clientErrors.fromStatus(
-      CODES_BY_HTTP_STATUS[String(http)] ?? Code.unknown,
-      `Received HTTP status code ${http}`,
-    );
-  if (resetCode === constants.NGHTTP2_REFUSED_STREAM) return notSent('Stream refused by server');
-  return clientErrors.fromStatus(Code.unavailable, 'Connection dropped');
+    return statusError(CODES_BY_HTTP_STATUS[String(http)] ?? Code.unknown, `Received HTTP status code ${http}`);
+  const isRefused = resetCode === constants.NGHTTP2_REFUSED_STREAM;
+  return statusError(Code.unavailable, isRefused ? STREAM_REFUSED : 'Connection dropped');
 }
 
 /** Splits the body of a response into messages. */
@@ -106,9 +99,7 @@ export function startCall(
   };
   const endWithStatus = (): void => {
     const error = errorOf(headers, stream.rstCode);
-    end(
-      error ?? (messages.isPartial ? clientErrors.fromStatus(Code.internal, 'the response is truncated') : undefined),
-    );
+    end(error ?? (messages.isPartial ? statusError(Code.internal, 'the response is truncated') : undefined));
   };
   stream.on('response', (received) => Object.assign(headers, received));
   stream.on('trailers', (received) => Object.assign(headers, received));

@@ -14,10 +14,12 @@ import type {
   ClientEnvironment,
   ClientTimer,
 } from '../../src/client/connection/environment.js';
+import { NO_CONNECTION, statusError } from '../../src/client/connection/status-error.js';
 import type { createSecurer, Securer } from '../../src/client/connection/tls.js';
-import { Code, clientErrors, type RpcError } from '../../src/errors.js';
+import { Code, type RpcError } from '../../src/errors.js';
+import { backoffMs } from '../../src/runtime/retry.js';
 import { startTimer } from '../../src/timer.js';
-import { type Http2Call, notSent, startCall } from './http2-call.js';
+import { type Http2Call, startCall } from './http2-call.js';
 
 const RECONNECT_DELAY_MS_MIN = 100;
 const RECONNECT_DELAY_MS_MAX = 1_000;
@@ -44,7 +46,8 @@ class Http2Channel implements Channel {
   #session: ClientHttp2Session | undefined;
   #trouble: string | undefined;
   #reconnectTimer: ClientTimer | undefined;
-  #reconnectDelayMs = RECONNECT_DELAY_MS_MIN;
+  /** Attempts that have failed since the last connection. */
+  #failures = 0;
 
   constructor(address: string, settings: ChannelSettings, secure: Securer | undefined, onChange: () => void) {
     this.#address = address;
@@ -78,12 +81,12 @@ class Http2Channel implements Channel {
   async #attempt(): Promise<void> {
     try {
       await this.#open();
-      this.#reconnectDelayMs = RECONNECT_DELAY_MS_MIN;
+      this.#failures = 0;
     } catch (error) {
       if (this.#state === 'closed') return;
       this.#trouble = (error as Error).message || (error as NodeJS.ErrnoException).code;
-      this.#reconnectTimer = startTimer(this.#reconnectDelayMs, () => void this.#attempt());
-      this.#reconnectDelayMs = Math.min(RECONNECT_DELAY_MS_MAX, 2 * this.#reconnectDelayMs);
+      const delayMs = backoffMs(this.#failures++, RECONNECT_DELAY_MS_MIN, RECONNECT_DELAY_MS_MAX);
+      this.#reconnectTimer = startTimer(delayMs, () => void this.#attempt());
       this.#enter('unreachable');
     }
   }
@@ -148,7 +151,7 @@ class Http2Channel implements Channel {
   #call(path: string, metadata: OutgoingHttpHeaders, { onMessage, onEnd }: ChannelStreamHandlers): Http2Call {
     const session = this.#session;
     if (session === undefined || session.closed || session.destroyed) {
-      process.nextTick(onEnd, notSent('No connection established'));
+      process.nextTick(onEnd, statusError(Code.unavailable, NO_CONNECTION));
       const nothing = (): void => {};
       return { send: nothing, finish: nothing, pause: nothing, resume: nothing, cancel: nothing, abort: nothing };
     }
@@ -168,9 +171,7 @@ class Http2Channel implements Channel {
     metadata?: CallMetadata,
   ): CancellableCall {
     const leftMs = Math.max(0, Math.ceil(deadlineMs - nowMs()));
-    const timer = startTimer(leftMs, () =>
-      call.abort(clientErrors.fromStatus(Code.deadlineExceeded, 'Deadline exceeded')),
-    );
+    const timer = startTimer(leftMs, () => call.abort(statusError(Code.deadlineExceeded, 'Deadline exceeded')));
     let response: Uint8Array | undefined;
     const call = this.#call(
       path,
@@ -182,7 +183,7 @@ class Http2Channel implements Channel {
         onEnd(error) {
           timer.cancel();
           if (error === undefined && response !== undefined) done(undefined, response);
-          else done(error ?? clientErrors.fromStatus(Code.internal, 'No message received'), undefined);
+          else done(error ?? statusError(Code.internal, 'No message received'), undefined);
         },
       },
     );

@@ -3,7 +3,7 @@
 
 import { isIP } from 'node:net';
 import { HealthService } from '../../../proto/gen/health.js';
-import { Code, clientErrors, explainTlsError, type RpcError } from '../../errors.js';
+import { explainTlsError, type RpcError } from '../../errors.js';
 import { NODE_TIMER_MS_MAX, startTimer } from '../../timer.js';
 import { hostOf, isLoopback } from './address.js';
 import type {
@@ -17,6 +17,7 @@ import type {
 } from './environment.js';
 import { createCredentials } from './grpc-credentials.js';
 import { grpc } from './grpc-js.js';
+import { PUSHBACK_TRAILER, statusError } from './status-error.js';
 
 export const grpcEnvironment: Required<ClientEnvironment> = {
   nowMs: () => performance.now(),
@@ -30,19 +31,7 @@ export const grpcEnvironment: Required<ClientEnvironment> = {
 /** A gRPC timeout has at most eight digits, and its largest unit is hours. grpc-js throws for a longer one. */
 const TIMEOUT_MS_MAX = 99_999_999 * 3_600_000;
 
-/** Matches the grpc-js errors for a connection that could not be established, so the request was never sent. */
-const NOT_SENT = /^No connection established|^Name resolution failed|^Failed to connect|^Channel closed before call/;
-
-/**
- * The grpc-js error for REFUSED_STREAM, and for a stream that a GOAWAY frame excludes. The server has not processed such
- * a request (RFC 9113, section 8.7). This happens to the requests that are in transit when a server shuts down.
- */
-const STREAM_REFUSED = 'Stream refused by server';
-
-/** Matches the errors for a connection that ended just before the request would have been sent. Their code is INTERNAL. */
-const NOT_STARTED = /^Failed to start HTTP\/2 stream with error .*(?:GOAWAY|has been destroyed|not READY)/;
-
-/** Extracts the underlying cause from such an error. */
+/** Extracts the underlying cause from the error for a connection that could not be established. */
 const LAST_ERROR = /^No connection established\. Last error: (.*?)(?:\. Resolution note:.*)?$/s;
 const PROBE_TIMEOUT_MS = 100;
 const TLS_NAMES = { ca: 'tls.ca', own: 'tls.cert' };
@@ -60,23 +49,10 @@ function toGrpc(metadata: CallMetadata): grpc.Metadata {
 const view = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 const asBuffer = (bytes: Buffer): Buffer => bytes;
 
-/** The result is `retryable` if the request is known to have had no effect. */
 function toRpcError(error: grpc.ServiceError): RpcError {
-  const text = error.details || error.message;
-  const isNotStarted = error.code === Code.internal && NOT_STARTED.test(text);
-  const notSent = isNotStarted || (error.code === Code.unavailable && (NOT_SENT.test(text) || text === STREAM_REFUSED));
-  const code = isNotStarted ? Code.unavailable : error.code;
-  return clientErrors.fromStatus(code, text, { notSent, retryAfterMs: pushbackMs(error), cause: error });
-}
-
-/**
- * Returns the retry delay in the trailers. It counts only with RESOURCE_EXHAUSTED: a proxy may add the trailer to other
- * failures, after which the request may have taken effect.
- */
-function pushbackMs({ code, metadata }: grpc.ServiceError): number | undefined {
-  if (code !== Code.resourceExhausted) return undefined;
-  const [value] = metadata.get('grpc-retry-pushback-ms');
-  return typeof value === 'string' && /^[0-9]+$/.test(value) ? Number(value) : undefined;
+  // An error that grpc-js throws itself may have no metadata.
+  const [pushback] = error.metadata?.get(PUSHBACK_TRAILER) ?? [];
+  return statusError(error.code, error.details || error.message, { pushback, cause: error });
 }
 
 /** The SNI name that is sent for an IP address, because SNI only allows host names. */

@@ -1,0 +1,45 @@
+// Turns the status of a failed gRPC call into an RpcError, and so decides whether the request may be retried. Both
+// transports use it: grpc-js, and kvctl's channel on node:http2, which words its own failures as grpc-js does.
+
+import { Code, clientErrors, type RpcError } from '../../errors.js';
+
+/** The trailer with which a server asks for a delay before the retry. */
+export const PUSHBACK_TRAILER = 'grpc-retry-pushback-ms';
+
+export const NO_CONNECTION = 'No connection established';
+
+/**
+ * The error for REFUSED_STREAM, and for a stream that a GOAWAY frame excludes. The server has not processed such a
+ * request (RFC 9113, section 8.7). This happens to the requests that are in transit when a server shuts down.
+ */
+export const STREAM_REFUSED = 'Stream refused by server';
+
+/** How the errors begin for a connection that could not be established, so the request was never sent. */
+const NOT_SENT = [NO_CONNECTION, 'Name resolution failed', 'Failed to connect', 'Channel closed before call'];
+
+/** Matches the errors for a connection that ended just before the request would have been sent. Their code is INTERNAL. */
+const NOT_STARTED = /^Failed to start HTTP\/2 stream with error .*(?:GOAWAY|has been destroyed|not READY)/;
+
+interface FailureDetails {
+  /** The value of `PUSHBACK_TRAILER`. */
+  readonly pushback?: unknown;
+  readonly cause?: unknown;
+}
+
+/**
+ * The delay counts only with RESOURCE_EXHAUSTED: a proxy may add the trailer to other failures, after which the request
+ * may have taken effect.
+ */
+const retryDelayMs = (code: number, pushback: unknown): number | undefined =>
+  code === Code.resourceExhausted && typeof pushback === 'string' && /^[0-9]+$/.test(pushback)
+    ? Number(pushback)
+    : undefined;
+
+/** The result is `retryable` if the request is known to have had no effect. */
+export function statusError(code: number, text: string, { pushback, cause }: FailureDetails = {}): RpcError {
+  if (code === Code.internal && NOT_STARTED.test(text))
+    return clientErrors.fromStatus(Code.unavailable, text, { notSent: true, cause });
+  const notSent =
+    code === Code.unavailable && (text === STREAM_REFUSED || NOT_SENT.some((start) => text.startsWith(start)));
+  return clientErrors.fromStatus(code, text, { notSent, retryAfterMs: retryDelayMs(code, pushback), cause });
+}
