@@ -6,13 +6,15 @@ import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { poll } from '../runtime/poll.js';
 
+type Services = Pick<NodeServices, 'config' | 'memberId' | 'router' | 'runtime'>;
+
 /** How many election timeouts to wait for a group that has no leader. */
 const ELECTIONS = 10;
 
-const groupsOf = ({ router }: NodeServices): GroupHandle[] => [router.system, ...router.inUse];
+const groupsOf = ({ router }: Services): GroupHandle[] => [router.system, ...router.inUse];
 
 /** `nodes` are the running ones. Groups that have the same leader and voters get the same new leader. */
-export async function changeLeaders(nodes: readonly NodeServices[]): Promise<void> {
+export async function changeLeaders(nodes: readonly Services[]): Promise<void> {
   const [first, second] = nodes;
   if (first === undefined || second === undefined) throw new Error('changing the leader needs two running nodes');
   const members = nodes.map(({ memberId }) => memberId);

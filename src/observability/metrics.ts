@@ -38,6 +38,23 @@ import { addRequestMetrics, type RequestCounters } from './requests/request-metr
 import { type Definition, Sources } from './sources.js';
 import { addStandbyMetrics, type StandbyLag } from './standby-metrics.js';
 
+type Services = Pick<
+  NodeServices,
+  | 'config'
+  | 'diskBytes'
+  | 'disks'
+  | 'driver'
+  | 'failuresTolerated'
+  | 'jobs'
+  | 'lessor'
+  | 'links'
+  | 'memberId'
+  | 'revisions'
+  | 'router'
+  | 'runtime'
+  | 'watch'
+>;
+
 export interface Metrics {
   /** For RpcListenerOptions.observer. */
   readonly observer: CallObserver;
@@ -72,7 +89,7 @@ export interface MetricsOptions extends RequestCounters {
   readonly encryption?: KeysInUse | undefined;
 }
 
-function addServer(sources: Sources, services: NodeServices): void {
+function addServer(sources: Sources, services: Services): void {
   const { system } = services.router;
   let leader = system.leadership.leader;
   let leaderChanges = leader === 0n ? 0 : 1;
@@ -149,18 +166,18 @@ function addLeaders(sources: Sources, health: Health): void {
   );
 }
 
-function sum(services: NodeServices, value: (group: NodeServices['router']['system']) => number): number {
+function sum(services: Services, value: (group: NodeServices['router']['system']) => number): number {
   return services.router.groups.reduce((total, group) => total + value(group), 0);
 }
 
-function movingIn({ router }: NodeServices): number {
+function movingIn({ router }: Services): number {
   const { voters } = router.system.store.placement;
   return router.groups.filter(
     ({ id, isHere, store }) => isHere && !isSettled(store.confState, voters.get(id) ?? store.confState.voters),
   ).length;
 }
 
-function addMvcc(sources: Sources, services: NodeServices): void {
+function addMvcc(sources: Sources, services: Services): void {
   let puts = 0;
   let deletes = 0;
   for (const group of services.router.groups) {
@@ -190,7 +207,7 @@ function addMvcc(sources: Sources, services: NodeServices): void {
   );
 }
 
-function addAlarms(sources: Sources, services: NodeServices): void {
+function addAlarms(sources: Sources, services: Services): void {
   sources.gauges('hexkeep_alarm_active', 'Whether any member of the cluster has this alarm.', 'alarm', () =>
     (['NOSPACE', 'CORRUPT'] as const).map((name) => [
       name,
@@ -199,7 +216,7 @@ function addAlarms(sources: Sources, services: NodeServices): void {
   );
 }
 
-function addJobs(sources: Sources, { jobs }: NodeServices): void {
+function addJobs(sources: Sources, { jobs }: Services): void {
   sources.gauges(
     'hexkeep_job_last_success_timestamp_seconds',
     'When a run of a background job last succeeded on this member; 0 if never. A job runs only when it has work.',
@@ -221,7 +238,7 @@ function addCertificates(sources: Sources, machine: Machine): void {
 }
 
 /** Creates a separate registry for each node. */
-export function createMetrics(services: NodeServices, options: MetricsOptions = {}): Metrics {
+export function createMetrics(services: Services, options: MetricsOptions = {}): Metrics {
   const registry = new Registry();
   const sources = new Sources(registry);
   const { router, runtime } = services;

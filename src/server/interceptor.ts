@@ -37,6 +37,21 @@ import { untilCancelled } from './streams.js';
 import { checkNotSwitchedOver, mayBeOutdated, onSwitchover, unlessSwitchedOver } from './switchover.js';
 import { Unconfirmed } from './unconfirmed.js';
 
+type Services = Pick<
+  NodeServices,
+  | 'auth'
+  | 'clusterId'
+  | 'config'
+  | 'disks'
+  | 'lessor'
+  | 'links'
+  | 'memberId'
+  | 'pauses'
+  | 'router'
+  | 'runtime'
+  | 'watch'
+>;
+
 /** Metadata with which a client refuses to be served by a member that knows no leader. */
 const REQUIRE_LEADER = 'hasleader';
 
@@ -66,7 +81,7 @@ const ifUnary =
 const requiresLeader = ({ metadata }: Caller): boolean => metadata.get(REQUIRE_LEADER) === 'true';
 
 export class Interceptor {
-  readonly #services: NodeServices;
+  readonly #services: Services;
   readonly #access: Access;
   readonly limits: CallLimits;
   /** Undefined if the audit log is disabled. */
@@ -108,7 +123,7 @@ export class Interceptor {
     ifUnary((next, method) => (mayBeOutdated(method) ? unlessSwitchedOver(this.#services.router, method, next) : next)),
   ];
 
-  constructor(services: NodeServices, audit?: Audit, health = new Health(services)) {
+  constructor(services: Services, audit?: Audit, health = new Health(services)) {
     this.#health = health;
     this.#services = services;
     this.#audit = audit;

@@ -12,20 +12,25 @@ import { completeBackup } from './completion.js';
 import { BackupRunner } from './runner.js';
 import { type BackupSchedule, type BackupStats, backupLimits } from './settings.js';
 
+type Services = Pick<
+  NodeServices,
+  'checkedClock' | 'clusterId' | 'config' | 'jobs' | 'memberId' | 'revisions' | 'router' | 'runtime' | 'watch'
+>;
+
 export interface MemberBackupSettings extends BackupSchedule {
   readonly repository: Repository;
 }
 
 export class MemberBackup {
   readonly stats: BackupStats;
-  readonly #services: NodeServices;
+  readonly #services: Services;
   readonly #isConnected: (id: bigint) => boolean;
   readonly #repository: Repository;
   readonly #runner: BackupRunner;
   #isClosed = false;
   #role: { readonly isWriter: boolean; readonly stop: AbortController; readonly ended: Promise<void> } | undefined;
 
-  constructor(services: NodeServices, settings: MemberBackupSettings, isConnected: (id: bigint) => boolean) {
+  constructor(services: Services, settings: MemberBackupSettings, isConnected: (id: bigint) => boolean) {
     this.#services = services;
     this.#isConnected = isConnected;
     this.#repository = settings.repository;

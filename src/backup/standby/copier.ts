@@ -30,7 +30,7 @@ import { LayoutFollower, type LayoutServices } from './layout.js';
 import { ownTrail } from './own-trail.js';
 import { Roles } from './roles.js';
 
-export type StandbyServices = LayoutServices & Pick<NodeServices, 'checkedClock'>;
+export type StandbyServices = LayoutServices & Pick<NodeServices, 'checkedClock' | 'clusterId'>;
 
 const SAMPLE_INTERVAL_MS = 1_000;
 /** No coordinator has the term 0. */

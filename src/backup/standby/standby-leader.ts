@@ -6,7 +6,6 @@ import type {
   StandbyStatusInit,
 } from '../../../proto/gen/standby.js';
 import { errors } from '../../errors.js';
-import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
 import { corruptionStopsWrites } from '../../mvcc/apply/corrupt-alarm.js';
@@ -14,7 +13,7 @@ import type { MvccStore } from '../../mvcc/state-machine.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import { retry, retryPauses } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
-import { Copier } from './copier.js';
+import { Copier, type StandbyServices } from './copier.js';
 import { type CounterpartAccess, Counterparts } from './counterparts.js';
 import { Failover } from './failover.js';
 import { Follower } from './follower.js';
@@ -53,14 +52,14 @@ export class StandbyLeader {
   readonly counterparts: Counterparts;
   readonly follower: Follower;
   readonly rejoin: Rejoin;
-  readonly #services: NodeServices;
+  readonly #services: StandbyServices;
   readonly #store: MvccStore;
   /** The state that the background work is for, and what ends that work. */
   #period: { readonly state: State; readonly end: AbortController } | undefined;
   #promotion: { readonly intent: string; readonly done: Promise<StandbyPromoteResponseInit> } | undefined;
   #spaceProblem = '';
 
-  constructor(services: NodeServices, access: CounterpartAccess, term: LeaderTerm) {
+  constructor(services: StandbyServices, access: CounterpartAccess, term: LeaderTerm) {
     const copier = new Copier(services, term);
     const ending = new AbortController();
     this.#services = services;

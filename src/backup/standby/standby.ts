@@ -11,7 +11,6 @@ import {
 import { EMPTY } from '../../../proto/wire.js';
 import { Code, ConfigError, errors, messageOf, type RpcError } from '../../errors.js';
 import { features, requireFeature } from '../../features.js';
-import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import { WhileLeading } from '../../multiraft/leadership/leader-term.js';
@@ -20,16 +19,17 @@ import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import { isRequestFailure, retry, retryPauses } from '../../runtime/retry.js';
 import { proposeTo } from './batch-log.js';
+import type { StandbyServices } from './copier.js';
 import type { CounterpartAccess } from './counterparts.js';
 import { type StandbyHealth, StandbyLeader } from './standby-leader.js';
 
 export class Standby {
-  readonly #services: NodeServices;
+  readonly #services: StandbyServices;
   readonly #partition: GroupHandle;
   readonly #leading: WhileLeading<StandbyLeader>;
   #isClosed = false;
 
-  constructor(services: NodeServices, access: CounterpartAccess) {
+  constructor(services: StandbyServices, access: CounterpartAccess) {
     const partition = services.router.groups[0] as GroupHandle;
     this.#services = services;
     this.#partition = partition;

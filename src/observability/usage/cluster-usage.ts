@@ -45,7 +45,7 @@ export class ClusterUsage implements UsageReports {
   readonly #stored: StoredUsage;
   readonly #members: MemberCall;
 
-  constructor(services: NodeServices) {
+  constructor(services: Pick<NodeServices, 'hasGroup' | 'memberId' | 'peer' | 'router' | 'runtime'>) {
     this.observer = new MemberTraffic(services.runtime, Number(BigInt.asUintN(31, services.memberId)));
     this.#stored = new StoredUsage(services);
     this.#members = new MemberCall(services, PeerMethod.usageTraffic, async (body) => {

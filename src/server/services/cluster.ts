@@ -39,7 +39,10 @@ function checkedUrls(urls: readonly string[]): string[] {
  * Derives an ID from the URLs, the cluster ID and the time, as etcd does, so that a member re-added with the same URLs
  * gets a new ID.
  */
-function newMemberId({ clusterId, runtime }: NodeServices, urls: readonly string[]): bigint {
+function newMemberId(
+  { clusterId, runtime }: Pick<NodeServices, 'clusterId' | 'runtime'>,
+  urls: readonly string[],
+): bigint {
   const text = `${urls.join('')}${clusterId.toString(16)}${runtime.clock.wallMs()}${runtime.random.uint64()}`;
   return createHash('sha1').update(text).digest().readBigUInt64BE(0);
 }
