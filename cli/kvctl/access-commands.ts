@@ -1,5 +1,6 @@
 // Help and flags of the commands for authentication, users, roles and limits.
 
+import { atLeast, exactly, none } from './arguments.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
 
@@ -30,6 +31,7 @@ export const ACCESS_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'auth disable',
     usage: 'auth disable [flags]',
+    args: none('auth disable command does not accept any arguments'),
     summary: 'Lets every client do everything without a login',
     examples: ['kvctl auth disable --user=root'],
     flags: [],
@@ -38,6 +40,7 @@ export const ACCESS_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'auth enable',
     usage: 'auth enable [flags]',
+    args: none('auth enable command does not accept any arguments'),
     summary: 'Starts checking logins and permissions; the user root must exist',
     examples: ['kvctl user add root && kvctl auth enable'],
     flags: [],
@@ -46,6 +49,7 @@ export const ACCESS_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'auth status',
     usage: 'auth status [flags]',
+    args: none('auth status command does not accept any arguments'),
     summary: 'Shows whether logins are required',
     flags: [],
     load: async () => (await auth()).status,
@@ -53,6 +57,7 @@ export const ACCESS_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'limit delete',
     usage: 'limit delete <name> [flags]',
+    args: exactly(1, 'limit delete needs one argument: the name of the limit'),
     summary: 'Deletes a limit',
     flags: [],
     load: async () => (await limit()).remove,
@@ -60,6 +65,7 @@ export const ACCESS_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'limit get',
     usage: 'limit get <name> [flags]',
+    args: exactly(1, 'limit get needs one argument: the name of the limit'),
     summary: 'Shows a limit and its usage',
     flags: [],
     load: async () => (await limit()).get,
@@ -67,6 +73,7 @@ export const ACCESS_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'limit list',
     usage: 'limit list [flags]',
+    args: none('limit list accepts no arguments'),
     summary: 'Lists all limits and their usage',
     flags: [],
     load: async () => (await limit()).list,
@@ -74,6 +81,7 @@ export const ACCESS_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'limit set',
     usage: 'limit set <name> <term=value> ... [flags]',
+    args: atLeast(2, "limit set needs a name and terms, as in 'limit set crawler user=crawler verb=read rate=100'"),
     summary: 'Creates a limit, or replaces the one with that name',
     examples: [
       'kvctl limit set everybody each=user rate=500',
@@ -102,6 +110,7 @@ export const ACCESS_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'role add',
     usage: 'role add <role> [flags]',
+    args: exactly(1, 'role add command requires role name as its argument'),
     summary: 'Creates a role without permissions',
     examples: ['kvctl role add workers'],
     flags: [],
@@ -110,6 +119,7 @@ export const ACCESS_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'role delete',
     usage: 'role delete <role> [flags]',
+    args: exactly(1, 'role delete command requires role name as its argument'),
     summary: 'Removes a role, also from the users who have it',
     flags: [],
     load: async () => (await role()).remove,
@@ -117,6 +127,7 @@ export const ACCESS_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'role get',
     usage: 'role get <role> [flags]',
+    args: exactly(1, 'role get command requires role name as its argument'),
     summary: 'Shows the keys that a role may read and write',
     flags: [],
     load: async () => (await role()).get,
@@ -124,6 +135,7 @@ export const ACCESS_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'role grant-permission',
     usage: 'role grant-permission <role> read|write|readwrite <key> [<range end>] [flags]',
+    args: atLeast(3, 'role grant command requires role name, permission type, and key [endkey] as its argument'),
     summary: 'Allows a role to read or write a key or a range of keys',
     examples: ['kvctl role grant-permission workers readwrite jobs/ --prefix'],
     flags: RANGE_FLAGS,
@@ -132,6 +144,7 @@ export const ACCESS_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'role list',
     usage: 'role list [flags]',
+    args: none('role list command requires no arguments'),
     summary: 'Prints the name of each role',
     flags: [],
     load: async () => (await role()).list,
@@ -139,6 +152,7 @@ export const ACCESS_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'role revoke-permission',
     usage: 'role revoke-permission <role> <key> [<range end>] [flags]',
+    args: atLeast(2, 'role revoke-permission command requires role name and key [endkey] as its argument'),
     summary: 'Takes a permission away from a role; name the keys as they were granted',
     examples: ['kvctl role revoke-permission workers jobs/ --prefix'],
     flags: RANGE_FLAGS,
@@ -147,6 +161,7 @@ export const ACCESS_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'user add',
     usage: 'user add <user>[:<password>] [flags]',
+    args: exactly(1, 'user add command requires user name as its argument'),
     summary: 'Creates a user without roles',
     examples: ['kvctl user add alice', 'kvctl user add alice --interactive=false < password.txt'],
     flags: [
@@ -159,6 +174,7 @@ export const ACCESS_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'user delete',
     usage: 'user delete <user> [flags]',
+    args: exactly(1, 'user delete command requires user name as its argument'),
     summary: 'Removes a user, who can then no longer log in',
     flags: [],
     load: async () => (await user()).remove,
@@ -166,6 +182,7 @@ export const ACCESS_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'user get',
     usage: 'user get <user> [flags]',
+    args: exactly(1, 'user get command requires user name as its argument'),
     summary: 'Shows the roles of a user',
     examples: ['kvctl user get alice --detail'],
     flags: [switchFlag('detail', 'also show what each role allows')],
@@ -174,6 +191,7 @@ export const ACCESS_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'user grant-role',
     usage: 'user grant-role <user> <role> [flags]',
+    args: exactly(2, 'user grant command requires user name and role name as its argument'),
     summary: "Gives a user a role's permissions",
     examples: ['kvctl user grant-role alice workers'],
     flags: [],
@@ -182,6 +200,7 @@ export const ACCESS_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'user list',
     usage: 'user list [flags]',
+    args: none('user list command requires no arguments'),
     summary: 'Prints the name of each user',
     flags: [],
     load: async () => (await user()).list,
@@ -189,6 +208,7 @@ export const ACCESS_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'user passwd',
     usage: 'user passwd <user> [flags]',
+    args: exactly(1, 'user passwd command requires user name as its argument'),
     summary: 'Sets a new password for a user',
     examples: ['kvctl user passwd alice'],
     flags: [INTERACTIVE],
@@ -197,6 +217,7 @@ export const ACCESS_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'user revoke-role',
     usage: 'user revoke-role <user> <role> [flags]',
+    args: exactly(2, 'user revoke-role requires user name and role name as its argument'),
     summary: 'Takes a role away from a user',
     examples: ['kvctl user revoke-role alice workers'],
     flags: [],

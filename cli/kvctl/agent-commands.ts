@@ -1,5 +1,6 @@
 // Help and flags of the agents through which programs in any language use the recipes.
 
+import { exactly } from './arguments.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
 
@@ -25,6 +26,7 @@ export const AGENT_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'agent own',
     usage: 'agent own <group> --name <worker> [flags]',
+    args: exactly(1, 'agent own needs one argument: the name of the group'),
     summary: 'Joins an ownership group on behalf of a program',
     description: PROTOCOL,
     examples: ['kvctl agent own cells --name=north --address=10.0.0.7:8080'],
@@ -45,6 +47,7 @@ export const AGENT_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'agent directory',
     usage: 'agent directory <group> [flags]',
+    args: exactly(1, 'agent directory needs one argument: the name of the group'),
     summary: 'Tells a program who owns the resources of an ownership group',
     description: [
       'The program starts the agent as a child process, and exchanges one JSON object per line with it. It sends "lookup"',
@@ -57,6 +60,7 @@ export const AGENT_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'agent work',
     usage: 'agent work <queue> [flags]',
+    args: exactly(1, 'agent work needs one argument: the name of the queue'),
     summary: 'Claims and enqueues the jobs of a queue on behalf of a program',
     description: PROTOCOL,
     examples: ['kvctl agent work emails --concurrency=4'],

@@ -1,5 +1,6 @@
 // Help and flags of the commands for continuous backups.
 
+import { exactly } from './arguments.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag } from './flag.js';
 import { RESTORE_FLAGS } from './restore-flags.js';
@@ -28,6 +29,7 @@ export const BACKUP_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'backup list',
     usage: 'backup list <target> [flags]',
+    args: exactly(1, 'backup list expects one argument: a directory or s3://BUCKET/FOLDER'),
     summary: 'Shows the times and revisions that a backup can restore, its gaps and its full snapshots',
     description: `It reads only the names of the objects, so it needs no key.\n${TARGET}`,
     examples: ['kvctl backup list /mnt/backup', 'kvctl backup list s3://backups/prod -w json'],
@@ -37,6 +39,7 @@ export const BACKUP_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'backup restore',
     usage: 'backup restore <target> --data-dir <dir> [flags]',
+    args: exactly(1, 'backup restore expects one argument: a directory or s3://BUCKET/FOLDER'),
     summary: 'Creates the data directory for one member of a new cluster from a continuous backup',
     description: [
       'Without --to-time and --to-revision it restores the end of the backup, and fails if a gap precedes that.',
@@ -70,6 +73,7 @@ export const BACKUP_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'backup run',
     usage: 'backup run <target> [flags]',
+    args: exactly(1, 'backup run expects one argument: a directory or s3://BUCKET/FOLDER'),
     summary: 'Writes full snapshots and a log of every change until it is interrupted',
     description: [
       'It continues an existing backup, and needs the root role. It exits if it cannot start, and retries failures after',
@@ -93,6 +97,7 @@ export const BACKUP_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'backup verify',
     usage: 'backup verify <target> [flags]',
+    args: exactly(1, 'backup verify expects one argument: a directory or s3://BUCKET/FOLDER'),
     summary: 'Reads a whole backup, and fails if it has a gap, a damaged object or a mix of two timelines',
     description: TARGET,
     examples: ['kvctl backup verify /mnt/backup --encryption-key-file=backup.key'],

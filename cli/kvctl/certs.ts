@@ -12,7 +12,7 @@ import { Certificate } from '../../src/x509/certificate.js';
 import { chainIn, privateKeyIn } from '../../src/x509/pem.js';
 import type { Run } from './command-spec.js';
 import type { Context } from './context.js';
-import { noArguments, onlyArgument, refuse } from './exit.js';
+import { refuse } from './exit.js';
 import { fromUtf8, toUtf8, write } from './text.js';
 
 const DAY_MS = 86_400_000;
@@ -34,9 +34,6 @@ function optionsOf(context: Context): Options {
   if (days < 1) refuse('--days must be 1 or more');
   return { dir: toUtf8(dir), days };
 }
-
-const someArguments = (args: readonly string[], missing: string): string[] =>
-  args.length === 0 ? refuse(missing) : args.map(toUtf8);
 
 const day = (date: Date): string => date.toISOString().slice(0, 10);
 
@@ -154,8 +151,7 @@ async function issueCertificate(
   return files;
 }
 
-export const ca: Run = async (context, args) => {
-  noArguments(args, 'certs ca');
+export const ca: Run = async (context) => {
   const { dir, days } = optionsOf(context);
   const { issue } = await import('../../src/net/tls/issue.js');
   if (existsSync(join(dir, 'ca.pem'))) {
@@ -174,7 +170,7 @@ export const ca: Run = async (context, args) => {
 };
 
 export const server: Run = async (context, args) => {
-  const hosts = someArguments(args, 'certs server needs at least one host');
+  const hosts = args.map(toUtf8);
   const options = optionsOf(context);
   const { cert, key } = await issueCertificate('server', hosts, options);
   const ca = join(options.dir, 'ca.pem');
@@ -182,15 +178,15 @@ export const server: Run = async (context, args) => {
 };
 
 export const peer: Run = async (context, args) => {
-  const hosts = someArguments(args, 'certs peer needs at least one host');
+  const hosts = args.map(toUtf8);
   const options = optionsOf(context);
   const { cert, key } = await issueCertificate('peer', hosts, options);
   const ca = join(options.dir, 'peer-ca.pem');
   print(`\nkvd --peer-cert-file ${cert} --peer-key-file ${key} --peer-client-cert-auth --peer-trusted-ca-file ${ca}\n`);
 };
 
-export const client: Run = async (context, args) => {
-  const name = toUtf8(onlyArgument(args, 'certs client needs one argument: the name of the client'));
+export const client: Run = async (context, [given = '']) => {
+  const name = toUtf8(given);
   const options = optionsOf(context);
   const { cert, key } = await issueCertificate('client', [name], options);
   const ca = join(options.dir, 'ca.pem');
@@ -201,7 +197,7 @@ export const client: Run = async (context, args) => {
 };
 
 export const revokeFiles: Run = async (context, args) => {
-  const files = someArguments(args, 'certs revoke needs at least one certificate file');
+  const files = args.map(toUtf8);
   const { dir, days } = optionsOf(context);
   const { revoke } = await import('../../src/net/tls/issue.js');
   const done = new Map<string, readonly [Authority, Certificate]>();

@@ -1,11 +1,13 @@
 // Help and flags of `kvctl changes`.
 
+import { atMost } from './arguments.js';
 import type { CommandSpec } from './command-spec.js';
 import { Flag } from './flag.js';
 
 export const CHANGES_COMMAND: CommandSpec = {
   path: 'changes',
   usage: 'changes [<prefix>] [flags]',
+  args: atMost(1, 'changes command accepts at most one prefix'),
   summary: 'Prints changes to keys as JSON Lines, in a stream that can be resumed',
   description: [
     'It runs until it is interrupted. Each line is a "put" or "delete" in revision order, or a "progress" line while',

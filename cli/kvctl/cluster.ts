@@ -8,7 +8,7 @@ import { isHealthy, LocalCluster, type UpOptions } from './cluster/local-cluster
 import { LocalRegions } from './cluster/local-regions.js';
 import type { Run } from './command-spec.js';
 import type { Context } from './context.js';
-import { noArguments, onlyArgument, refuse } from './exit.js';
+import { refuse } from './exit.js';
 import { formatTable } from './format-table.js';
 import { DEFAULT_CLUSTER_DIR } from './local-defaults.js';
 import { fromUtf8, toUtf8, write, writeError } from './text.js';
@@ -45,12 +45,9 @@ function open(context: Context): LocalCluster {
   throw new ConfigError(`${dir} has a cluster for each region: choose one with${dirOf({ dir: join(dir, first) })}`);
 }
 
-const memberName = (args: readonly string[], command: string): string =>
-  toUtf8(onlyArgument(args, `cluster ${command} needs one argument: the name of a member`));
 const print = (text: string): void => write(fromUtf8(text));
 
-export const up: Run = async (context, args) => {
-  noArguments(args, 'cluster up');
+export const up: Run = async (context) => {
   const { nodes, basePort, history } = context.options<{ nodes: number; basePort: number; history: number }>();
   if (history < 0) refuse('--history: write 0 or more');
   const options = { ...dirOption(context), nodes, basePort, flags: [`--auto-compaction-retention=${history}ms`] };
@@ -88,8 +85,7 @@ async function upRegions(context: Context, options: UpOptions): Promise<void> {
 /** `cluster cut` and `cluster heal`. */
 export const changeLink =
   (change: 'cut' | 'heal'): Run =>
-  async (context, args) => {
-    noArguments(args, `cluster ${change}`);
+  async (context) => {
     const state = await LocalRegions.open(folderOf(context)).link(change);
     if (state === 'stopped')
       throw new ConfigError(
@@ -98,16 +94,14 @@ export const changeLink =
     print(`the link between the regions is ${state}\n`);
   };
 
-export const add: Run = async (context, args) => {
-  noArguments(args, 'cluster add');
+export const add: Run = async (context) => {
   const running = open(context);
   await running.join(({ peerUrl }) => admit(running.endpoints, peerUrl));
   printMembers(running);
   printEndpoints(running);
 };
 
-export const down: Run = async (context, args) => {
-  noArguments(args, 'cluster down');
+export const down: Run = async (context) => {
   const { remove } = context.options<{ remove: boolean }>();
   await (regionsIn(context) ?? open(context)).down(remove);
   print(
@@ -115,8 +109,7 @@ export const down: Run = async (context, args) => {
   );
 };
 
-export const status: Run = async (context, args) => {
-  noArguments(args, 'cluster status');
+export const status: Run = async (context) => {
   const regions = regionsIn(context);
   if (regions === undefined) return printStatus(open(context));
   for (const [name, cluster] of regions.clusters) {
@@ -135,14 +128,14 @@ async function printStatus(cluster: LocalCluster): Promise<void> {
   print(formatTable(['member', 'clients', 'peers', 'pid', 'state'], rows));
 }
 
-export const logs: Run = async (context, args) => {
-  const name = memberName(args, 'logs');
+export const logs: Run = async (context, [given = '']) => {
+  const name = toUtf8(given);
   const lines = readFileSync(open(context).member(name).logFile, 'utf8').trimEnd().split('\n');
   print(`${lines.slice(-context.options<{ lines: number }>().lines).join('\n')}\n`);
 };
 
-export const kill: Run = async (context, args) => {
-  const name = memberName(args, 'kill');
+export const kill: Run = async (context, [given = '']) => {
+  const name = toUtf8(given);
   const running = open(context);
   const member = running.member(name);
   running.kill(member);
@@ -150,8 +143,8 @@ export const kill: Run = async (context, args) => {
   print(`killed ${name}; start it again with "kvctl cluster restart ${name}${dirOf(dirOption(context))}"\n`);
 };
 
-export const restart: Run = async (context, args) => {
-  const name = memberName(args, 'restart');
+export const restart: Run = async (context, [given = '']) => {
+  const name = toUtf8(given);
   const running = open(context);
   await running.restart(running.member(name));
   print(`${name} is back\n`);

@@ -1,9 +1,10 @@
 // The shape of an entry in the table of commands.
 
+import type { Arguments } from './arguments.js';
 import type { Context } from './context.js';
 import type { Flag } from './flag.js';
 
-/** Runs a command. `positionals` are byte strings (text.ts). */
+/** Runs a command. `positionals` are byte strings (text.ts), and as many as its `args` declares. */
 export type Run = (context: Context, positionals: readonly string[]) => Promise<void>;
 
 export interface CommandSpec {
@@ -11,6 +12,8 @@ export interface CommandSpec {
   readonly path: string;
   /** The command line after the program's name. */
   readonly usage: string;
+  /** The positional arguments that it takes; by default none. */
+  readonly args?: Arguments;
   readonly summary: string;
   readonly description?: string;
   /** Complete shell command lines. */

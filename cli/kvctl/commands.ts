@@ -36,6 +36,7 @@ export const GROUPS: readonly GroupSpec[] = [
 const completion = (shell: 'bash' | 'zsh' | 'fish'): CommandSpec => ({
   path: `completion ${shell}`,
   usage: `completion ${shell}`,
+  args: 'any',
   summary: `Prints a script that completes commands and flags in ${shell}`,
   examples: [shell === 'fish' ? 'kvctl completion fish | source' : `source <(kvctl completion ${shell})`],
   flags: [],
@@ -64,6 +65,7 @@ export const COMMANDS: readonly CommandSpec[] = [
   {
     path: 'version',
     usage: 'version [flags]',
+    args: 'ignored' as const,
     summary: 'Shows which release of kvctl this is',
     flags: [],
     load: async () => (await import('./commands/version.js')).version,

@@ -2,11 +2,10 @@
 
 import { type Options, parseOptions } from '../../examples/dispatch/options.js';
 import type { Run } from './command-spec.js';
-import { noArguments, refuse } from './exit.js';
+import { refuse } from './exit.js';
 import { fromUtf8, toUtf8 } from './text.js';
 
-export const demo: Run = async ({ commandLine }, args) => {
-  noArguments(args, 'dispatch demo');
+export const demo: Run = async ({ commandLine }) => {
   let options: Options;
   try {
     options = parseOptions(new Map([...commandLine.given].map(([{ title }, value]) => [title, toUtf8(value)])));

@@ -1,5 +1,6 @@
 // Help and flags of the commands that diagnose a cluster.
 
+import { exactly } from './arguments.js';
 import type { CommandSpec } from './command-spec.js';
 import { Flag } from './flag.js';
 
@@ -28,6 +29,7 @@ export const DOCTOR_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'profile',
     usage: 'profile <file> [flags]',
+    args: exactly(1, 'profile command needs one argument: the file to write'),
     summary: 'Records a CPU profile of one member',
     description: [
       "--endpoints must name exactly one member. Open the file in Chrome's developer tools or in speedscope.",

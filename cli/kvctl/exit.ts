@@ -1,7 +1,5 @@
 // Exit codes, and the errors that end the program.
 
-import { warn } from './text.js';
-
 /** etcdctl's exit codes. */
 export const Exit = {
   ok: 0,
@@ -45,21 +43,4 @@ export function refuse(message: string): never {
 
 export function refuseFormat(format: string): never {
   throw new ExitError(Exit.badFeature, `${format} not supported as output format`);
-}
-
-/** Returns a command's only argument. Throws ExitError with the message `missing` unless there is exactly one. */
-export function onlyArgument(args: readonly string[], missing: string): string {
-  const [argument] = args;
-  if (argument === undefined || args.length !== 1) refuse(missing);
-  return argument;
-}
-
-/** Warns of the arguments of a command that takes only flags, where etcdctl accepts them. */
-export function ignoreArguments(args: readonly string[]): void {
-  if (args.length > 0) warn('this command takes no arguments; they are ignored, as in etcdctl');
-}
-
-/** Throws ExitError if a command that takes only flags has an argument. */
-export function noArguments(args: readonly string[], command: string): void {
-  if (args.length > 0) refuse(`${command} command accepts no arguments`);
 }

@@ -1,5 +1,6 @@
 // Help and flags of the commands that read and restore earlier versions of keys.
 
+import { exactly } from './arguments.js';
 import { BACKUP_SOURCE_FLAGS } from './backup-commands.js';
 import type { CommandSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
@@ -11,6 +12,7 @@ export const HISTORY_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'history',
     usage: 'history <key> [flags]',
+    args: exactly(1, 'history command needs one argument as key'),
     summary: 'Prints the puts and deletions of a key, newest first',
     description: [
       'Each line has the revision, a time by which it was written, the type, the lease and the value.',

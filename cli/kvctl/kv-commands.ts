@@ -1,5 +1,6 @@
 // Help and flags of the commands for keys, leases, locks and elections.
 
+import { atLeast, between, exactly, none } from './arguments.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
 import { HISTORY_COMMANDS, TIME_FORMS } from './history-commands.js';
@@ -18,6 +19,7 @@ export const KV_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'add',
     usage: 'add <key> [<delta>] [flags]',
+    args: 'any',
     summary: 'Adds to the integer in a key atomically, and prints the sum',
     description: [
       'The value is a signed 64-bit decimal integer. A missing key counts as 0, and a key keeps its lease.',
@@ -30,6 +32,7 @@ export const KV_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'del',
     usage: 'del <key> [<range end>] [flags]',
+    args: 'any',
     summary: 'Deletes keys and prints how many there were',
     description: RANGE,
     examples: ['kvctl del greeting', 'kvctl del jobs/ --prefix --prev-kv'],
@@ -39,6 +42,7 @@ export const KV_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'elect',
     usage: 'elect <election> [<value>] [flags]',
+    args: between(1, 2, 'elect takes one election name argument and an optional proposal argument'),
     summary: 'Campaigns in an election, or prints who leads it',
     description: 'A candidate prints its key and value when it wins, and leads until it is interrupted.',
     examples: ['kvctl elect scheduler host-a', 'kvctl elect scheduler --listen'],
@@ -48,6 +52,7 @@ export const KV_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'get',
     usage: 'get <key> [<range end>] [flags]',
+    args: 'any',
     summary: 'Prints keys and their values',
     description: [RANGE, TIME_FORMS].join('\n'),
     examples: [
@@ -65,6 +70,7 @@ export const KV_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'lease grant',
     usage: 'lease grant <TTL in seconds> [flags]',
+    args: exactly(1, 'lease grant command needs TTL argument'),
     summary: 'Creates a lease and prints its ID',
     examples: ['kvctl lease grant 60'],
     flags: [],
@@ -73,6 +79,7 @@ export const KV_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'lease keep-alive',
     usage: 'lease keep-alive <lease ID> [flags]',
+    args: exactly(1, 'lease keep-alive command needs lease ID as argument'),
     summary: 'Renews a lease until it is interrupted',
     examples: ['kvctl lease keep-alive 694d7a1c2b3e4f05'],
     flags: [switchFlag('once', 'renew the lease a single time, then exit')],
@@ -81,6 +88,7 @@ export const KV_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'lease list',
     usage: 'lease list [flags]',
+    args: 'ignored',
     summary: 'Prints the IDs of the leases that have not expired',
     flags: [],
     load: async () => (await lease()).list,
@@ -88,6 +96,7 @@ export const KV_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'lease revoke',
     usage: 'lease revoke <lease ID> [flags]',
+    args: exactly(1, 'lease revoke command needs 1 argument'),
     summary: 'Deletes a lease and the keys attached to it',
     examples: ['kvctl lease revoke 694d7a1c2b3e4f05'],
     flags: [],
@@ -96,6 +105,7 @@ export const KV_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'lease timetolive',
     usage: 'lease timetolive <lease ID> [flags]',
+    args: exactly(1, 'lease timetolive command needs lease ID as argument'),
     summary: 'Prints how long a lease has left',
     examples: ['kvctl lease timetolive 694d7a1c2b3e4f05 --keys'],
     flags: [switchFlag('keys', 'also list the keys that will expire with it')],
@@ -104,6 +114,7 @@ export const KV_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'lock',
     usage: 'lock <name> [-- <command> <argument> ...] [flags]',
+    args: atLeast(1, 'lock takes a lock name argument and an optional command to execute'),
     summary: 'Waits for a lock, and holds it while a command runs or until it is interrupted',
     description: [
       "kvctl exits with the command's exit code, or with 128 plus the number of the signal that killed it.",
@@ -124,6 +135,7 @@ export const KV_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'put',
     usage: 'put <key> [<value>] [flags]',
+    args: 'any',
     summary: 'Sets the value of a key',
     description: [
       'Without <value>, all of standard input is stored, byte for byte.',
@@ -136,6 +148,7 @@ export const KV_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'txn',
     usage: 'txn [flags]',
+    args: none('txn command does not accept argument'),
     summary: 'Runs a transaction that it reads from standard input',
     description: [
       'The script has three sections, each ended by an empty line: comparisons, the requests to run if all',
@@ -151,6 +164,7 @@ export const KV_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'watch',
     usage: 'watch <key> [<range end>] [flags] [-- <command> <argument> ...]',
+    args: 'any',
     summary: 'Prints changes to keys as they happen',
     description: [
       RANGE,

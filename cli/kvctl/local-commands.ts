@@ -1,6 +1,7 @@
 // Help and flags of the commands that work on this machine: certificates, a local cluster and the demo.
 
 import { DEMO_OPTIONS, DEMO_SUMMARY } from '../../examples/dispatch/options.js';
+import { atLeast, exactly } from './arguments.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
 import { DEFAULT_CLUSTER_DIR } from './local-defaults.js';
@@ -41,6 +42,7 @@ export const LOCAL_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'certs client',
     usage: 'certs client <name> [flags]',
+    args: exactly(1, 'certs client needs one argument: the name of the client'),
     summary: 'Issues a client certificate, whose name is the user name',
     examples: ['kvctl certs client alice'],
     flags: [days('365', 'certificate')],
@@ -49,6 +51,7 @@ export const LOCAL_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'certs peer',
     usage: 'certs peer <host> ... [flags]',
+    args: atLeast(1, 'certs peer needs at least one host'),
     summary: "Issues a certificate for the hosts in a member's peer URLs",
     examples: ['kvctl certs peer node1.example.com 10.0.0.1'],
     flags: [days('365', 'certificate')],
@@ -57,6 +60,7 @@ export const LOCAL_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'certs revoke',
     usage: 'certs revoke <file> ... [flags]',
+    args: atLeast(1, 'certs revoke needs at least one certificate file'),
     summary: 'Adds certificates to the revocation list of their CA',
     examples: ['kvctl certs revoke certs/client-alice.pem'],
     flags: [days('3650', 'list')],
@@ -65,6 +69,7 @@ export const LOCAL_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'certs server',
     usage: 'certs server <host> ... [flags]',
+    args: atLeast(1, 'certs server needs at least one host'),
     summary: "Issues a certificate for the hosts in a member's client URLs",
     examples: ['kvctl certs server node1.example.com 10.0.0.1'],
     flags: [days('365', 'certificate')],
@@ -102,6 +107,7 @@ export const LOCAL_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'cluster kill',
     usage: 'cluster kill <name> [flags]',
+    args: exactly(1, 'cluster kill needs one argument: the name of a member'),
     summary: 'Sends SIGKILL to a member of the local cluster, to simulate a crash',
     examples: ['kvctl cluster kill node1'],
     flags: [],
@@ -110,6 +116,7 @@ export const LOCAL_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'cluster logs',
     usage: 'cluster logs <name> [flags]',
+    args: exactly(1, 'cluster logs needs one argument: the name of a member'),
     summary: "Prints the end of a local member's log",
     examples: ['kvctl cluster logs node1 --lines=100'],
     flags: [new Flag('lines', 'count', '20', 'number of lines to print')],
@@ -118,6 +125,7 @@ export const LOCAL_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'cluster restart',
     usage: 'cluster restart <name> [flags]',
+    args: exactly(1, 'cluster restart needs one argument: the name of a member'),
     summary: 'Starts a member of the local cluster, after stopping it if it runs',
     flags: [],
     load: async () => (await cluster()).restart,

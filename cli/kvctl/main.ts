@@ -1,6 +1,7 @@
 // The kvctl program: finds the command, parses its flags and runs it. Syntax and exit codes are etcdctl's.
 
 import { RpcError } from '../../src/errors.js';
+import { checkArguments } from './arguments.js';
 import { optionsOf, type ParsedFlags, parseFlags, UsageError } from './cobra.js';
 import { Context } from './context.js';
 import { EnvironmentConflict, withEnvironment } from './environment-flags.js';
@@ -51,6 +52,7 @@ async function run(found: Found, env: NodeJS.ProcessEnv): Promise<void> {
   const context = new Context(optionsOf(flags, complete.given), env, parsed);
   if (context.global.debug) writeError(settings(complete));
   if (spec.refusesProtobuf === true && context.global.writeOut === 'protobuf') refuseFormat('protobuf');
+  checkArguments(spec.path, parsed.positionals, spec.args);
   try {
     const command = await spec.load();
     await command(context, parsed.positionals);

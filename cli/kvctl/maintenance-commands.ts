@@ -1,5 +1,6 @@
 // Help and flags of the commands for members, storage, snapshots and monitoring.
 
+import { atLeast, exactly, none } from './arguments.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
 import { RESTORE_FLAGS } from './restore-flags.js';
@@ -39,6 +40,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'compaction',
     usage: 'compaction <revision> [flags]',
+    args: exactly(1, 'compaction command needs 1 argument'),
     summary: 'Discards the history before a revision',
     description: 'Current values stay. Reads and watches of earlier revisions fail afterwards.',
     examples: ['kvctl compaction 120000'],
@@ -56,6 +58,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'defrag',
     usage: 'defrag [flags]',
+    args: 'ignored',
     summary: 'Frees the disk space of compacted history, one endpoint after another',
     examples: ['kvctl defrag --cluster --command-timeout=5m'],
     flags: [CLUSTER, new Flag('data-dir', 'string', '', 'not supported: only a running member can be defragmented')],
@@ -75,6 +78,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'endpoint hashkv',
     usage: 'endpoint hashkv [flags]',
+    args: 'ignored',
     summary: "Prints a hash of each endpoint's keys and history, to compare members",
     examples: ['kvctl endpoint hashkv --cluster --rev=120000'],
     flags: [new Flag('rev', 'int', '0', 'hash the history up to this revision; 0 is the latest')],
@@ -83,6 +87,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'endpoint health',
     usage: 'endpoint health [flags]',
+    args: 'ignored',
     summary: 'Tests whether each endpoint reaches a quorum and has no alarm',
     examples: ['kvctl endpoint health --cluster'],
     flags: [],
@@ -91,6 +96,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'endpoint status',
     usage: 'endpoint status [flags]',
+    args: 'ignored',
     summary: 'Shows the version, size and Raft position of each endpoint',
     description:
       'Columns: endpoint, member ID, version, database size, leader or not, learner or not, Raft term, Raft index,\napplied index, errors. --output-version=3.6 has the columns of etcdctl 3.6.',
@@ -101,6 +107,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'member add',
     usage: 'member add <name> --peer-urls <URLs> [flags]',
+    args: atLeast(1, 'member name not provided'),
     summary: 'Registers a new member and prints the settings to start it with',
     examples: ['kvctl member add node4 --peer-urls=http://10.0.0.4:2380'],
     flags: [
@@ -112,6 +119,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'member list',
     usage: 'member list [flags]',
+    args: 'ignored',
     summary: 'Prints each member with its ID and URLs',
     description: 'Columns: ID, started or not, name, peer URLs, client URLs, learner or not.',
     examples: ['kvctl member list -w table'],
@@ -121,6 +129,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'member promote',
     usage: 'member promote <member> [flags]',
+    args: exactly(1, 'member ID is not provided'),
     summary: 'Lets a learner vote',
     description: MEMBER,
     examples: ['kvctl member promote node4'],
@@ -130,6 +139,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'member remove',
     usage: 'member remove <member> [flags]',
+    args: exactly(1, 'member ID is not provided'),
     summary: 'Takes a member out of the cluster permanently',
     description: MEMBER,
     examples: ['kvctl member remove node2'],
@@ -139,6 +149,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'member update',
     usage: 'member update <member> --peer-urls <URLs> [flags]',
+    args: exactly(1, 'member ID is not provided'),
     summary: 'Changes the peer URLs of a member',
     description: MEMBER,
     examples: ['kvctl member update node2 --peer-urls=http://10.0.1.2:2380'],
@@ -148,6 +159,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'move-leader',
     usage: 'move-leader <member> [flags]',
+    args: exactly(1, 'move-leader command needs 1 argument'),
     summary: 'Makes another member the leader',
     description: `${MEMBER}\n--endpoints must include the current leader.`,
     examples: ['kvctl move-leader node3'],
@@ -157,6 +169,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'reset-root-password',
     usage: 'reset-root-password --data-dir <dir> --root-password-file <file> [flags]',
+    args: none('reset-root-password takes no arguments'),
     summary: "Replaces root's forgotten password, using the data directory of one stopped member",
     description: [
       'The member sets the password for the whole cluster when it next starts and has a quorum. No data is lost, and the',
@@ -173,6 +186,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'snapshot export',
     usage: 'snapshot export <file> <etcd file> [flags]',
+    args: exactly(2, 'snapshot export requires two arguments: the snapshot, and the file to write'),
     summary: 'Converts a snapshot to a file that etcd can restore',
     description: [
       'It keeps revisions, history, leases, users and roles, and lists what etcd will not have.',
@@ -190,6 +204,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'snapshot restore',
     usage: 'snapshot restore <file> --data-dir <dir> [flags]',
+    args: exactly(1, 'snapshot restore requires exactly one argument'),
     summary: 'Creates the data directory for one member of a new cluster from a snapshot',
     description: [
       'Run it for every member, with the same file and the same flags except --name, --data-dir and',
@@ -217,6 +232,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'snapshot save',
     usage: 'snapshot save <file> [flags]',
+    args: exactly(1, 'snapshot save expects one argument'),
     summary: 'Downloads a backup of the whole cluster',
     description: [
       '--endpoints must name exactly one member. An existing <file> is replaced once the download is complete.',
@@ -242,6 +258,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'snapshot status',
     usage: 'snapshot status <file> [flags]',
+    args: exactly(1, 'snapshot status requires exactly one argument'),
     summary: 'Verifies a snapshot file and summarises its contents',
     description:
       'Columns: hash, revision, total keys, total size.\nTotal keys counts every version and deletion in the file, not only the current keys.\nFor a file in the format of etcd, the figures are those of etcdctl 3.4 and 3.5.',

@@ -1,5 +1,6 @@
 // Help and flags of the commands for partitions and routing rules.
 
+import { exactly } from './arguments.js';
 import { BACKUP_SOURCE_FLAGS } from './backup-commands.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
@@ -46,6 +47,7 @@ export const PARTITION_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'partition merge',
     usage: 'partition merge <partition> --into <partition> [flags]',
+    args: exactly(1, 'partition merge command needs one argument: the partition'),
     summary: 'Moves all keys of a partition to another one',
     description: 'Clients can read and write the keys while they move. A later split can reuse the empty partition.',
     examples: ['kvctl partition merge 4 --into=2'],
@@ -56,6 +58,7 @@ export const PARTITION_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'partition move',
     usage: 'partition move <partition> --from <member> --to <member> [flags]',
+    args: exactly(1, 'partition move command needs one argument: the partition'),
     summary: 'Moves a voting replica of a partition to another member',
     description:
       'If the members become uneven, a replica of another partition moves the other way. The moved replica is pinned\nuntil "partition balance" runs, or until its member leaves or stays down.',
@@ -111,6 +114,7 @@ export const PARTITION_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'partition show',
     usage: 'partition show <partition> [flags]',
+    args: exactly(1, 'partition show command needs one argument: the partition'),
     summary: 'Shows the replicas of a partition, as its leader sees them',
     description:
       'Columns: member ID, name, zone, role, planned change, entries behind the leader, recently active or not.\nIf the members have regions, the region follows.',
@@ -121,6 +125,7 @@ export const PARTITION_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'partition split',
     usage: 'partition split <partition> [flags]',
+    args: exactly(1, 'partition split command needs one argument: the partition'),
     summary: "Moves half of a partition's slots, with their keys, to another partition",
     description:
       'Clients can read and write the keys while they move. Keys with the same routing part stay together;\n"routing add" can separate them.',
@@ -135,6 +140,7 @@ export const PARTITION_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'partition where',
     usage: 'partition where <key> [flags]',
+    args: exactly(1, 'partition where command needs one argument: the key'),
     summary: "Prints the partition that owns a key, and that partition's leader",
     examples: ['kvctl partition where jobs/42'],
     flags: [],
@@ -143,6 +149,7 @@ export const PARTITION_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'routing add',
     usage: 'routing add <rule> [flags]',
+    args: 'any',
     summary: 'Adds a routing rule and prints all rules',
     description: [
       'A rule is a prefix that ends in a slash, and a number of path segments. With "cells/ +1", keys below "cells/"',
@@ -159,6 +166,7 @@ export const PARTITION_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'routing check',
     usage: 'routing check <key or rule> [flags]',
+    args: 'any',
     summary: 'Shows how a key is routed, or what a new rule would move',
     description: [
       'Columns for a key: key, extent, rule, routing part, slot, partition.',
@@ -181,6 +189,7 @@ export const PARTITION_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'routing remove',
     usage: 'routing remove <prefix> [flags]',
+    args: 'any',
     summary: 'Removes the routing rule for a prefix and prints the remaining rules',
     description: 'Keys that belong to another partition without the rule move there.',
     examples: ['kvctl routing remove cells/'],

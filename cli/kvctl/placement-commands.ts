@@ -1,5 +1,6 @@
 // Help and flags of the commands for placement rules.
 
+import { atLeast, exactly } from './arguments.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
 
@@ -31,6 +32,7 @@ export const PLACEMENT_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'placement remove',
     usage: 'placement remove <prefix> [flags]',
+    args: exactly(1, 'placement remove command needs one argument: the prefix of the rule'),
     summary: 'Removes the placement rule of a prefix and prints the remaining rules',
     description: 'The keys move back to the other partitions. Their values may then be stored in any region.',
     examples: ['kvctl placement remove cells/vienna/'],
@@ -41,6 +43,7 @@ export const PLACEMENT_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'placement sequencer',
     usage: 'placement sequencer [<region>] [flags]',
+    args: 'any',
     summary: 'Shows where the sequencer is, or pins it to a region',
     description: [
       'Every write needs the sequencer, so writes are fastest in its region. While no member there can lead, it runs',
@@ -54,6 +57,7 @@ export const PLACEMENT_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'placement set',
     usage: 'placement set <prefix>... --regions <region>[,<region>...] [flags]',
+    args: atLeast(1, 'placement set command needs a prefix, as in "cells/vienna/"'),
     summary: 'Keeps the keys under a prefix in the named regions',
     description: [
       'The keys move while clients keep using them. Values that are written once the rule is in effect are stored only',

@@ -1,5 +1,6 @@
 // Help and flags of the commands that operate ownership groups, queues, outboxes and sagas.
 
+import { atMost } from './arguments.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
 
@@ -11,6 +12,7 @@ export const RECIPE_GROUPS: readonly GroupSpec[] = [
   { path: 'saga', summary: "Operates the client library's sagas", flags: [] },
 ];
 
+const ONLY_NAME = atMost(1, 'this command accepts one argument: the name');
 const LIMIT = new Flag('limit', 'count', '100', 'print at most this many; 0 prints all');
 const ALL_DEAD = switchFlag('all', 'every dead letter, instead of the given IDs');
 
@@ -23,6 +25,7 @@ const COMMANDS: readonly CommandSpec[] = [
   {
     path: 'outbox discard',
     usage: 'outbox discard <name> <id>... [flags]',
+    args: 'any',
     summary: 'Deletes messages that cannot be delivered',
     description: '"outbox status" shows the ID of the oldest message.',
     flags: [],
@@ -31,6 +34,7 @@ const COMMANDS: readonly CommandSpec[] = [
   {
     path: 'outbox status',
     usage: 'outbox status <name> [flags]',
+    args: ONLY_NAME,
     summary: 'Shows the undelivered messages of an outbox, its lag and its consumers',
     examples: ['kvctl outbox status trip-events'],
     flags: [],
@@ -39,6 +43,7 @@ const COMMANDS: readonly CommandSpec[] = [
   {
     path: 'ownership drain',
     usage: 'ownership drain <group> <worker> [flags]',
+    args: 'any',
     summary: 'Moves the resources of a worker to the others, and gives it no new ones',
     description: 'It applies to all workers of that name, also after a restart, until "ownership undrain".',
     examples: ['kvctl ownership drain cells dispatcher-2'],
@@ -48,6 +53,7 @@ const COMMANDS: readonly CommandSpec[] = [
   {
     path: 'ownership owners',
     usage: 'ownership owners <group> [<resource>...] [flags]',
+    args: 'any',
     summary: 'Lists resources with their owners, fencing tokens and loads, the highest load first',
     examples: ['kvctl ownership owners cells --limit=10', 'kvctl ownership owners cells --unowned'],
     flags: [LIMIT, switchFlag('unowned', 'list only the resources without an owner')],
@@ -56,6 +62,7 @@ const COMMANDS: readonly CommandSpec[] = [
   {
     path: 'ownership status',
     usage: 'ownership status <group> [flags]',
+    args: ONLY_NAME,
     summary: 'Shows the workers of a group with their loads, and the resources without an owner',
     description: "The imbalance is the highest load of a worker divided by that worker's fair share.",
     examples: ['kvctl ownership status cells'],
@@ -65,6 +72,7 @@ const COMMANDS: readonly CommandSpec[] = [
   {
     path: 'ownership undrain',
     usage: 'ownership undrain <group> <worker> [flags]',
+    args: 'any',
     summary: 'Lets a drained worker own resources again',
     examples: ['kvctl ownership undrain cells dispatcher-2'],
     flags: [],
@@ -73,6 +81,7 @@ const COMMANDS: readonly CommandSpec[] = [
   {
     path: 'queue dead',
     usage: 'queue dead <name> [flags]',
+    args: ONLY_NAME,
     summary: 'Lists the dead letters of a queue, with their errors and values',
     examples: ['kvctl queue dead receipts -w json'],
     flags: [LIMIT],
@@ -81,6 +90,7 @@ const COMMANDS: readonly CommandSpec[] = [
   {
     path: 'queue discard',
     usage: 'queue discard <name> (<id>... | --all) [flags]',
+    args: 'any',
     summary: 'Deletes dead letters',
     examples: ['kvctl queue discard receipts --all'],
     flags: [ALL_DEAD],
@@ -89,6 +99,7 @@ const COMMANDS: readonly CommandSpec[] = [
   {
     path: 'queue retry',
     usage: 'queue retry <name> (<id>... | --all) [flags]',
+    args: 'any',
     summary: 'Returns dead letters to their queue, with all their attempts',
     examples: ['kvctl queue retry receipts --all'],
     flags: [ALL_DEAD],
@@ -97,6 +108,7 @@ const COMMANDS: readonly CommandSpec[] = [
   {
     path: 'queue status',
     usage: 'queue status <name> [flags]',
+    args: ONLY_NAME,
     summary: 'Shows the jobs of a queue by state, and how long the oldest has waited',
     examples: ['kvctl queue status receipts'],
     flags: [],
@@ -105,6 +117,7 @@ const COMMANDS: readonly CommandSpec[] = [
   {
     path: 'recipe export',
     usage: 'recipe export [<prefix>...] [flags]',
+    args: 'any',
     summary: 'Serves Prometheus metrics of the recipes under the prefixes, until it is interrupted',
     description: [
       'It searches like "recipe list" once a minute, and reads each recipe at every scrape. It needs only read permission.',
@@ -117,6 +130,7 @@ const COMMANDS: readonly CommandSpec[] = [
   {
     path: 'recipe list',
     usage: 'recipe list [<prefix>...] [flags]',
+    args: 'any',
     summary: 'Finds ownership groups, queues, outboxes and sagas, and shows the main figures of each',
     description: [
       'The store keeps no list of them, so the command searches the keys. It skips large folders of other keys, and names',
@@ -129,6 +143,7 @@ const COMMANDS: readonly CommandSpec[] = [
   {
     path: 'saga discard',
     usage: 'saga discard <name> (<id>... | --state=<state>) [flags]',
+    args: 'any',
     summary: 'Deletes the records of completed, compensated or stuck sagas',
     description: 'The remaining compensations of a stuck saga never run. The ID can then be used again.',
     examples: ['kvctl saga discard billing t7', 'kvctl saga discard billing --state=completed'],
@@ -138,6 +153,7 @@ const COMMANDS: readonly CommandSpec[] = [
   {
     path: 'saga list',
     usage: 'saga list <name> [flags]',
+    args: ONLY_NAME,
     summary: 'Lists sagas with their states, steps and errors',
     examples: ['kvctl saga list billing --state=stuck'],
     flags: [LIMIT, new Flag('state', 'string', '', 'list only the sagas in this state')],
@@ -146,6 +162,7 @@ const COMMANDS: readonly CommandSpec[] = [
   {
     path: 'saga retry',
     usage: 'saga retry <name> (<id>... | --all) [flags]',
+    args: 'any',
     summary: 'Resumes the compensation of stuck sagas',
     examples: ['kvctl saga retry billing t7'],
     flags: [switchFlag('all', 'every stuck saga, instead of the given IDs')],
@@ -154,6 +171,7 @@ const COMMANDS: readonly CommandSpec[] = [
   {
     path: 'saga status',
     usage: 'saga status <name> [flags]',
+    args: ONLY_NAME,
     summary: 'Counts the sagas of one name by state, and shows the first stuck ones',
     examples: ['kvctl saga status billing'],
     flags: [],

@@ -1,5 +1,6 @@
 // Help and flags of the commands for regions that have a cluster each.
 
+import { exactly } from './arguments.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag } from './flag.js';
 
@@ -13,6 +14,7 @@ export const REGION_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'region link',
     usage: 'region link <file> [flags]',
+    args: exactly(1, 'region link needs one argument: the JSON file that describes the regions'),
     summary: 'Copies mirrored prefixes and counters from the other regions into the local one',
     description: [
       'The file holds the options of a RegionalClient as JSON. --user and the TLS flags apply to every region that has',

@@ -1,5 +1,6 @@
 // Help and flags of `kvctl standby`.
 
+import { atMost, none } from './arguments.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
 
@@ -11,6 +12,7 @@ export const STANDBY_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'standby promote',
     usage: 'standby promote [flags]',
+    args: none('standby commands accept no arguments'),
     summary: 'Stops following the source and makes the standby writable',
     description: [
       'The command checks that the standby has all revisions, leases and users, and that no client writes or renews a',
@@ -41,6 +43,7 @@ export const STANDBY_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'standby rejoin',
     usage: 'standby rejoin [<file>] [flags]',
+    args: atMost(1, 'standby rejoin accepts one argument: the file for the lost writes'),
     summary: 'Makes a cluster that has returned after a forced promotion the standby',
     description: [
       'Run it at the returned cluster. It saves the writes that only this cluster has to <file>, in the format of',
@@ -57,6 +60,7 @@ export const STANDBY_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'standby status',
     usage: 'standby status [flags]',
+    args: none('standby commands accept no arguments'),
     summary: 'Shows how far a standby has copied its source',
     description: 'The exit code is 1 if the standby cannot copy its source, or could not take over from it.',
     examples: ['kvctl standby status', 'kvctl standby status -w json'],
@@ -67,6 +71,7 @@ export const STANDBY_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'standby switchover',
     usage: 'standby switchover [flags]',
+    args: none('standby commands accept no arguments'),
     summary: 'Makes the standby take over from its source while clients keep running',
     description: [
       'Run it at the standby. The source, which must be Hexkeep, then refuses its clients, and the standby copies the last',

@@ -1,5 +1,6 @@
 // Help and flags of the commands that load-test, follow, mirror or downgrade a cluster.
 
+import { atMost, exactly } from './arguments.js';
 import { CHANGES_COMMAND } from './changes-command.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
@@ -25,6 +26,7 @@ const checkFlags = (name: string, loads: string): Flag[] => [
 const downgrade = (step: 'cancel' | 'enable' | 'validate', summary: string): CommandSpec => ({
   path: `downgrade ${step}`,
   usage: `downgrade ${step}${step === 'cancel' ? '' : ' <version>'} [flags]`,
+  args: atMost(step === 'cancel' ? 0 : 1, 'too many arguments'),
   summary,
   description: 'This is for etcd servers. Hexkeep refuses it: use "downgrade-data" on each stopped member instead.',
   examples: [`kvctl downgrade ${step}${step === 'cancel' ? '' : ' 3.5'}`],
@@ -38,6 +40,7 @@ export const TOOL_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'check datascale',
     usage: 'check datascale [flags]',
+    args: 'ignored',
     summary: 'Writes many keys and reports how much the memory of the first endpoint grew',
     examples: ['kvctl check datascale --load=m'],
     flags: checkFlags('datascale', '10,000, 100,000, 1 million or 3 million keys of about 1 KiB'),
@@ -46,6 +49,7 @@ export const TOOL_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'check perf',
     usage: 'check perf [flags]',
+    args: 'ignored',
     summary: 'Writes at a fixed rate and reports whether the cluster keeps up',
     description:
       'The check passes if the cluster reaches 90% of the rate, no write takes over 500 ms, and the standard\ndeviation of the latency is at most 100 ms. Otherwise the exit code is 1.',
@@ -62,6 +66,7 @@ export const TOOL_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'make-mirror',
     usage: 'make-mirror <destination endpoint> [flags]',
+    args: exactly(1, 'make-mirror needs one argument: an endpoint of the destination cluster'),
     summary: 'Copies keys to another cluster and keeps them up to date',
     description:
       'It runs until it is interrupted, and prints the number of copied changes every 30 seconds.\nLeases, revisions, users and roles are not copied.',

@@ -1,5 +1,6 @@
 // Help and flags of `kvctl upgrade`.
 
+import { none } from './arguments.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 
 export const UPGRADE_GROUPS: readonly GroupSpec[] = [
@@ -10,6 +11,7 @@ export const UPGRADE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'upgrade finish',
     usage: 'upgrade finish [flags]',
+    args: none('upgrade commands accept no arguments'),
     summary: 'Raises the cluster version, which enables the features of the new release',
     description: [
       'Every member must be running the new release. Afterwards no member can be rolled back, so save a snapshot first.',
@@ -22,6 +24,7 @@ export const UPGRADE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'upgrade status',
     usage: 'upgrade status [flags]',
+    args: none('upgrade commands accept no arguments'),
     summary: 'Shows the cluster version, the release of each member, and whether a rollback is still possible',
     examples: ['kvctl upgrade status', 'kvctl upgrade status -w json'],
     flags: [],

@@ -1,5 +1,6 @@
 // Help and flags of the commands that show what fills and loads a cluster.
 
+import { atMost } from './arguments.js';
 import type { CommandSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
 
@@ -9,6 +10,7 @@ export const USAGE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'du',
     usage: 'du [prefix] [flags]',
+    args: atMost(1, 'du command accepts at most one argument: a prefix'),
     summary: 'Shows which prefixes take the most space',
     description:
       'Live is the current keys and values. History is what a compaction would free. Total counts toward the space quota.\nThe server scans all partitions in the background, and counts only the keys that you may read.',
@@ -26,6 +28,7 @@ export const USAGE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'top',
     usage: 'top [prefix] [flags]',
+    args: atMost(1, 'top command accepts at most one argument: a prefix'),
     summary: 'Shows the load by member, caller, prefix, key and partition until q is pressed',
     description:
       'Load is bytes in both directions plus 256 for each request, so that a few huge ranges outweigh many small requests.\nA user without the root role sees only their own requests.\nIf the output is not a terminal, it prints one sample, in any --write-out format.',

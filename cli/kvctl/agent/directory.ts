@@ -2,15 +2,14 @@
 
 import type { OwnerDirectory, OwnerWaitOptions } from '../../../src/client/index.js';
 import type { Run } from '../command-spec.js';
-import { onlyArgument } from '../exit.js';
 import { anyAbort } from '../signals.js';
 import { toUtf8 } from '../text.js';
 import { Agent } from './agent.js';
 
 const LOOKUP_TIMEOUT_MS_DEFAULT = 30_000;
 
-export const directory: Run = async (context, args) => {
-  const name = toUtf8(onlyArgument(args, 'agent directory needs one argument: the name of the group'));
+export const directory: Run = async (context, [given = '']) => {
+  const name = toUtf8(given);
   await Agent.run(context, name, (agent) => {
     const { program } = agent;
     // The agent finishes its requests before it exits, so from then on lookups get only the owners that are known.

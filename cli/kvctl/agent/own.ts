@@ -9,7 +9,7 @@ import {
   type UpcomingResource,
 } from '../../../src/client/index.js';
 import type { Run } from '../command-spec.js';
-import { onlyArgument, refuse } from '../exit.js';
+import { refuse } from '../exit.js';
 import type { Flag } from '../flag.js';
 import { anyAbort } from '../signals.js';
 import { toUtf8 } from '../text.js';
@@ -41,8 +41,8 @@ const traitsOf = (options: Options, given: readonly Flag[]): Omit<JoinOptions, '
   ...(given.some(({ title }) => title === 'handover-timeout') && { handoverTimeoutMs: options.handoverTimeout }),
 });
 
-export const own: Run = async (context, args) => {
-  const name = toUtf8(onlyArgument(args, 'agent own needs one argument: the name of the group'));
+export const own: Run = async (context, [given = '']) => {
+  const name = toUtf8(given);
   const options = context.options<Options>();
   const traits = traitsOf(options, [...context.commandLine.given.keys()]);
   if (traits.name === '') refuse('--name is missing: give the worker a name');

@@ -5,7 +5,7 @@ import { type EnqueueOptions, type Job, type Queue, textOf } from '../../../src/
 import { isFenced } from '../../../src/client/regions/failover.js';
 import { pause } from '../../../src/timer.js';
 import type { Run } from '../command-spec.js';
-import { onlyArgument, refuse } from '../exit.js';
+import { refuse } from '../exit.js';
 import { anyAbort } from '../signals.js';
 import { toUtf8 } from '../text.js';
 import { Agent } from './agent.js';
@@ -46,8 +46,8 @@ async function workInSession(agent: Agent, queue: Queue, { concurrency, retryDel
   }
 }
 
-export const work: Run = async (context, args) => {
-  const name = toUtf8(onlyArgument(args, 'agent work needs one argument: the name of the queue'));
+export const work: Run = async (context, [given = '']) => {
+  const name = toUtf8(given);
   const options = context.options<Options>();
   if (options.concurrency > CONCURRENCY_MAX) refuse(`--concurrency must be at most ${CONCURRENCY_MAX}`);
   await Agent.run(context, name, (agent) => {

@@ -1,13 +1,7 @@
 import { AlarmAction, type AlarmResponse, MaintenanceService } from '../../../proto/gen/rpc.js';
 import type { Run } from '../command-spec.js';
-import { refuse } from '../exit.js';
 
-function checkNone(command: string, args: readonly string[]): void {
-  if (args.length > 0) refuse(`alarm ${command} command accepts no arguments`);
-}
-
-export const list: Run = async (context, args) => {
-  checkNone('list', args);
+export const list: Run = async (context) => {
   const request = { action: AlarmAction.GET };
   const { header, alarms } = await context.ask(MaintenanceService.alarm, request, 'read');
   // Scripts for 3.4 compare the JSON with `{}`.
@@ -15,8 +9,7 @@ export const list: Run = async (context, args) => {
 };
 
 /** Sends one request per alarm and member, because the API cannot clear several at once. */
-export const disarm: Run = async (context, args) => {
-  checkNone('disarm', args);
+export const disarm: Run = async (context) => {
   const active = await context.ask(MaintenanceService.alarm, { action: AlarmAction.GET }, 'read');
   const disarmed: AlarmResponse = { header: undefined, alarms: [] };
   for (const { memberID, alarm } of active.alarms) {

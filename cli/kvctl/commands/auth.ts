@@ -3,12 +3,8 @@ import { errors } from '../../../src/errors.js';
 import { requestAndPrint } from '../auth-request.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
-import { ExitError, refuse } from '../exit.js';
+import { ExitError } from '../exit.js';
 import { write } from '../text.js';
-
-function checkNone(command: string, args: readonly string[]): void {
-  if (args.length > 0) refuse(`auth ${command} command does not accept any arguments`);
-}
 
 const ROOT = 'root';
 
@@ -19,8 +15,7 @@ async function grantRootRole(context: Context): Promise<void> {
   await context.ask(AuthService.userGrantRole, { user: ROOT, role: ROOT }, 'write');
 }
 
-export const enable: Run = async (context, args) => {
-  checkNone('enable', args);
+export const enable: Run = async (context) => {
   try {
     await context.ask(AuthService.authEnable, {}, 'write');
   } catch (error) {
@@ -31,14 +26,12 @@ export const enable: Run = async (context, args) => {
   write('Authentication Enabled\n');
 };
 
-export const disable: Run = async (context, args) => {
-  checkNone('disable', args);
+export const disable: Run = async (context) => {
   await context.ask(AuthService.authDisable, {}, 'write');
   write('Authentication Disabled\n');
 };
 
-export const status: Run = async (context, args) => {
-  checkNone('status', args);
+export const status: Run = async (context) => {
   const text = ({ enabled, authRevision }: AuthStatusResponse): string =>
     `Authentication Status: ${enabled}\nAuthRevision: ${authRevision}\n`;
   await requestAndPrint(context, AuthService.authStatus, {}, 'read', text);

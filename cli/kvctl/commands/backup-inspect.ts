@@ -11,7 +11,7 @@ import { escapeControlCharacters } from '../../../src/terminal-text.js';
 import { asBackupExit, type BackupSourceFlags, openRepository } from '../backup-target.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
-import { Exit, ExitError, onlyArgument } from '../exit.js';
+import { Exit, ExitError } from '../exit.js';
 import { printsJson } from '../plain-output.js';
 import { formatTime } from '../point-in-time.js';
 import { withProgress } from '../progress.js';
@@ -53,9 +53,8 @@ const incompleteText = ({ until, ...one }: Incomplete): string =>
   `lacks ${missingText(one)}, which was unreachable${until === undefined ? '' : `; until ${pointText(until)}`}`;
 
 const inspecting =
-  (command: string, work: (repository: Repository, catalogs: Catalog[], isJson: boolean) => Promise<void>): Run =>
-  async (context: Context, args) => {
-    const location = onlyArgument(args, `${command} expects one argument: a directory or s3://BUCKET/FOLDER`);
+  (work: (repository: Repository, catalogs: Catalog[], isJson: boolean) => Promise<void>): Run =>
+  async (context: Context, [location = '']) => {
     const isJson = printsJson(context);
     const { history } = context.options<BackupSourceFlags>();
     try {
@@ -91,11 +90,11 @@ const catalogLines = (catalog: Catalog): string[] => [
   `  change log  ${catalog.logObjects.length} objects, ${sizeText(bytesOf(catalog.logObjects))}`,
 ];
 
-export const list = inspecting('backup list', async (_, catalogs, isJson) => {
+export const list = inspecting(async (_, catalogs, isJson) => {
   writeLines(isJson ? [JSON.stringify({ histories: catalogs.map(catalogJson) })] : catalogs.flatMap(catalogLines));
 });
 
-export const verify = inspecting('backup verify', async (repository, catalogs, isJson) => {
+export const verify = inspecting(async (repository, catalogs, isJson) => {
   const objects = catalogs.flatMap(({ ranges, log }) => [...ranges.map((r) => r.full), ...log.map((s) => s.object)]);
   const bytes = bytesOf(objects);
   const problems: string[] = [];

@@ -7,7 +7,7 @@ import type { SnapshotSource } from '../../../src/backup/snapshot-source.js';
 import { messageOf } from '../../../src/errors.js';
 import { asBackupExit, type BackupSourceFlags, openRepository } from '../backup-target.js';
 import type { Run } from '../command-spec.js';
-import { onlyArgument, refuse } from '../exit.js';
+import { refuse } from '../exit.js';
 import { printsJson } from '../plain-output.js';
 import { formatTime, timeFlag } from '../point-in-time.js';
 import { automaticRestorePoint } from '../restore-record.js';
@@ -89,8 +89,7 @@ async function record(flags: Flags, continuation: Continuation, continuesAt: num
   });
 }
 
-export const restore: Run = async (context, args) => {
-  const location = onlyArgument(args, 'backup restore expects one argument: a directory or s3://BUCKET/FOLDER');
+export const restore: Run = async (context, [location = '']) => {
   const isJson = printsJson(context);
   const flags = context.options<Flags>();
   const target = targetOf(flags);

@@ -11,7 +11,7 @@ import { within } from '../../../src/runtime/within.js';
 import { sourceOver } from '../../changes/remote-source.js';
 import { asBackupExit, openRepository } from '../backup-target.js';
 import type { Run } from '../command-spec.js';
-import { Exit, ExitError, onlyArgument, refuse } from '../exit.js';
+import { Exit, ExitError, refuse } from '../exit.js';
 import { type MetricsServer, serveMetrics } from '../metrics-server.js';
 import { printsJson } from '../plain-output.js';
 import { anyAbort, untilInterrupted } from '../signals.js';
@@ -35,8 +35,7 @@ async function serveBackupMetrics(url: string, stats: BackupStats): Promise<Metr
   return serveMetrics(url, registry);
 }
 
-export const run: Run = async (context, args) => {
-  const location = onlyArgument(args, 'backup run expects one argument: a directory or s3://BUCKET/FOLDER');
+export const run: Run = async (context, [location = '']) => {
   const isJson = printsJson(context);
   const { fullInterval: fullIntervalMs, retention: retentionMs, listenMetricsUrl } = context.options<Flags>();
   if (fullIntervalMs < backupLimits.fullIntervalMsMin) refuse('--full-interval: write 1m or more');

@@ -10,7 +10,6 @@ import { fromUtf8, toBytes, write } from '../text.js';
 
 /** Uses the ordinary Watch RPC, so it needs only read permission for the prefix, and works with etcd too. */
 export const changes: Run = async (context, args) => {
-  if (args.length > 1) refuse('changes command accepts at most one prefix');
   const { writeOut, hex } = context.global;
   if (writeOut !== 'simple' && writeOut !== 'json') refuseFormat(writeOut);
   if (hex) refuse('changes does not support --hex: it prints keys and values that are not UTF-8 in base64');

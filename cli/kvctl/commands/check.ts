@@ -5,7 +5,7 @@ import { KVService, MaintenanceService } from '../../../proto/gen/rpc.js';
 import { pause } from '../../../src/timer.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
-import { Exit, ExitError, ignoreArguments, refuse, SilentExit } from '../exit.js';
+import { Exit, ExitError, refuse, SilentExit } from '../exit.js';
 import { quote } from '../go-format.js';
 import { tlsOptions } from '../identity.js';
 import { keyRange } from '../key-range.js';
@@ -134,8 +134,7 @@ export function judgePerformance(latenciesMs: readonly number[], seconds: number
   return [...results.map(([ok, text]) => `${verdict(ok)}: ${text}`), verdict(results.every(([ok]) => ok))];
 }
 
-export const perf: Run = async (context, args) => {
-  ignoreArguments(args);
+export const perf: Run = async (context) => {
   const { duration: durationMs } = context.options<CheckOptions>();
   if (durationMs < 1_000) refuse('--duration must be 1s or more');
   await withScratchPrefix(context, async ({ clients, writesPerSecond }, interrupted) => {
@@ -155,9 +154,8 @@ async function residentBytes(context: Context, endpoint: string): Promise<number
   return bytes;
 }
 
-export const datascale: Run = (context, args) =>
+export const datascale: Run = (context) =>
   withScratchPrefix(context, async ({ clients, keys }, interrupted) => {
-    ignoreArguments(args);
     const [endpoint = ''] = await context.endpoints();
     const before = await residentBytes(context, endpoint);
     const writes = { clients, keyBytes: 512, valueBytes: 512, count: keys, intervalMs: 0, durationMs: Infinity };

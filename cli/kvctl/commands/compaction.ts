@@ -1,11 +1,10 @@
 import { KVService } from '../../../proto/gen/rpc.js';
 import type { Run } from '../command-spec.js';
-import { Exit, ExitError, onlyArgument } from '../exit.js';
+import { Exit, ExitError } from '../exit.js';
 import { parseInt64, type SyntaxProblem } from '../go-format.js';
 import { write } from '../text.js';
 
-export const compaction: Run = async (context, args) => {
-  const text = onlyArgument(args, 'compaction command needs 1 argument');
+export const compaction: Run = async (context, [text = '']) => {
   let revision: number;
   try {
     revision = Number(parseInt64(text, 10));

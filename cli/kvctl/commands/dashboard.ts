@@ -1,13 +1,12 @@
 import { parseEndpoint } from '../../../src/client/connection/endpoints.js';
 import type { Run } from '../command-spec.js';
-import { Exit, ExitError, noArguments } from '../exit.js';
+import { Exit, ExitError } from '../exit.js';
 import { tlsOptions } from '../identity.js';
 import { httpGetter } from '../reach.js';
 import { write } from '../text.js';
 
 /** Prints the dashboard URL of the first endpoint that serves one. */
-export const dashboard: Run = async (context, args) => {
-  noArguments(args, 'dashboard');
+export const dashboard: Run = async (context) => {
   const { global } = context;
   let reason = '';
   for (const endpoint of await context.endpoints()) {

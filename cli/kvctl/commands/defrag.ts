@@ -1,12 +1,11 @@
 import { MaintenanceService } from '../../../proto/gen/rpc.js';
 import type { Run } from '../command-spec.js';
-import { Exit, ignoreArguments, refuse, SilentExit } from '../exit.js';
+import { Exit, refuse, SilentExit } from '../exit.js';
 import { formatDuration } from '../go-format.js';
 import { write, writeError } from '../text.js';
 import { endpointsOf } from './endpoints.js';
 
-export const defrag: Run = async (context, args) => {
-  ignoreArguments(args);
+export const defrag: Run = async (context) => {
   if (context.options<{ dataDir: string }>().dataDir !== '')
     refuse('--data-dir: only a running member can be defragmented: start it, and name it with --endpoints');
   let failed = false;

@@ -4,14 +4,13 @@ import { keptText } from '../../../examples/dispatch/kept-files.js';
 import { RegionsDemo } from '../../../examples/dispatch/two-regions/demo.js';
 import { describe } from '../../../examples/dispatch/two-regions/report.js';
 import type { Run } from '../command-spec.js';
-import { Exit, noArguments, refuse, SilentExit } from '../exit.js';
+import { Exit, refuse, SilentExit } from '../exit.js';
 import { anyAbort, untilInterrupted } from '../signals.js';
 import { fromUtf8, write, writeError } from '../text.js';
 
 const CUT_MS_MIN = 5_000;
 
-export const regions: Run = async (context, args) => {
-  noArguments(args, 'dispatch regions');
+export const regions: Run = async (context) => {
   const { cut } = context.options<{ readonly cut: number }>();
   if (cut < CUT_MS_MIN) refuse('--cut must be 5s or more');
   const say = (line: string): void => write(fromUtf8(`${line}\n`));

@@ -4,11 +4,10 @@ import { createBundle } from '../doctor/bundle.js';
 import { consult } from '../doctor/consult.js';
 import { outputFile } from '../doctor/output-file.js';
 import { diagnosisJson, diagnosisText, exitCodeOf } from '../doctor/print.js';
-import { noArguments, refuseFormat, SilentExit } from '../exit.js';
+import { refuseFormat, SilentExit } from '../exit.js';
 import { fromUtf8, warn, write, writeError } from '../text.js';
 
-export const doctor: Run = async (context, args) => {
-  noArguments(args, 'doctor');
+export const doctor: Run = async (context) => {
   const { writeOut } = context.global;
   if (writeOut !== 'simple' && writeOut !== 'json') refuseFormat(writeOut);
   const { bundle } = context.options<{ readonly bundle: string }>();

@@ -3,12 +3,11 @@
 import { writeEarlierFormat } from '../../../src/data-directory/compat/downgrade-data.js';
 import { createRealRuntime } from '../../../src/node/real-runtime.js';
 import type { Run } from '../command-spec.js';
-import { noArguments, refuse } from '../exit.js';
+import { refuse } from '../exit.js';
 import { asExit } from '../snapshot-file.js';
 import { toUtf8, write } from '../text.js';
 
-export const downgradeData: Run = async (context, args) => {
-  noArguments(args, 'downgrade-data');
+export const downgradeData: Run = async (context) => {
   const { dataDir, dataFormat } = context.options<{ dataDir: string; dataFormat: number }>();
   if (dataDir === '') refuse('downgrade-data requires --data-dir');
   try {

@@ -14,9 +14,7 @@ const ACTIONS = {
 
 export const downgrade =
   (step: keyof typeof ACTIONS): Run =>
-  async (context, args) => {
-    const [target = ''] = args;
-    if (args.length > (step === 'cancel' ? 0 : 1)) refuse('too many arguments');
+  async (context, [target = '']) => {
     if (step !== 'cancel' && target === '') refuse(`downgrade ${step} needs the target version, such as 3.5`);
     await requestAndPrint(
       context,

@@ -107,7 +107,7 @@ function scan(context: Context, request: StoredRequestInit): Promise<StoredRespo
 }
 
 export const du: Run = async (context, args) => {
-  const request = usageRequest(context, args, 'du', ORDERS, limits.usageChildrenMax);
+  const request = usageRequest(context, args, ORDERS, limits.usageChildrenMax);
   const { header, root, groups: grouped, ageMs, missingPartitions } = await scan(context, request);
   const tree = root === undefined ? [] : linesOf(root, 0);
   const groups = grouped.flatMap((group) => linesOf(group, 0));

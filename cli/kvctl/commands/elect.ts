@@ -8,10 +8,7 @@ import { toBytes } from '../text.js';
 /** TTL of a candidate's lease; etcd's default for sessions. */
 const SESSION_TTL_SECONDS = 60;
 
-export const elect: Run = async (context, args) => {
-  const [name, proposal] = args;
-  if (name === undefined || args.length > 2)
-    refuse('elect takes one election name argument and an optional proposal argument');
+export const elect: Run = async (context, [name = '', proposal]) => {
   const { listen } = context.options<{ listen: boolean }>();
   if (proposal === undefined && !listen) refuse('no proposal argument but -l not set');
   if (proposal !== undefined && listen) refuse('proposal given but -l is set');

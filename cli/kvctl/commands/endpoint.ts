@@ -2,7 +2,7 @@ import { AlarmAction, AlarmType, MaintenanceService } from '../../../proto/gen/r
 import { Code, RpcError } from '../../../src/errors.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
-import { Exit, ExitError, ignoreArguments, SilentExit } from '../exit.js';
+import { Exit, ExitError, SilentExit } from '../exit.js';
 import type { EndpointHash, EndpointHealth, EndpointStatus } from '../printers/printer.js';
 import { probeQuorum } from '../quorum-probe.js';
 import { writeError } from '../text.js';
@@ -35,8 +35,7 @@ async function healthOf(context: Context, endpoint: string): Promise<EndpointHea
   return { ...took, healthy: false, error: `Active Alarm(s): ${names.join('')}` };
 }
 
-export const health: Run = async (context, args) => {
-  ignoreArguments(args);
+export const health: Run = async (context) => {
   const printer = await context.printer();
   const endpoints = await endpointsOf(context);
   const list = await Promise.all(endpoints.map((endpoint) => healthOf(context, endpoint)));
@@ -44,8 +43,7 @@ export const health: Run = async (context, args) => {
   if (list.some((each) => !each.healthy)) throw new ExitError(Exit.error, 'unhealthy cluster');
 };
 
-export const status: Run = async (context, args) => {
-  ignoreArguments(args);
+export const status: Run = async (context) => {
   const list: EndpointStatus[] = [];
   let failed = false;
   for (const endpoint of await endpointsOf(context)) {
@@ -61,8 +59,7 @@ export const status: Run = async (context, args) => {
   if (failed) throw new SilentExit(Exit.error);
 };
 
-export const hashKv: Run = async (context, args) => {
-  ignoreArguments(args);
+export const hashKv: Run = async (context) => {
   const { rev } = context.options<{ rev: number }>();
   const list: EndpointHash[] = [];
   let failure: string | undefined;

@@ -9,7 +9,7 @@ import { errors } from '../../../src/errors.js';
 import { isUnimplemented } from '../../changes/etcd-client.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
-import { onlyArgument, refuse } from '../exit.js';
+import { refuse } from '../exit.js';
 import { printsJson } from '../plain-output.js';
 import { formatTime, type Point, pointFlag } from '../point-in-time.js';
 import { revisionAt, rpcCause } from '../revision-at.js';
@@ -73,8 +73,8 @@ function textLine({ revision, kv }: Change, time: TimeSample | undefined, isHex:
   return `${start}  PUT${lease}  ${isHex ? hexOf(kv.value) : escapeBytes(fromBytes(kv.value))}`;
 }
 
-export const history: Run = async (context, args) => {
-  const key = toBytes(onlyArgument(args, 'history command needs one argument as key'));
+export const history: Run = async (context, [given = '']) => {
+  const key = toBytes(given);
   const isJson = printsJson(context);
   const options = context.options<{ limit: number; since: string; until: string }>();
   const since: Point = options.since === '' ? { revision: 1 } : pointFlag('--since', options.since);

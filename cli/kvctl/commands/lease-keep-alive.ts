@@ -9,8 +9,8 @@ import { leaseArgument } from './lease.js';
 /** Renewals per TTL, as in etcd's client. */
 const RENEWALS_PER_TTL = 3;
 
-export const keepAlive: Run = async (context, args) => {
-  const id = leaseArgument(args, 'lease keep-alive command needs lease ID as argument');
+export const keepAlive: Run = async (context, [text = '']) => {
+  const id = leaseArgument(text);
   const { once } = context.options<{ once: boolean }>();
   const client = await context.client();
   const printer = await context.printer();

@@ -4,7 +4,7 @@ import { KVService } from '../../../proto/gen/rpc.js';
 import { prefixEnd } from '../../../src/client/bytes.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
-import { onlyArgument, refuse } from '../exit.js';
+import { refuse } from '../exit.js';
 import { KeyText, type ReportRecord } from '../printers/report.js';
 import { fromUtf8, inline, toBytes, toUtf8, writeError } from '../text.js';
 
@@ -112,9 +112,7 @@ async function print(context: Context, limits: readonly Limit[], usage: readonly
   (await context.printer()).report({ header: undefined, title: 'limits', records, picture: new KeyText(...parts) });
 }
 
-export const set: Run = async (context, args) => {
-  const [name, ...terms] = args;
-  if (name === undefined || terms.length === 0) return refuse(`limit set needs a name and terms, ${EXAMPLE}`);
+export const set: Run = async (context, [name = '', ...terms]) => {
   const limit: Limit = Object.assign(Limit.empty(), { name: toUtf8(name) }, ...terms.map(termOf));
   await context.ask(LimitsService.set, { limit }, 'write');
   if (limit.historyBytes > 0) await checkHistoryKept(context, limit);
@@ -150,20 +148,19 @@ async function warnIfUnknownUser(context: Context, user: string): Promise<void> 
     writeError(`There is no user ${fromUtf8(user)} yet; the limit applies once that user is created\n`);
 }
 
-export const get: Run = async (context, args) => {
-  const name = toUtf8(onlyArgument(args, 'limit get needs one argument: the name of the limit'));
+export const get: Run = async (context, [given = '']) => {
+  const name = toUtf8(given);
   const { limit, usage } = await context.ask(LimitsService.get, { name }, 'read');
   await print(context, limit === undefined ? [] : [limit], usage === undefined ? [] : [usage]);
 };
 
-export const list: Run = async (context, args) => {
-  if (args.length > 0) refuse('limit list accepts no arguments');
+export const list: Run = async (context) => {
   const { limits, usage } = await context.ask(LimitsService.list, {}, 'read');
   await print(context, limits, usage);
 };
 
-export const remove: Run = async (context, args) => {
-  const name = toUtf8(onlyArgument(args, 'limit delete needs one argument: the name of the limit'));
+export const remove: Run = async (context, [given = '']) => {
+  const name = toUtf8(given);
   await context.ask(LimitsService.delete, { name }, 'write');
   const record = [['deleted', name]] as const;
   const picture = `Limit ${name} deleted\n`;

@@ -17,9 +17,7 @@ interface Options {
   readonly ttl: number;
 }
 
-export const lock: Run = async (context, args) => {
-  const [name, ...command] = args;
-  if (name === undefined) refuse('lock takes a lock name argument and an optional command to execute');
+export const lock: Run = async (context, [name = '', ...command]) => {
   const options = context.options<Options>();
   if (options.permits < 1) refuse('--permits must be 1 or more');
   if (options.shared && options.permits > 1)

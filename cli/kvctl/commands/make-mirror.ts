@@ -6,7 +6,7 @@ import { PAGE_KEYS_DEFAULT, readPages } from '../../../src/client/paged-range.js
 import { isBeyondMemoryBudget } from '../../../src/errors.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
-import { Exit, ExitError, onlyArgument, refuse } from '../exit.js';
+import { Exit, ExitError, refuse } from '../exit.js';
 import { keyRange } from '../key-range.js';
 import { toBytes, write } from '../text.js';
 
@@ -110,8 +110,7 @@ class Mirror {
 
 const AT_DESTINATION = { text: (reason: string): string => `destination: ${reason}` };
 
-export const makeMirror: Run = async (context, args) => {
-  const endpoint = onlyArgument(args, 'make-mirror needs one argument: an endpoint of the destination cluster');
+export const makeMirror: Run = async (context, [endpoint = '']) => {
   const options = context.options<MirrorOptions>();
   if (options.noDestPrefix && options.destPrefix !== '')
     refuse('--dest-prefix and --no-dest-prefix are mutually exclusive: give one');

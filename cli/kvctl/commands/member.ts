@@ -2,7 +2,7 @@ import { PartitionsService } from '../../../proto/gen/hexkeep.js';
 import { ClusterService, KVService } from '../../../proto/gen/rpc.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
-import { Exit, ExitError, ignoreArguments, onlyArgument, refuse } from '../exit.js';
+import { Exit, ExitError, refuse } from '../exit.js';
 import { quote } from '../go-format.js';
 import { resolveMemberId } from '../member-id.js';
 import { isSerializable } from '../operations.js';
@@ -16,9 +16,6 @@ interface UrlOptions {
 interface AddOptions extends UrlOptions {
   readonly learner: boolean;
 }
-
-const memberIdOf = (context: Context, args: readonly string[]): Promise<bigint> =>
-  resolveMemberId(context, onlyArgument(args, 'member ID is not provided'));
 
 function peerUrlsOf(context: Context): string[] {
   const { peerUrls } = context.options<UrlOptions>();
@@ -45,16 +42,14 @@ function checkPeerUrl(url: string): void {
   if (path !== '') fail('URL must not contain a path');
 }
 
-export const list: Run = async (context, args) => {
-  ignoreArguments(args);
+export const list: Run = async (context) => {
   const linearizable = !isSerializable(context.options<{ consistency: string }>().consistency);
   const response = await context.ask(ClusterService.memberList, { linearizable }, 'read');
   (await context.printer()).memberList(response);
 };
 
 export const add: Run = async (context, args) => {
-  const [name] = args;
-  if (name === undefined) return refuse('member name not provided');
+  const [name = ''] = args;
   if (args.length > 1) {
     const urls = args.filter((arg) => arg.toLowerCase().startsWith('http'));
     refuse(`too many arguments${urls.map((url) => `, did you mean --peer-urls=${url}`).join('')}`);
@@ -88,8 +83,8 @@ async function printStart(context: Context, name: string, id: bigint, peerURLs: 
   line('INITIAL_CLUSTER_STATE', 'existing');
 }
 
-export const remove: Run = async (context, args) => {
-  const ID = await memberIdOf(context, args);
+export const remove: Run = async (context, [member = '']) => {
+  const ID = await resolveMemberId(context, member);
   // The member's replicas move to other members first. That continues after a timeout, so the error explains it.
   const text = (reason: string): string =>
     /deadline exceeded|timed out/.test(reason)
@@ -99,15 +94,15 @@ export const remove: Run = async (context, args) => {
   (await context.printer()).memberChange({ change: 'remove', id: ID, response });
 };
 
-export const update: Run = async (context, args) => {
-  const ID = await memberIdOf(context, args);
+export const update: Run = async (context, [member = '']) => {
+  const ID = await resolveMemberId(context, member);
   const peerURLs = peerUrlsOf(context);
   const response = await context.ask(ClusterService.memberUpdate, { ID, peerURLs }, 'write');
   (await context.printer()).memberChange({ change: 'update', id: ID, response });
 };
 
-export const promote: Run = async (context, args) => {
-  const ID = await memberIdOf(context, args);
+export const promote: Run = async (context, [member = '']) => {
+  const ID = await resolveMemberId(context, member);
   const response = await context.ask(ClusterService.memberPromote, { ID }, 'write');
   (await context.printer()).memberChange({ change: 'promote', id: ID, response });
 };

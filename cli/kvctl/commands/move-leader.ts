@@ -1,12 +1,12 @@
 import { MaintenanceService } from '../../../proto/gen/rpc.js';
 import type { Connection } from '../../../src/client/connection/connection.js';
 import type { Run } from '../command-spec.js';
-import { onlyArgument, refuse } from '../exit.js';
+import { refuse } from '../exit.js';
 import { resolveMemberId } from '../member-id.js';
 import { warn } from '../text.js';
 
-export const moveLeader: Run = async (context, args) => {
-  const targetID = await resolveMemberId(context, onlyArgument(args, 'move-leader command needs 1 argument'));
+export const moveLeader: Run = async (context, [member = '']) => {
+  const targetID = await resolveMemberId(context, member);
   const endpoints = await context.endpoints();
   let leader: { connection: Connection; id: bigint } | undefined;
   for (const endpoint of endpoints) {

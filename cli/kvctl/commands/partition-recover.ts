@@ -13,7 +13,7 @@ import { countText } from '../../../src/observability/doctor/wording.js';
 import { escapeControlCharacters } from '../../../src/terminal-text.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
-import { ExitError, noArguments, refuse } from '../exit.js';
+import { ExitError, refuse } from '../exit.js';
 import { type Backups, readBackups, sendKeys } from '../partition-backups.js';
 import { formatTime } from '../point-in-time.js';
 import { fromUtf8, toUtf8, warn } from '../text.js';
@@ -24,8 +24,7 @@ const PHASES = ['planned', 'fenced', 'chosen', 'recovered'] as const;
 const NO_QUORUM_HINT =
   'If most members are lost, use "kvctl snapshot save --data-dir" on the stopped members, or start one with --force-new-cluster.';
 
-export const recover: Run = async (context, args) => {
-  noArguments(args, 'partition recover');
+export const recover: Run = async (context) => {
   const options = context.options<{ readonly lost: string; readonly confirm: string; readonly fromBackup: string }>();
   const lost = toUtf8(options.lost).split(',');
   if (lost.includes('')) refuse('--lost needs the names or IDs of the lost members, as "member list" shows them');

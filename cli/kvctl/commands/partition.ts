@@ -2,7 +2,7 @@ import { type Partition, type PartitionListResponse, PartitionsService } from '.
 import { SYSTEM_GROUP } from '../../../proto/slots.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
-import { noArguments, refuse } from '../exit.js';
+import { refuse } from '../exit.js';
 import { resolveMemberId } from '../member-id.js';
 import { ringPicture } from '../ring-picture.js';
 import { toBytes, write } from '../text.js';
@@ -15,8 +15,7 @@ import { reportKeyMove, untilMoved } from './moving-keys.js';
 export const isInUse = ({ number, slots, keys }: Pick<Partition, 'number' | 'slots' | 'keys'>): boolean =>
   number === SYSTEM_GROUP || slots > 0 || keys > 0;
 
-export const list: Run = async (context, args) => {
-  noArguments(args, 'partition list');
+export const list: Run = async (context) => {
   const response = await context.ask(PartitionsService.list, {}, 'read');
   await printList(context, response);
   reportKeyMove(response.keyMove);
@@ -40,24 +39,19 @@ async function printList(context: Context, response: PartitionListResponse): Pro
     );
 }
 
-export const where: Run = async (context, positionals) => {
-  const [key, ...others] = positionals;
-  if (key === undefined || key === '' || others.length > 0) {
-    refuse('partition where command needs one argument: the key');
-  }
+export const where: Run = async (context, [key = '']) => {
+  if (key === '') refuse('partition where command needs one argument: the key');
   const response = await context.ask(PartitionsService.locate, { key: toBytes(key) }, 'read');
   (await context.printer()).partitionWhere(key, response);
 };
 
-function numberOf(command: string, args: readonly string[]): number {
-  const [text, ...others] = args;
-  if (text === undefined || others.length > 0) return refuse(`${command} command needs one argument: the partition`);
+function numberOf(command: string, text: string): number {
   if (!/^\d{1,9}$/.test(text)) return refuse(`${command}: "${text}" is not a partition number`);
   return Number(text);
 }
 
-export const show: Run = async (context, args) => {
-  const partition = numberOf('partition show', args);
+export const show: Run = async (context, [text = '']) => {
+  const partition = numberOf('partition show', text);
   const response = await context.ask(PartitionsService.show, { partition }, 'read');
   const { leaderMemberId, commitIndex } = response;
   const hasRegions = response.replicas.some(({ region }) => region !== '');
@@ -78,8 +72,7 @@ export const show: Run = async (context, args) => {
   (await context.printer()).report({ header: response.header, title: 'replicas', records });
 };
 
-export const ring: Run = async (context, args) => {
-  noArguments(args, 'partition ring');
+export const ring: Run = async (context) => {
   const response = await context.ask(PartitionsService.ring, {}, 'read');
   const records = response.partitions.map(
     (p) =>
@@ -97,8 +90,8 @@ export const ring: Run = async (context, args) => {
   reportKeyMove(response.keyMove);
 };
 
-export const move: Run = async (context, args) => {
-  const partition = numberOf('partition move', args);
+export const move: Run = async (context, [text = '']) => {
+  const partition = numberOf('partition move', text);
   const options = context.options<{ readonly from: string; readonly to: string }>();
   for (const flag of ['from', 'to'] as const)
     if (options[flag] === '') refuse(`--${flag} is missing: give a member's name or ID, as "member list" shows them`);
@@ -133,8 +126,8 @@ async function findEmptyPartition(context: Context): Promise<number> {
   return empty?.number ?? refuse('partition split: no partition is empty; choose the target with --to');
 }
 
-export const split: Run = async (context, args) => {
-  const from = numberOf('partition split', args);
+export const split: Run = async (context, [text = '']) => {
+  const from = numberOf('partition split', text);
   const { to: given } = context.options<{ readonly to: string }>();
   const to = given === '' ? await findEmptyPartition(context) : partitionFlag('partition split', 'to', given);
   await context.ask(PartitionsService.split, { from, to, noWait: true }, 'write');
@@ -142,16 +135,15 @@ export const split: Run = async (context, args) => {
   await list(context, []);
 };
 
-export const merge: Run = async (context, args) => {
-  const from = numberOf('partition merge', args);
+export const merge: Run = async (context, [text = '']) => {
+  const from = numberOf('partition merge', text);
   const into = partitionFlag('partition merge', 'into', context.options<{ readonly into: string }>().into);
   await context.ask(PartitionsService.merge, { from, into, noWait: true }, 'write');
   await untilMoved(context, { partition: from, share: 1 });
   await list(context, []);
 };
 
-export const balance: Run = async (context, args) => {
-  noArguments(args, 'partition balance');
+export const balance: Run = async (context) => {
   const { replicationFactor, followMembers } = context.options<{
     readonly replicationFactor: number | bigint;
     readonly followMembers: boolean;

@@ -36,13 +36,11 @@ async function finish(context: Context, isDone: (rules: readonly PlacementRule[]
   }
 }
 
-export const list: Run = async (context, args) => {
-  if (args.length > 0) refuse('placement list command accepts no arguments');
+export const list: Run = async (context) => {
   await print(context, await context.ask(PlacementService.list, {}, 'read'));
 };
 
 export const set: Run = async (context, args) => {
-  if (args.length === 0) refuse('placement set command needs a prefix, as in "cells/vienna/"');
   const { regions, leaderRegion } = context.options<{ readonly regions: string[]; readonly leaderRegion: string }>();
   if (regions.length === 0) refuse('--regions is missing: name the regions that may store the keys');
   const prefixes = args.map((arg) => toBytes(arg));
@@ -50,9 +48,8 @@ export const set: Run = async (context, args) => {
   await finish(context, (rules) => areInEffect(rules, prefixes));
 };
 
-export const remove: Run = async (context, args) => {
-  if (args.length !== 1) refuse('placement remove command needs one argument: the prefix of the rule');
-  const prefix = toBytes(args[0] as string);
+export const remove: Run = async (context, [given = '']) => {
+  const prefix = toBytes(given);
   await context.ask(PlacementService.remove, { prefix }, 'write');
   await finish(context, (rules) => isRemoved(rules, prefix));
 };

@@ -3,15 +3,14 @@ import { DiagnosticsService } from '../../../proto/gen/diagnostics.js';
 import { startTimer } from '../../../src/timer.js';
 import type { Run } from '../command-spec.js';
 import { outputFile } from '../doctor/output-file.js';
-import { Exit, ExitError, onlyArgument, refuse, refuseFormat } from '../exit.js';
+import { Exit, ExitError, refuse, refuseFormat } from '../exit.js';
 import { withProgress } from '../progress.js';
 import { fromUtf8, inline, toUtf8, write } from '../text.js';
 
 const DURATION_MS_MAX = 60_000;
 const PROGRESS_MS = 250;
 
-export const profile: Run = async (context, args) => {
-  const name = onlyArgument(args, 'profile command needs one argument: the file to write');
+export const profile: Run = async (context, [name = '']) => {
   const { writeOut, commandTimeout } = context.global;
   if (writeOut !== 'simple' && writeOut !== 'json') refuseFormat(writeOut);
   const durationMs = Math.ceil(context.options<{ readonly duration: number }>().duration);

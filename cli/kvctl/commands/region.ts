@@ -6,7 +6,7 @@ import { ConfigError } from '../../../src/errors.js';
 import { readUserFile } from '../../../src/runtime/user-file.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
-import { onlyArgument, refuse } from '../exit.js';
+import { refuse } from '../exit.js';
 import { credentials, tlsOptions } from '../identity.js';
 import { anyAbort, untilInterrupted } from '../signals.js';
 import { fromUtf8, toUtf8, write, writeError } from '../text.js';
@@ -32,8 +32,8 @@ async function connect({ global }: Context, file: string): Promise<RegionalClien
   }
 }
 
-export const link: Run = async (context, args) => {
-  const file = toUtf8(onlyArgument(args, 'region link needs one argument: the JSON file that describes the regions'));
+export const link: Run = async (context, [given = '']) => {
+  const file = toUtf8(given);
   const { interval } = context.options<{ readonly interval: number }>();
   if (interval < 1) refuse('--interval must be 1ms or more');
   const client = await connect(context, file);

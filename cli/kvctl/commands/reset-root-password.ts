@@ -16,9 +16,8 @@ interface ResetFlags {
   readonly rootPasswordFile: string;
 }
 
-export const resetRootPassword: Run = async (context, args) => {
+export const resetRootPassword: Run = async (context) => {
   const { dataDir, dataEncryptionKeyFile, rootPasswordFile } = context.options<ResetFlags>();
-  if (args.length > 0) refuse('reset-root-password takes no arguments');
   if (dataDir === '' || rootPasswordFile === '')
     refuse('reset-root-password requires --data-dir and --root-password-file');
   const printer = await context.printer();

@@ -4,7 +4,7 @@ import { prefixEnd } from '../../../src/client/bytes.js';
 import { requestAndPrint } from '../auth-request.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
-import { onlyArgument, refuse } from '../exit.js';
+import { refuse } from '../exit.js';
 import { type KeyRange, keyRange } from '../key-range.js';
 import { fromBytes, fromUtf8, inline, toBytes, toUtf8 } from '../text.js';
 
@@ -19,21 +19,17 @@ const TYPES: ReadonlyMap<string, PermissionType> = new Map([
   ['READWRITE', PermissionType.READWRITE],
 ]);
 
-const nameOf = (args: readonly string[], command: string): string =>
-  toUtf8(onlyArgument(args, `role ${command} command requires role name as its argument`));
-
-export const add: Run = async (context, args) => {
-  const name = nameOf(args, 'add');
+export const add: Run = async (context, [given = '']) => {
+  const name = toUtf8(given);
   await requestAndPrint(context, AuthService.roleAdd, { name }, 'write', () => `Role ${fromUtf8(name)} created\n`);
 };
 
-export const remove: Run = async (context, args) => {
-  const role = nameOf(args, 'delete');
+export const remove: Run = async (context, [given = '']) => {
+  const role = toUtf8(given);
   await requestAndPrint(context, AuthService.roleDelete, { role }, 'write', () => `Role ${fromUtf8(role)} deleted\n`);
 };
 
-export const list: Run = async (context, args) => {
-  if (args.length > 0) refuse('role list command requires no arguments');
+export const list: Run = async (context) => {
   const lines = ({ roles }: AuthRoleListResponse): string =>
     roles.map((role) => `${inline(fromUtf8(role))}\n`).join('');
   await requestAndPrint(context, AuthService.roleList, {}, 'read', lines);
@@ -62,7 +58,7 @@ export const printRole = (context: Context, role: string): Promise<void> =>
     return `Role ${inline(fromUtf8(role))}\nKV Read:\n${reads}KV Write:\n${writes}`;
   });
 
-export const get: Run = (context, args) => printRole(context, nameOf(args, 'get'));
+export const get: Run = (context, [role = '']) => printRole(context, toUtf8(role));
 
 function rangeOf(context: Context, key: string, end: string | undefined): KeyRange {
   const { prefix, fromKey } = context.options<RangeOptions>();
@@ -72,17 +68,13 @@ function rangeOf(context: Context, key: string, end: string | undefined): KeyRan
   return keyRange(key, end, { prefix, fromKey });
 }
 
-export const grant: Run = async (context, [name, type, key, end]) => {
-  if (name === undefined || type === undefined || key === undefined)
-    refuse('role grant command requires role name, permission type, and key [endkey] as its argument');
+export const grant: Run = async (context, [name = '', type = '', key = '', end]) => {
   const permType = TYPES.get(type.toUpperCase()) ?? refuse(`invalid permission type: ${type}`);
   const request = { name: toUtf8(name), perm: { permType, ...rangeOf(context, key, end) } };
   await requestAndPrint(context, AuthService.roleGrantPermission, request, 'write', () => `Role ${name} updated\n`);
 };
 
-export const revoke: Run = async (context, [role, key, end]) => {
-  if (role === undefined || key === undefined)
-    refuse('role revoke-permission command requires role name and key [endkey] as its argument');
+export const revoke: Run = async (context, [role = '', key = '', end]) => {
   const range = rangeOf(context, key, end);
   const request = { role: toUtf8(role), key: range.key, rangeEnd: range.rangeEnd };
   const { rangeEnd = toBytes('') } = range;

@@ -41,8 +41,7 @@ async function printRules(context: Context, response: Pick<RoutingListResponse, 
   (await context.printer()).report({ header, title: 'rules', records: rules.map(recordOf), picture });
 }
 
-export const list: Run = async (context, args) => {
-  if (args.length > 0) refuse('routing list command accepts no arguments');
+export const list: Run = async (context) => {
   const response = await context.ask(RoutingService.list, {}, 'read');
   await printRules(context, response);
   if (response.pending) reportKeysMoving(response.keysMoved);

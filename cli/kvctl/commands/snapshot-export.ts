@@ -17,7 +17,7 @@ import { realHashBcrypt } from '../../../src/runtime/real.js';
 import { readUserFile } from '../../../src/runtime/user-file.js';
 import { escapeControlCharacters } from '../../../src/terminal-text.js';
 import type { Run } from '../command-spec.js';
-import { Exit, ExitError, refuse, refuseFormat } from '../exit.js';
+import { Exit, ExitError, refuseFormat } from '../exit.js';
 import { withProgress } from '../progress.js';
 import { untilInterrupted } from '../signals.js';
 import { asExit, type KeyFlag, openSnapshot } from '../snapshot-file.js';
@@ -28,11 +28,7 @@ interface ExportFlags extends KeyFlag {
   readonly disableAuth: boolean;
 }
 
-export const exportSnapshot: Run = async (context, args) => {
-  const [input, output] = args;
-  if (input === undefined || output === undefined || args.length !== 2) {
-    refuse('snapshot export requires two arguments: the snapshot, and the file to write');
-  }
+export const exportSnapshot: Run = async (context, [input = '', output = '']) => {
   const { writeOut } = context.global;
   if (writeOut !== 'simple' && writeOut !== 'json') refuseFormat(writeOut);
   const flags = context.options<ExportFlags>();

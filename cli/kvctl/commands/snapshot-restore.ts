@@ -206,10 +206,8 @@ function resumed(
   };
 }
 
-export const restore: Run = async (context, args) => {
+export const restore: Run = async (context, [name = '']) => {
   const flags = context.options<RestoreFlags & KeyFlag & { readonly skipHashCheck: boolean }>();
-  const [name] = args;
-  if (name === undefined || args.length !== 1) refuse('snapshot restore requires exactly one argument');
   const record = new RestoreRecord(toUtf8(name));
   const open = async (dataDir: string): Promise<Opened> => {
     const source = await openSnapshot(name, flags);

@@ -55,9 +55,7 @@ class ChecksumVerifier {
   }
 }
 
-export const save: Run = async (context, args) => {
-  const [name] = args;
-  if (name === undefined || args.length !== 1) refuse('snapshot save expects one argument');
+export const save: Run = async (context, [name = '']) => {
   const { dataDir, walDir, dataEncryptionKeyFile, dryRun, acceptDataLoss } = context.options<OfflineFlags>();
   if (dataDir.length > 0) return (await import('./snapshot-save-offline.js')).saveOffline(context, toUtf8(name));
   if (walDir.length > 0 || dataEncryptionKeyFile !== '' || dryRun) {

@@ -7,15 +7,12 @@ import { LOCKOUT, locksOut } from '../../../src/backup/etcd/export-losses.js';
 import { Bucket, decodeRevision } from '../../../src/backup/etcd/schema.js';
 import { SnapshotReader } from '../../../src/backup/snapshot-file.js';
 import type { Run } from '../command-spec.js';
-import { refuse } from '../exit.js';
 import { warnOfMissing } from '../missing-partitions.js';
 import type { SnapshotSummary } from '../printers/printer.js';
 import { asExit, type KeyFlag, openEitherFormat } from '../snapshot-file.js';
 import { warn } from '../text.js';
 
-export const status: Run = async (context, args) => {
-  const [name] = args;
-  if (name === undefined || args.length !== 1) refuse('snapshot status requires exactly one argument');
+export const status: Run = async (context, [name = '']) => {
   const printer = await context.printer();
   const summary = await summarize(name, context.options<KeyFlag>()).catch((error) => {
     throw asExit(error);

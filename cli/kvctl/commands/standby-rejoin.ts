@@ -9,9 +9,8 @@ import { untilInterrupted } from '../signals.js';
 import { fromUtf8, toUtf8, warn, writeError } from '../text.js';
 import { withFlagNames } from './standby.js';
 
-export const standbyRejoin: Run = async (context, args) => {
-  if (args.length > 1) refuse('standby rejoin accepts one argument: the file for the lost writes');
-  const file = toUtf8(args[0] ?? '');
+export const standbyRejoin: Run = async (context, [given = '']) => {
+  const file = toUtf8(given);
   const isJson = printsJson(context);
   const connection = await context.connection();
   const signal = untilInterrupted();

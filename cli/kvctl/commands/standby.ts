@@ -2,7 +2,7 @@ import { type StandbyPromoteRequestInit, StandbyService, type StandbyStatus } fr
 import { REVISION_MARGIN } from '../../../src/backup/continuation.js';
 import type { Run } from '../command-spec.js';
 import { Exit, ExitError, refuse } from '../exit.js';
-import { wantsJson, writeLine } from '../plain-output.js';
+import { printsJson, writeLine } from '../plain-output.js';
 import { fromUtf8 } from '../text.js';
 
 /** Time for the promotion itself and its response, after the checks. */
@@ -16,8 +16,8 @@ export const withFlagNames = (problem: string): string =>
     .replace(/ tls\.cert\b/, " kvd's --standby-cert-file")
     .replace(/user name is empty$/, '$&: start kvd with --standby-user and --standby-password-file');
 
-export const status: Run = async (context, args) => {
-  const isJson = wantsJson('standby', context, args);
+export const status: Run = async (context) => {
+  const isJson = printsJson(context);
   const found = await context.ask(StandbyService.status, {}, 'read');
   const { state, clusterId, sourceUrls, revision, sourceRevision, lagMs, problem, epoch, obstacle, warning } = found;
   if (isJson) {
@@ -69,8 +69,8 @@ function checkTimeout(timeout: number): void {
   if (timeout <= 0 || timeout > DURATION_MS_MAX) refuse('--timeout must be positive and at most 1h');
 }
 
-export const promote: Run = async (context, args) => {
-  const isJson = wantsJson('standby', context, args);
+export const promote: Run = async (context) => {
+  const isJson = printsJson(context);
   const { force, detach, fenceSource, bumpRevision, markCompacted, quietPeriod, timeout } =
     context.options<PromoteOptions>();
   checkTimeout(timeout);
@@ -98,8 +98,8 @@ export const promote: Run = async (context, args) => {
   await requestPromotion(context, request, isJson);
 };
 
-export const switchover: Run = async (context, args) => {
-  const isJson = wantsJson('standby', context, args);
+export const switchover: Run = async (context) => {
+  const isJson = printsJson(context);
   const { timeout, maxPause, requireSwap } = context.options<SwitchoverOptions>();
   checkTimeout(timeout);
   if (maxPause < 0 || maxPause > timeout) refuse('--max-pause must be between 0s and --timeout');

@@ -52,7 +52,7 @@ const control = (sequence: string): void => void process.stdout.write(sequence);
 
 /** Redraws the cluster's statistics until `q` is pressed. Prints them once if the output is not a terminal. */
 export const top: Run = async (context, args) => {
-  const request = usageRequest(context, args, 'top', ORDERS, limits.trafficRowsMax);
+  const request = usageRequest(context, args, ORDERS, limits.trafficRowsMax);
   const { interval: everyMs, once, window } = context.options<Flags>();
   if (everyMs < INTERVAL_MS_MIN) refuse('--interval is too short: give 100ms or more');
   if (window < 1_000 || window > limits.trafficWindowMsMax) refuse('--window must be from 1s to 5m');

@@ -1,12 +1,10 @@
 import { KVService } from '../../../proto/gen/rpc.js';
 import type { Run } from '../command-spec.js';
-import { refuse } from '../exit.js';
 import { LineReader } from '../input.js';
 import { warn, write } from '../text.js';
 import { readTxn } from '../txn-input.js';
 
-export const txn: Run = async (context, args) => {
-  if (args.length > 0) refuse('txn command does not accept argument');
+export const txn: Run = async (context) => {
   const { interactive } = context.options<{ interactive: boolean }>();
   const connection = await context.connection();
   const prompt = (text: string): void => {

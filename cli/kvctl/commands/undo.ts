@@ -10,7 +10,7 @@ import { isUnimplemented } from '../../changes/etcd-client.js';
 import { asBackupExit, openRepository } from '../backup-target.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
-import { Exit, ExitError, noArguments, refuse } from '../exit.js';
+import { Exit, ExitError, refuse } from '../exit.js';
 import { keyRange } from '../key-range.js';
 import { printsJson } from '../plain-output.js';
 import { type Point, pointFlag } from '../point-in-time.js';
@@ -40,8 +40,7 @@ interface UndoOptions {
 const VALUE_BYTES_SHOWN = 40;
 const LEASES_CACHED_MAX = 100_000;
 
-export const undo: Run = async (context, args) => {
-  noArguments(args, 'undo');
+export const undo: Run = async (context) => {
   const { fromBackup, fromSnapshot, maxTxnOps, to } = context.options<UndoOptions>();
   if (![...context.commandLine.given.keys()].some(({ title }) => title === 'prefix'))
     refuse('undo needs --prefix; --prefix="" selects all keys');

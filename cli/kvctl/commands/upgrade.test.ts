@@ -1,8 +1,9 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { ConversionStatus, UpgradeService, type UpgradeStatus } from '../../../proto/gen/upgrade.js';
 import type { Run } from '../command-spec.js';
-import type { Context } from '../context.js';
+import { Context } from '../context.js';
 import { Exit } from '../exit.js';
+import { main } from '../main.js';
 import { finish, status } from './upgrade.js';
 
 afterEach(() => vi.restoreAllMocks());
@@ -34,7 +35,7 @@ const BEGUN: Partial<UpgradeStatus> = { clusterVersion: 7, members: [N1, N2] };
 const N1_IS_OLD = 'member n1 runs release 0.2.0, which supports cluster versions up to 7: upgrade it';
 
 /** Runs a command against a server that responds with `response`. */
-function start(run: Run, response: Partial<UpgradeStatus>, writeOut = 'simple', args: string[] = []) {
+function start(run: Run, response: Partial<UpgradeStatus>, writeOut = 'simple') {
   let written = '';
   vi.spyOn(process.stdout, 'write').mockImplementation((chunk) => {
     written += chunk;
@@ -42,7 +43,7 @@ function start(run: Run, response: Partial<UpgradeStatus>, writeOut = 'simple', 
   });
   const ask = vi.fn(async () => ({ ...UNFINISHED, ...response }));
   const context = { ask, global: { writeOut } } as unknown as Context;
-  return { ask, output: Promise.resolve(run(context, args)).then(() => written) };
+  return { ask, output: Promise.resolve(run(context, [])).then(() => written) };
 }
 
 describe('kvctl upgrade status', () => {
@@ -158,12 +159,18 @@ describe('kvctl upgrade finish', () => {
     expect(JSON.parse(await output)).toMatchObject({ cluster_version: 7, finished: true, finishes_in_ms: null });
   });
 
-  it.each([
-    ['an argument', 'simple', ['now'], Exit.badArguments, 'upgrade commands accept no arguments'],
-    ['another output format', 'table', [], Exit.badFeature, 'table not supported as output format'],
-  ])('refuses %s before it sends the irreversible request', async (_, format, args, exit, message) => {
-    const { ask, output } = start(finish, {}, format, args);
-    await expect(output).rejects.toMatchObject({ exit, message });
+  it('refuses another output format before it sends the irreversible request', async () => {
+    const { ask, output } = start(finish, {}, 'table');
+    const message = 'table not supported as output format';
+    await expect(output).rejects.toMatchObject({ exit: Exit.badFeature, message });
+    expect(ask).not.toHaveBeenCalled();
+  });
+
+  it('refuses an argument before it sends the irreversible request', async () => {
+    const ask = vi.spyOn(Context.prototype, 'ask').mockRejectedValue(new Error('a request was sent'));
+    const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+    expect(await main(['upgrade', 'finish', 'now'], {})).toBe(Exit.badArguments);
+    expect(String(stderr.mock.calls[0]?.[0])).toBe('Error: upgrade commands accept no arguments\n');
     expect(ask).not.toHaveBeenCalled();
   });
 });

@@ -7,7 +7,7 @@ import {
 import { bytesText, durationText } from '../../../src/observability/doctor/wording.js';
 import type { Run } from '../command-spec.js';
 import { Exit, ExitError } from '../exit.js';
-import { wantsJson, writeLine } from '../plain-output.js';
+import { printsJson, writeLine } from '../plain-output.js';
 
 const REVERSIBLE = 'upgrade in progress; members can be rolled back';
 const UNKNOWN = 'unknown without a leader; an earlier attempt to finish the upgrade may still take effect';
@@ -72,8 +72,8 @@ function withBegunUpgrade(status: UpgradeStatus): UpgradeStatus {
   return { ...status, newestClusterVersion, obstacle };
 }
 
-export const status: Run = async (context, args) => {
-  const isJson = wantsJson('upgrade', context, args);
+export const status: Run = async (context) => {
+  const isJson = printsJson(context);
   const found = withBegunUpgrade(await context.ask(UpgradeService.status, {}, 'read'));
   if (isJson) return writeLine(jsonOf(found));
   const isFinished = found.clusterVersion >= found.newestClusterVersion;
@@ -86,8 +86,8 @@ export const status: Run = async (context, args) => {
   if (!isFinished) writeLine(nextStep(found));
 };
 
-export const finish: Run = async (context, args) => {
-  const isJson = wantsJson('upgrade', context, args);
+export const finish: Run = async (context) => {
+  const isJson = printsJson(context);
   // The request is idempotent, so it is retried like a read.
   const found = withBegunUpgrade(await context.ask(UpgradeService.finish, {}, 'read'));
   if (found.obstacle !== '') throw new ExitError(Exit.error, `the upgrade cannot be finished yet: ${found.obstacle}`);

@@ -1,7 +1,7 @@
 import { AuthService, type AuthUserListResponse } from '../../../proto/gen/auth.js';
 import { requestAndPrint } from '../auth-request.js';
 import type { Run } from '../command-spec.js';
-import { onlyArgument, refuse } from '../exit.js';
+import { refuse } from '../exit.js';
 import { askNewPassword } from '../identity.js';
 import { parsePassword, readStdin } from '../input.js';
 import { fromUtf8, inline, toUtf8, warn, write } from '../text.js';
@@ -16,9 +16,6 @@ interface AddOptions extends PasswordOptions {
   readonly noPassword: boolean;
 }
 
-const argumentOf = (args: readonly string[], command: string): string =>
-  onlyArgument(args, `user ${command} command requires user name as its argument`);
-
 /**
  * Reads a new password: prompts twice if `interactive`, otherwise takes the first word of standard input. `name` is the
  * user's name as a byte string.
@@ -26,8 +23,7 @@ const argumentOf = (args: readonly string[], command: string): string =>
 const passwordOf = async (name: string, { interactive }: PasswordOptions): Promise<string> =>
   interactive ? askNewPassword(name) : parsePassword(readStdin(), warn);
 
-export const add: Run = async (context, args) => {
-  const given = argumentOf(args, 'add');
+export const add: Run = async (context, [given = '']) => {
   const options = context.options<AddOptions>();
   const { newUserPassword, noPassword } = options;
   let [name, password]: [string, string | undefined] = [given, undefined];
@@ -45,8 +41,7 @@ export const add: Run = async (context, args) => {
   await requestAndPrint(context, AuthService.userAdd, request, 'write', () => `User ${name} created\n`);
 };
 
-export const remove: Run = async (context, args) => {
-  const name = argumentOf(args, 'delete');
+export const remove: Run = async (context, [name = '']) => {
   await requestAndPrint(
     context,
     AuthService.userDelete,
@@ -56,8 +51,7 @@ export const remove: Run = async (context, args) => {
   );
 };
 
-export const get: Run = async (context, args) => {
-  const name = argumentOf(args, 'get');
+export const get: Run = async (context, [name = '']) => {
   const request = { name: toUtf8(name) };
   if (context.options<{ detail: boolean }>().detail) {
     const response = await context.ask(AuthService.userGet, request, 'read');
@@ -78,15 +72,13 @@ export const get: Run = async (context, args) => {
   );
 };
 
-export const list: Run = async (context, args) => {
-  if (args.length > 0) refuse('user list command requires no arguments');
+export const list: Run = async (context) => {
   const lines = ({ users }: AuthUserListResponse): string =>
     users.map((user) => `${inline(fromUtf8(user))}\n`).join('');
   await requestAndPrint(context, AuthService.userList, {}, 'read', lines, true);
 };
 
-export const passwd: Run = async (context, args) => {
-  const name = argumentOf(args, 'passwd');
+export const passwd: Run = async (context, [name = '']) => {
   const password = await passwordOf(name, context.options<PasswordOptions>());
   await requestAndPrint(
     context,
@@ -97,9 +89,7 @@ export const passwd: Run = async (context, args) => {
   );
 };
 
-export const grant: Run = async (context, [user, role, ...more]) => {
-  if (user === undefined || role === undefined || more.length > 0)
-    refuse('user grant command requires user name and role name as its argument');
+export const grant: Run = async (context, [user = '', role = '']) => {
   const request = { user: toUtf8(user), role: toUtf8(role) };
   await requestAndPrint(
     context,
@@ -110,9 +100,7 @@ export const grant: Run = async (context, [user, role, ...more]) => {
   );
 };
 
-export const revoke: Run = async (context, [name, role, ...more]) => {
-  if (name === undefined || role === undefined || more.length > 0)
-    refuse('user revoke-role requires user name and role name as its argument');
+export const revoke: Run = async (context, [name = '', role = '']) => {
   const request = { name: toUtf8(name), role: toUtf8(role) };
   await requestAndPrint(
     context,

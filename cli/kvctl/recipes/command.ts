@@ -30,13 +30,12 @@ export async function reporting<T>(context: Context, work: Promise<T>): Promise<
 
 /** A command whose first argument is the name of a recipe. */
 export const onRecipe =
-  (takes: 'name' | 'more', action: (target: Target) => Promise<void>): Run =>
+  (action: (target: Target) => Promise<void>): Run =>
   async (context, args) => {
     const [given = '', ...rest] = args.map(toUtf8);
     // Shells and the dashboard complete a name to its prefix.
     const name = given.replace(/\/+$/, '');
     if (name === '') refuse('the name is missing; "kvctl recipe list" shows the names');
-    if (takes === 'name' && rest.length > 0) refuse('this command accepts one argument: the name');
     if (rest.includes('')) refuse('an argument is empty');
     await reporting(context, action({ context, client: await context.client(), name, rest }));
   };

@@ -3,12 +3,12 @@
 import { changeEach, onRecipe, print } from './command.js';
 import { outboxRecord } from './records.js';
 
-export const status = onRecipe('name', async ({ context, client, name }) => {
+export const status = onRecipe(async ({ context, client, name }) => {
   const records = [outboxRecord(name, await client.outbox.open(name).status())];
   await print(context, '', { title: 'outboxes', records });
 });
 
-export const discard = onRecipe('more', (target) => {
+export const discard = onRecipe((target) => {
   const outbox = target.client.outbox.open(target.name);
   return changeEach(target, { done: 'discarded', expected: 'a message', apply: (id) => outbox.discard(id) });
 });

@@ -45,14 +45,14 @@ async function read({ client, name }: Target): Promise<GroupStatus> {
   return fail(`there is no ownership group ${JSON.stringify(name)}; "kvctl recipe list" shows the names`);
 }
 
-export const status = onRecipe('name', async (target) => {
+export const status = onRecipe(async (target) => {
   const group = await read(target);
   const unowned = (await limited(target.context, group.resources.filter(isUnowned))).map(resourceRecord);
   const summary = { title: 'groups', records: [groupRecord(target.name, group)] };
   await print(target.context, '', summary, workerList(group.workers), { title: 'unowned', records: unowned });
 });
 
-export const owners = onRecipe('more', async (target) => {
+export const owners = onRecipe(async (target) => {
   const { context, name, rest } = target;
   const { resources } = await read(target);
   const { unowned } = context.options<{ unowned: boolean }>();
@@ -73,7 +73,7 @@ function workerOf({ rest }: Target): string {
   return rest.length === 1 ? (rest[0] as string) : refuse("give two arguments: the group and the worker's name");
 }
 
-export const drain = onRecipe('more', async (target) => {
+export const drain = onRecipe(async (target) => {
   const { context, client, name } = target;
   const worker = workerOf(target);
   const { wait: waitMs } = context.options<{ wait: number }>();
@@ -95,7 +95,7 @@ export const drain = onRecipe('more', async (target) => {
     );
 });
 
-export const undrain = onRecipe('more', async (target) => {
+export const undrain = onRecipe(async (target) => {
   const worker = workerOf(target);
   if (!(await read(target)).drained.includes(worker)) fail(`the worker ${JSON.stringify(worker)} is not drained`);
   const group = target.client.ownership.group(target.name);

@@ -6,7 +6,7 @@ import type { ReportRecord } from '../printers/report.js';
 import { changeEach, limited, onRecipe, print } from './command.js';
 import { queueRecord } from './records.js';
 
-export const status = onRecipe('name', async ({ context, client, name }) => {
+export const status = onRecipe(async ({ context, client, name }) => {
   await print(context, '', { title: 'queues', records: [queueRecord(name, await client.queue.open(name).status())] });
 });
 
@@ -17,13 +17,13 @@ const letterRecord = ({ id, attempts, error = '', value }: DeadLetter): ReportRe
   ['value', JSON.stringify(value) ?? ''],
 ];
 
-export const dead = onRecipe('name', async ({ context, client, name }) => {
+export const dead = onRecipe(async ({ context, client, name }) => {
   const letters = await limited(context, client.queue.open(name).deadLetters());
   await print(context, 'No dead letters.', { title: 'dead_letters', records: letters.map(letterRecord) });
 });
 
 const onDeadLetters = (done: string, apply: (queue: Queue, id: string) => Promise<boolean>): Run =>
-  onRecipe('more', (target) => {
+  onRecipe((target) => {
     const queue = target.client.queue.open(target.name);
     const selection = [
       '--all',

@@ -27,26 +27,26 @@ async function* inState(sagas: SagaRecords, state: SagaState | undefined): Async
   for await (const saga of sagas.list()) if (state === undefined || saga.state === state) yield saga;
 }
 
-export const status = onRecipe('name', async ({ context, client, name }) => {
+export const status = onRecipe(async ({ context, client, name }) => {
   const summary = await client.saga.open(name).summary();
   const stuck = { title: 'stuck', records: summary.firstStuck.map(runRecord) };
   await print(context, '', { title: 'sagas', records: [sagaRecord(name, summary)] }, stuck);
 });
 
-export const list = onRecipe('name', async ({ context, client, name }) => {
+export const list = onRecipe(async ({ context, client, name }) => {
   const state = stateFlag(context, ['running', 'compensating', ...ENDED]);
   const sagas = await limited(context, inState(client.saga.open(name), state));
   await print(context, `No ${state ? `${state} ` : ''}sagas.`, { title: 'sagas', records: sagas.map(runRecord) });
 });
 
-export const retry = onRecipe('more', (target) => {
+export const retry = onRecipe((target) => {
   const sagas = target.client.saga.open(target.name);
   const stuck = target.context.options<{ all: boolean }>().all ? inState(sagas, 'stuck') : undefined;
   const apply = (id: string) => sagas.retry(id);
   return changeEach(target, { done: 'retried', expected: 'a stuck saga', selection: ['--all', stuck], apply });
 });
 
-export const discard = onRecipe('more', (target) => {
+export const discard = onRecipe((target) => {
   const sagas = target.client.saga.open(target.name);
   const state = stateFlag(target.context, ENDED);
   const selection = ['--state', state && inState(sagas, state)] as const;

@@ -13,16 +13,14 @@ export interface UsageFlags {
   readonly sort: string;
 }
 
-/** The fields that both usage requests have. Throws ExitError for invalid arguments or flags. */
+/** The fields that both usage requests have. Throws ExitError for invalid flags. */
 export function usageRequest<Order>(
   context: Context,
   args: readonly string[],
-  command: string,
   orders: Readonly<Record<string, Order>>,
   limitMax: number,
 ): { prefix: Uint8Array; depth: number; limit: number; separator: Uint8Array; order: Order } {
   const { depth, limit, separator, sort } = context.options<UsageFlags>();
-  if (args.length > 1) refuse(`${command} command accepts at most one argument: a prefix`);
   if (depth < 1 || depth > limits.usageDepthMax) refuse(`--depth must be from 1 to ${limits.usageDepthMax}`);
   if (limit < 1 || limit > limitMax) refuse(`--limit must be from 1 to ${limitMax}`);
   if (separator.length !== 1) refuse('--separator must be one byte, such as / or :');

@@ -1,0 +1,28 @@
+import { expect, it } from 'vitest';
+import { type Arguments, between, checkArguments } from './arguments.js';
+import { COMMANDS } from './commands.js';
+import { Exit } from './exit.js';
+
+const check = (count: number, declared?: Arguments) => () =>
+  checkArguments('lease x', Array(count).fill('a'), declared);
+const refusal = (message: string): unknown => expect.objectContaining({ exit: Exit.badArguments, message });
+
+it('refuses a number of arguments outside the declared range', () => {
+  const declared = between(1, 2, 'give one or two');
+  for (const count of [0, 3]) expect(check(count, declared)).toThrow(refusal('give one or two') as Error);
+  for (const count of [1, 2]) expect(check(count, declared)).not.toThrow();
+});
+
+it('takes no arguments by default', () => {
+  expect(check(0)).not.toThrow();
+  expect(check(1)).toThrow(refusal('lease x command accepts no arguments') as Error);
+});
+
+it('declares arguments for exactly the commands whose usage shows some', () => {
+  const shown = COMMANDS.filter(({ path, usage }) => /^ (<|\[(?!flags|-))/.test(usage.slice(path.length)));
+  const declared = COMMANDS.filter(({ path, args }) =>
+    // `completion` has always accepted arguments without using them.
+    args === 'any' ? !path.startsWith('completion') : typeof args === 'object' && args.max > 0,
+  );
+  expect(declared.map(({ path }) => path)).toEqual(shown.map(({ path }) => path));
+});
