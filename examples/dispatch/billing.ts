@@ -14,7 +14,7 @@ import {
 } from '../../src/client/index.js';
 import { pause } from '../../src/timer.js';
 import { tagged } from './districts.js';
-import { BILLING, DUE, type Entry, ledgerKey } from './keys.js';
+import { BILLING, DUE, type LedgerEntryKind, ledgerKey } from './keys.js';
 import type { Arrival } from './messages.js';
 
 /** The mean time between the batches of a district. */
@@ -46,7 +46,7 @@ export class Billing {
     this.#due = tagged(district, DUE);
     this.#onError = onError;
     // `tx` commits with the saga's progress, so each entry is written exactly once.
-    const book = ({ tx }: Step, entry: Entry, fares: readonly Fare[]): void => {
+    const book = ({ tx }: Step, entry: LedgerEntryKind, fares: readonly Fare[]): void => {
       for (const { ride, fareCents } of fares) tx.put(tagged(district, ledgerKey(ride, entry)), String(fareCents));
     };
     const payOut = (step: Step): Fare[] => {

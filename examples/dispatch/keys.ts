@@ -21,7 +21,7 @@ export const BILLING = 'billing/sagas';
 export const DUE = 'billing/due/';
 const LEDGER = 'billing/ledger/';
 
-export type Entry = 'charge' | 'payout' | 'refund';
+export type LedgerEntryKind = 'charge' | 'payout' | 'refund';
 
 /** The ID of a cell in the ownership group. */
 export const resourceOf = (cell: string): string => tagged(districtOf(cell), cell);
@@ -30,7 +30,7 @@ const cellPrefix = (cell: string): string => `${GROUP}/${resourceOf(cell)}/`;
 
 export const ownerKey = (cell: string): string => `${cellPrefix(cell)}owner`;
 /** Like `BILLING`, this needs the tag of the ride's district. */
-export const ledgerKey = (ride: string, entry: Entry): string => `${LEDGER}${ride}/${entry}`;
+export const ledgerKey = (ride: string, entry: LedgerEntryKind): string => `${LEDGER}${ride}/${entry}`;
 export const rideKey = (cell: string, ride: string): string => `rides/${resourceOf(cell)}/${ride}`;
 export const assignedKey = (cell: string, ride: string): string => `${cellPrefix(cell)}assigned/${ride}`;
 export const finishedKey = (cell: string, ride: string): string => `${cellPrefix(cell)}finished/${ride}`;
@@ -57,7 +57,7 @@ export interface Assignment extends Signature {
 }
 
 export interface Place {
-  readonly kind: 'leader' | 'assigned' | 'finished' | 'ride' | 'driver' | Entry;
+  readonly kind: 'leader' | 'assigned' | 'finished' | 'ride' | 'driver' | LedgerEntryKind;
   /** Empty for a driver and for a ledger entry. */
   readonly cell: string;
   /** The ID of the ride or the driver, or the lease ID of a candidate in an election. It is empty for an owner key. */
@@ -73,7 +73,7 @@ export function placeOf(key: Uint8Array): Place | undefined {
   if (cell === '.group') return undefined;
   if (first === 'rides') return { kind: 'ride', cell, id: second };
   if (first === 'drivers') return { kind: 'driver', cell: '', id: name };
-  if (untagged(first) === 'billing' && cell === 'ledger') return { kind: id as Entry, cell: '', id: second };
+  if (untagged(first) === 'billing' && cell === 'ledger') return { kind: id as LedgerEntryKind, cell: '', id: second };
   if (first === GROUP && second === 'owner') return { kind: 'leader', cell, id };
   if (first === GROUP && OF_CELL.has(second)) return { kind: second as Place['kind'], cell, id };
   return undefined;

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { type Entry, finishedKey, ledgerKey } from './keys.js';
+import { finishedKey, type LedgerEntryKind, ledgerKey } from './keys.js';
 import { type Audit, audit } from './ledger.js';
 
 const [PAID, REFUSED] = ['ride-000001', 'ride-000020'];
 
 /** Audits the keys that these writes leave behind. */
-function after(ride: string, writes: readonly (Entry | 'finished')[]): Audit {
+function after(ride: string, writes: readonly (LedgerEntryKind | 'finished')[]): Audit {
   const kvs = [...new Set(writes)].map((write) => ({
     key: Buffer.from(write === 'finished' ? finishedKey('cell', ride) : ledgerKey(ride, write)),
     value: Buffer.alloc(0),

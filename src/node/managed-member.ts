@@ -7,7 +7,7 @@ import { foundingIdentity, type Identity } from '../data-directory/member-identi
 import { STARTING } from '../errors/waiting-reasons.js';
 import { invariant, RemovedError } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
-import { Candidate, type Entry, type FormerMember } from '../membership/automatic/candidate.js';
+import { Candidate, type ClusterPlace, type FormerMember } from '../membership/automatic/candidate.js';
 import { JoinChannel } from '../membership/automatic/channel.js';
 import { MembershipManager } from '../membership/automatic/manager.js';
 import type { JoinSettings } from '../membership/automatic/settings.js';
@@ -178,7 +178,7 @@ class ManagedMember {
   }
 
   /** The caller holds the lock of the data directory. */
-  async #findCluster(former: FormerMember | undefined): Promise<Entry> {
+  async #findCluster(former: FormerMember | undefined): Promise<ClusterPlace> {
     const config = this.#config;
     const runtime = this.#runtime;
     const { partitions, grows } = foundingIdentity(config, '');

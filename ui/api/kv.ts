@@ -55,12 +55,12 @@ export async function readAll(requests: readonly object[]): Promise<RangeRespons
 }
 
 /** A key, or a folder: all keys that share their path up to the next `/`. */
-export type Entry =
+export type ListedPath =
   | { readonly path: Bytes; readonly kv: KeyValue }
   | { readonly path: Bytes; readonly kv?: undefined; keys: number };
 
 export interface Listing {
-  readonly entries: readonly Entry[];
+  readonly entries: readonly ListedPath[];
   /** Where the next page starts; undefined on the last page. */
   readonly next: Bytes | undefined;
 }
@@ -75,7 +75,7 @@ const PAGE_MS_MAX = 2_000;
  * folders, so its cost does not depend on how many keys they hold.
  */
 export async function list(prefix: Bytes, spans: readonly Span[], from: Bytes): Promise<Listing> {
-  const entries: Entry[] = [];
+  const entries: ListedPath[] = [];
   const deadlineMs = performance.now() + PAGE_MS_MAX;
   let next: Bytes | undefined = from;
   for (let reads = 0; next !== undefined; reads++) {

@@ -1,7 +1,7 @@
 // The Keys view: keys as folders, one page at a time, with the selected key beside them.
 
 import { homeOf, mayRead, readableUnder } from '../api/access.js';
-import { type Entry, type Listing, list } from '../api/kv.js';
+import { type ListedPath, type Listing, list } from '../api/kv.js';
 import { type Child, h } from '../components/dom.js';
 import { table } from '../components/table.js';
 import {
@@ -27,7 +27,7 @@ let last: { readonly name: string; readonly listing: Listing } | undefined;
 let lastKey: Bytes | undefined;
 
 function entryTable({ entries, next }: Listing, prefix: Bytes, selected: Bytes | undefined, base: Params): Child {
-  const nameCell = ({ path, kv }: Entry): Child => {
+  const nameCell = ({ path, kv }: ListedPath): Child => {
     const name = keyText(path.slice(folderOf(prefix).length) || path);
     return h(
       'span',
@@ -35,13 +35,13 @@ function entryTable({ entries, next }: Listing, prefix: Bytes, selected: Bytes |
       link('keys', kv === undefined ? { prefix: textOf(path) } : { ...base, key: textOf(path) }, name),
     );
   };
-  const detailCell = (entry: Entry): Child =>
+  const detailCell = (entry: ListedPath): Child =>
     quiet(
       entry.kv === undefined
         ? plural(entry.keys, 'key')
         : `${entry.kv.lease === undefined ? '' : 'leased, '}version ${whole(entry.kv.version)}`,
     );
-  const classOf = ({ path, kv }: Entry): string | undefined =>
+  const classOf = ({ path, kv }: ListedPath): string | undefined =>
     kv !== undefined && path === selected ? 'selected' : undefined;
   return [
     table({ label: 'Keys', keyOf: ({ path }) => btoa(path), classOf }, entries, [

@@ -32,7 +32,7 @@ export const MetaAt = {
 /** A snapshot is a database followed by its SHA-256. */
 export const SHA256_BYTES = 32;
 
-export type Entry = readonly [key: Buffer, value: Buffer];
+export type BoltPair = readonly [key: Buffer, value: Buffer];
 
 /** The 64-bit FNV-1a hash of the meta fields before the checksum. */
 export function metaChecksum(page: Buffer): bigint {

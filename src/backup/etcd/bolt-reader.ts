@@ -3,10 +3,10 @@
 import { ConfigError, CorruptionError } from '../../errors.js';
 import {
   BOLT_VERSION,
+  type BoltPair,
   BUCKET_BYTES,
   BUCKET_FLAG,
   ELEMENT_BYTES,
-  type Entry,
   HEADER_BYTES,
   isBolt,
   MetaAt,
@@ -111,7 +111,7 @@ export class BoltReader {
   }
 
   /** Yields the entries of a bucket in key order, one leaf at a time. A missing bucket is empty. */
-  async *leaves(name: string): AsyncGenerator<readonly Entry[], void, void> {
+  async *leaves(name: string): AsyncGenerator<readonly BoltPair[], void, void> {
     const bucket = this.#buckets.get(name);
     if (bucket === undefined) return;
     if (bucket.length < BUCKET_BYTES) throw damaged(this.#file, -1, 'a bucket header is truncated');
@@ -121,8 +121,8 @@ export class BoltReader {
   }
 
   /** Reads a small bucket whole. */
-  async entries(name: string): Promise<Entry[]> {
-    const all: Entry[] = [];
+  async entries(name: string): Promise<BoltPair[]> {
+    const all: BoltPair[] = [];
     for await (const entries of this.leaves(name)) for (const entry of entries) all.push(entry);
     return all;
   }
@@ -132,7 +132,7 @@ export class BoltReader {
   }
 
   /** `first` is the page without its overflow pages, if it has been read already. */
-  async *#tree(id: number, walk: Walk, depth: number, first?: Buffer): AsyncGenerator<readonly Entry[], void, void> {
+  async *#tree(id: number, walk: Walk, depth: number, first?: Buffer): AsyncGenerator<readonly BoltPair[], void, void> {
     const offset = id * this.#meta.pageBytes;
     if (depth > DEPTH_MAX) throw damaged(this.#file, offset, 'the branch pages form a cycle');
     const page = await this.#withOverflow(id, first ?? ((await this.#pages([id]))[0] as Buffer), walk);
@@ -185,11 +185,11 @@ export class BoltReader {
     throw damaged(this.#file, offset, 'a page has more elements than fit in it');
   }
 
-  #leaf(page: Buffer, offset: number, walk: Walk): Entry[] {
+  #leaf(page: Buffer, offset: number, walk: Walk): BoltPair[] {
     const fail = (what: string): CorruptionError => damaged(this.#file, offset, what);
     if (page.length < HEADER_BYTES || page.readUInt16LE(8) !== PageFlag.leaf) throw fail('a leaf page was expected');
     const count = this.#count(page, offset);
-    const entries: Entry[] = [];
+    const entries: BoltPair[] = [];
     // bbolt stores the data in element order, so entries cannot overlap and add up to more than the page.
     let end = HEADER_BYTES + count * ELEMENT_BYTES;
     for (let i = 0; i < count; i++) {

@@ -9,7 +9,7 @@ import { ConfigError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { SUB_BY_KEY } from '../../mvcc/state-machine-types.js';
 import type { SnapshotSource } from '../snapshot-source.js';
-import { type Entry, SHA256_BYTES } from './bolt-format.js';
+import { type BoltPair, SHA256_BYTES } from './bolt-format.js';
 import { BoltReader, damaged, type ReadableFile } from './bolt-reader.js';
 import { Bucket, decodeLease, decodeRevision, decodeUser, HEAD_KEY, readNumber } from './schema.js';
 
@@ -181,7 +181,7 @@ export class EtcdSnapshot implements SnapshotSource {
   }
 
   /** `kv` is undefined for the empty entry that etcd's `--bump-revision` leaves. */
-  #change([key, value]: Entry): { revision: number; change: SnapshotChange } {
+  #change([key, value]: BoltPair): { revision: number; change: SnapshotChange } {
     return this.#decode(Bucket.key, () => {
       const { main, sub, isTombstone } = decodeRevision(key);
       const kv = KeyValue.decode(value);
@@ -256,5 +256,5 @@ export class EtcdSnapshot implements SnapshotSource {
   }
 }
 
-const byName = (entries: readonly Entry[]): Map<string, Buffer> =>
+const byName = (entries: readonly BoltPair[]): Map<string, Buffer> =>
   new Map(entries.map(([key, value]) => [key.toString('latin1'), value]));

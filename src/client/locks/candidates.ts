@@ -35,7 +35,7 @@ export interface Wish {
 }
 
 /** A queue entry that has acquired its lock, permit or leadership. */
-export interface Entry extends Candidate {
+export interface AcquiredCandidate extends Candidate {
   /** The key already existed, so it may still have the value of an earlier request. */
   readonly isOld: boolean;
   readonly place: Place;
@@ -156,12 +156,16 @@ export class Candidates {
    * (CANCELLED, unless the reason is an RpcError) or when the key is deleted (ABORTED). Rejects with
    * FAILED_PRECONDITION if the session is already a candidate.
    */
-  async enter(candidacy: Wish, signal: AbortSignal, listeners: QueueListeners): Promise<Entry> {
-    return (await this.#enter(candidacy, true, signal, listeners)) as Entry;
+  async enter(candidacy: Wish, signal: AbortSignal, listeners: QueueListeners): Promise<AcquiredCandidate> {
+    return (await this.#enter(candidacy, true, signal, listeners)) as AcquiredCandidate;
   }
 
   /** Like `enter`, but resolves to undefined instead of waiting. */
-  async tryEnter(candidacy: Wish, signal: AbortSignal, listeners: QueueListeners): Promise<Entry | undefined> {
+  async tryEnter(
+    candidacy: Wish,
+    signal: AbortSignal,
+    listeners: QueueListeners,
+  ): Promise<AcquiredCandidate | undefined> {
     const { admission, name, session } = candidacy;
     const prefix = candidatePrefix(name);
     const request = aheadRequest(admission, prefix);
@@ -195,7 +199,7 @@ export class Candidates {
     mayWait: boolean,
     signal: AbortSignal,
     { onQueued, onBlocked }: QueueListeners,
-  ): Promise<Entry | undefined> {
+  ): Promise<AcquiredCandidate | undefined> {
     if (signal.aborted) throw asCanceled(signal.reason);
     const place = this.#claim(candidacy);
     const { session, key, prefix, admission } = place;
@@ -336,7 +340,7 @@ export class Candidates {
    * Deletes the candidate's key. The session may rejoin only once that is confirmed, because it would reuse the key and
    * a delayed deletion could remove it.
    */
-  async withdraw({ place, token }: Entry, options: CallOptions): Promise<void> {
+  async withdraw({ place, token }: AcquiredCandidate, options: CallOptions): Promise<void> {
     await this.#withdraw(place, token, options);
   }
 

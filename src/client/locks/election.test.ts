@@ -3,16 +3,16 @@ import { Code, RpcError } from '../../errors.js';
 import type { Connection } from '../connection/connection.js';
 import type { Session } from '../lease/session.js';
 import type { Watches } from '../watch/watch.js';
-import type { Candidates, Entry } from './candidates.js';
+import type { AcquiredCandidate, Candidates } from './candidates.js';
 import { Elections } from './election.js';
 
 /** Starts a campaign whose key already exists, because the response to an earlier attempt was lost. */
 function setup(answers: (RpcError | boolean)[]) {
   const withdrawn: unknown[] = [];
-  const entry = { key: Buffer.from('cell/7'), token: 5, isOld: true } as unknown as Entry;
+  const entry = { key: Buffer.from('cell/7'), token: 5, isOld: true } as unknown as AcquiredCandidate;
   const candidates = {
     enter: async () => entry,
-    withdraw: async (place: Entry) => withdrawn.push(place.token),
+    withdraw: async (place: AcquiredCandidate) => withdrawn.push(place.token),
   } as unknown as Candidates;
   const environment = {
     nowMs: () => 0,

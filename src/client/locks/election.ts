@@ -20,7 +20,7 @@ import { when } from '../txn.js';
 import type { Watches, WatchOptions } from '../watch/watch.js';
 import { WatchCompactedError } from '../watch/watcher.js';
 import { BlockingKeys } from './blocked.js';
-import { asCanceled, type Candidates, type Entry } from './candidates.js';
+import { type AcquiredCandidate, asCanceled, type Candidates } from './candidates.js';
 import { checkWaiter, Held, patiently, type WaitOptions, waitOptions } from './held.js';
 
 export class Elections {
@@ -147,7 +147,7 @@ export class Leadership extends Held {
   /** The key's mod revision as of the last response. */
   #modRevision = this.token;
 
-  constructor(connection: Connection, candidates: Candidates, entry: Entry, session: Session) {
+  constructor(connection: Connection, candidates: Candidates, entry: AcquiredCandidate, session: Session) {
     super(candidates, entry, session);
     this.#proclamations = new Serial(connection.environment);
     this.#connection = connection;

@@ -21,7 +21,7 @@ import { withCancellation } from '../connection/timing.js';
 import { bindKey } from '../guard.js';
 import type { Session } from '../lease/session.js';
 import { when } from '../txn.js';
-import type { Candidates, Entry } from './candidates.js';
+import type { AcquiredCandidate, Candidates } from './candidates.js';
 
 /** A lock or leadership. States: held; ended (released, or the session ended, as `signal.reason` says). */
 export abstract class Held {
@@ -30,12 +30,12 @@ export abstract class Held {
   /** The fencing token. Each later holder has a larger one. */
   readonly token: number;
   readonly #candidates: Candidates;
-  readonly #entry: Entry;
+  readonly #entry: AcquiredCandidate;
   readonly #session: Session;
   readonly #abort = new AbortController();
   readonly #onSessionEnd = (): void => this.#end(this.#session.signal.reason);
 
-  constructor(candidates: Candidates, entry: Entry, session: Session) {
+  constructor(candidates: Candidates, entry: AcquiredCandidate, session: Session) {
     this.key = bindKey(entry.key, session);
     this.token = entry.token;
     this.#entry = entry;

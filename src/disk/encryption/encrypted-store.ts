@@ -12,7 +12,7 @@ import { coalesced, SerialQueue } from '../../runtime/serial.js';
 import { ChangeList, offsetsIn } from './changes.js';
 import { EncryptedFiles } from './encrypted-files.js';
 import { EMPTY_LEAF, referredBy, referTo } from './leaf.js';
-import { Entry, Table } from './memtable.js';
+import { MemtableChange, Table } from './memtable.js';
 import { loadFor, type Merged, merge } from './merge.js';
 import { MergedIterator } from './merged-iterator.js';
 import { keyOf, numberIn, PAGE, Pages, RECENT, VALUE } from './page-cache.js';
@@ -191,7 +191,7 @@ export class EncryptedStore implements OrderedStore {
     return this.#find(this.#view, key);
   }
 
-  #changed({ tables, version }: View, name: string): Entry | undefined {
+  #changed({ tables, version }: View, name: string): MemtableChange | undefined {
     for (const table of tables) {
       const entry = table.find(name, version);
       if (entry !== undefined) return entry;
@@ -344,7 +344,7 @@ export class EncryptedStore implements OrderedStore {
     const [table] = this.#view.tables;
     for (const list of lists) {
       for (const at of offsetsIn(list)) {
-        const change = new Entry(list, at, version);
+        const change = new MemtableChange(list, at, version);
         table?.add(change);
         if (change.isApart && change.value !== undefined) {
           this.#nextValue = Math.max(this.#nextValue, referredBy(change.value) + 1);

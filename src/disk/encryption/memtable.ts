@@ -9,11 +9,11 @@ import { search } from '../sorted-names.js';
 import { ListedChange } from './changes.js';
 import { referredBy } from './leaf.js';
 
-export class Entry extends ListedChange {
+export class MemtableChange extends ListedChange {
   readonly name = toName(this.key);
   readonly version: number;
   /** The previous change of the same key in this table. */
-  older: Entry | undefined;
+  older: MemtableChange | undefined;
 
   constructor(list: Buffer, at: number, version: number) {
     super(list, at);
@@ -22,7 +22,7 @@ export class Entry extends ListedChange {
 }
 
 export class Table {
-  readonly #entries = new Map<string, Entry>();
+  readonly #entries = new Map<string, MemtableChange>();
   /** All keys, sorted and divided into rows. No row is empty. */
   readonly #rows: string[][] = [];
 
@@ -31,7 +31,7 @@ export class Table {
   }
 
   /** Entries must be added in non-decreasing order of version. */
-  add(entry: Entry): void {
+  add(entry: MemtableChange): void {
     entry.older = this.#entries.get(entry.name);
     this.#entries.set(entry.name, entry);
     if (entry.older === undefined) this.#place(entry.name);
@@ -57,15 +57,15 @@ export class Table {
   }
 
   /** The key's latest change at or before `version`, or undefined if this table has none. */
-  find(name: string, version: number): Entry | undefined {
+  find(name: string, version: number): MemtableChange | undefined {
     let entry = this.#entries.get(name);
     while (entry !== undefined && entry.version > version) entry = entry.older;
     return entry;
   }
 
   /** Yields the latest change of each key, in key order. */
-  *all(): Generator<Entry> {
-    for (const row of this.#rows) for (const name of row) yield this.#entries.get(name) as Entry;
+  *all(): Generator<MemtableChange> {
+    for (const row of this.#rows) for (const name of row) yield this.#entries.get(name) as MemtableChange;
   }
 
   /** Numbers of large values that a later change has replaced. */
@@ -80,7 +80,7 @@ export class Table {
   /**
    * Yields the latest change at or before `version` of each key in the range. Honours `reverse` and ignores `limit`.
    */
-  *at(range: KeyRange, version: number): Generator<Entry, undefined> {
+  *at(range: KeyRange, version: number): Generator<MemtableChange, undefined> {
     const isReverse = range.reverse === true;
     const { gt, gte, lt, lte } = range;
     const [bound, isAfter] = isReverse ? [lt ?? lte, lt === undefined] : [gt ?? gte, gt !== undefined];

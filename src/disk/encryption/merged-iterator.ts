@@ -3,7 +3,7 @@
 import { toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
 import type { KeyRange, StoreIterator } from '../../runtime/ports.js';
-import type { Entry, Table } from './memtable.js';
+import type { MemtableChange, Table } from './memtable.js';
 import type { Pages } from './page-cache.js';
 import type { TreeIterator } from './tree-iterator.js';
 
@@ -11,7 +11,7 @@ type Pair = [key: Uint8Array, value: Uint8Array];
 
 /** Merges the changes of several tables in key order. For equal keys the newest table wins. */
 class Changes {
-  readonly #rows: { readonly entries: Generator<Entry, undefined>; next: Entry | undefined }[];
+  readonly #rows: { readonly entries: Generator<MemtableChange, undefined>; next: MemtableChange | undefined }[];
   readonly #isReverse: boolean;
 
   /** `tables` are ordered newest first. */
@@ -23,8 +23,8 @@ class Changes {
     });
   }
 
-  get first(): Entry | undefined {
-    let first: Entry | undefined;
+  get first(): MemtableChange | undefined {
+    let first: MemtableChange | undefined;
     for (const { next } of this.#rows) if (next !== undefined && this.isBefore(next.name, first?.name)) first = next;
     return first;
   }

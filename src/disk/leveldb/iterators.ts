@@ -9,7 +9,7 @@ import { asBuffer } from '../../bytes.js';
 import { SerialQueue } from '../../runtime/serial.js';
 import { type Db, READ_AHEAD_BYTES } from './pinned.js';
 
-export type Entry = [key: Buffer, value: Buffer];
+export type LevelPair = [key: Buffer, value: Buffer];
 
 /** One end of a range. */
 export interface Bound {
@@ -18,7 +18,7 @@ export interface Bound {
 }
 
 export interface RawIterator {
-  nextv(count: number): Promise<Entry[]>;
+  nextv(count: number): Promise<LevelPair[]>;
   seek(key: Buffer): void;
   close(): Promise<void>;
 }
@@ -89,7 +89,7 @@ export class SeekingIterator {
   }
 
   /** Returns no entries only at the end. */
-  async read(from: Bound, count: number): Promise<Entry[]> {
+  async read(from: Bound, count: number): Promise<LevelPair[]> {
     // A seek out of range can fail an assertion in LevelDB.
     if (this.#fence !== undefined && this.#direction * this.#fence.compare(from.key) < 0) return [];
     const { entries, check } = await this.#queue.run(async () => {
@@ -105,25 +105,25 @@ export class SeekingIterator {
    * Like `read`, for a reverse iterator without a fence. Its own status check would skip over all deleted records at the
    * start of the store. So it only finds where to begin, and `forward`, at the same snapshot, reads the entries.
    */
-  async readWith(forward: SeekingIterator, from: Bound, count: number): Promise<Entry[]> {
+  async readWith(forward: SeekingIterator, from: Bound, count: number): Promise<LevelPair[]> {
     const unchecked = await this.#queue.run(() => this.#readUnchecked(from, count));
     const lowest = unchecked.at(-1)?.[0];
     // At the end, the binding has reported the status.
     if (lowest === undefined) return [];
-    const entries: Entry[] = [];
+    const entries: LevelPair[] = [];
     // One more entry shows that none was skipped.
     for (let next: Bound = { key: lowest, inclusive: true }; entries.length <= unchecked.length; ) {
       const more = await forward.read(next, unchecked.length + 1 - entries.length);
       if (more.length === 0) break;
       entries.push(...more);
-      next = { key: (more.at(-1) as Entry)[0], inclusive: false };
+      next = { key: (more.at(-1) as LevelPair)[0], inclusive: false };
     }
     const found = entries.filter(([key]) => key.compare(from.key) < (from.inclusive ? 1 : 0));
     // If the two disagree, this iterator's status has the reason.
     return found.length === unchecked.length ? found.reverse() : this.read(from, count);
   }
 
-  async #readUnchecked({ key, inclusive }: Bound, count: number): Promise<Entry[]> {
+  async #readUnchecked({ key, inclusive }: Bound, count: number): Promise<LevelPair[]> {
     this.#iterator.seek(asBuffer(key));
     if (inclusive) return this.#iterator.nextv(count);
     const entries = await this.#iterator.nextv(count + 1);

@@ -3,7 +3,7 @@
 import { asBuffer } from '../../bytes.js';
 import type { KeyRange, StoreIterator } from '../../runtime/ports.js';
 import { levelReadError } from '../os/unreadable-files.js';
-import { type Bound, type Entry, SeekingIterator, SingleUseIterator } from './iterators.js';
+import { type Bound, type LevelPair, SeekingIterator, SingleUseIterator } from './iterators.js';
 import { type Db, withSnapshot } from './pinned.js';
 
 /** Each read of a scan may be this many times as long as the one before. */
@@ -15,7 +15,7 @@ function boundOf(inclusive: Uint8Array | undefined, exclusive: Uint8Array | unde
   return exclusive && { key: Buffer.from(exclusive), inclusive: false };
 }
 
-type Read = (from: Bound | undefined, count: number) => Promise<Entry[]>;
+type Read = (from: Bound | undefined, count: number) => Promise<LevelPair[]>;
 
 /** A scan of one range. It remembers its position, because its iterator does not. */
 export class Scan implements StoreIterator {
@@ -42,7 +42,7 @@ export class Scan implements StoreIterator {
     this.#remaining = limit < 0 ? Number.POSITIVE_INFINITY : limit;
   }
 
-  async nextMany(count: number): Promise<Entry[]> {
+  async nextMany(count: number): Promise<LevelPair[]> {
     if (this.#remaining === 0) return [];
     const entries = await this.#read(this.#start, Math.min(count, this.#remaining, this.#readEntriesMax));
     this.#readEntriesMax *= READ_GROWTH;
@@ -80,7 +80,7 @@ export function scanOf(db: Db, range: KeyRange): StoreIterator {
     new SingleUseIterator(db, { snapshot, reverse, values: !keysOnly, ...bounds }),
     limit === 1 ? undefined : new SeekingIterator(db, { snapshot, reverse, values: !keysOnly }, fence),
   ]);
-  let firstRead: Promise<Entry[]> | undefined;
+  let firstRead: Promise<LevelPair[]> | undefined;
   const read: Read = async (from, count) => {
     if (firstRead === undefined) {
       firstRead = first.use((iterator) => iterator.nextv(count));

@@ -42,7 +42,7 @@ export interface CandidateRecord {
 export type FormerMember = ClusterKey & Pick<JoinMember, 'memberId'>;
 
 /** The node's place in a cluster. */
-export interface Entry extends Pick<JoinMember, 'clusterId' | 'memberId' | 'partitions' | 'grows' | 'members'> {
+export interface ClusterPlace extends Pick<JoinMember, 'clusterId' | 'memberId' | 'partitions' | 'grows' | 'members'> {
   /** False for a founder, whose `members` are the founders. */
   readonly joined: boolean;
 }
@@ -55,7 +55,7 @@ export interface CandidateOptions {
   readonly settings: JoinSettings;
   readonly runtime: Runtime;
   /** The partitions of a cluster that this node founds as the coordinator. */
-  readonly layout: Pick<Entry, 'partitions' | 'grows'>;
+  readonly layout: Pick<ClusterPlace, 'partitions' | 'grows'>;
   readonly record: CandidateRecord | undefined;
   readonly save: (record: CandidateRecord) => Promise<void>;
   /** The removed member whose data this node still has. The node joins only that member's cluster, and founds none. */
@@ -136,7 +136,7 @@ export class Candidate {
    * Resolves to undefined if the node is stopped first. For the coordinator, the cluster exists only once the caller has
    * stored the entry. Rejects with ConfigError if a port is in use or the cluster has other partitions.
    */
-  async run(): Promise<Entry | undefined> {
+  async run(): Promise<ClusterPlace | undefined> {
     const { config, runtime, isStopped } = this.#options;
     if (this.#durable === undefined) this.#store(this.#record);
     await this.#saving;
@@ -144,7 +144,7 @@ export class Candidate {
     try {
       for (const url of config.listenPeerUrls)
         listeners.push(await runtime.network.listen(addressOf(url), (link) => this.#accept(link)));
-      const attempt = async (): Promise<Entry | typeof AGAIN> => {
+      const attempt = async (): Promise<ClusterPlace | typeof AGAIN> => {
         await this.#saving;
         const outcome = await this.#round();
         if (typeof outcome !== 'string') return outcome;
@@ -163,7 +163,7 @@ export class Candidate {
   // ---- requests of this node ----
 
   /** Resolves to the node's entry, or to the reason why it has none yet. */
-  async #round(): Promise<Entry | string> {
+  async #round(): Promise<ClusterPlace | string> {
     const { config, settings } = this.#options;
     const { promise } = this.#record;
     const size = settings.size?.();
@@ -242,7 +242,7 @@ export class Candidate {
       this.#knowsCluster = true;
   }
 
-  #join(members: readonly JoinMember[], failure: string | undefined): Entry | string {
+  #join(members: readonly JoinMember[], failure: string | undefined): ClusterPlace | string {
     const { config, former, settings } = this.#options;
     const { memberId, promise } = this.#record;
     const first = members.find((m) => m.incarnationId !== 0n) ?? (members[0] as JoinMember);
@@ -285,7 +285,7 @@ export class Candidate {
   }
 
   /** Every address of the round has responded as empty. `proposal` is what this node proposed in that round. */
-  #found(round: Round, seeds: readonly string[], proposal: FoundingProposal | undefined): Entry | string {
+  #found(round: Round, seeds: readonly string[], proposal: FoundingProposal | undefined): ClusterPlace | string {
     const { config, settings, layout } = this.#options;
     const self = this.#self();
     if (self.expected === 0)

@@ -8,7 +8,18 @@ import type { Connection } from '../../connection/connection.js';
 import { pause } from '../../connection/timing.js';
 import { quoted, type Sync, SyncTracker } from '../../sync.js';
 import { op, when } from '../../txn.js';
-import { type Entry, encodeTally, isZero, keyOf, minus, newId, plus, Tallies, type Tally, ZERO } from './tallies.js';
+import {
+  encodeTally,
+  isZero,
+  keyOf,
+  minus,
+  newId,
+  plus,
+  type StoredTally,
+  Tallies,
+  type Tally,
+  ZERO,
+} from './tallies.js';
 
 export interface MergeableCounterOptions {
   /** The pause between two exchanges with the store. Default: 1,000. */
@@ -42,7 +53,7 @@ export class MergeableCounter implements AsyncDisposable {
   readonly #onClosed: () => void;
   readonly #state = new SyncTracker(() => `the mergeable counter ${quoted(this.#prefix)}`);
   /** This process's key as of the last read. Only this process writes it, but any process may fold it into the base. */
-  #entry: Entry | undefined;
+  #entry: StoredTally | undefined;
   /** All additions that belong in `#entry`, whether they are stored or not. */
   #local: Tally = ZERO;
   /** The stored sum as of the same read as `#entry`. */
@@ -176,7 +187,7 @@ export class MergeableCounter implements AsyncDisposable {
   async #foldIdle(tallies: Tallies, foldAfterMs: number): Promise<void> {
     const nowMs = this.#connection.environment.nowMs();
     const seenAtMs = new Map<string, number>();
-    const idle: Entry[] = [];
+    const idle: StoredTally[] = [];
     for (const entry of tallies.entries.values()) {
       const version = `${entry.modRevision} ${entry.id}`;
       const sinceMs = this.#seenAtMs.get(version) ?? nowMs;

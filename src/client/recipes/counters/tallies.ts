@@ -19,7 +19,7 @@ export const minus = (a: Tally, b: Tally): Tally => ({ up: a.up - b.up, down: a.
 export const isZero = ({ up, down }: Tally): boolean => up === 0n && down === 0n;
 export const encodeTally = ({ up, down }: Tally): string => `${up} ${down}`;
 
-export interface Entry {
+export interface StoredTally {
   readonly id: string;
   readonly tally: Tally;
   readonly createRevision: number;
@@ -49,7 +49,7 @@ function decodeTally(text: string, key: Uint8Array): Tally {
 
 /** All keys of a counter at one revision. */
 export class Tallies {
-  readonly entries = new Map<string, Entry>();
+  readonly entries = new Map<string, StoredTally>();
   /** What other processes have folded into the base, oldest first. */
   readonly folded = new Map<string, Tally>();
   readonly #prefix: Uint8Array;
@@ -87,7 +87,7 @@ export class Tallies {
    * The transaction that moves `entries` into the base, unless one of them or the base has changed. With `areListed`,
    * the base records what it took from each, for an owner that is still running.
    */
-  fold(entries: readonly Entry[], areListed: boolean): TxnRequestInit {
+  fold(entries: readonly StoredTally[], areListed: boolean): TxnRequestInit {
     const baseKey = keyOf(this.#prefix, BASE);
     const listed = entries
       .filter(({ tally }) => areListed && !isZero(tally))

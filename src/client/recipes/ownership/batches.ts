@@ -14,7 +14,7 @@ export interface Outcome {
   readonly revision: number;
 }
 
-export interface Entry {
+export interface BatchedTxn {
   readonly request: TxnRequestInit;
   /** Set for a retry: a shared transaction fails if any of its partitions is unavailable. */
   readonly isAlone: boolean;
@@ -22,7 +22,7 @@ export interface Entry {
   readonly onUncertain?: () => void;
 }
 
-interface Waiting extends Entry {
+interface Waiting extends BatchedTxn {
   readonly resolve: (outcome: Outcome) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -39,7 +39,7 @@ export class Batches {
     this.#signal = signal;
   }
 
-  send(entry: Entry): Promise<Outcome> {
+  send(entry: BatchedTxn): Promise<Outcome> {
     return new Promise((resolve, reject) => {
       if (this.#waiting.size === 0) this.#connection.environment.defer(() => this.#flush());
       this.#waiting.add({ ...entry, resolve, reject });
