@@ -6,7 +6,7 @@ import { RangeResponse, TxnRequest } from '../../proto/gen/rpc.js';
 import { numberedKey } from '../../test/support/fakes/request-shapes.js';
 import { MiB } from '../constants/units.js';
 import { realTimers } from '../runtime/real.js';
-import { ENCODED_READS, ReadSizes } from './limit-write-reads.js';
+import { ReadSizes } from './limit-write-reads.js';
 import type { NodeServices } from './node-services.js';
 
 const PUTS = TxnRequest.decode(
@@ -34,7 +34,7 @@ it.each([
     config: { maxRequestBytes: 1.5 * MiB },
     runtime: { timers: realTimers },
   } as unknown as NodeServices;
-  const fits = await new ReadSizes(services, ENCODED_READS, expected.budgetMiB * MiB).fit(PUTS, { onCancel() {} });
+  const fits = await new ReadSizes(services, expected.budgetMiB * MiB).fit(PUTS, { onCancel() {} });
   expect(fits).toBe(expected.fits);
   expect(rounds).toEqual(expected.rounds);
 });

@@ -7,7 +7,7 @@ import { toName } from '../bytes.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
-import { fetchesAll, inKeyOrder, isInKeyOrder } from '../mvcc/eval/range-response.js';
+import { inKeyOrder, isInKeyOrder } from '../mvcc/eval/range-response.js';
 import { previousKeysOf } from '../mvcc/eval/response-reads.js';
 import { isSingle } from '../mvcc/format/key-range.js';
 import { pulled, type StreamedRead } from '../mvcc/read/range-streams.js';
@@ -20,43 +20,15 @@ import { bytesOf } from './range-encoder.js';
 const KV_OVERHEAD_BYTES = 24;
 /** The memory that sorting takes for a key-value, besides a second copy of it. */
 const SORT_OVERHEAD_BYTES = 64;
-/** The objects of one key-value. */
-const KV_OBJECT_BYTES = 400;
 
-/** How a member holds a range in memory. */
-export interface ReadCost {
-  /** The request for the versions that it reads. */
-  readOf(range: RangeRequest): RangeRequest;
-  /** The request for the versions that it keeps of those. */
-  heldOf(range: RangeRequest): RangeRequest;
-  /** The memory for a range of which so many keys and bytes are read. */
-  bytesOf(range: RangeRequest, keys: number, bytes: number): number;
+/** The memory for a range of which so many keys and bytes are read. */
+function heldBytes(range: RangeRequest, keys: number, bytes: number): number {
+  const encoded = bytes + keys * KV_OVERHEAD_BYTES;
+  if (isInKeyOrder(range)) return encoded;
+  // Which keys a sort will keep is unknown, so those are assumed to have the average size.
+  const keptShare = range.limit > 0 && keys > range.limit ? range.limit / keys : 1;
+  return keptShare * (2 * encoded + keys * SORT_OVERHEAD_BYTES);
 }
-
-export const ENCODED_READS: ReadCost = {
-  readOf: (range) => (isInKeyOrder(range) ? range : inKeyOrder(range)),
-  heldOf: (range) => range,
-  bytesOf(range, keys, bytes) {
-    const encoded = bytes + keys * KV_OVERHEAD_BYTES;
-    if (isInKeyOrder(range)) return encoded;
-    // Which keys a sort will keep is unknown, so those are assumed to have the average size.
-    const keptShare = range.limit > 0 && keys > range.limit ? range.limit / keys : 1;
-    return keptShare * (2 * encoded + keys * SORT_OVERHEAD_BYTES);
-  },
-};
-
-const wholeVersionsOf = (range: RangeRequest): RangeRequest => ({
-  ...previousKeysOf(range),
-  revision: range.revision,
-  limit: fetchesAll(range) ? 0 : range.limit,
-});
-
-/** Release 0.1.0 reads whole versions as objects during apply, and filters and sorts them afterwards. [compat:peer] */
-export const OBJECT_READS: ReadCost = {
-  readOf: wholeVersionsOf,
-  heldOf: wholeVersionsOf,
-  bytesOf: (_range, keys, bytes) => bytes + keys * KV_OBJECT_BYTES,
-};
 
 /** The size of the largest reads that any choice of branches gives. Apply holds the previous version of each key that is put. */
 function largest({ success, failure }: TxnRequest, sizeOf: (range: RangeRequest) => number): number {
@@ -97,12 +69,10 @@ const isRemote = ({ groups }: Read): boolean => groups.some(({ isHere }) => !isH
 
 export class ReadSizes {
   readonly #services: Pick<NodeServices, 'router' | 'config' | 'runtime'>;
-  readonly #cost: ReadCost;
   readonly #bytesMax: number;
 
-  constructor(services: Pick<NodeServices, 'router' | 'config' | 'runtime'>, cost: ReadCost, bytesMax: number) {
+  constructor(services: Pick<NodeServices, 'router' | 'config' | 'runtime'>, bytesMax: number) {
     this.#services = services;
-    this.#cost = cost;
     this.#bytesMax = bytesMax;
   }
 
@@ -118,14 +88,13 @@ export class ReadSizes {
   #readOf(range: RangeRequest): Read {
     const { router, config } = this.#services;
     const groups = router.routes.forRange(range.key, range.rangeEnd, range.revision);
-    const read = this.#cost.heldOf(range);
     let [keysMax, most] = [0, 0];
     for (const group of groups) {
-      const keys = keysIn(group, read);
+      const keys = keysIn(group, range);
       const stored = range.revision > 0 ? group.store.sizeBytes : group.store.sizeInUseBytes;
       const bytes = keys * config.maxRequestBytes;
       keysMax += keys;
-      most += this.#cost.bytesOf(range, keys, group.isHere ? Math.min(stored, bytes) : bytes);
+      most += heldBytes(range, keys, group.isHere ? Math.min(stored, bytes) : bytes);
     }
     return { range, groups, keysMax, uses: 0, least: 0, most };
   }
@@ -201,10 +170,10 @@ export class ReadSizes {
 
   /** Reads a range until it is known to be too large. A revision that cannot be read is left to the transaction to report. */
   async #sizeIn({ isHere, store, reader }: GroupHandle, range: RangeRequest): Promise<number> {
-    const request = this.#cost.readOf(range);
+    const request = isInKeyOrder(range) ? range : inKeyOrder(range);
     // A batch of puts has many single keys, and a stream costs more than reading one.
     const single = isHere && isSingle(range.rangeEnd) ? store.rangeFast(request) : undefined;
-    if (single !== undefined) return this.#cost.bytesOf(range, single.kvs.length, bytesOf(single));
+    if (single !== undefined) return heldBytes(range, single.kvs.length, bytesOf(single));
     const read: StreamedRead = async (take) =>
       isHere ? store.range(request, take, true) : (await reader.range(request, take)).response;
     let [keys, bytes, size] = [0, 0, 0];
@@ -212,7 +181,7 @@ export class ReadSizes {
       for await (const kvs of pulled(read)) {
         keys += kvs.length;
         bytes += bytesOf({ kvs });
-        size = this.#cost.bytesOf(range, keys, bytes);
+        size = heldBytes(range, keys, bytes);
         if (size > this.#bytesMax) break;
       }
     } catch (error) {

@@ -218,20 +218,6 @@ describe('the size check of a write', () => {
     await call.unary(TXN, puts(40));
   });
 
-  it('refuses what a member of the previous release could not hold as objects, until the upgrade is finished', async () => {
-    const { node, call } = await member(100, { version: features.deferredReads.since - 1 });
-    Object.assign(limits, { memoryBudgetBytesDefaultMax: 20_000 });
-    const last = { success: [put(0), ...ranges(1, { limit: 1, sortOrder: SortOrder.DESCEND })] };
-    expect(await call.refusal(TXN, last, once('a'))).toContain('split the transaction');
-    expect(await call.refusal(KVService.deleteRange.path, { ...ALL, prevKv: true }, once('a'))).toContain(
-      'without prev_kv',
-    );
-    await call.unary(TXN, { success: [put(0), ...ranges(1, { limit: 1 })] }, once('b'));
-    await call.unary(TXN, last);
-    setClusterVersion(node.store, features.deferredReads.since);
-    await call.unary(TXN, last, once('a'));
-  });
-
   it('does not refuse the retry of a write that has taken effect', async () => {
     const { node, call } = await setUp();
     const request = { success: [put(0), ...ranges(1)] };

@@ -2,19 +2,17 @@
 
 import { OnceWrite, type WriteId } from '../../proto/gen/answers.js';
 import { TxnRequest, type TxnResponse } from '../../proto/gen/rpc.js';
-import { IDEMPOTENCY_KEY } from '../../proto/metadata.js';
 import { Code, errors, isBeyondMemoryBudget, RpcError } from '../errors.js';
 import { features, isEnabled } from '../features.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { DeferredReads, mayDeferReads, type ReadRange } from '../mvcc/read/deferred-reads.js';
-import { largeResultBytesMax } from '../mvcc/read/large-result.js';
 import type { HistoryPin } from '../mvcc/read/pinned-history.js';
 import type { RangeSource } from '../mvcc/read/range-streams.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import type { CallContext } from '../rpc/handlers.js';
 import { rereading } from '../txn/read-retries.js';
-import { ENCODED_READS, OBJECT_READS, ReadSizes } from './limit-write-reads.js';
+import { ReadSizes } from './limit-write-reads.js';
 import type { NodeServices } from './node-services.js';
 import { RangeEncoder } from './range-encoder.js';
 import { groupsOfTxn } from './request-helpers.js';
@@ -73,7 +71,8 @@ export class WriteReads {
     idOf: () => WriteId | undefined,
     refusal: () => RpcError,
   ): Promise<void> | undefined {
-    const fits = this.#sizesFor(context).fit(request, context);
+    const sizes = new ReadSizes(this.#services, context.memory?.budget.bytesMax ?? limits.memoryBudgetBytesDefaultMax);
+    const fits = sizes.fit(request, context);
     if (fits === true) return undefined;
     const measured = new Map(this.#services.router.inUse.map((group) => [group, group.store.revision]));
     const hasChanged = (group: GroupHandle): boolean => group.store.revision !== measured.get(group);
@@ -82,26 +81,11 @@ export class WriteReads {
       // A local replica may lack a deletion that has been acknowledged.
       const local = groupsOfTxn(this.#services.router, request, true).filter(({ isHere }) => isHere);
       await Promise.all(local.map(({ reader }) => reader.closedRevision()));
-      if (local.some(hasChanged) && (await this.#sizesFor(context).fit(request, context))) return;
+      if (local.some(hasChanged) && (await sizes.fit(request, context))) return;
       const id = idOf();
       // A refusal promises that the write had no effect, so a retry must get its stored response however the data has grown.
       if (id === undefined || !(await this.#isRecorded(id, request))) throw refusal();
     });
-  }
-
-  #sizesFor({ memory, metadata }: CallContext): ReadSizes {
-    const { router, runtime } = this.#services;
-    const budget = memory?.budget.bytesMax ?? limits.memoryBudgetBytesDefaultMax;
-    // A member of release 0.1.0 computes the response if it is stored, or if that member leads a remote partition.
-    // [compat:peer]
-    const mayBeOld =
-      !this.areDeferredInRecords && (metadata.has(IDEMPOTENCY_KEY) || router.inUse.some(({ isHere }) => !isHere));
-    if (!mayBeOld) return new ReadSizes(this.#services, ENCODED_READS, budget);
-    return new ReadSizes(
-      this.#services,
-      OBJECT_READS,
-      Math.min(budget, limits.txnReadBytesMax, largeResultBytesMax(runtime.memory)),
-    );
   }
 
   /**

@@ -10,7 +10,6 @@ const IMPORTERS = [
   'cli/kvctl/commands/downgrade-data.ts',
   'src/client/recipes/ownership/directory.ts',
   'src/errors.ts',
-  'src/multiraft/remote/submit.ts',
   'src/mvcc/history/open-history.ts',
   'src/mvcc/state-machine.ts',
   'src/mvcc/state/background-work.ts',

@@ -1,11 +1,9 @@
 // The search world "cluster": the model's workload on a simulated cluster, while keys and replicas move and members fail.
 
-import { features } from '../../../src/features.js';
 import type { SimCluster } from '../../sim/cluster.js';
 import { Dice, drawProfile } from '../model/profile.js';
 import type { SeedResult } from '../types.js';
 import { AuditLogs } from './audit.js';
-import { forwardAsEarlierRelease } from './earlier-peers.js';
 import { useGateway } from './gateway.js';
 import { MemoryAccounts } from './memory.js';
 import { operator } from './operator.js';
@@ -29,7 +27,7 @@ export async function runSeed(
 ): Promise<SeedResult> {
   const dice = new Dice(seed);
   const scenario = drawScenario(seed, dice);
-  const { plan, config, focus } = scenario;
+  const { focus } = scenario;
   const drawn = drawProfile(dice);
   const profile = {
     ...drawn,
@@ -62,9 +60,6 @@ export async function runSeed(
     memory.prepare(cluster);
   };
   const activities = (scene: Scene): Activity[] => [
-    ...((config.firstClusterVersion ?? Infinity) < features.deferredReads.since
-      ? [{ run: async () => forwardAsEarlierRelease(scene.cluster, plan.upgradeAtMs ?? 0) }]
-      : []),
     ...(audit === undefined ? [] : [audit.activity(scene)]),
     // A world has only one other cluster.
     ...(dice.chance(0.2) && !scenario.hasStandby ? [regionLinks(scene)] : []),

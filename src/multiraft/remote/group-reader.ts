@@ -46,9 +46,6 @@ export interface GroupReader {
    * if the lease has such a key.
    */
   lease(id: bigint, permitted?: readonly Interval[]): Promise<LeaseAttachments>;
-  /**
-   * The IDs of all leases that this partition stores and expires, or only those of `owner`. Leaders of releases before
-   * 0.1.0 ignore `owner`. [compat:peer]
-   */
+  /** The IDs of all leases that this partition stores and expires, or only those of `owner`. */
   leaseIds(owner?: string): Promise<bigint[]>;
 }

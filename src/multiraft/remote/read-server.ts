@@ -161,18 +161,12 @@ export class ReadServer {
     return { ...value, cursor: this.#remainders.keep(parts), memberId: this.#self };
   }
 
-  /**
-   * Divides a response into parts that each fit in one message. If the requester `streams`, the read advances only as
-   * they are fetched. One of a release before 0.2.0 needs the count with the first part, so its range is read at once.
-   * [compat:peer]
-   */
-  async *#partsOf({ request = RangeRequest.empty(), at, known, streams }: ReadRange): RangeParts {
+  /** Divides a response into parts that each fit in one message. The read advances only as they are fetched. */
+  async *#partsOf({ request = RangeRequest.empty(), at, known }: ReadRange): RangeParts {
     this.#seen.hear(known);
     let summary: RangePartInit = {};
     const scan = pulled(async (take) => {
-      const { response, revision } = await atLeader(this.#group, () =>
-        this.#read(request, at, streams ? take : undefined),
-      );
+      const { response, revision } = await atLeader(this.#group, () => this.#read(request, at, take));
       summary = {
         revision,
         count: response.count,
@@ -195,7 +189,7 @@ export class ReadServer {
     return { ...summary, kvs };
   }
 
-  async #read(request: RangeRequest, at: number, take: TakeKeys | undefined) {
+  async #read(request: RangeRequest, at: number, take: TakeKeys) {
     const mayBeStale = request.serializable && isDemoted(this.#group.store);
     const checked = <T>(catchingUp: Promise<T>): Promise<T> => (mayBeStale ? catchingUp : this.#forClient(catchingUp));
     if (at === 0) return readNow(this.#group, request, await checked(this.#closedRevision(0)), take);

@@ -130,14 +130,10 @@ export class ReplicaReader implements GroupReader {
     const call = async (body: Uint8Array, keeper?: NodeId): Promise<RangePart> =>
       RangePart.decode(await this.#group.callLeader(PeerMethod.readRange, body, undefined, false, keeper));
     const kvs: KeyValue[] = [];
-    let [revision, count, more] = [0, 0, false];
+    // Without `streams`, a leader of release 0.2.0 or 0.3.0 would read the whole range at once. [compat:peer]
     let part = await call(ReadRange.encode({ request, at, known: this.#seen.revision, streams: true }));
     const { memberId } = part;
     for (;;) {
-      // A leader of a release before 0.2.0 sends these with the first part. [compat:peer]
-      this.#seen.hear(part.revision);
-      this.#seen.learnRules(part.rulesRank);
-      [revision, count, more] = [revision || part.revision, count || part.count, more || part.more];
       try {
         if (take !== undefined && part.cursor !== 0) await take(part.kvs);
         else for (const kv of part.kvs) kvs.push(kv);
@@ -146,9 +142,13 @@ export class ReplicaReader implements GroupReader {
         call(ReadRange.encode({ cursor: part.cursor, abandons: true }), memberId).catch(() => {});
         throw error;
       }
-      if (part.cursor === 0) return { revision, response: { header: undefined, kvs, more, count } };
+      if (part.cursor === 0) break;
       part = await call(ReadRange.encode({ cursor: part.cursor }), memberId);
     }
+    const { revision, rulesRank, count, more } = part;
+    this.#seen.hear(revision);
+    this.#seen.learnRules(rulesRank);
+    return { revision, response: { header: undefined, kvs, more, count } };
   }
 
   async hashKv(revision: number, withHistory = true): Promise<HashResult> {
@@ -170,7 +170,6 @@ export class ReplicaReader implements GroupReader {
     return this.#either(
       () => attachmentsIn(this.#group, id, permitted),
       async () => {
-        // Leaders of releases before 0.1.0 read only the ID, and respond with all keys. [compat:peer]
         const check = permitted === undefined ? NOTHING : encodeCheck({ id, incarnation: 1, version: 0, permitted });
         const body = Buffer.concat([encodeLeaseIds([id]), check]);
         const found = LeaseKeys.decode(await this.#group.callLeader(PeerMethod.leaseKeys, body));
@@ -263,8 +262,7 @@ export async function pageAtLeader(
 ): Promise<RevisionPage> {
   const body = ReadHistory.encode({ from: revision, to: revision, eventsMax: 1, prevKv, isPage: true, fromSub });
   const { revisions, nextSub } = History.decode(await group.callLeader(PeerMethod.readHistory, body));
-  // A leader of a release before 0.1.0 responds with the whole revision. [compat:peer]
-  return { events: revisions.flatMap((one) => eventsOf(one).events).filter(({ sub }) => sub >= fromSub), nextSub };
+  return { events: revisions.flatMap((one) => eventsOf(one).events), nextSub };
 }
 
 export function eventsOf({ revision, events, subs, isOmitted }: WireEvents): RevisionEvents {

@@ -27,7 +27,6 @@ import {
   responseOfDeletion,
 } from '../../mvcc/format/long-responses.js';
 import { type ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js';
-import { withWholeResponse } from '../compat/whole-response.js';
 import type { DiskStatus } from '../disk-policy.js';
 import { type GroupHandle, PeerMethod } from '../group-handle.js';
 import type { Pauses } from '../pauses.js';
@@ -63,8 +62,7 @@ export function serveSubmitted(
     } catch (error) {
       return Promise.reject(error);
     }
-    const run = (): Promise<ApplyResult> => group.propose(kind as CommandKind, payload, waitMs, 0, { fence, trace });
-    return command.servesDeferredReads ? run() : withWholeResponse(store, command, run);
+    return group.propose(kind as CommandKind, payload, waitMs, 0, { fence, trace });
   };
   group.setLeaderHandler(PeerMethod.submit, async (body) =>
     Buffer.concat(piecesOf(await propose(Submit.decode(body), quotaBytesLeft(all())))),
@@ -105,6 +103,7 @@ export function submitted(batch: readonly SubmitInit[]): readonly [method: PeerM
     waitMs,
     fence,
     trace,
+    // Without this, a leader of release 0.2.0 or 0.3.0 would serve the deferred reads. [compat:peer]
     servesDeferredReads: true,
   }));
   const [first] = commands;

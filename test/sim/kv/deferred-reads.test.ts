@@ -3,7 +3,6 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
-import { Submit } from '../../../proto/gen/remote.js';
 import { type RequestOpInit, TxnRequest, type TxnRequestInit, type TxnResponse } from '../../../proto/gen/rpc.js';
 import type { Client } from '../../../src/client/index.js';
 import { limits } from '../../../src/limits.js';
@@ -97,28 +96,6 @@ it.each([
   for (const [i, request] of requests.entries()) {
     if (writes(request)) expect(shown(await send(i + 1, request, `${i}`)), `retry ${i}`).toBe(expected[i]);
   }
-  cluster.closeClients();
-});
-
-it('a leader completes the response for a member of the previous release that has no replica', async () => {
-  Object.assign(limits, TINY);
-  const { cluster, send } = await scene(5, 4, numberedKey);
-  const groupAt = (name: string) => cluster.node(name)?.services.router.forKey(numberedKey(0));
-  const far = cluster.names.findIndex((name) => groupAt(name)?.isHere === false);
-  const { encode } = Submit;
-  vi.spyOn(Submit, 'encode').mockImplementation((command) => encode({ ...command, servesDeferredReads: false }));
-  const ownReads = vi.spyOn(groupAt(cluster.names[far] as string)?.reader ?? expect.unreachable(), 'rangeAt');
-  const all = { key: numberedKey(0), rangeEnd: numberedKey(KEYS) };
-  const success = [
-    { requestRange: { ...all, limit: 5, sortOrder: 2 as const } },
-    { requestDeleteRange: { ...all, prevKv: true } },
-  ];
-  const { responses } = await send(far, TxnRequest.decode(TxnRequest.encode({ success })));
-  expect(responses[0]?.responseRange?.kvs.map(({ key }) => `${key}`)).toEqual(
-    [23, 22, 21, 20, 19].map((i) => `${numberedKey(i)}`),
-  );
-  expect(responses[1]?.responseDeleteRange?.prevKvs).toHaveLength(KEYS);
-  expect(ownReads).not.toHaveBeenCalled();
   cluster.closeClients();
 });
 
