@@ -6,7 +6,7 @@ import { KiB, MiB } from './units.js';
 export const requestLimits = {
   /** Default of --max-request-bytes, as in etcd. A larger request is rejected with `request is too large`. */
   requestBytesMax: fixed(1.5 * MiB, SETTING),
-  /** Bytes that a transaction with an idempotency key may read while its record must hold the whole response. */
+  /** Bytes that 0.1.0 let a transaction with an idempotency key read. It bounds the apply of such entries. [compat:data] */
   txnReadBytesMax: shared(512 * MiB, [500, 20_000], 'rejects'),
   /** Keys that the size check of one write reads from other members at once. */
   txnMeasuredKeysMax: local(64, [1, 3]),
@@ -119,7 +119,8 @@ export const requestLimits = {
   txnReadSliceBytes: local(4 * MiB, [1, 200]),
   /**
    * Bytes granted to one account's running calls per event-loop tick; further requests wait for the next tick. Granted
-   * memory is filled at once, which blocks the event loop.
+   * memory is filled at once, which blocks the event loop. After so many bytes of large values, an account's gets also
+   * count towards the tick budget.
    */
   memoryTickBytes: local(8 * MiB, [100, 20_000]),
   /** Idle memory accounts are removed once there are at least this many accounts. */

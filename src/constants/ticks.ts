@@ -15,16 +15,12 @@ export const tickLimits = {
   queuedInputBytesMax: fixed(64 * KiB, REAL_IO),
   /** Time per tick for each other kind of work. Together they stay below the default heartbeat interval. */
   tickSliceMs: fixed(10, REAL_TIME),
-  /** Reads of a key range that begin in one tick. */
-  tickRangesMax: local(512, [1, 3]),
-  /** Scans that begin in one tick. Their work is asynchronous, so the clock does not show it before the next begins. */
-  tickScansMax: local(32, [1, 3]),
   /** A scan of this many keys is long, and `longScansMax` of them run at a time. That keeps libuv's four threads busy. */
   longScanKeys: local(400, [1, 5]),
   longScansMax: local(4, [1, 2]),
   /** If no long scan ends for this time, one more begins, so that huge or stalled ones cannot block the others. */
   longScanBlockingMs: local(1_000, [1, 50]),
-  /** Slices of long responses, and slices of committed entries, per tick. */
+  /** Starts of range reads, slices of long responses, and slices of committed entries: so many of each per tick. */
   tickSlicesMax: local(64, [1, 3]),
   /** Size of a slice of committed entries. Each entry counts `applyEntryBytes` besides its data. */
   applySliceBytes: local(256 * KiB, [1, 4 * KiB]),

@@ -26,11 +26,17 @@ function setup(revisions: readonly number[], atFirst: KeyRoutes) {
   const reported = { revision: NEWEST };
   const newest = async () => reported.revision;
   const groups = revisions.map((revision, i) => {
-    const store = { revision, compactRevision: 0, routing: { ownsKeys: true }, rangeFast: RangeResponse.empty };
+    const store = {
+      revision,
+      sizeBytes: 0,
+      compactRevision: 0,
+      routing: { ownsKeys: true },
+      rangeFast: RangeResponse.empty,
+    };
     const reader = {
       closedRevision: newest,
       range: async () => ({ response: RangeResponse.empty(), ...reported }),
-      rangeAt: async () => RangeResponse.empty(),
+      rangeAt: vi.fn(async () => RangeResponse.empty()),
     };
     const closed = { revision, asOfMs: Number.NEGATIVE_INFINITY };
     const leadership = { isLeader: false };
@@ -43,10 +49,12 @@ function setup(revisions: readonly number[], atFirst: KeyRoutes) {
     return fakeRouter(groups, { forKey: () => first, forLease: () => first, forRange });
   };
   const router = routerOf(atFirst);
+  router.isCurrent = (routes) => routes === router.routes;
   const loop = new ManualLoop();
   const services = {
     router,
-    config: { maxTxnOps: 128 },
+    rerouting: { run: (attempt: () => unknown) => attempt() },
+    config: { maxTxnOps: 128, maxRequestBytes: limits.requestBytesMax },
     runtime: { clock: { monotonicMs: () => 0 }, timers: loop },
     revisions: { hasSequencer: true, known: NEWEST, current: newest },
   };
@@ -68,7 +76,7 @@ function setup(revisions: readonly number[], atFirst: KeyRoutes) {
   const close = (partition: number, revision: number): void => {
     Object.assign(groups[partition - 1]?.closed ?? {}, { revision });
   };
-  return { reads, loop, read, readInTxn, reroute, close, first, told: reported };
+  return { reads, loop, read, readInTxn, reroute, close, first, groups, told: reported };
 }
 
 it.each([
@@ -150,16 +158,17 @@ it('a read does not use a replica that was removed while the read waited', async
 });
 
 it('H5: a read whose snapshot was compacted is not retried with outdated routes', async () => {
-  const { read, reroute, first } = setup([200, 190, 250], { k: [1, 2] });
+  const { read, reroute, first, groups } = setup([200, 190, 250], { k: [1, 2] });
   vi.spyOn(first.reader, 'rangeAt').mockImplementationOnce(async () => {
     reroute({ k: [2, 3] });
     throw errors.compacted();
   });
-  await expect(read('k')).rejects.toThrow(errors.misrouted().message);
+  expect(await read('k')).toBe(190);
+  expect(groups.map(({ reader }) => vi.mocked(reader.rangeAt).mock.calls.length)).toEqual([1, 2, 1]);
 });
 
 it('H5: a bounded-staleness read that is served locally is not retried with outdated routes', async () => {
-  const { read, reroute, first } = setup([NEWEST, NEWEST, NEWEST], { k: [1, 2] });
+  const { read, reroute, first, groups } = setup([NEWEST, NEWEST, NEWEST], { k: [1, 2] });
   const limited = new Map([[MAX_STALENESS_MS, '1000']]);
   // The first read goes to the leaders.
   await read('k', limited);
@@ -167,7 +176,24 @@ it('H5: a bounded-staleness read that is served locally is not retried with outd
     reroute({ k: [2, 3] });
     throw errors.compacted();
   });
-  await expect(read('k', limited)).rejects.toThrow(errors.misrouted().message);
+  expect(await read('k', limited)).toBe(NEWEST);
+  expect(groups.map(({ reader }) => vi.mocked(reader.rangeAt).mock.calls.length)).toEqual([2, 3, 1]);
+});
+
+it('H5: a read is routed again if the routes change while it waits for its ReadIndex round', async () => {
+  const { read, reroute, first, groups } = setup([200, 190], { k: [1] });
+  const stores = groups.map(({ store }) => vi.spyOn(store, 'rangeFast'));
+  vi.spyOn(first, 'readIndex').mockImplementation(async () => {
+    reroute({ k: [2] });
+    return NEWEST;
+  });
+  expect(await read('k', new Map([[MAX_STALENESS_MS, '0']]))).toBe(NEWEST);
+  expect(stores.map(({ mock }) => mock.calls.length)).toEqual([0, 1]);
+});
+
+it('a serializable get of a local key is served synchronously', () => {
+  const request = { ...RangeRequest.empty(), key: Buffer.from('k'), serializable: true };
+  expect(setup([200], { k: [1] }).reads.range(request, new FakeContext(Buffer.alloc(0), {}))).toBe(200);
 });
 
 it('a serializable read needs no leader after a routing change if it involves the same partitions as before, or was not served before', async () => {
@@ -186,8 +212,9 @@ it.each([
   async (_, serializable, metadata) => {
     const { reads, read, loop, first } = setup([200], { k: [1] });
     let lists = 0;
-    vi.spyOn(first.store, 'rangeFast').mockImplementation(({ rangeEnd }) => {
-      if (rangeEnd.length > 0) loop.nowMs = ++lists;
+    vi.spyOn(first.store, 'rangeFast').mockImplementation(({ rangeEnd, countOnly }) => {
+      // The estimate of a list's cost only counts its keys.
+      if (rangeEnd.length > 0 && !countOnly) loop.nowMs = ++lists;
       return RangeResponse.empty();
     });
     const request = { ...RangeRequest.empty(), key: Buffer.from('k'), rangeEnd: Buffer.from('l'), serializable };

@@ -42,7 +42,7 @@ import { type Touched, throttleWrite } from '../txn/move-throttle.js';
 import { isReadOnly } from './evaluate-read-txn.js';
 import type { NodeServices } from './node-services.js';
 import type { Reads } from './reads.js';
-import { groupsOfTxn, WHOLE_NUMBER } from './request-helpers.js';
+import { groupsOfTxn, timeLeft, WHOLE_NUMBER } from './request-helpers.js';
 import type { Encoded, ResponseEncoder } from './responses.js';
 import { WriteReads, type Written } from './serve-write-reads.js';
 
@@ -365,13 +365,6 @@ export class Writes {
 
 /** Continues a request after it has waited, so that its proposals are still timed and traced. */
 const resumed = <T>({ record }: CallContext, run: () => T): T => onBehalfOf(record, run, undefined, undefined);
-
-/**
- * The timeout of a write. It is capped by the caller's deadline, so nothing is proposed or retried after the caller has
- * stopped waiting.
- */
-const timeLeft = ({ deadlineMs }: CallContext): number =>
-  deadlineMs === undefined ? limits.requestTimeoutMs : Math.min(deadlineMs, limits.requestTimeoutMs);
 
 /**
  * Wraps `handle` so that it is retried if the routing rules or permissions changed while the request was in flight. The

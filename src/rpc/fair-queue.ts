@@ -1,122 +1,85 @@
-// Bounds the work of one kind that runs at a time, and shares it between callers.
+// Shares a fixed capacity between callers. It only keeps the accounts; admission-queue.ts starts the work.
 
-import { errors } from '../errors.js';
-import type { CallContext } from './handlers.js';
+import { getOrAdd } from '../collections.js';
+import { invariant } from '../errors.js';
 
-interface Entry {
+/** The weight of work that takes a queue's whole capacity. Weights are integers, so that their sums are exact. */
+export const WHOLE_WEIGHT = 2 ** 24;
+
+export interface Ticket {
+  readonly caller: object;
+  /** A positive integer. It counts against the capacity from `begin` to `end`. */
   readonly weight: number;
-  readonly begin: () => void;
-}
-
-interface Lane {
-  running: number;
-  readonly waiting: Set<Entry>;
 }
 
 /**
- * Invariant: the total weight of running work exceeds the capacity by at most one task per caller. A caller with no
- * running task never waits for other callers.
+ * Invariants: a caller's tickets begin in order of arrival. The running weight exceeds the capacity by at most one ticket
+ * per caller, because a caller without running work never waits for the capacity.
  */
-export class FairQueue {
-  readonly #capacity: number;
-  readonly #waitingMax: number;
-  readonly #lanes = new Map<object, Lane>();
-  readonly #blocked = new Set<Lane>();
+export class FairQueue<T extends Ticket> {
   #running = 0;
-  /** A second queue for tasks that cannot make progress at present, so that they do not block the others. */
-  #stalled: FairQueue | undefined;
+  /** Has no entry for a caller without running work. */
+  readonly #runningByCaller = new Map<object, number>();
+  /** Has no empty set. The caller that was served last is at the end. */
+  readonly #waitingByCaller = new Map<object, Set<T>>();
 
-  /** `capacity` limits the total weight of running tasks; `waitingMax` limits each caller's queued tasks. */
-  constructor(capacity: number, waitingMax = Number.POSITIVE_INFINITY) {
-    this.#capacity = capacity;
-    this.#waitingMax = waitingMax;
+  get hasWaiting(): boolean {
+    return this.#waitingByCaller.size > 0;
+  }
+
+  waitingOf(caller: object): number {
+    return this.#waitingByCaller.get(caller)?.size ?? 0;
+  }
+
+  /** Whether a ticket that has just arrived may begin without waiting. */
+  admits(ticket: T): boolean {
+    if (!this.hasWaiting) return this.#fits(ticket);
+    return !this.#runningByCaller.has(ticket.caller) && !this.#waitingByCaller.has(ticket.caller);
+  }
+
+  add(ticket: T): void {
+    getOrAdd(this.#waitingByCaller, ticket.caller, () => new Set()).add(ticket);
   }
 
   /**
-   * Runs `work` when there is capacity. Its `weight`, a positive integer, counts against the capacity until it settles
-   * or calls `leave`. Rejects without running it if the call is cancelled first, or with tooManyRequests if the
-   * caller's queue is full.
+   * The first ticket of the caller with the least running work, if it fits. Callers whose first ticket is not ready are
+   * passed over.
    */
-  run<T>(
-    caller: object,
-    weight: number,
-    context: Pick<CallContext, 'onCancel'>,
-    work: (leave: () => void) => T | Promise<T>,
-  ): Promise<T> {
-    const lane = this.#lanes.get(caller) ?? { running: 0, waiting: new Set() };
-    if (lane.waiting.size >= this.#waitingMax) return Promise.reject(errors.tooManyRequests());
-    this.#lanes.set(caller, lane);
-    let hasLeft = false;
-    const leave = (): void => {
-      if (hasLeft) return;
-      hasLeft = true;
-      this.#count(lane, -weight);
-      this.#advance();
-      if (lane.running === 0) this.#lanes.delete(caller);
-    };
-    const begin = async (): Promise<T> => {
-      try {
-        return await work(leave);
-      } finally {
-        leave();
-      }
-    };
-    if (lane.running === 0 || (this.#blocked.size === 0 && this.#running + weight <= this.#capacity)) {
-      this.#count(lane, weight);
-      return begin();
+  next(isReady: (ticket: T) => boolean): T | undefined {
+    let next: T | undefined;
+    let least = Number.POSITIVE_INFINITY;
+    for (const [caller, [first]] of this.#waitingByCaller) {
+      const running = this.#runningByCaller.get(caller) ?? 0;
+      if (running >= least || first === undefined || !isReady(first)) continue;
+      if (running === 0) return first;
+      [next, least] = [first, running];
     }
-    return new Promise<void>((resolve, reject) => {
-      const entry: Entry = { weight, begin: resolve };
-      lane.waiting.add(entry);
-      this.#blocked.add(lane);
-      context.onCancel(() => {
-        if (!lane.waiting.delete(entry)) return;
-        reject(errors.contextCanceled());
-        if (lane.waiting.size === 0) this.#blocked.delete(lane);
-      });
-    }).then(begin);
+    return next !== undefined && this.#fits(next) ? next : undefined;
   }
 
-  /**
-   * Like `run`. But if `isStalled` returns true when the task is about to start, the task moves to a second queue of
-   * the same capacity, where it does not block tasks that can make progress.
-   */
-  runOrDivert<T>(
-    caller: object,
-    weight: number,
-    context: Pick<CallContext, 'onCancel'>,
-    isStalled: () => boolean,
-    work: (leave: () => void) => T | Promise<T>,
-  ): Promise<T> {
-    return this.run(caller, weight, context, (leave) => {
-      if (!isStalled()) return work(leave);
-      leave();
-      this.#stalled ??= new FairQueue(this.#capacity, this.#waitingMax);
-      return this.#stalled.run(caller, weight, context, work);
-    });
+  /** Removes a waiting ticket, and moves its caller behind the others. Returns false if it was not waiting. */
+  remove(ticket: T): boolean {
+    const waiting = this.#waitingByCaller.get(ticket.caller);
+    if (waiting === undefined || !waiting.delete(ticket)) return false;
+    this.#waitingByCaller.delete(ticket.caller);
+    if (waiting.size > 0) this.#waitingByCaller.set(ticket.caller, waiting);
+    return true;
   }
 
-  hasWaiting(caller: object): boolean {
-    return (this.#lanes.get(caller)?.waiting.size ?? 0) > 0;
-  }
-
-  #count(lane: Lane, weight: number): void {
-    lane.running += weight;
+  begin({ caller, weight }: T): void {
     this.#running += weight;
+    this.#runningByCaller.set(caller, (this.#runningByCaller.get(caller) ?? 0) + weight);
   }
 
-  /** Starts queued tasks while there is capacity, beginning with the caller that has the least running work. */
-  #advance(): void {
-    for (;;) {
-      let next: Lane | undefined;
-      for (const lane of this.#blocked) if (next === undefined || lane.running < next.running) next = lane;
-      const [entry] = next?.waiting ?? [];
-      if (next === undefined || entry === undefined) return;
-      if (next.running > 0 && this.#running + entry.weight > this.#capacity) return;
-      next.waiting.delete(entry);
-      if (next.waiting.size === 0) this.#blocked.delete(next);
-      this.#count(next, entry.weight);
-      entry.begin();
-    }
+  end({ caller, weight }: T): void {
+    const left = (this.#runningByCaller.get(caller) ?? 0) - weight;
+    invariant(left >= 0, 'a request returned capacity that it did not hold');
+    this.#running -= weight;
+    if (left === 0) this.#runningByCaller.delete(caller);
+    else this.#runningByCaller.set(caller, left);
+  }
+
+  #fits({ caller, weight }: T): boolean {
+    return this.#running + weight <= WHOLE_WEIGHT || !this.#runningByCaller.has(caller);
   }
 }

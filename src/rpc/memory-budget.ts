@@ -64,8 +64,6 @@ export class Account {
   writing = 0;
   /** Bytes granted to this account's running calls in the current event-loop tick. */
   tickBytes = 0;
-  /** Bytes of large values read for this account in the current event-loop tick, before memory was granted for them. */
-  tickReadBytes = 0;
   stallTimer: Timer | undefined;
   readonly isRestricted: boolean;
 
@@ -210,15 +208,6 @@ export class MemoryBudget {
     this.change(hold, bytes);
     if (isSliced) this.#countInTick(account, bytes);
     return true;
-  }
-
-  countRead(account: Account, bytes: number): void {
-    if (account.tickReadBytes === 0) {
-      this.#timers.defer(() => {
-        account.tickReadBytes = 0;
-      });
-    }
-    account.tickReadBytes += bytes;
   }
 
   #countInTick(account: Account, bytes: number): void {
@@ -389,16 +378,6 @@ export class MemoryHold {
   /** The traffic of an endless stream is not progress: it never brings the release of the stream's request any closer. */
   countProgress(): void {
     if (!this.isEndless || this.#references === 0) this.account.progress++;
-  }
-
-  /** A large value was read synchronously for this call. */
-  countRead(bytes: number): void {
-    this.budget.countRead(this.account, bytes);
-  }
-
-  /** Whether the caller has used up its allowance for reading large values in the current event-loop tick. */
-  get isTickSpent(): boolean {
-    return this.account.tickReadBytes >= limits.memoryTickBytes;
   }
 
   /**

@@ -8,7 +8,12 @@ it.each([1, 2, 3, 4, 5])('random tasks run once, in order and within the budget 
   const TASK_MS_MAX = 3;
   const [random, loop] = [new SimRandom(seed), new ManualLoop()];
   const budget = new TickBudget(loop);
-  const kinds = [budget.ranges, budget.scans, budget.handshakes].map((queue) => ({ queue, added: 0, done: 0, ms: 0 }));
+  const kinds = [budget.reads, budget.encoding, budget.handshakes].map((queue) => ({
+    queue,
+    added: 0,
+    done: 0,
+    ms: 0,
+  }));
   const arrive = (): void => {
     if (random.below(3) === 0) budget.accepted();
     for (const kind of kinds) {
@@ -53,7 +58,7 @@ it('an endless stream of connections shares the time with queued work', async ()
   const budget = new TickBudget(loop);
   let workMs = 0;
   for (let i = 0; i < 1_000; i++) {
-    budget.ranges.enqueue(() => {
+    budget.reads.enqueue(() => {
       loop.nowMs++;
       workMs++;
     });

@@ -100,10 +100,8 @@ export class TickBudget {
   readonly apply: TickQueue;
   /** Slices of long range responses. */
   readonly encoding: TickQueue;
-  /** Starts of range reads that cannot be served in one step. */
-  readonly scans: TickQueue;
-  /** Range reads of a local replica, which one ReadIndex round releases together. */
-  readonly ranges: TickQueue;
+  /** Starts of range reads, which one ReadIndex round releases together. Only the admission queue uses it. */
+  readonly reads: TickQueue;
   /** Socket reads with new requests. */
   readonly requests: TickQueue;
   /** Starts of clients' TLS handshakes. */
@@ -128,8 +126,7 @@ export class TickBudget {
     };
     this.apply = queue(() => limits.tickSlicesMax);
     this.encoding = queue(() => limits.tickSlicesMax);
-    this.scans = queue(() => limits.tickScansMax);
-    this.ranges = queue(() => limits.tickRangesMax);
+    this.reads = queue(() => limits.tickSlicesMax);
     this.requests = queue(
       () => limits.tickRequestsMax,
       () => limits.tickRequestsMs,

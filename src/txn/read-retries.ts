@@ -3,7 +3,7 @@
 import { errors } from '../errors.js';
 import type { ReadSnapshot } from './read-snapshots.js';
 
-/** How often a read is attempted if compactions keep invalidating its snapshot. Its client may have gone by then. */
+/** How often a read is attempted if it keeps being overtaken, as by compactions. Its client may have gone by then. */
 const ATTEMPTS_MAX = 30;
 
 /** How often a range is read if the leader that streams it keeps changing. */
@@ -20,16 +20,38 @@ export async function rereading<T>(read: () => Promise<T>): Promise<T> {
   }
 }
 
-/**
- * Runs `read` on a snapshot, and on a new one if that is compacted during the read. As in etcd, it rejects with
- * compacted only for a revision that a range names. It rejects with timeout if a compaction overtakes every attempt.
- */
+/** Decides whether one read is attempted again. */
+export class ReadRetries {
+  #failures = 0;
+  #rereads = 0;
+  /** The highest revision that a range named and that was found compacted. */
+  #compacted = 0;
+
+  /** Counts a failed attempt. Throws timeout after too many. */
+  count(): void {
+    if (++this.#failures >= ATTEMPTS_MAX) throw errors.timeout();
+  }
+
+  /**
+   * Like `count`, but throws `error` if it is final. `named` is the revision in the range that failed on a snapshot, and
+   * undefined without a snapshot. As in etcd, compacted is final only for a revision that a range names.
+   */
+  allow(error: unknown, named: number | undefined): void {
+    if (errors.compacted.is(error) && named !== undefined) {
+      // The error is final only on a snapshot that follows the compaction, where a transaction may take another branch.
+      if (named > 0 && named <= this.#compacted) throw error;
+      this.#compacted = Math.max(this.#compacted, named);
+    } else if (!errors.rangeCursorGone.is(error) || ++this.#rereads === REREADS_MAX) throw error;
+    this.count();
+  }
+}
+
+/** Runs `read` on a snapshot, and on a new one while ReadRetries allows that. */
 export async function readAt<T>(
   snapshot: () => ReadSnapshot | Promise<ReadSnapshot>,
   read: (now: ReadSnapshot) => Promise<T>,
 ): Promise<{ response: T; revision: number }> {
-  let compacted = 0;
-  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+  for (const retries = new ReadRetries(); ; ) {
     const now = await snapshot();
     const { revision } = now;
     let named = 0;
@@ -39,12 +61,9 @@ export async function readAt<T>(
       return now.range(request, take);
     };
     try {
-      return { response: await rereading(() => read({ revision, range })), revision };
+      return { response: await read({ revision, range }), revision };
     } catch (error) {
-      // The error is final only on a snapshot that follows the compaction, where a transaction may take another branch.
-      if (!errors.compacted.is(error) || (named > 0 && named <= compacted)) throw error;
-      compacted = Math.max(compacted, named);
+      retries.allow(error, named);
     }
   }
-  throw errors.timeout();
 }

@@ -124,7 +124,9 @@ class Cluster {
   }
 
   of(ageMsMax: number, groups = this.both, named = 0): Promise<string> {
-    return Promise.resolve(this.snapshots.of(groups, ageMsMax, named)).then(shown);
+    return Promise.resolve(this.snapshots.local(groups, ageMsMax, named) ?? this.snapshots.newest(groups, named)).then(
+      shown,
+    );
   }
 
   get questions(): number {
@@ -188,7 +190,8 @@ describe('a serializable read over partitions', () => {
     await a.compact(15);
     await b.compact(15);
     b.closed.told(1, 30);
-    const snapshot = await cluster.snapshots.of([b.group], SERIALIZABLE, 14);
+    const snapshot =
+      cluster.snapshots.local([b.group], SERIALIZABLE, 14) ?? (await cluster.snapshots.newest([b.group], 14));
     await expect(snapshot.range({ ...ALL, revision: 14 })).rejects.toThrow('has been compacted');
     expect((await snapshot.range({ ...ALL, revision: 15 })).count).toBe(1);
   });
@@ -219,7 +222,7 @@ describe('a partition without a local replica', () => {
         ? packNumbers(20, 0)
         : RangePart.encode({ revision: 20, kvs: [shown], count: 1 });
     Object.assign(b.group, { isHere: false, callLeader });
-    const snapshot = await cluster.snapshots.of([b.group], LINEARIZABLE);
+    const snapshot = await cluster.snapshots.newest([b.group]);
     Object.assign(b.group, { isHere: true });
     expect((await snapshot.range(ALL)).kvs).toMatchObject([shown]);
     await b.put('b', 21);

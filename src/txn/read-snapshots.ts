@@ -228,24 +228,13 @@ export class ReadSnapshots {
   }
 
   /**
-   * A snapshot of `groups` that is at most `ageMsMax` stale, returned synchronously if the local replicas suffice.
-   * `named` is the highest revision that the client requests, or 0; the snapshot is not older than that, unless it is a
-   * future revision.
-   */
-  of(groups: readonly GroupHandle[], ageMsMax: number, named = 0): ReadSnapshot | Promise<ReadSnapshot> {
-    const here = this.#localSnapshot(groups, ageMsMax);
-    return here !== undefined && named <= here.revision ? here : this.#newest(groups, named);
-  }
-
-  /**
    * Whether the local replicas of `groups` contain every write acknowledged more than `ageMsMax` ago. Staleness is
    * measured on this node's clock alone, from the *start* of its last query to the leaders. False if a group has no
    * local replica.
    */
   isWithin(groups: readonly GroupHandle[], ageMsMax: number): boolean {
-    if (!groups.every(({ isHere }) => isHere)) return false;
+    if (ageMsMax === LINEARIZABLE || !groups.every(({ isHere }) => isHere)) return false;
     if (ageMsMax === SERIALIZABLE) return true;
-    if (ageMsMax === LINEARIZABLE) return false;
     const ageMs = this.#clock.monotonicMs() - this.#asOfMs(groups);
     // Allow for a slow clock, which underestimates the elapsed time.
     const shownMsMax = ageMsMax * (1 - limits.clockRateErrorMax);
@@ -264,16 +253,22 @@ export class ReadSnapshots {
     return proof?.asOfMs ?? Number.NEGATIVE_INFINITY;
   }
 
-  #localSnapshot(groups: readonly GroupHandle[], ageMsMax: number): ReadSnapshot | undefined {
+  /**
+   * A snapshot of the local replicas of `groups`, if that is at most `ageMsMax` stale and not older than `named`, the
+   * highest revision that the client requests.
+   */
+  local(groups: readonly GroupHandle[], ageMsMax: number, named = 0): ReadSnapshot | undefined {
     if (!this.isWithin(groups, ageMsMax)) return undefined;
     const revision = closedIn(groups);
+    if (named > revision) return undefined;
     // One partition has compacted the revision that another has only just reached, so no common local revision is
     // readable.
     const isCompacted = groups.some(({ store }) => store.revision > revision && store.compactRevision > revision);
     return isCompacted ? undefined : snapshotAt(groups, revision);
   }
 
-  async #newest(groups: readonly GroupHandle[], named = 0): Promise<ReadSnapshot> {
+  /** A linearizable snapshot. It is not older than `named`, unless that is a future revision. */
+  async newest(groups: readonly GroupHandle[], named = 0): Promise<ReadSnapshot> {
     const takeSnapshot = carried(newestSnapshot);
     if (this.#revisions !== undefined) await learnAbout(named, groups, this.#revisions);
     const asOfMs = this.#clock.monotonicMs();
@@ -299,7 +294,7 @@ export class ReadSnapshots {
     if (this.#refreshing.has(scope)) return;
     this.#refreshing.add(scope);
     const over = (): boolean => this.#refreshing.delete(scope);
-    this.#newest(groups).then(over, over);
+    this.newest(groups).then(over, over);
   }
 }
 

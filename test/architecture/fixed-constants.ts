@@ -144,7 +144,7 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'backup/standby/own-trail.ts STEP_REVISIONS',
     'disk/encryption/changes.ts FIRST_BYTES',
     'disk/wal/file-log.ts FREE_MAX',
-    'kv/response-bounds.ts CONCURRENT_MIN',
+    'rpc/admission-queue.ts COLLECTING_MIN',
     'multiraft/closed-revision-broadcast.ts IN_FLIGHT_MAX',
     'multiraft/remote/replica-reader.ts ATTEMPTS_MAX',
     'multiraft/replica/pace.ts',

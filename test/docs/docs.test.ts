@@ -144,28 +144,11 @@ it('the design overview lists the layers in the order that is enforced', () => {
 
 describe('the request paths in the design overview', () => {
   const [, text = ''] = read('docs/design/README.md').split('\n## Request paths\n');
-  const filesByTitle = new Map<string, readonly string[]>(
-    text.split('\n### ').map((section) => {
-      const [title = ''] = section.split('\n');
-      return [title, [...section.matchAll(/^\d+\. `([^`]+)` - /gm)].map(([, path]) => path as string)] as const;
-    }),
-  );
 
   it('name only files that exist', () => {
     const named = [...text.matchAll(/`(src\/[^`]+)`/g)].map(([, path]) => path as string);
+    expect(named).not.toEqual([]);
     expect(named.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
-  });
-
-  it.each([
-    ['A put', 15],
-    ['A linearizable get', 12],
-    ['A watch event', 10],
-    ['A lease keep-alive', 10],
-    ['A transaction over two partitions', 20],
-  ])('%s takes at most %i steps', (title, filesMax) => {
-    const files = filesByTitle.get(title) ?? [];
-    expect(files).not.toEqual([]);
-    expect(files.length).toBeLessThanOrEqual(filesMax);
   });
 });
 

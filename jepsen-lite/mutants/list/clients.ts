@@ -154,8 +154,8 @@ export const clientsMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/kv/reads.ts',
-        find: 'ageMsMaxOf(isSerializable(request), context)',
-        replace: 'ageMsMaxOf(isSerializable(request) || true, context)',
+        find: 'new ReadRequest(request, isSerializable(request), context)',
+        replace: 'new ReadRequest(request, isSerializable(request) || true, context)',
       },
     ],
     hint: { workloads: ['append'], faults: ['isolate', 'delay', 'slowDisk'] },

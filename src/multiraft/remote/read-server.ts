@@ -21,10 +21,12 @@ import type { TakeKeys } from '../../mvcc/state-machine-types.js';
 import { stateAt } from '../../mvcc/state-transfer.js';
 import { rankOf } from '../../mvcc/tables/routing-record.js';
 import type { NodeId } from '../../raft/raft-types.js';
+import { type AdmissionQueue, admissionQueueOf } from '../../rpc/admission-queue.js';
 import type { Random, Runtime, Timer, Timers } from '../../runtime/ports.js';
 import type { DiskStatus } from '../disk-policy.js';
 import { type GroupHandle, type LeaderHandler, PeerMethod } from '../group-handle.js';
 import type { Pauses } from '../pauses.js';
+import { dataSizeOf, estimateRead } from '../read-estimate.js';
 import type { SeenRevision } from '../seen-revision.js';
 import { hasSwitchedOver, isDemoted, mayHaveSwitchedOver } from '../switched-over.js';
 import { packNumbers, unpackNumbers } from '../transport/wire.js';
@@ -32,7 +34,7 @@ import { FollowServer } from './follow-server.js';
 import { serveGets } from './get-server.js';
 import { historyOf, pageOf, sizeOf } from './history-response.js';
 import { readSharing } from './read-sharing.js';
-import { attachmentsIn, leaseIdsIn, readNow } from './replica-reader.js';
+import { attachmentsIn, leaseIdsIn, type ReadAnswer, readNow } from './replica-reader.js';
 import { atLeader, fromOneReplica, ReplicaView } from './replica-view.js';
 import { serveSubmitted } from './submit.js';
 
@@ -61,6 +63,7 @@ export class ReadServer {
   #system: GroupHandle | undefined;
   /** The unfetched remainders of responses that are too large for one message. */
   readonly #remainders: Cursors<RangeParts>;
+  readonly #admission: AdmissionQueue;
 
   constructor({ group, self, seen, runtime, groups, disks, pauses }: ReadServerOptions) {
     this.#group = group;
@@ -68,6 +71,7 @@ export class ReadServer {
     this.#self = self;
     this.#groups = groups;
     this.#remainders = new Cursors(runtime, abandon);
+    this.#admission = admissionQueueOf(runtime.timers);
     const sharing = readSharing({ group, self, runtime, groups });
     const closedRevision = (known: number): Promise<number> => this.#closedRevision(known);
     serveGets({ group, sharing, closedRevision: (known) => this.#forClient(closedRevision(known)) });
@@ -148,25 +152,52 @@ export class ReadServer {
 
   async #range(body: Uint8Array): Promise<RangePartInit> {
     const read = ReadRange.decode(body);
-    const parts = read.cursor === 0 ? this.#partsOf(read) : this.#remainders.take(read.cursor);
+    if (read.cursor === 0) return this.#firstPart(read);
+    const parts = this.#remainders.take(read.cursor);
     if (parts === undefined) throw errors.rangeCursorGone();
     const { done, value } = await (read.abandons ? parts.return({}) : parts.next());
+    return done === true ? value : this.#withCursor(value, parts);
+  }
+
+  /**
+   * Fixes the revision, and then admits the read. It counts as running only until its first part is ready: the requester
+   * may wait for other partitions before it fetches the next.
+   */
+  async #firstPart({ request = RangeRequest.empty(), at, known }: ReadRange): Promise<RangePartInit> {
+    const group = this.#group;
+    this.#seen.hear(known);
+    const replica = ReplicaView.of(group);
+    const catchUp = (): Promise<number> => (at === 0 ? this.#closedRevision(0) : this.#reach(at).then(() => at));
+    const mayBeStale = request.serializable && isDemoted(group.store);
+    const closed = await atLeader(group, () => (mayBeStale ? catchUp() : this.#forClient(catchUp())), replica);
+    const read = async (take: TakeKeys): Promise<ReadAnswer> =>
+      at === 0
+        ? readNow(group, request, closed, take)
+        : { response: await group.store.rangeAt(request, at, take), revision: at };
+    const parts = this.#partsOf((take) => atLeader(group, () => read(take), replica));
+    const estimate = estimateRead([group], [request], dataSizeOf([group], limits.requestBytesMax), {
+      isStreamed: true,
+    });
+    const { done, value } = await this.#admission.forwardedRead(estimate, group, () => parts.next());
     if (done === true) return value;
     try {
-      if (read.cursor === 0) this.#remainders.refuseWhenFull();
+      this.#remainders.refuseWhenFull();
     } catch (error) {
       abandon(parts);
       throw error;
     }
-    return { ...value, cursor: this.#remainders.keep(parts), memberId: this.#self };
+    return this.#withCursor(value, parts);
+  }
+
+  #withCursor(part: RangePartInit, rest: RangeParts): RangePartInit {
+    return { ...part, cursor: this.#remainders.keep(rest), memberId: this.#self };
   }
 
   /** Divides a response into parts that each fit in one message. The read advances only as they are fetched. */
-  async *#partsOf({ request = RangeRequest.empty(), at, known }: ReadRange): RangeParts {
-    this.#seen.hear(known);
+  async *#partsOf(read: (take: TakeKeys) => Promise<ReadAnswer>): RangeParts {
     let summary: RangePartInit = {};
     const scan = pulled(async (take) => {
-      const { response, revision } = await atLeader(this.#group, () => this.#read(request, at, take));
+      const { response, revision } = await read(take);
       summary = {
         revision,
         count: response.count,
@@ -187,14 +218,6 @@ export class ReadServer {
       }
     }
     return { ...summary, kvs };
-  }
-
-  async #read(request: RangeRequest, at: number, take: TakeKeys) {
-    const mayBeStale = request.serializable && isDemoted(this.#group.store);
-    const checked = <T>(catchingUp: Promise<T>): Promise<T> => (mayBeStale ? catchingUp : this.#forClient(catchingUp));
-    if (at === 0) return readNow(this.#group, request, await checked(this.#closedRevision(0)), take);
-    await checked(this.#reach(at));
-    return { response: await this.#group.store.rangeAt(request, at, take), revision: at };
   }
 }
 

@@ -93,10 +93,10 @@ export async function localOrRemote<T>(
 
 /**
  * Runs a read at the leader. Rejects with leaderChanged if the replica is absent or removed meanwhile, so the caller
- * tries the next leader.
+ * tries the next leader. `view` lets several steps of one read use the same replica.
  */
-export const atLeader = <T>(group: Replica, read: () => T | Promise<T>): Promise<T> =>
-  localOrRemote(ReplicaView.of(group), read, () => Promise.reject(errors.leaderChanged()));
+export const atLeader = <T>(group: Replica, read: () => T | Promise<T>, view = ReplicaView.of(group)): Promise<T> =>
+  localOrRemote(view, read, () => Promise.reject(errors.leaderChanged()));
 
 /** Wraps a whole handler in `atLeader`. */
 export const fromOneReplica =

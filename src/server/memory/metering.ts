@@ -1,13 +1,14 @@
 // Applies the memory budget to the method table. Each method gets early admission checks (a gate), large responses wait
-// for memory, and requests whose cost is not evident from their size run with limited concurrency.
+// for memory, and costly writes, logins and hashes pass the admission queue. Reads pass it in kv/reads.ts.
 
-import type { PutRequest, TxnRequest } from '../../../proto/gen/rpc.js';
-import { groupsOfTxn } from '../../kv/request-helpers.js';
-import { lacksLeader, rangeBytesMax, UnsizedReadLimiter } from '../../kv/response-bounds.js';
+import type { PutRequest, RequestOp, TxnRequest } from '../../../proto/gen/rpc.js';
+import { isReadOnly } from '../../kv/evaluate-read-txn.js';
+import { groupsOfTxn, lacksLeader } from '../../kv/request-helpers.js';
 import { limits } from '../../limits.js';
-import { FairQueue } from '../../rpc/fair-queue.js';
+import { type DataSize, dataSizeOf, rangeBytesMax } from '../../multiraft/read-estimate.js';
+import { type AdmissionQueue, admissionQueueOf } from '../../rpc/admission-queue.js';
 import { type CallContext, LongMessage, type RpcMethod, type ServerStream } from '../../rpc/handlers.js';
-import type { MemoryBudget } from '../../rpc/memory-budget.js';
+import type { MemoryBudget, MemoryHold } from '../../rpc/memory-budget.js';
 import type { Api } from '../api.js';
 import { type MethodInfo, methodInfo } from '../method-info.js';
 import { DelegatingContext } from '../passed-context.js';
@@ -20,17 +21,12 @@ type Handler = (request: never, context: CallContext) => unknown;
 export class Metering {
   readonly #api: Api;
   readonly #budget: MemoryBudget;
-  readonly #largeWrites = new FairQueue(limits.largeWritesBytesMax);
-  /** Limits concurrent logins, so that one caller cannot fill the password hashing queue. */
-  readonly #logins = new FairQueue(2 * limits.passwordHashesMax, limits.passwordHashesWaitingMax);
-  /** Each hash request scans the whole state and holds a batch of values meanwhile. */
-  readonly #stateHashes = new FairQueue(limits.stateHashRequestsMax);
-  readonly #readingWrites: UnsizedReadLimiter;
+  readonly #admission: AdmissionQueue;
 
   constructor(api: Api, budget: MemoryBudget) {
     this.#api = api;
     this.#budget = budget;
-    this.#readingWrites = new UnsizedReadLimiter(budget);
+    this.#admission = admissionQueueOf(api.services.runtime.timers);
   }
 
   /** `method` must already include the interceptor, so that permissions are checked after any wait for memory. */
@@ -58,73 +54,45 @@ export class Metering {
     const { handler } = method;
     const info: MethodInfo<never> = methodInfo(method);
     if (info.memory === 'range') return handler;
-    if (info.memory === 'login') return queued(this.#logins, handler);
-    if (info.memory === 'hash') return queued(this.#stateHashes, handler);
-    return this.#paced(info, info.isBulk ? this.#bounded(info, handler) : chargingResponse(info, handler));
+    if (info.memory === 'login' || info.memory === 'hash') {
+      const kind = info.memory;
+      return (request, context) => this.#admission[kind](context, () => handler(request, context));
+    }
+    return this.#admittingWrites(info, info.isBulk ? handler : chargingResponse(info, handler));
   }
 
-  /**
-   * Paces large writes. A burst of them would fill the Raft log's queues, which heartbeats and all other writes share.
-   */
-  #paced(info: MethodInfo<never>, handler: Handler): Handler {
-    const { timers } = this.#api.services.runtime;
+  /** Admits the writes that are large, or whose response may be. */
+  #admittingWrites(info: MethodInfo<never>, handler: Handler): Handler {
     return (request, context) => {
       const { raw, memory } = context;
-      if (raw.length <= limits.largeMessageBytes || memory === undefined || !info.isWrite(request)) {
-        return handler(request, context);
-      }
-      const isStalled = (): boolean => info.isBulk === true && this.#lacksLeader(info, request);
-      return this.#largeWrites.runOrDivert(memory.account, raw.length, context, isStalled, async (leave) => {
-        const timer = info.waits ? timers.after(limits.largeWriteWaitingMs, leave) : undefined;
-        if (info.isBulk) memory.account.writing++;
-        try {
-          return await handler(request, context);
-        } finally {
-          if (info.isBulk) memory.account.writing--;
-          timer?.cancel();
-        }
-      });
-    };
-  }
-
-  /**
-   * Limits writes that may return large responses. Previous values and small reads are collected when the write is
-   * applied, and cannot wait for memory then.
-   */
-  #bounded(info: MethodInfo<never>, handler: Handler): Handler {
-    const isTxn = info.memory === 'txn';
-    const { services } = this.#api;
-    const ofPrevious = ({ prevKv, rangeEnd }: { prevKv: boolean; rangeEnd?: Uint8Array }): number =>
-      prevKv ? rangeBytesMax(services, { rangeEnd }) : 0;
-    const ofTxn = ({ success, failure }: TxnRequest, found: { writes: boolean }): number => {
-      const branches = [success, failure].map((ops) =>
-        ops.reduce((sum, { requestRange, requestPut, requestDeleteRange, requestTxn, requestAdd }) => {
-          const write = requestPut ?? requestDeleteRange;
-          if (write !== undefined || requestAdd !== undefined) found.writes = true;
-          if (requestTxn !== undefined) return sum + ofTxn(requestTxn, found);
-          return sum + (requestRange ? rangeBytesMax(services, requestRange) : write ? ofPrevious(write) : 0);
-        }, 0),
-      );
-      return Math.max(...branches);
-    };
-    return (request, context) => {
-      const { memory } = context;
-      // Read-only transactions are not limited here, but by the read path that evaluates them.
-      const found = { writes: !isTxn };
-      const bytes = isTxn ? ofTxn(request, found) : ofPrevious(request);
-      if (bytes <= limits.largeMessageBytes || !found.writes || memory === undefined) return handler(request, context);
+      const responseBytes = info.isBulk ? this.#responseBytesMax(info, request) : 0;
+      const isLarge = raw.length > limits.largeMessageBytes;
+      const reads = responseBytes > limits.largeMessageBytes;
+      if ((!isLarge && !reads) || memory === undefined) return handler(request, context);
+      if (info.memory === 'txn' ? isReadOnly(request) : !info.isWrite(request)) return handler(request, context);
       const write = (): unknown => {
         // Requesting one byte makes the write wait while the caller's unsent responses fill its share of the memory
         // budget. A large put skips this, because the puts queued behind it already fill that share and the one allowed
         // overdraft, so it would never proceed. The share for new requests already limits how many large puts run.
-        const isCovered = context.raw.length > limits.smallCallBytes && info.memory === 'put';
-        const granted = isCovered ? undefined : memory.grow(1);
+        const isCovered = raw.length > limits.smallCallBytes && info.memory === 'put';
+        const granted = reads && !isCovered ? memory.grow(1) : undefined;
         return granted === undefined ? handler(request, context) : granted.then(() => handler(request, context));
       };
-      return this.#readingWrites.run(memory, bytes, context, write, {
-        isStalled: () => this.#lacksLeader(info, request),
-      });
+      const isStalled = (): boolean => info.isBulk === true && this.#lacksLeader(info, request);
+      const estimate = { requestBytes: raw.length, responseBytes, waits: info.waits, isStalled };
+      return this.#admission.write(
+        estimate,
+        context,
+        isLarge && info.isBulk ? () => whileWriting(memory, write) : write,
+      );
     };
+  }
+
+  #responseBytesMax(info: MethodInfo<never>, request: TxnRequest & Previous): number {
+    if (info.memory !== 'txn' && !request.prevKv) return 0;
+    const { router, config } = this.#api.services;
+    const size = dataSizeOf(router.inUse, config.maxRequestBytes);
+    return info.memory === 'txn' ? txnBytesMax(size, request) : previousBytesMax(size, request);
   }
 
   /** Whether a write goes to a partition without a leader, while other partitions could be served. */
@@ -141,12 +109,32 @@ export class Metering {
   }
 }
 
-/** Runs each call of `handler` when `queue` admits its caller. */
-function queued(queue: FairQueue, handler: Handler): Handler {
-  return (request, context) =>
-    context.memory === undefined
-      ? handler(request, context)
-      : queue.run(context.memory.account, 1, context, () => handler(request, context));
+/** A put or a deletion. */
+interface Previous {
+  readonly prevKv: boolean;
+  readonly rangeEnd?: Uint8Array;
+}
+
+const previousBytesMax = (size: DataSize, { prevKv, rangeEnd }: Previous): number =>
+  prevKv ? rangeBytesMax(size, { rangeEnd }) : 0;
+
+function txnBytesMax(size: DataSize, { success, failure }: TxnRequest): number {
+  const add = (sum: number, { requestRange, requestPut, requestDeleteRange, requestTxn }: RequestOp): number => {
+    const write = requestPut ?? requestDeleteRange;
+    if (requestTxn !== undefined) return sum + txnBytesMax(size, requestTxn);
+    return sum + (requestRange ? rangeBytesMax(size, requestRange) : write ? previousBytesMax(size, write) : 0);
+  };
+  return Math.max(success.reduce(add, 0), failure.reduce(add, 0));
+}
+
+/** Tells the memory budget that a large write is in flight, which will free its memory. */
+async function whileWriting({ account }: MemoryHold, write: () => unknown): Promise<unknown> {
+  account.writing++;
+  try {
+    return await write();
+  } finally {
+    account.writing--;
+  }
 }
 
 /**

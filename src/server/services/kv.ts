@@ -14,10 +14,10 @@ import { countingRangeStream } from './usage.js';
 
 export const createKvMethods = (api: Api): RpcMethod[] => {
   const { interceptor, services, answers, reads, writes } = api;
-  const page = unlessSwitchedOver(services.router, methodInfo(KVService.range), rerouted(services, reads.range));
+  const page = unlessSwitchedOver(services.router, methodInfo(KVService.range), reads.range);
   const rangeStream = serveRangeStream(services, page);
   return [
-    interceptor.unary(KVService.range, rerouted(services, reads.range)),
+    interceptor.unary(KVService.range, reads.range),
     interceptor.serverStream(KVService.rangeStream, countingRangeStream(api, rangeStream)),
     interceptor.unary(KVService.put, rerouted(services, writes.put)),
     interceptor.unary(KVService.deleteRange, rerouted(services, writes.deleteRange)),
