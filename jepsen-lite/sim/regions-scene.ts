@@ -8,6 +8,7 @@ import { SimCluster } from './cluster.js';
 
 export { MARK };
 export const ROUND_TRIP_MS = 80;
+const BETWEEN_FRAMES_MS = 1e-6;
 const WAIT_MS = 60_000;
 
 /** Puts a machine in a region, and calls `onMark` whenever it writes a value that contains MARK to its disk. */
@@ -42,10 +43,17 @@ export class RegionsScene {
     this.config = { partitions: 0, grows: true, ...config };
     this.cluster = new SimCluster(seed, regions.length, this.config);
     for (const [i, region] of regions.entries()) this.locate(`n${i + 1}`, region);
+    /** When the last delayed frame of each direction arrives. */
+    const arrivalsMs = new Map<string, number>();
     this.cluster.network.mangle = (from, to, frame) => {
       const distanceMs = this.regionOf(from) === this.regionOf(to) ? 0 : ROUND_TRIP_MS / 2;
-      const lateMs = this.#delaysMs.get(`${from} ${to}`) ?? distanceMs;
-      return lateMs === 0 ? undefined : [{ frame, lateMs }];
+      const [direction, { nowMs }] = [`${from} ${to}`, this.cluster.world];
+      // As with TCP, no frame overtakes another when the delay gets shorter.
+      const earliestMs = (arrivalsMs.get(direction) ?? Number.NEGATIVE_INFINITY) + BETWEEN_FRAMES_MS;
+      const lateMs = Math.max(this.#delaysMs.get(direction) ?? distanceMs, earliestMs - nowMs);
+      if (lateMs === 0) return undefined;
+      arrivalsMs.set(direction, nowMs + lateMs);
+      return [{ frame, lateMs }];
     };
   }
 

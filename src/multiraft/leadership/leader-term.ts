@@ -5,7 +5,7 @@
 // term or not at all. Asynchronous work can outlive the term: it must check `isOver` before changing anything, and its
 // outcome is unknown if one of its entries may be in the log.
 
-import { errors } from '../../errors.js';
+import { errors, invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js';
 import type { StandbyView } from '../../mvcc/tables/standby-table.js';
@@ -114,6 +114,7 @@ export class WhileLeading<T> {
     if (ready && this.#term?.number === term) return;
     this.#end();
     if (!ready || this.#isClosed) return;
+    invariant(this.#term === undefined, 'a leader term began while the previous one was ending');
     this.#term = new LeaderTerm(term, this.#group);
     this.#now = this.#begin(this.#term);
   }

@@ -38,6 +38,10 @@ export class Ledger {
     this.#digest = (this.#digest ^ mix(group.id, term)) >>> 0;
   }
 
+  has(group: Relying): boolean {
+    return this.#terms.has(group);
+  }
+
   equals(count: number, digest: number): boolean {
     return this.#terms.size === count && this.#digest === digest;
   }

@@ -137,6 +137,9 @@ export class Quiescence implements Relying {
     const { raft } = this.#host;
     if (this.#asleep || this.#worked || !raft.settled || this.#host.hasWork()) return;
     if (!raft.followers.every((id) => this.#agreed.has(id))) return;
+    // Otherwise the loss of that follower's stream would not wake this leader.
+    const isRecorded = raft.followers.every((id) => this.#host.liveness(id)?.leads.has(this) !== false);
+    invariant(isRecorded, `group ${this.id} would be quiescent with a follower whose ledger lacks it`);
     this.#asleep = true;
     this.#host.needsTicks(false);
   }
@@ -184,6 +187,8 @@ export class Quiescence implements Relying {
     const same = isAll && !this.#hadOutput && !this.#host.isInstalling();
     const liveness = this.#host.liveness(from);
     if (!follows || !same || liveness?.isConfirmed !== true) return this.wake(from);
+    // Otherwise the group would stay in the ledger of the earlier leader's node.
+    invariant((this.#agreement?.leader ?? from) === from, `group ${this.id} would be quiescent under two leaders`);
     // Withdraw any offer to become quiescent that this node made when it was the leader.
     this.#withdraw();
     this.#agreement = { leader: from, term, offer, sinceTick: this.#host.ticks() };

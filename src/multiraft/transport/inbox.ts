@@ -2,6 +2,7 @@
 // bootstrap and data directories) is being written to disk.
 
 import type { Frame } from '../../../proto/gen/peer.js';
+import { invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
 
 export interface InboxEvents {
@@ -33,6 +34,7 @@ export class Inbox {
    */
   holdUntil(saved: Promise<boolean> | undefined): void {
     if (saved === undefined) return;
+    invariant(this.#held === undefined, 'buffered frames would be lost');
     const held: { readonly frame: Frame; readonly bytes: number }[] = [];
     this.#held = held;
     void saved.then((isSaved) => {

@@ -8,6 +8,7 @@ import {
   type PeerReplyInit,
   type RaftMessageInit,
 } from '../../../proto/gen/peer.js';
+import { invariant } from '../../errors.js';
 import { CONTROL } from './traffic-classes.js';
 
 /** Wire overhead counted for each message in addition to its payload. */
@@ -120,6 +121,7 @@ export class SendQueue {
     const { room, fragmentBytes } = this.#capacity;
     const turnBytes = fragmentBytes || room;
     for (const [id, flow] of this.#flows) {
+      invariant(flow.first !== undefined, 'an empty flow waits for its turn');
       const before = batch.dataBytes;
       while (flow.first !== undefined && flow.encoded === undefined && batch.dataBytes < turnBytes) {
         const { raft, calls, replies, dataBytes } = flow.first.batch;
@@ -138,6 +140,7 @@ export class SendQueue {
       this.#flows.delete(id);
       if (flow.first !== undefined) return void this.#flows.set(id, flow);
     }
+    invariant(this.#waitingBytes === 0, 'a send queue counts waiting data although it has no flows');
   }
 
   #addFragment(batch: Batch, id: number, flow: Flow, bytes: number): void {

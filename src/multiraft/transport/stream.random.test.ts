@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { SimNetwork } from '../../../jepsen-lite/runtime/sim-network.js';
 import { SimNode } from '../../../jepsen-lite/runtime/sim-node.js';
 import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
-import { Frame, type PeerCall } from '../../../proto/gen/peer.js';
+import { Frame, type FrameInit, type PeerCall } from '../../../proto/gen/peer.js';
 import { crc32 } from '../../checksum.js';
 import { PeerMethod } from '../group-handle.js';
 import type { Peer } from './peer.js';
@@ -275,6 +275,27 @@ describe.each([1, 2])('a stream (seed %i)', (seed) => {
     };
     const large = a.call(PeerMethod.propose, 5_000);
     expect(await world.wait(large, 11_000)).toMatchObject({ isOk: false });
+    await world.advance(3_000);
+    expect(await world.wait(a.call(PeerMethod.readIndex, 8), 100)).toMatchObject({ isOk: true });
+  });
+
+  it.each<[string, (frame: Frame) => FrameInit[]]>([
+    ['a frame is missing', () => []],
+    ['a frame is repeated', (frame) => [frame, frame]],
+    [
+      'a frame that was never sent is acknowledged',
+      (frame) => [{ ...frame, acknowledged: frame.acknowledged + 1_000 }],
+    ],
+  ])('ends, and a new one begins, if %s', async (_, falsify) => {
+    const { world, network, a, b } = await connected(seed);
+    network.mangle = (_from, _to, bytes) => {
+      const frame = Frame.decode(bytes);
+      if (frame.calls.length === 0) return undefined;
+      network.mangle = undefined;
+      return falsify(frame).map((each) => ({ frame: Frame.encode(each), lateMs: 0 }));
+    };
+    expect(await world.wait(a.call(PeerMethod.propose, 8), 1_000)).toMatchObject({ isOk: false });
+    expect(Object.values(b.received).flat().length).toBeLessThanOrEqual(1);
     await world.advance(3_000);
     expect(await world.wait(a.call(PeerMethod.readIndex, 8), 100)).toMatchObject({ isOk: true });
   });

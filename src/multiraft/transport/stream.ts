@@ -6,6 +6,7 @@
 // [compat:peer]
 
 import { type BeatInit, Frame } from '../../../proto/gen/peer.js';
+import { invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { Clock, Link } from '../../runtime/ports.js';
 import { type Capacity, SendQueue } from './send-queue.js';
@@ -136,6 +137,7 @@ export class Stream implements Capacity {
 
   /** Sends the next frame of the queue, and returns its size. Requires `canSend`. */
   send(beat: BeatInit | undefined, wallMs: number): number {
+    invariant(this.canSend, 'a frame was sent without a connection that accepts it');
     const { raft, calls, replies, heartbeats, heartbeatAcks, fragments, dataBytes } = this.queue.take();
     const resumable = this.#resumable;
     const wantsAck = resumable !== undefined && this.#window.sent(dataBytes);
@@ -170,12 +172,17 @@ export class Stream implements Capacity {
     if (this.#link?.send(bytes) === false) this.#isCongested = true;
   }
 
-  /** Processes a frame's sequence numbers. Returns false if it is a duplicate. */
+  /**
+   * Processes a frame's sequence numbers. Returns false if it has arrived on an earlier connection. Throws RangeError if
+   * no correct peer can have sent it. The stream must then end, because messages are missing or would be repeated.
+   */
   receive({ sequence, acknowledged, wantsAck, hearsNothing }: Frame): boolean {
     if (sequence === 0 || this.#resumable === undefined) return true;
     this.#heard();
     if (sequence <= this.#receivedEarlier) return false;
-    this.#received = Math.max(this.#received, sequence);
+    if (sequence !== this.#received + 1) throw new RangeError(`frame ${sequence} follows frame ${this.#received}`);
+    if (acknowledged > this.#sent) throw new RangeError(`frame ${acknowledged} is acknowledged but was never sent`);
+    this.#received = sequence;
     this.#unheardMs = hearsNothing ? (this.#unheardMs ?? 0) : undefined;
     this.#release(acknowledged, this.#resumable.clock);
     if (wantsAck) this.#owesFrame = true;
@@ -205,6 +212,8 @@ export class Stream implements Capacity {
 
   tick(ms: number): void {
     if (this.#resumable === undefined) return;
+    const hasLeaked = this.#unacknowledged.length === 0 && (this.#window.inFlight !== 0 || this.#samples.length > 0);
+    invariant(!hasLeaked, 'a stream counts data in flight although all its frames are acknowledged');
     this.#window.tick(ms);
     this.#queuedMs = this.queue.hasAnyBacklog ? this.#queuedMs + ms : 0;
     this.#backlogLeftMs = this.#queuedMs >= BACKLOG.afterMs ? BACKLOG.forMs : this.#backlogLeftMs - ms;
