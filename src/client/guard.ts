@@ -2,7 +2,7 @@
 //
 // A guard is a plain comparison whose key is relative to the lock's namespace. The key's bytes also carry the absolute key in a
 // hidden property, which survives when the comparison is copied or nested. A transaction substitutes the absolute key before it
-// is sent, and namespaces do not prefix that key. A second property holds the incarnation of the holder's session, because a
+// is sent, and namespaces do not prefix that key. A second property holds the binding of the holder's session, because a
 // restore can bring the key back with its token, or give that token to another holder.
 
 import {
@@ -12,13 +12,13 @@ import {
   type RequestOpInit,
   type TxnRequestInit,
 } from '../../proto/gen/rpc.js';
-import type { Incarnation } from './connection/incarnation.js';
+import type { ClusterBinding } from './connection/incarnation.js';
 
 /** Registered globally, because a program may load both the ES module and the CommonJS build. */
 const ABSOLUTE = Symbol.for('hexkeep.absoluteKey');
-const INCARNATION = Symbol.for('hexkeep.incarnation');
+const BINDING = Symbol.for('hexkeep.incarnation');
 
-type Anchored = Uint8Array & { readonly [ABSOLUTE]?: Uint8Array; readonly [INCARNATION]?: Incarnation | undefined };
+type Anchored = Uint8Array & { readonly [ABSOLUTE]?: Uint8Array; readonly [BINDING]?: ClusterBinding | undefined };
 
 /**
  * Attaches to `key` its absolute form, which includes the namespace `prefix` (undefined: no namespace). Returns `key`.
@@ -35,22 +35,16 @@ export const absoluteKeyOf = (key: Anchored): Uint8Array => key[ABSOLUTE] ?? key
 /** Whether `key` is an absolute key from `absoluteKeyOf`, which a namespace must not prefix. */
 export const isAbsoluteKey = (key: Anchored): boolean => key[ABSOLUTE] === key;
 
-/** Makes the guards of an anchored key false outside the incarnation of `session`. Returns `key`. */
-export function bindKey(key: Uint8Array, session: { readonly incarnation: Incarnation | undefined }): Uint8Array {
+/** Makes the guards of an anchored key false outside the binding of `session`. Returns `key`. */
+export function bindKey(key: Uint8Array, session: { readonly binding: ClusterBinding | undefined }): Uint8Array {
   for (const form of [key, absoluteKeyOf(key)])
-    Object.defineProperty(form, INCARNATION, { value: session.incarnation, configurable: true });
+    Object.defineProperty(form, BINDING, { value: session.binding, configurable: true });
   return key;
 }
 
-/** Returns the incarnation for which a guard was made. Other comparisons of the same key have none. */
-function incarnationOf({
-  key,
-  result = CompareResult.EQUAL,
-  createRevision = 0,
-}: CompareInit): Incarnation | undefined {
-  return createRevision > 0 && result === CompareResult.EQUAL
-    ? (key as Anchored | undefined)?.[INCARNATION]
-    : undefined;
+/** Returns the binding for which a guard was made. Other comparisons of the same key have none. */
+function bindingOf({ key, result = CompareResult.EQUAL, createRevision = 0 }: CompareInit): ClusterBinding | undefined {
+  return createRevision > 0 && result === CompareResult.EQUAL ? (key as Anchored | undefined)?.[BINDING] : undefined;
 }
 
 /** No version is negative. The key stays, so that the transaction needs the same permissions and partitions. */
@@ -63,14 +57,14 @@ const never = ({ key }: CompareInit): CompareInit => ({
 
 /**
  * If the comparison is a guard (it checks that a lock is held), replaces its key with the absolute key, and makes it false
- * if its incarnation is over. A comparison of a range is left unchanged, because its end is relative to the transaction's
+ * if its binding is over. A comparison of a range is left unchanged, because its end is relative to the transaction's
  * namespace.
  */
 export function resolveGuard(compare: CompareInit): CompareInit {
   const absolute = (compare.key as Anchored | undefined)?.[ABSOLUTE];
   if (absolute === undefined || (compare.rangeEnd?.length ?? 0) > 0) return compare;
   const resolved = { ...compare, key: absolute };
-  return incarnationOf(compare)?.isOver === true ? never(resolved) : resolved;
+  return bindingOf(compare)?.isOver === true ? never(resolved) : resolved;
 }
 
 /** Maps the comparisons of a transaction, and of the transactions nested in it. */
@@ -84,20 +78,20 @@ function mapComparisons(request: TxnRequestInit, map: (compare: CompareInit) => 
 /** Applies `resolveGuard` to a transaction, and to the transactions nested in it. */
 export const resolveGuards = (request: TxnRequestInit): TxnRequestInit => mapComparisons(request, resolveGuard);
 
-/** Makes the guards of the stale incarnations false. */
-export const failGuards = (request: TxnRequestInit, isStale: (of: Incarnation) => boolean): TxnRequestInit =>
+/** Makes the guards of the stale bindings false. */
+export const failGuards = (request: TxnRequestInit, isStale: (of: ClusterBinding) => boolean): TxnRequestInit =>
   mapComparisons(request, (compare) => {
-    const incarnation = incarnationOf(compare);
-    return incarnation !== undefined && isStale(incarnation) ? never(compare) : compare;
+    const binding = bindingOf(compare);
+    return binding !== undefined && isStale(binding) ? never(compare) : compare;
   });
 
-/** Lists the distinct incarnations of the guards in a transaction, including nested ones. */
-export function incarnationsOfGuards(request: TxnRequestInit, found: Incarnation[] = []): Incarnation[] {
+/** Lists the distinct bindings of the guards in a transaction, including nested ones. */
+export function bindingsOfGuards(request: TxnRequestInit, found: ClusterBinding[] = []): ClusterBinding[] {
   for (const compare of request.compare ?? []) {
-    const incarnation = incarnationOf(compare);
-    if (incarnation !== undefined && !found.includes(incarnation)) found.push(incarnation);
+    const binding = bindingOf(compare);
+    if (binding !== undefined && !found.includes(binding)) found.push(binding);
   }
   for (const ops of [request.success, request.failure])
-    for (const { requestTxn } of ops ?? []) if (requestTxn !== undefined) incarnationsOfGuards(requestTxn, found);
+    for (const { requestTxn } of ops ?? []) if (requestTxn !== undefined) bindingsOfGuards(requestTxn, found);
   return found;
 }

@@ -164,8 +164,8 @@ export class NamespacedConnection implements Connection {
     return this.#base.closed;
   }
 
-  get incarnation(): Connection['incarnation'] {
-    return this.#base.incarnation;
+  get binding(): Connection['binding'] {
+    return this.#base.binding;
   }
 
   /** @internal */

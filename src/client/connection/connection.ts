@@ -18,7 +18,7 @@ import { type Endpoint, Endpoints, parseEndpoint } from './endpoints.js';
 import { type CallMetadata, type ClientEnvironment, tlsOptions } from './environment.js';
 import { grpcEnvironment } from './grpc-environment.js';
 import { type NamedWrite, WriteNames } from './idempotency-keys.js';
-import type { Incarnation } from './incarnation.js';
+import type { ClusterBinding } from './incarnation.js';
 import { isSerializable, keyOf, Routes } from './leader-cache.js';
 import { Login, needsToken, RENEWALS_MAX } from './login.js';
 import { Nearest } from './nearest.js';
@@ -72,7 +72,7 @@ export interface Connection {
   readonly environment: ClientEnvironment;
   readonly closed: boolean;
   /** The history of the cluster that the client is following. Undefined if it does not detect restores. @internal */
-  readonly incarnation?: Incarnation | undefined;
+  readonly binding?: ClusterBinding | undefined;
   /** Set in a namespace: the client's own connection, and the full prefix that is added to keys. */
   readonly namespace?: { readonly root: Connection; readonly prefix: Uint8Array };
   /** Throws RpcError if this connection must not watch these keys. @internal */

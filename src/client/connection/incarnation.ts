@@ -1,5 +1,5 @@
-// One history of the cluster, as a client knows it. Sessions, guards, watches and caches belong to one, and end with it
-// (docs/design/membership.md).
+// Binds a client to one history of the cluster. Sessions, guards, watches and caches belong to one binding, and end with
+// it (docs/design/membership.md).
 
 import type { DescribeResponse } from '../../../proto/gen/hexkeep.js';
 import { type ClusterIdentity, formatIdentity, isSameHistory } from '../../../proto/identity.js';
@@ -18,7 +18,7 @@ type Dependent = 'sessions' | 'readers';
  *
  * @internal
  */
-export class Incarnation {
+export class ClusterBinding {
   #identity: ClusterIdentity = { clusterId: 0n, incarnationId: 0n };
   #name: string | undefined;
   #isOver = false;
@@ -69,7 +69,7 @@ export class Incarnation {
     this.#name = formatIdentity(identity);
   }
 
-  /** Calls `fn` when the incarnation ends, which it must not have yet. Returns a function that removes the listener. */
+  /** Calls `fn` when the binding ends, which it must not have yet. Returns a function that removes the listener. */
   onEnd(dependent: Dependent, fn: () => void): () => void {
     this.#listeners[dependent].add(fn);
     return () => void this.#listeners[dependent].delete(fn);

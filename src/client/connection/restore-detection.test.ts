@@ -15,8 +15,8 @@ it.each([
     return { clusterId: 0n, header: { revision: 5 }, kvs: String(key) === 'a' ? [{ modRevision }] : [] };
   };
   const connection = detectingRestores({ unary } as unknown as OwnConnection, { endpoints: [] });
-  const { incarnation } = connection;
-  incarnation?.onEnd('sessions', () => {});
+  const { binding } = connection;
+  binding?.onEnd('sessions', () => {});
   const key = Buffer.from('a');
   const put = connection.unary(KVService.put, { key }, 'once');
   key.write('b');
@@ -24,5 +24,5 @@ it.each([
   endpoint.changes++;
   await connection.unary(KVService.range, { key }, 'read');
   await setImmediate();
-  expect(incarnation?.isOver).toBe(isOver);
+  expect(binding?.isOver).toBe(isOver);
 });

@@ -1,20 +1,20 @@
 // A connection that notices when the cluster behind its endpoints has been restored, recovered, rolled back or replaced
 // (docs/design/membership.md).
 //
-// Invariant: the incarnation has ended before the caller sees a response from a cluster with another ID. Writes, watches
+// Invariant: the binding has ended before the caller sees a response from a cluster with another ID. Writes, watches
 // and keep-alives name their incarnation, so that a member also refuses them if only the incarnation ID has changed.
-// A rollback changes neither, so it ends the incarnation only a round trip after the first response.
+// A rollback changes neither, so it ends the binding only a round trip after the first response.
 
 import { ServerService, SessionsService } from '../../../proto/gen/hexkeep.js';
 import { KVService, LeaseService, type ResponseHeader, type TxnRequestInit } from '../../../proto/gen/rpc.js';
 import { INCARNATION } from '../../../proto/metadata.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import { Code, clientErrors, errors, RpcError, recognise } from '../../errors.js';
-import { failGuards, incarnationsOfGuards } from '../guard.js';
+import { bindingsOfGuards, failGuards } from '../guard.js';
 import { type Connection, type OwnConnection, STANDING_STREAMS } from './connection.js';
 import type { Endpoint } from './endpoints.js';
 import type { ClientEnvironment } from './environment.js';
-import { Incarnation, type Sighting } from './incarnation.js';
+import { ClusterBinding, type Sighting } from './incarnation.js';
 import type { CallKind, CallOptions, ConnectionOptions, UnaryOptions } from './options.js';
 import { RollbackCheck } from './rollback-check.js';
 import { sharingTimeout, waitForShared } from './serial.js';
@@ -30,10 +30,10 @@ const GRANTS: ReadonlySet<string> = new Set([LeaseService.leaseGrant.path, Sessi
 const isRefusal = (error: unknown): boolean =>
   error instanceof RpcError && errors.otherIncarnation.is(recognise(error));
 
-/** Returns the cluster ID of a response, unless `incarnation` covers it or it has none. */
-function foreignIdOf(response: unknown, incarnation: Incarnation): bigint | undefined {
+/** Returns the cluster ID of a response, unless `binding` covers it or it has none. */
+function foreignIdOf(response: unknown, binding: ClusterBinding): bigint | undefined {
   const clusterId = (response as { header?: ResponseHeader }).header?.clusterId ?? 0n;
-  return clusterId === 0n || incarnation.covers(clusterId) ? undefined : clusterId;
+  return clusterId === 0n || binding.covers(clusterId) ? undefined : clusterId;
 }
 
 export type ClosableConnection = Connection & { close(): void };
@@ -46,7 +46,7 @@ class RestoreDetection implements Connection {
   readonly environment: ClientEnvironment;
   readonly #base: OwnConnection;
   readonly #closing = new AbortController();
-  #incarnation = new Incarnation();
+  #binding = new ClusterBinding();
   #rollbacks: RollbackCheck;
   #describeAtMs = Number.NEGATIVE_INFINITY;
   /** The Describe requests in flight. Concurrent responses from one member share one. */
@@ -55,10 +55,10 @@ class RestoreDetection implements Connection {
   constructor(base: OwnConnection) {
     this.#base = base;
     this.environment = base.environment;
-    this.#rollbacks = this.#checkOf(this.#incarnation);
+    this.#rollbacks = this.#checkOf(this.#binding);
   }
 
-  #checkOf(asked: Incarnation): RollbackCheck {
+  #checkOf(asked: ClusterBinding): RollbackCheck {
     return new RollbackCheck(this.#base, asked, this.#closing.signal, async (endpoint) => {
       const described = await this.#describe(endpoint);
       // A standby may lag, and its promotion decides which history it continues.
@@ -70,8 +70,8 @@ class RestoreDetection implements Connection {
     return this.#base.closed;
   }
 
-  get incarnation(): Incarnation {
-    return this.#incarnation;
+  get binding(): ClusterBinding {
+    return this.#binding;
   }
 
   /** A refused request is sent again, with guards that are false, so that a transaction takes its failure branch. */
@@ -83,12 +83,12 @@ class RestoreDetection implements Connection {
     onUncertain?: () => void,
   ): Promise<Res> {
     if (GRANTS.has(method.path)) this.#learnId();
-    const asked = this.#incarnation;
+    const asked = this.#binding;
     const rollbacks = this.#rollbacks;
     const isTxn = method.path === KVService.txn.path;
     // A guard may come from another client, so it is not always of `asked`.
-    const guarded = isTxn ? incarnationsOfGuards(request as TxnRequestInit) : [];
-    const failing = (isStale: (of: Incarnation) => boolean): ReqInit =>
+    const guarded = isTxn ? bindingsOfGuards(request as TxnRequestInit) : [];
+    const failing = (isStale: (of: ClusterBinding) => boolean): ReqInit =>
       guarded.some(isStale) ? (failGuards(request as TxnRequestInit, isStale) as ReqInit) : request;
     const live = guarded.filter(({ isOver }) => !isOver);
     const named = live.length > 0 ? live : isTxn || kind !== 'read' ? [asked] : [];
@@ -133,7 +133,7 @@ class RestoreDetection implements Connection {
     signal?: AbortSignal,
   ): Promise<ClientStream<ReqInit>> {
     if (!STANDING_STREAMS.has(method.path)) return this.#base.stream(method, handlers, signal);
-    const asked = this.#incarnation;
+    const asked = this.#binding;
     const rollbacks = this.#rollbacks;
     const route: { endpoint?: Endpoint } = {};
     let isClosed = false;
@@ -171,7 +171,7 @@ class RestoreDetection implements Connection {
 
   /** Fetches the incarnation ID in the background. Only a client with leases or watches needs it. */
   #learnId(): void {
-    const asked = this.#incarnation;
+    const asked = this.#binding;
     if (asked.hasId || this.#describing.has(undefined) || this.environment.nowMs() < this.#describeAtMs) return;
     void this.#describe(undefined).then((sighting) => {
       this.#describeAtMs = this.environment.nowMs() + (sighting === undefined ? DESCRIBE_RETRY_MS : DESCRIBE_EVERY_MS);
@@ -183,7 +183,11 @@ class RestoreDetection implements Connection {
    * Asks a member whether its cluster continues `asked`, after it has refused a request or responded with `clusterId`. If
    * it does not say so, `asked` ends.
    */
-  async #investigate(asked: Incarnation, endpoint: Endpoint | undefined, clusterId: bigint | undefined): Promise<void> {
+  async #investigate(
+    asked: ClusterBinding,
+    endpoint: Endpoint | undefined,
+    clusterId: bigint | undefined,
+  ): Promise<void> {
     if (asked.isOver) return;
     const described = await this.#describe(endpoint);
     const isOfMember = described !== undefined && described.clusterId === (clusterId ?? described.clusterId);
@@ -204,17 +208,17 @@ class RestoreDetection implements Connection {
     return described;
   }
 
-  /** A response to a request of an earlier incarnation may come from that cluster, so it proves nothing. */
-  #sighted(asked: Incarnation, sighting: Sighting): void {
+  /** A response to a request of an earlier binding may come from that cluster, so it proves nothing. */
+  #sighted(asked: ClusterBinding, sighting: Sighting): void {
     if (!asked.isOver && (sighting.clusterId === 0n || !asked.admits(sighting))) this.#end(asked, sighting);
   }
 
   /** Every way of going back in time ends here. `next` describes the cluster that the client has reached. */
-  #end(asked: Incarnation, next: Sighting): void {
+  #end(asked: ClusterBinding, next: Sighting): void {
     if (asked.isOver || this.closed) return;
-    this.#incarnation = new Incarnation();
-    this.#rollbacks = this.#checkOf(this.#incarnation);
-    if (next.clusterId !== 0n) this.#incarnation.admits(next);
+    this.#binding = new ClusterBinding();
+    this.#rollbacks = this.#checkOf(this.#binding);
+    if (next.clusterId !== 0n) this.#binding.admits(next);
     this.#describeAtMs = Number.NEGATIVE_INFINITY;
     asked.end();
   }

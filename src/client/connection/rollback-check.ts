@@ -18,7 +18,7 @@ import {
 import { Code, errors, type RpcError } from '../../errors.js';
 import type { Connection } from './connection.js';
 import type { Endpoint } from './endpoints.js';
-import type { Incarnation } from './incarnation.js';
+import type { ClusterBinding } from './incarnation.js';
 import { pause } from './timing.js';
 
 const RETRY_MS = 1_000;
@@ -41,10 +41,10 @@ const copyOf = (key: Uint8Array | undefined): Uint8Array | undefined => key && B
 const firstPutOf = (ops: readonly RequestOpInit[] | undefined): Uint8Array | undefined =>
   copyOf(ops?.find(({ requestPut }) => requestPut !== undefined)?.requestPut?.key);
 
-/** Belongs to one incarnation, and works only while that has sessions or watches. */
+/** Belongs to one binding, and works only while that has sessions or watches. */
 export class RollbackCheck {
   readonly #connection: Connection;
-  readonly #incarnation: Incarnation;
+  readonly #binding: ClusterBinding;
   readonly #closing: AbortSignal;
   readonly #onLoss: (endpoint: Endpoint | undefined) => Promise<void>;
   /** The value of `Endpoint.changes` at the endpoint's last response. */
@@ -60,12 +60,12 @@ export class RollbackCheck {
   /** `onLoss` is called with the endpoint that lacks something. */
   constructor(
     connection: Connection,
-    incarnation: Incarnation,
+    binding: ClusterBinding,
     closing: AbortSignal,
     onLoss: (endpoint: Endpoint | undefined) => Promise<void>,
   ) {
     this.#connection = connection;
-    this.#incarnation = incarnation;
+    this.#binding = binding;
     this.#closing = closing;
     this.#onLoss = onLoss;
   }
@@ -83,7 +83,7 @@ export class RollbackCheck {
 
   /** Call before a unary request is sent. The keys are copied, because the caller may use its buffers again at once. */
   keysOf(path: string, request: unknown): RequestKeys | undefined {
-    if (!this.#incarnation.hasDependents) return undefined;
+    if (!this.#binding.hasDependents) return undefined;
     if (path === KVService.put.path || (path === KVService.range.path && this.#readable === undefined))
       return { key: copyOf((request as PutRequestInit | RangeRequestInit).key) };
     if (path !== KVService.txn.path) return undefined;
@@ -95,7 +95,7 @@ export class RollbackCheck {
   received(endpoint: Endpoint | undefined, path: string, response: unknown, keys?: RequestKeys): void {
     const isNew = endpoint !== undefined && this.#connections.get(endpoint) !== endpoint.changes;
     if (isNew) this.#connections.set(endpoint, endpoint.changes);
-    if (!this.#incarnation.hasDependents) {
+    if (!this.#binding.hasDependents) {
       this.#revision = 0;
       this.#put = undefined;
       return;
@@ -141,7 +141,7 @@ export class RollbackCheck {
   /** A read that is refused, or whose revision is compacted, proves nothing. */
   async #check({ key, revision, isPut }: Probe): Promise<void> {
     const signal = this.#closing;
-    while (this.#incarnation.hasDependents && !signal.aborted) {
+    while (this.#binding.hasDependents && !signal.aborted) {
       const route: { endpoint?: Endpoint } = {};
       try {
         const request = { key, revision, keysOnly: true };

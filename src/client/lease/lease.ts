@@ -231,7 +231,7 @@ export class Leases {
     const remaining = sharingTimeout(this.#connection.environment, options);
     const session = await this.#open(ttlSeconds, options);
     // The grant may have been the client's first request after a restore. Its lease is then revoked as a precaution.
-    return session.incarnation?.isOver === true ? this.#open(ttlSeconds, remaining()) : session;
+    return session.binding?.isOver === true ? this.#open(ttlSeconds, remaining()) : session;
   }
 
   async #open(ttlSeconds: number, options: SessionOptions): Promise<Session> {
@@ -240,16 +240,16 @@ export class Leases {
     // The TTL is counted from before the request, so the lease always expires earlier on the client than on the server.
     const sentAtMs = this.#connection.environment.nowMs();
     const closings = this.#closings;
-    const before = this.#connection.incarnation;
+    const before = this.#connection.binding;
     const grant = graceMs === undefined ? this.grant : this.#grantFractional;
     const granted = await (lease === undefined
       ? grant.call(this, ttlSeconds, call)
       : this.#adopt(lease, graceMs, call));
     if (this.#closings !== closings) throw withCallerStack(clientErrors.closed());
     const keepAlives = graceMs === undefined ? this.#keepAlives : this.#sessionKeepAlives;
-    // The renewal of an adopted lease is retried until it succeeds in the current incarnation.
-    const incarnation = lease === undefined ? before : this.#connection.incarnation;
-    const held = { ...granted, graceMs, isAdopted: lease !== undefined, isGuarded: guarded, incarnation };
+    // The renewal of an adopted lease is retried until it succeeds in the current binding.
+    const binding = lease === undefined ? before : this.#connection.binding;
+    const held = { ...granted, graceMs, isAdopted: lease !== undefined, isGuarded: guarded, binding };
     const session = new Session(this.#connection, keepAlives, held, sentAtMs, (over) => this.#sessions.delete(over));
     if (session.alive) this.#sessions.add(session);
     return session;

@@ -6,7 +6,7 @@ import { Code, clientErrors, errors, type RpcError } from '../../errors.js';
 import { cleanupOptions } from '../arguments.js';
 import type { Connection } from '../connection/connection.js';
 import type { ClientTimer } from '../connection/environment.js';
-import type { Incarnation } from '../connection/incarnation.js';
+import type { ClusterBinding } from '../connection/incarnation.js';
 import { CALL_TIMEOUT_MS_DEFAULT, type CallOptions, callOptions } from '../connection/options.js';
 import { persistently, withCancellation } from '../connection/timing.js';
 import { withToJson } from '../json.js';
@@ -37,8 +37,8 @@ export interface Granted {
   readonly isAdopted?: boolean;
   /** The session ignores the local clock and ends only when the server reports the lease as gone. */
   readonly isGuarded?: boolean | undefined;
-  /** The incarnation in which the lease was granted or adopted. @internal */
-  readonly incarnation?: Incarnation | undefined;
+  /** The binding in which the lease was granted or adopted. @internal */
+  readonly binding?: ClusterBinding | undefined;
 }
 
 /**
@@ -61,7 +61,7 @@ export class Session {
   readonly #sync = new SyncTracker(() => `the session of lease ${this.lease.toString(16)}`);
   readonly #isAdopted: boolean;
   readonly #isGuarded: boolean;
-  readonly #incarnation: Incarnation | undefined;
+  readonly #binding: ClusterBinding | undefined;
   readonly #stopListening: (() => void) | undefined;
   #ttlSeconds: number;
   #endsAtMs = Number.POSITIVE_INFINITY;
@@ -89,16 +89,16 @@ export class Session {
     this.#isGuarded = granted.isGuarded === true;
     this.#ttlSeconds = granted.ttlSeconds;
     this.#onEnded = onEnded;
-    this.#incarnation = granted.incarnation;
-    if (granted.incarnation?.isOver === true) this.#restored();
-    else this.#stopListening = granted.incarnation?.onEnd('sessions', () => this.#restored());
+    this.#binding = granted.binding;
+    if (granted.binding?.isOver === true) this.#restored();
+    else this.#stopListening = granted.binding?.onEnd('sessions', () => this.#restored());
     this.renewed(sentAtMs, granted.ttlSeconds);
     if (!this.#abort.signal.aborted) keepAlives.add(this);
   }
 
   /** @internal */
-  get incarnation(): Incarnation | undefined {
-    return this.#incarnation;
+  get binding(): ClusterBinding | undefined {
+    return this.#binding;
   }
 
   /** The TTL that the server granted, which may be longer than the requested one. */

@@ -31,8 +31,8 @@ class KeyedConnection implements Connection {
     return this.#base.closed;
   }
 
-  get incarnation(): Connection['incarnation'] {
-    return this.#base.incarnation;
+  get binding(): Connection['binding'] {
+    return this.#base.binding;
   }
 
   checkWatch(range: Access): void {

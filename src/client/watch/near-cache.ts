@@ -75,7 +75,7 @@ export async function snapshotThenWatch(
   const options = signal === undefined ? {} : { signal };
   const { key, rangeEnd } = prefixRange(prefix);
   const read = async (): Promise<Followed | undefined> => {
-    const { incarnation } = watches;
+    const { binding } = watches;
     // One request reads all keys, unless the member refuses a response of that size.
     const pages = readPages({ key, limit: 0, revision: 0 }, ({ key, ...page }) =>
       kv.range(key, rangeEnd, { ...remaining(), ...options, ...page }),
@@ -87,7 +87,7 @@ export async function snapshotThenWatch(
       for (const one of page.kvs) kvs.push(one);
     }
     // Some of the keys may be from before a restore.
-    if (incarnation?.isOver === true) return undefined;
+    if (binding?.isOver === true) return undefined;
     return { kvs, revision, watch: watches.prefix(prefix, { ...options, startRevision: revision + 1 }) };
   };
   const followed = (await read()) ?? (await read());
@@ -107,7 +107,7 @@ export class NearCache implements Disposable {
   readonly #waiting = new Set<() => void>();
   readonly #sync = new SyncTracker(() => `the cache of ${quoted(this.#prefix)}`);
   #watch: Watcher | undefined;
-  /** Set while the cache holds the keys of an incarnation. */
+  /** Set while the cache holds the keys of a binding. */
   #stopListening: (() => void) | undefined;
   #revision = 0;
   /** A read has confirmed the keys at this revision. Events up to it can only be of keys that have come and gone. */
@@ -311,8 +311,7 @@ export class NearCache implements Disposable {
 
   #replace({ kvs, revision }: Followed): void {
     // The watch does not report a restore that happens while the cache waits to reload.
-    if (!this.signal.aborted)
-      this.#stopListening ??= this.#connection.incarnation?.onEnd('readers', () => this.#clear());
+    if (!this.signal.aborted) this.#stopListening ??= this.#connection.binding?.onEnd('readers', () => this.#clear());
     const now = new Map(kvs.map((kv) => [nameOf(kv.key), kv]));
     const gone = [...this.#kvs].filter(([name]) => !now.has(name)).map(([, { key }]) => ({ key, kv: undefined }));
     const changed = kvs.filter(({ key, modRevision }) => this.#kvs.get(nameOf(key))?.modRevision !== modRevision);

@@ -14,7 +14,7 @@ import { type Bytes, prefixRange, toBytes } from '../bytes.js';
 import { reporterOf } from '../callbacks.js';
 import type { Connection } from '../connection/connection.js';
 import type { ClientTimer } from '../connection/environment.js';
-import type { Incarnation } from '../connection/incarnation.js';
+import type { ClusterBinding } from '../connection/incarnation.js';
 import type { ClientStream } from '../connection/stream.js';
 import { backoffMs, isRefused, whenAborted } from '../connection/timing.js';
 import { type Sync, SyncTracker } from '../sync.js';
@@ -68,7 +68,7 @@ export class Watches {
   readonly #warn = reporterOf('the watch stream');
   #opening: AbortController | undefined;
   #reopen: ClientTimer | undefined;
-  /** Set while there are watchers. Invariant: their revisions all belong to the current incarnation. */
+  /** Set while there are watchers. Invariant: their revisions all belong to the current binding. */
   #stopListening: (() => void) | undefined;
   #nextId = 1;
   #attempt = 0;
@@ -87,8 +87,8 @@ export class Watches {
   }
 
   /** @internal */
-  get incarnation(): Incarnation | undefined {
-    return this.#connection.incarnation;
+  get binding(): ClusterBinding | undefined {
+    return this.#connection.binding;
   }
 
   /** Stale while the watches cannot be served. @internal */
@@ -145,12 +145,12 @@ export class Watches {
   }
 
   #register(watcher: Watcher): void {
-    this.#stopListening ??= this.incarnation?.onEnd('readers', () => this.#restored());
+    this.#stopListening ??= this.binding?.onEnd('readers', () => this.#restored());
     this.#watchers.add(watcher);
     this.#start(watcher);
   }
 
-  /** A watch without a revision has not started yet, so it can start in the new incarnation. */
+  /** A watch without a revision has not started yet, so it can start in the new binding. */
   #restored(): void {
     const watchers = [...this.#watchers];
     this.#watchers.clear();
