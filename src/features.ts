@@ -68,6 +68,12 @@ export const features = {
   spaceReports: { since: 9, name: 'asking a member for its space' },
 } as const satisfies Record<string, Feature>;
 
+/**
+ * The version of release 0.2.0, the older of the two releases beside which this one runs. Data of a lower version is
+ * converted before its member starts (src/node/compat/old-data.ts), and its cluster is raised to this one before it serves.
+ */
+export const OLDEST_CLUSTER_VERSION = 7;
+
 /** The newest cluster version that this release supports. New clusters start at it. */
 export const NEWEST_CLUSTER_VERSION: number = Math.max(...Object.values(features).map(({ since }) => since));
 

@@ -2,7 +2,6 @@
 // the default.
 
 import { accessLimits } from './constants/access.js';
-import { conversionLimits } from './constants/conversion.js';
 import { damageLimits } from './constants/damage.js';
 import { valuesOf } from './constants/declare.js';
 import { diskLimits } from './constants/disk.js';
@@ -16,7 +15,6 @@ import { linkLimits } from './constants/links.js';
 import { moveLimits } from './constants/moves.js';
 import { placementLimits } from './constants/placement.js';
 import { readLimits } from './constants/reads.js';
-import { recordRemovalLimits } from './constants/record-removal.js';
 import { repairLimits } from './constants/repair.js';
 import { replicationLimits } from './constants/replication.js';
 import { requestLimits } from './constants/requests.js';
@@ -39,8 +37,6 @@ export const declaredLimits = {
   ...encryptionLimits,
   ...placementLimits,
   ...usageLimits,
-  ...conversionLimits,
-  ...recordRemovalLimits,
   ...damageLimits,
   ...diskLimits,
   ...linkLimits,

@@ -6,7 +6,7 @@ import { parseEndpoint } from '../../src/client/connection/endpoints.js';
 import { createSecurer } from '../../src/client/connection/tls.js';
 import type { TlsOptions } from '../../src/client/index.js';
 import { socketHostOf } from '../../src/config.js';
-import { REPAIRING, WAITING_FOR_READS, WAITING_FOR_SPACE } from '../../src/errors/waiting-reasons.js';
+import { REPAIRING, UPGRADING, WAITING_FOR_READS, WAITING_FOR_SPACE } from '../../src/errors/waiting-reasons.js';
 import { errors, explainTlsError } from '../../src/errors.js';
 import { groupText, listText } from '../../src/observability/doctor/wording.js';
 
@@ -118,7 +118,9 @@ export async function diagnoseEndpoint(endpoint: string, tls: TlsOptions | undef
     if (reason?.endsWith(errors.standbyLoading().message) === true) return LOADING;
     // A node that waits for a cluster, a repair or disk space serves only the probes.
     if (!hasVersion)
-      return [REPAIRING, WAITING_FOR_READS, WAITING_FOR_SPACE].find((known) => known === reason) ?? NO_CLUSTER;
+      return (
+        [REPAIRING, UPGRADING, WAITING_FOR_READS, WAITING_FOR_SPACE].find((known) => known === reason) ?? NO_CLUSTER
+      );
     return `the server is running but unhealthy${reason === undefined ? '' : ` (${reason})`}: check that a quorum of members is running`;
   } catch (error) {
     return (error as Error).message;

@@ -84,4 +84,4 @@ export class ClusterChecks {
 }
 
 const progressOf = (store: MvccStore): string =>
-  `${store.appliedIndex} ${store['state'].appliedIndex} ${store.sizeBytes} ${store.layout}`;
+  `${store.appliedIndex} ${store['state'].appliedIndex} ${store.sizeBytes}`;

@@ -4,7 +4,7 @@ import { toName } from '../../src/bytes.js';
 import { batches, type Entry, type View } from '../../src/mvcc/format/feed.js';
 import { changeBytes, only, type RecordRange, Tag } from '../../src/mvcc/format/state-records.js';
 import { type ChangeRef, isBefore, type Position, type StoredChange } from '../../src/mvcc/history/history-types.js';
-import { anchorRecords, isAnchor } from '../../src/mvcc/history/segments/anchors.js';
+import { decodeAnchor, isAnchor } from '../../src/mvcc/history/segments/anchors.js';
 import { Block, refOf } from '../../src/mvcc/history/segments/block.js';
 import { Segment } from '../../src/mvcc/history/segments/segment.js';
 import type { StateGeneration } from '../../src/storage/storage-types.js';
@@ -70,7 +70,7 @@ export async function checkLinks(
     const expected = before?.type === 'put' ? refOf(before) : undefined;
     report.expect(`the link of the change ${placeOf(change)}`, describeRef(previous), describeRef(expected));
   }
-  const entries = (await recordsIn(view, only(Tag.anchor))).flatMap(anchorRecords.decodeEntries);
+  const entries = (await recordsIn(view, only(Tag.anchor))).map(decodeAnchor);
   const stored = new Map(entries.map((one) => [`${toName(one.key)} at ${one.revision}`, describeRef(one.previous)]));
   for (const change of changes) {
     const place = `${nameOf(change)} at ${change.revision}`;

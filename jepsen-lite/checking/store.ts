@@ -1,7 +1,6 @@
 // The checking mode: compares everything that a replica derives from its data with that data. It flushes nothing and fills
 // no cache, so it does not hide the bugs that depend on either.
 
-import { layoutIn, layoutOf } from '../../src/mvcc/history/open-history.js';
 import type { MvccStore } from '../../src/mvcc/state-machine.js';
 import { checkMemory } from './memory.js';
 import { StoreReport } from './report.js';
@@ -15,10 +14,8 @@ export async function checkStore(store: MvccStore): Promise<StoreReport> {
   const memory = store['memory'];
   const report = new StoreReport();
   const history = memory.history.open();
-  // Until the last flush of a conversion ends, the disk has the old layout, which this reader does not keep from removal.
-  const isPinned = layoutIn(memory.disk) === layoutOf(memory.history);
   try {
-    await Promise.all([checkMemory(memory, history, report), isPinned && checkStored(memory.disk, report)]);
+    await Promise.all([checkMemory(memory, history, report), checkStored(memory.disk, report)]);
   } finally {
     history.close();
   }

@@ -17,7 +17,6 @@ import {
   txnRange,
 } from '../../src/mvcc/format/state-records.js';
 import type { StoredChange } from '../../src/mvcc/history/history-types.js';
-import { layoutIn, newHistory } from '../../src/mvcc/history/open-history.js';
 import type { StateGeneration, StateSnapshot } from '../../src/storage/storage-types.js';
 import { describeVersion, liveBytesOf, nameOf, type StoreReport } from './report.js';
 import { bytesOf, checkLinks, checkSegments, recordsIn } from './segments.js';
@@ -29,12 +28,11 @@ const META = ['users', 'limits', 'placement', 'alarms', 'routing'];
 /** The caller must keep the segments from being removed. */
 export async function checkStored(disk: StateGeneration, report: StoreReport): Promise<void> {
   const view = disk.snapshot();
-  const hasSegments = layoutIn(disk) === 'segments';
   const isWhole = getDeferredDeletions(disk).length === 0;
   try {
     const counters = await readCounters(view);
-    const changes = hasSegments ? await checkSegments(view, disk, report) : await recordedChanges(view, disk);
-    const records = await recordsIn(view, only(hasSegments ? Tag.current : Tag.wholeCurrent));
+    const changes = await checkSegments(view, disk, report);
+    const records = await recordsIn(view, only(Tag.current));
     const currents = records.map(([key, record]) => decodeCurrent(keyOfCurrent(key), record));
     report.expect('the stored key counter', counters.keyCount, currents.length);
     report.expect('the stored counter of live bytes', counters.liveBytes, liveBytesOf(currents));
@@ -43,7 +41,7 @@ export async function checkStored(disk: StateGeneration, report: StoreReport): P
     if ((counters.movedBytes ?? 0) > movedBytes)
       report.expect('the stored size of moved keys', counters.movedBytes, movedBytes);
     if (!isWhole) return;
-    if (hasSegments) await checkLinks(view, changes, counters.compactRevision, report);
+    await checkLinks(view, changes, counters.compactRevision, report);
     checkCurrents(currents, changes, report);
     const facts = await tablesIn(view);
     for (const change of changes) {
@@ -66,13 +64,6 @@ function leftByMoves(changes: readonly StoredChange[]): StoredChange[] {
     if (change.moved !== true || change.type === 'put') return [];
     return before === undefined ? [change] : [before, change];
   });
-}
-
-async function recordedChanges(view: StateSnapshot, disk: StateGeneration): Promise<StoredChange[]> {
-  const changes: StoredChange[] = [];
-  const history = newHistory('records', disk).open(view);
-  for await (const batch of history.scan({ revision: 0, sub: 0 }, Number.MAX_SAFE_INTEGER - 1)) changes.push(...batch);
-  return changes;
 }
 
 /** The current versions must be the result of the changes. */

@@ -18,18 +18,14 @@ const LONG_KEY_BYTES = 12_000;
 const COMPACT_EVERY_MS = 400;
 /** The pause after a failed request. */
 const PAUSE_MS = 50;
-const LIGHT_PAUSE_MS = 250;
 /** A page has megabytes, so the client's own timeout, which suits status requests, is too short for it. */
 const PAGES = { pageKeys: 200, timeoutMs: 30_000 };
 
 /** Values are parts of this, so that they do not compress. */
 const NOISE = randomBytes(2 * Math.max(...VALUE_BYTES));
 
-/**
- * `long keys` only creates keys, and does not compact, because that would sync LevelDB's log. `light` is for conversions:
- * no history is removed during one, so under full load each member would have more to convert than the last.
- */
-export type LoadKind = 'full' | 'long keys' | 'light';
+/** `long keys` only creates keys, and does not compact, because that would sync LevelDB's log. */
+export type LoadKind = 'full' | 'long keys';
 
 interface Write {
   readonly number: number;
@@ -65,9 +61,7 @@ export class PowerLoad {
       while (!isOver()) await step().catch(() => sleep(PAUSE_MS));
     };
     const writers = Array.from({ length: WRITERS }, (_, writer) =>
-      repeat(() =>
-        this.#write(client, writer, fillsLevelDb).then(() => (kind === 'light' ? sleep(LIGHT_PAUSE_MS) : undefined)),
-      ),
+      repeat(() => this.#write(client, writer, fillsLevelDb)),
     );
     const compact = (): Promise<void> => client.kv.compact(this.#revision).then(() => sleep(COMPACT_EVERY_MS));
     await Promise.all([...writers, fillsLevelDb || repeat(compact)]);

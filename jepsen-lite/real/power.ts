@@ -2,7 +2,7 @@
 // discarded. The failures hit appends, flushes and garbage collection at random, the switch of LevelDB's log, and the
 // conversion to segments.
 
-import { UpgradeService } from '../../proto/gen/upgrade.js';
+import { readFileSync } from 'node:fs';
 import { Client } from '../../src/client/index.js';
 import { SimRandom } from '../runtime/random.js';
 import { RealCluster } from './cluster.js';
@@ -24,20 +24,14 @@ const RECORDS_MAX = 3;
 /** How long to wait for the other members, which switch logs at about the same entry, before killing them anyway. */
 const TOGETHER_MS = 300;
 
-/** The longest time under load before a cut at a random time, or before a conversion. */
+/** The longest time under load before a cut at a random time. */
 const LOAD_MS = 3_000;
 /** The longest delay between the start of a step of a conversion and the cut. */
-const STEP_MS = 400;
+const STEP_MS = 100;
 const CONVERT_EVERY_ROUNDS = 3;
-/** Members convert one after another. */
 const CONVERSION_MS = 600_000;
 
-type Cut =
-  | 'at a random time'
-  | 'after a log switch'
-  | 'during a conversion'
-  | 'while old records are removed'
-  | 'after a conversion';
+type Cut = 'at a random time' | 'after a log switch' | 'during a conversion' | 'while old records are removed';
 
 /** Ends a round before its power failure. */
 class Anomaly extends Error {}
@@ -149,30 +143,21 @@ class PoweredCluster {
     });
   }
 
-  /** Takes the members back to the storage of 0.1.0, finishes the upgrade under load, and waits for one of its steps. */
+  /** Takes the members back to the storage of 0.1.0, starts them, and waits for one step of their conversion. */
   async #cutInConversion(cluster: RealCluster): Promise<Cut> {
     await Promise.all(cluster.names.map((name) => cluster.stop(name)));
     await Promise.all(cluster.names.map((name) => cluster.kvctlOn(name, 'downgrade-data', '--data-format=4')));
-    const anomaly = await this.#start(cluster);
-    if (anomaly !== undefined) throw new Anomaly(`after a downgrade, ${anomaly}`);
-    const [member, isFreeing] = [this.#random.below(cluster.names.length), this.#random.float() < 0.5];
-    return this.#write(cluster, 'light', async (client) => {
-      await sleep(this.#random.below(LOAD_MS));
-      const finish = (): Promise<boolean> => client.call(UpgradeService.finish, {}, 'read').then(() => true);
-      if (!(await becomes(finish, START_MS))) throw new Anomaly('the upgrade cannot be finished');
-      let cut: Cut | undefined;
-      await becomes(async () => {
-        const { conversion } = (await client.call(UpgradeService.status, {}, 'read')).members[member] ?? {};
-        if (conversion?.isPending === false) cut = 'after a conversion';
-        else if (conversion?.isConverting && conversion.remainingBytes === 0) cut = 'while old records are removed';
-        else if (conversion?.isConverting && !isFreeing) cut = 'during a conversion';
-        return cut !== undefined;
-      }, CONVERSION_MS);
-      if (cut === undefined)
-        throw new Anomaly(`a conversion does not end:\n${cluster.names.map((name) => cluster.lastLines(name))}`);
-      await sleep(this.#random.below(STEP_MS));
-      return cut;
-    });
+    const logFile = cluster.logFile(cluster.names[this.#random.below(cluster.names.length)] as string);
+    const logBytes = readFileSync(logFile).length;
+    const isFreeing = this.#random.float() < 0.5;
+    const line = isFreeing ? 'freeing the disk space of the old records' : 'converting the data to segments';
+    await Promise.all(cluster.names.map((name) => cluster.start(name)));
+    const hasBegun = await becomes(() => readFileSync(logFile).includes(line, logBytes), CONVERSION_MS);
+    await sleep(this.#random.below(STEP_MS));
+    await Promise.all(cluster.names.map((name) => cluster.kill(name)));
+    if (!hasBegun)
+      throw new Anomaly(`a conversion does not end:\n${cluster.names.map((name) => cluster.lastLines(name))}`);
+    return isFreeing ? 'while old records are removed' : 'during a conversion';
   }
 
   #cut(cluster: RealCluster, atSwitch: boolean): Promise<string[]> {

@@ -16,7 +16,7 @@ import { SimRandom } from '../runtime/random.js';
 import { RECIPE_WORKLOADS } from '../workloads/index.js';
 import { REGIONS_CLUSTER, regions } from '../workloads/regions.js';
 import { restore } from '../workloads/restore.js';
-import { slowConversion, tightPlacement } from './plan-limits.js';
+import { tightPlacement } from './plan-limits.js';
 import { FEATURES, type Feature, type Plan, type PlanOptions } from './plan-types.js';
 import { recipeWorkloads, withJoining } from './recipes-plan.js';
 
@@ -130,11 +130,11 @@ function upkeepFaults({ seed, safetyMs }: Plan, hasUsers: boolean): Fault[] {
   return generateFaults({ seed: seed ^ UPKEEP_SEED, lengthMs: safetyMs, kinds, everyMs: UPKEEP_EVERY_MS });
 }
 
-/** The upgrade ends in the middle half of the faults, so that there is data to convert, and faults that hit the conversion. */
+/** The upgrade ends in the middle half of the faults. */
 function withUpgrade(plan: Plan): Plan {
   const random = new SimRandom(plan.seed ^ UPGRADE_SEED);
   const upgradeAtMs = Math.round(plan.safetyMs * (0.2 + 0.5 * random.float()));
-  return { ...plan, upgradeAtMs, limits: { ...slowConversion(random), ...plan.limits } };
+  return { ...plan, upgradeAtMs };
 }
 
 function withVolumes(plan: Plan): Plan {

@@ -70,16 +70,6 @@ export const tightCheckpoints = all(
   'leaseCheckpointGraceMs',
   'leaseCheckpointsPerEntryMax',
 );
-/** Makes a conversion of little data last until the next fault. */
-export const slowConversion = all(
-  'conversionTurnBytesMin',
-  'conversionTurnStalledMs',
-  'conversionCheckMs',
-  'conversionSliceMs',
-  'conversionPauseMsMin',
-  'conversionLastRoundChanges',
-  'conversionWriteRecords',
-);
 
 /** Also draws from every declared range, with different local limits for each member. */
 export function withAllLimits(plan: Plan): Plan {

@@ -39,7 +39,7 @@ export interface Plan {
   readonly defaults?: boolean;
   /** The cluster is bootstrapped with one member and grown to `nodes` before the workloads start; default: no. */
   readonly grownFromOne?: boolean;
-  /** The cluster starts at the version before segments, and its upgrade is finished at this time of the faults. */
+  /** The cluster starts at the oldest supported version, and its upgrade is finished at this time of the faults. */
   readonly upgradeAtMs?: number;
   /** Mean pause of a client between two operations, in ms; long plans raise it to stay cheap. */
   readonly pauseMs?: number;
@@ -62,7 +62,7 @@ export const FEATURES = {
   operations: 'the faults of the operations profile; not with placement, join or recipes',
   disks: 'disks hang and fill up; at the end, a lease must outlive a lasting fault of one member',
   volumes: 'members restart on older snapshots of their volumes, and other nodes on clones of them',
-  upgrade: 'the cluster starts with the storage of 0.1.0, and converts it to segments during the faults',
+  upgrade: 'the cluster starts at the version of 0.2.0, and finishes its upgrade during the faults',
   partial: 'narrow, stalled and broken links, repeated resets, one-sided dialling, slow syncs and slow event loops',
 } as const;
 export type Feature = keyof typeof FEATURES;

@@ -23,7 +23,7 @@ import { watchRegions } from './regions-scene.js';
 import { keepRenewing } from './renewals.js';
 import { restoreCatchUpSpeed, restoreCheckpointInterval, withDrawnLimits } from './tight-limits.js';
 import { Trace, type TraceLine } from './trace.js';
-import { BEFORE_SEGMENTS, finishUpgrade, isConverted } from './upgrading.js';
+import { finishUpgrade, UNFINISHED_UPGRADE } from './upgrading.js';
 import { simWorld } from './world.js';
 
 /** In simulated ms, like the bounds below. */
@@ -126,7 +126,7 @@ class SimRun {
     const config = {
       ...configOf(plan),
       ...(plan.tokens === 'jwt' && JWT_CONFIG),
-      ...(plan.upgradeAtMs !== undefined && BEFORE_SEGMENTS),
+      ...(plan.upgradeAtMs !== undefined && UNFINISHED_UPGRADE),
       ...options.config,
     };
     this.#cluster = new SimCluster(plan.seed, founders, config, this.#trace?.clusterEvents);
@@ -195,7 +195,6 @@ class SimRun {
     await this.#ends('the last operations', LAST_CALLS_MS, Promise.all([loaded, ...running.map((one) => one.stop())]));
     await this.#ends('the last reads', FINISH_MS, Promise.all(running.map(({ run }) => run.finish())));
     await load?.finish();
-    await this.#bounded('every member has converted its data', FINISH_MS, () => isConverted(this.#cluster));
     await this.#compareMembers();
     this.#cluster.closeClients();
     if (!(await this.#lastingFault(availability)) && load === undefined)

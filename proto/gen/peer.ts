@@ -1018,6 +1018,7 @@ export interface MemberAnswer {
   lineage: PeerLineage | undefined;
   join: SignedMessage | undefined;
   offers: ReplicaOffer[];
+  dataFormat: number;
 }
 
 /** MemberAnswer as input to the encoder: omitted fields have their zero value. */
@@ -1032,13 +1033,14 @@ export interface MemberAnswerInit {
   lineage?: PeerLineageInit | undefined;
   join?: SignedMessageInit | undefined;
   offers?: readonly ReplicaOfferInit[] | undefined;
+  dataFormat?: number | undefined;
 }
 
 export const MemberAnswer: Codec<MemberAnswer, MemberAnswerInit> = {
   name: 'hexkeep.peer.v1.MemberAnswer',
-  fields: { refused: 'string', removed: 'bool', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', members: [() => PeerMember], grows: 'bool', lineage: () => PeerLineage, join: () => SignedMessage, offers: [() => ReplicaOffer] },
+  fields: { refused: 'string', removed: 'bool', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', members: [() => PeerMember], grows: 'bool', lineage: () => PeerLineage, join: () => SignedMessage, offers: [() => ReplicaOffer], dataFormat: 'number' },
   empty(): MemberAnswer {
-    return { refused: '', removed: false, clusterId: 0n, memberId: 0n, partitions: 0, members: [], grows: false, lineage: undefined, join: undefined, offers: [] };
+    return { refused: '', removed: false, clusterId: 0n, memberId: 0n, partitions: 0, members: [], grows: false, lineage: undefined, join: undefined, offers: [], dataFormat: 0 };
   },
   encodeTo(m: MemberAnswerInit, w: Writer): Writer {
     if (m.refused !== undefined && m.refused.length > 0) w.uint32(10).string(m.refused);
@@ -1051,6 +1053,7 @@ export const MemberAnswer: Codec<MemberAnswer, MemberAnswerInit> = {
     if (m.lineage !== undefined) PeerLineage.encodeTo(m.lineage, w.uint32(66).fork()).ldelim();
     if (m.join !== undefined) SignedMessage.encodeTo(m.join, w.uint32(74).fork()).ldelim();
     if (m.offers !== undefined) for (const v of m.offers) ReplicaOffer.encodeTo(v, w.uint32(82).fork()).ldelim();
+    if (m.dataFormat !== undefined && m.dataFormat !== 0) w.uint32(88).uint32(m.dataFormat);
     return w;
   },
   encode(m: MemberAnswerInit): Uint8Array {
@@ -1095,8 +1098,11 @@ export const MemberAnswer: Codec<MemberAnswer, MemberAnswerInit> = {
         case 82:
           m.offers.push(ReplicaOffer.decodeFrom(r, r.uint32() + r.pos));
           break;
+        case 88:
+          m.dataFormat = r.uint32();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.MemberAnswer');

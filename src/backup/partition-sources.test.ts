@@ -7,7 +7,6 @@ import { SimNode } from '../../jepsen-lite/runtime/sim-node.js';
 import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
 import { CompactionRequest, PutRequest } from '../../proto/gen/rpc.js';
 import { ReadPart, type SnapshotBlock } from '../../proto/gen/snapshot.js';
-import { using } from '../../test/support/fakes/layouts.js';
 import { MemoryState } from '../../test/support/fakes/memory-state.js';
 import { config } from '../../test/support/fakes/node.js';
 import { errors } from '../errors.js';
@@ -38,7 +37,7 @@ let before: (call: number, isFirst: boolean) => void;
 let calls: number;
 
 async function replica(): Promise<{ store: MvccStore; handler: LeaderHandler }> {
-  const store = await openMvcc({ self: 1n, state: new MemoryState(), quotaBytes: 1e9, ...using('segments') });
+  const store = await openMvcc({ self: 1n, state: new MemoryState(), quotaBytes: 1e9 });
   for (let i = 1; i <= CHANGES; i++)
     await apply(store, CommandKind.put, PutRequest.encode({ key: Buffer.from(`k${i}`) }));
   let handler: LeaderHandler | undefined;

@@ -20,7 +20,6 @@ import {
 import { hasUnfinishedRestore, markRestore, restoreMarkerIn } from '../data-directory/unfinished-restore.js';
 import { keyFileIn, openDisk } from '../disk/encryption/open-disk.js';
 import { ConfigError, invariant } from '../errors.js';
-import { features } from '../features.js';
 import { giveUp } from '../multiraft/replica/reconcile.js';
 import { firstConf, sortedIds } from '../raft/conf-change.js';
 import type { ConfState } from '../raft/raft-types.js';
@@ -243,13 +242,13 @@ async function writeGroups(
   const { layout, holders } = plan;
   const { name, rootPassword, continueAt } = options;
   const held = layout.groups.filter((partition) => holders.get(partition)?.includes(name));
-  const loader = new SnapshotLoader({ ...options, head, layout, held }, state, 'segments');
+  const loader = new SnapshotLoader({ ...options, head, layout, held }, state);
   await loader.load(source.blocks);
   const rootHash = rootPassword === undefined ? undefined : await hashForRestore(rootPassword, file.digest, on);
   const users = head.users && rootHash !== undefined ? withRootHash(head.users, rootHash) : head.users;
   const origin = originOf(source, options, rootHash);
   const continued = continueAt === undefined ? {} : { continuedAt: continueAt };
-  const identity = { ...foundingIdentity(options, origin), restoredFormat: features.segments.since, ...continued };
+  const identity = { ...foundingIdentity(options, origin), ...continued };
   const { placement, members } = tablesOf(source, options, origin);
   const { bytes, ...figures } = await loader.finish({ users, placement, members });
   // The head of a source that was not measured may have no sizes.

@@ -42,14 +42,10 @@ export const keyStoreLimits = {
   longResponseBytes: local(1 * MiB, [0, 200]),
   /** Approximate bytes of values in a batch that is merged from several scans. Other work can run between batches. */
   scanBatchBytes: local(256 * KiB, [16, 2_000], 'slows'),
-  /** Rounds after which a conversion stops commands for its last round, however long that is. */
-  conversionRoundsMax: local(20, [1, 3]),
+  /** Records per write when a state is built, and when the layout that a conversion has replaced is removed. */
+  builtStateWriteRecords: local(2_000, [2, 40]),
   /** A seek costs about as much as reading this many records. */
   seekCostRecords: local(16, [1, 2]),
-  /** Previous versions that are looked up together. */
-  recordLookupsMax: local(32, [1, 4]),
-  /** Bytes of changes that a removal reads in one event-loop tick, to learn their sizes. */
-  recordRemovalSliceBytes: local(2 * MiB, [1, 500]),
   /** Blocks of versions that are read per batch. */
   versionBlocksPerRead: local(8, [1, 2]),
   /** Searches for older versions that are continued together. */

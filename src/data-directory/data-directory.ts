@@ -14,7 +14,14 @@ import { type RepairRecord, repairRecordIn, settleRepair, statePlaceOf } from '.
 import { spoolIn } from './spool-folder.js';
 import { refuseUnfinishedRestore, restoreMarkerIn } from './unfinished-restore.js';
 
-export interface DataDirectory {
+export interface DiskSpace {
+  /** Bytes that the member's data occupies on disk. */
+  usedBytes(): Promise<number>;
+  /** Bytes that the state may grow by before its disk counts as full. Infinite if that is unknown. */
+  spareBytes(): Promise<number>;
+}
+
+export interface DataDirectory extends DiskSpace {
   /** The given runtime, with a disk that encrypts if the member is configured for it. */
   readonly runtime: Runtime;
   readonly keys: KeysInUse | undefined;
@@ -28,10 +35,6 @@ export interface DataDirectory {
   readonly damagedState: string;
   /** The hash that `kvctl reset-root-password` has left for this start, if any. */
   readonly passwordReset: string | undefined;
-  /** Bytes that the member's data occupies on disk. */
-  usedBytes(): Promise<number>;
-  /** Bytes that the state may grow by before its disk counts as full. Infinite if that is unknown. */
-  spareBytes(): Promise<number>;
   /** Closes everything, also after a failure; each failure is passed to `onError`. */
   close(onError: (error: unknown) => void): Promise<void>;
 }
@@ -44,7 +47,7 @@ export interface DataDirectory {
 export async function openDataDirectory(
   config: NodeConfig,
   given: Runtime,
-  prepare?: (identity: Identity, runtime: Runtime) => Promise<Identity>,
+  prepare?: (identity: Identity, runtime: Runtime, space: DiskSpace) => Promise<Identity>,
   firstIdentity?: () => Promise<Identity>,
 ): Promise<DataDirectory> {
   const { dataDir } = config;
@@ -78,9 +81,13 @@ export async function openDataDirectory(
     const { disk, keys } = await openCheckedDisk(directory, stamps, config.encryption, relocated, spareBytesFor);
     const isEncrypted = keys !== undefined;
     const runtime = { ...given, disk };
+    const space: DiskSpace = {
+      usedBytes: () => usedBytes(directory, isEncrypted),
+      spareBytes: async () => (await spareBytesAt(isEncrypted)) ?? Number.POSITIVE_INFINITY,
+    };
     let identity = await identify(config, runtime, firstIdentity);
     stamps.checkOwner(identityFileIn(dataDir), identity);
-    if (prepare !== undefined) identity = await prepare(identity, runtime);
+    if (prepare !== undefined) identity = await prepare(identity, runtime, space);
     const stores = await openStores(`${dataDir}/member`, runtime, { onLocked: () => writeFormat(dataDir, runtime) });
     opened = stores;
     // Releases before 0.4.0 leave a store here if they stop during a snapshot. [compat:data]
@@ -99,8 +106,7 @@ export async function openDataDirectory(
       repairs,
       damagedState: `${statePlaceOf(directory, isEncrypted)}/${DAMAGED_FOLDER}`,
       passwordReset: await readPasswordReset(dataDir, runtime, isEncrypted ? given.disk : undefined),
-      usedBytes: () => usedBytes(directory, isEncrypted),
-      spareBytes: async () => (await spareBytesAt(isEncrypted)) ?? Number.POSITIVE_INFINITY,
+      ...space,
       async close(onError) {
         await reserve?.close();
         await closeStores(stores, onError);

@@ -10,7 +10,7 @@ import { START } from '../../test/support/compliance/block-cases.js';
 import type { EncryptionConfig } from '../config.js';
 import { encryptedPath } from '../disk/encryption/encrypted-disk.js';
 import { keyFileIn, openDisk } from '../disk/encryption/open-disk.js';
-import { openHistory } from '../mvcc/history/open-history.js';
+import { openHistory } from '../mvcc/history/segments/segment-history.js';
 import { SegmentList } from '../mvcc/history/segments/segment-list.js';
 import { openStateStore, type StateStore } from '../storage/shared-state.js';
 import { dataIn, identityFileIn } from './member-identity.js';

@@ -10,7 +10,6 @@ export class IdentityFile {
   #written = Promise.resolve();
   readonly #config: Founding;
   readonly #runtime: Runtime;
-  readonly #listeners: (() => void)[] = [];
 
   constructor(config: Founding, runtime: Runtime, identity: Identity) {
     this.#config = config;
@@ -25,14 +24,8 @@ export class IdentityFile {
       const identity = this.#newest;
       await writeIdentity(this.#config, this.#runtime, identity);
       this.durable = identity;
-      for (const listener of this.#listeners) listener();
     });
     return this.#written;
-  }
-
-  /** Registers a listener for changes of `durable`. */
-  onWritten(listener: () => void): void {
-    this.#listeners.push(listener);
   }
 
   /** Resolves when no update is in flight, whatever its outcome. */

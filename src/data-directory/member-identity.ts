@@ -5,12 +5,12 @@ import { Member } from '../../proto/gen/rpc.js';
 import { SLOTS } from '../../proto/slots.js';
 import { addressOf, type InitialMember, type NodeConfig } from '../config.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
-import { features, isEnabled, NEWEST_CLUSTER_VERSION } from '../features.js';
+import { NEWEST_CLUSTER_VERSION, OLDEST_CLUSTER_VERSION } from '../features.js';
 import { limits } from '../limits.js';
 import { fetchClusterPartitions, requestJoin } from '../membership/join.js';
 import { downgraded, type Lineage, versionWith } from '../multiraft/transport/lineage.js';
 import { type Contradiction, ContradictionError } from '../multiraft/transport/place-check.js';
-import { declareSegments, type Layout } from '../mvcc/history/open-history.js';
+import { declareSegments } from '../mvcc/history/segments/segment-history.js';
 import { formatRule, parseRules } from '../placement/routing/routing-rules.js';
 import type { Disk, Runtime } from '../runtime/ports.js';
 import { decodeJsonFile, encodeJsonFile } from '../storage/json-file.js';
@@ -53,8 +53,11 @@ export interface Identity {
    * records. Undefined until this release has started the member.
    */
   readonly lineage?: Lineage | undefined;
-  /** The data format that a restore has written. It applies until the cluster has a version, which is no lower. */
-  readonly restoredFormat?: number | undefined;
+  /**
+   * The format of a directory that a release before 0.2.0 may still open. Invariant: such a directory has no segments, in
+   * which that release would see no keys, and no node runs on it. [compat:data]
+   */
+  readonly oldFormat?: number | undefined;
   /** Set from the start of a conversion to segments until the disk space of the old records is freed. */
   readonly hasOldRecords?: true | undefined;
   /**
@@ -82,20 +85,15 @@ export type Founding = Pick<
 >;
 
 /**
- * The format of a directory whose cluster has no incarnation ID. With one, the format is the cluster version, so the
- * releases that the cluster refuses also refuse the directory. Format 3 lacks blocks of changes in the state store.
+ * The last format of the releases before 0.1.0, whose clusters have no incarnation ID. Format 3 lacks blocks of changes in the state store.
  */
 export const FORMAT_WITHOUT_INCARNATION = 4;
 /** Format 3 with the log in LevelDB. The first start migrates the log. */
 export const FORMAT_WITH_LEVEL_LOG = 2;
 
-/** The format that the identity file records. */
-export const formatOf = ({ lineage, restoredFormat }: Pick<Identity, 'lineage' | 'restoredFormat'>): number =>
-  Math.max(lineage?.clusterVersion ?? 0, restoredFormat ?? FORMAT_WITHOUT_INCARNATION);
-
-/** The layout that a directory may have once this identity is durable. */
-export const layoutFor = (identity: Identity): Layout =>
-  isEnabled({ clusterVersion: formatOf(identity) }, features.segments) ? 'segments' : 'records';
+/** The format is the cluster version, so the releases that the cluster refuses also refuse the directory. */
+export const formatOf = ({ lineage, oldFormat }: Pick<Identity, 'lineage' | 'oldFormat'>): number =>
+  oldFormat ?? Math.max(lineage?.clusterVersion ?? 0, OLDEST_CLUSTER_VERSION);
 
 const first8 = (data: Buffer): bigint => createHash('sha1').update(data).digest().readBigUInt64BE(0);
 
@@ -151,7 +149,7 @@ export function foundingIdentity(config: Founding, origin: string): Identity {
  */
 async function newFounder(config: NodeConfig, runtime: Runtime): Promise<Identity> {
   const identity = foundingIdentity(config, '');
-  const requester = { ...identity, peerUrls: ownEntry(config).peerUrls, dataDir: config.dataDir };
+  const requester = { ...identity, dataDir: config.dataDir };
   const existing = await fetchClusterPartitions({ ...requester, addresses: othersIn(config), runtime });
   return existing === undefined || config.partitions !== 0 ? identity : { ...identity, ...existing };
 }
@@ -238,14 +236,14 @@ export const dataIn = (dataDir: string) => ({
   files: [identityFileIn(dataDir), passwordResetIn(dataDir)],
 });
 
-export function writeIdentity(config: Founding, runtime: Runtime, identity: Identity): Promise<void> {
+export function writeIdentity(config: Pick<Founding, 'dataDir'>, runtime: Runtime, identity: Identity): Promise<void> {
   return runtime.disk.writeFile(identityFileIn(config.dataDir), encodeJsonFile(JSON.stringify(toRecord(identity))));
 }
 
 /**
- * Records the format of the data directory, whose contents must already be in that format. The default is the newest
- * format, which earlier releases refuse to open because they would read stale data. The caller must hold the directory
- * lock, since another process may be running such a release. Writing an earlier format drops the incarnation.
+ * Records the format of the data directory, whose contents must already be in that format. By default it is raised
+ * to one with the log in files, which earlier releases refuse to open because they would read stale data. The caller must hold
+ * the directory lock, since another process may be running such a release. Writing an earlier format drops the incarnation.
  */
 export async function writeFormat(dataDir: string, runtime: Runtime, format?: number): Promise<void> {
   const file = identityFileIn(dataDir);
@@ -254,7 +252,7 @@ export async function writeFormat(dataDir: string, runtime: Runtime, format?: nu
   const record = JSON.parse(decodeJsonFile(file, stored)) as StoredIdentity;
   const known = parseLineage(record);
   const lineage = known !== undefined && format !== undefined ? downgraded(known) : known;
-  const newest = formatOf({ lineage, restoredFormat: restoredFormatOf(record) });
+  const newest = Math.max(record.format, FORMAT_WITHOUT_INCARNATION);
   const next = { ...record, format: format ?? newest, lineage: lineage && lineageRecord(lineage) };
   // This also adds the checksum to the file of a release before 0.3.0. [compat:data]
   const bytes = encodeJsonFile(JSON.stringify(next));
@@ -346,7 +344,7 @@ const unhex = (text: string): bigint => BigInt(`0x${text}`);
 
 /** The JSON in the identity file. The earliest releases wrote only `format`, `clusterId` and `memberId`. */
 interface StoredIdentity
-  extends Partial<Omit<Identity, 'clusterId' | 'memberId' | 'members' | 'lineage' | 'restoredFormat'>> {
+  extends Partial<Omit<Identity, 'clusterId' | 'memberId' | 'members' | 'lineage' | 'oldFormat'>> {
   readonly format: number;
   readonly clusterId: string;
   readonly memberId: string;
@@ -378,12 +376,8 @@ const parseLineage = ({ format, lineage }: StoredIdentity): Lineage | undefined 
     directories: new Map(lineage.directories.map(([member, directory]) => [unhex(member), unhex(directory)])),
   };
 
-/** Without an incarnation, only a restore writes a format with segments. */
-const restoredFormatOf = (record: StoredIdentity): number | undefined =>
-  record.format >= features.segments.since && !parseLineage(record)?.incarnation ? record.format : undefined;
-
-const toRecord = ({ origin, lineage, restoredFormat, ...identity }: Identity): StoredIdentity => ({
-  format: formatOf({ lineage, restoredFormat }),
+const toRecord = ({ origin, lineage, oldFormat, ...identity }: Identity): StoredIdentity => ({
+  format: formatOf({ lineage, oldFormat }),
   ...identity,
   clusterId: hex(identity.clusterId),
   memberId: hex(identity.memberId),
@@ -403,7 +397,7 @@ const isValidLineage = (lineage: StoredLineage): boolean =>
 
 const isValidRecord = ({ format, clusterId, memberId, members = [], lineage }: StoredIdentity): boolean =>
   (lineage === undefined
-    ? format <= FORMAT_WITHOUT_INCARNATION || format >= features.segments.since
+    ? format <= FORMAT_WITHOUT_INCARNATION || format >= OLDEST_CLUSTER_VERSION
     : isValidLineage(lineage)) &&
   HEX.test(clusterId) &&
   HEX.test(memberId) &&
@@ -428,7 +422,6 @@ function parse(file: string, bytes: Uint8Array, config: InitialCluster): Identit
     );
   }
   const id = unhex(record.clusterId);
-  const restoredFormat = restoredFormatOf(record);
   // Records from the earliest releases do not list the founding members. Use the flags, if they still produce the same
   // cluster ID.
   const first =
@@ -445,7 +438,7 @@ function parse(file: string, bytes: Uint8Array, config: InitialCluster): Identit
     foundsRules: record.foundsRules ?? false,
     origin: record.origin ?? '',
     lineage: parseLineage(record),
-    ...(restoredFormat !== undefined && { restoredFormat }),
+    ...(format < OLDEST_CLUSTER_VERSION && { oldFormat: format }),
     ...(Array.isArray(record.peerAddresses) && { peerAddresses: record.peerAddresses.map(String) }),
     ...(record.hasOldRecords === true && { hasOldRecords: true }),
     ...(typeof record.name === 'string' && { name: record.name }),

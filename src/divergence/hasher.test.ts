@@ -1,7 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import type { StateHashResponse } from '../../proto/gen/divergence.js';
 import { PutRequest } from '../../proto/gen/rpc.js';
-import { using } from '../../test/support/fakes/layouts.js';
 import { MemoryState } from '../../test/support/fakes/memory-state.js';
 import { Scheduler } from '../../test/support/fakes/scheduler.js';
 import { CorruptionError, DAMAGE_REMEDY } from '../errors.js';
@@ -17,7 +16,7 @@ const KEY = Buffer.from('key');
 const VOTERS = [1n, 2n, 3n];
 
 async function hashesOf(self: NodeId, isDamaged: boolean): Promise<StateHashResponse> {
-  const store = await openMvcc({ self, state: new MemoryState(), quotaBytes: 0, ...using('segments') });
+  const store = await openMvcc({ self, state: new MemoryState(), quotaBytes: 0 });
   const data = encodeCommand(CommandKind.put, 9n, 1, PutRequest.encode({ key: KEY, value: Buffer.from('value') }));
   await store.apply([{ term: 1, index: 1, type: EntryType.normal, data }]);
   if (isDamaged) {

@@ -2,15 +2,13 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import type { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
 import { LeaseGrantRequest, PutRequest } from '../../proto/gen/rpc.js';
-import { layoutOfSeed, using } from '../../test/support/fakes/layouts.js';
 import { MemoryState } from '../../test/support/fakes/memory-state.js';
 import { RandomCommands } from '../../test/support/fakes/random-commands.js';
 import { Scheduler } from '../../test/support/fakes/scheduler.js';
+import { drawSegmentLimits } from '../../test/support/fakes/segment-limits.js';
 import { limits } from '../limits.js';
-import { changeKey } from '../mvcc/compat/records/version-blocks.js';
 import { encodeCommand, stamp, takesRevision } from '../mvcc/format/command.js';
 import { currentKey, leaseKey, Tag } from '../mvcc/format/state-records.js';
-import type { Layout } from '../mvcc/history/open-history.js';
 import { type MvccStore, openMvcc } from '../mvcc/state-machine.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { type Entry, EntryType } from '../raft/raft-types.js';
@@ -31,8 +29,8 @@ const requestOf = ({ appliedIndex: index, revision, compactRevision }: MvccStore
   urgent: false,
 });
 
-async function smallStore(state = new MemoryState(), layout: Layout = 'segments'): Promise<MvccStore> {
-  const store = await openMvcc({ self: 1n, state, quotaBytes: 0, ...using(layout) });
+async function smallStore(state = new MemoryState()): Promise<MvccStore> {
+  const store = await openMvcc({ self: 1n, state, quotaBytes: 0 });
   const put = (key: string) => [CommandKind.put, PutRequest.encode({ key: Buffer.from(key) })] as const;
   const grant = [CommandKind.leaseGrant, LeaseGrantRequest.encode({ ID: 5n, TTL: 9 })] as const;
   const commands = [put('a'), put('a'), put('b'), put('c'), grant];
@@ -60,10 +58,9 @@ describe('the state hash', () => {
       const counts = { equal: 0, missing: 0 };
       for (let seed = 1; seed <= 5; seed++) {
         const random = new SimRandom(seed);
-        // Members convert one at a time, so for some seeds the layouts differ.
-        const [one, other] = [using(seed % 2 === 0 ? 'segments' : 'records'), using(layoutOfSeed(seed))];
+        drawSegmentLimits(seed);
         const options = { quotaBytes: 0, sequenced };
-        const first = await openMvcc({ self: 1n, state: new MemoryState(), ...options, ...one });
+        const first = await openMvcc({ self: 1n, state: new MemoryState(), ...options });
         const commands = new RandomCommands(random, first);
         const log: Entry[] = [];
         const expected: [StateHashRequest, StateHashResponse][] = [];
@@ -81,7 +78,7 @@ describe('the state hash', () => {
         // The second replica applies many entries at a time, and it applies and compacts between slices.
         Object.assign(limits, { hashSliceRecords: 2 });
         const { timers } = new Scheduler().host().runtime;
-        const second = await openMvcc({ self: 2n, state: new MemoryState(), timers, ...options, ...other });
+        const second = await openMvcc({ self: 2n, state: new MemoryState(), timers, ...options });
         const applyUpTo = (index: number): Promise<void> => second.apply(log.slice(second.appliedIndex, index));
         for (const [request, hashes] of expected) {
           await applyUpTo(request.index);
@@ -101,14 +98,12 @@ describe('the state hash', () => {
     },
   );
 
-  it.each<[string, Layout, Uint8Array]>([
-    ['keys', 'segments', currentKey(Tag.current, Buffer.from('b'))],
-    ['keys', 'records', currentKey(Tag.wholeCurrent, Buffer.from('b'))],
-    ['history', 'records', changeKey(4, 0)],
-    ['tables', 'segments', leaseKey(5n)],
-  ])('of the %s changes when a record is lost (%s)', async (part, layout, record) => {
+  it.each<[string, Uint8Array]>([
+    ['keys', currentKey(Tag.current, Buffer.from('b'))],
+    ['tables', leaseKey(5n)],
+  ])('of the %s changes when a record is lost', async (part, record) => {
     const state = new MemoryState();
-    const store = await smallStore(state, layout);
+    const store = await smallStore(state);
     const before = await hashReplica(store, requestOf(store), atOnce);
     const batch = state.batch();
     batch.del(record);
@@ -122,7 +117,7 @@ describe('the state hash', () => {
     ['a current', 1, ['keys', 'history']],
   ])('changes with %s value in a segment', async (_, number, parts) => {
     const state = new MemoryState();
-    const store = await openMvcc({ self: 1n, state, quotaBytes: 0, ...using('segments') });
+    const store = await openMvcc({ self: 1n, state, quotaBytes: 0 });
     const random = new SimRandom(1);
     for (const index of [1, 2]) {
       // The value does not compress, so its block ends with it.

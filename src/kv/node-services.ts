@@ -1,6 +1,5 @@
 // The components of a node that the RPC handlers use. src/node/create-services.ts creates them.
 
-import type { ConversionStatus } from '../../proto/gen/upgrade.js';
 import type { Auth } from '../auth/auth.js';
 import type { NodeConfig } from '../config.js';
 import type { Lessor } from '../lease/lessor.js';
@@ -27,13 +26,6 @@ import type { CheckedClock } from './time/checked-clock.js';
 
 type LinkFigures = Pick<Peer, 'startedMs' | 'reconnects' | 'queuedBytes' | 'dialError'>;
 
-/** The conversion of the stored data that follows an upgrade. */
-export interface Conversion {
-  status(): ConversionStatus;
-  /** By member ID, of the members that respond, including this one. */
-  statuses(): Promise<ReadonlyMap<bigint, ConversionStatus>>;
-}
-
 export interface NodeServices {
   readonly clusterId: bigint;
   readonly memberId: bigint;
@@ -59,7 +51,6 @@ export interface NodeServices {
   readonly lessor: Lessor;
   readonly auth: Auth;
   readonly upgrade: Pick<Upgrade, 'status' | 'finish'>;
-  readonly conversion?: Conversion | undefined;
   readonly placement: Pick<PlacementOperations, 'show' | 'ring' | 'move' | 'balance'>;
   readonly recovery: Pick<PartitionRecovery, 'recover'>;
   /** Whether a partition has a Raft group, as far as this member knows. */

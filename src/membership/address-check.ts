@@ -2,11 +2,12 @@
 // a clone of that member's volume? Other URLs alone prove nothing. As in etcd, --initial-advertise-peer-urls may be
 // outdated or omitted after the first start, and the local member table may lack a `member update`.
 
+import type { MemberAnswer } from '../../proto/gen/peer.js';
 import { Frame } from '../../proto/gen/peer.js';
 import type { Member } from '../../proto/gen/rpc.js';
 import { addressOf, type NodeConfig } from '../config.js';
 import { limits } from '../limits.js';
-import { decodeOrEmpty, type MemberReport, queryMember } from '../multiraft/transport/member-query.js';
+import { decodeOrEmpty, queryMember } from '../multiraft/transport/member-query.js';
 import { type Contradiction, savingFirst } from '../multiraft/transport/place-check.js';
 import type { NodeId } from '../raft/raft-types.js';
 import type { Link, Listener, Runtime } from '../runtime/ports.js';
@@ -24,7 +25,7 @@ export interface AddressCheck {
   /** See PlaceCheck. */
   readonly hasOwnQuorum: boolean;
   /** Asks the other members what they know about this one. */
-  readonly ask: () => Promise<readonly MemberReport[]>;
+  readonly ask: () => Promise<readonly MemberAnswer[]>;
 }
 
 /** Resolves to undefined if the member may start. It must not listen yet. Rejects with ConfigError if a port is in use. */

@@ -4,11 +4,12 @@ import type { MemberAnswer } from '../../proto/gen/peer.js';
 import { Member } from '../../proto/gen/rpc.js';
 import type { NodeConfig } from '../config.js';
 import { ConfigError, messageOf } from '../errors.js';
-import { features, isEnabled } from '../features.js';
+import { OLDEST_CLUSTER_VERSION } from '../features.js';
 import { limits } from '../limits.js';
 import type { Group } from '../multiraft/replica/group.js';
 import { refuseRestartWithoutData } from '../multiraft/transport/admission.js';
 import { queryMember, queryStanding } from '../multiraft/transport/member-query.js';
+import { refuseOldCluster } from '../multiraft/transport/old-peers.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { encodeMemberChange, MemberAction } from '../mvcc/tables/member-table.js';
 import type { NodeId } from '../raft/raft-types.js';
@@ -21,7 +22,6 @@ export interface FounderOptions {
   readonly addresses: readonly string[];
   readonly clusterId: bigint;
   readonly memberId: bigint;
-  readonly peerUrls?: readonly string[];
   readonly dataDir?: string;
   readonly runtime: Runtime;
 }
@@ -33,8 +33,8 @@ export interface FounderOptions {
 export async function fetchClusterPartitions(
   options: FounderOptions,
 ): Promise<Pick<MemberAnswer, 'partitions' | 'grows'> | undefined> {
-  const { addresses, clusterId, memberId, peerUrls = [], dataDir = 'its data directory', runtime } = options;
-  const responses = await queryStanding(runtime, addresses, { clusterId, memberId, peerUrls });
+  const { addresses, clusterId, memberId, dataDir = 'its data directory', runtime } = options;
+  const responses = await queryStanding(runtime, addresses, { clusterId, memberId });
   refuseRestartWithoutData(responses, { memberId, directoryId: 0n, dataDir });
   const [there] = responses;
   return there && { partitions: there.partitions, grows: there.grows };
@@ -68,7 +68,10 @@ export async function requestJoin(options: JoinOptions): Promise<MemberAnswer> {
   do {
     for (const address of addresses) {
       const response = await queryMember(runtime, address, { peerUrls: [...peerUrls], partitions, ...rules });
-      if (response !== undefined && response.refused === '') return response;
+      if (response?.refused === '') {
+        refuseOldCluster([response]);
+        return response;
+      }
       if (response !== undefined) refused = response.refused;
       // A refusal that includes the cluster's settings is final, so do not retry.
       if (response !== undefined && response.partitions > 0) throw new ConfigError(response.refused);
@@ -85,17 +88,10 @@ const PUBLISH_PAUSE_MS = 10;
 
 /**
  * Publishes this member's name and client URLs through the log, as etcd does. Resolves once the member has caught up
- * with a leader and its attributes are applied. Retries until then, and rejects when the node stops. If
- * `needsIncarnation` returns true, also waits for the cluster's incarnation, which the leader of a new cluster proposes
- * immediately.
+ * with a leader and its attributes are applied. Retries until then, and rejects when the node stops. It first waits
+ * for a supported cluster version, which the members of a new or an old cluster propose at once (version-proposer.ts).
  */
-export async function publishSelf(
-  group: Group,
-  self: NodeId,
-  config: NodeConfig,
-  runtime: Runtime,
-  needsIncarnation: () => boolean = () => false,
-): Promise<void> {
+export async function publishSelf(group: Group, self: NodeId, config: NodeConfig, runtime: Runtime): Promise<void> {
   const wanted = {
     ID: self,
     name: config.name,
@@ -109,7 +105,7 @@ export async function publishSelf(
   await retry(runtime, { pauseMs: PUBLISH_PAUSE_MS, retries: isRequestFailure, onRetry }, async () => {
     await group.readIndex();
     const { members, zones } = group.store.memberTable;
-    if (!isEnabled(group.store, features.incarnation) && needsIncarnation()) return AGAIN;
+    if (group.store.clusterVersion < OLDEST_CLUSTER_VERSION) return AGAIN;
     const known = members.get(self);
     const commands: [CommandKind, Uint8Array][] = [];
     if (known === undefined || !sameMember(known, wanted))

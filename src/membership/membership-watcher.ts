@@ -207,11 +207,11 @@ export class MembershipWatcher {
   }
 
   #onQueryResponse(response: MemberAnswer | undefined): void {
-    if (response === undefined || response.clusterId !== this.#options.clusterId) return;
+    if (response?.lineage === undefined || response.clusterId !== this.#options.clusterId) return;
     // Ignore a response from another bootstrap of the same cluster ID: that cluster has other members, and may have
     // removed one with this member's ID.
     if (this.#options.transport.admission?.examine(response.lineage) !== undefined) return;
-    if (response.removed) return this.toldRemoved(response.lineage?.memberId);
+    if (response.removed) return this.toldRemoved(response.lineage.memberId);
     if (this.#options.system.leadership.leader !== 0n) return;
     for (const { memberId, peerUrls } of response.members)
       this.#learnedAddresses.set(memberId, peerUrls.map(addressOf));

@@ -93,9 +93,8 @@ export class Upgrade {
 
   /** Whether the period has passed. Logs when it begins. */
   checkDue(): boolean {
-    // A new cluster is about to commit its first version.
-    const { legacy, clusterVersion } = this.#options.lineage();
-    if (this.#isFinished || (!legacy && clusterVersion === 0)) return false;
+    // Without a version, the cluster is about to commit its first one.
+    if (this.#isFinished || this.#options.lineage().clusterVersion === 0) return false;
     const { finishesAutomatically, finishesInMs } = this.status();
     if (finishesAutomatically && !this.#isCountingDown) {
       const message = 'all members run this release; the upgrade will finish by itself, which prevents a rollback';

@@ -1,10 +1,9 @@
-import { expect, it } from 'vitest';
-import { MemberChange } from '../../proto/gen/placement.js';
+import { setImmediate } from 'node:timers/promises';
+import { expect, it, vi } from 'vitest';
 import { ClusterVersionChange } from '../../proto/gen/upgrade.js';
 import { NEWEST_CLUSTER_VERSION as NEWEST } from '../features.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { EARLIER_RELEASE, type Lineage } from '../multiraft/transport/lineage.js';
-import { CommandKind } from '../mvcc/state-machine-types.js';
 import { newIncarnation, VersionProposer } from './version-proposer.js';
 
 const RANDOM = 77n;
@@ -19,16 +18,16 @@ interface Scene {
 
 it.each<[string, Scene, [version: number, incarnation: bigint][]]>([
   ['a new cluster lacks a founder', {}, [[NEWEST, RANDOM]]],
-  ['a founder runs release 0.1.0', { peer: { up: true, clusterVersion: 5 } }, [[5, RANDOM]]],
+  ['a founder runs release 0.2.0', { peer: { up: true, clusterVersion: 7 } }, [[7, RANDOM]]],
   ['another member leads', { ready: false }, []],
-  ['the cluster is being upgraded from version 4', { lineage: { legacy: true }, stateVersion: 4 }, []],
+  ['the cluster has version 4', { lineage: { legacy: true }, stateVersion: 4 }, [[7, RANDOM]]],
   [
-    'the cluster is being upgraded from version 5',
-    { lineage: { incarnation: 9n, clusterVersion: 5 }, stateVersion: 5 },
+    'the cluster is being upgraded from version 7',
+    { lineage: { incarnation: 9n, clusterVersion: 7 }, stateVersion: 7 },
     [],
   ],
-  ['a follower has lost the incarnation', { lineage: { incarnation: 9n, clusterVersion: 5 }, ready: false }, [[5, 9n]]],
-  ['the state has lost the version', { lineage: { incarnation: 9n, clusterVersion: 6 }, stateVersion: 5 }, [[6, 9n]]],
+  ['a follower has lost the incarnation', { lineage: { incarnation: 9n, clusterVersion: 7 }, ready: false }, [[7, 9n]]],
+  ['the cluster has version 5', { lineage: { incarnation: 9n, clusterVersion: 7 }, stateVersion: 5 }, [[7, 9n]]],
 ])('the cluster version is proposed at most once when %s', async (_, scene, expected) => {
   const { lineage, stateVersion = 0, peer = { up: false, clusterVersion: 0 }, ready = true } = scene;
   const proposed: [number, bigint][] = [];
@@ -36,12 +35,9 @@ it.each<[string, Scene, [version: number, incarnation: bigint][]]>([
     store: { clusterVersion: stateVersion },
     leadership: { ready, leader: ready ? 1n : 2n, term: 1 },
     readIndex: async () => 0,
-    propose: async (kind: number, payload: Uint8Array) => {
-      if (kind === CommandKind.changeMember) proposed.push([5, MemberChange.decode(payload).incarnationId]);
-      else {
-        const { clusterVersion, incarnationId } = ClusterVersionChange.decode(payload);
-        proposed.push([clusterVersion, incarnationId]);
-      }
+    propose: async (_kind: number, payload: Uint8Array) => {
+      const { clusterVersion, incarnationId } = ClusterVersionChange.decode(payload);
+      proposed.push([clusterVersion, incarnationId]);
       return {};
     },
   } as unknown as GroupHandle;
@@ -55,6 +51,16 @@ it.each<[string, Scene, [version: number, incarnation: bigint][]]>([
   proposer.propose();
   await Promise.resolve();
   expect(proposed).toEqual(expected);
+});
+
+it('a failed proposal is repeated if the leadership has changed while it was in flight', async () => {
+  const propose = vi.fn().mockRejectedValue(new Error('timed out'));
+  const system = { store: { clusterVersion: 0 }, leadership: { ready: true }, propose } as unknown as GroupHandle;
+  const proposer = new VersionProposer({ system, runtime, lineage: () => EARLIER_RELEASE, peers: () => [] });
+  proposer.propose();
+  proposer.propose();
+  await setImmediate();
+  expect(propose).toHaveBeenCalledTimes(2);
 });
 
 it('a downgraded cluster gets its former incarnation back', () => {

@@ -1,16 +1,15 @@
 // Commits the cluster version of a new cluster together with its incarnation ID, a random ID that tells apart two
-// bootstraps with the same cluster ID (docs/design/membership.md).
+// bootstraps with the same cluster ID, and raises a cluster whose version is too old to be served (docs/design/membership.md).
 
 import { ClusterVersionChange } from '../../proto/gen/upgrade.js';
 import type { Caller } from '../../proto/gen/users.js';
-import { features, isEnabled, NEWEST_CLUSTER_VERSION } from '../features.js';
+import { NEWEST_CLUSTER_VERSION, OLDEST_CLUSTER_VERSION } from '../features.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import type { Lineage } from '../multiraft/transport/lineage.js';
 import type { Peer } from '../multiraft/transport/peer.js';
 import { withCaller } from '../mvcc/apply/authorization.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
-import { encodeIncarnation } from '../mvcc/tables/member-table.js';
 import { NO_NODE } from '../raft/raft-types.js';
 import type { Runtime } from '../runtime/ports.js';
 
@@ -34,16 +33,16 @@ export async function proposeVersion(
   incarnationId: bigint,
   { term, caller }: { readonly term?: number; readonly caller?: Caller | undefined } = {},
 ): Promise<void> {
-  const [kind, payload] = isEnabled({ clusterVersion }, features.storedVersion)
-    ? [CommandKind.raiseClusterVersion, ClusterVersionChange.encode({ clusterVersion, incarnationId })]
-    : [CommandKind.changeMember, encodeIncarnation(incarnationId)];
-  const { error } = await system.propose(kind, withCaller(payload, caller), limits.requestTimeoutMs, term);
+  const payload = withCaller(ClusterVersionChange.encode({ clusterVersion, incarnationId }), caller);
+  const { error } = await system.propose(CommandKind.raiseClusterVersion, payload, limits.requestTimeoutMs, term);
   if (error !== undefined) throw error;
 }
 
 export class VersionProposer {
   readonly #options: VersionProposerOptions;
   #isProposing = false;
+  /** Whether `propose` was called during the current proposal. */
+  #isDue = false;
 
   constructor(options: VersionProposerOptions) {
     this.#options = options;
@@ -51,39 +50,45 @@ export class VersionProposer {
 
   /** Call whenever the leadership, the applied state or a peer's connection may have changed. */
   propose(): void {
+    this.#isDue = this.#isProposing;
     if (this.#isProposing) return;
-    const { system, lineage } = this.#options;
+    const { system } = this.#options;
     const { ready, leader } = system.leadership;
     if (this.#isStateBehind) {
       if (leader !== NO_NODE) this.#run(this.#proposeAgain());
-    } else if (ready && !lineage().legacy && !isEnabled(system.store, features.incarnation))
-      this.#run(this.#bootstrap());
+    } else if (ready && system.store.clusterVersion < OLDEST_CLUSTER_VERSION) this.#run(this.#bootstrap());
   }
 
   get #isStateBehind(): boolean {
     return this.#options.system.store.clusterVersion < this.#options.lineage().clusterVersion;
   }
 
-  /** A failed proposal is retried at the next call of `propose`. */
+  /** A failed proposal is retried after any later call of `propose`. */
   #run(proposal: Promise<unknown>): void {
     this.#isProposing = true;
     const done = (): void => {
       this.#isProposing = false;
     };
-    proposal.then(done, done);
+    proposal.then(done, () => {
+      done();
+      if (this.#isDue) this.propose();
+    });
   }
 
-  /** A connected founder of an earlier release lowers the version. One that connects later is refused. */
+  /**
+   * A connected founder of an earlier release lowers the version. One that connects later is refused. A cluster from before
+   * 0.1.0 gets the oldest version, like one of 0.1.0, so that an operator decides when its upgrade is finished.
+   */
   #bootstrap(): Promise<void> {
     const { system, runtime, lineage, peers, firstVersion = NEWEST_CLUSTER_VERSION } = this.#options;
     const supported = [...peers()].filter(({ up }) => up).map(({ clusterVersion }) => clusterVersion);
-    const version = Math.min(firstVersion, ...supported);
+    const version = lineage().legacy ? OLDEST_CLUSTER_VERSION : Math.min(firstVersion, ...supported);
     return proposeVersion(system, version, newIncarnation(lineage(), runtime), { term: system.leadership.term });
   }
 
   /**
-   * Proposes what the identity file records if the up-to-date local state lacks it. That happens only after this member
-   * alone was downgraded. Other members ignore the entry.
+   * Proposes what the identity file records if the up-to-date local state lacks it. That happens after the data
+   * of release 0.1.0 was converted, and after this member alone was downgraded. A repeated entry changes nothing.
    */
   async #proposeAgain(): Promise<void> {
     const { system, lineage } = this.#options;

@@ -124,8 +124,7 @@ export const PeerMethod = {
   /** Usage reports (proto/usage.proto): scan a partition; get the traffic of any member. */
   usageScan: 96,
   usageTraffic: 97,
-  /** To any member: get its ConversionStatus (proto/upgrade.proto). Requires `features.segments`. */
-  memberConversion: 107,
+  // 107 is reserved: releases 0.2.0 and 0.3.0 ask for the status of a conversion, and pass over a member without one.
   /** To any member: get its SpaceReport (proto/peer.proto). Requires `features.spaceReports` at the receiver. */
   memberSpace: 122,
 } as const;

@@ -11,7 +11,6 @@ import {
   type TxnResponse,
 } from '../../proto/gen/rpc.js';
 import { CountingState } from '../../test/support/fakes/counting-state.js';
-import { LAYOUTS, using } from '../../test/support/fakes/layouts.js';
 import { Replica } from '../../test/support/fakes/replica.js';
 import { numberedKey, RequestShapes } from '../../test/support/fakes/request-shapes.js';
 import { errors } from '../errors.js';
@@ -67,9 +66,9 @@ it.each([
   expect(replica.store.answers.known(idOf('a'))?.answer?.response.length ?? 0).toBeLessThan(200);
 });
 
-it.each(LAYOUTS)('a transaction with a mass deletion scans the range of its compare once (%s)', async (layout) => {
+it('a transaction with a mass deletion scans the range of its compare once', async () => {
   const state = new CountingState();
-  const store = await openMvcc({ self: 1n, state, quotaBytes: 1e9, ...using(layout) });
+  const store = await openMvcc({ self: 1n, state, quotaBytes: 1e9 });
   const requestDeleteRange = { key: numberedKey(1), rangeEnd: numberedKey(5) };
   Object.assign(limits, { massDeletionKeys: 1, rangeFastPathKeysMax: 1 });
   const compared = vi.spyOn(WriteTxn.prototype, 'compared');

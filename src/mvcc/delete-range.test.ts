@@ -5,7 +5,6 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
 import { DeleteRangeRequest, TxnRequest } from '../../proto/gen/rpc.js';
-import { LAYOUTS, using } from '../../test/support/fakes/layouts.js';
 import { removeFolder, temporaryFolder } from '../disk/os/temporary-folder.js';
 import { RealDisk } from '../disk/real-disk.js';
 import { EntryType } from '../raft/raft-types.js';
@@ -29,12 +28,12 @@ function run(store: MvccStore, kind: CommandKind, payload: Uint8Array): Promise<
   return store.apply([{ index, term: 1, type: EntryType.normal, data: encodeCommand(kind, 1n, index, payload) }]);
 }
 
-it.each(LAYOUTS)('deleting a range takes a few megabytes of heap, however many keys it has (%s)', async (layout) => {
+it('deleting a range takes a few megabytes of heap, however many keys it has', async () => {
   const folder = await temporaryFolder('delete-range-');
   // LevelDB, because the fakes keep their batches on the heap.
   const states = await openStateStore({ disk: new RealDisk(false) }, folder);
   try {
-    const store = await openMvcc({ self: 1n, state: await states.openGroup(1), quotaBytes: 1e9, ...using(layout) });
+    const store = await openMvcc({ self: 1n, state: await states.openGroup(1), quotaBytes: 1e9 });
     for (let first = 0; first < KEYS; first += 100) {
       const put = (_: unknown, i: number) => ({
         requestPut: { key: Buffer.from(`jobs/${first + i}`), value: Buffer.of(1) },

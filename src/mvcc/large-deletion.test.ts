@@ -3,12 +3,10 @@
 import { afterEach, expect, it } from 'vitest';
 import { DeleteRangeRequest, LeaseRevokeRequest, TxnRequest } from '../../proto/gen/rpc.js';
 import { TxnName, TxnOutcome, TxnState } from '../../proto/gen/txn.js';
-import { LAYOUTS, using } from '../../test/support/fakes/layouts.js';
 import { MemoryState } from '../../test/support/fakes/memory-state.js';
 import { Replica } from '../../test/support/fakes/replica.js';
 import { limits } from '../limits.js';
 import { encodeGrant } from './format/command.js';
-import type { Layout } from './history/open-history.js';
 import { CommandKind, type MvccEvent, previousOf } from './state-machine-types.js';
 
 const usual = { ...limits };
@@ -20,37 +18,35 @@ const FILES = { key: Buffer.from('file/'), rangeEnd: Buffer.from('file0') };
 const SMALL_KEYS = 400;
 
 /** `events` are those that commands announce at once, instead of leaving them to a sweep. */
-async function restarted(layout: Layout): Promise<{ replica: Replica; events: MvccEvent[] }> {
+async function restarted(): Promise<{ replica: Replica; events: MvccEvent[] }> {
   Object.assign(limits, { massDeletionBytes: 2.5 * VALUE.length });
-  const first = await Replica.on(new MemoryState(), false, using(layout));
+  const first = await Replica.on(new MemoryState());
   await first.run(CommandKind.leaseGrantExact, encodeGrant({ ID: 7n, TTL: 60 }));
   const small = Array.from({ length: SMALL_KEYS }, (_, i) => ({ requestPut: { key: Buffer.from(`small/${i}`) } }));
   const large = KEYS.map((key) => ({ requestPut: { key, value: VALUE, lease: 7n } }));
   await first.run(CommandKind.txn, TxnRequest.encode({ success: [...small, ...large] }));
-  const replica = await Replica.on(first.state, false, using(layout));
+  const replica = await Replica.on(first.state);
   const events: MvccEvent[] = [];
   replica.store.onEvents((all) => all.isPart || events.push(...all.events));
   return { replica, events };
 }
 
-for (const layout of LAYOUTS) {
-  it.each([
-    ['a range deletion', CommandKind.deleteRange, DeleteRangeRequest.encode(FILES)],
-    ['a transaction', CommandKind.txn, TxnRequest.encode({ success: [{ requestDeleteRange: FILES }] })],
-    ['a revocation', CommandKind.leaseRevoke, LeaseRevokeRequest.encode({ ID: 7n })],
-  ])(`%s leaves large values to a sweep (${layout})`, async (_, kind, payload) => {
-    const { replica, events } = await restarted(layout);
-    await replica.run(kind, payload);
-    const [deletion] = await replica.store.history(3, 3, 1e9, true);
-    expect(deletion?.events.map(({ prev }) => `${prev?.key} ${prev?.value}`)).toEqual(
-      KEYS.map((key) => `${key} ${VALUE}`),
-    );
-    expect([events.length, replica.store.keyCount]).toEqual([0, SMALL_KEYS]);
-  });
-}
+it.each([
+  ['a range deletion', CommandKind.deleteRange, DeleteRangeRequest.encode(FILES)],
+  ['a transaction', CommandKind.txn, TxnRequest.encode({ success: [{ requestDeleteRange: FILES }] })],
+  ['a revocation', CommandKind.leaseRevoke, LeaseRevokeRequest.encode({ ID: 7n })],
+])('%s leaves large values to a sweep', async (_, kind, payload) => {
+  const { replica, events } = await restarted();
+  await replica.run(kind, payload);
+  const [deletion] = await replica.store.history(3, 3, 1e9, true);
+  expect(deletion?.events.map(({ prev }) => `${prev?.key} ${prev?.value}`)).toEqual(
+    KEYS.map((key) => `${key} ${VALUE}`),
+  );
+  expect([events.length, replica.store.keyCount]).toEqual([0, SMALL_KEYS]);
+});
 
 it.each([true, false])('listed changes hold only the first replaced values (deletions: %s)', async (deleted) => {
-  const { replica, events } = await restarted('segments');
+  const { replica, events } = await restarted();
   const name = { ...TxnName.empty(), number: 1 };
   const changes = KEYS.map((key) => ({ key, deleted }));
   await replica.run(CommandKind.txnPrepare, TxnName.encode(name));

@@ -4,17 +4,16 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import { DeleteRangeRequest, RangeRequest, TxnRequest } from '../../proto/gen/rpc.js';
-import { LAYOUTS, layoutOfSeed, using } from '../../test/support/fakes/layouts.js';
 import { MemoryState } from '../../test/support/fakes/memory-state.js';
 import { FAR_LEASES, HOME_LEASES, KEYS, RandomCommands } from '../../test/support/fakes/random-commands.js';
 import { NEVER } from '../../test/support/fakes/scheduler.js';
+import { drawSegmentLimits } from '../../test/support/fakes/segment-limits.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/raft-types.js';
 import type { StateBatch } from '../storage/storage-types.js';
 import { encodeCommand, stamp, takesRevision } from './format/command.js';
 import { getDeferredDeletions } from './format/deferred-deletions.js';
 import { attachmentRange } from './format/state-records.js';
-import type { Layout } from './history/open-history.js';
 import { pagesOf } from './read/revision-page.js';
 import { WriteBehind } from './state/write-behind.js';
 import { type MvccStore, openMvcc } from './state-machine.js';
@@ -91,7 +90,8 @@ function overlappingDeletions(random: SimRandom): Uint8Array {
 /** Resolves to the number of flushes at which a deletion was unfinished. */
 async function compare(seed: number): Promise<number> {
   const random = new SimRandom(seed);
-  const options = { self: 1n, quotaBytes: 0, sequenced: seed % 2 === 0, timers: NEVER, ...using(layoutOfSeed(seed)) };
+  drawSegmentLimits(seed);
+  const options = { self: 1n, quotaBytes: 0, sequenced: seed % 2 === 0, timers: NEVER };
   const disk = new WatchedState();
   const atOnce = await openMvcc({ ...options, state: new MemoryState(), mayDeferDeletions: () => false });
   const sliced = await openMvcc({ ...options, state: disk });
@@ -146,8 +146,8 @@ async function compare(seed: number): Promise<number> {
   return flushes;
 }
 
-async function filled(keys: number, layout: Layout): Promise<MvccStore> {
-  const store = await openMvcc({ self: 1n, state: new MemoryState(), quotaBytes: 0, timers: NEVER, ...using(layout) });
+async function filled(keys: number): Promise<MvccStore> {
+  const store = await openMvcc({ self: 1n, state: new MemoryState(), quotaBytes: 0, timers: NEVER });
   const success = Array.from({ length: keys }, (_, i) => ({
     requestPut: { key: Buffer.from(`k${i}`), value: Buffer.of(i) },
   }));
@@ -184,9 +184,9 @@ describe('a mass deletion', () => {
     expect(flushes).toBeGreaterThan(200);
   });
 
-  it.each(LAYOUTS)('is omitted from history on request, and its pages add up to the revision (%s)', async (layout) => {
+  it('is omitted from history on request, and its pages add up to the revision', async () => {
     Object.assign(limits, { massDeletionKeys: 10, historyRevisionEventsMax: 20, rangeBatchKeys: 7 });
-    const store = await filled(50, layout);
+    const store = await filled(50);
     await run(store, CommandKind.deleteRange, DeleteRangeRequest.encode(ALL));
     expect(await store.history(3, 3, 5, true, true)).toEqual([{ revision: 3, events: [], isOmitted: true }]);
     const events: MvccEvent[] = [];

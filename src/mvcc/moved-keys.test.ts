@@ -7,16 +7,15 @@ import type { KeyValue } from '../../proto/gen/kv.js';
 import { CompactionRequest, DeleteRangeRequest, PutRequest, RangeRequest } from '../../proto/gen/rpc.js';
 import type { SnapshotBlock } from '../../proto/gen/snapshot.js';
 import { type TxnChangeInit, TxnName, TxnOutcome, TxnState } from '../../proto/gen/txn.js';
-import { LAYOUTS, layoutOfSeed, using } from '../../test/support/fakes/layouts.js';
 import { MemoryState } from '../../test/support/fakes/memory-state.js';
 import { NEVER } from '../../test/support/fakes/scheduler.js';
+import { drawSegmentLimits } from '../../test/support/fakes/segment-limits.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/raft-types.js';
 import type { KeyRange, StoreIterator } from '../runtime/ports.js';
 import type { StateSnapshot } from '../storage/storage-types.js';
 import { encodeCommand, stamp } from './format/command.js';
 import { only, Tag } from './format/state-records.js';
-import type { Layout } from './history/open-history.js';
 import { type MvccStore, openMvcc } from './state-machine.js';
 import { CommandKind, previousOf, type RevisionEvents } from './state-machine-types.js';
 import { HistoryWriter, stateAt } from './state-transfer.js';
@@ -38,9 +37,9 @@ const ENTRY_TAGS: readonly number[] = [Tag.history, Tag.anchor];
 const usual = { ...limits };
 afterEach(() => void Object.assign(limits, usual));
 
-/** Counts history lookups, and the backward ones that find no record. In LevelDB, those skip over all deleted records. */
+/** Counts history lookups. */
 class CountingState extends MemoryState {
-  readonly looks = { all: 0, inVain: 0 };
+  readonly looks = { all: 0 };
 
   override iterate(range: KeyRange): StoreIterator {
     return this.#counted(range, () => super.iterate(range));
@@ -55,10 +54,6 @@ class CountingState extends MemoryState {
     const [tag = 0, ...key] = range.gte ?? [];
     const isLookup = ENTRY_TAGS.includes(tag) && key.length > 0;
     if (isLookup) this.looks.all++;
-    if (isLookup && range.reverse === true) {
-      const first = open().nextMany(1);
-      void first.then(({ length }) => length === 0 && this.looks.inVain++);
-    }
     return open();
   }
 }
@@ -67,22 +62,16 @@ class Partition {
   readonly state = new CountingState();
   store!: MvccStore;
   readonly live: RevisionEvents[] = [];
-  readonly layout: Layout;
   #index = 0;
 
-  constructor(layout: Layout) {
-    this.layout = layout;
-  }
-
   async open(): Promise<void> {
-    const { state, layout } = this;
+    const { state } = this;
     this.store = await openMvcc({
       self: SELF,
       state,
       quotaBytes: 1e9,
       sequenced: true,
       timers: NEVER,
-      ...using(layout),
     });
     this.store.onEvents((b) => this.live.push({ ...b, events: b.events.map((e) => ({ ...e, prev: previousOf(e) })) }));
     this.#index = this.store.appliedIndex;
@@ -119,8 +108,9 @@ class Trial {
   compacted = -1;
   #number = 0;
 
-  constructor(seed: number, layout = layoutOfSeed(seed)) {
-    this.parts = [new Partition(layout), new Partition(layout)];
+  constructor(seed: number) {
+    drawSegmentLimits(seed);
+    this.parts = [new Partition(), new Partition()];
     this.#random = new SimRandom(seed);
   }
 
@@ -198,27 +188,13 @@ async function restore(parts: readonly Partition[], revision: number, compactRev
   const place = ({ kv, came }: SnapshotBlock['events'][number]): number => came || (kv?.modRevision ?? 0);
   const events = blocks.flatMap((block) => block.events).sort((a, b) => place(a) - place(b));
   const state = new MemoryState();
-  const writer = new HistoryWriter(state, false, parts[0]?.layout);
+  const writer = new HistoryWriter(state);
   for (const event of events) await writer.add(event);
   await writer.finish({ revision, compactRevision, removedRevision: 0, revisionBound: 0 }, { index: 1, term: 1 });
   return openMvcc({ self: SELF, state, quotaBytes: 1e9, sequenced: true });
 }
 
 describe('keys that move', () => {
-  it('are compacted without a backward lookup of a missing version, as are new and deleted keys', async () => {
-    let lookups = 0;
-    for (let seed = 0; seed < 45; seed++) {
-      const trial = new Trial(seed, 'records');
-      await trial.run(100);
-      for (const { store, state } of trial.parts) {
-        await store.close();
-        expect(state.looks.inVain, `seed ${seed}`).toBe(0);
-        lookups += state.looks.all;
-      }
-    }
-    expect(lookups).toBeGreaterThan(100);
-  });
-
   it.each(Array.from({ length: 60 }, (_, seed) => seed))(
     'are in one partition at every revision (seed %i)',
     async (seed) => {
@@ -256,8 +232,8 @@ describe('keys that move', () => {
     await from.outcome(revision, revision + 1, [{ key: latin1(key), went: true }]);
     await to.outcome(revision, revision + 1, [{ key: latin1(key), value: latin1(key), came: kv }]);
   }
-  const open = async (count: number, layout: Layout): Promise<Partition[]> => {
-    const parts = Array.from({ length: count }, () => new Partition(layout));
+  const open = async (count: number): Promise<Partition[]> => {
+    const parts = Array.from({ length: count }, () => new Partition());
     for (const part of parts) await part.open();
     return parts;
   };
@@ -271,8 +247,8 @@ describe('keys that move', () => {
     await physical;
   };
 
-  it.each(LAYOUTS)('need no history lookup for a watch or a compaction, like new keys (%s)', async (layout) => {
-    const [old, now] = (await open(2, layout)) as [Partition, Partition];
+  it('need no history lookup for a watch or a compaction, like new keys', async () => {
+    const [old, now] = (await open(2)) as [Partition, Partition];
     await moved(old, now, 'a', 2);
     await now.apply(CommandKind.put, PutRequest.encode({ key: latin1('b'), value: latin1('new') }), 4);
     expect(eventsShown(await now.store.history(2, 4, 99, true))).toEqual(['4 put b=new 4.4.1 after undefined']);
@@ -295,75 +271,66 @@ describe('keys that move', () => {
     }
   });
 
-  it.each(LAYOUTS)(
-    'stay deleted in a snapshot if their old partition has removed less history (%s)',
-    async (layout) => {
-      const [old, now] = (await open(2, layout)) as [Partition, Partition];
-      await moved(old, now, 'a', 2);
-      await now.apply(CommandKind.deleteRange, DeleteRangeRequest.encode({ key: latin1('a') }), 4);
-      await now.apply(CommandKind.put, PutRequest.encode({ key: latin1('b') }), 5);
-      await compact(now, 5);
-      const restored = await restore([old, now], 5, 5);
-      expect((await restored.range(ALL)).kvs.map(shown)).toEqual(['b= 5.5.1']);
-    },
-  );
+  it('stay deleted in a snapshot if their old partition has removed less history', async () => {
+    const [old, now] = (await open(2)) as [Partition, Partition];
+    await moved(old, now, 'a', 2);
+    await now.apply(CommandKind.deleteRange, DeleteRangeRequest.encode({ key: latin1('a') }), 4);
+    await now.apply(CommandKind.put, PutRequest.encode({ key: latin1('b') }), 5);
+    await compact(now, 5);
+    const restored = await restore([old, now], 5, 5);
+    expect((await restored.range(ALL)).kvs.map(shown)).toEqual(['b= 5.5.1']);
+  });
 
-  it.each(LAYOUTS)(
-    'keep separate histories in a snapshot after one move to several partitions (%s)',
-    async (layout) => {
-      const [old, one, two] = (await open(3, layout)) as [Partition, Partition, Partition];
-      const kvs = [];
-      for (const [i, key] of ['a', 'b'].entries()) {
-        await old.apply(CommandKind.put, PutRequest.encode({ key: latin1(key), value: latin1(key) }), 2 + i);
-        kvs.push(old.store.current(key)?.kv);
-      }
-      await old.outcome(
-        1,
-        4,
-        ['a', 'b'].map((key) => ({ key: latin1(key), went: true })),
-      );
-      for (const [i, part] of [one, two].entries()) {
-        const key = latin1('ab'[i] as string);
-        await part.outcome(1, 4, [{ key, value: key, came: kvs[i] }]);
-      }
-      await compact(old, 5);
-      await one.apply(CommandKind.put, PutRequest.encode({ key: latin1('a'), value: latin1('new') }), 5);
-      const restored = await restore([old, one, two], 5, 4);
-      const { kvs: before } = await restored.rangeAt({ ...ALL, revision: 4 }, 4);
-      expect(before.map(shown)).toEqual(['a=a 2.2.1', 'b=b 3.3.1']);
-    },
-  );
+  it('keep separate histories in a snapshot after one move to several partitions', async () => {
+    const [old, one, two] = (await open(3)) as [Partition, Partition, Partition];
+    const kvs = [];
+    for (const [i, key] of ['a', 'b'].entries()) {
+      await old.apply(CommandKind.put, PutRequest.encode({ key: latin1(key), value: latin1(key) }), 2 + i);
+      kvs.push(old.store.current(key)?.kv);
+    }
+    await old.outcome(
+      1,
+      4,
+      ['a', 'b'].map((key) => ({ key: latin1(key), went: true })),
+    );
+    for (const [i, part] of [one, two].entries()) {
+      const key = latin1('ab'[i] as string);
+      await part.outcome(1, 4, [{ key, value: key, came: kvs[i] }]);
+    }
+    await compact(old, 5);
+    await one.apply(CommandKind.put, PutRequest.encode({ key: latin1('a'), value: latin1('new') }), 5);
+    const restored = await restore([old, one, two], 5, 4);
+    const { kvs: before } = await restored.rangeAt({ ...ALL, revision: 4 }, 4);
+    expect(before.map(shown)).toEqual(['a=a 2.2.1', 'b=b 3.3.1']);
+  });
 });
 
-it.each(LAYOUTS)(
-  'uncached keys that move out are read in one scan, not with blocking point reads (%s)',
-  async (layout) => {
-    const home = new Partition(layout);
-    await home.open();
-    const keys = Array.from({ length: 30 }, (_, i) => latin1(`k${i + 10}`));
-    for (const [i, key] of keys.entries()) await home.apply(CommandKind.put, PutRequest.encode({ key }), i + 2);
-    await home.store.close();
-    await home.open();
-    let read = 0;
-    const getSync = home.state.getSync.bind(home.state);
-    home.state.getSync = (key) => {
-      read++;
-      return getSync(key);
-    };
-    const gone = keys.slice(5);
-    await home.outcome(
-      1,
-      50,
-      gone.map((key) => ({ key, went: true })),
-    );
-    expect(read).toBe(0);
-    expect(home.store.keyCount).toBe(5);
-    expect(await home.shows(49)).toHaveLength(30);
-  },
-);
+it('uncached keys that move out are read in one scan, not with blocking point reads', async () => {
+  const home = new Partition();
+  await home.open();
+  const keys = Array.from({ length: 30 }, (_, i) => latin1(`k${i + 10}`));
+  for (const [i, key] of keys.entries()) await home.apply(CommandKind.put, PutRequest.encode({ key }), i + 2);
+  await home.store.close();
+  await home.open();
+  let read = 0;
+  const getSync = home.state.getSync.bind(home.state);
+  home.state.getSync = (key) => {
+    read++;
+    return getSync(key);
+  };
+  const gone = keys.slice(5);
+  await home.outcome(
+    1,
+    50,
+    gone.map((key) => ({ key, went: true })),
+  );
+  expect(read).toBe(0);
+  expect(home.store.keyCount).toBe(5);
+  expect(await home.shows(49)).toHaveLength(30);
+});
 
-it.each(LAYOUTS)('uncached keys move out even if they are further apart than one scan reads (%s)', async (layout) => {
-  const part = new Partition(layout);
+it('uncached keys move out even if they are further apart than one scan reads', async () => {
+  const part = new Partition();
   await part.open();
   const leaving = Array.from({ length: 10 }, (_, i) => [`a${i}`, `c${i}`]).flat();
   const staying = Array.from({ length: limits.movePageScanKeys }, (_, i) => `b${i}`);

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { PutRequest, RangeRequest, type RangeRequestInit, TxnRequest } from '../../proto/gen/rpc.js';
-import { LAYOUTS, using } from '../../test/support/fakes/layouts.js';
 import { MemoryState } from '../../test/support/fakes/memory-state.js';
 import { type Entry, EntryType } from '../raft/raft-types.js';
 import { encodeCommand, stamp } from './format/command.js';
@@ -16,7 +15,7 @@ const entry = (index: number, revision: number, kind: CommandKind, payload: Uint
 const put = (index: number, revision: number): Entry =>
   entry(index, revision, CommandKind.put, PutRequest.encode({ key: a, value: b }));
 
-describe.each(LAYOUTS)('a read at exactly one revision (%s)', (layout) => {
+describe('a read at exactly one revision', () => {
   const forms: readonly [string, RangeRequestInit][] = [
     ['of a key', { key: a }],
     ['of a key, with a minimum mod revision', { key: a, minModRevision: 1 }],
@@ -33,7 +32,6 @@ describe.each(LAYOUTS)('a read at exactly one revision (%s)', (layout) => {
         state: new MemoryState(),
         quotaBytes: 0,
         sequenced: true,
-        ...using(layout),
       });
       await store.apply([put(1, 5), put(2, 10)]);
       // The first entry must read history from disk, so the reads below arrive in the middle of the batch.
@@ -52,13 +50,12 @@ describe.each(LAYOUTS)('a read at exactly one revision (%s)', (layout) => {
   }
 });
 
-it.each(LAYOUTS)('a filtered read of one key takes a negative revision for the current one (%s)', async (layout) => {
+it('a filtered read of one key takes a negative revision for the current one', async () => {
   const store = await openMvcc({
     self: 1n,
     state: new MemoryState(),
     quotaBytes: 0,
     sequenced: true,
-    ...using(layout),
   });
   await store.apply([put(1, 5), put(2, 10)]);
   const { kvs } = await store.range({ ...RangeRequest.empty(), key: a, minModRevision: 1, revision: -1 });

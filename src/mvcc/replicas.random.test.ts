@@ -3,14 +3,13 @@
 
 import { describe, expect, it } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
-import { layoutOfSeed, using } from '../../test/support/fakes/layouts.js';
 import { MemoryState, SlowState } from '../../test/support/fakes/memory-state.js';
 import { FAR_LEASES, HOME_LEASES, KEYS, RandomCommands } from '../../test/support/fakes/random-commands.js';
+import { drawSegmentLimits } from '../../test/support/fakes/segment-limits.js';
 import { limits } from '../limits.js';
 import { type Entry, EntryType } from '../raft/raft-types.js';
 import type { Timers } from '../runtime/ports.js';
 import { encodeCommand, stamp, takesRevision } from './format/command.js';
-import type { Layout } from './history/open-history.js';
 import { type MvccStore, openMvcc } from './state-machine.js';
 import { nameIn, txnId } from './tables/txn-table.js';
 
@@ -23,18 +22,16 @@ class Member {
   readonly #id: bigint;
   #disk: MemoryState;
   readonly #sequenced: boolean;
-  readonly #layout: Layout;
   /** Returns the number of event-loop ticks that a flush takes. */
   readonly #slowness: () => number;
   store!: MvccStore;
   /** The callback of the pending timer, if there is one. */
   #due: (() => void) | undefined;
 
-  constructor(id: bigint, disk: MemoryState, sequenced: boolean, layout: Layout, slowness: () => number) {
+  constructor(id: bigint, disk: MemoryState, sequenced: boolean, slowness: () => number) {
     this.#id = id;
     this.#disk = disk;
     this.#sequenced = sequenced;
-    this.#layout = layout;
     this.#slowness = slowness;
   }
 
@@ -58,9 +55,7 @@ class Member {
     };
     const timers = { after, every: after, defer: (fn: () => void) => setImmediate(fn) };
     const sequenced = this.#sequenced;
-    this.store = await openMvcc({ self: this.#id, state, quotaBytes: 0, sequenced, timers, ...using(this.#layout) });
-    // After a crash in its first flush, a state can choose its layout only once the files of that flush are removed.
-    if (state.appliedIndex === 0) await this.store.backgroundWork();
+    this.store = await openMvcc({ self: this.#id, state, quotaBytes: 0, sequenced, timers });
     return this;
   }
 
@@ -113,13 +108,12 @@ class Member {
 async function run(seed: number, sequenced: boolean): Promise<void> {
   const random = new SimRandom(seed);
   const slow = new SimRandom(seed);
-  const open = (id: bigint, disk: MemoryState, layout: Layout, turnsMax = 0): Promise<Member> =>
-    new Member(id, disk, sequenced, layout, () => slow.below(turnsMax + 1)).start();
-  const layout = layoutOfSeed(seed);
-  // For some seeds, the lagging replica receives snapshots of both layouts.
-  const steady = await open(1n, new MemoryState(), seed % 4 === 0 ? 'records' : layout);
-  const crashing = await open(2n, new MemoryState(), layout, 30);
-  const lagging = await open(3n, new SlowState(), layout, 3);
+  const open = (id: bigint, disk: MemoryState, turnsMax = 0): Promise<Member> =>
+    new Member(id, disk, sequenced, () => slow.below(turnsMax + 1)).start();
+  drawSegmentLimits(seed);
+  const steady = await open(1n, new MemoryState());
+  const crashing = await open(2n, new MemoryState(), 30);
+  const lagging = await open(3n, new SlowState(), 3);
   const commands = new RandomCommands(random, steady.store);
   const log: Entry[] = [];
   let revision = 1;
@@ -141,7 +135,6 @@ async function run(seed: number, sequenced: boolean): Promise<void> {
   await crashing.catchUp(log);
   await lagging.catchUp(log);
   const expected = await steady.shown();
-  expect(crashing.store.layout).toBe(layout);
   expect(await crashing.shown()).toEqual(expected);
   expect(await lagging.shown()).toEqual(expected);
 }

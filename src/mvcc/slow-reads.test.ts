@@ -9,14 +9,12 @@ import {
   RangeRequest,
   TxnRequest,
 } from '../../proto/gen/rpc.js';
-import { LAYOUTS, using } from '../../test/support/fakes/layouts.js';
 import { MemoryState, SlowState } from '../../test/support/fakes/memory-state.js';
 import { Replica } from '../../test/support/fakes/replica.js';
 import { NEVER } from '../../test/support/fakes/scheduler.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/raft-types.js';
 import { encodeCommand } from './format/command.js';
-import type { Layout } from './history/open-history.js';
 import { CommandKind, type RevisionEvents } from './state-machine-types.js';
 
 // Force every range read to scan the disk.
@@ -32,8 +30,7 @@ const at = (revision: number): RangeRequest => ({ ...RangeRequest.empty(), key: 
 const valuesOf = (kvs: readonly { readonly value: Uint8Array }[]): string[] =>
   kvs.map(({ value }) => Buffer.from(value).toString());
 
-const open = (layout: Layout, state: MemoryState = new SlowState()): Promise<Replica> =>
-  Replica.on(state, false, using(layout));
+const open = (state: MemoryState = new SlowState()): Promise<Replica> => Replica.on(state);
 
 /** Returns another replica on which the key was put with each of `values` in turn, attached to `lease`. */
 async function leaderWith(lease: bigint, ...values: readonly string[]): Promise<Replica> {
@@ -52,9 +49,9 @@ async function receive({ state, store }: Replica, leader: Replica): Promise<void
   await replacement.finish({ index, term });
 }
 
-describe.each(LAYOUTS)('a command that had to read the disk (%s)', (layout) => {
+describe('a command that had to read the disk', () => {
   it('is in history as soon as its events are emitted', async () => {
-    const replica = await open(layout);
+    const replica = await open();
     const { store } = replica;
     await replica.run(CommandKind.put, put('x'));
     const seen: Promise<RevisionEvents[]>[] = [];
@@ -68,7 +65,7 @@ describe.each(LAYOUTS)('a command that had to read the disk (%s)', (layout) => {
   });
 
   it('can read the revision that it requests while older history is being removed', async () => {
-    const replica = await open(layout);
+    const replica = await open();
     const { store } = replica;
     for (let i = 1; i <= 40; i++) {
       await replica.run(CommandKind.put, put(`${i}`));
@@ -86,9 +83,9 @@ describe.each(LAYOUTS)('a command that had to read the disk (%s)', (layout) => {
   });
 });
 
-describe.each(LAYOUTS)('a read at an old revision (%s)', (layout) => {
+describe('a read at an old revision', () => {
   it('fails as compacted if the compaction was applied first', async () => {
-    const replica = await open(layout);
+    const replica = await open();
     for (const value of ['1', '2', '3']) await replica.run(CommandKind.put, put(value));
     const { store } = replica;
     // This deletion waits for the disk, and the compaction follows it in the log.
@@ -103,7 +100,7 @@ describe.each(LAYOUTS)('a read at an old revision (%s)', (layout) => {
   });
 
   it('also fails as compacted if the compaction was applied while it waited for a flush', async () => {
-    const { store } = await open(layout);
+    const { store } = await open();
     let index = 0;
     const entry = (kind: CommandKind, payload: Uint8Array) => ({
       index: ++index,
@@ -126,9 +123,9 @@ describe.each(LAYOUTS)('a read at an old revision (%s)', (layout) => {
   });
 });
 
-describe.each(LAYOUTS)('while a snapshot replaces the state (%s)', (layout) => {
+describe('while a snapshot replaces the state', () => {
   it('reads see the old state until the store switches atomically to the new one', async () => {
-    const replica = await open(layout);
+    const replica = await open();
     const { store } = replica;
     await replica.run(CommandKind.leaseGrant, LeaseGrantRequest.encode({ ID: 7n, TTL: 60 }));
     await replica.run(CommandKind.put, put('old', 7n));
@@ -152,7 +149,7 @@ describe.each(LAYOUTS)('while a snapshot replaces the state (%s)', (layout) => {
   });
 
   it('a read at an old revision uses the new history before the new state is first flushed', async () => {
-    const replica = await Replica.on(new SlowState(), false, { timers: NEVER, ...using(layout) });
+    const replica = await Replica.on(new SlowState(), false, { timers: NEVER });
     await replica.run(CommandKind.put, put('1'));
     await receive(replica, await leaderWith(8n, '1', '2', '3'));
     await replica.store.reload();
@@ -161,7 +158,7 @@ describe.each(LAYOUTS)('while a snapshot replaces the state (%s)', (layout) => {
   });
 
   it('reads in flight finish on the old state', async () => {
-    const replica = await open(layout);
+    const replica = await open();
     const { store } = replica;
     for (const value of ['1', '2']) await replica.run(CommandKind.put, put(value));
     const begin = () => [store.range({ ...at(0), ...FOLDER }), store.range(at(2))] as const;
@@ -182,12 +179,12 @@ describe.each(LAYOUTS)('while a snapshot replaces the state (%s)', (layout) => {
   });
 });
 
-describe.each(LAYOUTS)('removing history (%s)', (layout) => {
+describe('removing history', () => {
   it('reduces the size exactly once, whenever a crash interrupts it', async () => {
     const sizes = new Set<number>();
     for (let crashAfter = 0; crashAfter < 80; crashAfter++) {
       const state = new MemoryState();
-      let replica = await open(layout, state);
+      let replica = await open(state);
       for (const value of ['1', '2']) await replica.run(CommandKind.put, put(value));
       // Both the deletion and the following put make the tombstone obsolete.
       await replica.run(CommandKind.deleteRange, DeleteRangeRequest.encode({ key: KEY }));
@@ -195,11 +192,11 @@ describe.each(LAYOUTS)('removing history (%s)', (layout) => {
       await replica.run(CommandKind.compact, CompactionRequest.encode({ revision: replica.store.revision }));
       for (let i = 0; i < crashAfter; i++) await Promise.resolve();
       // Simulate a crash: start a new store from what has been flushed so far.
-      replica = await open(layout, state.copy(new MemoryState()));
+      replica = await open(state.copy(new MemoryState()));
       await replica.store.backgroundWork();
       sizes.add(replica.store.sizeBytes);
     }
-    const fresh = await open(layout);
+    const fresh = await open();
     await fresh.run(CommandKind.put, put('4'));
     expect([...sizes]).toEqual([fresh.store.sizeBytes]);
   });

@@ -11,11 +11,10 @@ import {
   RangeRequest,
 } from '../../proto/gen/rpc.js';
 import type { SnapshotBlock, SnapshotHead } from '../../proto/gen/snapshot.js';
-import { LAYOUTS, layoutOfSeed, using } from '../../test/support/fakes/layouts.js';
 import { MemoryState } from '../../test/support/fakes/memory-state.js';
+import { drawSegmentLimits } from '../../test/support/fakes/segment-limits.js';
 import { EntryType } from '../raft/raft-types.js';
 import { encodeCommand } from './format/command.js';
-import type { Layout } from './history/open-history.js';
 import { type MvccStore, openMvcc } from './state-machine.js';
 import { CommandKind } from './state-machine-types.js';
 import { HistoryWriter, stateAt } from './state-transfer.js';
@@ -24,8 +23,7 @@ const KEYS = ['a', 'a/1', 'b', 'b\0', 'c', '\xff'];
 const ALL = { ...RangeRequest.empty(), key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
 const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
 
-const open = (state: MemoryState, layout: Layout): Promise<MvccStore> =>
-  openMvcc({ self: 1n, state, quotaBytes: 1e9, ...using(layout) });
+const open = (state: MemoryState): Promise<MvccStore> => openMvcc({ self: 1n, state, quotaBytes: 1e9 });
 
 type Command = readonly [kind: CommandKind, payload: Uint8Array];
 
@@ -54,16 +52,16 @@ async function blocksOf(store: MvccStore, revision: number): Promise<SnapshotBlo
   return blocks;
 }
 
-async function filled(blocks: readonly SnapshotBlock[], layout: Layout): Promise<MvccStore> {
+async function filled(blocks: readonly SnapshotBlock[]): Promise<MvccStore> {
   const { revision, compactRevision, removedRevision } = (blocks[0] as SnapshotBlock).head as SnapshotHead;
   const state = new MemoryState();
-  const writer = new HistoryWriter(state, false, layout);
+  const writer = new HistoryWriter(state);
   for (const event of blocks.flatMap(({ events }) => events)) await writer.add(event);
   for (const { ID: id, ttl } of blocks.flatMap(({ leases }) => leases)) {
     await writer.addLease({ id, ttlSeconds: ttl, incarnation: 1, revoking: false, partitions: [] });
   }
   await writer.finish({ revision, compactRevision, removedRevision, revisionBound: revision }, { index: 1, term: 1 });
-  return open(state, layout);
+  return open(state);
 }
 
 /** Everything that readers and watchers see up to `revision`, plus the hash. */
@@ -82,16 +80,16 @@ describe('the state at a revision', () => {
   it('is identical in a restored group, also after further commands: 25 seeds', { timeout: 120_000 }, async () => {
     for (let seed = 1; seed <= 25; seed++) {
       const random = new SimRandom(seed);
-      const layout = layoutOfSeed(seed);
-      const store = await open(new MemoryState(), layout);
+      drawSegmentLimits(seed);
+      const store = await open(new MemoryState());
       for (let i = 0; i < 120; i++) await apply(store, randomCommand(random, store.revision));
       const least = Math.max(1, store.compactRevision);
       const past = least + random.below(store.revision - least + 1);
-      const copy = await filled(await blocksOf(store, past), layout === 'records' ? 'segments' : 'records');
+      const copy = await filled(await blocksOf(store, past));
       expect(await seen(copy, past), `seed ${seed} at ${past}`).toEqual(await seen(store, past));
       expect(copy.revision).toBe(past);
 
-      const now = await filled(await blocksOf(store, store.revision), layout);
+      const now = await filled(await blocksOf(store, store.revision));
       const figures = ({ revision, keyCount, sizeInUseBytes }: MvccStore) => [revision, keyCount, sizeInUseBytes];
       for (let i = 0; i < 40; i++) {
         const command = randomCommand(random, store.revision);
@@ -106,8 +104,8 @@ describe('the state at a revision', () => {
     }
   });
 
-  it.each(LAYOUTS)('cannot be exported if it was compacted before the view was taken (%s)', async (layout) => {
-    const store = await open(new MemoryState(), layout);
+  it('cannot be exported if it was compacted before the view was taken', async () => {
+    const store = await open(new MemoryState());
     for (const key of KEYS) await apply(store, [CommandKind.put, PutRequest.encode({ key: latin1(key) })]);
     const early = stateAt(await store.frozen(), 3);
     expect((await early.next()).value).toMatchObject({ head: { revision: 3, compactRevision: -1 } });

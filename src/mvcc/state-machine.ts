@@ -13,7 +13,7 @@
 //    apply/           the apply loop, and command execution
 //    state/           in-memory state, cache and key index; flushing; mass deletions; background work
 //    history/         the versions on disk, in segments
-//    compat/          the layout of release 0.1.0, and the conversion from and to it
+//    compat/          the conversion from and to the layout of release 0.1.0
 //    tables/          everything besides keys: leases, transactions, idempotency records, members, users, routing
 //    read/            the read interface, watch history and hashes
 //    state-transfer   export and import of whole states
@@ -23,17 +23,16 @@ import type { Member } from '../../proto/gen/rpc.js';
 import { invariant } from '../errors.js';
 import type { ConfState, Entry } from '../raft/raft-types.js';
 import type { Logger } from '../runtime/ports.js';
-import type { StateReplacement } from '../storage/storage-types.js';
+import type { StateGeneration, StateReplacement } from '../storage/storage-types.js';
 import { ApplyLoop } from './apply/apply-loop.js';
 import { Executor } from './apply/executor.js';
-import type { ConversionHost, ConversionPace } from './compat/conversion.js';
+import { convertToRecords, convertToSegments, uncountedKeys } from './compat/conversion.js';
 import { readConf } from './format/state-records.js';
-import { type Layout, layoutOf } from './history/open-history.js';
 import { importRecords } from './history/segments/segment-transfer.js';
 import { type MvccOptions, MvccReads } from './read/state-reader.js';
 import { BackgroundWork } from './state/background-work.js';
 import { KeyWork } from './state/key-work.js';
-import { loadTables } from './state/memory.js';
+import { loadTables, type Tables } from './state/memory.js';
 import type { StateView } from './state/state-view.js';
 import type { ApplyResult, Command, ExportedSnapshot, MayChange, RevisionEvents } from './state-machine-types.js';
 import { decodeChunk, exportChunks } from './state-transfer.js';
@@ -48,6 +47,7 @@ export async function openMvcc(options: MvccOptions): Promise<MvccStore> {
 
 export class MvccStore extends MvccReads {
   readonly #logger: Logger | undefined;
+  readonly #mayBeMiscounted: () => boolean;
   readonly #executor: Executor;
   readonly #background: BackgroundWork;
   readonly #keyWork: KeyWork;
@@ -65,6 +65,7 @@ export class MvccStore extends MvccReads {
     const { self, logger } = options;
     const { memory, writes } = this;
     this.#logger = logger;
+    this.#mayBeMiscounted = options.mayBeMiscounted ?? (() => false);
     this.#background = new BackgroundWork(memory, writes, logger);
     const announce = (part: RevisionEvents): void => {
       for (const listener of this.#eventListeners) listener(part);
@@ -90,27 +91,49 @@ export class MvccStore extends MvccReads {
       memory,
       writes,
       appliedListeners: this.#appliedListeners,
-      mayUseSegments: options.mayUseSegments ?? (() => false),
       startSweeps: () => this.#keyWork.startSweeps(),
     });
   }
 
   async load(): Promise<void> {
-    this.memory.switchToLoaded(await loadTables(this.state));
+    this.memory.switchToLoaded(await this.#loadTables());
     if (!this.memory.deletions.isEmpty) {
       this.#logger?.info({ revision: this.revision }, 'finishing an interrupted deletion of many keys');
       this.#keyWork.startSweeps();
       await this.memory.deletions.swept;
+      await this.writes.flushed();
     }
+    if (await this.#correctCounts()) this.memory.switchToLoaded(await this.#loadTables());
     this.#startBackgroundWork();
-    // A crash may leave a file of the very first flush, which would keep the state from starting with segments again.
-    if (this.memory.hasLeftovers && this.memory.counters.sizeBytes === 0) await this.#background.idle();
+  }
+
+  /** A leader of release 0.2.0 or 0.3.0 that has not converted its own state yet sends records. [compat:peer] */
+  async #loadTables(): Promise<Tables> {
+    await this.#onDisk(convertToSegments);
+    return loadTables(this.state);
+  }
+
+  /**
+   * Rebuilds a stored state that has `uncountedKeys`, and resolves to whether it had any. A conversion derives links and
+   * counters from the changes alone. This must precede the first removal of history. [compat:data]
+   */
+  async #correctCounts(): Promise<boolean> {
+    const keys = this.#mayBeMiscounted() ? await this.#onDisk(uncountedKeys) : 0;
+    if (keys === 0) return false;
+    this.#logger?.warn({ keys }, 'release 0.2.0 has written keys on top of deleted versions; rebuilding the history');
+    await this.#onDisk(convertToRecords);
+    await this.#onDisk(convertToSegments);
+    this.#logger?.info({ keys }, 'rebuilt the history');
+    return true;
+  }
+
+  #onDisk<T>(work: (disk: StateGeneration) => Promise<T>): Promise<T> {
+    const disk = this.state.hold();
+    return work(disk).finally(disk.release);
   }
 
   #startBackgroundWork(): void {
     this.#keyWork.buildIndex();
-    this.#background.correct(this.#conversionHost(), this.#keyWork.indexBuild);
-    if (this.memory.hasLeftovers) this.#background.removeLeftovers();
     this.#background.removeHistory(true);
   }
 
@@ -176,7 +199,7 @@ export class MvccStore extends MvccReads {
     return this.#loop.apply(entries, conf);
   }
 
-  /** Resolves when no history is being removed, collected or converted. */
+  /** Resolves when no history is being removed or collected. */
   backgroundWork(): Promise<void> {
     return this.#background.idle();
   }
@@ -184,35 +207,6 @@ export class MvccStore extends MvccReads {
   /** What counts towards the quota. How much of the history a late removal will leave is unknown, so none of it counts. */
   get quotaUsedBytes(): number {
     return this.#background.isRemovalLate ? this.sizeInUseBytes : this.sizeBytes - this.movedBytes;
-  }
-
-  // ---- the layout ----
-
-  get layout(): Layout {
-    return layoutOf(this.memory.history);
-  }
-
-  /** Whether the history has files besides the ordered store, which only a defragmentation of this group rewrites. */
-  get hasOwnFiles(): boolean {
-    return this.memory.history.hasOwnFiles;
-  }
-
-  /** Whether parts of the other layout are still to be removed. */
-  get hasLeftovers(): boolean {
-    return this.memory.hasLeftovers;
-  }
-
-  /**
-   * Converts the stored versions while commands are applied. It needs space for a second copy. Resolves without effect if
-   * the state is replaced or closed meanwhile.
-   */
-  convert(layout: Layout, pace?: ConversionPace): Promise<void> {
-    return this.#background.convert(this.#conversionHost(pace), layout);
-  }
-
-  #conversionHost(pace?: ConversionPace): ConversionHost {
-    const { memory } = this;
-    return { memory, pace, wholeView: () => this.wholeView(), exclusively: (task) => this.#loop.exclusively(task) };
   }
 
   // ---- the first start ----
@@ -274,7 +268,8 @@ export class MvccStore extends MvccReads {
   /** Switches atomically to the new state after it has been replaced on disk. */
   async reload(): Promise<void> {
     invariant(this.writes.isSuspended, 'the state was replaced without suspending the store');
-    const tables = await loadTables(this.state);
+    await this.#correctCounts();
+    const tables = await this.#loadTables();
     if (this.state.appliedIndex < this.appliedIndex) this.#generation++;
     // Switch and notify listeners in the same tick. They must know of the reset before this group reports any later
     // revision as complete, or watchers would miss events (D1).

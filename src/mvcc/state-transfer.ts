@@ -33,7 +33,7 @@ import {
   stubKey,
 } from './format/state-records.js';
 import type { StoredChange } from './history/history-types.js';
-import { type Layout, newHistory, openHistory, useHistory } from './history/open-history.js';
+import { openHistory } from './history/segments/segment-history.js';
 import { importRecords, lengthOf } from './history/segments/segment-transfer.js';
 import { StateBuilder } from './history/state-builder.js';
 import { openView, type StateView } from './state/state-view.js';
@@ -170,15 +170,15 @@ export class HistoryWriter {
 
   /**
    * With `mayHaveGaps`, the deletion before a key's first version may be missing, because a replica ended before it.
-   * In segments, the versions that are obsolete at `compactRevision` are removed as they accumulate.
+   * The versions that are obsolete at `compactRevision` are removed as they accumulate.
    */
-  constructor(state: GroupState, mayHaveGaps = false, layout: Layout = 'records', compactRevision = -1) {
-    this.#compactRevision = layout === 'segments' ? compactRevision : -1;
+  constructor(state: GroupState, mayHaveGaps = false, compactRevision = -1) {
+    this.#compactRevision = compactRevision;
     this.#state = state;
     this.#mayHaveGaps = mayHaveGaps;
     const disk = state.hold();
     this.#release = disk.release;
-    this.#builder = new StateBuilder(disk, newHistory(layout, disk), this.#attachments);
+    this.#builder = new StateBuilder(disk, this.#attachments);
   }
 
   get #batch(): StateBatch {
@@ -301,7 +301,7 @@ export class HistoryWriter {
     const { counters } = this.#builder;
     const removedRevision = Math.max(counters.removedRevision, end.removedRevision);
     putCounters(this.#batch, { ...counters, ...end, removedRevision });
-    useHistory(this.#builder.history, this.#batch);
+    this.#builder.history.list.use();
     await this.#builder.write((batch) => this.#state.commit(batch, applied));
     await this.#state.sync();
     this.#release();

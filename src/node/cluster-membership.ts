@@ -1,5 +1,6 @@
 // Connects a node to the member table, which determines the node's peers and what it records about its cluster.
 
+import type { MemberAnswer } from '../../proto/gen/peer.js';
 import { addressOf, type NodeConfig } from '../config.js';
 import type { IdentityFile } from '../data-directory/identity-file.js';
 import { type Identity, markRefused, peerAddressesOf } from '../data-directory/member-identity.js';
@@ -10,7 +11,7 @@ import { VersionProposer } from '../membership/version-proposer.js';
 import type { MultiRaft } from '../multiraft/host.js';
 import type { Group } from '../multiraft/replica/group.js';
 import { Admission, type Replicas } from '../multiraft/transport/admission.js';
-import { type MemberReport, queryStanding } from '../multiraft/transport/member-query.js';
+import { queryStanding } from '../multiraft/transport/member-query.js';
 import { type Contradiction, ContradictionError, PlaceCheck } from '../multiraft/transport/place-check.js';
 import type { Runtime } from '../runtime/ports.js';
 
@@ -82,9 +83,9 @@ function admissionOf(options: ClusterMembershipOptions, watcher: MembershipWatch
   const { name, dataDir } = config;
   const replicas = replicasOf(options);
   const incarnation = (): bigint => admission.lineage.incarnation;
-  const asker = { clusterId, memberId: self, peerUrls: config.advertisePeerUrls };
+  const asker = { clusterId, memberId: self };
   const addresses = (): string[] => watcher.peers().flatMap((peer) => peer.addresses);
-  const ask = (): Promise<MemberReport[]> => queryStanding(runtime, addresses(), asker);
+  const ask = (): Promise<MemberAnswer[]> => queryStanding(runtime, addresses(), asker);
   const errorOf = (contradiction: Contradiction): Error =>
     new ContradictionError(contradiction, { clusterId, memberId: self, incarnationId: incarnation() });
   let marked: Promise<unknown> | undefined;
@@ -151,19 +152,18 @@ function replicasOf({ identity, host, system }: ClusterMembershipOptions): Repli
 /** Records the incarnation ID and the cluster version once they are committed, and refuses peers that are too old. */
 function followVersion(options: ClusterMembershipOptions, admission: Admission): void {
   const { config, identity, runtime, host, system } = options;
-  const { restoredFormat = 0 } = identity;
   const { transport } = host;
   const proposer = new VersionProposer({
     system,
     runtime,
     lineage: () => admission.lineage,
     peers: () => transport.peers.values(),
-    firstVersion: config.firstClusterVersion && Math.max(config.firstClusterVersion, restoredFormat),
+    firstVersion: config.firstClusterVersion,
   });
   let logged = identity.lineage?.clusterVersion ?? 0;
   const enforce = (): void => {
     const { clusterVersion, incarnation } = admission.lineage;
-    transport.requireVersion(Math.max(system.store.clusterVersion, clusterVersion, restoredFormat));
+    transport.requireVersion(clusterVersion);
     if (clusterVersion <= logged) return;
     logged = clusterVersion;
     const fields = { clusterVersion, incarnation: incarnation.toString(16) };

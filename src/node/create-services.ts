@@ -3,7 +3,6 @@
 import { Auth } from '../auth/auth.js';
 import { minTtlSeconds, type NodeConfig, upgradeFinishAfterMs } from '../config.js';
 import type { DataDirectory } from '../data-directory/data-directory.js';
-import type { IdentityFile } from '../data-directory/identity-file.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { CheckedClock } from '../kv/time/checked-clock.js';
 import { startTimeRecorder } from '../kv/time/recorder.js';
@@ -30,12 +29,10 @@ import { Growth } from '../placement/splits/growth.js';
 import { type Revisions, Sequencer } from '../sequencer/sequencer.js';
 import { Transactions } from '../txn/coordinator.js';
 import { createWatchHub } from '../watch/hub.js';
-import { LayoutConversion } from './compat/layout-conversion.js';
 
 export interface ServicesOptions {
   readonly config: NodeConfig;
   readonly data: DataDirectory;
-  readonly identityFile: IdentityFile;
   readonly host: MultiRaft;
   /** The groups of all partitions. */
   readonly groups: readonly Group[];
@@ -49,13 +46,12 @@ export interface ServicesOptions {
 }
 
 /**
- * Also returns the full `Membership`, which the node notifies of its own removal, and the conversion, which it starts.
+ * Also returns the full `Membership`, which the node notifies of its own removal.
  * Constructors start timers and register listeners, so changing their order changes what a simulation seed replays.
  */
 export function createServices(options: ServicesOptions): {
   services: NodeServices;
   membership: Membership;
-  conversion: LayoutConversion;
 } {
   const { config, data, host, groups, system, revisions, register } = options;
   const { runtime } = data;
@@ -164,18 +160,6 @@ export function createServices(options: ServicesOptions): {
     due: () => upgrade.checkDue(),
     run: () => upgrade.finish('period'),
   });
-  const conversion = register(
-    new LayoutConversion({
-      memberId: self,
-      router,
-      runtime,
-      peer: (id) => host.peer(id),
-      groups,
-      data,
-      identity: options.identityFile,
-      disks: host.disks,
-    }),
-  );
   const services: NodeServices = {
     clusterId,
     memberId: self,
@@ -204,7 +188,6 @@ export function createServices(options: ServicesOptions): {
     lessor,
     auth,
     upgrade,
-    conversion,
     membership,
     placement: placement.operations,
     recovery,
@@ -217,5 +200,5 @@ export function createServices(options: ServicesOptions): {
     pauses: host.pauses,
   };
   if (config.recordsTimes !== false) startTimeRecorder(services);
-  return { services, membership, conversion };
+  return { services, membership };
 }

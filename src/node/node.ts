@@ -10,15 +10,14 @@ import type { StandbySource } from '../backup/standby/follower.js';
 import { followPromotions } from '../backup/standby/roles.js';
 import { Standby } from '../backup/standby/standby.js';
 import { addressOf, type NodeConfig } from '../config.js';
-import { type DataDirectory, openDataDirectory } from '../data-directory/data-directory.js';
+import { type DataDirectory, type DiskSpace, openDataDirectory } from '../data-directory/data-directory.js';
 import { IdentityFile } from '../data-directory/identity-file.js';
-import { foundersOf, type Identity, layoutFor } from '../data-directory/member-identity.js';
+import { formatOf, foundersOf, type Identity } from '../data-directory/member-identity.js';
 import { DivergenceChecker } from '../divergence/checker.js';
 import { followCorruptAlarm } from '../divergence/quarantine.js';
 import { isFailedRead } from '../errors/failed-reads.js';
 import { MisledError, REOPENS_MISLED } from '../errors/repair-errors.js';
 import { ConfigError, REMOVED, RemovedError } from '../errors.js';
-import { type Feature, features, isEnabled } from '../features.js';
 import { startCompaction } from '../kv/compaction.js';
 import { startIdempotencyExpiry } from '../kv/idempotency-retention.js';
 import type { NodeServices } from '../kv/node-services.js';
@@ -50,7 +49,7 @@ import { LogBudget } from '../storage/log-budget.js';
 import { minorOf, reportedBy } from '../version.js';
 import { watchMembership } from './cluster-membership.js';
 import { type BasicRuntime, completeRuntime, type OwnRuntime } from './compat/basic-runtime.js';
-import type { LayoutConversion } from './compat/layout-conversion.js';
+import { convertOldData, mayBeMiscounted } from './compat/old-data.js';
 import { createServices } from './create-services.js';
 import { type Node, startReopening } from './reopening-node.js';
 import { RepairSource } from './repair/repair-source.js';
@@ -83,7 +82,7 @@ export interface NodeDeps extends ListenerDeps, RequestObservation {
   readonly counterpartAt?: ((urls: readonly string[]) => StandbySource) | undefined;
   /** Enables authentication before the member serves clients. A missing user root is created with this password. */
   readonly rootPassword?: string | undefined;
-  /** Ends a repair that delays the start, which then rejects with the signal's reason. @internal */
+  /** Ends a repair or a conversion that delays the start, which then rejects with the signal's reason. @internal */
   readonly signal?: AbortSignal;
   /** @internal */
   readonly joinHooks?: JoinHooks;
@@ -102,7 +101,8 @@ export interface JoinHooks {
 
 /**
  * Starts a node. Rejects with ConfigError or CorruptionError, without changing any data, if the configuration is
- * invalid, the data directory is locked or damaged beyond a repair from peers, or a port is in use.
+ * invalid, the data directory is locked or damaged beyond a repair from peers, or a port is in use. With data of a release
+ * before 0.2.0, it resolves only once a quorum of the members has been started.
  */
 export function startNode(config: NodeConfig, runtime: OwnRuntime, deps: NodeDeps): Promise<Node>;
 // This overload stays last, because programs obtain the type of their runtime with `Parameters<typeof startNode>`.
@@ -116,9 +116,10 @@ export async function startNode(config: NodeConfig, given: OwnRuntime | BasicRun
 
 async function openNode(config: NodeConfig, runtime: Runtime, deps: NodeDeps, repair: StateRepair): Promise<Node> {
   const { joinHooks } = deps;
-  const prepare = (identity: Identity, opened: Runtime): Promise<Identity> => {
-    const force = (): Promise<Identity> => forceIfRequested(config, config.forceNewCluster === true, identity, opened);
-    return joinHooks === undefined ? force() : joinHooks.identified(identity).then(force);
+  const prepare = async (found: Identity, opened: Runtime, space: DiskSpace): Promise<Identity> => {
+    await joinHooks?.identified(found);
+    const identity = await forceIfRequested(config, config.forceNewCluster === true, found, opened);
+    return convertOldData(identity, { ...deps, config, runtime: opened, space });
   };
   const data = await openDataDirectory(config, runtime, prepare, joinHooks && (() => joinHooks.firstIdentity()));
   const node = new RunningNode(config, data, deps);
@@ -157,7 +158,6 @@ class RunningNode implements Node {
   readonly #components: { close(): void }[] = [];
   #services: NodeServices | undefined;
   #membership: Membership | undefined;
-  #conversion: LayoutConversion | undefined;
   #watcher: MembershipWatcher | undefined;
   #manager: MembershipManager | undefined;
   #repairSource: RepairSource | undefined;
@@ -213,9 +213,10 @@ class RunningNode implements Node {
     const [watcher, source] = [this.#watcher, this.#repairSource];
     if (watcher === undefined || source === undefined) return { refused: 'this member is starting; retry' };
     if (query.repair?.copies) return void source.send(query, link);
-    return (
-      (query.join && this.#manager?.respond(query.join)) ?? { ...watcher.answer(query), offers: source.offers(query) }
-    );
+    const joinAnswer = query.join && this.#manager?.respond(query.join);
+    if (joinAnswer !== undefined) return joinAnswer;
+    const dataFormat = query.clusterId === this.#identity.clusterId ? formatOf(this.#identityFile.durable) : 0;
+    return { ...watcher.answer(query), offers: source.offers(query), dataFormat };
   }
 
   get services(): NodeServices {
@@ -244,7 +245,7 @@ class RunningNode implements Node {
       host: this.#host,
       system,
     };
-    const { services, membership, conversion } = createServices({
+    const { services, membership } = createServices({
       ...parts,
       groups,
       revisions,
@@ -255,7 +256,6 @@ class RunningNode implements Node {
     });
     this.#services = services;
     this.#membership = membership;
-    this.#conversion = conversion;
     const { backup } = this.#deps;
     this.#backup = backup && new MemberBackup(services, backup, (id) => this.#host.peer(id)?.up === true);
     const health = new Health(this.#services, false);
@@ -285,11 +285,6 @@ class RunningNode implements Node {
   #openGroup(id: number, revisions: Revisions | undefined): Promise<Group> {
     const { partitions, grows } = this.#identity;
     const founders = foundersOf(this.#identity);
-    // The identity file counts too, because a partition may replay its log before the system group does.
-    const isKnownEnabled = (feature: Feature): boolean =>
-      [this.#identity.lineage, this.#services?.router.system.store].some(
-        (known) => known !== undefined && isEnabled(known, feature),
-      );
     return openGroup({
       id,
       // With automatic partitioning, the other groups are created only when they receive keys.
@@ -303,8 +298,8 @@ class RunningNode implements Node {
       requestRevisions: revisions && ((count, traces) => revisions.take(count, traces)),
       candidacyNumber: candidacyNumber(id, grows, this.#config),
       keyOwnershipOf: (table) => new RoutingView(partitions, table).belongingTo(id),
-      mayDeferDeletions: () => isKnownEnabled(features.deferredDeletions),
-      mayUseSegments: () => layoutFor(this.#identityFile.durable) === 'segments',
+      // Only for snapshots from peers, because `convertOldData` has checked the stored states.
+      mayBeMiscounted: () => this.#services !== undefined && mayBeMiscounted(this.#identityFile.durable),
     });
   }
 
@@ -394,9 +389,8 @@ class RunningNode implements Node {
     const { clusterId, memberId, foundsRules: founds } = this.#identity;
     const { name, routingRules, advertiseClientUrls } = this.#config;
     const runtime = this.#runtime;
-    const isNewCluster = (): boolean => this.#host.transport.admission?.lineage.legacy === false;
-    await publishSelf(system, memberId, this.#config, runtime, isNewCluster);
-    // The first write of a new cluster must find the data format on disk, or its group would need a conversion.
+    await publishSelf(system, memberId, this.#config, runtime);
+    // A member that serves has the cluster's incarnation and version on disk.
     await this.#host.transport.admission?.saving;
     await publishRegion(system, memberId, this.#config.region, runtime, (error) => this.#host.fail(error));
     const isStopping = (): boolean => this.#stopping !== undefined;
@@ -416,12 +410,6 @@ class RunningNode implements Node {
     await Promise.all(groups.filter(isAwaited).map((group) => group.readIndex().catch(() => 0)));
     if (this.#standby?.mayBeSuperseded === true) await this.#standby.awaitCounterparts();
     await checks.start(services.jobs);
-    // Until the member serves, nobody could finish the upgrade.
-    if (this.#deps.rootPassword !== undefined && !isEnabled(system.store, features.users)) {
-      throw new ConfigError(
-        '--auth-root-password-file: the cluster cannot have users until its upgrade is finished: start all members without the flag, run "kvctl upgrade finish", and then add the flag',
-      );
-    }
     if (this.#deps.rootPassword !== undefined)
       await ensureAuthentication(this.#deps.rootPassword, services.auth, runtime, isStopping);
     if (this.#data.passwordReset !== undefined) await applyPasswordReset(this.#data.passwordReset, services);
@@ -429,7 +417,6 @@ class RunningNode implements Node {
     health.joined();
     this.#diagnostics?.joined();
     this.#clientAddresses = this.#server.clients.addresses;
-    this.#conversion?.start();
     startCompaction(services);
     startIdempotencyExpiry(services.router, runtime.clock, services.jobs);
     if (this.#backup !== undefined) this.#components.push(this.#backup.start());

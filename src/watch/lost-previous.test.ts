@@ -2,7 +2,6 @@
 
 import { expect, it } from 'vitest';
 import { PutRequest } from '../../proto/gen/rpc.js';
-import { using } from '../../test/support/fakes/layouts.js';
 import { MemoryState } from '../../test/support/fakes/memory-state.js';
 import { type FakePartition, FakePartitions } from '../../test/support/fakes/partitions.js';
 import { Replica } from '../../test/support/fakes/replica.js';
@@ -14,8 +13,8 @@ import { createWatchHub } from './hub.js';
 async function ofDiscardedReplica(): Promise<object> {
   const put = PutRequest.encode({ key: Buffer.from('a'), value: Buffer.alloc(10_000) });
   const state = new MemoryState();
-  await (await Replica.on(state, false, using('segments'))).run(CommandKind.put, put);
-  const replica = await Replica.on(state, false, using('segments'));
+  await (await Replica.on(state)).run(CommandKind.put, put);
+  const replica = await Replica.on(state);
   const events: MvccEvent[] = [];
   replica.store.onEvents((batch) => events.push(...batch.events));
   await replica.run(CommandKind.put, put);

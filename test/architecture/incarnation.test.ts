@@ -15,6 +15,7 @@ const IDENTITY_CODE = [
   'src/membership/automatic/channel.ts',
   'src/multiraft/transport/admission.ts',
   'src/multiraft/transport/lineage.ts',
+  'src/multiraft/transport/old-peers.ts',
   'src/mvcc/tables/member-table.ts',
   'src/server/incarnation-check.ts',
 ];

@@ -5,6 +5,9 @@
 // - `changes-in-blocks`: has two keys that were overwritten many times between two flushes of the state.
 // - `created-group`: format 5, with a random cluster instance ID (incarnation), the files that tie log and state to
 //   their directory (stamps), and a partition whose group was created by a split.
+// - `undelivered`, `undelivered-flushed`: format 5. A transaction over both partitions is decided, but neither partition has
+//   learned of it. In the first, the decision and six earlier puts are only in the log.
+// - `unswept`: format 5. A transaction between two puts has deleted 2,050 keys, of which 500 are swept.
 // - `stored-version`: format 6, with a stored cluster version and an idempotency record that omits a large read.
 // - `segments`, `segments-encrypted`: format 7. They have several segments, values with and without a copy in LevelDB,
 //   anchors, compacted changes that are not collected yet, and a mass deletion whose sweep is unfinished.
@@ -19,12 +22,13 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import { checkStore } from '../../jepsen-lite/checking/store.js';
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
 import { StandbyService } from '../../proto/gen/standby.js';
 import { UpgradeService } from '../../proto/gen/upgrade.js';
 import { Client, op } from '../../src/client/index.js';
 import { RealDisk } from '../../src/disk/real-disk.js';
-import { NEWEST_CLUSTER_VERSION } from '../../src/features.js';
+import { NEWEST_CLUSTER_VERSION, OLDEST_CLUSTER_VERSION } from '../../src/features.js';
 import { reconcile } from '../../src/multiraft/replica/reconcile.js';
 import { openMvcc } from '../../src/mvcc/state-machine.js';
 import { freePorts } from '../../src/net/free-ports.js';
@@ -33,7 +37,6 @@ import { openStateStore } from '../../src/storage/shared-state.js';
 import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { Member } from '../support/harness/member.js';
 import { ROOT } from '../support/harness/paths.js';
-import { until } from '../support/harness/wait.js';
 
 const folder = temporaryFolder('formats');
 afterAll(() => removeFolder(folder));
@@ -68,20 +71,13 @@ async function started(name: string, flags: readonly string[]): Promise<Member> 
   return member;
 }
 
-/** Finishes the upgrade, and checks that the conversion to segments changes no key and no history. */
-async function convert(member: Member, client: Client): Promise<void> {
-  const contents = async () => {
-    const { hash, compactRevision } = await client.maintenance.hashKv(0, { withHistory: true });
-    return [hash, compactRevision, (await client.kv.from('\0')).kvs];
-  };
-  const before = await contents();
-  await client.call(UpgradeService.finish, {}, 'read');
-  await until('the conversion', () => member.log.includes('converted the data to segments'), 30_000);
-  expect(await contents()).toEqual(before);
+async function expectConverted(member: Member, client: Client): Promise<void> {
+  expect(member.log).toContain('converted the data to segments');
+  expect((await client.maintenance.status()).details).toMatchObject({ clusterVersion: OLDEST_CLUSTER_VERSION });
 }
 
 it.each(['alone', 'log-in-files', 'encrypted', 'changes-in-blocks'])(
-  '%s: a member that was killed serves its keys, their history and its leases, also after the conversion',
+  '%s: a member that was killed serves its keys, their history and its leases',
   async (name) => {
     const member = await started(name, ['--partitions=2', ...encryptionOf(name)]);
     const client = new Client({ endpoints: [member.endpoint] });
@@ -104,8 +100,7 @@ it.each(['alone', 'log-in-files', 'encrypted', 'changes-in-blocks'])(
         ]);
       }
     };
-    await expectContents();
-    await convert(member, client);
+    await expectConverted(member, client);
     await expectContents();
     const [id = 0n] = await lease.list();
     const { keys } = await lease.timeToLive(id, { keys: true });
@@ -129,8 +124,8 @@ it('created-group: a member keeps its incarnation, and the keys, history and lea
   expect(withGroup.map(({ number, keys }) => `${number}: ${keys}`)).toEqual(['0: 0', '1: 3', '2: 5']);
   const identity = () => JSON.parse(readFileSync(join(member.options.dataDir, 'member', 'identity.json'), 'utf8'));
   const lineage = { incarnation: '9a35bce1d40d4905' };
-  expect(identity()).toMatchObject({ format: 5, lineage });
-  await convert(member, client);
+  expect(identity()).toMatchObject({ format: OLDEST_CLUSTER_VERSION, lineage });
+  await client.call(UpgradeService.finish, {}, 'read');
   const [id = 0n] = await client.lease.list();
   await client.lease.revoke(id);
   expect([await client.kv.get('a/leased'), await client.kv.get('c/leased')]).toEqual([undefined, undefined]);
@@ -138,11 +133,49 @@ it('created-group: a member keeps its incarnation, and the keys, history and lea
   expect(identity()).toMatchObject({ format: NEWEST_CLUSTER_VERSION, lineage });
 });
 
-it('stored-version: a member keeps its cluster version, and completes the response of a retry from history', async () => {
+it.each(['undelivered', 'undelivered-flushed'])(
+  '%s: a member applies its log, and delivers the decision once',
+  async (name) => {
+    const member = await started(name, []);
+    using client = new Client({ endpoints: [member.endpoint] });
+    await expectConverted(member, client);
+    const shown = async (revision: number): Promise<string[]> =>
+      (await client.kv.from('\0', { revision })).kvs.map(({ key, value, version }) => `${key} ${value} ${version}`);
+    const written = [...'bcdef'].map((folder) => `${folder}/1`);
+    expect(await shown(100_007)).toEqual(['a/1', ...written].map((key) => `${key} logged 2`));
+    const retry = client.kv.txn().do(...written.map((key) => op.put(key, 'decided')), op.delete('a/1'));
+    expect((await retry.commit({ idempotencyKey: 'undelivered' })).header?.revision).toBe(100_008);
+    expect(await shown(0)).toEqual(written.map((key) => `${key} decided 3`));
+    expect(await member.stop()).toBe(0);
+  },
+);
+
+it('unswept: a member finishes the deletion after the conversion, and its events stay in order', async () => {
+  const member = await started('unswept', []);
+  using client = new Client({ endpoints: [member.endpoint] });
+  expect(member.log).toMatch(/converted the data to segments.*finishing an interrupted deletion/s);
+  const keys = (from: number, to: number): string[] => Array.from({ length: to - from }, (_, i) => `m/${from + i}`);
+  const keysAt = async (revision: number) =>
+    (await client.kv.prefix('m/', { revision })).kvs.map(({ key }) => `${key}`);
+  expect([await keysAt(22), await keysAt(0)]).toEqual([keys(1_000, 3_100), ['m/', ...keys(3_050, 3_100), 'm/z']]);
+  expect(await member.stop()).toBe(0);
+  const states = await openStateStore({ disk: new RealDisk() }, `${member.options.dataDir}/member/state`);
+  const changed: string[] = [];
+  for (const group of [1, 2]) {
+    const store = await openMvcc({ self: 1n, state: await states.openGroup(group), quotaBytes: 0, sequenced: true });
+    for (const { events } of await store.history(23, 23, 1e9, true))
+      changed.push(...events.map(({ kv }) => `${kv.key}`));
+    expect((await checkStore(store)).problems).toEqual([]);
+    await store.close();
+  }
+  await states.close();
+  expect(changed).toEqual(['m/', ...keys(1_000, 3_050), 'm/z']);
+});
+
+it('stored-version: a member completes the response of a retry from history', async () => {
   const member = await started('stored-version', []);
   using client = new Client({ endpoints: [member.endpoint] });
-  expect((await client.maintenance.status()).details).toMatchObject({ clusterVersion: 6 });
-  await convert(member, client);
+  await expectConverted(member, client);
   const retry = client.kv.txn().do(op.put('written', 'once'), op.prefix('k/'));
   const { header, responses } = await retry.commit({ idempotencyKey: 'large-read' });
   expect([header?.revision, responses[1]?.responseRange?.kvs.length]).toEqual([13, 1_100]);
@@ -234,10 +267,13 @@ it.each(['standby', 'standby-flushed'])(
   },
 );
 
-it('a member of an unfinished upgrade refuses a root password that it could never set', async () => {
+it('a member with data from before users existed sets the root password', async () => {
   const file = join(folder, 'password');
   writeFileSync(file, 'secret', { mode: 0o600 });
-  await expect(started('alone', [`--auth-root-password-file=${file}`])).rejects.toThrow('kvctl upgrade finish');
+  const member = await started('alone', [`--auth-root-password-file=${file}`]);
+  using client = new Client({ endpoints: [member.endpoint], credentials: { username: 'root', password: 'secret' } });
+  expect(await client.users.list()).toEqual(['root']);
+  expect(await member.stop()).toBe(0);
 });
 
 it('a snapshot received from the leader is accepted as the starting point of the log', async () => {

@@ -1,4 +1,4 @@
-// Members of the previous release ignore the trace context in peer messages.
+// Members of an earlier release that do not trace accept the trace context in peer messages.
 
 import { expect, it } from 'vitest';
 import { KVService, MaintenanceService } from '../../proto/gen/rpc.js';
@@ -7,10 +7,10 @@ import { Cluster } from '../support/harness/cluster.js';
 import { Collector } from '../support/harness/collector.js';
 import type { Member } from '../support/harness/member.js';
 import { KVD } from '../support/harness/paths.js';
-import { buildRelease, hasRelease, PREVIOUS_RELEASE } from '../support/harness/release.js';
+import { buildRelease, hasRelease, SECOND_RELEASE } from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
 
-it.runIf(hasRelease(PREVIOUS_RELEASE))(
+it.runIf(hasRelease(SECOND_RELEASE))(
   'traces requests in a cluster with released members',
   { timeout: 180_000 },
   async ({ onTestFinished }) => {
@@ -21,12 +21,12 @@ it.runIf(hasRelease(PREVIOUS_RELEASE))(
     await using cluster = await Cluster.start({
       kind: 'hexkeep',
       flags,
-      kvd: await buildRelease(PREVIOUS_RELEASE, folder),
+      kvd: await buildRelease(SECOND_RELEASE, folder),
     });
     const [upgraded, released, third] = cluster.members as [Member, Member, Member];
     await upgraded.stop();
     upgraded.kvd = KVD;
-    // The release refuses these flags. Only the member that starts next gets them.
+    // Only the member that starts next gets them.
     flags.push('--distributed-tracing-sampling-rate=1000000', ...collector.flags);
     await cluster.startAll();
 

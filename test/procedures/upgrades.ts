@@ -1,4 +1,4 @@
-// Rolling upgrades of default clusters under load. Run these with the previous release as the cluster's first build.
+// Upgrades of default clusters under load. Run the scenarios with the last pre-release as the cluster's first build.
 
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
 import { UpgradeService } from '../../proto/gen/upgrade.js';
@@ -39,6 +39,18 @@ export async function upgrade(procedure: Procedure, progress = PROGRESS): Promis
   );
 }
 
+/** A cluster of a release before 0.2.0 is upgraded after a stop of all members. */
+function upgradeAtOnce(procedure: Procedure): Promise<void> {
+  const { cluster } = procedure;
+  const members = [...cluster.running];
+  cluster.kvd = KVD;
+  return procedure.step('stop all members and upgrade them', async () => {
+    await Promise.all(members.map((member) => member.stop()));
+    for (const member of members) member.kvd = KVD;
+    await cluster.start(members);
+  });
+}
+
 function split(procedure: Procedure): Promise<void> {
   const { cluster } = procedure;
   const caller = cluster.caller(cluster.running[0] as Member);
@@ -54,24 +66,24 @@ function split(procedure: Procedure): Promise<void> {
   );
 }
 
-const rollingUpgrade: Scenario = {
+const staticUpgrade: Scenario = {
   name: 'upgrade a static cluster of 3, then split it',
   pace: LOAD,
   async run(procedure) {
     await create(procedure, 'static', 3);
-    await upgrade(procedure);
+    await upgradeAtOnce(procedure);
     await split(procedure);
   },
 };
 
-/** In the previous release only three of these five members vote. */
+/** In the pre-release only three of these five members vote. */
 const grownUpgrade: Scenario = {
   name: 'upgrade a cluster grown from 3 to 5, then lose any two',
   pace: LOAD,
   async run(procedure) {
     await create(procedure, 'static', 3);
     await grow(procedure, 5);
-    await upgrade(procedure);
+    await upgradeAtOnce(procedure);
     await awaitVoters(procedure);
     await loseEveryMinority(procedure);
   },
@@ -90,7 +102,7 @@ function awaitVoters(procedure: Procedure): Promise<void> {
 }
 
 /**
- * In the previous release the first member is the only voter of the empty partitions reserved for splits, so once it is
+ * In the pre-release the first member is the only voter of the empty partitions reserved for splits, so once it is
  * dead its removal never completes.
  */
 const stuckUpgrade: Scenario = {
@@ -110,7 +122,7 @@ const stuckUpgrade: Scenario = {
         if (!result.endsWith('request timed out')) throw new Error(result);
       }),
     );
-    await upgrade(procedure);
+    await upgradeAtOnce(procedure);
     await procedure.step(`the removal of ${first.name} completes without intervention`, () =>
       cluster.awaitRemoval(first),
     );
@@ -122,4 +134,4 @@ const stuckUpgrade: Scenario = {
   },
 };
 
-export const UPGRADE_SCENARIOS: readonly Scenario[] = [stuckUpgrade, grownUpgrade, rollingUpgrade];
+export const UPGRADE_SCENARIOS: readonly Scenario[] = [stuckUpgrade, grownUpgrade, staticUpgrade];

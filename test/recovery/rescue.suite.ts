@@ -28,6 +28,7 @@ import { startNode } from '../../src/node/node.js';
 import { createNodeConfig } from '../../src/node/node-config.js';
 import { createRealRuntime } from '../../src/node/real-runtime.js';
 import { openStores } from '../../src/storage/stores.js';
+import { writeOldDirectory } from '../support/fakes/old-directory.js';
 import { ROOT } from '../support/harness/paths.js';
 import { Caller } from '../support/harness/rpc.js';
 
@@ -49,8 +50,8 @@ interface Kind {
   /** Its log has entries that its state lacks. */
   readonly hasCrashed?: boolean;
   readonly hasWholeLog?: boolean;
-  /** Formats below 7 have the layout of release 0.1.0. */
-  readonly format?: number;
+  /** Format 5 has the layout of release 0.1.0. */
+  readonly format?: 5;
   /** The run in which keys move between partitions. */
   readonly movesIn?: number;
   /** It has crashed during a mass deletion. */
@@ -80,7 +81,7 @@ async function memberOf({ partitions, isEncrypted, hasCrashed, hasWholeLog, form
     const log = hasWholeLog || run === 2 ? {} : { snapshotCount: 5, catchUpEntries: 0 };
     const urls = { listenPeerUrls: [peer], listenClientUrls: [client] };
     const version =
-      format === undefined ? {} : { firstClusterVersion: format, upgradeFinishAfterMs: Number.POSITIVE_INFINITY };
+      format === undefined ? {} : { firstClusterVersion: 7, upgradeFinishAfterMs: Number.POSITIVE_INFINITY };
     const config = createNodeConfig({
       ...founding,
       ...version,
@@ -123,6 +124,7 @@ async function memberOf({ partitions, isEncrypted, hasCrashed, hasWholeLog, form
       await node.stop();
     }
   }
+  if (format !== undefined) await writeOldDirectory(dataDir, runtime());
   if (!hasCrashed) copy(dataDir, `${folder}/stopped`);
   expect(filesIn(dataDir).some((file) => file.includes('segments/'))).toBe(format === undefined);
   return { folder, model, encryption, founding };
@@ -168,7 +170,7 @@ it.each<Kind>([
   { partitions: 3, hasCrashed: true },
   { partitions: 2, isEncrypted: true },
   { partitions: 1, hasCrashed: true, hasWholeLog: true },
-  { partitions: 1, format: 6 },
+  { partitions: 1, format: 5 },
   { partitions: 3, movesIn: 1 },
   { partitions: 3, movesIn: 2, hasCrashed: true },
   { partitions: 1, isDeleting: true, hasCrashed: true },

@@ -1,91 +1,96 @@
-// Upgrades a default cluster from release 0.1.0 under load, rolls it back, and upgrades it again.
+// A cluster of release 0.1.0, which is too old for a rolling upgrade. It takes either of the two routes that a refused member
+// names (docs/guide/upgrading.md).
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client, op } from '../../src/client/index.js';
-import { NEWEST_CLUSTER_VERSION } from '../../src/features.js';
-import { VERSION } from '../../src/version.js';
-import { expectWritesDurable } from '../faults/checks.js';
-import { Load } from '../faults/load.js';
+import { OLDEST_CLUSTER_VERSION } from '../../src/features.js';
 import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
 import { KVD } from '../support/harness/paths.js';
-import { buildRelease, FIRST_RELEASE, hasRelease, REMOVE_RELEASE_MS } from '../support/harness/release.js';
+import {
+  buildRelease,
+  FIRST_RELEASE,
+  hasRelease,
+  LAST_RELEASE,
+  REMOVE_RELEASE_MS,
+} from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
+import { expectRefused, restartWith, underLoad } from './old-cluster.js';
 import { kvctlOf, returnBySnapshot } from './return-by-snapshot.js';
 
-/** Number of acknowledged writes to wait for with each mix of releases. */
-const PROGRESS = 40;
-const WRITE_PAUSE_MS = 25;
-
 describe.skipIf(!hasRelease(FIRST_RELEASE))(`a default cluster of release ${FIRST_RELEASE}`, () => {
-  let folder: string;
+  const folders: string[] = [];
   let released: string;
+  let between: string;
 
   beforeAll(async () => {
-    folder = temporaryFolder('released');
-    released = await buildRelease(FIRST_RELEASE, folder);
-  }, 120_000);
-  afterAll(() => removeFolder(folder), REMOVE_RELEASE_MS);
+    folders.push(temporaryFolder('released'), temporaryFolder('between'));
+    released = await buildRelease(FIRST_RELEASE, folders[0] as string);
+    between = await buildRelease(LAST_RELEASE, folders[1] as string);
+  }, 240_000);
+  afterAll(async () => {
+    for (const folder of folders) await removeFolder(folder);
+  }, 2 * REMOVE_RELEASE_MS);
 
-  it('can be rolled back until the upgrade is finished, and from a snapshot afterwards', async () => {
+  it('refuses a rolling upgrade, and is upgraded after a stop of all members, of which one returns later', async () => {
     await using cluster = await Cluster.start({ kind: 'hexkeep', kvd: released });
     const [first, second, third] = cluster.members as [Member, Member, Member];
-    const kvctl = (...args: string[]): Promise<string> => kvctlOf(KVD, first, ...args);
     using client = new Client({ endpoints: cluster.endpoints });
     await client.users.add('anna', 'pw');
     const { id: lease } = await client.lease.grant(600);
-    const load = new Load(cluster, 4, WRITE_PAUSE_MS);
-    let restarts = 0;
-    const restart = async (kvd: string, ...members: Member[]): Promise<void> => {
-      for (const member of members) {
-        await member.stop();
-        member.kvd = kvd;
-        await cluster.startAll();
-        const wanted = load.acks.length + PROGRESS;
-        // A transaction that reads, so that the members store an idempotency record with a response.
-        await client.kv
-          .txn()
-          .do(op.put('restarts', String(++restarts), { lease }), op.get('restarts'))
-          .commit();
-        await until(`writes with ${member.name} on ${kvd}`, () => load.acks.length >= wanted, 30_000);
-      }
-    };
-    try {
-      await restart(KVD, first);
-      await expect(kvctl('upgrade', 'finish')).rejects.toThrow(
-        'member n2 runs release 0.1.0, which supports cluster versions up to 5: upgrade it',
-      );
-      await restart(KVD, second, third);
-      expect(await kvctl('upgrade', 'status')).toMatch(
-        /^Cluster version: 5\nState: .* can be rolled back\n(Member n\d: release .*\n){3}The upgrade finishes in /,
-      );
-      await restart(released, third, second, first);
-      await restart(KVD, first, second, third);
-      await kvctl('upgrade', 'finish');
-      expect((await cluster.status(first)).details).toEqual({
-        release: VERSION,
-        clusterVersion: NEWEST_CLUSTER_VERSION,
-        newestClusterVersion: NEWEST_CLUSTER_VERSION,
-      });
-      await restart(KVD, third);
-      await until(
-        'the conversion',
-        async () => (await kvctl('upgrade', 'status')).includes('no upgrade in progress'),
-        60_000,
-      );
-    } catch (error) {
-      throw new Error(`${(error as Error).message}\n${cluster.logs()}`, { cause: error });
-    } finally {
-      await load.stop();
-    }
-    await expectWritesDurable(cluster, load);
+    // A transaction that reads, so that the members store an idempotency record with a response.
+    await client.kv
+      .txn()
+      .do(op.put('leased', 'v', { lease }), op.get('leased'))
+      .commit();
+    const before = await client.kv.get('leased');
+    await underLoad(cluster, async (progress) => {
+      await expectRefused(first);
+      await restartWith(released, first);
+      await progress('after the refused member has returned');
 
-    const before = await client.kv.get('restarts');
-    expect(before).toMatchObject({ version: restarts, lease });
+      await Promise.all(cluster.members.map((member) => member.kill()));
+      // Without a quorum, a member waits, and can still return to its release.
+      first.kvd = KVD;
+      first.start();
+      await until('the member to wait', () => first.logOfLastRun.includes('waiting for a quorum'), 30_000);
+      expect(await first.stop()).toBe(0);
+      await restartWith(released, first, second);
+      await progress('after the waiting member has returned');
+
+      await restartWith(KVD, first, second);
+      expect((await cluster.status(first)).details).toMatchObject({ clusterVersion: OLDEST_CLUSTER_VERSION });
+      await progress('without the third member');
+      third.start();
+      await until('the old member to be refused', () => third.logOfLastRun.includes('is too old'), 30_000);
+      await restartWith(KVD, second);
+      await progress('beside a member of the old release');
+      await restartWith(KVD, third);
+      await progress('with all members');
+    });
+
+    await until('the end of the upgrade', () => kvctlOf(KVD, first, 'upgrade', 'finish').catch(() => undefined));
     await returnBySnapshot(cluster, released);
     using restored = new Client({ endpoints: cluster.endpoints });
-    expect(await restored.kv.get('restarts')).toEqual(before);
+    expect(await restored.kv.get('leased')).toEqual(before);
     expect([await restored.users.list(), await restored.lease.list()]).toEqual([['anna'], [lease]]);
+  }, 300_000);
+
+  it('is upgraded without a stop through release 0.3.0, once that upgrade is finished', async () => {
+    await using cluster = await Cluster.start({ kind: 'hexkeep', kvd: released, flags: ['--partitions=2'] });
+    const [first] = cluster.members as [Member];
+    await underLoad(cluster, async (progress) => {
+      for (const member of cluster.members) await restartWith(between, member);
+      await expectRefused(first);
+      await restartWith(between, first);
+      await until('the end of the upgrade', () => kvctlOf(between, first, 'upgrade', 'finish').catch(() => undefined));
+      // This interrupts the conversion of that release, or precedes it.
+      await first.kill();
+      for (const kvd of [KVD, between]) {
+        await restartWith(kvd, first);
+        await progress(`with ${first.name} on ${kvd}`);
+      }
+    });
   }, 300_000);
 });

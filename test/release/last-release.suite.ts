@@ -20,6 +20,7 @@ import {
 } from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
 import { returnBySnapshot } from './return-by-snapshot.js';
+import { upgradeWithUsers } from './upgrade-with-users.js';
 
 /** Number of acknowledged writes to wait for with each mix of releases. */
 const PROGRESS = 40;
@@ -93,4 +94,6 @@ describe.skipIf(!hasRelease(SECOND_RELEASE)).each(RELEASES)('a cluster of $relea
     using restored = new Client({ endpoints: cluster.endpoints });
     expect(await contents(restored)).toEqual(before);
   }, 300_000);
+
+  it('is upgraded with authentication enabled while permissions change', () => upgradeWithUsers(released), 300_000);
 });

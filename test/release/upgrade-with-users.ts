@@ -16,12 +16,7 @@ const KEYS = ['team-a/k', 'team-b/k', 'team-c/k', 'team-d/k'];
 async function addUsers(endpoints: readonly string[]): Promise<void> {
   using client = new Client({ endpoints });
   const { users, roles } = client;
-  await until('all members to know each other', () =>
-    users.add('root', 'pw').then(
-      () => true,
-      () => false,
-    ),
-  );
+  await users.add('root', 'pw');
   await users.grantRole('root', 'root');
   await roles.add('team');
   await roles.grant('team', 'readwrite', { prefix: 'team-' });
@@ -86,14 +81,8 @@ export async function upgradeWithUsers(previous: string): Promise<void> {
       await bob.kv.put('team-b/bob', '');
     }
     await root.call(UpgradeService.finish, {}, 'read');
-    await until('new leases to have an owner', async () => {
-      const { id } = await bob.lease.grant(60);
-      return (await bob.lease.list()).includes(id);
-    });
-    // This is the first revocation of a permission, after which every partition rejects writes that were authorized
-    // before it.
     await root.users.revokeRole('bob', 'team');
-    await progress('behind a fence');
+    await progress('after the end of the upgrade');
   } catch (error) {
     throw new Error(`${(error as Error).message}\n${load.failures.join('\n')}\n${cluster.logs()}`, { cause: error });
   } finally {

@@ -55,10 +55,10 @@ export const FOCUSES: readonly Focus[] = [
     profile: { folders: 4, keys: 20 },
   },
   {
-    name: 'large responses for an earlier release',
+    name: 'large responses during an upgrade',
     partitions: [2],
     replicationFactor: 1,
-    firstClusterVersion: 5,
+    firstClusterVersion: 7,
     sharedLimits: ['applyReadKeysMax', 'applyReadBytesMax'],
     limits: [],
     faults: ['moveReplica'],

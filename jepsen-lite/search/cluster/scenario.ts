@@ -43,7 +43,7 @@ const SINGLE_MEMBER_FAILURES: readonly FaultKind[] = [
 export const EPOCH_MS = Date.UTC(2026, 0);
 /** The callers log in once, so their tokens must outlast every step of the clocks. */
 export const TOKEN_TTL_SECONDS = 1e9;
-const EARLIER_VERSIONS = [5, 6];
+const EARLIER_VERSIONS = [7, 8];
 const REQUESTS_MAX = 5_000;
 /** The requests of a focus are more expensive. */
 const FOCUSED_REQUESTS_MAX = 1_500;

@@ -5,7 +5,7 @@ import { Event } from '../../../proto/gen/kv.js';
 import { KVService, LeaseService, WatchService } from '../../../proto/gen/rpc.js';
 import { ClusterVersionChange } from '../../../proto/gen/upgrade.js';
 import { Code, errors, RpcError } from '../../../src/errors.js';
-import { features, NEWEST_CLUSTER_VERSION } from '../../../src/features.js';
+import { NEWEST_CLUSTER_VERSION, OLDEST_CLUSTER_VERSION } from '../../../src/features.js';
 import { CommandKind, type HashResult } from '../../../src/mvcc/state-machine-types.js';
 import { NO_NODE, type NodeId } from '../../../src/raft/raft-types.js';
 import { sleep } from '../../../src/runtime/sleep.js';
@@ -25,7 +25,7 @@ export const ACTION_RATES = {
   crash: 3,
   restart: 1,
   snapshot: 2,
-  convert: 1.5,
+  upgrade: 1.5,
   defragment: 2,
   confChange: 10,
   hash: 1,
@@ -64,9 +64,9 @@ export class ReplicaPair implements Target {
     return [...this.#running].filter(([, { group }]) => group.isRunning).map(([action]) => action);
   }
 
-  /** Some seeds start as a cluster whose upgrade is not finished. Their first conversion finishes it. */
+  /** Some seeds start as a cluster whose upgrade is not finished. The action `upgrade` finishes it. */
   async start(): Promise<void> {
-    this.#raiseVersion(this.#dice.chance(0.2) ? features.atomicAdd.since : NEWEST_CLUSTER_VERSION);
+    this.#raiseVersion(this.#dice.chance(0.2) ? OLDEST_CLUSTER_VERSION : NEWEST_CLUSTER_VERSION);
     this.#leader = await this.#start(LEADER, this.#hosts[0]);
     this.#follower = await this.#start(FOLLOWER, this.#hosts[1]);
   }
@@ -176,11 +176,7 @@ export class ReplicaPair implements Target {
     },
     snapshot: (follower) =>
       follower.installSnapshot(this.#leader, this.#dice.scale(0, 200)).finally(() => this.#noteLag(follower)),
-    convert: async ({ store, group }) => {
-      this.#raiseVersion(NEWEST_CLUSTER_VERSION);
-      await group.readIndex();
-      await store.convert(store.layout === 'segments' && this.#dice.chance(0.5) ? 'records' : 'segments');
-    },
+    upgrade: async () => this.#raiseVersion(NEWEST_CLUSTER_VERSION),
     defragment: ({ store }) => store.defragment(),
     confChange: async () => this.#log.appendConfChange(),
     hash: (follower) => this.#compareHashes(follower),

@@ -1,6 +1,7 @@
 // One process of a replica, from its start to its shutdown or crash.
 
-import { features, isEnabled } from '../../../src/features.js';
+import { convertToRecords } from '../../../src/mvcc/compat/conversion.js';
+import { getDeferredDeletions } from '../../../src/mvcc/format/deferred-deletions.js';
 import { type MvccStore, openMvcc } from '../../../src/mvcc/state-machine.js';
 import type { Logger, Runtime } from '../../../src/runtime/ports.js';
 import { sleep } from '../../../src/runtime/sleep.js';
@@ -9,6 +10,9 @@ import type { GroupState } from '../../../src/storage/storage-types.js';
 import { Endpoint } from './endpoint.js';
 import type { Host } from './host.js';
 import { GROUP, LogGroup, type ReplicaParts } from './log-group.js';
+
+/** The share of starts that find their state in the layout of records. */
+const AS_RECORDS_SHARE = 0.2;
 
 export class Replica {
   readonly host: Host;
@@ -30,8 +34,12 @@ export class Replica {
     const states = await openStateStore(runtime, '/state');
     states.onFailure(failed);
     const state = await states.openGroup(GROUP);
-    const mayUseSegments = (): boolean => isEnabled(store, features.segments);
-    const store: MvccStore = await openMvcc({ self, state, quotaBytes: 0, logger, timers, mayUseSegments });
+    // The store then has to convert the state back, as after an upgrade from release 0.1.0.
+    if (parts.dice.chance(AS_RECORDS_SHARE) && getDeferredDeletions(state).length === 0) {
+      const disk = state.hold();
+      await convertToRecords(disk).finally(disk.release);
+    }
+    const store = await openMvcc({ self, state, quotaBytes: 0, logger, timers });
     parts.log.checkConf(store.appliedIndex, store.confState);
     return new Replica(parts, runtime, state, store);
   }

@@ -5,7 +5,7 @@
 import type { AbandonedRange } from '../../../proto/gen/snapshot.js';
 import { FIRST_PARTITION, SYSTEM_GROUP } from '../../../proto/slots.js';
 import type { NodeConfig } from '../../config.js';
-import { formatOf, type Identity, layoutFor, writeIdentity } from '../../data-directory/member-identity.js';
+import { formatOf, type Identity, writeIdentity } from '../../data-directory/member-identity.js';
 import { ConfigError, invariant } from '../../errors.js';
 import { giveUp } from '../../multiraft/replica/reconcile.js';
 import { EARLIER_RELEASE, LEGACY_DIRECTORY, versionWith } from '../../multiraft/transport/lineage.js';
@@ -81,6 +81,8 @@ class Forcing {
     for (const { group } of replicas) this.#staged.set(group, await this.#stores.state.openGroup(STAGING + group));
     if (this.#identity.forcing === undefined) await this.#begin(replicas);
     if (this.#identity.forcing === 'done') return this.#identity;
+    // Applying the logs converts the states. The run may have been begun by release 0.1.0. [compat:data]
+    if (this.#identity.oldFormat !== undefined) await this.#record({ oldFormat: undefined });
     if (this.#identity.forcing === 'applying') await this.#apply(replicas);
     if (this.#identity.forcing === 'installing') {
       for (const replica of replicas) await this.#install(replica);
@@ -211,7 +213,7 @@ class Forcing {
       const layout = firstLayout(head, this.#identity);
       const options = { head, layout, held: layout.groups, continueAt, bumpRevision: 0, markCompacted: false };
       const openGroup = async (group: number): Promise<GroupState> => this.#staged.get(group) as GroupState;
-      const loader = new SnapshotLoader(options, { openGroup }, layoutFor(this.#identity));
+      const loader = new SnapshotLoader(options, { openGroup });
       await loader.load(blocks);
       await loader.finish({ users: head.users });
       invariant(loader.groups.includes(SYSTEM_GROUP), 'a rebuilt cluster has no system group');

@@ -1,7 +1,7 @@
 // The replicas in the stores of a stopped member (docs/design/recovery.md).
 
 import { FIRST_PARTITION, SYSTEM_GROUP } from '../../../proto/slots.js';
-import { foundersOf, type Identity, layoutFor } from '../../data-directory/member-identity.js';
+import { foundersOf, type Identity } from '../../data-directory/member-identity.js';
 import { finishDiscard, reconcile } from '../../multiraft/replica/reconcile.js';
 import { decodeCommand } from '../../mvcc/format/command.js';
 import { getConf } from '../../mvcc/format/state-records.js';
@@ -87,7 +87,7 @@ export async function replay(replica: StoppedReplica, { timers }: Runtime): Prom
     quotaBytes: 0,
     sequenced: partitions > 1,
     keyOwnershipOf: (table) => new RoutingView(partitions, table).belongingTo(group),
-    mayUseSegments: () => layoutFor(identity) === 'segments',
+    mayBeMiscounted: () => true,
     timers,
   });
   try {

@@ -19,7 +19,6 @@ import {
   txnRange,
 } from '../../mvcc/format/state-records.js';
 import { isBefore } from '../../mvcc/history/history-types.js';
-import { newHistory, useHistory } from '../../mvcc/history/open-history.js';
 import { SEGMENTS_KEY } from '../../mvcc/history/segments/segment-list.js';
 import { StateBuilder } from '../../mvcc/history/state-builder.js';
 import { ATTACHED } from '../../mvcc/tables/lease-table.js';
@@ -86,7 +85,7 @@ async function writeState(
   applied: Position,
 ): Promise<void> {
   const disk = state.hold();
-  const builder = new StateBuilder(disk, newHistory('segments', disk));
+  const builder = new StateBuilder(disk);
   for (const range of TABLES) {
     for await (const records of batches(group.iterate(range))) {
       for (const [key, value] of records) builder.batch.put(key, value);
@@ -103,7 +102,7 @@ async function writeState(
   const revision = Math.max(stored.revision, versions.at(-1)?.revision ?? 0);
   putCounters(builder.batch, { ...stored, revision, keyCount, sizeBytes, liveBytes });
   putDeferredDeletions(builder.batch, []);
-  useHistory(builder.history, builder.batch);
+  builder.history.list.use();
   await builder.write((batch) => state.commit(batch, applied));
   disk.release();
 }

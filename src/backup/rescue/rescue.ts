@@ -8,7 +8,14 @@ import { type SnapshotBlock, SnapshotHead } from '../../../proto/gen/snapshot.js
 import { EMPTY } from '../../../proto/wire.js';
 import { fromName, toName } from '../../bytes.js';
 import { batches } from '../../mvcc/format/feed.js';
-import { currentRange, decodeCurrent, keyOfCurrent, leaseOfKey, leaseRange } from '../../mvcc/format/state-records.js';
+import {
+  currentRange,
+  decodeCurrent,
+  keyOfCurrent,
+  leaseOfKey,
+  leaseRange,
+  Tag,
+} from '../../mvcc/format/state-records.js';
 import { isBefore } from '../../mvcc/history/history-types.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import { VERSION } from '../../version.js';
@@ -56,7 +63,7 @@ export class Rescue {
     for (const [group, store] of data.stores) {
       const loss = losses.get(group);
       const view = await store.frozen();
-      for await (const records of batches(view.iterate(currentRange(view.history.keys.currentTag, EMPTY, undefined)))) {
+      for await (const records of batches(view.iterate(currentRange(Tag.current, EMPTY, undefined)))) {
         for (const [key, record] of records) {
           const { kv } = decodeCurrent(keyOfCurrent(key), record);
           if (leases?.has(kv.lease) !== false && !loss?.skipped.mayHaveChanged(kv)) continue;

@@ -8,7 +8,6 @@ import { ConfigError, invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { ttlSecondsOf } from '../../mvcc/format/snapshot-lease.js';
 import { changeBytes } from '../../mvcc/format/state-records.js';
-import type { Layout } from '../../mvcc/history/open-history.js';
 import { ownerOf } from '../../mvcc/state-machine-types.js';
 import { type HistoryEnd, HistoryWriter } from '../../mvcc/state-transfer.js';
 import { leaseRangeOf } from '../../mvcc/tables/lease-ranges.js';
@@ -86,15 +85,13 @@ export interface SystemTables {
 export class SnapshotLoader {
   readonly #options: LoadOptions;
   readonly #state: Pick<StateStore, 'openGroup'>;
-  readonly #stateLayout: Layout;
   readonly #writers = new Map<number, HistoryWriter>();
   readonly #leases = new LeaseHolders();
   readonly systemGroup: number;
   /** The numbers of all groups that are written. */
   readonly groups: readonly number[];
 
-  constructor(options: LoadOptions, state: Pick<StateStore, 'openGroup'>, stateLayout: Layout) {
-    this.#stateLayout = stateLayout;
+  constructor(options: LoadOptions, state: Pick<StateStore, 'openGroup'>) {
     this.#options = options;
     this.#state = state;
     this.systemGroup = options.layout.slots.partitions === 1 ? FIRST_PARTITION : SYSTEM_GROUP;
@@ -121,7 +118,7 @@ export class SnapshotLoader {
     const mayHaveGaps = head.unconfirmed || head.missing.length > 0;
     for (const group of this.groups) {
       const state = await this.#state.openGroup(group);
-      this.#writers.set(group, new HistoryWriter(state, mayHaveGaps, this.#stateLayout, compactRevision));
+      this.#writers.set(group, new HistoryWriter(state, mayHaveGaps, compactRevision));
     }
     let readBytes = 0;
     for await (const { leases, events } of blocks) {

@@ -10,6 +10,7 @@ import { keyFileIn } from '../../disk/encryption/open-disk.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../../errors.js';
 import { NEWEST_CLUSTER_VERSION } from '../../features.js';
 import { checkNotBehind } from '../../multiraft/replica/reconcile.js';
+import { convertToRecords } from '../../mvcc/compat/conversion.js';
 import { splitBlocks } from '../../mvcc/compat/records/version-blocks.js';
 import { hasAdd } from '../../mvcc/eval/request-checks.js';
 import { decodeCommand } from '../../mvcc/format/command.js';
@@ -17,7 +18,6 @@ import { downgradeOf } from '../../mvcc/format/command-table.js';
 import { getDeferredDeletions } from '../../mvcc/format/deferred-deletions.js';
 import { decodeCheckpoints } from '../../mvcc/format/lease-checkpoints.js';
 import { getConf } from '../../mvcc/format/state-records.js';
-import { openMvcc } from '../../mvcc/state-machine.js';
 import { type Command, CommandKind } from '../../mvcc/state-machine-types.js';
 import { forgetOwners } from '../../mvcc/tables/lease-table.js';
 import { LimitTable } from '../../mvcc/tables/limit-table.js';
@@ -27,7 +27,7 @@ import { StandbyTable } from '../../mvcc/tables/standby-table.js';
 import { forgetTimes } from '../../mvcc/tables/time-table.js';
 import { hasStagedChanges } from '../../mvcc/tables/txn-table.js';
 import { forgetFence, UserTable } from '../../mvcc/tables/user-table.js';
-import { type Entry, EntryType, type LogReader, NO_NODE } from '../../raft/raft-types.js';
+import { type Entry, EntryType, type LogReader } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { giveBack } from '../../storage/compat/log-migration.js';
 import { decodeJsonFile } from '../../storage/json-file.js';
@@ -157,14 +157,8 @@ async function dropNewerEntries(log: GroupLog, state: GroupState, format: number
 }
 
 async function leaveSegments(state: GroupState): Promise<void> {
-  // The store also removes what an interrupted conversion has left.
-  const store = await openMvcc({ self: NO_NODE, state, quotaBytes: 0 });
-  try {
-    await store.convert('records');
-    await store.backgroundWork();
-  } finally {
-    await store.close();
-  }
+  const disk = state.hold();
+  await convertToRecords(disk).finally(disk.release);
   await state.sync();
 }
 

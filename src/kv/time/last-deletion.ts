@@ -2,7 +2,7 @@
 
 import { LastDeletionRequest, LastDeletionResponse } from '../../../proto/gen/time.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
-import { LAST_SUB, lastEntriesUpTo } from '../../mvcc/history/find-entries.js';
+import { lastEntryUpTo } from '../../mvcc/history/find-entries.js';
 import type { NodeServices } from '../node-services.js';
 
 export function serveLastDeletion(group: GroupHandle): void {
@@ -11,8 +11,7 @@ export function serveLastDeletion(group: GroupHandle): void {
     await group.readIndex();
     const view = await group.store.frozen();
     try {
-      const last = { revision: Math.min(revision, group.store.revision), sub: LAST_SUB };
-      const [entry] = await lastEntriesUpTo(view, view.history.keys, key, last);
+      const entry = await lastEntryUpTo(view, key, Math.min(revision, group.store.revision));
       return LastDeletionResponse.encode({ revision: entry?.tombstone === true ? entry.revision : 0 });
     } finally {
       await view.close();

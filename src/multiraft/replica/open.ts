@@ -37,8 +37,8 @@ export interface OpenGroupOptions {
   /** Requests revisions for the group's writes; undefined if the group assigns its own or has no writes. */
   readonly requestRevisions?: RequestRevisions | undefined;
   readonly keyOwnershipOf?: KeyOwnershipOf | undefined;
-  readonly mayDeferDeletions?: (() => boolean) | undefined;
-  readonly mayUseSegments?: (() => boolean) | undefined;
+  /** See MvccOptions. */
+  readonly mayBeMiscounted?: (() => boolean) | undefined;
   readonly candidacyNumber?: number | undefined;
 }
 
@@ -52,15 +52,14 @@ export async function openGroup(options: OpenGroupOptions): Promise<Group> {
   // As in etcd's --quota-backend-bytes, a negative value means no quota. The store uses 0 for that.
   const quotaBytes = config.quotaBytes === 0 ? limits.quotaBytesDefault : Math.max(0, config.quotaBytes);
   const { logger, timers } = host.runtime;
-  const { sequenced, keyOwnershipOf, mayDeferDeletions, mayUseSegments } = options;
+  const { sequenced, keyOwnershipOf, mayBeMiscounted } = options;
   const store = await openMvcc({
     self,
     state,
     quotaBytes,
     sequenced,
     keyOwnershipOf,
-    mayDeferDeletions,
-    mayUseSegments,
+    mayBeMiscounted,
     logger,
     timers,
   });

@@ -20,12 +20,13 @@ interface Data {
   readonly blank?: boolean;
   /** Whether the member table has the published name of the peer. */
   readonly knowsPeerName?: boolean;
-  readonly isEarlierRelease?: boolean;
+  /** The version that it reports, if not that of its lineage. */
+  readonly clusterVersion?: number;
 }
 
 class TestMember {
   readonly transport: Transport;
-  readonly admission: Admission | undefined;
+  readonly admission: Admission;
   readonly logError = vi.fn();
   received = 0;
   stopped: string | undefined;
@@ -47,34 +48,29 @@ class TestMember {
         wantsFlush: () => runtime.timers.defer(() => this.transport.peers.get(peer)?.flush()),
         up: () => this.send(),
         down: () => {},
-        query: ({ memberId }) => ({
-          clusterId: CLUSTER,
-          refused: memberId === 0n && data.knowsPeerName === true ? 'has been started before' : '',
-        }),
+        query: () => ({ clusterId: CLUSTER }),
         removed: () => {},
       },
     );
-    if (data.isEarlierRelease !== true) {
-      this.admission = new Admission({
-        self,
-        dataDir: '/data',
-        recorded: recordOf(self, data),
-        replicas: {
-          isBlank: () => data.blank === true,
-          isCandidate: () => false,
-          isAlone: () => false,
-          hasPublished: () => data.knowsPeerName === true,
-        },
-        runtime: { ...runtime, logger: { ...runtime.logger, error: this.logError } },
-        ask: () => queryStanding(runtime, addresses, { clusterId: CLUSTER, memberId: self, peerUrls: [] }),
-        save: () => this.disk,
-        markRefused: async () => {},
-        fail: (error) => {
-          this.stopped = String(error);
-        },
-      });
-      this.transport.admitBy(this.admission);
-    }
+    this.admission = new Admission({
+      self,
+      dataDir: '/data',
+      recorded: recordOf(self, data),
+      replicas: {
+        isBlank: () => data.blank === true,
+        isCandidate: () => false,
+        isAlone: () => false,
+        hasPublished: () => data.knowsPeerName === true,
+      },
+      runtime: { ...runtime, logger: { ...runtime.logger, error: this.logError } },
+      ask: () => queryStanding(runtime, addresses, { clusterId: CLUSTER, memberId: self }),
+      save: () => this.disk,
+      markRefused: async () => {},
+      fail: (error) => {
+        this.stopped = String(error);
+      },
+    });
+    this.transport.admitBy(this.admission);
     void this.transport.listen([`n${self}:2380`]);
     this.transport.add({ id: peer, addresses });
   }
@@ -88,8 +84,8 @@ function recordOf(self: NodeId, data: Data): Lineage | undefined {
   if (data.directories === undefined) return undefined;
   const idOf = (name: string): NodeId => ({ self, peer: 3n - self })[name] ?? BigInt(name);
   const directories = new Map(Object.entries(data.directories).map(([name, id]) => [idOf(name), id]));
-  const { incarnation = 0n, legacy = false } = data;
-  const lineage = { incarnation, clusterVersion: versionWith(incarnation), formerIncarnation: 0n, legacy, directories };
+  const { incarnation = 0n, legacy = false, clusterVersion = versionWith(incarnation) } = data;
+  const lineage = { incarnation, clusterVersion, formerIncarnation: 0n, legacy, directories };
   return data.isDowngraded === true ? downgraded(lineage) : lineage;
 }
 
@@ -102,7 +98,6 @@ function pair(a: Data, b: Data, idOfA: NodeId = 1n) {
 
 const EMPTY: Data = { blank: true };
 const FROM_EARLIER_RELEASE: Data = {};
-const EARLIER_RELEASE: Data = { isEarlierRelease: true };
 const FOUNDED: Data = { incarnation: 9n, directories: { self: 20n, 3: 30n } };
 const UPGRADED: Data = { incarnation: 9n, legacy: true, directories: { self: LEGACY_DIRECTORY } };
 
@@ -112,10 +107,9 @@ describe.each([1n, 2n])('member %i and its peer', (id) => {
     ['a late founder', EMPTY, FOUNDED],
     ['a late founder of an upgraded cluster', EMPTY, UPGRADED],
     ['a late founder that met an emptied member', { blank: true, directories: { self: 10n, 3: 31n } }, FOUNDED],
-    ['a late founder beside an earlier release', EMPTY, EARLIER_RELEASE],
     ['a member that crashed before it learned the incarnation', { directories: { self: 10n, 3: 30n } }, FOUNDED],
     ['a member that was down during the upgrade', FROM_EARLIER_RELEASE, { ...UPGRADED, knowsPeerName: true }],
-    ['a member in the middle of the upgrade', FROM_EARLIER_RELEASE, EARLIER_RELEASE],
+    ['two members whose cluster is about to get its first version', FROM_EARLIER_RELEASE, FROM_EARLIER_RELEASE],
     [
       'a member whose record an earlier release dropped',
       FROM_EARLIER_RELEASE,
@@ -126,12 +120,11 @@ describe.each([1n, 2n])('member %i and its peer', (id) => {
       { incarnation: 9n, directories: { self: 10n }, isDowngraded: true },
       FOUNDED,
     ],
-    ['a downgraded member beside an earlier release', { ...FOUNDED, isDowngraded: true }, EARLIER_RELEASE],
   ])('exchange messages: %s', async (_, ofA, ofB) => {
     const { world, a, b } = pair(ofA, ofB, id);
     await world.advance(2_000);
     expect([a.received > 0, b.received > 0, a.stopped, b.stopped]).toEqual([true, true, undefined, undefined]);
-    expect(a.admission?.lineage.incarnation).toBe(ofB.incarnation ?? 0n);
+    expect(a.admission.lineage.incarnation).toBe(ofB.incarnation ?? 0n);
   });
 
   it.each<[string, Data, Data]>([
@@ -140,8 +133,6 @@ describe.each([1n, 2n])('member %i and its peer', (id) => {
     ['two bootstraps that have not committed', { directories: { self: 10n, 3: 31n } }, { ...FOUNDED, incarnation: 0n }],
     ['data of an earlier release beside a new cluster', FROM_EARLIER_RELEASE, FOUNDED],
     ['data of an earlier release beside a bootstrap', FROM_EARLIER_RELEASE, { ...FOUNDED, incarnation: 0n }],
-    ['an earlier release beside a bootstrap', EARLIER_RELEASE, { ...FOUNDED, incarnation: 0n }],
-    ['an earlier release after the upgrade', EARLIER_RELEASE, UPGRADED],
     [
       'downgraded data of another incarnation',
       { incarnation: 8n, directories: { self: 10n }, isDowngraded: true },
@@ -154,10 +145,10 @@ describe.each([1n, 2n])('member %i and its peer', (id) => {
     ],
   ])('exchange nothing, and neither stops: %s', async (_, ofA, ofB) => {
     const { world, a, b } = pair(ofA, ofB, id);
-    const lineages = [a.admission?.lineage, b.admission?.lineage];
+    const lineages = [a.admission.lineage, b.admission.lineage];
     await world.advance(2_000);
     expect([a.received, b.received, a.stopped, b.stopped]).toEqual([0, 0, undefined, undefined]);
-    expect([a.admission?.lineage, b.admission?.lineage]).toEqual(lineages);
+    expect([a.admission.lineage, b.admission.lineage]).toEqual(lineages);
     expect(a.logError.mock.calls.length + b.logError.mock.calls.length).toBeGreaterThan(0);
   });
 
@@ -165,13 +156,18 @@ describe.each([1n, 2n])('member %i and its peer', (id) => {
     ['knows its directory', { ...FOUNDED, directories: { self: 20n, peer: 10n } }],
     ['knows its directory, but no incarnation yet', { directories: { self: 20n, peer: 10n } }],
     ['was just upgraded and knows its name', { knowsPeerName: true }],
-    ['runs an earlier release and knows its name', { ...EARLIER_RELEASE, knowsPeerName: true }],
   ])('exchange nothing, and the emptied one stops, when the other %s', async (_, ofB) => {
     const { world, a, b } = pair(EMPTY, ofB, id);
     await world.advance(2_000);
     expect([a.received, b.received, b.stopped]).toEqual([0, 0, undefined]);
     expect(a.stopped).toContain('has already been bootstrapped');
     expect(b.logError).not.toHaveBeenCalled();
+  });
+
+  it('exchange nothing if one has no version, and the upgrade of the other from 0.1.0 is unfinished', async () => {
+    const { world, a, b } = pair(FROM_EARLIER_RELEASE, { ...UPGRADED, clusterVersion: 5 }, id);
+    await world.advance(2_000);
+    expect([a.received, b.received, a.stopped, a.admission.lineage.incarnation]).toEqual([0, 0, undefined, 0n]);
   });
 
   it('process no message before the data directory ID of the other is on disk', async () => {
@@ -190,8 +186,8 @@ describe.each([1n, 2n])('member %i and its peer', (id) => {
   it('close an open stream when they learn that they come from different cluster bootstraps', async () => {
     const { world, a, b } = pair(FROM_EARLIER_RELEASE, FROM_EARLIER_RELEASE, id);
     await world.advance(1_000);
-    a.admission?.applied(8n, 5);
-    b.admission?.applied(9n, 5);
+    a.admission.applied(8n, 7);
+    b.admission.applied(9n, 7);
     a.send();
     b.send();
     await world.advance(2_000);

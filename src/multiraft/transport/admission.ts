@@ -2,7 +2,7 @@
 // Keeps this member's lineage on disk: the ID of that bootstrap and of each member's data directory. The rules and
 // their reasons are in docs/design/membership.md.
 
-import type { PeerLineage, PeerLineageInit } from '../../../proto/gen/peer.js';
+import type { MemberAnswer, PeerLineage, PeerLineageInit } from '../../../proto/gen/peer.js';
 import { ConfigError, invariant, RemovedError } from '../../errors.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
@@ -14,8 +14,9 @@ import {
   type Lineage,
   lineageOf,
   merged,
+  versionWith,
 } from './lineage.js';
-import type { MemberReport } from './member-query.js';
+import { knowsOldVersion, refuseOldCluster, UPGRADE_ROUTES } from './old-peers.js';
 import type { PlaceCheck } from './place-check.js';
 
 /** What admission needs to know about the member's replicas. */
@@ -37,7 +38,7 @@ export interface AdmissionOptions {
   readonly replicas: Replicas;
   readonly runtime: Pick<Runtime, 'clock' | 'logger' | 'random'>;
   /** Asks the other members what they know about this one. */
-  readonly ask: () => Promise<readonly MemberReport[]>;
+  readonly ask: () => Promise<readonly MemberAnswer[]>;
   /** Resolves when the lineage is durable. */
   readonly save: (lineage: Lineage) => Promise<void>;
   /** Durably marks the data directory, so that later starts with it are refused. */
@@ -76,9 +77,12 @@ function hasSeenOtherDirectory(sender: PeerLineage, member: NodeId, directoryId:
   return known === undefined ? sender.published && sender.toMemberId === member : known !== directoryId;
 }
 
-/** For a member without log entries. Throws ConfigError or RemovedError when it has been part of the cluster before. */
+/**
+ * For a member without log entries. Throws ConfigError or RemovedError if it has been part of the cluster before, or if the
+ * cluster's version is too old.
+ */
 export function refuseRestartWithoutData(
-  reports: readonly MemberReport[],
+  reports: readonly MemberAnswer[],
   {
     memberId,
     directoryId,
@@ -86,9 +90,10 @@ export function refuseRestartWithoutData(
   }: { readonly memberId: NodeId; readonly directoryId: bigint; readonly dataDir: string },
 ): void {
   if (reports.some(({ removed }) => removed)) throw new RemovedError(hex(memberId), dataDir);
-  const hasRun = ({ lineage, publishedEarlier }: MemberReport): boolean =>
-    lineage === undefined ? publishedEarlier : hasSeenOtherDirectory(lineage, memberId, directoryId);
+  const hasRun = ({ lineage }: MemberAnswer): boolean =>
+    lineage !== undefined && hasSeenOtherDirectory(lineage, memberId, directoryId);
   if (reports.some(hasRun)) throw new ConfigError(alreadyBootstrapped(memberId));
+  refuseOldCluster(reports);
 }
 
 export class Admission {
@@ -99,7 +104,6 @@ export class Admission {
   #saving: Promise<boolean> | undefined;
   #saveError: unknown;
   readonly #listeners: (() => void)[] = [];
-  #isQuerying = false;
   #isStopping = false;
   #loggedMs = Number.NEGATIVE_INFINITY;
   #closed = false;
@@ -176,11 +180,8 @@ export class Admission {
     };
   }
 
-  /**
-   * Whether Raft messages may be exchanged with a peer. `peer` is undefined if it runs a release before 0.1.0. Has no
-   * side effects. [compat:peer]
-   */
-  fits(peer: PeerLineage | undefined): boolean {
+  /** Whether Raft messages may be exchanged with a peer. Has no side effects. */
+  fits(peer: PeerLineage): boolean {
     return this.#conflictWith(peer) === undefined;
   }
 
@@ -189,26 +190,25 @@ export class Admission {
    * member without data adopts the peer's lineage (the identity of its bootstrap) if it can, and a member that has lost
    * all or some of its data stops.
    */
-  examine(peer: PeerLineage | undefined): string | undefined {
-    if (this.fits(peer)) return peer && this.place?.examine(peer);
-    if (peer === undefined) this.#queryEarlierRelease();
-    else if (this.#mustStop(peer)) this.#stop(peer);
+  examine(peer: PeerLineage): string | undefined {
+    if (this.fits(peer)) return this.place?.examine(peer);
+    if (this.#mustStop(peer)) this.#stop(peer);
     else if (this.#mayAdoptLineage) this.#adoptLineage(lineageOf(peer));
     const conflict = this.#conflictWith(peer);
-    if (conflict !== undefined && !this.#isUndecided && peer?.blank !== true) this.#logConflict(conflict);
+    if (conflict !== undefined && !this.#isUndecided && !peer.blank) this.#logConflict(conflict);
     return conflict;
   }
 
   /** Merges an admitted peer's lineage into this member's. The peer's messages must wait for `saving`. */
-  merge(peer: PeerLineage | undefined): void {
+  merge(peer: PeerLineage): void {
     invariant(this.fits(peer), 'cannot merge the lineage of a different cluster bootstrap');
-    if (peer === undefined) return;
     this.place?.admitted(peer.memberId);
     this.#change(merged(this.#lineage, lineageOf(peer)));
   }
 
   /** Records the incarnation, the random ID of this bootstrap, and the cluster version that the system group has applied. */
-  applied(incarnation: bigint, clusterVersion: number): void {
+  applied(incarnation: bigint, appliedVersion: number): void {
+    const clusterVersion = versionWith(incarnation, appliedVersion);
     const known = this.#lineage.incarnation;
     if (incarnation === 0n || (known === incarnation && clusterVersion <= this.#lineage.clusterVersion)) return;
     invariant(
@@ -218,14 +218,13 @@ export class Admission {
     this.#change({ ...this.#lineage, incarnation, clusterVersion, formerIncarnation: 0n });
   }
 
-  #conflictWith(peer: PeerLineage | undefined): string | undefined {
+  #conflictWith(peer: PeerLineage): string | undefined {
     const { self, replicas } = this.#options;
     const own = this.#lineage;
-    if (peer === undefined) {
-      if (own.incarnation === 0n && !areDifferentHistories(own, EARLIER_RELEASE)) return undefined;
-      return `member ${hex(self)} refuses a peer whose release is too old to know the incarnation ID of the cluster: upgrade that peer`;
-    }
     const { memberId } = peer;
+    // Otherwise this member would raise the version of a cluster that may still have members of release 0.1.0.
+    if (own.incarnation === 0n && knowsOldVersion(peer))
+      return `member ${hex(self)} cannot join member ${hex(memberId)}, whose upgrade from release 0.1.0 is not finished. ${UPGRADE_ROUTES}`;
     const theirs = lineageOf(peer);
     const isEmptied = peer.blank && !own.directories.has(memberId) && replicas.hasPublished(memberId);
     if (isEmptied) return alreadyBootstrapped(memberId);
@@ -284,27 +283,11 @@ export class Admission {
     if (!isSame || own.legacy !== other.legacy) this.#change({ ...own, legacy: other.legacy, directories });
   }
 
-  /**
-   * The Hello of a release before 0.1.0 does not say whether this member has run before, so query the peers. The peer
-   * is refused meanwhile. [compat:peer]
-   */
-  #queryEarlierRelease(): void {
-    if (!this.#isUndecided || this.#isQuerying) return;
-    this.#isQuerying = true;
-    this.#queryPeers()
-      .catch(this.#options.fail)
-      .finally(() => {
-        this.#isQuerying = false;
-      });
-  }
-
   async #queryPeers(): Promise<void> {
     const { self, dataDir, ask } = this.#options;
     const reports = await ask();
     if (!this.#isUndecided) return;
     refuseRestartWithoutData(reports, { memberId: self, directoryId: this.#directoryId, dataDir });
-    if (this.#mayAdoptLineage && reports.some(({ lineage }) => lineage === undefined))
-      this.#adoptLineage(EARLIER_RELEASE);
   }
 
   #change(lineage: Lineage): void {

@@ -3,7 +3,7 @@
 
 import type { Frame, Hello, MemberQueryInit, PeerLineageInit, Resumption } from '../../../proto/gen/peer.js';
 import { REMOVED } from '../../errors.js';
-import { NEWEST_CLUSTER_VERSION } from '../../features.js';
+import { NEWEST_CLUSTER_VERSION, OLDEST_CLUSTER_VERSION } from '../../features.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { VERSION } from '../../version.js';
@@ -18,8 +18,7 @@ const PROTOCOL_VERSION = 3;
  */
 const GROWING_PROTOCOL_VERSION = 4;
 
-/** The flags in a Hello. Releases before 0.2.0 send batches only to a peer that sets the first. */
-const ACCEPTS_BATCHES = 1;
+/** The flags in a Hello. Flag 1 is unused. */
 const KEEPS_PROMISES = 2;
 
 const REPEATED_WARNING_MS = 60_000;
@@ -48,7 +47,7 @@ export class Handshakes {
   readonly clusterId: bigint;
   admission: Admission | undefined;
   /** Members that do not support this cluster version are refused. */
-  clusterVersion = 0;
+  clusterVersion = OLDEST_CLUSTER_VERSION;
   /** Removed members, which are refused with that reason. */
   removed: ReadonlySet<NodeId> = new Set();
   readonly #partitions: number;
@@ -68,7 +67,7 @@ export class Handshakes {
     this.#runtime = runtime;
     this.#onRemoved = onRemoved;
     this.#settings = {
-      features: ACCEPTS_BATCHES | (keepsPromises === true ? KEEPS_PROMISES : 0),
+      features: keepsPromises === true ? KEEPS_PROMISES : 0,
       upgradeFinishAfterMs: Math.min(Math.ceil(options.finishAfterMs ?? 0), Number.MAX_SAFE_INTEGER),
       startedMs: Math.trunc(runtime.clock.wallMs()),
     };
@@ -97,15 +96,17 @@ export class Handshakes {
   /** Checks a Hello that should come from `peer`, and records it there. Returns false if either side refuses. */
   admit(connection: Connection, frame: Frame, peer: Peer | undefined): boolean {
     const { hello, lineage } = frame;
+    const { admission } = this;
     if (frame.refused !== '') return this.wasRefused(connection, frame);
     if (hello === undefined) return this.#refuse(connection, NO_HELLO);
     const mismatch = this.#checkCluster(hello, peer?.id);
     if (mismatch !== undefined) return this.#refuse(connection, mismatch);
+    if (admission !== undefined && lineage === undefined) return this.#refuse(connection, NO_HELLO);
     // Check first that the peer's data comes from the same bootstrap of the cluster. Otherwise its membership is
     // meaningless.
-    const refusal = this.admission?.examine(lineage) ?? this.#checkMember(hello, peer);
-    if (refusal !== undefined) return this.#refuse(connection, refusal, this.admission?.describe(hello.memberId));
-    this.admission?.merge(lineage);
+    const refusal = (lineage && admission?.examine(lineage)) ?? this.#checkMember(hello, peer);
+    if (refusal !== undefined) return this.#refuse(connection, refusal, admission?.describe(hello.memberId));
+    if (lineage !== undefined) admission?.merge(lineage);
     this.#record(peer as Peer, hello, frame);
     return true;
   }
@@ -126,7 +127,8 @@ export class Handshakes {
     if (lineage !== undefined) this.admission?.examine(lineage);
     // Ignore a removal notice from another bootstrap of the cluster, which may have removed a different member with
     // this ID.
-    if (refused === REMOVED && this.admission?.fits(lineage) !== false) this.#onRemoved(lineage?.memberId);
+    const fits = this.admission === undefined || (lineage !== undefined && this.admission.fits(lineage));
+    if (refused === REMOVED && fits) this.#onRemoved(lineage?.memberId);
     return false;
   }
 

@@ -2,7 +2,7 @@
 // it. See docs/design/membership.md.
 
 import type { PeerLineage } from '../../../proto/gen/peer.js';
-import { features, NEWEST_CLUSTER_VERSION } from '../../features.js';
+import { NEWEST_CLUSTER_VERSION, OLDEST_CLUSTER_VERSION } from '../../features.js';
 import type { NodeId } from '../../raft/raft-types.js';
 
 export interface Lineage {
@@ -12,8 +12,8 @@ export interface Lineage {
    */
   readonly incarnation: bigint;
   /**
-   * The highest committed cluster version that this member has learned of. Invariant: it is 0 without an incarnation,
-   * and at least `features.incarnation` with one.
+   * The highest cluster version that this member knows to be committed, or to which the cluster must be raised. Invariant:
+   * it is 0 without an incarnation, and at least OLDEST_CLUSTER_VERSION with one.
    */
   readonly clusterVersion: number;
   /** The bootstrap ID that the data had before a downgrade to an earlier release; 0 if none. */
@@ -30,7 +30,7 @@ export interface Lineage {
  */
 export const LEGACY_DIRECTORY = 1n;
 
-/** The lineage assumed for a member that runs a release before 0.1.0. [compat:peer] */
+/** The lineage assumed for a data directory that a release before 0.1.0 has written. [compat:data] */
 export const EARLIER_RELEASE: Lineage = {
   incarnation: 0n,
   clusterVersion: 0,
@@ -39,9 +39,9 @@ export const EARLIER_RELEASE: Lineage = {
   directories: new Map(),
 };
 
-/** The version of a lineage with this incarnation. Before 0.2.0 no version was recorded, and the incarnation implied it. */
+/** The version of a lineage with this incarnation. A cluster of a lower version is raised before it serves. */
 export const versionWith = (incarnation: bigint, recorded = 0): number =>
-  incarnation === 0n ? 0 : Math.max(recorded, features.incarnation.since);
+  incarnation === 0n ? 0 : Math.max(recorded, OLDEST_CLUSTER_VERSION);
 
 export const lineageOf = (peer: PeerLineage): Lineage => ({
   incarnation: peer.incarnationId,

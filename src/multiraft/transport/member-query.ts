@@ -1,7 +1,12 @@
 // One request to a node's peer port and its response, on a stream of their own. The two nodes need not be peers.
 
-import { Frame, type MemberAnswer, type MemberQueryInit, type PeerLineageInit } from '../../../proto/gen/peer.js';
-import type { NodeId } from '../../raft/raft-types.js';
+import {
+  Frame,
+  type MemberAnswer,
+  type MemberQuery,
+  type MemberQueryInit,
+  type PeerLineageInit,
+} from '../../../proto/gen/peer.js';
 import type { Runtime } from '../../runtime/ports.js';
 
 const RESPONSE_TIMEOUT_MS = 2_000;
@@ -38,35 +43,12 @@ export function queryMember(
   });
 }
 
-export interface QueryingMember {
-  readonly clusterId: bigint;
-  readonly memberId: NodeId;
-  readonly peerUrls: readonly string[];
-}
-
-export interface MemberReport extends MemberAnswer {
-  /**
-   * True if the responder runs a release before 0.1.0 and the querying member has already published its name there.
-   * [compat:peer]
-   */
-  readonly publishedEarlier: boolean;
-}
-
 /** Asks the running members of the asker's cluster what they know about it. They need no quorum to respond. */
 export async function queryStanding(
   runtime: Pick<Runtime, 'network' | 'timers'>,
   addresses: readonly string[],
-  { clusterId, memberId, peerUrls }: QueryingMember,
-): Promise<MemberReport[]> {
-  const queryAddress = async (address: string): Promise<MemberReport[]> => {
-    const response = await queryMember(runtime, address, { clusterId, memberId });
-    if (response?.clusterId !== clusterId) return [];
-    if (response.lineage !== undefined) return [{ ...response, publishedEarlier: false }];
-    // Releases before 0.1.0 reveal a published member only by refusing its join request. No other refusal of that
-    // request has the cluster ID. [compat:peer]
-    const join = await queryMember(runtime, address, { clusterId, peerUrls: [...peerUrls] });
-    if (join === undefined) return [];
-    return [{ ...response, publishedEarlier: join.refused !== '' && join.clusterId === clusterId }];
-  };
-  return (await Promise.all(addresses.map(queryAddress))).flat();
+  { clusterId, memberId }: Pick<MemberQuery, 'clusterId' | 'memberId'>,
+): Promise<MemberAnswer[]> {
+  const responses = await Promise.all(addresses.map((at) => queryMember(runtime, at, { clusterId, memberId })));
+  return responses.filter((response): response is MemberAnswer => response?.clusterId === clusterId);
 }

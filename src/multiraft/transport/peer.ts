@@ -73,10 +73,7 @@ export class Peer {
   /** The peer's release, and the newest cluster version that it supports, when it last connected. */
   release = '';
   clusterVersion = 0;
-  /**
-   * The cluster bootstrap and data directory IDs that the peer last reported; undefined if it runs a release before
-   * 0.1.0. [compat:peer]
-   */
+  /** The cluster bootstrap and data directory IDs that the peer last reported; undefined until it has connected. */
   lineage: PeerLineage | undefined;
   /** See TransportOptions. */
   keepsPromises = false;

@@ -92,7 +92,8 @@ export class Transport {
     this.#handshakes.admission = admission;
     admission.onChange(() => {
       for (const connector of [...this.#connectors.values()]) {
-        if (admission.fits(connector.peer.lineage)) connector.sendLineage();
+        const { lineage } = connector.peer;
+        if (lineage === undefined || admission.fits(lineage)) connector.sendLineage();
         else connector.end('its data comes from another cluster bootstrap');
       }
     });

@@ -1,10 +1,9 @@
-// Applies batches of committed entries in order, and lets other tasks run between two batches.
+// Applies batches of committed entries in order.
 
 import { invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { type ConfState, type Entry, EntryType, type NodeId } from '../../raft/raft-types.js';
 import { decodeCommand } from '../format/command.js';
-import { layoutOf, newHistory } from '../history/open-history.js';
 import type { Memory } from '../state/memory.js';
 import type { WriteBehind } from '../state/write-behind.js';
 import type { ApplyResult, Command, Outcome } from '../state-machine-types.js';
@@ -16,18 +15,12 @@ interface ApplyHost {
   readonly writes: WriteBehind;
   /** Called for each command that this member has proposed. */
   readonly appliedListeners: readonly ((command: Command, result: ApplyResult) => void)[];
-  /** See MvccOptions. */
-  mayUseSegments(): boolean;
   startSweeps(): void;
 }
 
 export class ApplyLoop {
   readonly #executor: Executor;
   readonly #host: ApplyHost;
-  /** Defined while commands must wait, and while a task waits for the end of an apply batch. */
-  #exclusive: Promise<unknown> | undefined;
-  #applyEnded: (() => void) | undefined;
-  #isApplying = false;
 
   constructor(executor: Executor, host: ApplyHost) {
     this.#executor = executor;
@@ -37,12 +30,9 @@ export class ApplyLoop {
   /** See `MvccStore.apply`. */
   async apply(entries: readonly Entry[], conf?: ConfState): Promise<void> {
     const { memory, writes } = this.#host;
-    while (this.#exclusive !== undefined) await this.#exclusive;
-    this.#isApplying = true;
     try {
       const writing = writes.begin();
       if (writing !== undefined) await writing;
-      if (memory.counters.sizeBytes === 0) this.#startWithSegments();
       this.#executor.hasShortQueue = entries.length <= limits.shortApplyQueueEntries;
       for (const entry of entries) {
         invariant(
@@ -63,32 +53,13 @@ export class ApplyLoop {
         memory.midway = false;
         if (memory.deletions.isEmpty) continue;
         this.#host.startSweeps();
-        if (!memory.history.sweepsBesideCommands || memory.deletions.delaysCommands) await memory.deletions.swept;
+        if (memory.deletions.delaysCommands) await memory.deletions.swept;
       }
       await writes.end();
     } catch (error) {
       writes.failed(error);
       throw error;
-    } finally {
-      this.#isApplying = false;
-      this.#applyEnded?.();
     }
-  }
-
-  /** Runs `task` when the current batch has ended. The next batch waits for it. */
-  async exclusively<T>(task: () => Promise<T>): Promise<T> {
-    const ended = this.#isApplying ? new Promise<void>((resolve) => (this.#applyEnded = resolve)) : undefined;
-    const done = Promise.resolve(ended).then(task);
-    const reset = (): void => (this.#exclusive = this.#applyEnded = undefined);
-    this.#exclusive = done.then(reset, reset);
-    return done;
-  }
-
-  /** A state without versions needs no conversion. */
-  #startWithSegments(): void {
-    const { memory } = this.#host;
-    if (layoutOf(memory.history) === 'segments' || memory.hasLeftovers || memory.counters.keyCount > 0) return;
-    if (this.#host.mayUseSegments()) memory.useHistory(newHistory('segments', memory.disk));
   }
 
   /** Executes a command atomically. If it needs a disk read first, changes nothing and returns that read. */

@@ -246,8 +246,8 @@ export class Executor {
     const request = memory.registry.routing.admitPut(PutRequest.decode(payload));
     const name = toName(request.key);
     const isPlain = request.lease === 0n && !request.ignoreValue && !request.ignoreLease && !request.prevKv;
-    const isQuick = isPlain && memory.history.overwritesUnread;
-    if (!isQuick && this.#shouldPrefetch && memory.versions.isUnread(name)) this.#suspendForRead([[name]]);
+    // A plain put replaces a version without reading its value.
+    if (!isPlain && this.#shouldPrefetch && memory.versions.isUnread(name)) this.#suspendForRead([[name]]);
     if (!isPlain) {
       const txn = new WriteTxn(memory, stamped);
       const put = txn.put(request);

@@ -1,99 +1,136 @@
-// Converts a state to the other layout while it is in use. The new layout has records and files of its own, so it is built
-// beside the old one from the changes. One flush then switches to it, and the old one is removed.
+// Converts a state that no store has open between segments and the records of release 0.1.0. Each layout has keys of its
+// own in LevelDB, so the new one is built beside the old one from the changes. One write then switches to it, and the old
+// one is removed.
 //
-// Invariant: until that flush the old layout is complete, and after it the new one. A crash leaves parts of the other, which
-// the next start removes.
+// Invariant: until that write the old layout is complete, and after it the new one. A crash leaves parts of the other, which
+// the next conversion removes.
 
 import { toName } from '../../bytes.js';
 import { invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
-import { changeBytes } from '../format/state-records.js';
-import type { Maintenance } from '../history/history-types.js';
-import { type Layout, newHistory } from '../history/open-history.js';
+import type { StateBatch, StateGeneration } from '../../storage/storage-types.js';
+import { getDeferredDeletions } from '../format/deferred-deletions.js';
+import { batches, firstOf, unpinnedBatches } from '../format/feed.js';
+import {
+  type Counters,
+  getCounters,
+  only,
+  putCounters,
+  RECORD_LAYOUT_TAGS,
+  SEGMENT_LAYOUT_TAGS,
+  Tag,
+} from '../format/state-records.js';
+import { isBefore } from '../history/history-types.js';
+import { damaged } from '../history/segments/segment.js';
+import { openHistory } from '../history/segments/segment-history.js';
+import { SEGMENTS_KEY } from '../history/segments/segment-list.js';
 import { StateBuilder } from '../history/state-builder.js';
-import type { Memory } from '../state/memory.js';
-import type { StateView } from '../state/state-view.js';
+import { openView } from '../state/state-view.js';
+import { RecordWriter } from './records/record-writer.js';
+import { decodeChangeRecord, scanRecords } from './records/version-blocks.js';
 
-/** How the caller of a conversion follows and slows it. */
-export interface ConversionPace {
-  isCancelled(): boolean;
-  /** Reports progress, in the unit of the state's `sizeBytes`. */
-  copied(bytes: number): void;
-  /** Called between batches while no command waits for the conversion. */
-  rest(): Promise<void>;
+const START = { revision: 0, sub: 0 };
+const LAST_REVISION = Number.MAX_SAFE_INTEGER - 1;
+
+export const hasSegments = (disk: Pick<StateGeneration, 'getSync'>): boolean =>
+  disk.getSync(SEGMENTS_KEY) !== undefined;
+
+/** Whether the state has anything in the layout of records, in use or left over. */
+export async function hasRecords(disk: StateGeneration): Promise<boolean> {
+  for (const tag of RECORD_LAYOUT_TAGS)
+    if ((await firstOf(disk, { ...only(tag), keysOnly: true })) !== undefined) return true;
+  return false;
 }
 
-export interface ConversionHost {
-  readonly pace?: ConversionPace | undefined;
-  readonly memory: Memory;
-  /** The stored keys that the counters lack (`BackgroundWork.correct`). The conversion then sets the counters. */
-  readonly uncountedKeys?: number;
-  /** Returns a view with everything that is visible, and with no unfinished deletion. */
-  wholeView(): Promise<{ readonly view: StateView; readonly revision: number }>;
-  /** Runs a task while no command is applied. */
-  exclusively<T>(task: () => Promise<T>): Promise<T>;
-}
-
-/** Resolves to false if it was cancelled. No history may be removed meanwhile, and the new layout must be empty. */
-export async function convert(host: ConversionHost, layout: Layout, work: Maintenance): Promise<boolean> {
-  const { memory, pace, uncountedKeys = 0 } = host;
-  const isCancelled = (): boolean => work.isCancelled() || pace?.isCancelled() === true;
-  const builder = new StateBuilder(memory.disk, newHistory(layout, memory.disk));
-  let next = 0;
-
-  /** Copies the changes since the last round, and returns their size as a multiple of what the last round may have. */
-  const round = async (isPaced: boolean): Promise<number> => {
-    const { view, revision } = await host.wholeView();
-    let [count, bytes] = [0, 0];
-    try {
-      for await (const changes of view.history.scan({ revision: next, sub: 0 }, revision)) {
-        if (isCancelled()) return 0;
-        const before = bytes;
-        for (const change of changes) {
-          const { type, kv, moved = false, revision: at, sub } = change;
-          const name = toName(kv.key);
-          // Even a key's first version may have a predecessor, because a restored history may lack the deletion.
-          const old = builder.newest(name);
-          builder.add({ type, name, sub, kv, old, moved, ...(moved && type === 'put' && { came: at }) });
-          next = at + 1;
-          bytes += changeBytes(change);
-        }
-        count += changes.length;
-        pace?.copied(bytes - before);
-        await (builder.writeIfFull(work.pause) ?? work.pause());
-        if (isPaced) await pace?.rest();
+/**
+ * Does nothing to a state that has only segments. It needs space for a second copy of the history. Rejects with
+ * CorruptionError, or with the reason of `signal`.
+ */
+export async function convertToSegments(disk: StateGeneration, signal?: AbortSignal): Promise<void> {
+  await removeUnusedLayout(disk);
+  if (hasSegments(disk) || !(await hasRecords(disk))) return;
+  const builder = new StateBuilder(disk);
+  let unswept = getDeferredDeletions(disk);
+  for await (const records of scanRecords(disk)) {
+    signal?.throwIfAborted();
+    for (const change of records.map(decodeChangeRecord)) {
+      // The sweep of an interrupted mass deletion adds its remaining changes later, in a segment between these.
+      if (unswept.some((deletion) => isBefore(deletion, change))) {
+        builder.history.reserve();
+        unswept = unswept.filter((deletion) => !isBefore(deletion, change));
       }
-    } finally {
-      await view.close();
+      const { type, kv, moved = false, revision, sub } = change;
+      const name = toName(kv.key);
+      // Even a key's first version may have a predecessor, because a restored history may lack the deletion.
+      const old = builder.newest(name);
+      builder.add({ type, name, sub, kv, old, moved, ...(moved && type === 'put' && { came: revision }) });
     }
-    return Math.max(count / limits.conversionLastRoundChanges, bytes / limits.conversionLastRoundBytes);
-  };
-
-  let [size, isPaced] = [Number.POSITIVE_INFINITY, true];
-  for (let rounds = 0; size > 1 && rounds < limits.conversionRoundsMax; rounds++) {
-    const before = size;
-    size = await round(isPaced);
-    if (isCancelled()) return false;
-    // Leave little for the last round to write.
-    await builder.write(undefined, work.pause);
-    // The rounds must shrink, so stop resting if the writers are almost as fast.
-    isPaced &&= size < before / 2;
+    await builder.writeIfFull();
   }
-  if (isCancelled()) return false;
-  return host.exclusively(async () => {
-    await round(false);
-    if (isCancelled()) return false;
-    await builder.write();
-    if (isCancelled()) return false;
-    const [built, known] = [builder.counters, work.counters];
-    const keyCount = known.keyCount + uncountedKeys;
-    invariant(
-      built.keyCount === keyCount && (uncountedKeys > 0 || built.liveBytes === known.liveBytes),
-      `the history has ${built.keyCount} keys of ${built.liveBytes} bytes, but the state has ${keyCount} of ${known.liveBytes}`,
-    );
-    const { liveBytes, sizeBytes, movedBytes } = built;
-    Object.assign(known, { keyCount, liveBytes, sizeBytes, movedBytes });
-    memory.useHistory(builder.history);
-    return true;
-  });
+  putBuiltCounters(disk, builder.batch, builder.counters, 0);
+  builder.history.list.use();
+  await builder.write();
+  await builder.history.close();
+  await removeUnusedLayout(disk);
+}
+
+/**
+ * For a downgrade, and for a state with `uncountedKeys`, whose links and counters this corrects. The state must have no
+ * unfinished mass deletion. Rejects with CorruptionError.
+ */
+export async function convertToRecords(disk: StateGeneration): Promise<void> {
+  await removeUnusedLayout(disk);
+  if (!hasSegments(disk)) return;
+  invariant(getDeferredDeletions(disk).length === 0, 'a state with an unfinished deletion is converted to records');
+  const writer = new RecordWriter(disk);
+  const history = await openHistory(disk);
+  const view = openView(disk, history);
+  try {
+    for await (const changes of view.history.scan(START, LAST_REVISION)) await writer.write(changes);
+  } finally {
+    await view.close();
+    await history.close();
+  }
+  const batch = disk.batch();
+  putBuiltCounters(disk, batch, writer.counters, await uncountedKeys(disk));
+  batch.del(SEGMENTS_KEY);
+  await disk.write(batch);
+  await removeUnusedLayout(disk);
+}
+
+/**
+ * How many more keys the segments have than the key counter says. Release 0.2.0 could replace a version that was already
+ * deleted. Two changes then link to that version, so a removal would count it twice, and the key counter is too low.
+ */
+export async function uncountedKeys(disk: StateGeneration): Promise<number> {
+  let count = -getCounters(disk).keyCount;
+  for await (const { length } of batches(disk.iterate({ ...only(Tag.current), keysOnly: true }))) count += length;
+  return Math.max(0, count);
+}
+
+/** Throws CorruptionError unless the changes have produced the keys that the state has. */
+function putBuiltCounters(disk: StateGeneration, batch: StateBatch, built: Counters, uncounted: number): void {
+  const known = getCounters(disk);
+  const { keyCount, liveBytes, sizeBytes, movedBytes = 0 } = built;
+  if (keyCount !== known.keyCount + uncounted || (uncounted === 0 && liveBytes !== known.liveBytes)) {
+    const found = `the history has ${keyCount} keys of ${liveBytes} bytes`;
+    throw disk.failed(damaged(`${found}, but the state has ${known.keyCount + uncounted} of ${known.liveBytes}`));
+  }
+  putCounters(batch, { ...known, keyCount, liveBytes, sizeBytes, movedBytes });
+}
+
+/** Removes the layout that a conversion has replaced, or the part of a new one that an interrupted conversion has built. */
+export async function removeUnusedLayout(disk: StateGeneration): Promise<void> {
+  for (const tag of hasSegments(disk) ? RECORD_LAYOUT_TAGS : SEGMENT_LAYOUT_TAGS) {
+    const range = { ...only(tag), keysOnly: true };
+    for await (const records of unpinnedBatches(disk, range, limits.builtStateWriteRecords)) {
+      const batch = disk.batch();
+      for (const [key] of records) batch.del(key);
+      await disk.write(batch);
+    }
+  }
+  const files = hasSegments(disk) ? [] : await disk.files.list();
+  if (files.length === 0) return;
+  await disk.sync();
+  await disk.files.remove(files);
 }

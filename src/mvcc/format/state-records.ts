@@ -1,8 +1,8 @@
-// The state machine's records within its group's key space. The versions of keys are in one of two layouts (../history):
+// The state machine's records within its group's key space. The versions of keys are in segments (../history):
 //    C key                       the current version of a key, without its value if that is large
 //    V key', revision            an anchor; key' is escaped; see segments/anchors.ts
 //    S, G id, I id, D id         the list of segments; see segments/segment.ts
-// or
+// or, until they are converted (../compat), in the layout of release 0.1.0:
 //    k key                       the current version of a key
 //    r, b revision, sub          changes; see ../compat/records/version-blocks.ts
 //    h key', revision, sub       an old version or a tombstone; see ../compat/records/history-records.ts
@@ -336,7 +336,7 @@ export interface Counters {
   liveBytes: number;
   /**
    * The part of `sizeBytes` that keys have left behind when they moved to another partition: their last versions and their
-   * tombstones. Invariant: it is never too high. It omits what was stored in the layout of records, or by release 0.2.0. [compat:data]
+   * tombstones. Invariant: it is never too high. It omits what release 0.2.0 has stored. [compat:data]
    */
   movedBytes?: number;
 }

@@ -1,50 +1,25 @@
-// Finds the history entry that leads to a key's version at an old revision (see `KeyRecords.isLinked`).
+// Finds a key's first anchor after a revision. The key's version at that revision is found by following `previous` from
+// that anchor, or from the current version if there is none.
 
 import { fromName, toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
 import { batches, firstOf, keyAfter, type View } from '../format/feed.js';
-import { historyKey, historyRange } from '../format/state-records.js';
-import type { HistoryEntry, KeyRecords, Position } from './history-types.js';
-
-export const LAST_SUB = 2 ** 32 - 1;
-
-/** Given a key's entries in order, returns the better of the best one so far and the next one. */
-export function better(
-  { isLinked }: KeyRecords,
-  revision: number,
-  best: HistoryEntry | undefined,
-  next: HistoryEntry,
-): HistoryEntry | undefined {
-  if (isLinked) return best ?? (next.revision > revision ? next : undefined);
-  return next.revision <= revision ? next : best;
-}
-
-/** The entries in a key's last record that starts at or before a position. */
-export async function lastEntriesUpTo(
-  view: View,
-  keys: KeyRecords,
-  key: Uint8Array,
-  { revision, sub }: Position,
-): Promise<HistoryEntry[]> {
-  const range = { gte: historyKey(keys.entryTag, key, 0, 0), lte: historyKey(keys.entryTag, key, revision, sub) };
-  const record = await firstOf(view, { ...range, reverse: true });
-  return record === undefined ? [] : keys.decodeEntries(record);
-}
+import { historyKey, historyRange, Tag } from '../format/state-records.js';
+import type { HistoryEntry } from './history-types.js';
+import { decodeAnchor } from './segments/anchors.js';
 
 /** Takes one seek, however long the key's history is. */
-export async function findEntry(
-  view: View,
-  keys: KeyRecords,
-  key: Uint8Array,
-  revision: number,
-): Promise<HistoryEntry | undefined> {
-  if (!keys.isLinked) {
-    const entries = await lastEntriesUpTo(view, keys, key, { revision, sub: LAST_SUB });
-    return entries.findLast((entry) => entry.revision <= revision);
-  }
-  const range = historyRange(keys.entryTag, key, keyAfter(key));
-  const record = await firstOf(view, { gte: historyKey(keys.entryTag, key, revision + 1, 0), lt: range.lt });
-  return record && keys.decodeEntries(record)[0];
+export async function findEntry(view: View, key: Uint8Array, revision: number): Promise<HistoryEntry | undefined> {
+  const range = historyRange(Tag.anchor, key, keyAfter(key));
+  const record = await firstOf(view, { gte: historyKey(Tag.anchor, key, revision + 1, 0), lt: range.lt });
+  return record && decodeAnchor(record);
+}
+
+/** A key's last anchor at or before a revision. */
+export async function lastEntryUpTo(view: View, key: Uint8Array, revision: number): Promise<HistoryEntry | undefined> {
+  const range = { gte: historyKey(Tag.anchor, key, 0, 0), lte: historyKey(Tag.anchor, key, revision, 0) };
+  const record = await firstOf(view, { ...range, reverse: true });
+  return record && decodeAnchor(record);
 }
 
 /**
@@ -53,7 +28,6 @@ export async function findEntry(
  */
 export async function findEntries(
   view: View,
-  keys: KeyRecords,
   names: readonly string[],
   revision: number,
 ): Promise<(HistoryEntry | undefined)[]> {
@@ -61,18 +35,18 @@ export async function findEntries(
   let [at, read] = [0, 0];
   // The first batch of the scan costs as much as four seeks.
   if (names.length >= 4) {
-    const range = historyRange(keys.entryTag, fromName(names[0] as string), fromName(`${names.at(-1)}\0`));
+    const range = historyRange(Tag.anchor, fromName(names[0] as string), fromName(`${names.at(-1)}\0`));
     for await (const records of batches(view.iterate(range), 4 * limits.seekCostRecords)) {
-      for (const entry of records.flatMap(keys.decodeEntries)) {
+      for (const entry of records.map(decodeAnchor)) {
         const name = toName(entry.key);
         while ((names[at] as string) < name) at++;
-        if (names[at] === name) found[at] = better(keys, revision, found[at], entry);
+        if (names[at] === name && entry.revision > revision) found[at] ??= entry;
       }
       read += records.length;
       if (read > (at + 2) * limits.seekCostRecords) break;
     }
     if (read <= (at + 2) * limits.seekCostRecords) return found;
   }
-  for (; at < names.length; at++) found[at] = await findEntry(view, keys, fromName(names[at] as string), revision);
+  for (; at < names.length; at++) found[at] = await findEntry(view, fromName(names[at] as string), revision);
   return found;
 }

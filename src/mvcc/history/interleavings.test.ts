@@ -11,13 +11,13 @@ import { EntryType } from '../../raft/raft-types.js';
 import type { KeyRange, StoreIterator, Timers } from '../../runtime/ports.js';
 import { SerialQueue } from '../../runtime/serial.js';
 import type { StateBatch, StateGeneration } from '../../storage/storage-types.js';
+import { convertToRecords } from '../compat/conversion.js';
 import { encodeCommand, encodeGrant, encodeLeaseIds, encodeLeaseIncarnations, stamp } from '../format/command.js';
 import { getDeferredDeletions } from '../format/deferred-deletions.js';
 import { Tag } from '../format/state-records.js';
 import { type MvccStore, openMvcc } from '../state-machine.js';
 import { CommandKind } from '../state-machine-types.js';
 import { HistoryWriter } from '../state-transfer.js';
-import type { Layout } from './open-history.js';
 
 const usual = { ...limits };
 afterEach(() => void Object.assign(limits, usual));
@@ -27,8 +27,7 @@ const timers: Timers = { after: () => never, every: () => never, defer: (fn) => 
 
 type Step = readonly [kind: CommandKind, payload: Uint8Array, revision?: number];
 
-const open = (state: MemoryState, layout: Layout = 'segments'): Promise<MvccStore> =>
-  openMvcc({ self: 1n, quotaBytes: 0, timers, state, mayUseSegments: () => layout === 'segments' });
+const open = (state: MemoryState): Promise<MvccStore> => openMvcc({ self: 1n, quotaBytes: 0, timers, state });
 
 const apply = (store: MvccStore, ...steps: Step[]): Promise<void> =>
   store.apply(
@@ -73,14 +72,15 @@ class CrashingState extends SlowState {
 }
 
 describe('a sweep', () => {
-  it('of unflushed keys in the records layout loses no event in a crash', async () => {
-    Object.assign(limits, { massDeletionKeys: 0, massDeletionSliceKeys: 100 });
+  it('of unflushed keys loses no event in a crash', async () => {
+    Object.assign(limits, { massDeletionKeys: 0, massDeletionSliceKeys: 100, flushRecords: 50 });
     const state = new CrashingState();
-    const store = await open(state, 'records');
+    const store = await open(state);
     await apply(store, ...times(900, (i) => put(nameOf(i))), DELETE_ALL);
+    await store.massDeletion;
     expect(state.crashes.length).toBeGreaterThan(0);
     for (const crashed of state.crashes) {
-      const [deletion] = await (await open(crashed, 'records')).history(902, 902, 1e9, false);
+      const [deletion] = await (await open(crashed)).history(902, 902, 1e9, false);
       expect(deletion?.events.length).toBe(900);
     }
   });
@@ -309,57 +309,9 @@ describe('garbage collection', () => {
   });
 });
 
-describe('a removal in the records layout', () => {
-  it('reads the records of the compacted changes, however long the rest of the history is', async () => {
-    let read = 0;
-    class Counting extends MemoryState {
-      override iterate(range: KeyRange): StoreIterator {
-        const iterator = super.iterate(range);
-        const nextMany: StoreIterator['nextMany'] = async (count) => {
-          const records = await iterator.nextMany(count);
-          read += records.length;
-          return records;
-        };
-        return { ...iterator, nextMany };
-      }
-    }
-    const store = await open(new Counting(), 'records');
-    await apply(store, ...times(2_000, (i) => put(nameOf((i * 101) % 500))));
-    const versionBytes = store.sizeBytes / 2_000;
-    await apply(store, compact(600));
-    await store.backgroundWork();
-    read = 0;
-    await apply(store, compact(603));
-    await store.backgroundWork();
-    expect(store.sizeBytes).toBe((2_000 - 102) * versionBytes);
-    expect(read).toBeLessThan(100);
-  });
-
-  // Release 0.1.0 would never remove it, and would show it again once it has removed the later versions.
-  it('does not skip a version whose successor is replaced during the scan', async () => {
-    let afterScan: (() => Promise<void>) | undefined;
-    class Racing extends MemoryState {
-      override iterate(range: KeyRange): StoreIterator {
-        const iterator = super.iterate(range);
-        const race = range.gte?.[0] === Tag.history && range.gte.length > 1 ? afterScan : undefined;
-        if (race === undefined) return iterator;
-        afterScan = undefined;
-        return { ...iterator, nextMany: (count) => race().then(() => iterator.nextMany(count)) };
-      }
-    }
-    const store = await open(new Racing(), 'records');
-    await apply(store, put('k'), put('k'));
-    const versionBytes = store.sizeBytes / 2;
-    afterScan = () => apply(store, put('k')).then(() => flush(store));
-    await apply(store, compact(3));
-    await store.backgroundWork();
-    expect([store.revision, store.sizeBytes]).toEqual([4, 2 * versionBytes]);
-  });
-});
-
 it('restores a put that follows a moved key in one revision, as in the export of a reloaded standby', async () => {
   const state = new MemoryState();
-  const writer = new HistoryWriter(state, false, 'segments');
+  const writer = new HistoryWriter(state);
   for (const [sub, modRevision] of [2, 4].entries()) {
     const kv = {
       ...KeyValue.empty(),
@@ -393,19 +345,8 @@ describe('a conversion', () => {
       { revision: 4, compactRevision: -1, removedRevision: 0, revisionBound: 4 },
       { index: 1, term: 1 },
     );
+    await convertToRecords(state.hold());
     const store = await open(state);
-    await store.convert('segments');
-    expect([store.layout, store.keyCount, store.current('k')?.kv.modRevision]).toEqual(['segments', 1, 4]);
-  });
-
-  it('that fails removes its copy', async () => {
-    const state = new MemoryState();
-    const store = await open(state, 'records');
-    await apply(store, put('k'));
-    const append = state.files.append.bind(state.files);
-    state.files.append = (...args) => append(...args).then(() => Promise.reject(new Error('too many open files')));
-    await expect(store.convert('segments')).rejects.toThrow('too many open files');
-    await store.backgroundWork();
-    expect([store.layout, state.files.blocks.size]).toEqual(['records', 0]);
+    expect([store.keyCount, store.current('k')?.kv.modRevision]).toEqual([1, 4]);
   });
 });

@@ -1,5 +1,5 @@
-// Runs random commands on a store that keeps every change in a record and deletes in one step, and on one that uses
-// segments, sweeps while it applies, collects garbage, converts its layout and crashes at any write. They must never differ.
+// Runs random commands on a store that deletes in one step, and on one that sweeps while it applies, collects garbage and
+// crashes at any write. Its state is then converted to records and back, with crashes too. They must never differ.
 
 import { afterEach, describe, expect, it } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
@@ -17,8 +17,9 @@ import { limits } from '../../limits.js';
 import { type Entry, EntryType } from '../../raft/raft-types.js';
 import type { Logger } from '../../runtime/ports.js';
 import type { StateBatch } from '../../storage/storage-types.js';
+import { convertToRecords, convertToSegments } from '../compat/conversion.js';
 import { encodeCommand, stamp, takesRevision } from '../format/command.js';
-import { attachmentRange, only, RECORD_LAYOUT_TAGS, SEGMENT_LAYOUT_TAGS, Tag } from '../format/state-records.js';
+import { attachmentRange, only, RECORD_LAYOUT_TAGS, Tag } from '../format/state-records.js';
 import { type MvccStore, openMvcc } from '../state-machine.js';
 import { CommandKind, previousOf } from '../state-machine-types.js';
 import { stateAt } from '../state-transfer.js';
@@ -118,7 +119,7 @@ class Trial {
     this.#sequenced = seed % 2 === 0;
   }
 
-  #open(state: MemoryState, options: { mayDeferDeletions?: () => boolean; mayUseSegments?: () => boolean }) {
+  #open(state: MemoryState, options: { mayDeferDeletions?: () => boolean } = {}) {
     const error: Logger['error'] = (fields, message) => void this.#errors.push(`${message}: ${fields['error']}`);
     const logger: Logger = { debug() {}, info() {}, warn() {}, error, child: () => logger };
     return openMvcc({ self: 1n, quotaBytes: 0, sequenced: this.#sequenced, timers: NEVER, logger, state, ...options });
@@ -155,11 +156,11 @@ class Trial {
     return this.#log.at(-1) as Entry;
   }
 
-  async run(startsWithSegments: boolean): Promise<void> {
+  async run(): Promise<void> {
     const random = this.#random;
     const reference = await this.#open(new MemoryState(), { mayDeferDeletions: () => false });
     const disk = new SteppedState();
-    const store = await this.#open(disk, { mayUseSegments: () => startsWithSegments });
+    const store = await this.#open(disk);
     const crashed: MemoryState[] = [];
     const steps = new SimRandom(random.below(1e9));
     disk.ticks = () => steps.below(4);
@@ -196,19 +197,22 @@ class Trial {
       else if (dice < 0.45)
         await compare((one) => one.history(past + 1, revision, 1e9, past > one.compactRevision + 9));
       else if (dice < 0.46) checks.push(store.defragment());
-      else if (dice < 0.475) checks.push(store.convert(random.float() < 0.7 ? 'segments' : 'records'));
       for (let ticks = random.float() < 0.3 ? random.below(12) : 0; ticks > 0; ticks--) await turn();
     }
     await Promise.all([...checks, store.massDeletion]);
     expect(actual?.results).toEqual(expected?.results);
     expect(actual?.events.sort()).toEqual(expected?.events.sort());
-    await store.convert('segments');
     const want = await stored(reference);
     expect(await stored(store)).toEqual(want);
     await this.#checkSpace(store, disk, reference);
     const follower = await this.#install(store);
+    await store.close();
+    disk.onStep = () => void (steps.float() < 0.2 && crashed.push(disk.copy(new MemoryState())));
+    await convertToRecords(disk.hold());
+    crashed.push(disk.copy(new MemoryState()));
+    await convertToSegments(disk.hold());
     for (const state of [...crashed.splice(0), follower]) {
-      const restarted = await this.#open(state, { mayUseSegments: () => startsWithSegments });
+      const restarted = await this.#open(state);
       await restarted.apply(this.#log.slice(restarted.appliedIndex));
       expect(await stored(restarted)).toEqual(want);
       await this.#checkSpace(restarted, state, reference);
@@ -224,9 +228,7 @@ class Trial {
     if (!this.#sequenced) expect(await kept(store)).toBe(await kept(reference));
     await store.defragment();
     const count = async (tag: number): Promise<number> => (await state.iterate(only(tag)).nextMany(1e9)).length;
-    const isSegments = store.layout === 'segments';
-    for (const tag of isSegments ? [...RECORD_LAYOUT_TAGS, Tag.removed] : SEGMENT_LAYOUT_TAGS)
-      expect([tag, await count(tag)]).toEqual([tag, 0]);
+    for (const tag of [...RECORD_LAYOUT_TAGS, Tag.removed]) expect([tag, await count(tag)]).toEqual([tag, 0]);
     expect(state.files.blocks.size).toBe(await count(Tag.segment));
     expect(state.files.bytes).toBeLessThan(3 * store.sizeBytes + 1);
   }
@@ -242,7 +244,7 @@ class Trial {
 }
 
 describe('segments', () => {
-  it('behave like records, also after a crash at any write', { timeout: SEEDS * 5_000 }, async () => {
+  it('are the same after a sweep, a conversion and a crash at any write', { timeout: SEEDS * 5_000 }, async () => {
     let crashes = 0;
     for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
       const random = new SimRandom(seed);
@@ -256,11 +258,10 @@ describe('segments', () => {
         keyIndexBytesMax: pick(0, usual.keyIndexBytesMax, usual.keyIndexBytesMax),
         rangeFastPathKeysMax: pick(0, 1_000),
         rangeBatchKeys: pick(2, 1_000),
-        recordRemovalRoundBytes: pick(1, 2_000, usual.recordRemovalRoundBytes),
-        recordRemovalStepChanges: pick(1, 3, 1_000),
+        builtStateWriteRecords: pick(2, 20, usual.builtStateWriteRecords),
       });
       const trial = new Trial(seed);
-      await trial.run(seed % 3 > 0).catch((error: Error) => {
+      await trial.run().catch((error: Error) => {
         error.message = `seed ${seed}: ${error.message}`;
         throw error;
       });

@@ -3,7 +3,7 @@
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { limits } from '../../limits.js';
 import { type Current, refOfCurrent, sinceOf } from '../format/state-records.js';
-import { type ChangeRef, type HistoryEntry, type HistoryReader, type KeyRecords, refTo } from './history-types.js';
+import type { ChangeRef, HistoryEntry, HistoryReader } from './history-types.js';
 
 /** The search for a key's version at `revision`. It has ended when `next` is undefined. */
 export interface Search {
@@ -26,7 +26,6 @@ export const searchOf = (current: Current): Search => ({
 
 /** `entry` is the result of `findEntry`. Returns undefined if it is already clear that the key did not exist. */
 export function searchAt(
-  { isLinked }: KeyRecords,
   revision: number,
   key: Uint8Array,
   current: Current | undefined,
@@ -35,8 +34,7 @@ export function searchAt(
 ): Search | undefined {
   if (current !== undefined && sinceOf(current) <= revision) return unchanged(current);
   let next: ChangeRef | undefined;
-  if (!isLinked) next = entry?.tombstone === false ? refTo(entry) : undefined;
-  else if (entry !== undefined) next = entry.previous;
+  if (entry !== undefined) next = entry.previous;
   else if (current !== undefined && current.kv.createRevision <= revision) next = refOfCurrent(current);
   const kv = { key, createRevision: 0, modRevision: 0, version: 0, value: key.subarray(0, 0), lease: 0n };
   return next && { revision, next, kv };

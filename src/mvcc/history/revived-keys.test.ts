@@ -17,12 +17,17 @@ afterEach(() => void Object.assign(limits, usual));
 
 const ALL = { ...RangeRequest.empty(), key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 
-/** Keeps what a crash would leave after each flush, until a failure stops the member. */
+/** Keeps what a crash would leave after each write, until a failure stops the member. */
 class CrashingState extends MemoryState {
   readonly crashes: MemoryState[] = [];
 
   override async commit(batch: StateBatch, applied: { readonly index: number; readonly term: number }): Promise<void> {
     await super.commit(batch, applied);
+    if (this.failures.length === 0) this.crashes.push(this.copy(new MemoryState()));
+  }
+
+  override async write(batch: StateBatch): Promise<void> {
+    await super.write(batch);
     if (this.failures.length === 0) this.crashes.push(this.copy(new MemoryState()));
   }
 }
@@ -53,15 +58,14 @@ async function damagedState(random: SimRandom): Promise<{ state: MemoryState; va
   return { state: state.crashes.at(-1) as MemoryState, values };
 }
 
-async function expectCorrected(state: MemoryState, values: ReadonlyMap<string, string>): Promise<Replica> {
-  const replica = await Replica.on(state);
+async function expectCorrected(state: MemoryState, values: ReadonlyMap<string, string>): Promise<void> {
+  const replica = await Replica.on(state, false, { mayBeMiscounted: () => true });
   await replica.run(CommandKind.put, PutRequest.encode({ key: Buffer.from('later') }));
   await replica.compact();
   await replica.store.defragment();
   expect([state.failures, (await checkStore(replica.store)).problems]).toEqual([[], []]);
   const { kvs } = await replica.store.range(ALL);
   expect(new Map(kvs.map(({ key, value }) => [`${key}`, `${value}`]))).toEqual(new Map([...values, ['later', '']]));
-  return replica;
 }
 
 it.each(Array.from({ length: 12 }, (_, i) => i + 1))(
@@ -70,7 +74,7 @@ it.each(Array.from({ length: 12 }, (_, i) => i + 1))(
     Object.assign(limits, { segmentBytes: 400, inlineValueBytesMax: 20 }, seed % 2 === 0 && { keyIndexBytesMax: 0 });
     const { state, values } = await damagedState(new SimRandom(seed));
     const correcting = state.copy(new CrashingState());
-    expect((await expectCorrected(correcting, values)).store.layout).toBe('segments');
+    await expectCorrected(correcting, values);
     for (const crashed of correcting.crashes) await expectCorrected(crashed, values);
   },
 );

@@ -5,23 +5,23 @@ import type { StateBatch, StateGeneration } from '../../storage/storage-types.js
 import type { KeyChange } from '../eval/write-txn.js';
 import { type Current, newCounters } from '../format/state-records.js';
 import { type Attachments, Versions } from '../state/versions.js';
-import type { History, Maintenance } from './history-types.js';
+import type { Maintenance } from './history-types.js';
 import { SegmentHistory } from './segments/segment-history.js';
 
 export class StateBuilder {
   readonly counters = newCounters();
-  readonly history: History;
+  readonly history: SegmentHistory;
   batch: StateBatch;
   readonly #disk: StateGeneration;
   readonly #versions: Versions;
   readonly #attachments: Attachments;
 
-  /** `history` must be empty. */
-  constructor(disk: StateGeneration, history: History, attachments: Attachments = { attach() {}, detach() {} }) {
-    this.history = history;
+  /** The state must have no segments. They become its layout with the first write after `history.list.use`. */
+  constructor(disk: StateGeneration, attachments: Attachments = { attach() {}, detach() {} }) {
+    this.history = new SegmentHistory(disk);
     this.batch = disk.batch();
     this.#disk = disk;
-    this.#versions = new Versions(disk, history);
+    this.#versions = new Versions(disk, this.history);
     this.#attachments = attachments;
   }
 
@@ -36,12 +36,12 @@ export class StateBuilder {
   }
 
   /** Returns a promise if enough has accumulated. Await it before adding more. */
-  writeIfFull(pause?: () => Promise<void>): Promise<void> | undefined {
+  writeIfFull(): Promise<void> | undefined {
     const { unwrittenRecords, unwrittenBytes } = this.#versions;
     const isFull =
-      unwrittenRecords + this.batch.length >= limits.conversionWriteRecords ||
+      unwrittenRecords + this.batch.length >= limits.builtStateWriteRecords ||
       unwrittenBytes >= limits.builtStateWriteBytes;
-    return isFull ? this.write(undefined, pause) : undefined;
+    return isFull ? this.write() : undefined;
   }
 
   /** Removes what no read at or above revision `to` can see, and frees its space. All changes up to `to` must be added. */
@@ -60,13 +60,13 @@ export class StateBuilder {
     await this.write();
     await this.history.remove(to, work);
     await this.history.reclaim(work, false, () => false);
-    if (this.history instanceof SegmentHistory) await this.history.list.purged;
+    await this.history.list.purged;
   }
 
-  async write(store = (batch: StateBatch) => this.#disk.write(batch), pause?: () => Promise<void>): Promise<void> {
+  async write(store = (batch: StateBatch) => this.#disk.write(batch)): Promise<void> {
     const { batch } = this;
     this.batch = this.#disk.batch();
-    await this.#versions.write(batch, false, pause);
+    await this.#versions.write(batch, false);
     await store(batch);
     this.#versions.written();
   }

@@ -1,17 +1,14 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { CompactionRequest, PutRequest, RangeRequest, TxnRequest } from '../../../proto/gen/rpc.js';
 import { CountingState } from '../../../test/support/fakes/counting-state.js';
-import { LAYOUTS, using } from '../../../test/support/fakes/layouts.js';
 import { Replica } from '../../../test/support/fakes/replica.js';
 import { limits } from '../../limits.js';
-import type { StoreIterator } from '../../runtime/ports.js';
 import { Block } from '../history/segments/block.js';
 import { CommandKind } from '../state-machine-types.js';
 import { stateAt } from '../state-transfer.js';
 import { weightOfAll } from './history.js';
 
 const VALUE_BYTES = 100_000;
-const KEYS = 100;
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -36,47 +33,41 @@ it('history returns only as many large events as fit in a watch buffer, and indi
   expect(rounds).toBe(Math.floor((60 * VALUE_BYTES) / (eventsMax * watchCatchUpEventBytes)));
 });
 
-it.each(LAYOUTS)(
-  'a key that is deleted and put again in one revision has its earlier version as `prev` (%s)',
-  async (layout) => {
-    const replica = await Replica.on(undefined, false, using(layout));
-    const key = Buffer.from('k');
-    await replica.run(CommandKind.put, PutRequest.encode({ key, value: Buffer.from('old') }));
-    const success = [{ requestDeleteRange: { key } }, { requestPut: { key, value: Buffer.from('new') } }];
-    await replica.run(CommandKind.txn, TxnRequest.encode({ success }));
-    const [changes] = await replica.store.history(3, 3, 99, true);
-    const shown = changes?.events.map(({ type, kv, prev }) => `${type} ${kv.version} after ${prev?.value}`);
-    expect(shown).toEqual(['delete 0 after old', 'put 1 after old']);
-  },
-);
+it('a key that is deleted and put again in one revision has its earlier version as `prev`', async () => {
+  const replica = await Replica.on();
+  const key = Buffer.from('k');
+  await replica.run(CommandKind.put, PutRequest.encode({ key, value: Buffer.from('old') }));
+  const success = [{ requestDeleteRange: { key } }, { requestPut: { key, value: Buffer.from('new') } }];
+  await replica.run(CommandKind.txn, TxnRequest.encode({ success }));
+  const [changes] = await replica.store.history(3, 3, 99, true);
+  const shown = changes?.events.map(({ type, kv, prev }) => `${type} ${kv.version} after ${prev?.value}`);
+  expect(shown).toEqual(['delete 0 after old', 'put 1 after old']);
+});
 
-it.each(LAYOUTS)(
-  'the history of a frequently changed key costs no more than that of other keys (%s)',
-  async (layout) => {
-    const state = new CountingState();
-    const replica = await Replica.on(state, false, using(layout));
-    const { store } = replica;
-    const key = Buffer.from('k');
-    const CHANGES = 100;
-    for (let i = 0; i < CHANGES; i++) {
-      await replica.run(CommandKind.put, PutRequest.encode({ key, value: Buffer.from(`${i}`) }));
-    }
-    state.resetReads();
-    const history = await store.history(11, store.revision, 1_000, true);
-    const shown = history.map(({ events: [event] }) => `${event?.prev?.value} ${event?.kv.value}`);
-    expect(shown).toEqual(Array.from({ length: CHANGES - 9 }, (_, i) => `${i + 8} ${i + 9}`));
-    expect(state.reads.records).toBeLessThan(CHANGES);
-    // Each change has a block of its own here, which is read for its event, and for the next one's `prev`.
-    expect(state.files.blocksRead).toBeLessThanOrEqual(2 * CHANGES);
-    state.resetReads();
-    const { kvs } = await store.range({ ...RangeRequest.empty(), key, revision: 50 });
-    expect([String(kvs[0]?.value), state.reads.records]).toEqual(['48', 1]);
-  },
-);
-
-it.each(LAYOUTS)('a watch that catches up and a snapshot read only a few large values ahead (%s)', async (layout) => {
+it('the history of a frequently changed key costs no more than that of other keys', async () => {
   const state = new CountingState();
-  const replica = await Replica.on(state, false, using(layout));
+  const replica = await Replica.on(state);
+  const { store } = replica;
+  const key = Buffer.from('k');
+  const CHANGES = 100;
+  for (let i = 0; i < CHANGES; i++) {
+    await replica.run(CommandKind.put, PutRequest.encode({ key, value: Buffer.from(`${i}`) }));
+  }
+  state.resetReads();
+  const history = await store.history(11, store.revision, 1_000, true);
+  const shown = history.map(({ events: [event] }) => `${event?.prev?.value} ${event?.kv.value}`);
+  expect(shown).toEqual(Array.from({ length: CHANGES - 9 }, (_, i) => `${i + 8} ${i + 9}`));
+  expect(state.reads.records).toBeLessThan(CHANGES);
+  // Each change has a block of its own here, which is read for its event, and for the next one's `prev`.
+  expect(state.files.blocksRead).toBeLessThanOrEqual(2 * CHANGES);
+  state.resetReads();
+  const { kvs } = await store.range({ ...RangeRequest.empty(), key, revision: 50 });
+  expect([String(kvs[0]?.value), state.reads.records]).toEqual(['48', 1]);
+});
+
+it('a watch that catches up and a snapshot read only a few large values ahead', async () => {
+  const state = new CountingState();
+  const replica = await Replica.on(state);
   const { store } = replica;
   // These values compress well, so blocks take memory only once they are decoded.
   const decoded = vi.spyOn(Block.prototype, 'all');
@@ -98,74 +89,27 @@ it.each(LAYOUTS)('a watch that catches up and a snapshot read only a few large v
   expect(exported).toBe(100);
 });
 
-/** Records in which each of `KEYS` keys was put twice. `onLookup` is called for each backward scan of the live state. */
-async function overwritten(onLookup: (iterator: StoreIterator) => StoreIterator) {
-  const state = new CountingState();
-  const replica = await Replica.on(state, false, using('records'));
-  for (const value of ['old', 'new']) {
-    for (let i = 0; i < KEYS; i++) {
-      const put = { key: Buffer.from(`k${i}`), value: Buffer.from(value + i) };
-      await replica.run(CommandKind.put, PutRequest.encode(put));
-    }
-  }
-  const iterate = state.iterate.bind(state);
-  state.iterate = (range) => (range.reverse === true ? onLookup(iterate(range)) : iterate(range));
+it('a pin keeps history readable below later compactions, and delays only their removal', async () => {
+  const replica = await Replica.on();
   const { store } = replica;
-  const expectPrevious = async (): Promise<void> => {
-    const history = await store.history(store.revision - KEYS + 1, store.revision, 1_000, true);
-    expect(history.map(({ events }) => `${events[0]?.prev?.value}`)).toEqual(
-      Array.from({ length: KEYS }, (_, i) => `old${i}`),
-    );
-  };
-  return { replica, expectPrevious };
-}
-
-it('looks up previous versions in parallel in the live state, because a view serves one read at a time', async () => {
-  let [open, openMax] = [0, 0];
-  const { expectPrevious } = await overwritten(({ nextMany, close }) => {
-    openMax = Math.max(openMax, ++open);
-    return { nextMany, close: () => close().finally(() => open--) };
-  });
-  await expectPrevious();
-  expect(openMax).toBeGreaterThan(KEYS / 4);
-  expect(openMax).toBeLessThan(KEYS / 2);
+  const put = (value: string) =>
+    replica.run(CommandKind.put, PutRequest.encode({ key: Buffer.from('k'), value: Buffer.from(value) }));
+  for (const value of ['2', '3', '4', '5']) await put(value);
+  const older = store.pinHistory();
+  const { response } = await replica.run(CommandKind.compact, CompactionRequest.encode({ revision: 5 }));
+  const newer = store.pinHistory();
+  const history = await store.history(3, 5, 99, true, true, older);
+  expect(history.map(({ events: [event] }) => `${event?.prev?.value} ${event?.kv.value}`)).toEqual([
+    '2 3',
+    '3 4',
+    '4 5',
+  ]);
+  expect(String((await store.revisionPage(3, 0, true, older)).events[0]?.prev?.value)).toBe('2');
+  await expect(store.history(3, 5, 99, true)).rejects.toThrow('compacted');
+  await expect(store.history(3, 5, 99, true, true, newer)).rejects.toThrow('compacted');
+  older.release();
+  await expect(store.revisionPage(3, 0, true, older)).rejects.toThrow('compacted');
+  // A replica with watches always has a pin at its compaction revision. The removal must not wait for that one.
+  await (response.kind === 'compact' ? response.physical : expect.unreachable());
+  expect(newer.isValid).toBe(true);
 });
-
-it('does not trust the live state after a compaction during the read', async () => {
-  let compaction: Promise<unknown> | undefined;
-  const { replica, expectPrevious } = await overwritten(({ close }) => {
-    compaction ??= replica.compact();
-    // The compaction removes the records that the scan looks for.
-    return { nextMany: async () => compaction?.then(() => []) ?? [], close };
-  });
-  await expectPrevious();
-  expect(compaction).toBeDefined();
-});
-
-it.each(LAYOUTS)(
-  'a pin keeps history readable below later compactions, and delays only their removal (%s)',
-  async (layout) => {
-    const replica = await Replica.on(undefined, false, using(layout));
-    const { store } = replica;
-    const put = (value: string) =>
-      replica.run(CommandKind.put, PutRequest.encode({ key: Buffer.from('k'), value: Buffer.from(value) }));
-    for (const value of ['2', '3', '4', '5']) await put(value);
-    const older = store.pinHistory();
-    const { response } = await replica.run(CommandKind.compact, CompactionRequest.encode({ revision: 5 }));
-    const newer = store.pinHistory();
-    const history = await store.history(3, 5, 99, true, true, older);
-    expect(history.map(({ events: [event] }) => `${event?.prev?.value} ${event?.kv.value}`)).toEqual([
-      '2 3',
-      '3 4',
-      '4 5',
-    ]);
-    expect(String((await store.revisionPage(3, 0, true, older)).events[0]?.prev?.value)).toBe('2');
-    await expect(store.history(3, 5, 99, true)).rejects.toThrow('compacted');
-    await expect(store.history(3, 5, 99, true, true, newer)).rejects.toThrow('compacted');
-    older.release();
-    await expect(store.revisionPage(3, 0, true, older)).rejects.toThrow('compacted');
-    // A replica with watches always has a pin at its compaction revision. The removal must not wait for that one.
-    await (response.kind === 'compact' ? response.physical : expect.unreachable());
-    expect(newer.isValid).toBe(true);
-  },
-);

@@ -34,10 +34,9 @@ export async function* eventsOf(
   changes: readonly StoredChange[],
   prevFrom: number | undefined,
 ): AsyncGenerator<MvccEvent[]> {
-  const starts = prevFrom === undefined ? [] : await history.previousOf(changes);
-  const searches = changes.flatMap((change, i) => {
+  const searches = changes.flatMap((change) => {
     const revision = change.revision - 1;
-    const next = prevFrom !== undefined && revision >= prevFrom ? starts[i] : undefined;
+    const next = prevFrom !== undefined && revision >= prevFrom ? change.previous : undefined;
     return change.moved ? [] : { revision, next, kv: undefined as MvccEvent['prev'], change };
   });
   for await (const ended of resolve(history, searches))

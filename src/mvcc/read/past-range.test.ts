@@ -3,10 +3,10 @@ import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { RangeRequest, type RequestOpInit, TxnRequest } from '../../../proto/gen/rpc.js';
 import { CountingState } from '../../../test/support/fakes/counting-state.js';
-import { layoutOfSeed, using } from '../../../test/support/fakes/layouts.js';
 import { MemoryState } from '../../../test/support/fakes/memory-state.js';
 import { RandomCommands } from '../../../test/support/fakes/random-commands.js';
 import { Replica } from '../../../test/support/fakes/replica.js';
+import { drawSegmentLimits } from '../../../test/support/fakes/segment-limits.js';
 import { limits } from '../../limits.js';
 import { encodeCommand, takesRevision } from '../format/command.js';
 import { CommandKind } from '../state-machine-types.js';
@@ -133,7 +133,8 @@ it.each([false, true])('agrees with a full scan after random commands (several p
     const random = new SimRandom(seed);
     Object.assign(limits, { rangeBatchKeys: seed % 2 === 0 ? 2 : usual.rangeBatchKeys });
     Object.assign(limits, { keyLogBytesMax: seed % 3 === 0 ? 500 : usual.keyLogBytesMax });
-    const replica = await Replica.on(new MemoryState(), sequenced, using(layoutOfSeed(seed)));
+    drawSegmentLimits(seed);
+    const replica = await Replica.on(new MemoryState(), sequenced);
     const { store } = replica;
     const commands = new RandomCommands(random, store);
     for (let [i, stamp] = [0, 1]; i < 150; i++) {

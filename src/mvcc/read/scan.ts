@@ -14,10 +14,12 @@ import {
   historyRange,
   keyOfCurrent,
   sinceOf,
+  Tag,
 } from '../format/state-records.js';
-import { better, findEntries, findEntry } from '../history/find-entries.js';
+import { findEntries, findEntry } from '../history/find-entries.js';
 import type { HistoryEntry } from '../history/history-types.js';
 import { type Search, searchAt, searchOf, versionsOf } from '../history/resolve.js';
+import { decodeAnchor } from '../history/segments/anchors.js';
 import type { PastNames } from '../state/key-index.js';
 import type { StateView } from '../state/state-view.js';
 
@@ -28,7 +30,7 @@ export async function* scanStored(
   end: Uint8Array | undefined,
   countMax?: number,
 ): AsyncGenerator<Current[]> {
-  for await (const entries of batches(view.iterate(currentRange(view.history.keys.currentTag, key, end)), countMax))
+  for await (const entries of batches(view.iterate(currentRange(Tag.current, key, end)), countMax))
     yield entries.map(([k, v]) => decodeCurrent(keyOfCurrent(k), v));
 }
 
@@ -43,9 +45,8 @@ export async function* scanEntries(
   key: Uint8Array,
   end: Uint8Array | undefined,
 ): AsyncGenerator<HistoryEntry[]> {
-  const { entryTag, decodeEntries } = view.history.keys;
-  for await (const records of batches(view.iterate(historyRange(entryTag, key, end))))
-    yield records.flatMap(decodeEntries);
+  for await (const records of batches(view.iterate(historyRange(Tag.anchor, key, end))))
+    yield records.map(decodeAnchor);
 }
 
 const searchIn = (
@@ -58,7 +59,7 @@ const searchIn = (
 ) =>
   current !== undefined && view.deletions.hides(current, revision)
     ? undefined
-    : searchAt(view.history.keys, revision, key, current, entry, unchanged);
+    : searchAt(revision, key, current, entry, unchanged);
 
 /**
  * The keys of [key, end) as they were at `revision`, in order and in batches. `revision` must not be below the compaction
@@ -76,9 +77,9 @@ export async function* scanAt(
   const { history } = view;
   const left = { count: wanted };
   if (isSingle(end)) {
-    const record = await view.get(currentKey(history.keys.currentTag, key));
+    const record = await view.get(currentKey(Tag.current, key));
     const current = record && decodeCurrent(key, record);
-    const entry = isOld(current, revision) ? undefined : await findEntry(view, history.keys, key, revision);
+    const entry = isOld(current, revision) ? undefined : await findEntry(view, key, revision);
     const search = searchIn(view, revision, unchanged, key, current, entry);
     return yield* versionsOf(history, search === undefined ? [] : [search], left);
   }
@@ -98,7 +99,7 @@ export async function* scanAt(
         if (isCurrentNext) currents.skip();
         let best: HistoryEntry | undefined;
         for (let entry = past; entry?.key.equals(next) === true; entry = entries.next) {
-          best = better(history.keys, revision, best, entry);
+          if (entry.revision > revision) best ??= entry;
           entries.skip();
           if (entries.isEmpty) await entries.more();
         }
@@ -175,7 +176,7 @@ async function* withOldVersions(
   { revision, search: unchanged }: PastRange,
 ): AsyncGenerator<KeyValue[]> {
   const changed = names.filter((_, i) => !isOld(currents[i], revision));
-  const entries = await findEntries(view, view.history.keys, changed, revision);
+  const entries = await findEntries(view, changed, revision);
   let [next, count] = [0, 0];
   const searches = names.flatMap((name, i) => {
     const current = currents[i];

@@ -55,16 +55,13 @@ export interface MvccOptions {
   readonly logger?: Logger;
   /** Timers for delayed flushes. Without them, every batch is flushed as soon as it is applied. */
   readonly timers?: Timers;
-  /**
-   * Whether a mass deletion may be stored unfinished. Releases before 0.1.0 would not finish it, so this must be false
-   * while they can open the state without a conversion. Default true. [compat:data]
-   */
+  /** Whether a mass deletion may be stored unfinished. Default true. Tests compare a store with one that may not. */
   readonly mayDeferDeletions?: (() => boolean) | undefined;
   /**
-   * Whether an empty state may start to use segments, which releases before 0.2.0 cannot read. Default false.
+   * Whether release 0.2.0 may have written the state that is being loaded, whose keys must then be counted. Default false.
    * [compat:data]
    */
-  readonly mayUseSegments?: (() => boolean) | undefined;
+  readonly mayBeMiscounted?: (() => boolean) | undefined;
 }
 
 export class MvccReads {
@@ -448,15 +445,13 @@ export class MvccReads {
     // This may be called in the middle of a command, which has to end first.
     do await memory.deletions.sweptIn(from, to);
     while (memory.deletions.sweptIn(from, to) !== undefined);
-    const frozen = memory.history.isAlwaysReadable ? undefined : await this.writes.frozen();
-    const history = frozen?.view.history ?? memory.history.open();
-    const { compactRevision } = pin?.isValid ? pin : (frozen ?? this);
+    const history = memory.history.open();
+    const { compactRevision } = pin?.isValid ? pin : this;
     try {
       if (from < compactRevision) throw errors.compacted();
       return await read(history, compactRevision);
     } finally {
       history.close();
-      await frozen?.view.close();
     }
   }
 

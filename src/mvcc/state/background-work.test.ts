@@ -2,7 +2,6 @@
 
 import { expect, it } from 'vitest';
 import { CompactionRequest, DeleteRangeRequest, PutRequest, RangeRequest } from '../../../proto/gen/rpc.js';
-import { LAYOUTS, using } from '../../../test/support/fakes/layouts.js';
 import { SlowState } from '../../../test/support/fakes/memory-state.js';
 import { NEVER } from '../../../test/support/fakes/scheduler.js';
 import { EntryType } from '../../raft/raft-types.js';
@@ -19,8 +18,8 @@ class SlowDisk extends SlowState {
   }
 }
 
-it.each(LAYOUTS)('keeps the compaction revision readable during concurrent writes (%s)', async (layout) => {
-  const store = await openMvcc({ self: 1n, state: new SlowDisk(), quotaBytes: 0, timers: NEVER, ...using(layout) });
+it('keeps the compaction revision readable during concurrent writes', async () => {
+  const store = await openMvcc({ self: 1n, state: new SlowDisk(), quotaBytes: 0, timers: NEVER });
   let index = 0;
   const run = async (kind: CommandKind, payload: Uint8Array): Promise<void> => {
     const data = encodeCommand(kind, 1n, ++index, payload);

@@ -8,14 +8,12 @@ import {
   PutRequest,
   RangeRequest,
 } from '../../../proto/gen/rpc.js';
-import { using } from '../../../test/support/fakes/layouts.js';
 import { MemoryState } from '../../../test/support/fakes/memory-state.js';
 import { Replica } from '../../../test/support/fakes/replica.js';
 import { NEVER, turn } from '../../../test/support/fakes/scheduler.js';
 import { limits } from '../../limits.js';
 import { encodeCheck } from '../apply/authorization.js';
 import { encodeLeaseIds } from '../format/command.js';
-import type { Layout } from '../history/open-history.js';
 import { CommandKind } from '../state-machine-types.js';
 
 const usual = { ...limits };
@@ -29,11 +27,11 @@ const ALL = { ...RangeRequest.empty(), key: Buffer.of(0), rangeEnd: Buffer.of(0)
 const PERMITTED = [{ start: 'a', end: 'b' }];
 
 /** A replica with two leases, and the keys `DELETED` with `LEASE`. A sweep stops after its first slice, until `resume`. */
-async function scene(layout: Layout = 'segments') {
+async function scene() {
   Object.assign(limits, { massDeletionKeys: 5, massDeletionSliceKeys: 2 });
   let held: (() => void)[] | undefined = [];
   const timers = { ...NEVER, defer: (fn: () => void) => void (held?.push(fn) ?? setImmediate(fn)) };
-  const replica = await Replica.on(new MemoryState(), false, { timers, ...using(layout) });
+  const replica = await Replica.on(new MemoryState(), false, { timers });
   const { store } = replica;
   const grant = (ID: bigint) => replica.run(CommandKind.leaseGrant, LeaseGrantRequest.encode({ ID, TTL: 9 }));
   const put = (key: string, lease = 0n) =>
@@ -124,13 +122,5 @@ describe('while a sweep is held up', () => {
     await put('k9', OTHER);
     expect([LEASE, OTHER].map((id) => store.leaseKeyOutside(id, PERMITTED))).toEqual([undefined, 'k9']);
     await resume();
-  });
-
-  it('no later command is applied to records, which release 0.1.0 must be able to continue', async () => {
-    const { resume, deleteRange, keys } = await scene('records');
-    const applied = deleteRange();
-    expect([await isWaiting(applied), await keys()]).toEqual([true, []]);
-    await resume();
-    await applied;
   });
 });

@@ -103,10 +103,7 @@ export async function sweep(host: SweepHost, deletion: PendingDeletion): Promise
   memory.endDeletion();
 }
 
-/**
- * A batch of a scan also has any number of unflushed keys. In the records layout, a slice's keys must get their changes
- * before the next flush, because a restart does not find unlinked keys there.
- */
+/** A batch of a scan also has any number of unflushed keys. */
 async function* bounded(scan: AsyncIterable<Current[]>): AsyncGenerator<Current[]> {
   for await (const batch of scan) {
     for (let at = 0; at < batch.length; at += limits.massDeletionSliceKeys)

@@ -2,7 +2,6 @@
 
 import { expect, it } from 'vitest';
 import { CompactionRequest, DeleteRangeRequest, PutRequest } from '../../../proto/gen/rpc.js';
-import { LAYOUTS, using } from '../../../test/support/fakes/layouts.js';
 import { MemoryState } from '../../../test/support/fakes/memory-state.js';
 import { EntryType } from '../../raft/raft-types.js';
 import type { Timers } from '../../runtime/ports.js';
@@ -35,8 +34,8 @@ function failingState(isFailing: (keysOnly: boolean) => boolean): MemoryState {
   return state;
 }
 
-async function filled(state: MemoryState, layout: (typeof LAYOUTS)[number]) {
-  const store = await openMvcc({ self: 1n, state, quotaBytes: 0, timers, ...using(layout) });
+async function filled(state: MemoryState) {
+  const store = await openMvcc({ self: 1n, state, quotaBytes: 0, timers });
   const run = (kind: CommandKind, payload: Uint8Array): Promise<void> => {
     const index = store.appliedIndex + 1;
     return store.apply([{ term: 1, index, type: EntryType.normal, data: encodeCommand(kind, 1n, index, payload) }]);
@@ -48,11 +47,11 @@ async function filled(state: MemoryState, layout: (typeof LAYOUTS)[number]) {
   return { store, run };
 }
 
-it.each(LAYOUTS)('removal and garbage collection finish whichever read fails (%s)', async (layout) => {
+it('removal and garbage collection finish whichever read fails', async () => {
   const outcomeOf = async (failing: number) => {
     let reads = Number.NEGATIVE_INFINITY;
     const state = failingState(() => reads++ === failing);
-    const { store, run } = await filled(state, layout);
+    const { store, run } = await filled(state);
     reads = 0;
     await run(CommandKind.compact, CompactionRequest.encode({ revision: store.revision }));
     await store.defragment();
@@ -70,7 +69,7 @@ it.each(LAYOUTS)('removal and garbage collection finish whichever read fails (%s
 it('builds the key index once reads work again, with the changes since its first attempt', async () => {
   let isFailing = true;
   const state = failingState((keysOnly) => keysOnly && isFailing);
-  const { store } = await filled(state, 'segments');
+  const { store } = await filled(state);
   const indexed = () => store['memory'].versions.inspect().indexed;
   expect(indexed()).toBeUndefined();
   isFailing = false;

@@ -1,7 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { DeleteRangeRequest, PutRequest, RangeRequest } from '../../../proto/gen/rpc.js';
-import { using } from '../../../test/support/fakes/layouts.js';
 import { MemoryState, SlowState } from '../../../test/support/fakes/memory-state.js';
 import { fromName, toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
@@ -30,7 +29,7 @@ class Bench {
   }
 
   static async open(state: MemoryState, names: Set<string> = new Set()): Promise<Bench> {
-    return new Bench(await openMvcc({ self: 1n, state, quotaBytes: 1e9, ...using('segments') }), names);
+    return new Bench(await openMvcc({ self: 1n, state, quotaBytes: 1e9 }), names);
   }
 
   async #apply(kind: CommandKind, payload: Uint8Array): Promise<void> {

@@ -20,7 +20,7 @@ import {
   txnRange,
 } from '../format/state-records.js';
 import type { History } from '../history/history-types.js';
-import { hasLeftovers, layoutOf, newHistory, openHistory, useHistory } from '../history/open-history.js';
+import { openHistory, SegmentHistory } from '../history/segments/segment-history.js';
 import type { Command } from '../state-machine-types.js';
 import { IdempotencyTable } from '../tables/idempotency-table.js';
 import { LeaseKeys } from '../tables/lease-keys.js';
@@ -50,8 +50,6 @@ export class Memory implements BaseState {
   midway = false;
   /** The records that have been flushed. Unlike a frozen view, they follow later flushes. */
   disk: StateGeneration;
-  /** Whether the disk may have parts of the layout that is not in use. */
-  hasLeftovers = false;
   #areDeletionsChanged = false;
   /** Records for the next flush, except those that the tables buffer themselves. */
   batch: StateBatch;
@@ -61,7 +59,7 @@ export class Memory implements BaseState {
   constructor(state: GroupState, keyOwnershipOf: KeyOwnershipOf | undefined) {
     this.#state = state;
     this.disk = state.hold();
-    this.versions = new Versions(this.disk, newHistory('records', this.disk));
+    this.versions = new Versions(this.disk, new SegmentHistory(this.disk));
     this.registry = new Registry(keyOwnershipOf);
     this.batch = state.batch();
   }
@@ -72,12 +70,6 @@ export class Memory implements BaseState {
 
   get deletions(): PendingDeletions {
     return this.versions.deletions;
-  }
-
-  /** Switches to another layout of the same versions. The current versions on disk must be the same in both. */
-  useHistory(history: History): void {
-    this.versions.history = history;
-    useHistory(history, this.batch);
   }
 
   /** Includes the pending deletions and their positions in the next flush. */
@@ -121,11 +113,10 @@ export class Memory implements BaseState {
   }
 
   /** Switches atomically to the state on disk, from which the given tables were loaded. */
-  switchToLoaded({ disk, history, hasLeftovers, leases, txns, answers, deletions }: Tables): void {
+  switchToLoaded({ disk, history, leases, txns, answers, deletions }: Tables): void {
     const state = this.#state;
     this.release();
     this.disk = disk;
-    this.hasLeftovers = hasLeftovers;
     this.versions.reset(disk, history, deletions);
     this.counters = getCounters(state);
     this.batch = state.batch();
@@ -202,7 +193,6 @@ export class Memory implements BaseState {
 export interface Tables {
   readonly disk: StateGeneration;
   readonly history: History;
-  readonly hasLeftovers: boolean;
   readonly leases: LeaseTable;
   readonly txns: TxnTable;
   readonly answers: IdempotencyTable;
@@ -228,7 +218,7 @@ export async function loadTables(state: GroupState): Promise<Tables> {
   await each(disk, txnRange, (key, value) => txns.loaded(nameOfTxnKey(key), value));
   await each(disk, idempotencyRecordRange, (key, value) => answers.loaded(nameOfIdempotencyRecordKey(key), value));
   const deletions = new PendingDeletions(pending);
-  return { disk, history, hasLeftovers: await hasLeftovers(disk, layoutOf(history)), leases, txns, answers, deletions };
+  return { disk, history, leases, txns, answers, deletions };
 }
 
 async function each(view: View, range: KeyRange, visit: (key: Uint8Array, value: Uint8Array) => void): Promise<void> {

@@ -23,6 +23,7 @@ import {
   newCounters,
   refOfCurrent,
   sinceOf,
+  Tag,
   valueBytesOf,
   writeCurrent,
 } from '../format/state-records.js';
@@ -158,7 +159,7 @@ export class Versions {
   }
 
   #onDisk(name: string): Current | null {
-    const record = this.#disk.getSync(currentKeyIn(KEYS, this.history.keys.currentTag, name));
+    const record = this.#disk.getSync(currentKeyIn(KEYS, Tag.current, name));
     return record === undefined ? null : decodeCurrent(fromName(name), record);
   }
 
@@ -186,7 +187,7 @@ export class Versions {
   // ---- ranges ----
 
   #iterate(key: Uint8Array, end: Uint8Array, options?: { limit?: number; keysOnly?: boolean }): StoreIterator {
-    return this.#disk.iterate({ ...currentRange(this.history.keys.currentTag, key, upperBound(end)), ...options });
+    return this.#disk.iterate({ ...currentRange(Tag.current, key, upperBound(end)), ...options });
   }
 
   /**
@@ -346,17 +347,6 @@ export class Versions {
     return `the disk holds ${size} keys, but the key counter is ${counters.keyCount}`;
   }
 
-  /** How many more keys are stored than counted. Without a key index this takes a scan, and is 0 if that is cancelled. */
-  async uncountedKeys(isCancelled: () => boolean): Promise<number> {
-    let count = -this.#counters.keyCount;
-    if (this.#index.isWhole && this.deletions.isEmpty) return count + this.#index.size;
-    for await (const { length } of this.scanStored(EMPTY, TO_LAST)) {
-      if (isCancelled()) return 0;
-      count += length;
-    }
-    return count;
-  }
-
   dropKeyIndex(): void {
     this.#index.clear();
   }
@@ -384,7 +374,7 @@ export class Versions {
     const { type, name, sub, kv, old, came, moved } = change;
     const [revision, isPut] = [sinceOf(change), type === 'put'];
     counters.sizeBytes += changeBytes(change);
-    if (moved === true && !isPut && this.history.keys.isLinked)
+    if (moved === true && !isPut)
       counters.movedBytes =
         (counters.movedBytes ?? 0) + changeBytes(change) + (old === null ? 0 : refOfCurrent(old).bytes);
     this.history.add({ type, name, kv, moved, revision, sub }, old, batch);
@@ -436,7 +426,7 @@ export class Versions {
     const isUseful = (current: Current | null): boolean =>
       isCached && (current === null ? !this.#index.isWhole : current.came === undefined);
     for (const [name, { current, isNew }] of this.#resident.flush(isUseful)) {
-      const key = currentKeyIn(KEYS, history.keys.currentTag, name);
+      const key = currentKeyIn(KEYS, Tag.current, name);
       if (current !== null) {
         const stored = history.stored(current);
         const record = VALUES.take(currentBytes(stored));

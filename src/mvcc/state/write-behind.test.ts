@@ -1,12 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { PutRequest, RangeRequest } from '../../../proto/gen/rpc.js';
-import { using } from '../../../test/support/fakes/layouts.js';
 import { MemoryState } from '../../../test/support/fakes/memory-state.js';
 import { NEVER, turn } from '../../../test/support/fakes/scheduler.js';
 import { EntryType } from '../../raft/raft-types.js';
 import type { Timers } from '../../runtime/ports.js';
 import { encodeCommand } from '../format/command.js';
-import type { Layout } from '../history/open-history.js';
 import { type MvccStore, openMvcc } from '../state-machine.js';
 import { CommandKind } from '../state-machine-types.js';
 import { encodeUserChange, UserAction } from '../tables/user-table.js';
@@ -18,7 +16,7 @@ it('a few changes are flushed after the long delay, and large changes that follo
     waiting.add(ms);
     return { cancel: () => void waiting.delete(ms) };
   };
-  const { state, store } = await held('segments', { ...NEVER, after });
+  const { state, store } = await held({ ...NEVER, after });
   const waits: number[][] = [];
   for (const bytes of [1, 1_000, 512 * 1024, 1]) {
     await put(store, Buffer.alloc(bytes));
@@ -72,9 +70,9 @@ async function put(store: MvccStore, value: Buffer | string, key = KEY): Promise
 }
 
 /** Opens a store on a HeldState that flushes only when it must. */
-async function held(layout: Layout = 'segments', timers = NEVER) {
+async function held(timers = NEVER) {
   const state = new HeldState();
-  return { state, store: await openMvcc({ self: 1n, state, quotaBytes: 0, timers, ...using(layout) }) };
+  return { state, store: await openMvcc({ self: 1n, state, quotaBytes: 0, timers }) };
 }
 
 it('small changes of a large user table are flushed once their rewrites add up to 2 MiB', async () => {
@@ -152,19 +150,18 @@ describe('while a flush is stalled', () => {
   });
 
   it('a reader that is waiting for a view while the store closes still gets a complete view', async () => {
-    // Only records need a view for their history.
-    const { state, store } = await held('records');
+    const { state, store } = await held();
     await put(store, '1');
     const view = store.frozen();
     await put(store, '2');
-    const history = store.history(1, 3, 100, false);
+    const later = store.frozen();
     const closed = store.close();
     for (const write of [0, 1]) {
       await nextTicks();
       state.held[write]?.();
     }
-    expect((await history).map(({ revision }) => revision)).toEqual([2, 3]);
-    await (await view).close();
+    expect((await later).appliedIndex).toBe(2);
+    for (const one of [view, later]) await (await one).close();
     await closed;
   });
 });
@@ -172,7 +169,7 @@ describe('while a flush is stalled', () => {
 describe('a failed flush', () => {
   it('fails the readers that wait for it, and all later operations', async () => {
     const state = new FullDisk();
-    const store = await openMvcc({ self: 1n, state, quotaBytes: 1e9, ...using('segments') });
+    const store = await openMvcc({ self: 1n, state, quotaBytes: 1e9 });
     await put(store, '1');
     state.isFull = true;
     const applied = put(store, '2');

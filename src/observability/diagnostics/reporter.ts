@@ -125,7 +125,7 @@ export class Reporter {
       typicalSyncMs: this.#services.disks?.typicalSyncMs ?? 0,
       diskStall: this.#services.disks?.stall ?? '',
       isDiskFull: this.#services.disks?.isFull === true,
-      conversionProblem: this.#conversionProblem(),
+      conversionProblem: '',
       repair: this.#repairReport(),
       growth: this.#growthReport(),
     };
@@ -150,11 +150,6 @@ export class Reporter {
     if (repairs === undefined || repairs.completed === 0) return undefined;
     const { completed, completedMs, cause = '', oldStatePath } = repairs;
     return { completed, completedMs: Math.round(completedMs), cause, oldStatePath };
-  }
-
-  #conversionProblem(): string {
-    const status = this.#services.conversion?.status();
-    return status?.isWaiting === true ? status.problem : '';
   }
 
   slowRequests(): SlowRequest[] {

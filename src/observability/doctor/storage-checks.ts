@@ -283,6 +283,7 @@ export const noFsync: Check = ({ reports }) => {
   ];
 };
 
+/** Only releases 0.2.0 and 0.3.0 convert their data while they serve. [compat:peer] */
 export const conversion: Check = ({ reports }) =>
   reports
     .filter(({ conversionProblem }) => conversionProblem !== '')

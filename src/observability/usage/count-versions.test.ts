@@ -1,14 +1,13 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { PutRequest } from '../../../proto/gen/rpc.js';
-import { LAYOUTS, layoutOfSeed, using } from '../../../test/support/fakes/layouts.js';
 import { MemoryState } from '../../../test/support/fakes/memory-state.js';
 import { RandomCommands } from '../../../test/support/fakes/random-commands.js';
 import { NEVER } from '../../../test/support/fakes/scheduler.js';
+import { drawSegmentLimits } from '../../../test/support/fakes/segment-limits.js';
 import { fromName } from '../../bytes.js';
 import { limits } from '../../limits.js';
 import { encodeCommand, stamp, takesRevision } from '../../mvcc/format/command.js';
-import type { Layout } from '../../mvcc/history/open-history.js';
 import { type MvccStore, openMvcc } from '../../mvcc/state-machine.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { EntryType } from '../../raft/raft-types.js';
@@ -21,8 +20,8 @@ afterEach(() => void Object.assign(limits, defaults));
 
 const SLASH = 47;
 
-const open = (layout: Layout, sequenced = false): Promise<MvccStore> =>
-  openMvcc({ self: 1n, quotaBytes: 0, sequenced, timers: NEVER, state: new MemoryState(), ...using(layout) });
+const open = (sequenced = false): Promise<MvccStore> =>
+  openMvcc({ self: 1n, quotaBytes: 0, sequenced, timers: NEVER, state: new MemoryState() });
 
 const apply = (store: MvccStore, data: Uint8Array): Promise<void> =>
   store.apply([{ term: 1, index: store.appliedIndex + 1, type: EntryType.normal, data }]);
@@ -63,7 +62,8 @@ const linesOf = (node: Prefix, name = ''): string[] =>
 
 it.each([1, 2, 3, 4, 5, 6, 7, 8])('counts the same by key as by revision (seed %i)', async (seed) => {
   const isSequenced = seed % 2 === 0;
-  const store = await open(layoutOfSeed(seed), isSequenced);
+  drawSegmentLimits(seed);
+  const store = await open(isSequenced);
   const commands = new RandomCommands(new SimRandom(seed), store);
   const removals: Promise<unknown>[] = [];
   store.onApplied((_, { response }) => void (response.kind === 'compact' && removals.push(response.physical)));
@@ -87,16 +87,16 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])('counts the same by key as by revision (seed %
   }
 });
 
-it.each(LAYOUTS)('reads only the keys of a small prefix (%s)', async (layout) => {
-  const store = await open(layout);
+it('reads only the keys of a small prefix', async () => {
+  const store = await open();
   for (let i = 0; i < 1_000; i++) await put(store, i % 100 === 0 ? `small/${i % 300}` : `large/${i}`);
   const { root, records, scans } = await count(store, 'small/');
   expect([root.keys, scans]).toEqual([3, 0]);
   expect(records).toBeLessThan(50);
 });
 
-it.each(LAYOUTS)('reports exact sizes for keys with little history, after dropping others (%s)', async (layout) => {
-  const store = await open(layout);
+it('reports exact sizes for keys with little history, after dropping others', async () => {
+  const store = await open();
   for (let i = 100; i < 200; i++) await put(store, `${i}/k`);
   for (let i = 0; i < 2; i++) await put(store, 'z/k', 1_000);
   const { root } = await count(store, '', 4);

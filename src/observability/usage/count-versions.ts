@@ -57,14 +57,13 @@ const sizeOf = (current: Current): number => current.kv.key.length + valueBytesO
 export async function countVersions(counting: Counting): Promise<void> {
   const { view, pace } = counting;
   const { removedRevision } = await readCounters(view);
-  const { isLinked } = view.history.keys;
   let lookupsLeft = limits.usageLookupsMin + counting.sizeBytes / limits.usageLookupBytes;
   for await (const { length } of historyEntries(counting)) {
-    lookupsLeft -= isLinked ? length * VERSIONS_PER_ANCHOR : length;
+    lookupsLeft -= length * VERSIONS_PER_ANCHOR;
     if (lookupsLeft < 0) return countByRevision(counting);
     await pace(0);
   }
-  for await (const versions of isLinked ? currentVersions(counting) : []) {
+  for await (const versions of currentVersions(counting)) {
     for (const { kv } of versions)
       if (kv.modRevision > removedRevision) lookupsLeft -= (kv.version - 1) % VERSIONS_PER_ANCHOR;
     if (lookupsLeft < 0) return countByRevision(counting);
@@ -93,9 +92,8 @@ async function countByKey(counting: Counting, removedRevision: number): Promise<
     old.next !== undefined && (key === undefined || old.next.key.compare(key) <= 0);
   const addOldUpTo = async (key: Uint8Array | undefined): Promise<void> => {
     while (isOldNext(key)) {
-      const { key: oldKey, revision, sub, tombstone, previous } = old.next as HistoryEntry;
-      if (!history.keys.isLinked) tree.addInKeyOrder(oldKey, changeBytes(await read({ revision, sub, bytes: 0 })));
-      else if (tombstone) {
+      const { key: oldKey, revision, tombstone, previous } = old.next as HistoryEntry;
+      if (tombstone) {
         tree.addInKeyOrder(oldKey, VERSION_OVERHEAD_BYTES + oldKey.length);
         await addLinked(oldKey, revision, previous);
       }
@@ -110,7 +108,7 @@ async function countByKey(counting: Counting, removedRevision: number): Promise<
       for (const current of versions) {
         const [{ key, version }, ref] = [current.kv, refOfCurrent(current)];
         if (isOldNext(key)) await addOldUpTo(key);
-        if (history.keys.isLinked && version > 1 && ref.revision > removedRevision)
+        if (version > 1 && ref.revision > removedRevision)
           await addLinked(key, ref.revision, (await read(ref)).previous);
         tree.addInKeyOrder(key, ref.bytes, sizeOf(current));
         bytesRead += ref.bytes;

@@ -41,17 +41,17 @@ it.each([
   await vi.waitFor(() => expect(lines).toEqual(['starting defragmentation', message]));
 });
 
-it('defragments a partition that is no longer in use, if it has segments', async () => {
+it('defragments a partition that is no longer in use, but none that never was', async () => {
   const node = await FakeNode.create();
-  const defragmented: string[] = [];
-  const groupOf = (layout: string): unknown => ({
-    store: { hasOwnFiles: layout === 'segments', defragment: async () => void defragmented.push(layout) },
+  const defragmented: number[] = [];
+  const groupOf = (appliedIndex: number): unknown => ({
+    store: { appliedIndex, defragment: async () => void defragmented.push(appliedIndex) },
   });
   vi.spyOn(node.store, 'defragment').mockResolvedValue();
   const call = new FakeCaller(createMethods(createApi(node.services)));
   const { router } = node.services;
   expect(router.inUse).toHaveLength(1);
-  Object.assign(router, { groups: [...router.groups, groupOf('segments'), groupOf('records')] });
+  Object.assign(router, { groups: [...router.groups, groupOf(7), groupOf(0)] });
   await call.cancellable(MaintenanceService.defragment.path, {}).result;
-  expect(defragmented).toEqual(['segments']);
+  expect(defragmented).toEqual([7]);
 });

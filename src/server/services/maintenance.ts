@@ -143,8 +143,8 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
     logger.info({}, 'starting defragmentation');
     // Defragment all groups concurrently: an encrypted store is compacted as a whole, and concurrent calls share one
     // compaction. A partition that is no longer in use may still have segments with an old encryption key.
-    const withSegments = router.groups.filter(({ store }) => store.hasOwnFiles);
-    const groups = [...new Set([system, ...router.inUse, ...withSegments])];
+    const wasUsed = router.groups.filter(({ store }) => store.appliedIndex > 0);
+    const groups = [...new Set([system, ...router.inUse, ...wasUsed])];
     const outcomes = await Promise.allSettled(groups.map((group) => group.store.defragment()));
     const durationMs = Math.round(clock.monotonicMs() - startedMs);
     const failure = outcomes.find((outcome) => outcome.status === 'rejected');

@@ -6,7 +6,7 @@ import { UpgradeService } from '../../../proto/gen/upgrade.js';
 import { SYSTEM_GROUP } from '../../../proto/slots.js';
 import { writeEarlierFormat } from '../../../src/data-directory/compat/downgrade-data.js';
 import { identityFileIn } from '../../../src/data-directory/member-identity.js';
-import { NEWEST_CLUSTER_VERSION } from '../../../src/features.js';
+import { NEWEST_CLUSTER_VERSION, OLDEST_CLUSTER_VERSION } from '../../../src/features.js';
 import { MemberTable } from '../../../src/mvcc/tables/member-table.js';
 import { openStores } from '../../../src/storage/stores.js';
 
@@ -37,9 +37,9 @@ async function downgraded(names: readonly string[]) {
   }
   await cluster.startAll();
   await world.advance(1_000);
-  // A single downgraded member catches up by itself. A whole cluster is back in the middle of an upgrade.
+  // A single downgraded member catches up by itself. A whole cluster is back in the middle of an upgrade, at the oldest version.
   if (names.length > 1) {
-    expect(incarnations()).toEqual([0n, 0n, 0n]);
+    expect(cluster.node('n1')?.services.router.system.store.clusterVersion).toBe(OLDEST_CLUSTER_VERSION);
     await world.wait(cluster.client('c1').call(UpgradeService.finish, {}, 'read'), WAIT_MS);
     await world.advance(1_000);
   }

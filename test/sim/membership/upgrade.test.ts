@@ -3,9 +3,14 @@
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { UpgradeService } from '../../../proto/gen/upgrade.js';
-import { writeEarlierFormat } from '../../../src/data-directory/compat/downgrade-data.js';
 import { identityFileIn } from '../../../src/data-directory/member-identity.js';
-import { awaitFeature, type Feature, isEnabled, NEWEST_CLUSTER_VERSION as NEWEST } from '../../../src/features.js';
+import {
+  awaitFeature,
+  type Feature,
+  isEnabled,
+  NEWEST_CLUSTER_VERSION as NEWEST,
+  OLDEST_CLUSTER_VERSION as OLDEST,
+} from '../../../src/features.js';
 import type { NodeServices } from '../../../src/kv/node-services.js';
 
 const WAIT_MS = 20_000;
@@ -17,7 +22,7 @@ const invented: Feature = { since: NEWEST, name: 'time travel' };
 class Scene {
   readonly cluster: SimCluster;
   /** Read whenever a member starts. */
-  readonly config: { upgradeFinishAfterMs: number };
+  readonly config: { upgradeFinishAfterMs: number; firstClusterVersion?: number };
 
   constructor(upgradeFinishAfterMs: number) {
     this.config = { upgradeFinishAfterMs };
@@ -27,11 +32,7 @@ class Scene {
   /** All members run this release on the data of an earlier one. */
   static async upgraded(upgradeFinishAfterMs: number): Promise<Scene> {
     const scene = new Scene(upgradeFinishAfterMs);
-    const { cluster } = scene;
-    await scene.start();
-    for (const name of cluster.names) await scene.stop(name);
-    for (const name of cluster.names)
-      await scene.wait(writeEarlierFormat(`/${name}`, cluster.machine(name).runtime(), 4));
+    scene.config.firstClusterVersion = OLDEST;
     await scene.start();
     return scene;
   }
@@ -71,7 +72,7 @@ class Scene {
   }
 }
 
-const UNFINISHED = Array(3).fill([false, 4]);
+const UNFINISHED = Array(3).fill([false, OLDEST]);
 const FINISHED = Array(3).fill([true, NEWEST]);
 
 it('a new cluster starts at the newest version', async () => {
@@ -85,7 +86,7 @@ it('a feature is refused until an operator finishes the upgrade, and then works 
   const use = (name: string): Promise<void> => scene.wait(awaitFeature(scene.services(name).router.system, invented));
   expect(await scene.after(2 * PERIOD_MS)).toEqual(UNFINISHED);
   await expect(use('n2')).rejects.toThrow(
-    `time travel requires cluster version ${NEWEST}, and the cluster is at version 0: upgrade every member, then run "kvctl upgrade finish"`,
+    `time travel requires cluster version ${NEWEST}, and the cluster is at version ${OLDEST}: upgrade every member, then run "kvctl upgrade finish"`,
   );
   await scene.finish();
   await Promise.all([use('n2'), use('n3')]);
@@ -124,8 +125,8 @@ it('an upgrade is not finished while a member is stopped, or runs an earlier rel
   await expect(scene.finish()).rejects.toThrow('member n3 is not connected: start it with this release, or remove it');
   await scene.start();
   for (const name of ['n1', 'n2'])
-    Object.assign(scene.services(name).peer(third) ?? {}, { release: '0.1.0', clusterVersion: 5 });
-  await expect(scene.finish()).rejects.toThrow('member n3 runs release 0.1.0, which supports cluster versions up to 5');
+    Object.assign(scene.services(name).peer(third) ?? {}, { release: '0.2.0', clusterVersion: 7 });
+  await expect(scene.finish()).rejects.toThrow('member n3 runs release 0.2.0, which supports cluster versions up to 7');
   expect(await scene.after(0)).toEqual(UNFINISHED);
 });
 

@@ -1,10 +1,11 @@
-// The conversion to segments after an upgrade, and the data format that must precede them (docs/design/membership.md).
+// The start of members with data of release 0.1.0, and its conversion to segments (docs/design/membership.md).
 
 import { describe, expect, it, vi } from 'vitest';
+import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { withLimits } from '../../../jepsen-lite/sim/tight-limits.js';
-import { BEFORE_SEGMENTS, isConverted } from '../../../jepsen-lite/sim/upgrading.js';
-import { DiagnosticsService } from '../../../proto/gen/diagnostics.js';
+import { UNFINISHED_UPGRADE } from '../../../jepsen-lite/sim/upgrading.js';
+import { Frame, type MemberAnswerInit } from '../../../proto/gen/peer.js';
 import { UpgradeService } from '../../../proto/gen/upgrade.js';
 import { withStoppedMembers } from '../../../src/backup/offline/stopped-members.js';
 import { restore } from '../../../src/backup/restore.js';
@@ -12,28 +13,20 @@ import { SnapshotReader } from '../../../src/backup/snapshot-file.js';
 import type { Client } from '../../../src/client/index.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { writeEarlierFormat } from '../../../src/data-directory/compat/downgrade-data.js';
-import { formatOf, identityFileIn, readIdentity } from '../../../src/data-directory/member-identity.js';
-import { NEWEST_CLUSTER_VERSION as NEWEST } from '../../../src/features.js';
-import { hasLeftovers, layoutIn } from '../../../src/mvcc/history/open-history.js';
-import { sleep } from '../../../src/runtime/sleep.js';
-import { openStores } from '../../../src/storage/stores.js';
+import { formatOf, readIdentity } from '../../../src/data-directory/member-identity.js';
+import { NEWEST_CLUSTER_VERSION as NEWEST, OLDEST_CLUSTER_VERSION as OLDEST } from '../../../src/features.js';
+import { hasRecords, hasSegments } from '../../../src/mvcc/compat/conversion.js';
+import { openStateStore } from '../../../src/storage/shared-state.js';
+import { writeOldDirectory } from '../../support/fakes/old-directory.js';
 
 const WAIT_MS = 60_000;
 const KEYS = 12;
-const STARTED = 'converting the data to segments';
+const WAITING = 'waiting for a quorum of members with this release before converting the data';
 const ENDED = 'converted the data to segments';
-const BLOCKED = 'cannot convert the data to segments; retrying';
-
-/** Every member waits for its turn, and its conversion takes seconds. */
-const SLOW = {
-  conversionTurnBytesMin: 0,
-  conversionTurnStalledMs: 30_000,
-  conversionSliceMs: 0,
-  conversionPauseMsMin: 200,
-  conversionWriteRecords: 2,
-  rangeBatchKeys: 2,
-};
-const slowly = (test: () => Promise<void>) => (): Promise<void> => withLimits(SLOW, test);
+const UNCHANGED = [5, 'records'];
+const CONVERTED = [OLDEST, 'segments'];
+/** A conversion takes many writes. */
+const SLOW = { builtStateWriteRecords: 2, rangeBatchKeys: 2 };
 
 class Scene {
   readonly cluster: SimCluster;
@@ -43,21 +36,29 @@ class Scene {
   /** The log lines about conversions. */
   readonly lines: [member: string, message: string][] = [];
 
-  constructor(size: number, config: Partial<NodeConfig>) {
+  constructor(size: number, config: Partial<NodeConfig>, seed = 1) {
     this.config = { ...config };
     const log = (name: string, _: string, message: string): void => {
       if (message.includes('convert')) this.lines.push([name, message]);
     };
-    this.cluster = new SimCluster(1, size, this.config, { log });
+    this.cluster = new SimCluster(seed, size, this.config, { log });
     this.client = this.cluster.client('c', { retryWrites: true, callTimeoutMs: 20_000 });
+  }
+
+  /** A stopped cluster whose members have records in this format, and what it contains. */
+  static async old(size: number, { format = 5 as 5 | 7, partitions = 2, seed = 1 } = {}) {
+    const scene = await new Scene(size, { ...UNFINISHED_UPGRADE, partitions }, seed).fill();
+    const before = await scene.contents();
+    const { cluster } = scene;
+    await cluster.world.advance(1_000);
+    for (const name of cluster.names) await scene.stop(name);
+    for (const name of cluster.names)
+      await scene.wait(writeOldDirectory(`/${name}`, cluster.machine(name).runtime(), format));
+    return { scene, cluster, before };
   }
 
   wait<T>(work: Promise<T>): Promise<T> {
     return this.cluster.world.wait(work, WAIT_MS);
-  }
-
-  until(what: string, holds: () => boolean, withinMs = WAIT_MS): Promise<void> {
-    return this.cluster.world.until(what, withinMs, holds);
   }
 
   async fill(): Promise<this> {
@@ -73,30 +74,45 @@ class Scene {
     return this.wait(Promise.all([0, KEYS].map(async (revision) => (await kv.prefix('k', { revision })).kvs)));
   }
 
-  layouts(name: string): string[] {
-    return this.cluster.node(name)?.services.router.groups.map(({ store }) => store.layout) ?? [];
+  /** Resolves when they serve, which none may do at an old version. */
+  async start(...names: string[]): Promise<void> {
+    const { cluster } = this;
+    for (const name of names) void cluster.start(name);
+    await cluster.world.until(`${names} serve`, WAIT_MS, () => {
+      const ready = names.filter((name) => cluster.isReady(name));
+      for (const name of ready) expect(this.version(name)).toBeGreaterThanOrEqual(OLDEST);
+      return ready.length === names.length;
+    });
+    expect(cluster.failures).toEqual([]);
   }
 
-  status(name: string) {
-    return this.cluster.node(name)?.services.conversion?.status();
+  /** Resolves to the error with which the member exits. */
+  async refusal(name: string): Promise<string | undefined> {
+    void this.cluster.start(name);
+    await this.cluster.world.until(`${name} exits`, WAIT_MS, () => this.cluster.failures.length > 0);
+    return this.cluster.failures.pop();
   }
 
-  get converting(): string | undefined {
-    return this.cluster.names.find((name) => this.status(name)?.isConverting);
-  }
-
-  finish() {
-    return this.wait(this.client.call(UpgradeService.finish, {}, 'read'));
-  }
-
-  async converted(): Promise<void> {
-    await this.until('all members have converted', () => isConverted(this.cluster));
-    expect(this.cluster.failures).toEqual([]);
+  version(name: string): number | undefined {
+    return this.cluster.node(name)?.services.router.system.store.clusterVersion;
   }
 
   async stop(name: string): Promise<void> {
     await this.wait(this.cluster.node(name)?.stop() ?? Promise.resolve());
     this.cluster.crash(name, false);
+  }
+
+  /** Responds to queries in place of a stopped member, as an earlier release that reports this cluster version. */
+  async runEarlierRelease(name: string, clusterVersion: number | 'without lineage'): Promise<void> {
+    const runtime = this.cluster.machine(name).runtime();
+    const { clusterId, memberId, lineage } = await this.wait(readIdentity(`/${name}`, runtime.disk));
+    const answer: MemberAnswerInit = { clusterId };
+    if (clusterVersion !== 'without lineage')
+      answer.lineage = { memberId, incarnationId: lineage?.incarnation, clusterVersion };
+    await runtime.network.listen(`${name}:2380`, (link) => {
+      link.onClose(() => {});
+      link.onFrame((bytes) => (Frame.decode(bytes).query ? link.send(Frame.encode({ answer })) : link.close()));
+    });
   }
 
   /** Call before the member starts. */
@@ -108,190 +124,122 @@ class Scene {
     return space;
   }
 
-  /** The format of a stopped member's directory, the layout of its first partition, and whether that has leftovers. */
-  async stored(name: string): Promise<[number, string, boolean]> {
+  /** The format of a stopped member's directory, and the layouts that its partitions have. */
+  async stored(name: string): Promise<(number | string)[]> {
     const runtime = this.cluster.machine(name).runtime();
-    const { log, state } = await this.wait(openStores(`/${name}/member`, runtime));
-    const disk = (await this.wait(state.openGroup(1))).hold();
-    const found = [layoutIn(disk), await this.wait(hasLeftovers(disk, layoutIn(disk)))] as const;
-    await this.wait(Promise.all([log.close(), state.close()]));
-    return [formatOf(await this.wait(readIdentity(`/${name}`, runtime.disk))), ...found];
-  }
-
-  /** Delays the writes of a member's identity file that record the new format. Returns whether one has completed. */
-  delayFormat(name: string): () => boolean {
-    const { disk } = this.cluster.machine(name);
-    const write = disk.writeFile.bind(disk);
-    let isWritten = false;
-    vi.spyOn(disk, 'writeFile').mockImplementation(async (path, data) => {
-      const isNew =
-        !isWritten && path === identityFileIn(`/${name}`) && Buffer.from(data).includes(`"format":${NEWEST}`);
-      if (isNew) await sleep(this.cluster.world, 500);
-      await write(path, data);
-      isWritten ||= isNew;
-    });
-    return () => isWritten;
+    const layouts = new Set<string>();
+    const read = async (): Promise<void> => {
+      const store = await openStateStore(runtime, `/${name}/member/state`);
+      for await (const disk of store.activeGenerations()) {
+        if (hasSegments(disk)) layouts.add('segments');
+        if (await hasRecords(disk)) layouts.add('records');
+      }
+      await store.close();
+    };
+    await this.wait(read());
+    return [formatOf(await this.wait(readIdentity(`/${name}`, runtime.disk))), ...[...layouts].sort()];
   }
 }
 
-describe('the data format precedes segments', () => {
-  it.each([
-    [1, {}],
-    [3, {}],
-    [1, BEFORE_SEGMENTS],
-    [3, BEFORE_SEGMENTS],
-  ])('on %i members with %j, and a new cluster needs no conversion', async (size, config) => {
-    const scene = new Scene(size, config);
-    const formats = scene.cluster.names.map((name) => [name, scene.delayFormat(name)] as const);
-    const early = new Set<string>();
-    const check = (): void => {
-      for (const [name, isWritten] of formats)
-        if (scene.layouts(name).includes('segments') && !isWritten()) early.add(name);
-      scene.cluster.world.after(10, check);
-    };
-    check();
-    await scene.fill();
-    await scene.finish();
-    await scene.converted();
-    expect([...early]).toEqual([]);
-    for (const name of scene.cluster.names) expect(scene.layouts(name)).toEqual(['segments']);
-    expect(scene.lines.length).toBe(config === BEFORE_SEGMENTS ? 2 * size : 0);
-  });
+it('a new cluster converts nothing', async () => {
+  const scene = await new Scene(3, {}).fill();
+  await scene.stop('n1');
+  expect([scene.lines, await scene.stored('n1')]).toEqual([[], [NEWEST, 'segments']]);
 });
 
-describe('after an upgrade', () => {
-  it(
-    'members convert one at a time, keep their data and history, and leave no old records',
-    slowly(async () => {
-      const scene = await new Scene(3, { ...BEFORE_SEGMENTS, partitions: 2 }).fill();
-      const before = await scene.contents();
-      expect(scene.layouts('n1')).toEqual(['records', 'records']);
-      const { members } = await scene.finish();
-      expect(members.map(({ conversion }) => conversion?.isPending)).toEqual([true, true, true]);
-      await scene.converted();
-      expect(scene.lines.map(([, message]) => message)).toEqual([STARTED, ENDED, STARTED, ENDED, STARTED, ENDED]);
-      for (const name of scene.cluster.names) expect(await scene.contents(name)).toEqual(before);
-      await scene.stop('n1');
-      expect(await scene.stored('n1')).toEqual([NEWEST, 'segments', false]);
-    }),
-  );
-
-  it.each(['dies', 'hangs'])('a member that %s during its turn does not hold up the others', (how) =>
-    withLimits(SLOW, async () => {
-      const scene = await new Scene(3, BEFORE_SEGMENTS).fill();
-      const before = await scene.contents();
-      const stores = scene.cluster.names.map((name) => scene.cluster.node(name)!.services.router.system.store);
-      await scene.finish();
-      await scene.until('a member converts', () => scene.converting !== undefined);
-      const first = scene.converting as string;
-      // Its removal of the old records never seems to end.
-      if (how === 'hangs')
-        vi.spyOn(stores[scene.cluster.names.indexOf(first)]!, 'hasLeftovers', 'get').mockReturnValue(true);
-      else scene.cluster.crash(first);
-      const isDone = (name: string): boolean => name === first || scene.status(name)?.isPending === false;
-      await scene.until(
-        'the others convert',
-        () => scene.cluster.names.every(isDone),
-        how === 'dies' ? 25_000 : 120_000,
-      );
-      scene.cluster.crash(first);
-      await scene.cluster.startAll();
-      await scene.converted();
-      expect(await scene.contents(first)).toEqual(before);
-    }),
-  );
-
-  it(
-    'a member without space says so, is passed over, and converts once it has space',
-    slowly(async () => {
-      const scene = new Scene(3, BEFORE_SEGMENTS);
-      const space = scene.limitSpace('n2');
-      await scene.fill();
-      await scene.finish();
-      await scene.until(
-        'the others convert',
-        () => scene.lines.filter(([, message]) => message === ENDED).length === 2,
-      );
-      const { members } = await scene.wait(scene.client.call(UpgradeService.status, {}, 'read'));
-      const problem = expect.stringMatching(/^it needs .* of free disk space beyond the reserve$/);
-      expect(members.map(({ conversion }) => conversion?.problem)).toEqual(['', problem, '']);
-      const { findings } = await scene.wait(scene.client.call(DiagnosticsService.doctor, {}, 'read'));
-      expect(findings.filter(({ check }) => check === 'conversion')).toMatchObject([{ members: ['n2'] }]);
-      expect(scene.lines.filter(([name]) => name === 'n2')).toEqual([['n2', BLOCKED]]);
-      space.spareBytes = 1e9;
-      await scene.converted();
-    }),
-  );
-
-  it('a member checks for space again before each partition', async () => {
-    const scene = new Scene(1, { ...BEFORE_SEGMENTS, partitions: 2 });
-    const space = scene.limitSpace('n1');
-    await scene.fill();
-    const { store } = scene.cluster.node('n1')!.services.router.groups[0]!;
-    const convert = store.convert.bind(store);
-    vi.spyOn(store, 'convert').mockImplementation((...args) => {
-      space.spareBytes = 0;
-      return convert(...args);
-    });
-    space.spareBytes = 1e9;
-    await scene.finish();
-    await scene.cluster.world.advance(20_000);
-    expect(scene.layouts('n1')).toEqual(['segments', 'records']);
-    expect(scene.status('n1')?.problem).toMatch(/^it needs .* of free disk space/);
-    space.spareBytes = 1e9;
-    await scene.converted();
+describe('data of release 0.1.0', () => {
+  it.each([1, 3])('opens on %i members, whose upgrade can then be finished', async (size) => {
+    const { scene, cluster, before } = await Scene.old(size);
+    await scene.start(...cluster.names);
+    for (const name of cluster.names)
+      expect([scene.version(name), await scene.contents(name)]).toEqual([OLDEST, before]);
+    await scene.wait(scene.client.call(UpgradeService.finish, {}, 'read'));
+    await cluster.world.advance(1_000);
+    await scene.stop('n1');
+    expect(await scene.stored('n1')).toEqual([NEWEST, 'segments']);
   });
 
-  it('a member retries after failures, with growing pauses', async () => {
-    const scene = await new Scene(1, BEFORE_SEGMENTS).fill();
-    const { store } = scene.cluster.node('n1')!.services.router.system;
-    const convert = vi.spyOn(store, 'convert').mockRejectedValue(new Error('too many open files'));
-    await scene.finish();
-    await scene.cluster.world.advance(20_000);
-    expect(convert).toHaveBeenCalledTimes(5);
-    expect(scene.status('n1')?.problem).toBe('the last attempt failed: Error: too many open files');
-    convert.mockRestore();
-    await scene.converted();
-  });
-
-  it('a replica that gets a snapshot with the old records converts again', async () => {
-    const scene = new Scene(3, { ...BEFORE_SEGMENTS, snapshotCount: 10, catchUpEntries: 2 });
-    for (const name of ['n1', 'n2']) scene.limitSpace(name);
-    await scene.fill();
-    await scene.finish();
-    await scene.until('n3 converts', () => scene.status('n3')?.isPending === false);
-    await scene.stop('n3');
-    for (let i = 0; i < 60; i++) await scene.wait(scene.client.kv.put('k0', String(i)));
-    // The log is truncated by the first write after a flush.
-    await scene.cluster.world.advance(6_000);
-    await scene.wait(scene.client.kv.put('k0', 'last'));
-    await scene.cluster.startAll();
-    await scene.until('n3 converts again', () => scene.lines.filter(([, message]) => message === ENDED).length === 2);
-    expect(scene.cluster.names.flatMap((name) => scene.layouts(name))).toEqual(['records', 'records', 'segments']);
-    expect(await scene.contents('n3')).toEqual(await scene.contents('n1'));
+  it('stays unchanged without a quorum, however long the others are silent', async () => {
+    const { scene, cluster } = await Scene.old(5);
+    for (const name of ['n1', 'n2']) void cluster.start(name);
+    await cluster.world.advance(WAIT_MS);
+    expect(scene.lines.map(([, message]) => message)).toEqual([WAITING, WAITING]);
+    cluster.crash('n1');
+    expect(await scene.stored('n1')).toEqual(UNCHANGED);
   });
 
   it.each([
-    ['copies', 'records'],
-    ['removes the old records', 'segments'],
-  ])('a member stops without finishing while it %s, and continues at its next start', (_, layout) =>
+    ['a release before 0.1.0', 'without lineage'],
+    ['release 0.1.0', 0],
+    ['release 0.3.0 with an unfinished upgrade', 5],
+  ] as const)('stays unchanged beside a member of %s, even with a quorum', async (_, version) => {
+    const { scene, cluster, before } = await Scene.old(3);
+    void cluster.start('n1');
+    await cluster.world.advance(5_000);
+    await scene.runEarlierRelease('n3', version);
+    await cluster.world.advance(5_000);
+    const routes = /Either upgrade the members to 0.3.0 one at a time .*, or stop all members/;
+    expect([cluster.failures.pop(), await scene.refusal('n2')]).toEqual(Array(2).fill(expect.stringMatching(routes)));
+    expect([await scene.stored('n1'), await scene.stored('n2')]).toEqual([UNCHANGED, UNCHANGED]);
+    cluster.crash('n3');
+    await scene.start(...cluster.names);
+    expect(await scene.contents('n3')).toEqual(before);
+  });
+
+  it('opens while a minority stays down, which returns later with either release', async () => {
+    const { scene, cluster } = await Scene.old(5);
+    await scene.start('n1', 'n2', 'n3');
+    await scene.wait(scene.client.kv.put('k0', 'later'));
+    await scene.runEarlierRelease('n5', 0);
+    await scene.stop('n1');
+    await scene.start('n1', 'n4');
+    expect(await scene.contents('n4')).toEqual(await scene.contents('n2'));
+    cluster.crash('n5');
+    await scene.start('n5');
+    expect(await scene.contents('n5')).toEqual(await scene.contents('n2'));
+  });
+
+  it('stays unchanged on a member without space for the conversion, which the others do not need', async () => {
+    const { scene, before } = await Scene.old(3);
+    const space = scene.limitSpace('n2');
+    expect(await scene.refusal('n2')).toMatch(/second copy of partition \d: free another .* on its disk/);
+    expect(await scene.stored('n2')).toEqual(UNCHANGED);
+    await scene.start('n1', 'n3');
+    space.spareBytes = 1e9;
+    await scene.start('n2');
+    expect(await scene.contents('n2')).toEqual(before);
+  });
+
+  it.each([1, 2, 3, 4, 5, 6])('survives power failures at any step of the start (seed %i)', (seed) =>
     withLimits(SLOW, async () => {
-      const scene = await new Scene(1, BEFORE_SEGMENTS).fill();
-      const before = await scene.contents();
-      await scene.finish();
-      await scene.cluster.world.advance(1_000);
-      scene.cluster.machine('n1').disk.slowness = 100;
-      await scene.until('the step begins', () => scene.layouts('n1')[0] === layout);
+      const { scene, cluster, before } = await Scene.old(3, { seed, partitions: 1 + (seed % 2) });
+      const random = new SimRandom(seed);
+      const states = new Set<string>();
+      for (const name of cluster.names) cluster.machine(name).disk.slowness = 10;
+      for (let round = 0; round < 30; round++) {
+        for (const name of cluster.names) void cluster.start(name);
+        await cluster.world.advance(random.below(1 + 40 * round));
+        const name = cluster.names[random.below(3)] as string;
+        cluster.crash(name);
+        const stored = await scene.stored(name);
+        if (stored[0] === 5) expect(stored).toEqual(UNCHANGED);
+        states.add(stored.join());
+      }
+      expect(states.size).toBeGreaterThan(2);
+      await scene.start(...cluster.names);
+      for (const name of cluster.names) expect(await scene.contents(name)).toEqual(before);
       await scene.stop('n1');
-      scene.cluster.machine('n1').disk.slowness = 1;
-      expect(await scene.stored('n1')).toEqual([NEWEST, layout, true]);
-      await scene.cluster.startAll();
-      await scene.converted();
-      expect([scene.lines.at(-1)?.[1], await scene.contents()]).toEqual([ENDED, before]);
-      await scene.stop('n1');
-      expect(await scene.stored('n1')).toEqual([NEWEST, 'segments', false]);
+      expect(await scene.stored('n1')).toEqual(CONVERTED);
     }),
   );
+});
+
+it('records that release 0.2.0 or 0.3.0 has not converted are converted without a quorum', async () => {
+  const { scene, cluster, before } = await Scene.old(3, { format: 7 });
+  void cluster.start('n1');
+  await cluster.world.until('n1 converts', WAIT_MS, () => scene.lines.at(-1)?.[1] === ENDED);
+  await scene.start(...cluster.names);
+  expect(await scene.contents()).toEqual(before);
 });
 
 describe('offline tools', () => {
@@ -316,24 +264,26 @@ describe('offline tools', () => {
         const options = { name, dataDir, clusterToken, initialCluster, ...OPTIONS };
         await scene.wait(restore(new SnapshotReader('file', file()), options, runtime));
         if (isDowngraded) await scene.wait(writeEarlierFormat(dataDir, runtime, 4));
-        expect(await scene.stored('n1')).toEqual(isDowngraded ? [4, 'records', false] : [7, 'segments', false]);
-        await scene.cluster.startAll();
-        await scene.converted();
-        expect([await scene.contents(), scene.lines.length]).toEqual([await source.contents(), isDowngraded ? 2 : 0]);
-        expect(scene.cluster.node('n1')?.services.router.system.store.clusterVersion).toBe(NEWEST);
+        expect(await scene.stored('n1')).toEqual(isDowngraded ? [4, 'records'] : CONVERTED);
+        await scene.start('n1');
+        expect([await scene.contents(), scene.lines.length > 0]).toEqual([await source.contents(), isDowngraded]);
+        expect(scene.version('n1')).toBe(NEWEST);
       }
     },
   );
 
-  it.each([
-    [6, 'records', 1],
-    [6, 'records', 2],
-    [NEWEST, 'segments', 1],
-    [7, 'segments', 2],
-  ])('read format %i, and a forced cluster keeps its %s (%i partitions)', async (format, layout, partitions) => {
-    const scene = await new Scene(3, { firstClusterVersion: format, partitions }).fill();
-    const before = await scene.contents();
-    for (const name of scene.cluster.names) scene.cluster.crash(name);
+  it.each([1, 2])('a forced cluster converts the records of %i partitions alone', async (partitions) => {
+    const { scene, before } = await Scene.old(3, { partitions });
+    await scene.runEarlierRelease('n3', 0);
+    Object.assign(scene.config, { forceNewCluster: true, forceBumpRevision: 1_000 });
+    await scene.start('n1');
+    expect(await scene.contents()).toEqual(before);
+    await scene.stop('n1');
+    expect(await scene.stored('n1')).toEqual(CONVERTED);
+  });
+
+  it.each([1, 2])('a snapshot is saved from the records of %i partitions', async (partitions) => {
+    const { scene } = await Scene.old(3, { partitions });
     const runtime = scene.cluster.machine('n1').runtime();
     const events = withStoppedMembers([{ dataDir: '/n1', original: 'n1' }], undefined, runtime, async (data) => {
       let count = 0;
@@ -341,11 +291,5 @@ describe('offline tools', () => {
       return count;
     });
     expect(await scene.wait(events)).toBe(2 * KEYS + 1);
-    Object.assign(scene.config, { forceNewCluster: true, forceBumpRevision: 1_000 });
-    void scene.cluster.start('n1');
-    await scene.until('n1 serves', () => scene.cluster.serves('n1'));
-    expect([await scene.contents(), scene.lines]).toEqual([before, []]);
-    await scene.stop('n1');
-    expect(await scene.stored('n1')).toEqual([format, layout, false]);
   });
 });

@@ -28,7 +28,6 @@ import { createWatchHub } from '../../../src/watch/hub.js';
 import { setClusterVersion } from './cluster-version.js';
 import { here } from './here.js';
 import { testJobs } from './jobs.js';
-import { using } from './layouts.js';
 import { MemoryState } from './memory-state.js';
 import { type ManualHost, Scheduler } from './scheduler.js';
 
@@ -89,7 +88,7 @@ export class FakeNode {
 
   static async create(over: Partial<NodeConfig> = {}): Promise<FakeNode> {
     const quotaBytes = over.quotaBytes ?? 0;
-    const store = await openMvcc({ self: MEMBER, state: new MemoryState(), quotaBytes, ...using('segments') });
+    const store = await openMvcc({ self: MEMBER, state: new MemoryState(), quotaBytes });
     store.setConfState({ voters: [MEMBER, 2n], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false });
     return new FakeNode(store, { ...config, ...over });
   }

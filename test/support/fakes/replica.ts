@@ -32,7 +32,7 @@ export class Replica {
    * revisions itself.
    */
   protected static store(state: MemoryState, sequenced: boolean, options?: Partial<MvccOptions>): Promise<MvccStore> {
-    return openMvcc({ self: SELF, state, quotaBytes: 1e9, sequenced, mayUseSegments: () => true, ...options });
+    return openMvcc({ self: SELF, state, quotaBytes: 1e9, sequenced, ...options });
   }
 
   async run(kind: CommandKind, payload: Uint8Array, revision = 0, fence = 0): Promise<ApplyResult> {

@@ -20,7 +20,6 @@ import type { KeyOwnershipOf } from '../../../src/mvcc/tables/routing-record.js'
 import { type Entry, EntryType, type ProposeResult, type RaftStatus } from '../../../src/raft/raft-types.js';
 import type { Timers } from '../../../src/runtime/ports.js';
 import type { TxnGroup } from '../../../src/txn/participant.js';
-import { using } from './layouts.js';
 import { MemoryState } from './memory-state.js';
 
 const SELF = 1n;
@@ -62,7 +61,6 @@ export class FakeTxnGroup implements TxnGroup {
       quotaBytes: 1e9,
       sequenced: true,
       keyOwnershipOf,
-      ...using('segments'),
     });
     return new FakeTxnGroup(options, store);
   }

@@ -1,6 +1,6 @@
 // Writes the version blocks of release 0.1.0, which later releases only read (src/mvcc/compat/records/version-blocks.ts).
 
-import { historyRecordOf, historyRecords } from '../../../src/mvcc/compat/records/history-records.js';
+import { decodeHistoryRecord } from '../../../src/mvcc/compat/records/history-records.js';
 import { changeKey, decodeChangeRecord } from '../../../src/mvcc/compat/records/version-blocks.js';
 import type { Entry } from '../../../src/mvcc/format/feed.js';
 import { only, Tag } from '../../../src/mvcc/format/state-records.js';
@@ -25,7 +25,7 @@ function encodeBlock(records: readonly Entry[], last: number): Buffer {
 
 /**
  * Rewrites the single records of the revisions [first, last] as release 0.1.0 stores them if one flush covers those
- * revisions. They must be the newest ones and not compacted, and no store may have the state open.
+ * revisions. They must not be compacted, flushes must be packed in order, and no store may have the state open.
  */
 export async function packIntoBlocks(state: GroupState, first: number, last: number): Promise<void> {
   const batch = state.batch();
@@ -48,13 +48,13 @@ export async function packIntoBlocks(state: GroupState, first: number, last: num
   // Such a version is listed in the history record of the version that it replaced.
   let listing: { key: Buffer; record: Entry } | undefined;
   for (const record of await state.iterate(only(Tag.history)).nextMany(1e9)) {
-    const [entry] = historyRecords.decodeEntries(record);
+    const [entry] = decodeHistoryRecord(record);
     if (entry === undefined) continue;
     const position = changeKey(entry.revision, entry.sub);
     if (listing?.key.equals(entry.key) === true && packed.some(([key]) => position.equals(key))) {
       listing.record = [listing.record[0], Buffer.concat([listing.record[1], position.subarray(1)])];
       batch.put(...listing.record);
-      batch.del(historyRecordOf(entry)[0]);
+      batch.del(record[0]);
     } else listing = entry.tombstone ? undefined : { key: entry.key, record };
   }
   await state.write(batch);

@@ -6,7 +6,6 @@ import { afterEach, expect, it } from 'vitest';
 import { SimRandom } from '../../../../jepsen-lite/runtime/random.js';
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from '../../../../proto/gen/rpc.js';
-import { using } from '../../../../test/support/fakes/layouts.js';
 import { MemoryState } from '../../../../test/support/fakes/memory-state.js';
 import { Replica } from '../../../../test/support/fakes/replica.js';
 import { packIntoBlocks } from '../../../../test/support/fakes/version-blocks.js';
@@ -14,7 +13,7 @@ import { limits } from '../../../limits.js';
 import { only, Tag } from '../../format/state-records.js';
 import type { MvccStore } from '../../state-machine.js';
 import { CommandKind } from '../../state-machine-types.js';
-import { decodeChunk } from '../../state-transfer.js';
+import { convertToRecords } from '../conversion.js';
 import { splitBlocks } from './version-blocks.js';
 
 const usual = { ...limits };
@@ -24,7 +23,6 @@ const KEYS = ['a', 'b', 'b\0', 'c'].map((key) => Buffer.from(key));
 const SEEDS = Array.from({ length: Number(process.env['HEXKEEP_MVCC_SEEDS'] ?? 4) }, (_, i) => i + 1);
 const ALL = { ...RangeRequest.empty(), key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 
-const open = (state: MemoryState): Promise<Replica> => Replica.on(state, false, using('records'));
 const blocksIn = async (state: MemoryState): Promise<number> =>
   (await state.iterate(only(Tag.versionBlock)).nextMany(1e9)).length;
 
@@ -37,14 +35,6 @@ function command(random: SimRandom, number: number): readonly [CommandKind, Uint
   // Puts a key, deletes it, and puts it again.
   const nested = [{ requestPut: put }, { requestDeleteRange: { key } }, { requestPut: put }];
   return [CommandKind.txn, TxnRequest.encode({ success: nested.map((op) => ({ requestTxn: { success: [op] } })) })];
-}
-
-/** Everything that a follower would receive. */
-async function exported(store: MvccStore): Promise<string[]> {
-  const records: string[] = [];
-  for await (const chunk of (await store.exportSnapshot()).chunks)
-    for (const [key, value] of decodeChunk(chunk)) records.push(`${key.toString('latin1')}: ${crc32(value)}`);
-  return records;
 }
 
 /** Formats a version with a digest of its value, because comparing so many bytes directly takes seconds. */
@@ -69,47 +59,33 @@ async function seen(store: MvccStore): Promise<unknown[]> {
   return all;
 }
 
-it.each(SEEDS)('blocks are read, compacted, exported, split and converted like single records (%i)', async (seed) => {
+it.each(SEEDS)('blocks are split and converted like single records (%i)', async (seed) => {
   const random = new SimRandom(seed);
   // Small batches separate the blocks of one flush.
   Object.assign(limits, { rangeBatchKeys: seed % 2 === 0 ? 2 : usual.rangeBatchKeys });
-  const state = new MemoryState();
-  const single = await open(new MemoryState());
-  let packed = await open(state);
+  const original = await Replica.on();
+  const flushes: [first: number, last: number][] = [];
   for (let flush = 0; flush < 6; flush++) {
-    if (flush > 0 && random.float() < 0.5) {
-      const least = Math.max(1, single.store.compactRevision + 1);
-      const revision = least + random.below(single.store.revision - least + 1);
-      for (const replica of [single, packed]) await replica.compact(revision);
-      expect(await exported(packed.store)).toEqual(await exported(single.store));
-    }
-    const first = single.store.revision + 1;
-    for (let i = 15 + random.below(15); i > 0; i--) {
-      const [kind, payload] = command(random, i);
-      for (const replica of [single, packed]) await replica.run(kind, payload);
-    }
-    await packed.store.close();
-    await packIntoBlocks(state, first, single.store.revision);
-    packed = await open(state);
+    const first = original.store.revision + 1;
+    for (let i = 15 + random.below(15); i > 0; i--) await original.run(...command(random, i));
+    flushes.push([first, original.store.revision]);
   }
-  const [records, reads] = [await exported(single.store), await seen(single.store)];
-  expect(await blocksIn(state)).toBeGreaterThan(1);
-  expect([await exported(packed.store), await seen(packed.store)]).toEqual([records, reads]);
+  const reads = await seen(original.store);
+  await original.store.close();
+  const single = original.state;
+  await convertToRecords(single.hold());
+  const packed = single.copy(new MemoryState());
+  for (const [first, last] of flushes) await packIntoBlocks(packed, first, last);
+  expect(await blocksIn(packed)).toBeGreaterThan(1);
 
-  const split = state.copy(new MemoryState());
+  const split = packed.copy(new MemoryState());
   for await (const step of splitBlocks(split)) {
     const batch = split.batch();
     step(batch);
     await split.write(batch);
   }
-  expect(await split.iterate({}).nextMany(1e9)).toEqual(await single.state.iterate({}).nextMany(1e9));
+  expect(await split.iterate({}).nextMany(1e9)).toEqual(await single.iterate({}).nextMany(1e9));
 
-  const converted = await open(state.copy(new MemoryState()));
-  await converted.store.convert('segments');
-  await converted.store.backgroundWork();
-  expect([converted.store.layout, await blocksIn(converted.state)]).toEqual(['segments', 0]);
-  expect(await seen(converted.store)).toEqual(reads);
-
-  for (const replica of [single, packed]) await replica.compact();
-  expect([await blocksIn(state), await exported(packed.store)]).toEqual([0, await exported(single.store)]);
+  const converted = await Replica.on(packed);
+  expect([await blocksIn(packed), await seen(converted.store)]).toEqual([0, reads]);
 });

@@ -9,7 +9,7 @@ import { Scratch } from '../../../storage/scratch.js';
 import type { StateBatch } from '../../../storage/storage-types.js';
 import type { Entry } from '../../format/feed.js';
 import { type Change, historyKey, parseHistoryKey, Tag } from '../../format/state-records.js';
-import type { ChangeRef, KeyRecords, Position } from '../history-types.js';
+import type { ChangeRef, HistoryEntry, Position } from '../history-types.js';
 import { REF_BYTES, readRef, writeRef } from './block.js';
 
 export const VERSIONS_PER_ANCHOR = 16;
@@ -41,12 +41,7 @@ export const deleteAnchor = (batch: StateBatch, { kv, revision }: Change & Posit
 export const deletionIdOf = ([, record]: Entry): number | undefined =>
   record.length > ANCHOR_BYTES ? asBuffer(record).readUInt32LE(ANCHOR_BYTES) : undefined;
 
-export const anchorRecords: KeyRecords = {
-  currentTag: Tag.current,
-  entryTag: Tag.anchor,
-  isLinked: true,
-  decodeEntries([place, record]) {
-    const { key, revision, sub } = parseHistoryKey(place);
-    return [{ key, revision, sub, tombstone: record[0] === 1, previous: readRef(asBuffer(record), 1) }];
-  },
-};
+export function decodeAnchor([place, record]: Entry): HistoryEntry {
+  const { key, revision, sub } = parseHistoryKey(place);
+  return { key, revision, sub, tombstone: record[0] === 1, previous: readRef(asBuffer(record), 1) };
+}

@@ -46,7 +46,7 @@ describe('reading', () => {
   it('a start reads no block', async () => {
     const { store, files } = await restarted(50);
     await store.backgroundWork();
-    expect([store.layout, store.keyCount, files.blocksRead]).toEqual(['segments', 50, 0]);
+    expect([store.keyCount, files.blocksRead]).toEqual([50, 0]);
   });
 
   it('a start is refused if a file is missing', async () => {

@@ -1,4 +1,4 @@
-// The layout in which each change is appended once to a segment. LevelDB has one record for each key, with its value only
+// The history of a group. Each change is appended once to a segment. LevelDB has one record for each key, with its value only
 // if that is small.
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
@@ -6,6 +6,8 @@ import { EMPTY } from '../../../../proto/wire.js';
 import { fromName, toName } from '../../../bytes.js';
 import { isFailedRead } from '../../../errors/failed-reads.js';
 import { limits } from '../../../limits.js';
+import type { OrderedStore } from '../../../runtime/ports.js';
+import { StateStore } from '../../../storage/shared-state.js';
 import type { StateBatch, StateGeneration, StateSnapshot } from '../../../storage/storage-types.js';
 import type { DeferredDeletion } from '../../format/deferred-deletions.js';
 import { batches } from '../../format/feed.js';
@@ -20,7 +22,7 @@ import {
   type Position,
   type Unlinked,
 } from '../history-types.js';
-import { anchorRecords, deletionIdOf, isAnchor, putAnchor } from './anchors.js';
+import { decodeAnchor, deletionIdOf, isAnchor, putAnchor } from './anchors.js';
 import { collect } from './collector.js';
 import { removeFromSegments } from './removal.js';
 import { indexOfSegment, type Segment } from './segment.js';
@@ -30,12 +32,19 @@ import { readChangeSync, SegmentReader } from './segment-reader.js';
 /** A conversion or a restore adds mass deletions key by key. Beyond this many, a put of a deleted key has no previous value. */
 const DELETED_KEYS_MAX = 100_000;
 
+/** A state in the layout of release 0.1.0 has an empty history until it is converted. */
+export async function openHistory(disk: StateGeneration): Promise<SegmentHistory> {
+  const history = new SegmentHistory(disk);
+  await history.list.load();
+  return history;
+}
+
+/** Declares the segments of all groups, for a store that no member has open. Rejects if a segment's file is missing. */
+export async function declareSegments(store: OrderedStore): Promise<void> {
+  for await (const disk of new StateStore(store).activeGenerations()) await openHistory(disk);
+}
+
 export class SegmentHistory implements History {
-  readonly keys = anchorRecords;
-  readonly isAlwaysReadable = true;
-  readonly overwritesUnread = true;
-  readonly sweepsBesideCommands = true;
-  readonly hasOwnFiles = true;
   readonly list: SegmentList;
   /** The segments that receive new changes, and those of the mass deletion `#filled`. */
   #tail: Segment | undefined;
@@ -101,11 +110,11 @@ export class SegmentHistory implements History {
       const found: Unlinked[] = [];
       for (const record of records) {
         const id = deletionIdOf(record);
-        for (const { key, revision, previous } of id === undefined ? [] : anchorRecords.decodeEntries(record)) {
-          const [at, name] = [indexes.get(`${revision}.${id}`), toName(key)];
-          if (at !== undefined && name >= (deletions[at] as DeferredDeletion).start)
-            found.push([at, name, previous as ChangeRef]);
-        }
+        if (id === undefined) continue;
+        const { key, revision, previous } = decodeAnchor(record);
+        const [at, name] = [indexes.get(`${revision}.${id}`), toName(key)];
+        if (at !== undefined && name >= (deletions[at] as DeferredDeletion).start)
+          found.push([at, name, previous as ChangeRef]);
       }
       yield found;
     }

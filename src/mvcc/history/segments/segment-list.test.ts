@@ -23,7 +23,7 @@ async function flush(list: SegmentList): Promise<void> {
 
 async function loaded(state: MemoryState): Promise<SegmentList> {
   const list = new SegmentList(state.hold());
-  await list.load(state.getSync(SEGMENTS_KEY) as Uint8Array);
+  await list.load();
   return list;
 }
 

@@ -15,7 +15,7 @@ import { hasAllLiveChanges } from './dead-blocks.js';
 import { OpenReaders } from './open-readers.js';
 import { indexOfSegment, Segment } from './segment.js';
 
-/** A state has this record if and only if it uses segments. */
+/** A state has this record from its first change on, unless it has the layout of release 0.1.0. */
 export const SEGMENTS_KEY = Buffer.of(Tag.segmentList);
 const START: Position = { revision: 0, sub: 0 };
 /** Each byte that is written is read once by a removal, and about twice by garbage collection. */
@@ -37,7 +37,7 @@ export class SegmentList {
   #orphans: string[] = [];
   readonly #changed = new Set<Segment>();
   #isChanged = false;
-  /** False while a conversion fills the segments. */
+  /** False while a conversion or a restore fills the segments. */
   #isInUse = false;
   #nextId = 1;
   /** Counts the keys and values of new changes. */
@@ -51,12 +51,14 @@ export class SegmentList {
   }
 
   /** Reads the descriptions of the segments, but none of their blocks. */
-  async load(record: Uint8Array): Promise<void> {
+  async load(): Promise<void> {
     const { disk } = this;
+    this.#isInUse = true;
+    const record = disk.getSync(SEGMENTS_KEY);
+    if (record === undefined) return;
     const field = (number: number): number => asBuffer(record).readDoubleLE(8 * number);
     this.#nextId = field(0);
     this.progress = { replaced: { revision: field(1), sub: field(2) }, own: { revision: field(3), sub: field(4) } };
-    this.#isInUse = true;
     const files = new Set(await disk.files.list());
     const all: Segment[] = [];
     for await (const records of batches(disk.iterate(only(Tag.segment)))) {

@@ -5,7 +5,6 @@ import type { BlockRun } from '../../../runtime/ports.js';
 import type { StateGeneration, StateSnapshot } from '../../../storage/storage-types.js';
 import type { Entry } from '../../format/feed.js';
 import { type ChangeRef, type HistoryReader, isBefore, type Position, type StoredChange } from '../history-types.js';
-import { anchorRecords } from './anchors.js';
 import { Block } from './block.js';
 import { blockReader, type Unused } from './dead-blocks.js';
 import { damaged, indexOfSegment, type Removed, type Segment } from './segment.js';
@@ -47,7 +46,6 @@ export async function* scanSegment(
 }
 
 export class SegmentReader implements HistoryReader {
-  readonly keys = anchorRecords;
   readonly #segments: readonly Segment[];
   readonly #disk: StateGeneration;
   /** Without a view, removed changes are not hidden, so only changes from the compaction revision on may be scanned. */
@@ -119,10 +117,6 @@ export class SegmentReader implements HistoryReader {
     let next = 0;
     const blocks = stored.map((block) => new Block(block ?? (read[next++]?.[0] as Buffer)));
     return slotOfRef.map((slot, i) => found(blocks[slot], refs[i] as ChangeRef, this.#disk));
-  }
-
-  async previousOf(changes: readonly StoredChange[]): Promise<(ChangeRef | undefined)[]> {
-    return changes.map(({ previous }) => previous);
   }
 
   export(): AsyncGenerator<readonly Entry[]> {
