@@ -13,47 +13,11 @@ export interface Feature {
   readonly name: string;
 }
 
-/** A release that adds a log entry, a stored record or a peer request adds a row with the next version. */
+/**
+ * A release that adds a log entry, a stored record or a peer request adds a row with the next version. A row is deleted once
+ * OLDEST_CLUSTER_VERSION has reached it.
+ */
 export const features = {
-  users: { since: 1, name: 'changing users and roles' },
-  movedKeys: { since: 2, name: 'storing moved keys' },
-  limits: { since: 3, name: 'changing limits' },
-  submitMany: { since: 3, name: 'forwarding commands in batches' },
-  keyMoves: { since: 4, name: 'moving keys between partitions' },
-  incarnation: { since: 5, name: 'the incarnation ID' },
-  atomicAdd: { since: 5, name: 'an atomic add' },
-  bcryptPasswords: { since: 5, name: 'hashing passwords with bcrypt' },
-  callerChecks: { since: 5, name: 'checking permissions when a command is applied' },
-  createdGroups: { since: 5, name: 'creating a partition' },
-  deferredDeletions: { since: 5, name: 'storing an unfinished deletion' },
-  diagnostics: { since: 5, name: 'collecting diagnostics' },
-  factorSource: { since: 5, name: 'a replication factor that follows the member count' },
-  historyQuotas: { since: 5, name: 'a history quota' },
-  jwtEpoch: { since: 5, name: 'requiring the epoch claim' },
-  leaseOwners: { since: 5, name: 'recording the owners and checkpoints of leases' },
-  leaseSpreading: { since: 5, name: 'spreading leases over partitions' },
-  memberCorruptAlarms: { since: 5, name: 'a CORRUPT alarm that stops only one member' },
-  partitionRecovery: { since: 5, name: 'recovering partitions' },
-  regions: { since: 5, name: 'changing placement rules' },
-  routingStamps: { since: 5, name: 'checking routing steps when they are applied' },
-  standby: { since: 5, name: 'a standby cluster' },
-  stateHashes: { since: 5, name: 'comparing state hashes' },
-  timeMap: { since: 5, name: 'recording the times of revisions' },
-  userIdempotencyKeys: { since: 5, name: 'separating the idempotency keys of users' },
-  abandonedRevisions: { since: 6, name: 'storing the revisions that a restore has skipped' },
-  deferredReads: { since: 6, name: 'omitting large reads from idempotency records' },
-  homeKeyDeletion: { since: 6, name: "deleting a lease's keys before its record" },
-  standbyDivergence: { since: 6, name: "recording that a standby's source has gone back" },
-  firstRegion: { since: 6, name: 'recording the region of a member that holds restored placed keys' },
-  recreatedPartitions: { since: 6, name: 'recovering a partition without a surviving replica' },
-  steppedTimes: { since: 6, name: 'keeping the times from before a step of the clock' },
-  sequencerRegion: { since: 6, name: 'pinning the sequencer' },
-  succession: { since: 6, name: 'recording that a promotion lost nothing' },
-  partialBackups: { since: 6, name: 'a backup without an unreachable partition' },
-  storedVersion: { since: 6, name: 'storing the cluster version' },
-  writeFence: { since: 6, name: 'fencing the source of a standby' },
-  segments: { since: 7, name: 'storing history in segments' },
-  rangeChanges: { since: 7, name: 'deleting a range in several partitions without listing its keys' },
   batchedGets: { since: 8, name: 'forwarding gets in batches' },
   exemptCopies: { since: 8, name: 'exempting the copies of moved keys from the space quota' },
   keyHashes: { since: 8, name: 'hashing keys without their history' },
@@ -66,6 +30,20 @@ export const features = {
   failoverEpochs: { since: 9, name: 'numbering promotions and swapping roles' },
   partitionedStandby: { since: 9, name: 'a standby with several partitions' },
   spaceReports: { since: 9, name: 'asking a member for its space' },
+} as const satisfies Record<string, Feature>;
+
+/** The version that an incarnation implies. Release 0.1.0 stored no other. [compat:data] */
+export const INCARNATION_VERSION = 5;
+
+/**
+ * Rules that apply only to the entries that follow the rise to their version. They are never deleted, because an old log may
+ * have entries from before it. [compat:data]
+ */
+export const oldEntryRules = {
+  callerChecks: { since: 5, name: 'checking permissions when a command is applied' },
+  memberCorruptAlarms: { since: 5, name: 'a CORRUPT alarm that stops only one member' },
+  firstRegion: { since: 6, name: 'recording the region of a member that holds restored placed keys' },
+  writeFence: { since: 6, name: 'fencing the source of a standby' },
 } as const satisfies Record<string, Feature>;
 
 /**

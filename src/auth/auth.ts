@@ -6,7 +6,6 @@ import type { Caller, UserChangeInit } from '../../proto/gen/users.js';
 import { EMPTY } from '../../proto/wire.js';
 import type { NodeConfig } from '../config.js';
 import { errors } from '../errors.js';
-import { awaitFeature, features, isEnabled } from '../features.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { type Requester, SERVER } from '../multiraft/requester.js';
 import { withCaller } from '../mvcc/apply/authorization.js';
@@ -94,11 +93,10 @@ export class Auth {
     const { ttlSeconds = TOKEN_TTL_SECONDS, jwt } = config.authToken ?? {};
     const nowMs = (): number => (jwt === undefined ? this.#permits.nowMs : this.#permits.agreedWallMs);
     const ttlMs = ttlSeconds * 1_000;
-    const isUpgrading = (): boolean => !isEnabled(system.store, features.jwtEpoch);
     const tokens =
       jwt === undefined
         ? new SimpleTokens(this.#table, clusterId, ttlMs, nowMs)
-        : new JwtTokens(this.#table, jwt, ttlMs, nowMs, { logger: runtime.logger, isUpgrading });
+        : new JwtTokens(this.#table, jwt, ttlMs, nowMs, runtime.logger);
     this.#tokens = new KnownTokens(tokens, ttlMs, nowMs);
     this.#table.onChange(() => this.#changed());
     this.#changed();
@@ -238,8 +236,7 @@ export class Auth {
 
   /** Returns the hash to store: `hashedPassword` if it is given and well formed, otherwise the hash of `password`. */
   async hashOf({ password, hashedPassword }: { password: string; hashedPassword: string }): Promise<string> {
-    const { config, system } = this.#options;
-    const isForEtcd = config.snapshotFormat === 'etcd' && isEnabled(system.store, features.bcryptPasswords);
+    const isForEtcd = this.#options.config.snapshotFormat === 'etcd';
     if (hashedPassword === '') return this.#passwords.hash(password, isForEtcd ? 'bcrypt' : 'scrypt');
     if (!this.#passwords.isHash(hashedPassword)) throw errors.badPasswordHash();
     return hashedPassword;
@@ -256,7 +253,6 @@ export class Auth {
     requester = SERVER,
   ): Promise<void> {
     const { system } = this.#options;
-    await awaitFeature(system, features.users);
     const wasEnabled = this.enabled;
     const fenceBefore = this.#table.fence;
     const payload = withCaller(encodeUserChange(action, change), callerOf(requester));

@@ -4,7 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { User } from '../../proto/gen/users.js';
 import type { JwtSigner } from '../config.js';
 import { errors } from '../errors.js';
-import { type JwtCluster, JwtTokens } from './jwt.js';
+import type { Logger } from '../runtime/ports.js';
+import { JwtTokens } from './jwt.js';
 import { KnownTokens } from './tokens.js';
 
 const KEY = Buffer.alloc(32, 'k');
@@ -23,12 +24,12 @@ function signed(claims: object, header: object = {}): string {
   return `${text}.${part(mac(text))}`;
 }
 
-function member(origin: Origin = {}, secret = 'secret', cluster?: JwtCluster): KnownTokens {
+function member(origin: Origin = {}, secret = 'secret', logger?: Pick<Logger, 'warn'>): KnownTokens {
   const verify = (text: string, signature: Uint8Array): boolean => mac(text).equals(signature);
   const signer = { algorithm: 'HS256', sign: mac, verify, ...origin };
   const nowMs = (): number => NOW * 1_000;
   const table = { revision: 5, secret: Buffer.from(secret) };
-  return new KnownTokens(new JwtTokens(table, signer, 60_000, nowMs, cluster), 60_000, nowMs);
+  return new KnownTokens(new JwtTokens(table, signer, 60_000, nowMs, logger), 60_000, nowMs);
 }
 
 function accepts(tokens: KnownTokens, token: string): boolean {
@@ -74,7 +75,7 @@ it('agrees with jose on every combination of headers, registered claims and opti
 
 it('refuses any audience if none is configured, and logs the reason once', () => {
   const logged: unknown[] = [];
-  const tokens = member({}, 'secret', { logger: { warn: (fields) => logged.push(fields) }, isUpgrading: () => true });
+  const tokens = member({}, 'secret', { warn: (fields) => logged.push(fields) });
   expect(accepts(tokens, signed({ ...CLAIMS, iss: 'anyone' }))).toBe(true);
   for (const aud of ['billing', ['billing'], []]) expect(accepts(tokens, signed({ ...CLAIMS, aud }))).toBe(false);
   expect(accepts(tokens, 'a.b.c')).toBe(false);
@@ -108,10 +109,7 @@ describe('a token that a member issued', () => {
     expect(accepts(member(), member(origin).issue(BOB))).toBe(true);
   });
 
-  it('is valid without an epoch, as earlier releases issue it, unless an audience is required after the upgrade', () => {
-    const during = (isUpgrading: boolean): KnownTokens =>
-      member(origin, 'secret', { logger: { warn: () => {} }, isUpgrading: () => isUpgrading });
-    const members = [member(), during(true), during(false)];
-    expect(members.map((one) => accepts(one, signed(CLAIMS)))).toEqual([true, true, false]);
+  it('is valid without an epoch, as earlier releases issue it, unless an audience is required', () => {
+    expect([member(), member(origin)].map((one) => accepts(one, signed(CLAIMS)))).toEqual([true, false]);
   });
 });

@@ -12,15 +12,7 @@ import type { TokenClaims, Tokens } from './tokens.js';
 
 type JsonObject = Readonly<Partial<Record<string, unknown>>>;
 
-export interface JwtCluster {
-  readonly logger: Pick<Logger, 'warn'>;
-  /** Whether a member may still run a release whose tokens have no `epoch` claim. */
-  readonly isUpgrading: () => boolean;
-}
-
-/**
- * The private claim that binds a token to the cluster that issued it. Releases before 0.1.0 ignore it. [compat:peer]
- */
+/** The private claim that binds a token to the cluster that issued it. */
 const EPOCH = 'epoch';
 const EPOCH_BYTES = 12;
 
@@ -52,7 +44,7 @@ export class JwtTokens implements Tokens {
   readonly #signer: JwtSigner;
   readonly #ttlMs: number;
   readonly #nowMs: () => number;
-  readonly #cluster: JwtCluster | undefined;
+  readonly #logger: Pick<Logger, 'warn'> | undefined;
   /** Rejection reasons that have already been logged. All are constants, so the set is bounded. */
   readonly #logged = new Set<string>();
 
@@ -61,13 +53,13 @@ export class JwtTokens implements Tokens {
     signer: JwtSigner,
     ttlMs: number,
     nowMs: () => number,
-    cluster?: JwtCluster,
+    logger?: Pick<Logger, 'warn'>,
   ) {
     this.#table = table;
     this.#signer = signer;
     this.#ttlMs = ttlMs;
     this.#nowMs = nowMs;
-    this.#cluster = cluster;
+    this.#logger = logger;
   }
 
   issue({ name }: Pick<User, 'name'>): string {
@@ -115,10 +107,8 @@ export class JwtTokens implements Tokens {
     const { audience, issuer } = this.#signer;
     if (epoch !== undefined && epoch !== this.#epoch())
       this.#refuse('it was issued by another cluster, or before a restore or before authentication was enabled again');
-    // The epoch identifies both issuer and audience. Tokens from members of releases before 0.1.0 have no `epoch`,
-    // `aud` or `iss`. [compat:peer]
-    const isOwn =
-      epoch !== undefined || (aud === undefined && iss === undefined && this.#cluster?.isUpgrading() === true);
+    // The epoch identifies both issuer and audience.
+    const isOwn = epoch !== undefined;
     const isForUs = audience !== undefined && (Array.isArray(aud) ? aud.includes(audience) : aud === audience);
     if (aud === undefined ? audience !== undefined && !isOwn : !isForUs)
       this.#refuse('its aud claim does not match the aud option of --auth-token');
@@ -128,7 +118,7 @@ export class JwtTokens implements Tokens {
 
   /** Clients match on etcd's error text, so only the log can give the reason. */
   #refuse(reason: string): never {
-    if (!this.#logged.has(reason)) this.#cluster?.logger.warn({ reason }, 'refused a JWT with a valid signature');
+    if (!this.#logged.has(reason)) this.#logger?.warn({ reason }, 'refused a JWT with a valid signature');
     this.#logged.add(reason);
     throw errors.invalidAuthToken();
   }

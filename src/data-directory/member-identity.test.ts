@@ -107,8 +107,9 @@ describe('the identity of a founding member', () => {
   it.each(['this', 'an earlier'])('is not changed by any flipped bit in the record of %s release', async (release) => {
     const [runtime, file] = [machine(), '/a/member/identity.json'];
     const read = async (): Promise<Buffer> => Buffer.from((await runtime.disk.readFile(file)) ?? []);
-    const first = await identify({ ...founded, partitions: 4 }, runtime);
+    let first = await identify({ ...founded, partitions: 4 }, runtime);
     if (release !== 'this') {
+      first = { ...first, oldFormat: 4 };
       // Its downgrade-data changes the format, and keeps the fields that it does not know.
       const rewritten = { ...JSON.parse(String(await read())), format: 3 };
       await runtime.disk.writeFile(file, Buffer.from(`${JSON.stringify(rewritten)}\n`));
@@ -202,7 +203,8 @@ describe('a founding member without data', () => {
       'already been bootstrapped',
     ],
     ['has its name', { lineage: { toMemberId: self, published: true } }, 'already been bootstrapped'],
-    ['of an earlier release has its name', { refused: 'has been started before' }, 'already been bootstrapped'],
+    ['runs a release before 0.1.0', {}, 'stop all members'],
+    ['runs release 0.1.0', { lineage: { incarnationId: 9n } }, 'stop all members'],
     ['has removed it', { removed: true, lineage: {} }, 'permanently removed'],
   ])('does not start, and writes nothing, when a peer %s', async (_, answer, reason) => {
     const runtime = machine({ ...known, ...answer });
@@ -225,10 +227,9 @@ describe('the format of a data directory', () => {
       directories: new Map([[1n, 2n ** 63n]]),
     };
     for (const [incarnation, clusterVersion, expected] of [
-      [0n, 0, 4],
-      [9n, 5, 5],
-      [9n, 6, 6],
+      [0n, 0, 7],
       [9n, 7, 7],
+      [9n, 8, 8],
     ] as const) {
       await writeIdentity(founded, runtime, { ...identity, lineage: { ...lineage, incarnation, clusterVersion } });
       await writeFormat('/a', runtime);

@@ -2,7 +2,6 @@
 
 import { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
 import { AlarmAction, AlarmRequest, AlarmType } from '../../proto/gen/rpc.js';
-import { features, isEnabled } from '../features.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import type { MultiRaft } from '../multiraft/host.js';
@@ -91,7 +90,7 @@ export class Comparison {
     const peers = [...replicas]
       .filter(isSound)
       .flatMap((id) => this.#host.peer(id) ?? [])
-      .filter((peer) => peer.up && isEnabled(peer, features.stateHashes));
+      .filter((peer) => peer.up);
     if (peers.length === 0) return INCONCLUSIVE;
 
     const request = { format: HASH_FORMAT, index, revision, compactRevision, urgent };

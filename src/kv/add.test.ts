@@ -9,7 +9,6 @@ import { errors } from '../errors.js';
 import { hasAdd, hasPut } from '../mvcc/eval/request-checks.js';
 import { encodeGrant } from '../mvcc/format/command.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
-import { encodeIncarnation } from '../mvcc/tables/member-table.js';
 import { createApi } from '../server/api.js';
 import { effectsOfTxn } from '../server/audit/effects.js';
 import { methodInfo } from '../server/method-info.js';
@@ -24,22 +23,17 @@ const txnOf = (...success: RequestOpInit[]): TxnRequest => TxnRequest.decode(Txn
 let node: FakeNode;
 let call: FakeCaller;
 
-async function startWithoutIncarnation(): Promise<void> {
+beforeEach(async () => {
   node = await FakeNode.create();
   call = new FakeCaller(createMethods(createApi(node.services)));
-}
-const finishUpgrade = (): Promise<unknown> => node.group.propose(CommandKind.changeMember, encodeIncarnation(7n));
+});
+
 const put = (value: string, lease = 0n) => call.unary(KVService.put.path, { key, value: Buffer.from(value), lease });
 const stored = async () => (await call.unary(KVService.range.path, { key })).kvs[0];
 const sumOf = async (op: RequestOpInit): Promise<bigint> =>
   (await call.unary(TXN, { success: [op] })).responses[0].responseAdd.sum;
 const refusal = (...success: RequestOpInit[]): Promise<string> => call.refusal(TXN, { success });
 const textOf = ({ code, message }: { code: number; message: string }): string => `${code} ${message}`;
-
-beforeEach(async () => {
-  await startWithoutIncarnation();
-  await finishUpgrade();
-});
 
 it('counts from 0, and stores decimal text', async () => {
   expect([await sumOf(add(5n)), await sumOf(add(-7n))]).toEqual([5n, -2n]);
@@ -101,13 +95,6 @@ it('is ignored beside another request in an entry that an earlier release logged
   expect(await stored()).toMatchObject({ value: Buffer.from('put') });
   const read = txnOf({ ...add(1n), requestRange: { key } });
   expect([hasAdd(read), hasPut(read)]).toEqual([false, false]);
-});
-
-it('is refused until the upgrade is finished', async () => {
-  await startWithoutIncarnation();
-  expect(await refusal({ requestTxn: { failure: [add(1n)] } })).toBe(textOf(errors.addUnsupported()));
-  await finishUpgrade();
-  expect(await sumOf(add(1n))).toBe(1n);
 });
 
 it('needs read and write permission, counts against quotas, and is audited as a put', () => {

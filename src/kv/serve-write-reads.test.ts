@@ -2,14 +2,13 @@
 
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
+import { OnceWrite } from '../../proto/gen/answers.js';
 import { CompactionRequest, KVService, type RequestOpInit, SortOrder, TxnRequest } from '../../proto/gen/rpc.js';
 import { IDEMPOTENCY_KEY } from '../../proto/metadata.js';
 import { FakeCaller } from '../../test/support/fakes/call.js';
-import { setClusterVersion } from '../../test/support/fakes/cluster-version.js';
 import { FakeNode, MEMBER } from '../../test/support/fakes/node.js';
 import { numberedKey, RequestShapes } from '../../test/support/fakes/request-shapes.js';
 import { errors } from '../errors.js';
-import { features } from '../features.js';
 import { limits } from '../limits.js';
 import { encodeCommand } from '../mvcc/format/command.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
@@ -30,9 +29,14 @@ const put = (number: number, bytes = 1): RequestOpInit => ({
 });
 const once = (key: string) => ({ [IDEMPOTENCY_KEY]: key });
 
-async function member(keys: number, { version = features.deferredReads.since as number, bytes = 1 } = {}) {
+async function member(keys: number, { hasOldEntries = false, bytes = 1 } = {}) {
   const node = await FakeNode.create({ maxRequestBytes: 100_000 });
-  setClusterVersion(node.store, version);
+  if (hasOldEntries) {
+    const propose = node.group.propose.bind(node.group);
+    const asOld = (payload: Uint8Array) => OnceWrite.encode({ ...OnceWrite.decode(payload), defersReads: false });
+    node.group.propose = (kind, payload, ...rest) =>
+      propose(kind, kind === CommandKind.once ? asOld(payload) : payload, ...rest);
+  }
   const call = new FakeCaller(
     createMethods(
       createApi({
@@ -48,13 +52,13 @@ async function member(keys: number, { version = features.deferredReads.since as 
 }
 
 describe.each([
-  ['before', features.deferredReads.since - 1],
-  ['after', features.deferredReads.since],
-])('%s the upgrade is finished', (when, version) => {
+  ['as this release logs them', false],
+  ['as release 0.1.0 logged them', true],
+])('with entries %s', (_, hasOldEntries) => {
   it.each([1, 2])('deferred reads return what reads during apply do, also to a retry (seed %i)', async (seed) => {
     const random = new SimRandom(seed);
     const shapes = new RequestShapes(random, 16, 5);
-    const [inline, deferring] = [await member(16, { version }), await member(16, { version })];
+    const [inline, deferring] = [await member(16, { hasOldEntries }), await member(16, { hasOldEntries })];
     const retries: (() => Promise<void>)[] = [];
     for (let i = 0; i < 150; i++) {
       const [path, request] =
@@ -75,11 +79,11 @@ describe.each([
       await deferring.node.store.massDeletion;
       await new Promise(setImmediate);
       if (inline.recordOf(`${i}`) !== undefined) retries.push(check);
-      // Members of the previous release store the whole response.
+      // An old entry stores the whole response.
       const stored = [inline, deferring].map(({ recordOf }) =>
         Buffer.from(recordOf(`${i}`)?.response ?? []).toString('hex'),
       );
-      if (when === 'before') expect(stored[1]).toBe(stored[0]);
+      if (hasOldEntries) expect(stored[1]).toBe(stored[0]);
     }
     expect(retries.length).toBeGreaterThan(50);
     for (const retry of retries) await retry();

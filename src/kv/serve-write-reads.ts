@@ -3,7 +3,6 @@
 import { OnceWrite, type WriteId } from '../../proto/gen/answers.js';
 import { TxnRequest, type TxnResponse } from '../../proto/gen/rpc.js';
 import { Code, errors, isBeyondMemoryBudget, RpcError } from '../errors.js';
-import { features, isEnabled } from '../features.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { DeferredReads, mayDeferReads, type ReadRange } from '../mvcc/read/deferred-reads.js';
@@ -54,11 +53,6 @@ export class WriteReads {
   constructor(services: NodeServices, history: RangeSource) {
     this.#services = services;
     this.#history = history;
-  }
-
-  /** Whether idempotency records may omit large reads. */
-  get areDeferredInRecords(): boolean {
-    return isEnabled(this.#services.router.system.store, features.deferredReads);
   }
 
   /**

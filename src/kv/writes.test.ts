@@ -13,10 +13,10 @@ const given = (key: string, settled?: string) =>
 describe('idempotency-key', () => {
   it('is parsed into a write ID', () => {
     expect(writeIdOf({ metadata: new Map() })).toBeUndefined();
-    expect(given('order 12')).toEqual({ name: '=order 12', number: 0, settled: 0, user: '', isolated: false });
+    expect(given('order 12')).toEqual({ name: '=order 12', number: 0, settled: 0, user: '', isolated: true });
     // Without `idempotency-settled` metadata (the second argument), a numeric suffix is just part of the name.
-    expect(given('order.12')).toEqual({ name: '=order.12', number: 0, settled: 0, user: '', isolated: false });
-    expect(given('a.b.12', '11')).toEqual({ name: '.a.b', number: 12, settled: 11, user: '', isolated: false });
+    expect(given('order.12')).toEqual({ name: '=order.12', number: 0, settled: 0, user: '', isolated: true });
+    expect(given('a.b.12', '11')).toEqual({ name: '.a.b', number: 12, settled: 11, user: '', isolated: true });
   });
 
   it.each([

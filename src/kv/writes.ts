@@ -14,7 +14,6 @@ import {
 } from '../../proto/gen/rpc.js';
 import { IDEMPOTENCY_KEY, IDEMPOTENCY_SETTLED } from '../../proto/metadata.js';
 import { errors, invariant, type RpcError } from '../errors.js';
-import { features, isEnabled } from '../features.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { corruptionStopsWrites, fenceForWrite, hasTieAlarm } from '../mvcc/apply/corrupt-alarm.js';
@@ -22,7 +21,6 @@ import {
   checkDelete,
   checkPut,
   checkTxn,
-  hasAdd,
   hasPut,
   leasesOfPut,
   NO_LEASES,
@@ -124,12 +122,7 @@ export class Writes {
   readonly deleteRange = (request: DeleteRangeRequest, context: CallContext, leftMs = timeLeft(context)): Encoded => {
     checkDelete(request);
     const wait = request.prevKv
-      ? this.#writeReads.check(
-          txnOfDeletion(request),
-          context,
-          () => writeIdOf(context, this.#isolatesUsers),
-          errors.deletesTooMuch,
-        )
+      ? this.#writeReads.check(txnOfDeletion(request), context, () => writeIdOf(context), errors.deletesTooMuch)
       : undefined;
     return wait === undefined
       ? this.#deleteRange(request, context, leftMs)
@@ -176,18 +169,10 @@ export class Writes {
     this.#checkSize(context);
     if (router.routes.view.table.throttled) this.#throttle(spansOf(request));
     const space = hasPut(request) ? this.admit(context.raw.length, groups) : undefined;
-    const reads = this.#writeReads.check(
-      request,
-      context,
-      () => writeIdOf(context, this.#isolatesUsers),
-      errors.readsTooMuch,
-    );
-    const adds = isEnabled(router.system.store, features.atomicAdd) || !hasAdd(request) ? undefined : this.#awaitAdds();
-    return space === undefined && reads === undefined && adds === undefined
+    const reads = this.#writeReads.check(request, context, () => writeIdOf(context), errors.readsTooMuch);
+    return space === undefined && reads === undefined
       ? this.#txn(groups, request, context, leftMs)
-      : Promise.all([space, reads, adds]).then(() =>
-          resumed(context, () => this.#txn(groups, request, context, leftMs)),
-        );
+      : Promise.all([space, reads]).then(() => resumed(context, () => this.#txn(groups, request, context, leftMs)));
   };
 
   #txn(groups: readonly GroupHandle[], request: TxnRequest, context: CallContext, leftMs = timeLeft(context)): Encoded {
@@ -264,7 +249,7 @@ export class Writes {
     if (groups.some((group) => hasTieAlarm(router.system.store.alarms, group.id)))
       return Promise.reject(errors.corrupt());
     invariant(transactions !== undefined, 'a cross-partition write has no transaction coordinator');
-    const id = writeIdOf(context, this.#isolatesUsers);
+    const id = writeIdOf(context);
     return transactions
       .execute(groups, request, timeoutMs, id, rank, this.#fenceFor(context))
       .then((answer) => ({ ...answer, isDeferredHere: false }));
@@ -274,24 +259,13 @@ export class Writes {
    * Builds the log entry of a write from the client's raw request. Throws tooManyIdempotencyRecords if the partition cannot
    * store another idempotency record.
    */
-  #commandOf(kind: CommandKind, context: CallContext, { store, isHere, leadership }: GroupHandle): Proposal {
-    const id = writeIdOf(context, this.#isolatesUsers);
+  #commandOf(kind: CommandKind, context: CallContext, { store, leadership }: GroupHandle): Proposal {
+    const id = writeIdOf(context);
     if (id === undefined) return [kind, context.raw];
-    // A follower's table may be outdated, so it leaves the check to apply, which has all of it only for isolated keys.
-    if (id.isolated ? leadership.isLeader : isHere) store.answers.checkCapacityFor(id);
-    const defersReads = kind !== CommandKind.put && this.#writeReads.areDeferredInRecords;
+    // A follower's table may be outdated, so it leaves the check to apply.
+    if (leadership.isLeader) store.answers.checkCapacityFor(id);
+    const defersReads = kind !== CommandKind.put;
     return [CommandKind.once, OnceWrite.encode({ id, kind, request: context.raw, defersReads })];
-  }
-
-  /** Clients recognise this error, unlike that of `awaitFeature`, and fall back to compare-and-set. */
-  async #awaitAdds(): Promise<void> {
-    const { system } = this.#services.router;
-    await system.readIndex();
-    if (!isEnabled(system.store, features.atomicAdd)) throw errors.addUnsupported();
-  }
-
-  get #isolatesUsers(): boolean {
-    return isEnabled(this.#services.router.system.store, features.userIdempotencyKeys);
   }
 
   #throttle(spans: readonly Touched[]): void {
@@ -429,19 +403,16 @@ const KEY = /^[\x20-\x7e]{1,128}$/;
 const NUMBERED = /^(.+)\.([1-9]\d{0,14})$/;
 
 /** Parses the idempotency key in a request's metadata. Returns undefined if there is none. Throws badIdempotencyKey. */
-export function writeIdOf(
-  { metadata, user = '' }: Pick<CallContext, 'metadata' | 'user'>,
-  isolated = false,
-): WriteId | undefined {
+export function writeIdOf({ metadata, user = '' }: Pick<CallContext, 'metadata' | 'user'>): WriteId | undefined {
   const key = metadata.get(IDEMPOTENCY_KEY);
   if (key === undefined) return undefined;
   if (!KEY.test(key)) throw errors.badIdempotencyKey();
   const settled = metadata.get(IDEMPOTENCY_SETTLED);
   // The `=` prefix separates plain keys from numbered ones, which could otherwise have the same name.
-  if (settled === undefined) return { name: `=${key}`, number: 0, settled: 0, user, isolated };
+  if (settled === undefined) return { name: `=${key}`, number: 0, settled: 0, user, isolated: true };
   const [, name, number] = NUMBERED.exec(key) ?? [];
   if (name === undefined || !WHOLE_NUMBER.test(settled) || Number(settled) >= Number(number)) {
     throw errors.badIdempotencyKey();
   }
-  return { name: `.${name}`, number: Number(number), settled: Number(settled), user, isolated };
+  return { name: `.${name}`, number: Number(number), settled: Number(settled), user, isolated: true };
 }

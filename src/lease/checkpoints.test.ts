@@ -4,7 +4,6 @@ import { FakeCluster } from '../../test/support/fakes/group.js';
 import { testJobs } from '../../test/support/fakes/jobs.js';
 import { MemoryState } from '../../test/support/fakes/memory-state.js';
 import { errors } from '../errors.js';
-import { features } from '../features.js';
 import { limits } from '../limits.js';
 import { checkpointChange, encodeCheckpoints } from '../mvcc/format/lease-checkpoints.js';
 import { decodeLease, encodeLease } from '../mvcc/format/lease-records.js';
@@ -21,9 +20,8 @@ class Scene {
   readonly cluster = new FakeCluster(3);
   readonly lessor: Lessor;
 
-  constructor(disabled: readonly number[] = [], clusterVersion: number = features.leaseOwners.since) {
-    const lessors = this.cluster.members.map(({ router, host, store }, i) => {
-      Object.assign(store, { clusterVersion });
+  constructor(disabled: readonly number[] = []) {
+    const lessors = this.cluster.members.map(({ router, host }, i) => {
       return createLessor({
         router,
         runtime: host.runtime,
@@ -216,12 +214,6 @@ it('a leader with checkpoints turned off gives a full TTL, and still clears them
   await scene.pass(50);
   scene.elect(0);
   expect(await scene.minutesLeft()).toBe(60);
-});
-
-it('writes no checkpoint while a member of an earlier release may be running', async () => {
-  const scene = await new Scene([], features.leaseOwners.since - 1).granted();
-  await scene.pass(30);
-  expect(scene.entries).toBe(0);
 });
 
 it('checkpoints 1,000 leases per second', async () => {

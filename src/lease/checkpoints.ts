@@ -42,8 +42,6 @@ const isLong = (ttlMs: number): boolean => ttlMs > limits.leaseCheckpointInterva
 export interface CheckpointPolicy {
   /** Whether this member writes checkpoints and continues from them. It clears those of other leaders in any case. */
   readonly isEnabled: boolean;
-  /** Whether every member can apply a checkpoint. */
-  readonly isSupported: () => boolean;
 }
 
 export interface CheckpointParts {
@@ -192,7 +190,7 @@ export class Checkpoints {
 
   /** A standby does not see the keep-alives that its source receives. */
   get #mayWrite(): boolean {
-    return this.#parts.policy.isSupported() && !this.#parts.group.store.standby.isReadOnly;
+    return !this.#parts.group.store.standby.isReadOnly;
   }
 
   async #write(changes: readonly CheckpointChange[]): Promise<void> {
@@ -217,10 +215,7 @@ export class Checkpoints {
     const tracked = this.#tracked.get(id);
     if (tracked === undefined) return true;
     tracked.isRenewed = true;
-    if (tracked.checkpoint === 'unknown') {
-      if (!this.#parts.policy.isSupported()) return true;
-      tracked.checkpoint = 'possible';
-    }
+    if (tracked.checkpoint === 'unknown') tracked.checkpoint = 'possible';
     if (tracked.checkpoint === 'possible') {
       tracked.checkpoint = 'clearing';
       this.#toClear.push(tracked);

@@ -44,7 +44,6 @@ export interface Abandoned {
   /** Sequence number of the last renewal on the broken stream. A later renewal proves that the holder is alive. */
   readonly renewal: number;
   readonly graceMs: number;
-  /** Undefined if the sender runs a release before 0.1.0. [compat:peer] */
   readonly run?: Run | undefined;
 }
 
@@ -60,8 +59,7 @@ export interface Run {
 const ABANDONED_BYTES = 24;
 
 /**
- * A run is encoded as a second record for the same lease with a negative renewal number, which releases before 0.1.0
- * ignore. [compat:peer]
+ * A run is encoded as a second record for the same lease with a negative renewal number.
  */
 export function encodeAbandoned(leases: readonly Abandoned[]): Buffer {
   const records = leases.flatMap(({ id, renewal, graceMs, run }) => {

@@ -9,7 +9,8 @@ import { sleep } from '../runtime/sleep.js';
 import { KEEP_ALIVE_FIGURES, UNDECIDED } from './lease-messages.js';
 import { createLessor, type Lessor } from './lessor.js';
 
-function start(size = 1): { cluster: FakeCluster; lessors: Lessor[] } {
+/** With checkpoints, the first keep-alive of an inherited lease may wait for a retry (checkpoints.test.ts). */
+function start(size = 1, { leaseCheckpoints = true } = {}): { cluster: FakeCluster; lessors: Lessor[] } {
   const cluster = new FakeCluster(size);
   const lessors = cluster.members.map((m) =>
     createLessor({
@@ -17,6 +18,7 @@ function start(size = 1): { cluster: FakeCluster; lessors: Lessor[] } {
       runtime: m.host.runtime,
       jobs: testJobs(m.router.system, m.host.runtime),
       minTtlSeconds: 2,
+      leaseCheckpoints,
     }),
   );
   return { cluster, lessors };
@@ -196,7 +198,7 @@ describe('changes of leadership', () => {
   });
 
   it('a leader that is unaware of being deposed neither expires nor renews leases', async () => {
-    const { cluster, lessors } = start(3);
+    const { cluster, lessors } = start(3, { leaseCheckpoints: false });
     const [old, next] = cluster.members as [FakeMember, FakeMember, FakeMember];
     await now(cluster, lessors[0]!.grant(7n, 5));
     await cluster.scheduler.advance(3_000);
@@ -234,7 +236,7 @@ describe('changes of leadership', () => {
   });
 
   it('a paused leader that resumes does not expire a lease that another leader renewed', async () => {
-    const { cluster, lessors } = start(3);
+    const { cluster, lessors } = start(3, { leaseCheckpoints: false });
     const [old, next] = cluster.members as [FakeMember, FakeMember, FakeMember];
     await now(cluster, lessors[0]!.grant(7n, 5));
     old.host.frozen = true;

@@ -4,7 +4,6 @@
 import { LeaseGrantRequest, LeaseRevokeRequest } from '../../proto/gen/rpc.js';
 import { toName } from '../bytes.js';
 import { errors, invariant } from '../errors.js';
-import { features, isEnabled } from '../features.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import type { Jobs } from '../multiraft/jobs.js';
@@ -41,8 +40,6 @@ export interface LessorOptions {
   readonly minTtlSeconds: number;
   /** Whether the remaining time of long leases survives leader changes. Default true. */
   readonly leaseCheckpoints?: boolean | undefined;
-  /** The cluster version that peers have reported. After `downgrade-data` the state lacks it for a moment. */
-  readonly knownVersion?: () => number;
   /** Set only if the cluster has several partitions. */
   readonly transactions?: Pick<Transactions, 'endLeases'> | undefined;
   readonly revisions?: CurrentRevision | undefined;
@@ -110,7 +107,6 @@ class NodeLessor {
     transactions = NO_TRANSACTIONS,
     revisions,
     leaseCheckpoints = true,
-    knownVersion = (): number => 0,
   }: LessorOptions) {
     const { timers } = runtime;
     this.minTtlSeconds = minTtlSeconds;
@@ -125,13 +121,8 @@ class NodeLessor {
     this.inspect = this.#permissions.inspect;
     this.inspectHere = this.#permissions.inspectHere;
     const onExpired = (lateMs: number): void => this.#onExpired?.(lateMs);
-    const checkpoints = {
-      isEnabled: leaseCheckpoints,
-      isSupported: (): boolean =>
-        this.#knowsOwners || isEnabled({ clusterVersion: knownVersion() }, features.leaseOwners),
-    };
-    const canDeleteKeys = (): boolean => isEnabled({ clusterVersion: knownVersion() }, features.homeKeyDeletion);
-    const shared = { system: router.system, partition, runtime, transactions, checkpoints, onExpired, canDeleteKeys };
+    const checkpoints = { isEnabled: leaseCheckpoints };
+    const shared = { system: router.system, partition, runtime, transactions, checkpoints, onExpired };
     const homeIn = (group: GroupHandle): Home => ({
       group,
       home: new LeaseHome({ home: group, ...shared }),
@@ -203,7 +194,7 @@ class NodeLessor {
       const { group, home } = this.#homeOf(ID);
       if (home.count >= limits.leasesMax) throw errors.tooManyRequests();
       const result = await authorized(this.#router.system, requester, (fence, who) =>
-        who !== undefined && this.#knowsOwners
+        who !== undefined
           ? group.propose(CommandKind.leaseGrantOwned, encodeOwnedGrant({ ID, TTL }, asOwner(who)), undefined, 0, {
               fence,
             })
@@ -227,10 +218,6 @@ class NodeLessor {
     return this.#router.forLease(id).store.lease(id)?.owner;
   }
 
-  get #knowsOwners(): boolean {
-    return isEnabled(this.#router.system.store, features.leaseOwners);
-  }
-
   /** Rejects with permissionDenied unless the requester may write all attached keys. */
   async revoke(id: bigint, requester = SERVER): Promise<{ revision: number }> {
     const result = await untilDecided<ApplyResult>(this.#runtime, () =>
@@ -247,10 +234,7 @@ class NodeLessor {
   #proposeRevocation(id: bigint, requester: Requester): Promise<ApplyResult> {
     const { group } = this.#homeOf(id);
     return authorized(this.#router.system, requester, async (fence, who) => {
-      if (who !== undefined && !who.isRoot) {
-        if (this.#knowsOwners) return this.#permissions.revoke(id, who.intervals('write'), fence);
-        if (!(await this.inspect(id, who.intervals('write'))).isPermitted) throw errors.permissionDenied();
-      }
+      if (who !== undefined && !who.isRoot) return this.#permissions.revoke(id, who.intervals('write'), fence);
       return group.propose(CommandKind.leaseRevoke, LeaseRevokeRequest.encode({ ID: id }), undefined, 0, { fence });
     });
   }
@@ -330,8 +314,6 @@ class NodeLessor {
 
   /** All leases, or those of one owner. */
   async list(owner?: string): Promise<bigint[]> {
-    // No lease has an owner yet, and a leader of a release before 0.1.0 would list all of them. [compat:peer]
-    if (owner !== undefined && !this.#knowsOwners) return [];
     const router = this.#router;
     return untilDecided<bigint[]>(this.#runtime, async () => {
       const { routes, inUse } = router;

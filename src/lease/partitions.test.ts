@@ -208,7 +208,7 @@ describe('revocation and expiry', () => {
     expect(['1/a', '2/a', '3/a'].filter(has)).toEqual([]);
     expect(leader(HOME).store.lease(LEASE)).toBeUndefined();
     expect(leader(2).store.leaseStubCount).toBe(0);
-    expect(kinds(HOME).slice(-2)).toEqual([CommandKind.leaseRevoking, CommandKind.leaseForget]);
+    expect(kinds(HOME).slice(-2)).toEqual([CommandKind.leaseDeleteKeys, CommandKind.leaseForget]);
   });
 
   it('lists a key that moves to an already queried partition while another is being queried', async () => {
@@ -245,7 +245,7 @@ describe('revocation and expiry', () => {
     const release = holdCalls(3, PeerMethod.leaseCut);
     const revoked = track(lessors[1]!.revoke(LEASE));
     await world.scheduler.advance(200);
-    expect(['1/a', '2/a', '3/a'].map(has)).toEqual([true, false, true]);
+    expect(['1/a', '2/a', '3/a'].map(has)).toEqual([false, false, true]);
     const kept = track(lessors[0]!.keepAlive(LEASE));
     const late = track(put('2/b'));
     const atHome = track(put('1/b'));

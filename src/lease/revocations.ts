@@ -24,8 +24,6 @@ export interface RevocationsOptions {
   readonly partition: (id: number) => GroupHandle;
   readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
   readonly transactions: Pick<Transactions, 'endLeases'>;
-  /** Whether all members can apply leaseDeleteKeys. */
-  readonly canDeleteKeys: () => boolean;
 }
 
 /** A revocation in progress. */
@@ -133,7 +131,7 @@ export class Revocations {
   #revokePerPartition({ id, incarnation, partitions }: LeaseRecord): void {
     const life = { id, incarnation };
     if (partitions.length === 0) this.#forget(life);
-    else if (this.#endingOf(life)?.mayHaveKeys && this.#options.canDeleteKeys()) this.#keyDeletions.add(life);
+    else if (this.#endingOf(life)?.mayHaveKeys) this.#keyDeletions.add(life);
     for (const partition of partitions) this.#cutsIn(partition).add(life);
   }
 

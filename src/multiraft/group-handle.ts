@@ -87,7 +87,7 @@ export const PeerMethod = {
   /** The successor of `usage`, and the sizes of some values. Both require `features.confirmedQuotas`. */
   prefixUsage: 130,
   valueSizes: 131,
-  /** A batch of `submit` requests. Requires `features.submitMany` at the receiver. */
+  /** A batch of `submit` requests. */
   submitMany: 71,
   /** To a group: compare the state hashes of its replicas. */
   stateHash: 72,

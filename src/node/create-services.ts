@@ -81,7 +81,6 @@ export function createServices(options: ServicesOptions): {
       jobs,
       minTtlSeconds: minTtlSeconds(config),
       leaseCheckpoints: config.leaseCheckpoints,
-      knownVersion: () => lineage().clusterVersion,
       transactions,
       revisions,
     }),

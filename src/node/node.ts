@@ -392,7 +392,7 @@ class RunningNode implements Node {
     await publishSelf(system, memberId, this.#config, runtime);
     // A member that serves has the cluster's incarnation and version on disk.
     await this.#host.transport.admission?.saving;
-    await publishRegion(system, memberId, this.#config.region, runtime, (error) => this.#host.fail(error));
+    await publishRegion(system, memberId, this.#config.region, runtime);
     const isStopping = (): boolean => this.#stopping !== undefined;
     await waitUntilVoting(services.router, services.space, memberId, runtime, isStopping);
     if (this.#deps.standbyOf !== undefined) await this.#standby?.begin();

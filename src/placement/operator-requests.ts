@@ -15,7 +15,6 @@ import {
 import { Placement, type PlacementInit } from '../../proto/gen/placement.js';
 import type { Caller } from '../../proto/gen/users.js';
 import { Code, errors } from '../errors.js';
-import { features, isEnabled, requireFeature } from '../features.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { callerIn, withCaller } from '../mvcc/apply/authorization.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
@@ -292,11 +291,8 @@ export class PlacementOperations {
     if (replicationFactor > 0 && followMembers) {
       refuse(Code.invalidArgument, 'the replication factor is either a number or follows the member count, not both');
     }
-    const { system, replicationFactor: configured } = this.#options;
-    const storesSource = isEnabled(system.store, features.factorSource);
-    if (!followMembers) return storesSource ? setByOperator(replicationFactor) : { replicationFactor };
-    requireFeature(system.store, features.factorSource);
-    if (configured !== undefined) {
+    if (!followMembers) return setByOperator(replicationFactor);
+    if (this.#options.replicationFactor !== undefined) {
       refuse(
         Code.failedPrecondition,
         'the replication factor is set by --replication-factor: restart the members without that flag first',

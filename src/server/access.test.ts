@@ -5,6 +5,7 @@ import { Type as PermissionType } from '../../proto/gen/permission.js';
 import { RoutingEdited } from '../../proto/gen/routing.js';
 import { AlarmAction, RangeRequest } from '../../proto/gen/rpc.js';
 import { FakeCaller, FakeContext } from '../../test/support/fakes/call.js';
+import { encodeIncarnation } from '../../test/support/fakes/cluster-version.js';
 import { FakeNode } from '../../test/support/fakes/node.js';
 import { REQUESTS } from '../../test/support/fakes/requests.js';
 import type { NodeConfig } from '../config.js';
@@ -12,7 +13,6 @@ import { errors } from '../errors.js';
 import type { Inspection } from '../lease/lease-permissions.js';
 import { PeerMethod } from '../multiraft/group-handle.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
-import { encodeIncarnation } from '../mvcc/tables/member-table.js';
 import { UserAction } from '../mvcc/tables/user-table.js';
 import type { RpcMethod } from '../rpc/handlers.js';
 import { type Api, createApi } from './api.js';
@@ -341,9 +341,10 @@ describe('with authentication enabled', () => {
     await put('both', 1);
     const [kind, payload = b('')] = propose.mock.calls[0] ?? [];
     expect([kind, OnceWrite.decode(payload).id?.user]).toEqual([CommandKind.once, 'both']);
-    // Another user cannot discard the idempotency record either.
-    await expect(put('writer', 2)).rejects.toThrow('already used for a different write');
-    expect(propose).toHaveBeenCalledTimes(1);
+    // Another user's write with that key takes effect, and cannot discard the idempotency record either.
+    const { header } = await put('writer', 1);
+    await put('writer', 2);
+    expect((await put('both', 1)).header.revision).toBe(header.revision - 1);
   });
 
   it("reports a rejected watch and keeps the stream's other watches open", async () => {

@@ -292,8 +292,7 @@ class Coordinator {
     if (first <= frozen.revision) throw errors.timeout();
     // C2: every write in these partitions is below `first`, and later writes will get higher revisions. C4: every
     // revision that a client may validly request is below `first` too.
-    const sendsRanges = isEnabled(this.#parts.system.store, features.rangeChanges);
-    const evaluation = new Evaluation(frozen.partitions, frozen.states, first - 1, sendsRanges);
+    const evaluation = new Evaluation(frozen.partitions, frozen.states, first - 1);
     const { outcomes, rest, changes, revision } = await evaluateBatch(
       txns.slice(0, frozen.count),
       evaluation,

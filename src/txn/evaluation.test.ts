@@ -187,7 +187,7 @@ describe('a cross-partition transaction', () => {
           const name = { term: 1, number };
           for (const state of states) await state.apply(CommandKind.txnPrepare, TxnName.encode(name));
           const frozen = number % 2 === 0 ? await remotely(name, requests, states) : { partitions, states };
-          const evaluation = new Evaluation(frozen.partitions, frozen.states, begin, form === 'ranges');
+          const evaluation = new Evaluation(frozen.partitions, frozen.states, begin);
           for (const [i, request] of requests.entries()) {
             const revision = first + decided.length;
             const found = await evaluation.run(request, revision).catch((error: unknown) => {

@@ -59,12 +59,10 @@ export class Evaluation {
   /** Those of these keys that did not exist before the first transaction. */
   readonly #absentBefore = new Set<string>();
   readonly #base: BaseState;
-  readonly #sendsRanges: boolean;
   #revision: number;
 
-  /** `revision` is the revision that reads see before the first change. `sendsRanges`: all members can apply a range. */
-  constructor(partitions: Partitions, participants: readonly PartitionState[], revision: number, sendsRanges = false) {
-    this.#sendsRanges = sendsRanges;
+  /** `revision` is the revision that reads see before the first change. */
+  constructor(partitions: Partitions, participants: readonly PartitionState[], revision: number) {
     this.#partitions = partitions;
     this.#revision = revision;
     const evaluation = this;
@@ -102,7 +100,6 @@ export class Evaluation {
    * partition's state machine.
    */
   async run(request: TxnRequest, revision: number): Promise<Evaluated> {
-    if (!this.#sendsRanges) return this.#run(request, revision, Number.POSITIVE_INFINITY);
     // Keys are listed while they are few, because a transaction with ranges needs a batch of its own.
     return this.#run(request, revision, limits.massDeletionKeys).catch((error: unknown) => {
       if (!errors.txnTooLarge.is(error)) throw error;

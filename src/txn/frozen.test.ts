@@ -78,7 +78,7 @@ describe('large stored values', () => {
   async function evaluate(init: TxnRequestInit, commands = puts) {
     const request = TxnRequest.decode(TxnRequest.encode(init));
     const { partitions, states } = await (await frozenAfter(commands))([{ request, once: undefined }]);
-    return { states, ...(await new Evaluation(partitions, states, 50, true).run(request, 51)) };
+    return { states, ...(await new Evaluation(partitions, states, 50).run(request, 51)) };
   }
 
   it('are not fetched for keys that are only replaced, deleted or compared by version', async () => {

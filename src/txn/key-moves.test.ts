@@ -4,7 +4,6 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { AlarmAction, AlarmRequest, AlarmType, CompactionRequest, LeaseGrantRequest } from '../../proto/gen/rpc.js';
 import { TxnName, TxnOutcome, TxnState } from '../../proto/gen/txn.js';
 import { homeOfLease, SlotMap } from '../../proto/slots.js';
-import { setClusterVersion } from '../../test/support/fakes/cluster-version.js';
 import { MovingCluster, PARTITIONS } from '../../test/support/fakes/moving-cluster.js';
 import { track } from '../../test/support/fakes/txn-cluster.js';
 import { errors } from '../errors.js';
@@ -206,14 +205,6 @@ describe('a split', () => {
     const last = past.at(-1)?.until ?? 0;
     await compact(last + 1);
     expect(await move(3, 1)).toMatchObject([{ until: last, slots: [], partitions: [1, 3, 2] }, {}]);
-  });
-
-  it('is rejected while a member may not support key moves', async () => {
-    await start(1);
-    setClusterVersion(cluster.system.store, 0);
-    const split = cluster.edit({ slots: { from: 1, to: 3 } });
-    await cluster.scheduler.settle();
-    expect(split.error).toMatch(/^hexkeep: moving keys .* requires cluster version 4, .*"kvctl upgrade finish"$/);
   });
 
   it('does not start during an alarm, and is canceled if an alarm is raised before the first keys move', async () => {

@@ -18,7 +18,7 @@ import { SYSTEM_GROUP } from '../../proto/slots.js';
 import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
-import { checkStamp, isSameTable, stampForLog } from '../mvcc/tables/routing-stamp.js';
+import { checkStamp, isSameTable } from '../mvcc/tables/routing-stamp.js';
 import {
   type PageCost,
   type PageOutcome,
@@ -200,12 +200,8 @@ export class KeyMoves {
     if (answers.some((response) => revision <= response.revision)) throw errors.timeout();
     const after = before.get(SYSTEM_GROUP)?.answersIndex ?? 0;
     const own = store.answers.since(after, table.version, limits.idempotencyPageBytes);
-    // I4: no key moves until all idempotency records are copied. Leaders of releases before 0.1.0 report only whether
-    // records are left, not their size. [compat:peer]
-    const recordsLeftBytes = answers.reduce(
-      (sum, { answersLeftBytes, moreAnswers }) => sum + (answersLeftBytes || Number(moreAnswers)),
-      own.leftBytes,
-    );
+    // I4: no key moves until all idempotency records are copied.
+    const recordsLeftBytes = answers.reduce((sum, { answersLeftBytes }) => sum + answersLeftBytes, own.leftBytes);
     const page: Page =
       recordsLeftBytes === 0 ? await this.#accepted(name, mergePage(groups, answers)) : { keys: [], end: table.moved };
     const positions = new Map(groups.map((id, i) => [id, positionOf(answers[i] as TxnMoving)]));
@@ -226,8 +222,7 @@ export class KeyMoves {
     if (noProgress && copied.length === 0 && throttled === table.throttled) {
       return { decided: undefined, positions, keys, outcome: 'stuck' };
     }
-    const plannedOn = stampForLog(plan.stamp, store);
-    const decided = { plannedOn, parts: changesOf(page.keys), revision, route, copied };
+    const decided = { plannedOn: plan.stamp, parts: changesOf(page.keys), revision, route, copied };
     // Throttling starts with this step and blocks writers, so report 'behind' to have the next batch of keys moved
     // immediately.
     if (throttled && !table.throttled) {
@@ -255,9 +250,9 @@ export class KeyMoves {
     const larger = largerAtEnd(answers);
     // The next key to move exceeds its partition's share, so request that key alone.
     if (larger !== undefined) answers[larger] = await ask(groups[larger] as number, { keysMax: 1, bytesMax: 0 });
-    // All partitions must have chosen their keys by the routing table that this step was planned on (H9). Leaders of
-    // releases before 0.1.0 do not report their table. [compat:peer]
-    if (answers.some((response) => !isSameTable(response.stamp ?? stamp, stamp))) throw errors.stalePlan();
+    // All partitions must have chosen their keys by the routing table that this step was planned on (H9).
+    if (answers.some((response) => response.stamp === undefined || !isSameTable(response.stamp, stamp)))
+      throw errors.stalePlan();
     return answers;
   }
 

@@ -306,9 +306,7 @@ function touchedBy(kind: CommandKind, request: Uint8Array): readonly Touched[] {
   return kind === CommandKind.txn ? spansOf(TxnRequest.decode(request)) : [DeleteRangeRequest.decode(request)];
 }
 
-/**
- * The maximum number of keys to move in one step. Coordinators of releases before 0.1.0 do not send one. [compat:peer]
- */
+/** The maximum number of keys to move in one step. 0 leaves it to this member. */
 const keysMaxOf = ({ keysMax }: TxnMove): number => Math.min(keysMax || limits.movePageKeys, limits.movePageKeys);
 
 const isFull = (query: TxnMove, keys: number, bytes: number): boolean =>

@@ -8,7 +8,6 @@ import { track } from '../../test/support/fakes/txn-cluster.js';
 import { errors } from '../errors.js';
 import { PeerMethod } from '../multiraft/group-handle.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
-import { encodeIncarnation } from '../mvcc/tables/member-table.js';
 
 const STALE = errors.stalePlan().message;
 const LONG_MS = 60_000;
@@ -17,9 +16,8 @@ const MOVE = { slots: { from: 1, to: 3, all: true } };
 let cluster: MovingCluster;
 afterEach(() => cluster.close());
 
-async function start(allAreUpgraded = true): Promise<string[]> {
+async function start(): Promise<string[]> {
   cluster = await MovingCluster.start();
-  if (allAreUpgraded) await cluster.system.propose(CommandKind.changeMember, encodeIncarnation(7n));
   return cluster.fill(100);
 }
 
@@ -58,7 +56,7 @@ it('a key move step that reaches the log after the cancellation of its move is a
 });
 
 it('a key move step that was planned in an earlier term is not started', async () => {
-  await start(false);
+  await start();
   cluster.partition(3).lost.add(PeerMethod.txnMove);
   cluster.edit(MOVE);
   await cluster.scheduler.settle();
@@ -70,20 +68,15 @@ it('a key move step that was planned in an earlier term is not started', async (
   expect(page.error).toBe(STALE);
 });
 
-it.each([true, false])(
-  'entries name the table and term that they were planned on only if all members understand that: %s',
-  async (allAreUpgraded) => {
-    await start(allAreUpgraded);
-    const propose = vi.spyOn(cluster.system, 'propose');
-    cluster.edit(MOVE);
-    await cluster.scheduler.advance(LONG_MS);
-    const stamped = (wanted: CommandKind, codec: typeof RoutingTable | typeof TxnDecision): Set<boolean> =>
-      new Set(
-        propose.mock.calls.flatMap(([kind, data]) =>
-          kind === wanted ? codec.decode(data).plannedOn !== undefined : [],
-        ),
-      );
-    expect(stamped(CommandKind.route, RoutingTable)).toEqual(new Set([allAreUpgraded]));
-    expect(stamped(CommandKind.txnDecide, TxnDecision)).toEqual(new Set([allAreUpgraded]));
-  },
-);
+it('entries name the table and term that they were planned on', async () => {
+  await start();
+  const propose = vi.spyOn(cluster.system, 'propose');
+  cluster.edit(MOVE);
+  await cluster.scheduler.advance(LONG_MS);
+  const stamped = (wanted: CommandKind, codec: typeof RoutingTable | typeof TxnDecision): Set<boolean> =>
+    new Set(
+      propose.mock.calls.flatMap(([kind, data]) => (kind === wanted ? codec.decode(data).plannedOn !== undefined : [])),
+    );
+  expect(stamped(CommandKind.route, RoutingTable)).toEqual(new Set([true]));
+  expect(stamped(CommandKind.txnDecide, TxnDecision)).toEqual(new Set([true]));
+});

@@ -1,7 +1,6 @@
 // Finds the partitions that a backup must continue without.
 
 import type { MissingPartition } from '../../../proto/gen/snapshot.js';
-import { features, isEnabled } from '../../features.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
@@ -23,13 +22,12 @@ export class Reachability {
 
   /**
    * The partitions in use that have not responded for a request timeout, as lacking the changes `after` a revision. It
-   * returns none if that would leave no keys to copy, or if a member of a release before 0.2.0 may continue the backup.
-   * [compat:peer]
+   * returns none if that would leave no keys to copy.
    */
   async missing(after: number): Promise<MissingPartition[]> {
     const { router, runtime } = this.#services;
     const groups = router.inUse;
-    if (groups.length === 1 || !isEnabled(router.system.store, features.partialBackups)) return [];
+    if (groups.length === 1) return [];
     const nowMs = runtime.clock.monotonicMs();
     const hasJustFailed = ({ id }: GroupHandle): boolean =>
       nowMs - (this.#failedAtMs.get(id) ?? Number.NEGATIVE_INFINITY) < FAILURE_KEPT_MS;

@@ -18,7 +18,6 @@ import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
 import { encodePieces, encodeSource } from '../../mvcc/format/standby-commands.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
-import { compactionCovering } from '../../mvcc/tables/abandoned-revisions.js';
 import { DIVERGED } from '../../mvcc/tables/standby-table.js';
 import { SerialQueue } from '../../runtime/serial.js';
 import { withoutPlacedValues } from '../../txn/placed-values.js';
@@ -90,12 +89,9 @@ export class Copier {
   async markDiverged(): Promise<void> {
     this.#hasDiverged = true;
     const { source, incarnation } = this.partition.store.standby;
-    // Releases before 0.2.0 replace only an unknown incarnation. [compat:peer]
-    if (incarnation === 0n || isEnabled(this.system.store, features.standbyDivergence)) {
-      await this.bind({ clusterId: source, incarnation: DIVERGED }, incarnation !== 0n);
-      // The record decides from now on, and a demotion replaces it.
-      this.#hasDiverged = false;
-    }
+    await this.bind({ clusterId: source, incarnation: DIVERGED }, incarnation !== 0n);
+    // The record decides from now on, and a demotion replaces it.
+    this.#hasDiverged = false;
   }
 
   /** Also repeats a `markDiverged` that has failed. */
@@ -174,7 +170,7 @@ export class Copier {
     const isNew = revision > (last?.revision ?? 0) && timeMs >= (last?.latestMs ?? 0) + SAMPLE_INTERVAL_MS;
     if (!isNew && !isRecordedAsStep(store, timeMs)) return;
     this.#sampledMs = timeMs;
-    const sample = { revision, latestMs: timeMs, keepsLater: isEnabled(store, features.steppedTimes) };
+    const sample = { revision, latestMs: timeMs, keepsLater: true };
     // After a failure the next sample covers these revisions too.
     proposeTo(this.system, CommandKind.recordTime, RecordTime.encode(sample)).catch(() => {});
   }
@@ -192,9 +188,7 @@ export class Copier {
   }
 
   async finishLoad({ removedRevision, compactRevision, abandoned }: SnapshotHead): Promise<void> {
-    const storesRanges = isEnabled(this.system.store, features.abandonedRevisions);
-    if (storesRanges && abandoned.length > 0) await this.#log.exclusively(() => this.#toSystem({ abandoned }));
-    const compacted = storesRanges ? compactRevision : compactionCovering(abandoned, compactRevision);
-    await this.roles.finishLoad(removedRevision, Math.max(0, compacted));
+    if (abandoned.length > 0) await this.#log.exclusively(() => this.#toSystem({ abandoned }));
+    await this.roles.finishLoad(removedRevision, Math.max(0, compactRevision));
   }
 }

@@ -103,14 +103,14 @@ export class Failover {
   }
 
   async #succeed(incarnationId: bigint, epoch: number): Promise<void> {
-    const { partition, system, roles } = this.#copier;
+    const { partition, roles } = this.#copier;
     const { role } = this;
     const { source } = partition.store.standby;
     const succession = { clusterId: source, incarnationId, promotedIncarnationId: role.clientIncarnationId };
     await roles.promote({
       revision: role.revision,
       compactRevision: 0,
-      succession: isEnabled(system.store, features.succession) ? succession : undefined,
+      succession,
       failover: { ...promotedState(role, false), epoch },
     });
   }

@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
 import { Answer, type DecidedAnswer, WriteId } from '../../../proto/gen/answers.js';
-import { features } from '../../features.js';
 import type { Copier } from './copier.js';
 import { RecordCopy } from './record-copy.js';
 import type { SourceControl } from './source-control.js';
@@ -14,7 +13,6 @@ it('copies a record of several partitions once, and ends with the copy that has 
   const [plain, placed, dropped] = [recordOf('a', 'public'), recordOf('b', 'placed'), recordOf('b', '')];
   const stored: DecidedAnswer[] = [];
   const copier = {
-    system: { store: { clusterVersion: features.deferredReads.since } },
     partition: { store: { revision: 5 } },
     storeRecords: async (records: DecidedAnswer[]) => void stored.push(...records),
   } as unknown as Copier;

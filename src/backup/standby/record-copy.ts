@@ -2,7 +2,6 @@
 
 import type { DecidedAnswer } from '../../../proto/gen/answers.js';
 import type { RecordPosition } from '../../../proto/gen/changes.js';
-import { features, isEnabled } from '../../features.js';
 import type { Copier } from './copier.js';
 import type { SourceControl } from './source-control.js';
 
@@ -24,12 +23,10 @@ export class RecordCopy {
 
   /**
    * Continues where the last call has ended. A busy source always has more, so `until: 'ahead'` also ends at a write that
-   * the standby lacks. Resolves to false if either cluster does not support the copy.
+   * the standby lacks. Resolves to false if the source does not support the copy.
    */
   async run(control: SourceControl | undefined, until: 'ahead' | 'complete', signal: AbortSignal): Promise<boolean> {
     if (control?.records === undefined) return false;
-    // Releases before 0.2.0 would take a response with deferred reads for a complete one. [compat:peer]
-    if (!isEnabled(this.#copier.system.store, features.deferredReads)) return false;
     for (;;) {
       const pages = await control.records(this.#positions, signal);
       if (pages === undefined) return false;

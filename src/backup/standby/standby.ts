@@ -10,7 +10,6 @@ import {
 } from '../../../proto/gen/standby.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { Code, ConfigError, errors, messageOf, type RpcError } from '../../errors.js';
-import { features, requireFeature } from '../../features.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import { WhileLeading } from '../../multiraft/leadership/leader-term.js';
@@ -92,7 +91,6 @@ export class Standby {
       if (standby.phase !== StandbyPhase.none) return undefined;
       // Check the system group first, so that a refusal leaves the partition writable.
       if (users.revision > 1 || limits.revision > 0 || system.store.revision > 1) throw errors.standbyHasData();
-      requireFeature(system.store, features.standby);
       for (const group of new Set([this.#partition, system]))
         await proposeTo(group, CommandKind.standbyBegin, encodeSource(0n));
       return undefined;

@@ -2,54 +2,44 @@
 
 import { RecordTime } from '../../../proto/gen/time.js';
 import { timeLimits } from '../../constants/time.js';
-import { features, isEnabled } from '../../features.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import type { NodeServices } from '../node-services.js';
 
 const SAMPLE_INTERVAL_MS = 1_000;
-/**
- * A leader whose clock is behind the map records nothing, because it would date writes too early. Without
- * `features.steppedTimes`, its clock is trusted after this long: otherwise one sample from a clock that was years ahead
- * would stop the map for years.
- */
-const BEHIND_MS_MAX = 600_000;
 
 /** What the leader has observed in its current term. */
 interface Observed {
   readonly term: LeaderTerm;
   /** The last time at which the map had every revision. */
   completeMs: number;
-  /** On the monotonic clock. */
-  behindSinceMs: number | undefined;
+  /** Whether its clock was behind the map at the last sample. */
+  isBehind: boolean;
 }
 
 /** Whether `timeMs` is so far behind the map that it is recorded as a step, instead of waiting for the clock. */
 export const isRecordedAsStep = (system: MvccStore, timeMs: number): boolean =>
-  isEnabled(system, features.steppedTimes) && (system.times.last?.latestMs ?? 0) - timeMs > timeLimits.ownStepMs;
+  (system.times.last?.latestMs ?? 0) - timeMs > timeLimits.ownStepMs;
 
 /** Reads only local state, so that an idle cluster stays quiescent. */
 export function startTimeRecorder(
   services: Pick<NodeServices, 'router' | 'revisions' | 'runtime' | 'checkedClock' | 'jobs'>,
 ): void {
   const { router, revisions, runtime, checkedClock, jobs } = services;
-  const { clock, logger } = runtime;
+  const { logger } = runtime;
   let observed: Observed | undefined;
 
+  /** A leader whose clock is behind the map records nothing, because it would date writes too early. */
   const waitsForClock = (seen: Observed, behindMs: number): boolean => {
-    if (behindMs <= 0) {
-      seen.behindSinceMs = undefined;
-      return false;
-    }
-    if (seen.behindSinceMs === undefined && behindMs > SAMPLE_INTERVAL_MS)
+    if (!seen.isBehind && behindMs > SAMPLE_INTERVAL_MS)
       logger.warn({ behindMs }, 'the clock is behind the time-to-revision map; check the clocks of all members');
-    seen.behindSinceMs ??= clock.monotonicMs();
-    return clock.monotonicMs() - seen.behindSinceMs < BEHIND_MS_MAX;
+    seen.isBehind = behindMs > 0;
+    return seen.isBehind;
   };
 
   const sample = async (term: LeaderTerm): Promise<void> => {
-    if (observed?.term !== term) observed = { term, completeMs: 0, behindSinceMs: undefined };
+    if (observed?.term !== term) observed = { term, completeMs: 0, isBehind: false };
     // Read the revision before the clock, so that every write up to it began before that time.
     const revision = Math.max(revisions?.known ?? 0, ...router.groups.map((group) => group.store.revision));
     const certainMs = checkedClock.certainMs();
@@ -63,17 +53,15 @@ export function startTimeRecorder(
       observed.completeMs = nowMs;
       return;
     }
-    const keepsLater = isEnabled(store, features.steppedTimes);
     // After a failure the next sample covers these revisions too.
     await term.log(
       CommandKind.recordTime,
-      RecordTime.encode({ revision, earliestMs: observed.completeMs, latestMs: nowMs, keepsLater }),
+      RecordTime.encode({ revision, earliestMs: observed.completeMs, latestMs: nowMs, keepsLater: true }),
     );
   };
   jobs.periodic({
     name: 'time-sample',
     intervalMs: SAMPLE_INTERVAL_MS,
-    feature: features.timeMap,
     // Followers read their clocks too, so that a new leader knows for how long a step has lasted.
     due: () => checkedClock.certainMs() !== undefined,
     run: sample,

@@ -3,7 +3,6 @@
 
 import type { PeerCall } from '../../../proto/gen/peer.js';
 import { Code, errors, RpcError } from '../../errors.js';
-import { features, isEnabled } from '../../features.js';
 import { limits } from '../../limits.js';
 import { decodeCommand, isCommand, takesRevision } from '../../mvcc/format/command.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
@@ -160,10 +159,9 @@ export class Proposer {
     const { peer } = this.#host.leader;
     if (all.length === 0) return;
     if (peer === undefined) return this.#requeue(all, ELSEWHERE);
-    const isTogether = isEnabled(peer, features.submitMany);
     // Send writes and other commands separately: writes may wait for a transaction, and must not delay the others.
     for (const part of this.#splitByKind(all)) {
-      for (const batch of splitBySize(part, isTogether ? limits.appendBytesMax : 0)) this.#submit(peer, batch);
+      for (const batch of splitBySize(part, limits.appendBytesMax)) this.#submit(peer, batch);
     }
   }
 

@@ -9,13 +9,13 @@ import { TxnDecision } from '../../../proto/gen/txn.js';
 import { ClusterVersionChange } from '../../../proto/gen/upgrade.js';
 import type { Caller, UserChangeInit } from '../../../proto/gen/users.js';
 import { EMPTY } from '../../../proto/wire.js';
+import { encodeIncarnation } from '../../../test/support/fakes/cluster-version.js';
 import { MemoryState } from '../../../test/support/fakes/memory-state.js';
 import { Replica } from '../../../test/support/fakes/replica.js';
 import { encodeLeaseIncarnations, encodeOwnedGrant, encodeRegistration } from '../format/command.js';
 import { type Interval, isKeyWithin, NO_END } from '../format/key-range.js';
 import { CommandKind } from '../state-machine-types.js';
 import { forgetOwners, LeaseTable } from '../tables/lease-table.js';
-import { encodeIncarnation } from '../tables/member-table.js';
 import { encodeUserChange, forgetFence, UserAction } from '../tables/user-table.js';
 import { encodeCheck, withCaller } from './authorization.js';
 

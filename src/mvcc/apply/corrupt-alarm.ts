@@ -2,7 +2,7 @@
 
 import { AlarmAction, type AlarmMember, type AlarmRequest, AlarmType } from '../../../proto/gen/rpc.js';
 import { errors } from '../../errors.js';
-import { features, isEnabled, type Versioned } from '../../features.js';
+import { features, isEnabled, oldEntryRules, type Versioned } from '../../features.js';
 import type { NodeId } from '../../raft/raft-types.js';
 
 /** etcd's member ID for an alarm that is about the whole cluster. */
@@ -51,7 +51,7 @@ export const isSwitchedOver = (state: Alarms): boolean =>
 
 /** Whether every member refuses writes. An alarm for one member stops only that member, once the cluster supports that. */
 export function corruptionStopsWrites(state: Alarms): boolean {
-  if (isEnabled(state, features.memberCorruptAlarms)) return hasCorruptAlarm(state.alarms, WHOLE_CLUSTER);
+  if (isEnabled(state, oldEntryRules.memberCorruptAlarms)) return hasCorruptAlarm(state.alarms, WHOLE_CLUSTER);
   return state.alarms.some(({ alarm }) => alarm === AlarmType.CORRUPT);
 }
 
@@ -63,13 +63,13 @@ export const raisesFence = (state: Versioned, { action, alarm, memberID }: Alarm
   action === AlarmAction.ACTIVATE &&
   alarm === AlarmType.CORRUPT &&
   memberID === WHOLE_CLUSTER &&
-  isEnabled(state, features.writeFence);
+  isEnabled(state, oldEntryRules.writeFence);
 
 /**
  * The fence to log with a client's command. Invariant: no command carries the fence that an alarm has raised while that
  * alarm is active, because this throws instead.
  */
 export function fenceForWrite(system: Alarms & { readonly users: { readonly fence: number } }): number {
-  if (hasCorruptAlarm(system.alarms, WHOLE_CLUSTER) && isEnabled(system, features.writeFence)) throw errors.corrupt();
+  if (hasCorruptAlarm(system.alarms, WHOLE_CLUSTER)) throw errors.corrupt();
   return system.users.fence;
 }

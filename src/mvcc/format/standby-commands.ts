@@ -62,7 +62,7 @@ export function decodePiece(payload: Uint8Array): Piece {
 
 /**
  * Payload of standbyBegin: [the source's cluster ID u64][its incarnation u64]. 0 stands for unknown. One more byte says
- * that the incarnation replaces a known one, which requires `features.standbyDivergence`.
+ * that the incarnation replaces a known one.
  */
 export function encodeSource(clusterId: bigint, incarnation = 0n, replaces = false): Buffer {
   const out = Buffer.alloc(replaces ? 17 : 16, 1);

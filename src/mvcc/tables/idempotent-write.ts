@@ -21,7 +21,7 @@ interface Applying {
 /**
  * The limits for an entry without `defersReads`, whose record must have the whole response, as on members of releases
  * before 0.2.0. They are so high that those store no larger response: a user's namespace cannot hold one, and for the
- * shared namespace they refuse to propose the request. [compat:peer]
+ * shared namespace they refuse to propose the request. [compat:data]
  */
 function wholeResponseLimits({ isolated }: WriteId): CappedRanges {
   const proposedMax = 2 * limits.txnReadBytesMax;

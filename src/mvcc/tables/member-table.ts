@@ -8,7 +8,7 @@ import { MemberChange, MemberRecords } from '../../../proto/gen/placement.js';
 import { Member, type MemberInit } from '../../../proto/gen/rpc.js';
 import { ClusterVersionChange } from '../../../proto/gen/upgrade.js';
 import { errors, InvariantViolation, invariant } from '../../errors.js';
-import { features, isEnabled, NEWEST_CLUSTER_VERSION } from '../../features.js';
+import { INCARNATION_VERSION, NEWEST_CLUSTER_VERSION } from '../../features.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import { metaKey, pack, unpack } from '../format/state-records.js';
@@ -74,7 +74,7 @@ export class MemberTable implements MemberTableView {
     this.removed = new Set(removed);
     this.incarnation = incarnationId;
     const { clusterVersion } = ClusterVersionChange.decode(state.getSync(CLUSTER_VERSION) ?? Buffer.alloc(0));
-    this.clusterVersion = incarnationId === 0n ? 0 : clusterVersion || features.incarnation.since;
+    this.clusterVersion = incarnationId === 0n ? 0 : clusterVersion || INCARNATION_VERSION;
   }
 
   /** Sets the initial members of a group that starts for the first time. */
@@ -159,7 +159,7 @@ export class MemberTable implements MemberTableView {
   #setIncarnation(batch: StateBatch, incarnation: bigint): void {
     if (this.incarnation !== 0n) return;
     this.incarnation = incarnation;
-    this.clusterVersion = features.incarnation.since;
+    this.clusterVersion = INCARNATION_VERSION;
     this.#write(batch);
   }
 
@@ -220,13 +220,8 @@ export class MemberTable implements MemberTableView {
   }
 }
 
-/**
- * Earlier versions have no record, so that the state is the same as that of a member of a release before 0.2.0.
- * [compat:peer]
- */
 export function putClusterVersion(batch: StateBatch, clusterVersion: number): void {
-  if (isEnabled({ clusterVersion }, features.storedVersion))
-    batch.put(CLUSTER_VERSION, ClusterVersionChange.encode({ clusterVersion }));
+  batch.put(CLUSTER_VERSION, ClusterVersionChange.encode({ clusterVersion }));
 }
 
 export const encodeMemberChange = (
@@ -235,17 +230,7 @@ export const encodeMemberChange = (
   more: { readonly zone?: string; readonly learnersMax?: number } = {},
 ): Uint8Array => MemberChange.encode({ action, member, ...more });
 
-/**
- * Encodes the entry that sets the cluster's incarnation ID. Releases before 0.1.0 read it as a zone change of member 0,
- * which does not exist, so they change nothing. [compat:peer]
- */
-export const encodeIncarnation = (incarnation: bigint): Uint8Array =>
-  MemberChange.encode({ action: MemberAction.zone, member: { ID: 0n }, incarnationId: incarnation });
-
-/**
- * Encodes the entry that sets a member's region. Releases before 0.1.0 ignore it, as they do `encodeIncarnation`.
- * [compat:peer]
- */
+/** Encodes the entry that sets a member's region. Its action and its member are ignored. */
 export const encodeRegion = (memberId: NodeId, region: string): Uint8Array =>
   MemberChange.encode({ action: MemberAction.zone, member: { ID: 0n }, located: { memberId, region } });
 

@@ -16,7 +16,7 @@ import { RecordTime } from '../../../proto/gen/time.js';
 import { ClusterVersionChange } from '../../../proto/gen/upgrade.js';
 import { type Caller, UserChange } from '../../../proto/gen/users.js';
 import { errors } from '../../errors.js';
-import { features, isEnabled } from '../../features.js';
+import { isEnabled, oldEntryRules } from '../../features.js';
 import { NO_CONF } from '../../raft/conf-change.js';
 import type { ConfState, NodeId } from '../../raft/raft-types.js';
 import type { GroupState, StateBatch } from '../../storage/storage-types.js';
@@ -122,7 +122,7 @@ export class PlacementTable extends Followed implements PlacementView {
     const created = [...this.founders].map(([partition, founders]) => ({ partition, founders: [...founders] }));
     const { replicationFactor, factorSource, recovery } = this;
     const regions = [...this.regions.values()];
-    // Without a pin, the record must be the same as in releases before 0.2.0. [compat:peer]
+    // Without a pin, the record must be the same as in releases before 0.2.0, like that of the other replicas. [compat:data]
     const sequencerRegion = this.sequencerRegion || undefined;
     const table = { replicationFactor, factorSource, partitions, created, recovery, regions, sequencerRegion };
     batch.put(PLACEMENT, Placement.encode(table));
@@ -175,15 +175,9 @@ export class Registry {
     this.#confChanged = false;
   }
 
-  /** Before version 5 none was stored. Such a cluster is at the version of the latest feature that it has used. */
+  /** 0 until the cluster has an incarnation. */
   get clusterVersion(): number {
-    const { members, routing, limits, users } = this;
-    if (members.clusterVersion > 0) return members.clusterVersion;
-    if (routing.table.holdersKnown) return features.keyMoves.since;
-    // Partitions on demand came with the same release as limits.
-    if (limits.revision > 0 || routing.table.leaseHomes > 0) return features.limits.since;
-    if (routing.table.hasMoved) return features.movedKeys.since;
-    return users.revision > 1 ? features.users.since : 0;
+    return this.members.clusterVersion;
   }
 
   get conf(): ConfState {
@@ -215,7 +209,7 @@ export class Registry {
   }
 
   #callerIn(payload: Uint8Array): Caller | undefined {
-    return isEnabled(this, features.callerChecks) ? callerIn(payload) : undefined;
+    return isEnabled(this, oldEntryRules.callerChecks) ? callerIn(payload) : undefined;
   }
 
   /**
@@ -234,7 +228,7 @@ export class Registry {
   }
 
   #changeMember(batch: StateBatch, change: MemberChange): void {
-    checkMemberChange(change, this.members, this.placement, isEnabled(this, features.firstRegion));
+    checkMemberChange(change, this.members, this.placement, isEnabled(this, oldEntryRules.firstRegion));
     this.members.change(batch, change);
   }
 
@@ -275,7 +269,7 @@ export class Registry {
       return gone;
     }
     // A CORRUPT alarm for the whole cluster stops all writes, so one for a single member does not stand in for it.
-    const isExact = r.alarm === AlarmType.CORRUPT && isEnabled(this, features.memberCorruptAlarms);
+    const isExact = r.alarm === AlarmType.CORRUPT && isEnabled(this, oldEntryRules.memberCorruptAlarms);
     const known = this.alarms.find((a) => matches(a) && (!isExact || a.memberID === r.memberID));
     const raised = known ?? { memberID: r.memberID, alarm: r.alarm };
     if (known === undefined && r.alarm !== AlarmType.NONE) this.alarms = [...this.alarms, raised];

@@ -3,7 +3,6 @@
 
 import type { RoutingStamp, RoutingTable } from '../../../proto/gen/routing.js';
 import { errors } from '../../errors.js';
-import { features, isEnabled, type Versioned } from '../../features.js';
 
 type Position = Pick<RoutingTable, 'version' | 'pending' | 'step'>;
 
@@ -19,12 +18,8 @@ export const isSameTable = (a: Position, b: Position): boolean =>
 
 /**
  * Throws stalePlan if the routing table or leader term differs from the one that a step was planned on (`stamp`).
- * Entries and messages of releases before 0.1.0 have no stamp, and pass. [compat:peer]
+ * Entries of releases before 0.1.0 have no stamp, and pass. [compat:data]
  */
 export function checkStamp(stamp: RoutingStamp | undefined, table: Position, term: number): void {
   if (stamp !== undefined && (stamp.term !== term || !isSameTable(stamp, table))) throw errors.stalePlan();
 }
-
-/** The stamp (the planned-on table and term) to write into a log entry, if all members would check it. */
-export const stampForLog = (stamp: RoutingStamp, system: Versioned): RoutingStamp | undefined =>
-  isEnabled(system, features.routingStamps) ? stamp : undefined;

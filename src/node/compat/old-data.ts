@@ -1,4 +1,4 @@
-// Brings the data of earlier releases into the only layout that a node serves, before the node opens it
+// Brings the data of releases before 0.4.0 into the only layout that a node serves, before the node opens it
 // (docs/design/membership.md). Every step can be repeated, so any start completes an interrupted conversion.
 
 import { systemGroupOf } from '../../backup/offline/stopped-replica.js';

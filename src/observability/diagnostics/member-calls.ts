@@ -2,7 +2,6 @@
 
 import { Absence, type AbsentMember } from '../../../proto/gen/diagnostics.js';
 import { errors, statusOfError } from '../../errors.js';
-import { features, isEnabled } from '../../features.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import type { LeaderHandler, PeerMethod } from '../../multiraft/group-handle.js';
 import { within } from '../../runtime/within.js';
@@ -75,10 +74,7 @@ export class MemberCall {
     await Promise.all(
       ids.map(async (memberId) => {
         const name = memberName(this.#services, memberId);
-        const peer = this.#services.peer(memberId);
-        const wasConnected = peer?.up === true;
-        if (wasConnected && !isEnabled(peer, features.diagnostics))
-          return void absent.push({ memberId, name, reason: Absence.OLDER_VERSION, error: '' });
+        const wasConnected = this.#services.peer(memberId)?.up === true;
         try {
           responses.push({ memberId, name, body: await this.one(memberId, body, timeoutMs) });
         } catch (error) {

@@ -411,11 +411,6 @@ const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
     'Upgrade the remaining members, then run "kvctl upgrade finish".',
   ],
   [
-    'members without the service',
-    { absent: { 2: Absence.OLDER_VERSION, 3: Absence.OLDER_VERSION } },
-    ['warning version-skew n2 n3'],
-  ],
-  [
     'different timeouts',
     { report: { 0: setting('election-timeout', '1000 ms'), 3: setting('election-timeout', '5000 ms') } },
     ['warning settings-skew'],
@@ -449,7 +444,7 @@ describe('diagnose', () => {
     [{ size: 5 }, 2],
     [{ size: 5, absent: { 2: DOWN } }, 1],
     [{ absent: { 2: DOWN, 3: DOWN } }, 0],
-    [{ absent: { 2: Absence.OLDER_VERSION } }, 1],
+    [{ absent: { 2: Absence.FAILED } }, 1],
     [{ links: { '2=3': -1 } }, 0],
     [{ absent: { 3: DOWN }, links: { '2=3': 1 } }, 0],
     [{ size: 5, links: { '2=3': -1 } }, 1],

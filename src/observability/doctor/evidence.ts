@@ -57,16 +57,13 @@ export function memberOf({ reports, absent }: Evidence, memberId: bigint): Membe
 export function isRunning({ reports, absent }: Evidence, memberId: bigint): boolean {
   if (reports.some((report) => report.memberId === memberId)) return true;
   const reason = absent.find((member) => member.memberId === memberId)?.reason;
-  if (reason === Absence.OLDER_VERSION || reason === Absence.FAILED) return true;
+  if (reason === Absence.FAILED) return true;
   // The connections of a member that hangs stay open for a while.
   if (reason === Absence.NO_RESPONSE) return false;
   return reports.some(({ peers }) => peers.some((peer) => peer.memberId === memberId && peer.isConnected));
 }
 
-/**
- * Why the member's writes make no progress; undefined if they do. A release before 0.2.0 reports only its log write.
- * [compat:peer]
- */
+/** Why the member's writes make no progress; undefined if they do. */
 export function stallOf({ diskStall, syncPendingMs }: MemberReport): string | undefined {
   if (syncPendingMs > SYNC_STALL_MS)
     return `A write of its log began ${durationText(syncPendingMs)} ago and has not finished.`;

@@ -222,12 +222,8 @@ function unfinishedUpgrade(reports: Evidence['reports']): Problem[] {
   ];
 }
 
-export const versionSkew: Check = ({ reports, absent }) => {
-  const older = absent.filter(({ reason }) => reason === Absence.OLDER_VERSION);
-  const versions = differences([
-    ...reports.map(({ name, version }) => [name, version] as const),
-    ...older.map(({ name }) => [name, 'an earlier release, which cannot be checked,'] as const),
-  ]);
+export const versionSkew: Check = ({ reports }) => {
+  const versions = differences(reports.map(({ name, version }) => [name, version] as const));
   if (versions === undefined) return unfinishedUpgrade(reports);
   const action = 'Upgrade the remaining members, then run "kvctl upgrade finish". Some features stay off until then.';
   return [
@@ -236,7 +232,7 @@ export const versionSkew: Check = ({ reports, absent }) => {
       summary: 'Members run different versions.',
       cause: `They run ${versions}.`,
       action,
-      members: older,
+      members: [],
     },
   ];
 };

@@ -12,7 +12,6 @@ const READY = { clusterVersion: 5, standby: { isReadOnly: false }, placement: { 
 const settled = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
 it.each([
-  ['a member may run an earlier release', { clusterVersion: 4 }],
   ['the cluster is a standby', { standby: { isReadOnly: true } }],
   ['a partition is being recovered', { placement: { recovery: { phase: RecoveryPhase.FENCED } } }],
 ])('assigns no lease range while %s, and does so afterwards', async (_, obstacle) => {

@@ -4,7 +4,6 @@
 import type { LeaseRange, RoutingTable } from '../../../proto/gen/routing.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
 import { crc32 } from '../../checksum.js';
-import { features } from '../../features.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { Jobs } from '../../multiraft/jobs.js';
@@ -74,7 +73,6 @@ export function startLeaseSpreading({ store }: GroupHandle, jobs: Jobs, changes:
   return jobs.onDemand({
     name: 'lease-spreading',
     intervalMs: limits.allPartitionsTimeoutMs,
-    feature: features.leaseSpreading,
     due: () => !isComplete(store.routing.table),
     run: () => (isRecovering(store.placement.recovery) ? AGAIN : changes.exclusively(step)),
   });

@@ -11,13 +11,11 @@ import {
 } from '../../../proto/gen/routing.js';
 import { AlarmAction, AlarmRequest, AlarmType, DeleteRangeRequest, PutRequest } from '../../../proto/gen/rpc.js';
 import { SlotMap } from '../../../proto/slots.js';
-import { setClusterVersion } from '../../../test/support/fakes/cluster-version.js';
 import { testJobs } from '../../../test/support/fakes/jobs.js';
 import { MovingCluster } from '../../../test/support/fakes/moving-cluster.js';
 import { Scheduler } from '../../../test/support/fakes/scheduler.js';
 import { FakeTxnGroup } from '../../../test/support/fakes/txn-group.js';
 import { errors } from '../../errors.js';
-import { features } from '../../features.js';
 import { limits } from '../../limits.js';
 import { PeerMethod } from '../../multiraft/group-handle.js';
 import { type ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js';
@@ -83,7 +81,6 @@ class World {
     this.scheduler = scheduler;
     this.system = system;
     this.groups = groups;
-    if (moves) setClusterVersion(system.store, features.keyMoves.since);
     const mover = { movePage: async () => 'stuck' as const };
     this.changes = new RuleChanges({
       groups,

@@ -27,7 +27,6 @@ import type { Caller } from '../../../proto/gen/users.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { errors, invariant } from '../../errors.js';
-import { features, isEnabled, requireFeature } from '../../features.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import type { Jobs } from '../../multiraft/jobs.js';
@@ -37,7 +36,7 @@ import { callerIn, checkAdministrator, withCaller } from '../../mvcc/apply/autho
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { isRecovering } from '../../mvcc/tables/recovery-step.js';
 import { isFirstTable, Numbering, rankOf } from '../../mvcc/tables/routing-record.js';
-import { checkStamp, stampForLog, stampOf } from '../../mvcc/tables/routing-stamp.js';
+import { checkStamp, stampOf } from '../../mvcc/tables/routing-stamp.js';
 import type { LogFields, Runtime } from '../../runtime/ports.js';
 import { retry, retryPauses } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
@@ -183,9 +182,8 @@ export class RuleChanges {
     if (edit.unplace !== undefined) return placements.remove(edit.unplace.prefix, caller);
     const { slots } = edit;
     if (slots !== undefined) checkSlotMove(slots, system.store.placement);
-    const supportsMoves = !edit.first && mover !== undefined && isEnabled(system.store, features.keyMoves);
+    const supportsMoves = !edit.first && mover !== undefined;
     if (slots !== undefined && groups.length === 1) throw errors.onePartition();
-    if (slots !== undefined) requireFeature(system.store, features.keyMoves);
     const table =
       slots === undefined || edit.countsOnly ? system.store.routing.table : await this.#settleFor(slots, term);
     if (table.moving) {
@@ -429,7 +427,7 @@ export class RuleChanges {
     const { store } = this.#options.system;
     const stamp = stampOf(before, term.number);
     checkStamp(stamp, store.routing.table, term.number);
-    const entry = RoutingTable.encode({ ...table, plannedOn: stampForLog(stamp, store) });
+    const entry = RoutingTable.encode({ ...table, plannedOn: stamp });
     return this.#log(CommandKind.route, withCaller(entry, caller), term);
   }
 

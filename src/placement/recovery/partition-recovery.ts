@@ -21,7 +21,7 @@ import { RoutingFollow, RoutingTable } from '../../../proto/gen/routing.js';
 import { AlarmType } from '../../../proto/gen/rpc.js';
 import type { Caller } from '../../../proto/gen/users.js';
 import { Code, errors } from '../../errors.js';
-import { features, isEnabled, requireFeature } from '../../features.js';
+import { features, isEnabled } from '../../features.js';
 import { limits } from '../../limits.js';
 import { PeerMethod } from '../../multiraft/group-handle.js';
 import type { Jobs } from '../../multiraft/jobs.js';
@@ -132,7 +132,6 @@ export class PartitionRecovery {
     const term = this.#leading.get();
     const { system, groups, jobs } = this.#options;
     if (groups.includes(system)) refuse('the only partition has a quorum: use "kvctl member remove" instead');
-    requireFeature(system.store, features.partitionRecovery);
     // A recovery skips revisions, and a standby must have those of its source.
     if (system.store.standby.isReadOnly) refuse(STANDBY);
     const last = this.#recovery;
@@ -209,7 +208,6 @@ export class PartitionRecovery {
     const step = (last?.step ?? 0) + 1;
     const terms = survivors.flatMap(({ report }) => report.replicas.map((replica) => replica.term));
     if (partitions.some(({ founder }) => founder !== undefined)) {
-      requireFeature(system.store, features.recreatedPartitions);
       // M14: a replica with a lower term counts as one from before its group was created.
       terms.push(CREATION_TERM);
     }

@@ -1,7 +1,6 @@
 // Records a member's `--region` in the member table.
 
 import { ConfigError, errors } from '../../errors.js';
-import { features, isEnabled } from '../../features.js';
 import type { Group } from '../../multiraft/replica/group.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { encodeRegion } from '../../mvcc/tables/member-table.js';
@@ -25,18 +24,15 @@ export function checkRegion(region = ''): void {
 
 /**
  * Resolves when the member table has this member's region. Call it once the member has caught up with the system group.
- * Rejects with ConfigError if placement rules forbid the change (L2). While a member may run a release before 0.1.0, it
- * resolves at once and records the region after the upgrade; errors then go to `fail`. [compat:peer]
+ * Rejects with ConfigError if placement rules forbid the change (L2).
  */
 export async function publishRegion(
   system: Group,
   self: NodeId,
   region = '',
   runtime: Pick<Runtime, 'clock' | 'timers'>,
-  fail: (error: unknown) => void,
 ): Promise<void> {
   const recorded = (): string => system.store.memberTable.regions.get(self) ?? '';
-  const isUpgraded = (): boolean => isEnabled(system.store, features.regions);
   const attempt = async (): Promise<void> => {
     if (recorded() === region) return;
     const { error } = await system.propose(CommandKind.changeMember, encodeRegion(self, region));
@@ -46,13 +42,5 @@ export async function publishRegion(
       `--region: this member is in region "${recorded()}" and may store keys that placement rules keep there: start it with --region=${recorded()}, or remove it and add a member with an empty data directory`,
     );
   };
-  const publish = (): Promise<void> =>
-    retry(runtime, { pauseMs: retryPauses.unreachableMs, retries: isRequestFailure }, attempt);
-  if (isUpgraded() || recorded() === region) return publish();
-  let hasStarted = false;
-  system.onVisible(() => {
-    if (hasStarted || !isUpgraded()) return;
-    hasStarted = true;
-    publish().catch((error: unknown) => errors.stopped.is(error) || fail(error));
-  });
+  return retry(runtime, { pauseMs: retryPauses.unreachableMs, retries: isRequestFailure }, attempt);
 }

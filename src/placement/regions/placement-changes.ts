@@ -6,7 +6,6 @@ import type { PartitionRegions } from '../../../proto/gen/placement.js';
 import type { RoutingEditedInit, RoutingTable, SlotMove } from '../../../proto/gen/routing.js';
 import type { Caller } from '../../../proto/gen/users.js';
 import { Code, errors } from '../../errors.js';
-import { features, requireFeature } from '../../features.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
 import type { PlacementView } from '../../mvcc/tables/registry.js';
@@ -114,7 +113,6 @@ export class PlacementChanges {
 
   #checkIdle(partition: number): void {
     const { routing } = this.#store;
-    requireFeature(this.#store, features.regions);
     if (routing.table.moving) throw errors.keysMoving();
     if (routing.table.pending) throw errors.leaderChanged();
     const { slotOwners } = new RoutingView(this.#options.groups.length, routing.table).slots;

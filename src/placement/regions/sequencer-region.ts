@@ -4,7 +4,6 @@ import type { PlacementListResponseInit } from '../../../proto/gen/hexkeep.js';
 import { Placement } from '../../../proto/gen/placement.js';
 import type { Caller } from '../../../proto/gen/users.js';
 import { Code } from '../../errors.js';
-import { features, requireFeature } from '../../features.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { withCaller } from '../../mvcc/apply/authorization.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
@@ -15,7 +14,6 @@ import { checkRegionsExist, refuse } from './placement-plan.js';
 /** An empty `region` removes the pin. Rejects with RpcError. */
 export async function pinSequencer(system: GroupHandle, region: string, caller: Caller | undefined): Promise<void> {
   await system.readIndex();
-  requireFeature(system.store, features.sequencerRegion);
   if (region !== '') {
     const problem = regionProblem(region);
     if (problem !== undefined) refuse(Code.invalidArgument, problem);

@@ -3,7 +3,6 @@
 import { type PartitionRegions, Placement } from '../../../proto/gen/placement.js';
 import type { Caller } from '../../../proto/gen/users.js';
 import { errors } from '../../errors.js';
-import { features, requireFeature } from '../../features.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
@@ -78,8 +77,7 @@ export class GroupCreator {
   }
 
   #checkedFounders(partition: number, restriction?: PartitionRegions): readonly NodeId[] {
-    const { system, self, isConnected } = this.#options;
-    requireFeature(system.store, features.createdGroups);
+    const { self, isConnected } = this.#options;
     const founders = this.#options.driver.foundersFor(partition, restriction);
     const running = founders.filter((id) => id === self || isConnected(id));
     if (2 * running.length <= founders.length) throw errors.unhealthy();

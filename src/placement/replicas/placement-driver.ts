@@ -6,7 +6,6 @@ import {
   Placement as PlacementChange,
   type PlacementInit,
 } from '../../../proto/gen/placement.js';
-import { features, isEnabled } from '../../features.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
@@ -199,8 +198,7 @@ export class PlacementDriver {
 
   #nextFactor(): PlacementInit | undefined {
     const { system, replicationFactor: configured, grows = false } = this.#options;
-    const isUpgraded = isEnabled(system.store, features.factorSource);
-    return nextFactor(system.store.placement, { configured, grows, isUpgraded });
+    return nextFactor(system.store.placement, { configured, grows });
   }
 
   #begin(term: number): void {

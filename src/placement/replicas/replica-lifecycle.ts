@@ -5,7 +5,6 @@
 import type { RoutingTable } from '../../../proto/gen/routing.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
 import { errors } from '../../errors.js';
-import { features, isEnabled } from '../../features.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { isRecovering } from '../../mvcc/tables/recovery-step.js';
@@ -147,8 +146,7 @@ export class ReplicaLifecycle {
     const { system, self, region = '' } = this.#options;
     const { placement, memberTable } = system.store;
     if ((memberTable.regions.get(self) ?? '') === region) return false;
-    // Until an upgrade is complete, no member can record its region, and there are no rules.
-    return placement.regions.has(id) || (id !== FIRST_PARTITION && isEnabled(system.store, features.regions));
+    return placement.regions.has(id) || id !== FIRST_PARTITION;
   }
 
   /** M15: a replica participates only after this member has applied the creation of its group. */

@@ -16,14 +16,12 @@ it.each<[string, number, FactorSource, Partial<FactorSettings>, object | undefin
   ['7 was never a default', 7, UNRECORDED, {}, fixed(7)],
   ['the flag keeps an earlier factor', 3, UNRECORDED, { configured: 3 }, fixed(3)],
   ['the flag does not undo an earlier "partition balance"', 5, UNRECORDED, { configured: 3 }, fixed(5)],
-  ['nothing changes during an upgrade', 3, UNRECORDED, { isUpgraded: false }, undefined],
-  ['no source is recorded during an upgrade', 0, UNRECORDED, { isUpgraded: false }, { replicationFactor: 5 }],
   ['a flag that is added later takes effect', 5, MEMBERS, { configured: 3 }, fixed(3)],
   ['a factor that follows the members keeps following them', 5, MEMBERS, {}, undefined],
   ["an operator's factor is kept without the flag", 3, OPERATOR, {}, undefined],
   ["an operator's factor is kept with a different flag value", 3, OPERATOR, { configured: 5 }, undefined],
 ])('%s', (_, replicationFactor, factorSource, settings, expected) => {
-  const all = { configured: undefined, grows: true, isUpgraded: true, ...settings };
+  const all = { configured: undefined, grows: true, ...settings };
   expect(nextFactor({ replicationFactor, factorSource }, all)).toEqual(expected);
 });
 

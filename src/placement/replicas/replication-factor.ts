@@ -12,8 +12,6 @@ export interface FactorSettings {
   readonly configured: number | undefined;
   /** The cluster was started with `--partitions auto`. */
   readonly grows: boolean;
-  /** All members run a release that stores whether the factor was set by an operator or follows the member count. */
-  readonly isUpgraded: boolean;
 }
 
 /** The planner gives a partition no more voters than there are members, so the stored factor is the upper bound. */
@@ -28,11 +26,9 @@ export const setByOperator = (replicationFactor: number): PlacementInit => ({
 });
 
 /** The change of factor that the placement table needs, or undefined if none. */
-export function nextFactor(table: Table, { configured, grows, isUpgraded }: FactorSettings): PlacementInit | undefined {
+export function nextFactor(table: Table, { configured, grows }: FactorSettings): PlacementInit | undefined {
   const { replicationFactor: stored, factorSource: source } = table;
   if (source === FactorSource.OPERATOR) return undefined;
-  if (!isUpgraded)
-    return stored === 0 ? { replicationFactor: configured ?? limits.replicationFactorDefault } : undefined;
   if (source === FactorSource.MEMBERS) return configured === undefined ? undefined : setByOperator(configured);
   if (source === FactorSource.RESTORED) return setByOperator(configured ?? stored);
   if (configured !== undefined) return setByOperator(stored === 0 ? configured : stored);

@@ -170,7 +170,6 @@ describe('a limit', () => {
     [{ name: 'a', watches: 1, verb: 'write', prefix: b('k') }, 'no effect: a watch is a read'],
     [{ name: 'a', rate: 1, address: '0.0.0.0' }, 'no effect: no caller has the address'],
     [{ name: 'a', rate: 1, address: '0::0' }, 'no effect: no caller has the address'],
-    [{ name: 'a', historyBytes: 1, prefix: b('k') }, 'kvctl upgrade finish'],
     [{ name: 'a', rate: 1, each: 7 as LimitEach }, 'must be user or address'],
   ])('%j is rejected as invalid', async (limit, reason) => {
     expect(await call.refusal('/hexkeep.v1.Limits/Set', { limit })).toContain(reason);

@@ -2,10 +2,10 @@ import { beforeEach, describe, expect, it, vi } from 'vitest';
 import type { LimitInit } from '../../../proto/gen/hexkeep.js';
 import { LeaseGrantRequest, type RequestOpInit } from '../../../proto/gen/rpc.js';
 import { FakeCaller } from '../../../test/support/fakes/call.js';
+import { encodeIncarnation } from '../../../test/support/fakes/cluster-version.js';
 import { FakeNode } from '../../../test/support/fakes/node.js';
 import { limits } from '../../limits.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
-import { encodeIncarnation } from '../../mvcc/tables/member-table.js';
 import { createApi } from '../api.js';
 import { createMethods } from '../methods.js';
 

@@ -48,9 +48,8 @@ export class RemoteUsage {
       const query = { prefix, isLinearizable, listsLeases: isLinearizable && this.listsLeases };
       return PrefixUsage.decode(await group.callLeader(PeerMethod.prefixUsage, PrefixUsageQuery.encode(query)));
     }
-    // Releases before 0.1.0 send only three numbers, without `historyBytes`. [compat:peer]
     const body = await group.callLeader(PeerMethod.usage, prefix);
-    const [keys = 0, sizeBytes = 0, leaseCount = 0, historyBytes = 0] = unpackNumbers(body, body.length > 24 ? 4 : 3);
+    const [keys = 0, sizeBytes = 0, leaseCount = 0, historyBytes = 0] = unpackNumbers(body, 4);
     return { ...PrefixUsage.empty(), keys, sizeBytes, leaseCount, historyBytes };
   }
 }

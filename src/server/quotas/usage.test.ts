@@ -59,13 +59,11 @@ it('keeps counting the history that a merge leaves behind, and does not count th
   expect(usage.of(prefix)).toEqual(before);
 });
 
-it.each([
-  [[2, 30, 1], 0],
-  [[2, 30, 1, 400], 400],
-])('asks the leader of a partition without a local replica, which responds %j', async (numbers, historyBytes) => {
+it('asks the leader of a partition without a local replica', async () => {
+  const historyBytes = 400;
   cluster = await MovingCluster.start();
   const { router, scheduler } = cluster;
-  const callLeader = async () => packNumbers(...numbers);
+  const callLeader = async () => packNumbers(2, 30, 1, historyBytes);
   const group = cluster.partition(1);
   Object.defineProperties(group, {
     isHere: { value: false },

@@ -5,7 +5,6 @@ import type { KeyValue } from '../../../proto/gen/kv.js';
 import { type HistorySpace, PrefixUsage, PrefixUsageQuery } from '../../../proto/gen/remote.js';
 import { prefixEnd } from '../../../proto/slots.js';
 import { fromName, toName } from '../../bytes.js';
-import { features, isEnabled } from '../../features.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import { fromOneReplica, localOrRemote, ReplicaView } from '../../multiraft/remote/replica-view.js';
@@ -172,10 +171,7 @@ export class Usage {
       group.setLeaderHandler(PeerMethod.prefixUsage, fromOneReplica(group, report));
       group.setLeaderHandler(PeerMethod.usage, (prefix) => {
         const { keys, bytes, leases, historyBytes } = this.#counted.get(group)?.get(toName(prefix))?.local ?? NOTHING;
-        // Releases before 0.1.0 reject a fourth number. [compat:peer]
-        return isEnabled(system.store, features.historyQuotas)
-          ? packNumbers(keys, bytes, leases, historyBytes)
-          : packNumbers(keys, bytes, leases);
+        return packNumbers(keys, bytes, leases, historyBytes);
       });
     }
   }

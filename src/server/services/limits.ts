@@ -4,7 +4,6 @@ import { Limit, LimitEach, LimitsService } from '../../../proto/gen/hexkeep.js';
 import { LimitChange, type LimitChangeInit } from '../../../proto/gen/limits.js';
 import { plainAddress } from '../../config.js';
 import { errors } from '../../errors.js';
-import { awaitFeature, features } from '../../features.js';
 import { withCaller } from '../../mvcc/apply/authorization.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
@@ -65,7 +64,6 @@ function whyIneffective(limit: Limit): string | undefined {
 export function createLimitMethods({ interceptor, answers, services }: Api): RpcMethod[] {
   const { system } = services.router;
   const change = async (init: LimitChangeInit, context: CallContext) => {
-    await awaitFeature(system, features.limits);
     const payload = withCaller(LimitChange.encode(init), services.auth.callerOf(context));
     const { error } = await system.propose(CommandKind.changeLimits, payload);
     if (error !== undefined) throw error;
@@ -79,7 +77,6 @@ export function createLimitMethods({ interceptor, answers, services }: Api): Rpc
     interceptor.unary(LimitsService.set, async ({ limit = Limit.empty() }, context) => {
       const problem = problemOf(limit);
       if (problem !== undefined) throw errors.invalidLimit(problem);
-      if (limit.historyBytes > 0) await awaitFeature(system, features.historyQuotas);
       const address = addressOf(limit.address) ?? '';
       return change({ name: limit.name, limit: encodeLimit({ ...limit, address }) }, context);
     }),

@@ -4,7 +4,6 @@ import { PlacementService } from '../../../proto/gen/hexkeep.js';
 import type { RoutingEditInit } from '../../../proto/gen/routing.js';
 import { LEASE_HOME } from '../../../proto/metadata.js';
 import { errors } from '../../errors.js';
-import { awaitFeature, features } from '../../features.js';
 import { listPlacements } from '../../placement/regions/placement-status.js';
 import { pinSequencer, sequencerStatus } from '../../placement/regions/sequencer-region.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
@@ -17,8 +16,6 @@ export function createPlacementMethods({ interceptor, answers, services }: Api):
   const { store } = router.system;
   const edits = new RoutingEdits(services);
   const change = async (edit: RoutingEditInit, context: CallContext) => {
-    // A leader of a release before 0.1.0 would not understand the request. [compat:peer]
-    await awaitFeature(router.system, features.regions);
     await edits.whenDone(await edits.ask(edit, false, context), true, context);
     return { header: answers.headerNow() };
   };

@@ -31,7 +31,7 @@ export function createStandbyMethods({ interceptor, services }: Api): RpcMethod[
       const status = StandbyStatus.decode(await first.callLeader(PeerMethod.standby, StandbyCall.encode({})));
       return {
         ...status,
-        canFenceSource: isEnabled(system.store, features.writeFence),
+        canFenceSource: true,
         canSwitchOver: isEnabled(system.store, features.switchover),
       };
     }),
@@ -40,7 +40,6 @@ export function createStandbyMethods({ interceptor, services }: Api): RpcMethod[
         throw errors.standbyRejected(
           "this cluster was not started with --standby-of: give the standby's addresses in --endpoints",
         );
-      if (promote.fenceSource) requireFeature(system.store, features.writeFence);
       if (promote.switchover) requireFeature(system.store, features.switchover);
       if (promote.detach) requireFeature(system.store, features.failoverEpochs);
       const timeoutMs = promotionTimeoutMs(promote) + limits.requestTimeoutMs;

@@ -1,12 +1,11 @@
 // Mass deletions in a simulated cluster, as clients and watchers see them.
 
-import { afterEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { KVService, LeaseService } from '../../../proto/gen/rpc.js';
 import { EventQueue } from '../../../src/backup/changes/event-queue.js';
 import { limits } from '../../../src/limits.js';
 import { sleep } from '../../../src/runtime/sleep.js';
-import { setClusterVersion } from '../../support/fakes/cluster-version.js';
 import { WatchClient } from '../../support/fakes/watch-client.js';
 
 const WAIT_MS = 60_000;
@@ -66,17 +65,6 @@ const sizeOf = (stores: readonly { sizeBytes: number }[]): number =>
 
 const eventsOf = (lines: readonly string[], id: number): string =>
   lines.flatMap((line) => (line.startsWith(`${id}@`) ? line.split(' ').slice(1) : [])).join(' ');
-
-it('before version 7, refuses a deletion over several partitions that cannot fit in a log entry, without reading its keys', async () => {
-  const { cluster, wait, client, stores } = await scene(3, 2);
-  for (const name of ['n1', 'n2', 'n3'])
-    setClusterVersion((cluster.node(name) ?? expect.unreachable()).services.router.system.store, 6);
-  Object.assign(limits, { txnChangesBytesMax: 500 });
-  const reads = stores().map((store) => vi.spyOn(store, 'rangeAt'));
-  const all = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
-  await expect(wait(client.call(KVService.deleteRange, all, 'once'))).rejects.toThrow('split the transaction');
-  for (const read of reads) expect(read).not.toHaveBeenCalled();
-});
 
 describe.each([
   ['one partition', 3, 1],

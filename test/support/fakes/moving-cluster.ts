@@ -4,7 +4,6 @@
 import { RoutingEdit, RoutingEdited, type RoutingEditInit } from '../../../proto/gen/routing.js';
 import { PutRequest } from '../../../proto/gen/rpc.js';
 import { SlotMap } from '../../../proto/slots.js';
-import { features } from '../../../src/features.js';
 import { PeerMethod } from '../../../src/multiraft/group-handle.js';
 import { CommandKind } from '../../../src/mvcc/state-machine-types.js';
 import { stampOf } from '../../../src/mvcc/tables/routing-stamp.js';
@@ -15,7 +14,6 @@ import { createRouter } from '../../../src/placement/routing/router.js';
 import type { Router } from '../../../src/placement/routing/router-types.js';
 import { RoutingView } from '../../../src/placement/routing/routing-view.js';
 import { Transactions } from '../../../src/txn/coordinator.js';
-import { setClusterVersion } from './cluster-version.js';
 import { testJobs } from './jobs.js';
 import { Scheduler } from './scheduler.js';
 import { type Tracked, track } from './txn-cluster.js';
@@ -57,7 +55,6 @@ export class MovingCluster {
     const [system, ...groups] = all as [FakeTxnGroup, ...FakeTxnGroup[]];
     this.scheduler = scheduler;
     this.system = system;
-    setClusterVersion(system.store, features.keyMoves.since);
     this.groups = groups;
     for (const group of groups) followRules(group, PARTITIONS);
     this.router = createRouter(groups, system);

@@ -7,7 +7,6 @@ import { UpgradeStatus } from '../../../proto/gen/upgrade.js';
 import { Auth } from '../../../src/auth/auth.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { errors } from '../../../src/errors.js';
-import { features } from '../../../src/features.js';
 import type { NodeServices } from '../../../src/kv/node-services.js';
 import { CheckedClock } from '../../../src/kv/time/checked-clock.js';
 import type { Lessor } from '../../../src/lease/lessor.js';
@@ -25,7 +24,6 @@ import { ClusterSpace } from '../../../src/placement/space/cluster-space.js';
 import { EntryType, type RaftStatus } from '../../../src/raft/raft-types.js';
 import type { Runtime } from '../../../src/runtime/ports.js';
 import { createWatchHub } from '../../../src/watch/hub.js';
-import { setClusterVersion } from './cluster-version.js';
 import { here } from './here.js';
 import { testJobs } from './jobs.js';
 import { MemoryState } from './memory-state.js';
@@ -124,7 +122,6 @@ export class FakeNode {
       },
       status: () => ({ term: this.leadership.term, leader: this.leadership.leader, commit: this.#index }) as RaftStatus,
     });
-    setClusterVersion(store, features.keyMoves.since);
     const router = createRouter([this.group]);
     const jobs = testJobs(this.group, this.host.runtime);
     this.services = {
