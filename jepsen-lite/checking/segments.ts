@@ -1,7 +1,7 @@
 // Compares the descriptions of segments with their blocks, and the links between changes with their order.
 
 import { toName } from '../../src/bytes.js';
-import { batches, type Entry, type View } from '../../src/mvcc/format/feed.js';
+import { batches, type StatePair, type View } from '../../src/mvcc/format/feed.js';
 import { changeBytes, only, type RecordRange, Tag } from '../../src/mvcc/format/state-records.js';
 import { type ChangeRef, isBefore, type Position, type StoredChange } from '../../src/mvcc/history/history-types.js';
 import { decodeAnchor, isAnchor } from '../../src/mvcc/history/segments/anchors.js';
@@ -10,8 +10,8 @@ import { Segment } from '../../src/mvcc/history/segments/segment.js';
 import type { StateGeneration } from '../../src/storage/storage-types.js';
 import { nameOf, type StoreReport } from './report.js';
 
-export async function recordsIn(view: View, range: RecordRange): Promise<Entry[]> {
-  const records: Entry[] = [];
+export async function recordsIn(view: View, range: RecordRange): Promise<StatePair[]> {
+  const records: StatePair[] = [];
   for await (const batch of batches(view.iterate(range))) records.push(...batch);
   return records;
 }

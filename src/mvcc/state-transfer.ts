@@ -17,7 +17,7 @@ import { errors, invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import type { ConfState } from '../raft/raft-types.js';
 import type { GroupState, StateBatch, StateReplacement } from '../storage/storage-types.js';
-import { batches, type Entry } from './format/feed.js';
+import { batches, type StatePair } from './format/feed.js';
 import { decodeLease, encodeLease, encodeStub } from './format/lease-records.js';
 import { toSnapshotLease } from './format/snapshot-lease.js';
 import {
@@ -125,7 +125,7 @@ export async function* stateAt(view: StateView, revision: number): AsyncGenerato
   }
 }
 
-const toLease = ([key, value]: Entry): SnapshotLease => toSnapshotLease(decodeLease(leaseOfKey(key), value));
+const toLease = ([key, value]: StatePair): SnapshotLease => toSnapshotLease(decodeLease(leaseOfKey(key), value));
 
 const toEvent = ({ type, kv, moved, revision, sub }: StoredChange): SnapshotChange => ({
   type: type === 'put' ? EventType.PUT : EventType.DELETE,

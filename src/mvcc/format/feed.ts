@@ -6,7 +6,7 @@ import type { StateSnapshot } from '../../storage/storage-types.js';
 
 export type View = Pick<StateSnapshot, 'iterate'>;
 
-export type Entry = readonly [key: Uint8Array, value: Uint8Array];
+export type StatePair = readonly [key: Uint8Array, value: Uint8Array];
 
 /**
  * Yields all entries of an iterator in batches, then closes it. A batch ends after the first `wanted` entries, so a
@@ -16,7 +16,7 @@ export async function* batches(
   iterator: StoreIterator,
   countMax: number = limits.rangeBatchKeys,
   wanted = 0,
-): AsyncGenerator<Entry[]> {
+): AsyncGenerator<StatePair[]> {
   try {
     for (let left = wanted; ; ) {
       const entries = await iterator.nextMany(left > 0 ? Math.min(left, countMax) : countMax);
@@ -30,7 +30,7 @@ export async function* batches(
 }
 
 /** Reads the first batch of a range, at most `countMax` entries. It is empty only if the range is. */
-export async function firstBatch(view: View, range: KeyRange, countMax: number): Promise<Entry[]> {
+export async function firstBatch(view: View, range: KeyRange, countMax: number): Promise<StatePair[]> {
   const iterator = view.iterate({ ...range, limit: countMax });
   try {
     return await iterator.nextMany(countMax);
@@ -50,7 +50,7 @@ export async function* unpinnedBatches(
   view: View,
   range: { readonly gte: Uint8Array; readonly lt: Uint8Array; readonly keysOnly?: boolean },
   countMax: number = limits.rangeBatchKeys,
-): AsyncGenerator<Entry[]> {
+): AsyncGenerator<StatePair[]> {
   for (let { gte } = range; ; ) {
     const entries = await firstBatch(view, { ...range, gte }, countMax);
     const last = entries.at(-1);
@@ -99,6 +99,6 @@ export class Feed<T> {
 }
 
 /** The first record that a scan of the range would return. */
-export async function firstOf(view: View, range: KeyRange): Promise<Entry | undefined> {
+export async function firstOf(view: View, range: KeyRange): Promise<StatePair | undefined> {
   return (await firstBatch(view, range, 1))[0];
 }

@@ -4,7 +4,7 @@
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import type { StateBatch, StateSnapshot } from '../../storage/storage-types.js';
 import type { DeferredDeletion } from '../format/deferred-deletions.js';
-import type { Entry } from '../format/feed.js';
+import type { StatePair } from '../format/feed.js';
 import type { Change, Counters, Current } from '../format/state-records.js';
 
 export interface Position {
@@ -39,7 +39,7 @@ export interface HistoryReader {
   /** Reads the first of these changes: at least one, and about `limits.scanBatchBytes` at most. */
   read(refs: readonly ChangeRef[]): Promise<StoredChange[]>;
   /** Yields the whole state as the records that a follower needs. Only for the reader of a view. */
-  export(): AsyncGenerator<readonly Entry[]>;
+  export(): AsyncGenerator<readonly StatePair[]>;
   close(): void;
 }
 

@@ -2,16 +2,16 @@
 
 import { decodeHistoryRecord } from '../../../src/mvcc/compat/records/history-records.js';
 import { changeKey, decodeChangeRecord } from '../../../src/mvcc/compat/records/version-blocks.js';
-import type { Entry } from '../../../src/mvcc/format/feed.js';
+import type { StatePair } from '../../../src/mvcc/format/feed.js';
 import { only, Tag } from '../../../src/mvcc/format/state-records.js';
 import type { StoredChange } from '../../../src/mvcc/history/history-types.js';
 import type { GroupState } from '../../../src/storage/storage-types.js';
 
 const BLOCK_BYTES = 16 * 1024;
 
-const bytesOf = (records: readonly Entry[]): number => records.reduce((sum, [, record]) => sum + record.length, 0);
+const bytesOf = (records: readonly StatePair[]): number => records.reduce((sum, [, record]) => sum + record.length, 0);
 
-function encodeBlock(records: readonly Entry[], last: number): Buffer {
+function encodeBlock(records: readonly StatePair[], last: number): Buffer {
   const head = Buffer.alloc(16);
   head.writeDoubleLE(last, 0);
   head.writeDoubleLE(bytesOf(records), 8);
@@ -37,16 +37,16 @@ export async function packIntoBlocks(state: GroupState, first: number, last: num
     const next = changes.find((other, i) => i > at && Buffer.compare(other.kv.key, kv.key) === 0);
     return type === 'put' && moved !== true && next !== undefined && next.revision > revision;
   });
-  for (let block: Entry[] = [], at = 0; at < packed.length; at++) {
-    block.push(packed[at] as Entry);
-    batch.del((packed[at] as Entry)[0]);
+  for (let block: StatePair[] = [], at = 0; at < packed.length; at++) {
+    block.push(packed[at] as StatePair);
+    batch.del((packed[at] as StatePair)[0]);
     if (bytesOf(block) < BLOCK_BYTES && at < packed.length - 1) continue;
-    const { revision, sub } = decodeChangeRecord(block[0] as Entry);
+    const { revision, sub } = decodeChangeRecord(block[0] as StatePair);
     batch.put(changeKey(revision, sub, Tag.versionBlock), encodeBlock(block, last));
     block = [];
   }
   // Such a version is listed in the history record of the version that it replaced.
-  let listing: { key: Buffer; record: Entry } | undefined;
+  let listing: { key: Buffer; record: StatePair } | undefined;
   for (const record of await state.iterate(only(Tag.history)).nextMany(1e9)) {
     const [entry] = decodeHistoryRecord(record);
     if (entry === undefined) continue;

@@ -5,7 +5,7 @@
 import { asBuffer } from '../../../bytes.js';
 import { Scratch } from '../../../storage/scratch.js';
 import type { StateBatch } from '../../../storage/storage-types.js';
-import { type Entry, firstOf, type View } from '../../format/feed.js';
+import { firstOf, type StatePair, type View } from '../../format/feed.js';
 import { historyKey, POSITION_BYTES, parseHistoryKey, readRevision, Tag } from '../../format/state-records.js';
 import type { HistoryEntry, Position } from '../../history/history-types.js';
 
@@ -16,7 +16,7 @@ export function putHistoryRecord(batch: StateBatch, key: Uint8Array, at: Positio
   batch.put(historyKey(Tag.history, key, at.revision, at.sub, KEYS), isTombstone ? TOMBSTONE : PUT);
 }
 
-export function decodeHistoryRecord([place, record]: Entry): HistoryEntry[] {
+export function decodeHistoryRecord([place, record]: StatePair): HistoryEntry[] {
   const { key, revision, sub } = parseHistoryKey(place);
   const all: HistoryEntry[] = [{ key, revision, sub, tombstone: record[0] === 1 }];
   for (let at = 1, bytes = asBuffer(record); at < bytes.length; at += POSITION_BYTES)

@@ -7,7 +7,7 @@
 import { asBuffer, toName } from '../../../bytes.js';
 import { limits } from '../../../limits.js';
 import type { StateBatch } from '../../../storage/storage-types.js';
-import { batches, type Entry, Feed, unpinnedBatches, type View } from '../../format/feed.js';
+import { batches, Feed, type StatePair, unpinnedBatches, type View } from '../../format/feed.js';
 import { decodeChange, only, POSITION_BYTES, readRevision, Tag, writeRevision } from '../../format/state-records.js';
 import type { HistoryEntry, Position, StoredChange } from '../../history/history-types.js';
 import { lastEntriesUpTo, putHistoryRecord } from './history-records.js';
@@ -22,16 +22,16 @@ export function changeKey(revision: number, sub: number, tag: number = Tag.chang
   return out;
 }
 
-export function decodeChangeRecord([key, record]: Entry): StoredChange {
+export function decodeChangeRecord([key, record]: StatePair): StoredChange {
   const revision = readRevision(asBuffer(key), 1);
   const { type, kv, moved } = decodeChange(revision, record);
   return { type, kv, moved, revision, sub: asBuffer(key).readUInt32BE(9), previous: undefined };
 }
 
 /** The changes in a block, in the form of individual change records. */
-function changesIn(block: Uint8Array): Entry[] {
+function changesIn(block: Uint8Array): StatePair[] {
   const bytes = asBuffer(block);
-  const changes: Entry[] = [];
+  const changes: StatePair[] = [];
   for (let at = HEAD_BYTES; at < bytes.length; ) {
     const from = at + CHANGE_HEAD_BYTES;
     const end = from + bytes.readUInt32LE(at);
@@ -41,18 +41,18 @@ function changesIn(block: Uint8Array): Entry[] {
   return changes;
 }
 
-async function* scanBlocked(view: View): AsyncGenerator<Entry[]> {
+async function* scanBlocked(view: View): AsyncGenerator<StatePair[]> {
   for await (const blocks of batches(view.iterate(only(Tag.versionBlock)), limits.versionBlocksPerRead))
     for (const [, block] of blocks) yield changesIn(block);
 }
 
 /** Scans all changes in order, including those in blocks, as individual records. */
-export async function* scanRecords(view: View): AsyncGenerator<Entry[]> {
+export async function* scanRecords(view: View): AsyncGenerator<StatePair[]> {
   const single = new Feed(batches(view.iterate(only(Tag.change))));
   const blocked = new Feed(scanBlocked(view));
   try {
     for (;;) {
-      const out: Entry[] = [];
+      const out: StatePair[] = [];
       for (let bytes = 0; out.length < limits.rangeBatchKeys && bytes < limits.scanBatchBytes; ) {
         if (single.isEmpty) await single.more();
         if (blocked.isEmpty) await blocked.more();
@@ -75,7 +75,7 @@ export async function* scanRecords(view: View): AsyncGenerator<Entry[]> {
 type Split = (batch: StateBatch) => void;
 
 /** One history record may list versions in several blocks of a flush, so all blocks of a flush are split together. */
-async function split(view: View, blocks: readonly Entry[]): Promise<Split> {
+async function split(view: View, blocks: readonly StatePair[]): Promise<Split> {
   const changes = blocks.flatMap(([, block]) => changesIn(block));
   const listed = new Map<string, HistoryEntry>();
   const nameOf = (key: Uint8Array, { revision, sub }: Position): string => `${revision}.${sub} ${toName(key)}`;
@@ -93,8 +93,8 @@ async function split(view: View, blocks: readonly Entry[]): Promise<Split> {
 
 /** Yields one atomic step for each flush that has blocks. Each replaces blocks by single records. */
 export async function* splitBlocks(view: View): AsyncGenerator<Split> {
-  const endOf = (block: Entry | undefined): number | undefined => block && asBuffer(block[1]).readDoubleLE(0);
-  let flush: Entry[] = [];
+  const endOf = (block: StatePair | undefined): number | undefined => block && asBuffer(block[1]).readDoubleLE(0);
+  let flush: StatePair[] = [];
   for await (const blocks of unpinnedBatches(view, only(Tag.versionBlock))) {
     for (const block of blocks) {
       if (endOf(flush[0]) !== endOf(block)) {

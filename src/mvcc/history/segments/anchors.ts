@@ -7,7 +7,7 @@
 import { asBuffer } from '../../../bytes.js';
 import { Scratch } from '../../../storage/scratch.js';
 import type { StateBatch } from '../../../storage/storage-types.js';
-import type { Entry } from '../../format/feed.js';
+import type { StatePair } from '../../format/feed.js';
 import { type Change, historyKey, parseHistoryKey, Tag } from '../../format/state-records.js';
 import type { ChangeRef, HistoryEntry, Position } from '../history-types.js';
 import { REF_BYTES, readRef, writeRef } from './block.js';
@@ -38,10 +38,10 @@ export function putAnchor(
 export const deleteAnchor = (batch: StateBatch, { kv, revision }: Change & Position): void =>
   batch.del(historyKey(Tag.anchor, kv.key, revision, 0, KEYS));
 
-export const deletionIdOf = ([, record]: Entry): number | undefined =>
+export const deletionIdOf = ([, record]: StatePair): number | undefined =>
   record.length > ANCHOR_BYTES ? asBuffer(record).readUInt32LE(ANCHOR_BYTES) : undefined;
 
-export function decodeAnchor([place, record]: Entry): HistoryEntry {
+export function decodeAnchor([place, record]: StatePair): HistoryEntry {
   const { key, revision, sub } = parseHistoryKey(place);
   return { key, revision, sub, tombstone: record[0] === 1, previous: readRef(asBuffer(record), 1) };
 }

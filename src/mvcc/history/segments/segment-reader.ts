@@ -3,7 +3,7 @@
 import { limits } from '../../../limits.js';
 import type { BlockRun } from '../../../runtime/ports.js';
 import type { StateGeneration, StateSnapshot } from '../../../storage/storage-types.js';
-import type { Entry } from '../../format/feed.js';
+import type { StatePair } from '../../format/feed.js';
 import { type ChangeRef, type HistoryReader, isBefore, type Position, type StoredChange } from '../history-types.js';
 import { Block } from './block.js';
 import { blockReader, type Unused } from './dead-blocks.js';
@@ -119,7 +119,7 @@ export class SegmentReader implements HistoryReader {
     return slotOfRef.map((slot, i) => found(blocks[slot], refs[i] as ChangeRef, this.#disk));
   }
 
-  export(): AsyncGenerator<readonly Entry[]> {
+  export(): AsyncGenerator<readonly StatePair[]> {
     return exportSegments(this.#view as StateSnapshot, this.#disk);
   }
 }

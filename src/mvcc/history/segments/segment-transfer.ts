@@ -6,7 +6,7 @@
 import { asBuffer } from '../../../bytes.js';
 import { limits } from '../../../limits.js';
 import type { StateGeneration, StateReplacement, StateSnapshot } from '../../../storage/storage-types.js';
-import { batches, type Entry } from '../../format/feed.js';
+import { batches, type StatePair } from '../../format/feed.js';
 import { only, RECORD_LAYOUT_TAGS, rangesWithout, Tag } from '../../format/state-records.js';
 import { blockReader } from './dead-blocks.js';
 import { Segment } from './segment.js';
@@ -19,7 +19,10 @@ export function lengthOf(bytes: Uint8Array): Buffer {
   return out;
 }
 
-export async function* exportSegments(view: StateSnapshot, disk: StateGeneration): AsyncGenerator<readonly Entry[]> {
+export async function* exportSegments(
+  view: StateSnapshot,
+  disk: StateGeneration,
+): AsyncGenerator<readonly StatePair[]> {
   for (const range of rangesWithout(RECORD_LAYOUT_TAGS)) yield* batches(view.iterate(range));
   for await (const records of batches(view.iterate(only(Tag.segment)))) {
     for (const segment of records.map((record) => Segment.decode(record, disk))) {
@@ -28,7 +31,11 @@ export async function* exportSegments(view: StateSnapshot, disk: StateGeneration
   }
 }
 
-async function* exportBlocks(segment: Segment, view: StateSnapshot, disk: StateGeneration): AsyncGenerator<Entry[]> {
+async function* exportBlocks(
+  segment: Segment,
+  view: StateSnapshot,
+  disk: StateGeneration,
+): AsyncGenerator<StatePair[]> {
   const read = blockReader(segment, disk, { view });
   const offsets = [0];
   let isResized = false;
@@ -47,7 +54,7 @@ async function* exportBlocks(segment: Segment, view: StateSnapshot, disk: StateG
 }
 
 /** Stores exported records of either layout. */
-export async function importRecords(replacement: StateReplacement, records: readonly Entry[]): Promise<void> {
+export async function importRecords(replacement: StateReplacement, records: readonly StatePair[]): Promise<void> {
   await replacement.put(records.filter(([key]) => key[0] !== Tag.blocks));
   for (const [place, record] of records) {
     if (place[0] !== Tag.blocks) continue;

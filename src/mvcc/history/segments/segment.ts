@@ -8,7 +8,7 @@ import { firstIndex } from '../../../collections.js';
 import { CorruptionError, DAMAGE_REMEDY, invariant } from '../../../errors.js';
 import type { BlockPlace, BlockRun } from '../../../runtime/ports.js';
 import type { StateBatch, StateGeneration } from '../../../storage/storage-types.js';
-import { batches, type Entry, firstOf, type View } from '../../format/feed.js';
+import { batches, firstOf, type StatePair, type View } from '../../format/feed.js';
 import { type Change, changeBytes, Tag } from '../../format/state-records.js';
 import { type ChangeRef, isBefore, type Position } from '../history-types.js';
 import { BlockWriter } from './block.js';
@@ -84,7 +84,7 @@ export class Segment {
     return segment;
   }
 
-  static decode([key, record]: Entry, disk: StateGeneration): Segment {
+  static decode([key, record]: StatePair, disk: StateGeneration): Segment {
     const segment = new Segment(asBuffer(key).readUIntBE(1, 6), disk);
     const field = (number: number): number => asBuffer(record).readDoubleLE(8 * number);
     segment.first = { revision: field(0), sub: field(1) };
@@ -164,12 +164,12 @@ export class Segment {
   }
 
   /** Makes it describe a copy whose blocks have other offsets, and returns the records that change. */
-  relocate(offsets: number[]): Entry[] {
+  relocate(offsets: number[]): StatePair[] {
     const { revisions, subs } = this.#loaded;
     const { number } = this.durable;
     this.#index = { revisions: revisions.slice(0, number), subs, offsets };
     this.durable = { number, offset: offsets[number] as number };
-    const records: Entry[] = [];
+    const records: StatePair[] = [];
     this.#putRecords({ put: (key, value) => void records.push([key, value]) }, this.durable, 0);
     return records;
   }
