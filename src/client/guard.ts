@@ -12,7 +12,7 @@ import {
   type RequestOpInit,
   type TxnRequestInit,
 } from '../../proto/gen/rpc.js';
-import type { ClusterBinding } from './connection/incarnation.js';
+import type { ClusterBinding } from './connection/cluster-binding.js';
 
 /** Registered globally, because a program may load both the ES module and the CommonJS build. */
 const ABSOLUTE = Symbol.for('hexkeep.absoluteKey');

@@ -10,7 +10,7 @@ import { scan } from './scan.js';
 const IDENTITY_CODE = [
   'src/backup/standby/copier.ts',
   'src/backup/standby/counterparts.ts',
-  'src/client/connection/incarnation.ts',
+  'src/client/connection/cluster-binding.ts',
   'src/membership/automatic/candidate.ts',
   'src/membership/automatic/channel.ts',
   'src/multiraft/transport/admission.ts',

@@ -13,12 +13,12 @@ import { Code, clientErrors, errors, RpcError, recognise } from '../../errors.js
 import { check, checkOptions, texts } from '../arguments.js';
 import { withCallerStack } from '../caller-stack.js';
 import { messageWithToJson } from '../json.js';
+import type { ClusterBinding } from './cluster-binding.js';
 import { checkCredentials } from './credentials.js';
 import { type Endpoint, Endpoints, parseEndpoint } from './endpoints.js';
 import { type CallMetadata, type ClientEnvironment, tlsOptions } from './environment.js';
 import { grpcEnvironment } from './grpc-environment.js';
 import { type NamedWrite, WriteNames } from './idempotency-keys.js';
-import type { ClusterBinding } from './incarnation.js';
 import { isSerializable, keyOf, Routes } from './leader-cache.js';
 import { Login, needsToken, RENEWALS_MAX } from './login.js';
 import { Nearest } from './nearest.js';

@@ -16,9 +16,9 @@ import {
   WatchService,
 } from '../../../proto/gen/rpc.js';
 import { Code, errors, type RpcError } from '../../errors.js';
+import type { ClusterBinding } from './cluster-binding.js';
 import type { Connection } from './connection.js';
 import type { Endpoint } from './endpoints.js';
-import type { ClusterBinding } from './incarnation.js';
 import { pause } from './timing.js';
 
 const RETRY_MS = 1_000;
