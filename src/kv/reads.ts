@@ -49,11 +49,13 @@ import { groupsOfTxn, lacksLeader, timeLeft } from './request-helpers.js';
 import type { Encoded, ResponseEncoder } from './responses.js';
 import { ShownRevisions } from './shown-revisions.js';
 
+type Services = Pick<NodeServices, 'config' | 'peer' | 'rerouting' | 'revisions' | 'router' | 'runtime'>;
+
 /** Ends an attempt that has set up the next one. A new error would keep the attempt's values alive through its stack. */
 const START_OVER = new Error('the read starts over');
 
 export class Reads {
-  readonly #services: NodeServices;
+  readonly #services: Services;
   readonly #responses: ResponseEncoder;
   readonly #admission: AdmissionQueue;
   readonly #snapshots: ReadSnapshots;
@@ -62,7 +64,7 @@ export class Reads {
   /** The linearizable reads that wait for each local replica. */
   readonly #rounds = new Map<GroupHandle, ReadBatches<undefined, number>>();
 
-  constructor(services: NodeServices, responses: ResponseEncoder) {
+  constructor(services: Services, responses: ResponseEncoder) {
     this.#services = services;
     this.#responses = responses;
     this.#admission = admissionQueueOf(services.runtime.timers);

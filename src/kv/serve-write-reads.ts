@@ -16,6 +16,8 @@ import type { NodeServices } from './node-services.js';
 import { RangeEncoder } from './range-encoder.js';
 import { groupsOfTxn } from './request-helpers.js';
 
+type Services = Pick<NodeServices, 'config' | 'router' | 'runtime'>;
+
 /** A write that has taken effect, as a transaction. */
 export interface Written {
   readonly response: TxnResponse;
@@ -46,11 +48,11 @@ function shownError(cause: RpcError): RpcError {
 const PROBE = TxnRequest.encode({ success: [{}] });
 
 export class WriteReads {
-  readonly #services: NodeServices;
+  readonly #services: Services;
   readonly #history: RangeSource;
 
   /** `history` reads at any revision that is not compacted, from whichever partitions had the keys then. */
-  constructor(services: NodeServices, history: RangeSource) {
+  constructor(services: Services, history: RangeSource) {
     this.#services = services;
     this.#history = history;
   }

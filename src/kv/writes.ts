@@ -44,6 +44,11 @@ import { groupsOfTxn, timeLeft, WHOLE_NUMBER } from './request-helpers.js';
 import type { Encoded, ResponseEncoder } from './responses.js';
 import { WriteReads, type Written } from './serve-write-reads.js';
 
+type Services = Pick<
+  NodeServices,
+  'auth' | 'config' | 'disks' | 'lessor' | 'router' | 'runtime' | 'space' | 'transactions'
+>;
+
 /** Bytes that a lease counts against the space quota, as in etcd. */
 export const LEASE_COST_BYTES = 64;
 
@@ -54,14 +59,14 @@ type Proposal = readonly [kind: CommandKind, payload: Uint8Array];
  * deadline. Each handler rejects with misrouted if the write had no effect because the routing rules changed.
  */
 export class Writes {
-  readonly #services: NodeServices;
+  readonly #services: Services;
   readonly #responses: ResponseEncoder;
   /** Serves read-only transactions. */
   readonly #reads: Pick<Reads, 'txn'>;
   readonly #writeReads: WriteReads;
   #raising: Promise<void> | undefined;
 
-  constructor(services: NodeServices, answers: ResponseEncoder, reads: Pick<Reads, 'txn' | 'history'>) {
+  constructor(services: Services, answers: ResponseEncoder, reads: Pick<Reads, 'txn' | 'history'>) {
     this.#services = services;
     this.#responses = answers;
     this.#reads = reads;

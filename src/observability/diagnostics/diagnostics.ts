@@ -25,10 +25,12 @@ import { needsStoredUsage } from '../doctor/storage-checks.js';
 import { MemberCall } from './member-calls.js';
 import { Profiler } from './profiler.js';
 import { redactLogLine } from './redaction.js';
-import { Reporter, type ReporterSources } from './reporter.js';
+import { Reporter, type ReporterServices, type ReporterSources } from './reporter.js';
 import { SAMPLE_INTERVAL_MS } from './sampler.js';
 import { storedUsage } from './stored-usage.js';
 import { mergeEvents } from './timeline.js';
+
+type Services = ReporterServices & Pick<NodeServices, 'jobs'>;
 
 const POLL_MS = 1_000;
 const SHARED_MS = 1_000;
@@ -61,14 +63,14 @@ export class Diagnostics implements DiagnosticsSource {
   readonly samples: () => Promise<SamplesResponse>;
   readonly events: () => Promise<EventsResponse>;
   readonly slowRequests: () => Promise<SlowRequestsResponse>;
-  readonly #services: NodeServices;
+  readonly #services: Services;
   readonly #sources: DiagnosticsSources;
   readonly #reporter: Reporter;
   readonly #profiler: Profiler;
   readonly #logsCall: MemberCall;
   readonly #logs = new Map<bigint, () => Promise<Uint8Array>>();
 
-  constructor(services: NodeServices, sources: DiagnosticsSources) {
+  constructor(services: Services, sources: DiagnosticsSources) {
     const { clock, timers } = services.runtime;
     const reporter = new Reporter(services, sources);
     this.#services = services;

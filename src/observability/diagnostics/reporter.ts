@@ -27,6 +27,20 @@ import { settingsOf } from './settings.js';
 import { SlowWatchers } from './slow-watchers.js';
 import { alarmName, Timeline } from './timeline.js';
 
+export type ReporterServices = Pick<
+  NodeServices,
+  | 'config'
+  | 'crossPartitionWrites'
+  | 'disks'
+  | 'driver'
+  | 'growth'
+  | 'memberId'
+  | 'peer'
+  | 'router'
+  | 'runtime'
+  | 'watch'
+>;
+
 const SLOW_REQUESTS_WINDOW_MS = 60_000;
 const CROSS_PARTITION_WINDOW_SECONDS = 15;
 /** A stalled disk must not hold up the report that names it. */
@@ -48,13 +62,13 @@ export class Reporter {
   readonly peers: PeerHistory;
   readonly readers: RangeReaders;
   readonly #watchers: SlowWatchers;
-  readonly #services: NodeServices;
+  readonly #services: ReporterServices;
   readonly #sources: ReporterSources;
   readonly #startedMs: number;
   /** The member's count of cross-partition writes at each of the last polls, oldest first. */
   readonly #crossPartitionWrites: number[] = [];
 
-  constructor(services: NodeServices, sources: ReporterSources) {
+  constructor(services: ReporterServices, sources: ReporterSources) {
     const { clock } = services.runtime;
     this.#services = services;
     this.#sources = sources;

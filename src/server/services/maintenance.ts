@@ -34,12 +34,14 @@ import { clusterVersionOf, reportedBy, VERSION } from '../../version.js';
 import type { Api } from '../api.js';
 import { callSignal, pacedSend, untilCancelled } from '../streams.js';
 
+type Services = Pick<NodeServices, 'rerouting' | 'revisions' | 'router'>;
+
 /**
  * Hashes the keys at one revision, and with `withHistory` also the changes since the last compaction. With a single partition this uses only local state. With several, the member first
  * catches up with each partition, so that the hash covers a consistent cut, and then combines their hashes in partition
  * order.
  */
-async function hashKv(services: NodeServices, requestedRevision: number, withHistory: boolean): Promise<HashResult> {
+async function hashKv(services: Services, requestedRevision: number, withHistory: boolean): Promise<HashResult> {
   const { router, revisions } = services;
   router.system.store.abandoned.check(requestedRevision);
   if (revisions === undefined) return router.system.store.hashKv(requestedRevision, withHistory);
@@ -62,7 +64,7 @@ async function hashKv(services: NodeServices, requestedRevision: number, withHis
  * to undefined if only some had applied it, because the result would not be comparable; all have applied it by then.
  */
 async function hashPartitions(
-  services: NodeServices,
+  services: Services,
   hashRevision: number,
   withHistory: boolean,
 ): Promise<HashResult | undefined> {
