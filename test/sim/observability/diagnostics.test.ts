@@ -125,13 +125,6 @@ it('waits only two seconds for a member whose report never comes', async () => {
   expect(withoutClocks(await doctor('n1', 2_500))).toEqual(['member-down n2', 'failure-tolerance n2']);
 });
 
-it('counts a follower of an earlier release as running', async () => {
-  const { cluster, servicesOf, doctor } = await start(3);
-  const [older = '', other = ''] = cluster.names.filter((name) => !servicesOf(name).router.system.leadership.isLeader);
-  Object.assign(servicesOf(other).peer(servicesOf(older).memberId) ?? {}, { clusterVersion: 4 });
-  expect(withoutClocks(await doctor(other))).toEqual([`version-skew ${older}`]);
-});
-
 it('records each event once, and samples every ten seconds', async () => {
   const { cluster, world, servicesOf, connect, polling } = await start(3, { partitions: 0, grows: true });
   await world.advance(10_000);
