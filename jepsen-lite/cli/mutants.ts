@@ -71,6 +71,8 @@ async function search(names: readonly string[], flags: MutantFlags): Promise<voi
   const results = await runMutants(mutants, {
     ...(onlyKept ? { seedsMax: 0 } : { seedsMax: flags.seedsMax, lastSeeds: lastSeeds() }),
     parallel: flags.jobs,
+    onUnplanted: ({ name }, seed, { message }) =>
+      process.stdout.write(`${name}: seed ${seed} also fails without the planted bug: ${message}\n`),
     onProgress: (result, done, total) => {
       const { mutant, status, seconds } = result;
       process.stdout.write(`${done} of ${total} ${mutant.name}: ${describe(result)}, ${seconds.toFixed(0)} s\n`);

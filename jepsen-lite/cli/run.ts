@@ -8,9 +8,9 @@ import type { RunResult } from '../report/types.js';
 import { SimRandom } from '../runtime/random.js';
 import { addTo, newTotals, operationsOf, summarize } from '../sim/summary.js';
 import { WORKLOADS, workloadNamed } from '../workloads/index.js';
+import { cells } from '../workloads/model/profiles.js';
 import { register } from '../workloads/register.js';
 import type { Workload } from '../workloads/types.js';
-import { cells } from '../workloads/watch.js';
 import { CannotRun, realFaultsHelp, whole, workloadList, workloadsHelp } from './options.js';
 import { checkOutputs, HISTORY_HELP, type OutputFlags, told, writeOutputs } from './output.js';
 

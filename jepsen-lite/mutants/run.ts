@@ -36,6 +36,8 @@ interface MutantsOptions {
   readonly lastSeeds?: ReadonlyMap<string, number>;
   /** Number of mutants that run concurrently. */
   readonly parallel: number;
+  /** Called when a seed also fails on the unmodified source, which suggests a real bug. */
+  readonly onUnplanted?: (mutant: Mutant, seed: number, anomaly: Anomaly) => void;
   /** Called after each mutant has finished. */
   readonly onProgress?: (result: MutantResult, done: number, total: number) => void;
 }
@@ -99,7 +101,10 @@ function runOne(mutant: Mutant, control: Simulator, options: MutantsOptions): Pr
       const anomaly = mostInformative(await simulator.anomaliesOf(trial));
       if (anomaly === undefined) return undefined;
       // A run that also fails without the planted bug does not count.
-      return (await control.anomaliesOf(trial)).length === 0 ? anomaly : undefined;
+      const [unplanted] = await control.anomaliesOf(trial);
+      if (unplanted === undefined) return anomaly;
+      options.onUnplanted?.(mutant, trial.seed, unplanted);
+      return undefined;
     };
     try {
       await build(mutant, modulesFor(mutant), folder);

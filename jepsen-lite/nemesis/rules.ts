@@ -6,8 +6,8 @@ import { sleep } from '../../src/runtime/sleep.js';
 import type { SimRandom } from '../runtime/random.js';
 import type { SimCluster } from '../sim/cluster.js';
 
-/** Prefixes that each cover a single key of the `cells` or `register` workload. */
-const PREFIXES = ['k0', 'k1', 'k2', 'k3', 'k4', 'k5']
+/** Prefixes that each cover a folder of the `cells` workload, or a key of the `register` workload. */
+const PREFIXES = ['a', 'b', 'c', 'd', 'e', 'f']
   .map((name) => `cells/${name}/`)
   .concat(['r0', 'r1', 'r2'].map((name) => `register/${name}/`));
 const AT_ONCE_MAX = 3;

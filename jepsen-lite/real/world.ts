@@ -30,8 +30,8 @@ export class Clients {
     return this.#open(Client, machine, options);
   }
 
-  connection(machine: string): Connection {
-    return this.#open(EndpointsConnection, machine, {});
+  connection(machine: string, options: Partial<ConnectionOptions> = {}): Connection {
+    return this.#open(EndpointsConnection, machine, options);
   }
 
   #open<T extends Pick<Client, 'close'>>(
@@ -77,7 +77,7 @@ export function realWorld(options: WorldOptions): World {
     sleep,
     recorder: new Recorder(() => Math.round(nowMs() * 1e6), onEvent),
     client: (machine, connection) => clients.client(`${workload}-${machine}`, connection),
-    connection: (machine) => clients.connection(`${workload}-${machine}`),
+    connection: (machine, connection) => clients.connection(`${workload}-${machine}`, connection),
     partitions,
     faults,
     // Clients run in this process, so no fault freezes their machines.

@@ -27,7 +27,7 @@ export function simWorld(
     recorder: new Recorder(() => Math.round((world.nowMs - beginMs) * 1e6), onEvent),
     client: (machine: string, options?: Partial<ConnectionOptions>) =>
       cluster.client(nameOf(machine), { ...login, ...options }),
-    connection: (machine) => cluster.connection(nameOf(machine), login),
+    connection: (machine, options) => cluster.connection(nameOf(machine), { ...login, ...options }),
     partitions: cluster.partitions,
     faults,
     machineSleep: (machine, ms) => sleep(cluster.machine(nameOf(machine)).runtime().timers, ms),

@@ -3,25 +3,19 @@ import { backup } from './backup.js';
 import { bank } from './bank.js';
 import { counter, mergeableCounter, rateLimiter } from './counters.js';
 import { election } from './election.js';
-import { headers } from './headers.js';
 import { lease } from './lease.js';
 import { leaseCheckpoints } from './lease-checkpoints.js';
 import { lock, lockService, sessionLock, sharedLock, sharedLockService, unfencedLock } from './lock.js';
+import { cells, headers, past, repeat, revision, set, snapshot, watch } from './model/profiles.js';
 import { outbox } from './outbox.js';
 import { ownership } from './ownership.js';
-import { past } from './past.js';
 import { queue } from './queue.js';
 import { regions } from './regions.js';
 import { register } from './register.js';
 import { registry } from './registry.js';
-import { repeat } from './repeat.js';
 import { restore } from './restore.js';
-import { revision } from './revision.js';
 import { saga } from './saga.js';
-import { set } from './set.js';
-import { snapshot } from './snapshot.js';
 import type { Workload } from './types.js';
-import { cells, watch } from './watch.js';
 
 /** The workloads that plans normally choose from. */
 export const USUAL_WORKLOADS: readonly Workload[] = [

@@ -27,8 +27,8 @@ export interface World {
    * runner closes the client.
    */
   client(machine: string, options?: Partial<ConnectionOptions>): Client;
-  /** Like `client`, for streams whose single responses the client library does not expose. */
-  connection(machine: string): Connection;
+  /** Like `client`, for requests and streams that the client library does not expose. */
+  connection(machine: string, options?: Partial<ConnectionOptions>): Connection;
   /** The kinds of faults that this run may inject. Checks skip guarantees that do not hold under them. */
   readonly faults: ReadonlySet<FaultKind>;
   /** Sleeps as a process on `machine` would: longer if the machine is frozen. */

@@ -3,6 +3,8 @@
 // The history comes from the store's own events, which also reveal what requests with an unknown outcome did. It is not
 // trusted: each revision must be exactly what the model makes of one request, or of the end of leases, given the
 // revisions before it. By induction the history is the model's. Revisions order the requests, so no search is needed.
+//
+// A call that may have seen or changed a revision in a gap of the history is not compared with the model.
 
 import { EventType } from '../../../proto/gen/kv.js';
 import type { RequestOp, ResponseOp } from '../../../proto/gen/rpc.js';
@@ -80,13 +82,17 @@ export class Checker {
 
   #check(call: Call): Problem {
     const isUnknown = call.response === undefined && call.refusal === undefined;
-    if (!isKv(call)) return isUnknown ? undefined : this.#checkOther(call);
+    if (!isKv(call)) return isUnknown || this.#meetsGap(call) ? undefined : this.#checkOther(call);
     const op = operationOf(call);
     const invalid = violations(op);
     if (invalid.length > 0)
       return unless(isUnknown || invalid.some((one) => one === call.refusal), `expected ${invalid[0]}`);
     if (call.response !== undefined) return this.#checkResponse(call, op);
-    if (!isUnknown) return unless(this.#mayRefuse(call, op), 'no state during the request explains the error');
+    if (!isUnknown)
+      return unless(
+        this.#mayRefuse(call, op) || this.#meetsGap(call),
+        'no state during the request explains the error',
+      );
     this.#unknown.unshift({ floor: call.floor, op, writes: writesOf(op) });
     return undefined;
   }
@@ -95,6 +101,10 @@ export class Checker {
   #ceiling({ end }: Timing): number {
     const next = this.#writes[countWhile(this.#writes, ({ start }) => start < end)];
     return next === undefined ? Number.POSITIVE_INFINITY : revisionOf(next) - 1;
+  }
+
+  #meetsGap(call: Call): boolean {
+    return this.#history.hasGap(isSerializable(call) ? 1 : call.floor, this.#ceiling(call));
   }
 
   /** The revisions of the states that a call may have seen. */
@@ -113,6 +123,7 @@ export class Checker {
     const model = new Evaluation(this.#history, base, op, this.#isOnePartition);
     if (base < revision && this.#acknowledged.has(revision)) return 'another write has the same revision';
     if (base < revision) this.#acknowledged.add(revision);
+    if (this.#history.hasGap(Math.min(base, model.oldestRead), revision)) return undefined;
     if (model.refusals.length > 0) return `expected ${model.refusals[0]}`;
     for (const id of model.leases) if (!this.#timeline.mayExist(id, call)) return `lease ${id} does not exist`;
     // A partition that is unavailable during a compaction applies it later.
@@ -125,7 +136,9 @@ export class Checker {
   /** C1: without the sequencer, the header of a read may precede writes to other partitions. Its data may not. */
   #onlyHeaderIsOld(call: Call<KvMethod>, op: RequestOp): boolean {
     if (call.lacksSequencer !== true || writesOf(op).length > 0) return false;
-    return difference(responseOf(call), new Evaluation(this.#history, call.floor, op).response) === undefined;
+    const { response, oldestRead } = new Evaluation(this.#history, call.floor, op);
+    if (this.#history.hasGap(Math.min(revisionOf(call), oldestRead), call.floor)) return true;
+    return difference(responseOf(call), response) === undefined;
   }
 
   #mayRefuse(call: Call<KvMethod>, op: RequestOp): boolean {

@@ -51,17 +51,42 @@ export class History {
   /** Every key that has ever existed, in order. */
   readonly #names: string[] = [];
   readonly #changes = new Map<string, Change[]>();
+  /** The revisions whose events are unknown, in order. `revisions` omits them. */
+  readonly #gaps: { readonly first: number; readonly last: number }[] = [];
 
   get revision(): number {
-    return this.revisions.at(-1)?.revision ?? 1;
+    return Math.max(this.revisions.at(-1)?.revision ?? 1, this.#gaps.at(-1)?.last ?? 1);
   }
 
   /** Throws if the event is older than the last one. */
   add(event: Event): void {
     const kv = event.kv as KeyValue;
-    const [name, revision] = [toName(kv.key), kv.modRevision];
+    const revision = kv.modRevision;
     if (revision < this.revision) throw new Error(`an event of revision ${revision} follows ${this.revision}`);
     if (revision > this.revision) this.revisions.push({ revision, changes: [] });
+    this.revisions.at(-1)?.changes.push(this.#record(event.type, kv));
+  }
+
+  /**
+   * Continues with `kvs`, the state at revision `last`. The events from `first` to `last` are unknown: they precede the
+   * workload, or somebody else has compacted them.
+   */
+  skip(first: number, last: number, kvs: readonly KeyValue[]): void {
+    const present = new Set(kvs.map(({ key }) => toName(key)));
+    for (const old of this.range(spanOf(EVERYTHING), this.revision)) {
+      if (!present.has(toName(old.key))) this.#record(EventType.DELETE, { ...old, modRevision: last });
+    }
+    for (const kv of kvs) if (kv.modRevision >= first) this.#record(EventType.PUT, kv);
+    this.#gaps.push({ first, last });
+  }
+
+  /** Whether any revision from `first` to `last` has been skipped. */
+  hasGap(first: number, last = first): boolean {
+    return this.#gaps.some((gap) => gap.first <= last && first <= gap.last);
+  }
+
+  #record(type: EventType, kv: KeyValue): Change {
+    const name = toName(kv.key);
     if (!this.#changes.has(name)) {
       this.#changes.set(name, []);
       this.#names.splice(
@@ -70,10 +95,10 @@ export class History {
         name,
       );
     }
-    const change = { name, type: event.type, kv, prevKv: this.get(name, revision) };
+    const change = { name, type, kv, prevKv: this.get(name, kv.modRevision) };
     this.#changes.get(name)?.push(change);
-    this.revisions.at(-1)?.changes.push(change);
     this.size++;
+    return change;
   }
 
   get(name: string, revision: number): KeyValue | undefined {

@@ -104,6 +104,10 @@ export interface Profile {
   readonly valueBytesMax: number;
   /** Every value that is not an integer begins with this text, so that a check can recognize it. */
   readonly valuePrefix?: string;
+  /** Each read that is not serializable accepts data of one of these ages. Zero is a linearizable read. */
+  readonly stalenessMs?: readonly number[];
+  /** The pause before a write with an idempotency key is sent again. Default: a random, short one. */
+  readonly retryPauseMs?: number;
   readonly leases: number;
   readonly watchStreams: number;
   readonly watchesPerStream: number;

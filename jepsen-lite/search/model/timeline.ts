@@ -15,8 +15,11 @@ export class Timeline {
   /** The calls that have, or may have, taken effect. */
   readonly #leases = new Map<bigint, LeaseCalls>();
   readonly #compactions: Call<'compact'>[] = [];
+  readonly #compactedByOthers: number;
 
-  constructor(calls: readonly Call[]) {
+  /** `compactedByOthers` is the highest revision at which somebody other than the callers may have compacted. */
+  constructor(calls: readonly Call[], compactedByOthers = Number.NEGATIVE_INFINITY) {
+    this.#compactedByOthers = compactedByOthers;
     for (const call of calls) {
       if (call.refusal !== undefined) continue;
       if (call.method === 'compact') this.#compactions.push(call);
@@ -63,8 +66,9 @@ export class Timeline {
     );
   }
 
-  /** Whether another call may have compacted at or above `revision` by the end of this one. */
+  /** Whether anything but this call may have compacted at or above `revision` by the end of the call. */
   mayBeCompactedAt(revision: number, call: Pick<Timing, 'end'>): boolean {
+    if (revision <= this.#compactedByOthers) return true;
     return this.#compactions.some((one) => one.request.revision >= revision && one.start < call.end && one !== call);
   }
 

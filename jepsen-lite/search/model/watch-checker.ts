@@ -97,7 +97,8 @@ export class WatchChecker {
     watch.isQuiet = false;
     for (const event of events) watch.pending.push(event);
     if (response.fragment) return watch.request.fragment ? undefined : 'it does not accept fragments';
-    const [actual, last] = [watch.pending.splice(0), lastRevision(events)];
+    const actual = watch.pending.splice(0).filter(({ kv }) => !this.#history.hasGap(kv?.modRevision ?? 0));
+    const last = lastRevision(events);
     const expected = this.#due(watch, last).map(({ type, kv, prevKv }, at): Event => {
       const hasPrev = watch.request.prevKv && prevKv && (actual[at]?.prevKv || !mayBeCompactedAt(kv.modRevision));
       return { type, kv, prevKv: hasPrev ? prevKv : undefined };

@@ -5,6 +5,7 @@ import type { LeaseTimeToLiveResponse, RangeResponse, WatchResponse } from '../.
 import { errors } from '../../../src/errors.js';
 import { SimWorld } from '../../runtime/sim-world.js';
 import { ReplicaPair } from '../machine/replica-pair.js';
+import { EVERYTHING, History, spanOf } from './history.js';
 import { Dice, drawProfile, OPTION_CHANCES, REQUEST_WEIGHTS } from './profile.js';
 import type { Method, Request, Response, Target } from './target.js';
 import { Workload } from './workload.js';
@@ -13,21 +14,34 @@ interface Fault {
   readonly isOnePartition?: boolean;
   call?(request: Request, send: (request: Request) => Promise<Response>): Promise<Response>;
   watch?(response: WatchResponse): WatchResponse;
+  /** The workload gets the state at revision `last` instead of the events from `first` to `last`. */
+  readonly gap?: readonly [first: number, last: number];
+  readonly stalenessMs?: readonly number[];
 }
 
 async function anomaliesWith({
   call = (request, send) => send(request),
   watch = (same) => same,
   isOnePartition = true,
+  gap: [first, last] = [0, 0],
+  stalenessMs,
 }: Fault): Promise<string> {
   const [world, dice] = [new SimWorld(1), new Dice(1)];
   const pair = new ReplicaPair(world, dice);
   await world.wait(pair.start(), 10_000);
+  const complete = new History();
   const target: Target = {
     isOnePartition,
     call: (request, metadata, caller) => call(request, (one) => pair.call(one, metadata, caller)),
     tolerates: (error) => pair.tolerates(error),
-    observe: (listener) => pair.observe(listener),
+    observe: (listener) =>
+      pair.observe((event) => {
+        const revision = event.kv?.modRevision ?? 0;
+        if (last > 0 && revision > last && complete.revision === last)
+          workload.history.skip(first, last, complete.range(spanOf(EVERYTHING), last));
+        complete.add(event);
+        if (revision < first || revision > last) listener(event);
+      }),
     watch: (listener) =>
       pair.watch({ response: (one) => listener.response(watch(one)), ended: () => listener.ended() }),
   };
@@ -35,9 +49,10 @@ async function anomaliesWith({
     ...drawProfile(dice),
     ...{ callers: 4, pauseMsMax: 0, keys: 8, leases: 2, watchStreams: 3, watchActionChance: 0.05 },
     weights: { ...REQUEST_WEIGHTS, revoke: 3, timeToLive: 8 },
-    chances: { ...OPTION_CHANCES, shortTtl: 0, slowWatch: 0 },
+    chances: { ...OPTION_CHANCES, shortTtl: 0, slowWatch: 0, ...(stalenessMs && { past: 0 }) },
+    ...(stalenessMs && { stalenessMs, pauseMsMax: 10 }),
   };
-  const workload = new Workload({ world, target, dice, profile });
+  const workload: Workload = new Workload({ world, target, dice, profile });
   await world.wait(
     workload.run(() => workload.calls.length >= 300),
     100_000,
@@ -59,6 +74,26 @@ it('accepts lost requests and lost responses', async () => {
     return send(request).finally(lose);
   };
   expect(await anomaliesWith({ call })).toBe('');
+});
+
+it('checks the revisions outside a gap in its history', async () => {
+  const around = { gap: [20, 40], isOnePartition: false } as const;
+  expect(await anomaliesWith(around)).toBe('');
+  const twice = on('put', (send) => send().then(send));
+  expect(await anomaliesWith({ ...around, ...twice })).toMatch(/no request explains revision/);
+});
+
+it('accepts an old read only within its staleness bound', async () => {
+  const anomaliesWithin = (stalenessMs: number): Promise<string> => {
+    const readsOld: Fault['call'] = async (one, send) => {
+      const response = await send(one);
+      if (one.method !== 'range' || one.request.revision !== 0 || (response.header?.revision ?? 0) < 2) return response;
+      return { header: { ...response.header, revision: 1 }, kvs: [], more: false, count: 0 } as RangeResponse;
+    };
+    return anomaliesWith({ call: readsOld, stalenessMs: [stalenessMs], isOnePartition: false });
+  };
+  expect(await anomaliesWithin(1_000_000)).toBe('');
+  expect(await anomaliesWithin(20)).toMatch(/was returned before it started/);
 });
 
 it.each<[string, Fault, RegExp]>([

@@ -2,7 +2,7 @@
 
 import type { Event } from '../../../proto/gen/kv.js';
 import { PutRequest, RangeRequest, WatchCreateRequest, WatchRequest } from '../../../proto/gen/rpc.js';
-import { IDEMPOTENCY_KEY, IDEMPOTENCY_SETTLED } from '../../../proto/metadata.js';
+import { IDEMPOTENCY_KEY, IDEMPOTENCY_SETTLED, MAX_STALENESS_MS } from '../../../proto/metadata.js';
 import { errors } from '../../../src/errors.js';
 import { sleep } from '../../../src/runtime/sleep.js';
 import type { SimWorld } from '../../runtime/sim-world.js';
@@ -32,8 +32,7 @@ const RETRY_MS = 50;
 const RETRIES_MAX = 3;
 /** Idempotency records are kept for a minute, so a write is retried only well within that. */
 const RETRY_WINDOW_MS = 10_000;
-/** How long the target may take to serve a request or to deliver events once the faults have ended. */
-const SETTLE_MS = 600_000;
+const SETTLE_MS_DEFAULT = 600_000;
 
 const REFUSAL_BY_MESSAGE = new Map(REFUSALS.map((name) => [errors[name]().message, name]));
 
@@ -42,6 +41,8 @@ export interface WorkloadOptions {
   readonly target: Target;
   readonly dice: Dice;
   readonly profile: Profile;
+  /** How long the target may take to serve a request or to deliver events once the faults have ended. */
+  readonly settleMs?: number;
   readonly trace?: ((line: string) => void) | undefined;
 }
 
@@ -87,14 +88,21 @@ export class Workload {
     const { world, dice, profile } = this.#options;
     const runCaller = async (_: unknown, caller: number): Promise<void> => {
       for (let last: Call | undefined; this.anomalies.length === 0 && !(await isOver()); ) {
-        last = await this.#call(this.#generator.next(last), caller);
-        if (profile.watchStreams > 0 && dice.chance(profile.watchActionChance))
-          this.#useStream(dice.below(profile.watchStreams));
+        last = await this.step(caller, last);
         if (!Number.isFinite(last.end)) await sleep(world, RETRY_MS);
         else if (profile.pauseMsMax > 0) await sleep(world, dice.float() * profile.pauseMsMax);
       }
     };
     await Promise.all(Array.from({ length: profile.callers }, runCaller));
+  }
+
+  /** Sends a caller's next request, given its last one. It is for a world that paces the callers instead of `run`. */
+  async step(caller: number, last: Call | undefined): Promise<Call> {
+    const { dice, profile } = this.#options;
+    const call = await this.#call(this.#generator.next(last), caller);
+    if (profile.watchStreams > 0 && dice.chance(profile.watchActionChance))
+      this.#useStream(dice.below(profile.watchStreams));
+    return call;
   }
 
   /** Sends a request of the world's own choice, which is checked like the others. It must end before `finish`. */
@@ -114,8 +122,11 @@ export class Workload {
     return Math.max(this.history.revision, this.#progress);
   }
 
-  /** Reads the final state, waits for the watches, and checks everything. Call it when the faults have ended. */
-  async finish(): Promise<SeedResult> {
+  /**
+   * Reads the final state, waits for the watches, and checks everything. Call it when the faults have ended. See
+   * Timeline for `compactedByOthers`.
+   */
+  async finish(compactedByOthers?: number): Promise<SeedResult> {
     const { history, calls, anomalies } = this;
     for (const stream of this.#allStreams) stream.pauseChance = 0;
     await this.#insist({ method: 'range', request: { ...RangeRequest.empty(), ...EVERYTHING } });
@@ -125,7 +136,7 @@ export class Workload {
     await this.#settle(() =>
       history.revision < revision ? `no event follows revision ${history.revision}` : undefined,
     );
-    const timeline = new Timeline(calls);
+    const timeline = new Timeline(calls, compactedByOthers);
     if (anomalies.length === 0) {
       for (const anomaly of new Checker(history, timeline, calls, this.#options.target.isOnePartition).anomalies())
         if (anomalies.push(anomaly) >= ANOMALIES_MAX) break;
@@ -145,13 +156,13 @@ export class Workload {
     return { operations, anomalies: anomalies.slice(0, ANOMALIES_MAX) };
   }
 
-  /** Waits until `missing` returns nothing. What it still returns after `SETTLE_MS` is an anomaly. */
+  /** Waits until `missing` returns nothing. What it still returns after `settleMs` is an anomaly. */
   async #settle(missing: () => string | undefined | Promise<string | undefined>): Promise<void> {
-    const { world } = this.#options;
+    const { world, settleMs = SETTLE_MS_DEFAULT } = this.#options;
     for (const startMs = world.nowMs; this.anomalies.length === 0; ) {
       const problem = await missing();
       if (problem === undefined) return;
-      if (world.nowMs - startMs > SETTLE_MS) this.anomalies.push(problem);
+      if (world.nowMs - startMs > settleMs) this.anomalies.push(problem);
       else await sleep(world, RETRY_MS + (world.nowMs - startMs) / 4);
     }
   }
@@ -166,22 +177,40 @@ export class Workload {
     const { world, trace } = this.#options;
     const generator = this.#generator;
     const { method, request } = one;
-    const [start, startMs, floor] = [++this.#ticks, world.nowMs, generator.revision];
+    const [start, startMs, stalenessMs] = [++this.#ticks, world.nowMs, this.#drawStalenessMs(one)];
+    const isBounded = stalenessMs > 0;
+    const floor = isBounded ? this.#floorAt(startMs - stalenessMs) : generator.revision;
+    const metadata = isBounded ? { [MAX_STALENESS_MS]: `${stalenessMs}` } : {};
     trace?.(`#${start} caller ${caller} ${method} ${show(request, 5_000)}`);
     const isIdempotent = generator.uses('idempotent') && isKv(one) && writesOf(operationOf(one)).length > 0;
-    const outcome = await (isIdempotent ? this.#retried(one, caller, start) : this.#attempt(one, {}, caller));
+    const outcome = await (isIdempotent ? this.#retried(one, caller, start) : this.#attempt(one, metadata, caller));
     trace?.(`#${start} returns ${show(outcome, 5_000)}`);
     const response = typeof outcome === 'object' ? outcome : undefined;
     const refusal = typeof outcome === 'string' ? outcome : undefined;
     const end = outcome === undefined ? Number.POSITIVE_INFINITY : ++this.#ticks;
-    const lacksSequencer = response && this.#options.target.lacksSequencer?.(response);
+    // A member serves a read with bounded staleness without asking the sequencer.
+    const lacksSequencer = isBounded || (response && this.#options.target.lacksSequencer?.(response));
     const endMs = world.nowMs;
     const call = { method, request, response, refusal, start, end, startMs, endMs, floor, lacksSequencer } as Call;
-    if ((isKv(one) || method === 'leaseRevoke') && !isSerializable(one))
+    if ((isKv(one) || method === 'leaseRevoke') && !isSerializable(one) && !isBounded)
       generator.revision = Math.max(generator.revision, response?.header?.revision ?? 0);
     generator.learn(call);
     this.calls.push(call);
     return call;
+  }
+
+  #drawStalenessMs(one: Request): number {
+    const { dice, profile } = this.#options;
+    if (profile.stalenessMs === undefined || !isKv(one) || isSerializable(one)) return 0;
+    return writesOf(operationOf(one)).length === 0 ? dice.pick(profile.stalenessMs) : 0;
+  }
+
+  /** A revision that had been returned by that time. */
+  #floorAt(atMs: number): number {
+    return this.calls.reduce(
+      (highest, { startMs, floor }) => (startMs <= atMs ? Math.max(highest, floor) : highest),
+      1,
+    );
   }
 
   #attempt(request: Request, metadata: Metadata, caller: number): Promise<Outcome> {
@@ -211,7 +240,7 @@ export class Workload {
       world.nowMs < giveUpMs &&
       (outcomes.at(-1) === undefined || dice.chance(0.2))
     ) {
-      await sleep(world, dice.scale(0, RETRY_MS));
+      await sleep(world, profile.retryPauseMs ?? dice.scale(0, RETRY_MS));
       const hasSucceeded = outcomes.some((one) => typeof one === 'object');
       const outcome = await attempt();
       if (hasSucceeded && typeof outcome === 'string')

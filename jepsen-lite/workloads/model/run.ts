@@ -1,0 +1,71 @@
+// Runs the model's workload beside other workloads. It keeps to one prefix, and allows for the revisions that others take
+// and for their compactions.
+
+import { Findings } from '../../checkers/findings.js';
+import type { Verdict } from '../../checkers/types.js';
+import { Dice } from '../../search/model/profile.js';
+import type { Call } from '../../search/model/target.js';
+import { Timeline } from '../../search/model/timeline.js';
+import { Workload } from '../../search/model/workload.js';
+import type { Worker, WorkloadRun, World } from '../types.js';
+import { LibraryTarget, type Shape } from './library-target.js';
+import { PrefixObserver } from './observer.js';
+
+/** Shorter than the time that a run gives `finish`, so that the model reports what is missing. */
+const SETTLE_MS = 60_000;
+
+export class ModelRun implements WorkloadRun {
+  readonly workers: number;
+  readonly #observer: PrefixObserver;
+  readonly #workload: Workload;
+  /** Each worker's last call. */
+  readonly #last: Call[] = [];
+  /** The number of requests that the model has checked. */
+  #operations = 0;
+
+  constructor(world: World, shape: Shape) {
+    const { callers } = shape.profile;
+    this.workers = callers;
+    this.#observer = new PrefixObserver(world, world.client(`c${callers}`).namespace(shape.prefix));
+    const target = new LibraryTarget(world, shape, this.#observer);
+    // A staleness bound holds only while clock drift stays within its own.
+    const profile = world.faults.has('wildDrift') ? { ...shape.profile, stalenessMs: [0] } : shape.profile;
+    const time = {
+      after: target.after,
+      get nowMs(): number {
+        return world.nowMs();
+      },
+    };
+    const dice = new Dice(world.random.below(2 ** 31));
+    this.#workload = new Workload({ world: time, target, dice, profile, settleMs: SETTLE_MS });
+  }
+
+  prepare(): Promise<void> {
+    return this.#observer.start(this.#workload.history);
+  }
+
+  async step({ number }: Worker): Promise<void> {
+    if (this.#workload.anomalies.length === 0)
+      this.#last[number] = await this.#workload.step(number, this.#last[number]);
+  }
+
+  async finish(): Promise<void> {
+    const workload = this.#workload;
+    try {
+      // The model's leases last for days, and the cluster may outlive the run.
+      for (const ID of new Timeline(workload.calls).leaseIds) {
+        if (ID !== 0n) await workload.send({ method: 'leaseRevoke', request: { ID } });
+      }
+      this.#operations = (await workload.finish(await this.#observer.compactedAtMost())).operations;
+    } finally {
+      this.#observer.stop();
+    }
+  }
+
+  check(): Verdict[] {
+    const findings = new Findings();
+    for (const anomaly of this.#workload.anomalies) findings.add('mismatch', anomaly, []);
+    const stats = { operations: this.#operations, gaps: this.#observer.gaps };
+    return [findings.verdict('model', stats)];
+  }
+}
