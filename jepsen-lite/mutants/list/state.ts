@@ -7,7 +7,7 @@ export const stateMutants: readonly Mutant[] = [
     layer: 'mvcc',
     what: 'Cached versions are kept when a snapshot replaces the state: the member keeps serving stale values.',
     patches: [{ file: 'src/mvcc/state/resident-versions.ts', find: '    this.#cache.clear();\n', replace: '' }],
-    hint: { workloads: ['register', 'watch'], faults: ['isolate'] },
+    hint: { search: 'machine' },
   },
   {
     name: 'key-made-again-not-known',
