@@ -20,7 +20,7 @@ export const tickLimits = {
   longScansMax: local(4, [1, 2]),
   /** If no long scan ends for this time, one more begins, so that huge or stalled ones cannot block the others. */
   longScanBlockingMs: local(1_000, [1, 50]),
-  /** Starts of range reads, slices of long responses, and slices of committed entries: so many of each per tick. */
+  /** Per tick, so many each of: range reads that do not end at once, slices of long responses, slices of committed entries. */
   tickSlicesMax: local(64, [1, 3]),
   /** Size of a slice of committed entries. Each entry counts `applyEntryBytes` besides its data. */
   applySliceBytes: local(256 * KiB, [1, 4 * KiB]),

@@ -15,3 +15,9 @@ it.each([
   const range = { ...RangeRequest.empty(), rangeEnd: Buffer.of(0), ...fields };
   expect(estimateRead(groups, [range], dataSizeOf(groups, 100), { isStreamed: false })).toMatchObject(expected);
 });
+
+it('the small limits of many ranges do not add up to a long scan if the ranges are empty', () => {
+  const empty = [{ isHere: true, store: { ...store, rangeFast: () => ({ count: 0 }) } } as unknown as GroupHandle];
+  const ranges = Array(100).fill({ ...RangeRequest.empty(), rangeEnd: Buffer.of(0), limit: 9 });
+  expect(estimateRead(empty, ranges, dataSizeOf(empty, 100), { isStreamed: false }).keys).toBe(0);
+});

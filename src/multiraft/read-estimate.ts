@@ -36,12 +36,15 @@ export function rangeBytesMax(
   return keys > 0 ? Math.min(storedBytes, keys * valueBytesMax) : storedBytes;
 }
 
-/** The keys that a range reads from local replicas. A replica whose key index cannot tell counts as empty. */
-function keysScanned(groups: readonly GroupHandle[], range: RangeRequest): number {
+/**
+ * The keys that one of a request's `rangeCount` ranges reads from local replicas. A replica whose key index cannot tell
+ * counts as empty.
+ */
+function keysScanned(groups: readonly GroupHandle[], range: RangeRequest, rangeCount: number): number {
   const { key, rangeEnd } = range;
   const keysMax = versionsRead(range);
-  // Counting would not change the class of a range with a small limit.
-  const isFew = keysMax * groups.length < limits.longScanKeys;
+  // Counting would not change the class of a request with small limits.
+  const isFew = keysMax * groups.length * rangeCount < limits.longScanKeys;
   let keys = 0;
   for (const { isHere, store } of groups) {
     if (!isHere) continue;
@@ -63,7 +66,7 @@ export function estimateRead(
     estimate.bytes += rangeBytesMax(size, range);
     if (isSingle(range.rangeEnd)) continue;
     estimate.hasRange = true;
-    estimate.keys += keysScanned(groups, range);
+    estimate.keys += keysScanned(groups, range, ranges.length);
   }
   return estimate;
 }

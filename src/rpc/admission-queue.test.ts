@@ -15,10 +15,10 @@ const SORTED: ReadEstimate = { ...SCAN, isStreamed: false };
 
 function setup() {
   const loop = new ManualLoop();
-  const timeouts = new Set<() => void>();
-  const after: Timers['after'] = (_, fn) => {
+  const timeouts = new Map<() => void, number>();
+  const after: Timers['after'] = (ms, fn) => {
     const fire = (): void => void (timeouts.delete(fire) && fn());
-    timeouts.add(fire);
+    timeouts.set(fire, ms);
     return { cancel: () => timeouts.delete(fire) };
   };
   const timers = { after, defer: loop.defer, monotonicMs: loop.monotonicMs } as Timers;
@@ -42,8 +42,9 @@ function setup() {
     running.delete(name);
     return drain();
   };
-  const expire = (): Promise<void> => {
-    for (const fire of [...timeouts]) fire();
+  /** Fires all timers, or only those of one duration. */
+  const expire = (onlyMs?: number): Promise<void> => {
+    for (const [fire, ms] of [...timeouts]) if (ms === (onlyMs ?? ms)) fire();
     return drain();
   };
   const names = (): string[] => [...running.keys()];
@@ -113,10 +114,34 @@ it('a forwarded read is dropped once its sender has given up', async () => {
   const results = Array.from({ length: limits.longScansMax + 1 }, (_, i) =>
     queue.forwardedRead(LONG, partition, workOf(`peer-${i}`)).catch(String),
   );
-  await expire();
+  await expire(limits.requestTimeoutMs);
   expect(await results.at(-1)).toContain(errors.timeout().message);
   await end('peer-0');
   expect(names()).toHaveLength(limits.longScansMax - 1);
+});
+
+it('a slow forwarded scan does not make the other forwarded scans of its partition time out', async () => {
+  const { queue, read, workOf, names, expire } = setup();
+  for (let i = 0; i < 3; i++) void read(`local-${i}`, { ...LONG, isStreamed: false });
+  const partition = {};
+  for (const name of ['peer-slow', 'peer-other']) void queue.forwardedRead(LONG, partition, workOf(name));
+  expect(names().at(-1)).toBe('peer-slow');
+  await expire(limits.longScanBlockingMs);
+  expect(names().at(-1)).toBe('peer-other');
+});
+
+it('a tick limits the number of reads that go on after their start, and only the time of the others', async () => {
+  const { queue, loop, callOf, read, names } = setup();
+  let cached = 0;
+  const work = (): void => {
+    cached++;
+    loop.nowMs += 1 / 64;
+  };
+  for (let i = 0; i < 2_000; i++) void queue.read(SCAN, callOf('a'), work);
+  expect(cached).toBe(64 * limits.tickSliceMs);
+  while (!loop.isIdle) await loop.tick();
+  for (let i = 0; i < 200; i++) void read(`user${i}`, SCAN);
+  expect([cached, names().length]).toEqual([2_000, limits.tickSlicesMax]);
 });
 
 it('a get waits only if its own caller has read many large values, and then only for the tick budget', async () => {

@@ -24,7 +24,8 @@
 //
 // Members cannot deadlock, although an admitted read may wait for another member. A forwarded read is admitted only for
 // its local work, takes none of the long scans' places, and has its partition as its caller. So by reason 1 it waits at
-// most for other forwarded reads, which wait only for the disk. Classes never wait for each other.
+// most for other forwarded reads, which wait only for the disk, and for each only `longScanBlockingMs`. Classes never
+// wait for each other.
 
 import { getOrAdd } from '../collections.js';
 import { errors } from '../errors.js';
@@ -152,6 +153,17 @@ export class AdmissionQueue {
     return this.#admit(request, call, work);
   }
 
+  /** A batch of gets for another member. It is admitted like one get whose value is the response. */
+  forwardedGets(partition: object, work: () => Uint8Array): Uint8Array | Promise<Uint8Array> {
+    const counted = (): Uint8Array => {
+      const response = work();
+      if (response.length > limits.largeMessageBytes) this.#countValue(partition, response.length);
+      return response;
+    };
+    const mayPass = (this.#valueBytes.get(partition) ?? 0) < limits.memoryTickBytes;
+    return mayPass ? counted() : this.forwardedRead(GET, partition, counted);
+  }
+
   /** A read for another member. `work` must not wait for any member. Rejects with timeout once its sender has given up. */
   async forwardedRead<T>(estimate: ReadEstimate, partition: object, work: Work<T>): Promise<T> {
     let timer: Timer | undefined;
@@ -160,8 +172,11 @@ export class AdmissionQueue {
         timer = this.#timers.after(limits.requestTimeoutMs, () => cancel(false));
       },
     };
+    const request = this.#requestToRead(estimate, call, partition, 1 / limits.longScansMax);
+    // The reads of all clients are one caller here, so a slow one would otherwise make the others time out.
+    request.heldMsMax = limits.longScanBlockingMs;
     try {
-      return await this.#admit(this.#requestToRead(estimate, call, partition, 1 / limits.longScansMax), call, work);
+      return await this.#admit(request, call, work);
     } catch (error) {
       throw errors.contextCanceled.is(error) ? errors.timeout() : error;
     } finally {
@@ -181,8 +196,12 @@ export class AdmissionQueue {
 
   /** Reports a large value that a GET has read. Its size was unknown before, and it may have come from the disk. */
   countValue(call: Call, bytes: number): void {
+    this.#countValue(callerOf(call), bytes);
+  }
+
+  #countValue(caller: object, bytes: number): void {
     if (this.#valueBytes.size === 0) this.#timers.defer(() => this.#valueBytes.clear());
-    this.#valueBytes.set(callerOf(call), (this.#valueBytes.get(callerOf(call)) ?? 0) + bytes);
+    this.#valueBytes.set(caller, (this.#valueBytes.get(caller) ?? 0) + bytes);
   }
 
   /**
@@ -302,7 +321,10 @@ export class AdmissionQueue {
       return result;
     } finally {
       if (result instanceof Promise) this.#endAfter(request, result);
-      else this.#end(request);
+      else {
+        if (request.class.isPaced) this.#starts.ended();
+        this.#end(request);
+      }
     }
   }
 

@@ -35,6 +35,8 @@ export class TickQueue {
   /** The number of tasks that have begun in this tick, and the time of the first. */
   #begun = 0;
   #sinceMs = 0;
+  /** Those of them that count only with their time. */
+  #ended = 0;
 
   constructor(host: QueueHost, allowance: Allowance) {
     this.#host = host;
@@ -48,6 +50,11 @@ export class TickQueue {
   /** Returns true, and counts a task, if it may begin now. Otherwise the caller must use `enqueue` or `wait`. */
   tryBegin(): boolean {
     return this.waiting === 0 && !this.#host.isAccepting() && this.#count();
+  }
+
+  /** Reports that a task has ended in the step in which it began. The clock shows all its work, so only its time counts. */
+  ended(): void {
+    this.#ended++;
   }
 
   /** Runs `task` in a later tick. */
@@ -70,6 +77,7 @@ export class TickQueue {
   /** Starts a new allowance, and schedules waiting tasks for the next tick. Only TickBudget calls this. */
   renew(): void {
     this.#begun = 0;
+    this.#ended = 0;
     if (this.#next > this.waiting) {
       this.#tasks = this.#tasks.slice(this.#next);
       this.#next = 0;
@@ -88,7 +96,8 @@ export class TickQueue {
     if (this.#begun === 0) {
       this.#sinceMs = nowMs;
       this.#host.used();
-    } else if (this.#begun >= this.#allowance.tasks() || nowMs - this.#sinceMs >= this.#allowance.ms()) return false;
+    } else if (this.#begun - this.#ended >= this.#allowance.tasks() || nowMs - this.#sinceMs >= this.#allowance.ms())
+      return false;
     this.#begun++;
     return true;
   }

@@ -74,7 +74,12 @@ export class ReadServer {
     this.#admission = admissionQueueOf(runtime.timers);
     const sharing = readSharing({ group, self, runtime, groups });
     const closedRevision = (known: number): Promise<number> => this.#closedRevision(known);
-    serveGets({ group, sharing, closedRevision: (known) => this.#forClient(closedRevision(known)) });
+    serveGets({
+      group,
+      sharing,
+      admission: this.#admission,
+      closedRevision: (known) => this.#forClient(closedRevision(known)),
+    });
     serveSubmitted(group, groups, disks, pauses);
     const { kept } = new FollowServer({ group, timers: runtime.timers, sharing, closedRevision });
     new PartServer({ group, self, runtime, reach: (revision) => this.#reach(revision) });
