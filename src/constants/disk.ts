@@ -54,10 +54,11 @@ export const diskLimits = {
   blockRemovalRestMs: fixed(50, REAL_IO),
   /** What each file that is removed or scrubbed counts in addition to its size. */
   blockFileOverheadBytes: fixed(64 * KiB, REAL_IO),
-  /** A member verifies the tables of a store before it opens it if they hold at most this much. */
-  startVerifiedBytesMax: fixed(64 * MiB, REAL_IO),
-  /** Otherwise a scrub round reads this much of them, until all have been verified once. */
-  scrubFirstRoundBytes: fixed(64 * MiB, REAL_IO),
+  /**
+   * Bytes of tables that are verified at once while they have never been verified. A store with no more is verified
+   * before it opens, and a larger one in scrub rounds of this size.
+   */
+  unverifiedReadBytes: fixed(64 * MiB, REAL_IO),
   /** The share of the open-file limit that the scrub may use. */
   scrubOpenShareMax: fixed(1 / 16, REAL_IO),
 } as const;

@@ -30,7 +30,7 @@ function run(folder: string, body: string, env: NodeJS.ProcessEnv = {}): string 
     import { setTimeout as sleep } from 'node:timers/promises';
     import { RealDisk } from './dist/src/disk/real-disk.js';
     import { limits } from './dist/src/limits.js';
-    Object.assign(limits, { startVerifiedBytesMax: 0, scrubFirstRoundBytes: 0, scrubRoundMs: 10 });
+    Object.assign(limits, { unverifiedReadBytes: 0, scrubRoundMs: 10 });
     const [disk, folder] = [new RealDisk(false), process.argv[1]];
     Object.assign(limits, { readRetryMs: 5, unreadableAfterMs: 50 });
     let damage;
@@ -87,7 +87,7 @@ it('a table that fails an assertion in LevelDB is reported by the next start', a
 it('a start verifies no table after a clean stop, or after a run that has verified all', async () => {
   const { folder } = await storeWith(1);
   const isMarked = `fs.existsSync(folder + '/UNVERIFIED')`;
-  const scrubAndExit = `limits.scrubFirstRoundBytes = 1; while (${isMarked}) await sleep(10); process.exit();`;
+  const scrubAndExit = `limits.unverifiedReadBytes = 1; while (${isMarked}) await sleep(10); process.exit();`;
   for (const end of ['', scrubAndExit, '']) expect(run(folder, `console.log(${isMarked}); ${end}`)).toBe('true');
 });
 

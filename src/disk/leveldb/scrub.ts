@@ -122,7 +122,7 @@ export class LevelScrub {
       let bytes = 0;
       for (const [name, table] of [...this.#tables]) {
         const isDue = this.#round - table.round >= limits.scrubRestRounds;
-        const bytesMax = table.round === UNVERIFIED ? limits.scrubFirstRoundBytes : limits.scrubRoundBytes;
+        const bytesMax = table.round === UNVERIFIED ? limits.unverifiedReadBytes : limits.scrubRoundBytes;
         if (!isDue || this.#isClosed || bytes >= bytesMax) break;
         await this.#verify(name, table);
         table.round = this.#round;

@@ -139,7 +139,7 @@ async function checkTables(
   live: ReadonlyMap<number, number>,
   unverified: UnverifiedTables | undefined,
 ): Promise<void> {
-  const isSmall = [...live.values()].reduce((sum, size) => sum + size, 0) <= limits.startVerifiedBytesMax;
+  const isSmall = [...live.values()].reduce((sum, size) => sum + size, 0) <= limits.unverifiedReadBytes;
   const mayBeDamaged = names.some((name) => DAMAGE_MARKER.test(name) || name === UNVERIFIED_MARKER);
   // LevelDB itself reports a table that is listed in the manifest but missing.
   const tables = names
