@@ -1,4 +1,4 @@
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, expect, it, vi } from 'vitest';
 import { KeyValue } from '../../proto/gen/kv.js';
 import { FakeCluster } from '../../test/support/fakes/group.js';
 import { WatchClient } from '../../test/support/fakes/watch-client.js';
@@ -25,6 +25,25 @@ it('watches that resume at many revisions read the history at most twice', async
   await cluster.scheduler.settle();
   expect(client.take().filter((line) => line.includes('+a'))).toHaveLength(chunks);
   expect(store.historyReads).toBeLessThanOrEqual(2 * chunks);
+});
+
+it('a watch that resumes loads the previous values of its own keys only, also if it starts during a read', async () => {
+  const cluster = new FakeCluster();
+  const { store, router, host } = cluster.leader;
+  const client = new WatchClient(createWatchHub({ router, runtime: host.runtime }));
+  for (const value of ['1', '2']) for (const key of ['a', 'other', 'b']) store.put(key, value);
+  const loaded = vi.spyOn(store, 'keptPrev');
+  const history = store.history.bind(store);
+  vi.spyOn(store, 'history').mockImplementationOnce(async (...read) => {
+    const batches = await history(...read);
+    client.create('b', { startRevision: 5, prevKv: true });
+    return batches;
+  });
+  client.create('a', { startRevision: 5, prevKv: true });
+  await cluster.scheduler.settle();
+  const events = client.received.flatMap((response) => response.events);
+  expect(events.map(({ kv, prevKv }) => `${kv?.key}: ${prevKv?.value} ${kv?.value}`)).toEqual(['a: 1 2', 'b: 1 2']);
+  expect(loaded.mock.calls.map(([, { kv }]) => `${kv.key}`)).toEqual(['a', 'b']);
 });
 
 it('a watch catches up with a constant writer although other partitions take every second revision', async () => {

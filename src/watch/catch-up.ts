@@ -15,7 +15,7 @@
 import { toName } from '../bytes.js';
 import { Code, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
-import { weightOfAll } from '../mvcc/read/history.js';
+import { type WithPrevious, weightOfAll } from '../mvcc/read/history.js';
 import { largeResultBytesMax } from '../mvcc/read/large-result.js';
 import { hasLostPrevious, type RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
@@ -33,7 +33,6 @@ interface Chunk {
   /** If set, the batches after this revision are live events, which a replica may have filtered. */
   readonly liveAfter?: number;
   readonly batches: readonly RevisionEvents[];
-  readonly prevKv: boolean;
   /** The revision after `covered` is too large for a chunk. */
   readonly endsAtLarge?: boolean;
 }
@@ -49,6 +48,11 @@ export class CatchUp {
    * so a compaction cancels them only once a read fails.
    */
   readonly #kept = new Set<Watcher>();
+  /**
+   * The watchers for whose keys the current chunk has previous values. Invariant: they have been in `#index` since its read
+   * began.
+   */
+  #withPrevious = new Set<Watcher>();
   /** The collected events of a large revision, while watchers wait for them. */
   #turn: Turn | undefined;
   #turnExpiry: Timer | undefined;
@@ -96,6 +100,7 @@ export class CatchUp {
   remove(watcher: Watcher): void {
     this.#queue.delete(watcher);
     this.#kept.delete(watcher);
+    this.#withPrevious.delete(watcher);
     this.#index.remove(watcher);
     watcher.receiver.lagging--;
   }
@@ -177,7 +182,7 @@ export class CatchUp {
     const { source } = this.#feed;
     const to = this.#feed.lastRevision;
     const epoch = ++this.#epoch;
-    const prevKv = this.#wantsPrevKv();
+    const prevKv = this.#selectPrevious();
     this.#tail = [];
     this.#tailEvents = 0;
     try {
@@ -187,11 +192,11 @@ export class CatchUp {
       const isCutShort = weightOfAll(batches) >= limits.watchCatchUpEvents;
       const covered = isCutShort ? (batches.at(-1)?.revision ?? to) : to;
       if (batches.at(-1)?.isOmitted) {
-        return { from, covered: covered - 1, batches: batches.slice(0, -1), prevKv, endsAtLarge: true };
+        return { from, covered: covered - 1, batches: batches.slice(0, -1), endsAtLarge: true };
       }
       if (covered < to || this.#tail === undefined || this.#tail.some(hasLostPrevious))
-        return { from, covered, batches, prevKv };
-      return { from, covered: this.#feed.lastRevision, liveAfter: to, batches: [...batches, ...this.#tail], prevKv };
+        return { from, covered, batches };
+      return { from, covered: this.#feed.lastRevision, liveAfter: to, batches: [...batches, ...this.#tail] };
     } catch (error) {
       // The store was compacted or replaced meanwhile, so the error may concern a position that no watcher has any
       // more.
@@ -202,16 +207,21 @@ export class CatchUp {
     }
   }
 
-  #wantsPrevKv(): boolean {
-    for (const watcher of this.#queue) if (watcher.prevKv) return true;
-    return false;
+  /** Each previous value is a read of its own, so a chunk has them only for the keys of watchers that want them. */
+  #selectPrevious(): WithPrevious {
+    this.#withPrevious = new Set([...this.#queue].filter(({ prevKv }) => prevKv));
+    if (this.#withPrevious.size === 0) return false;
+    return (key) => {
+      const matched: Watcher[] = [];
+      this.#index.match(toName(key), matched);
+      return matched.some(({ prevKv }) => prevKv);
+    };
   }
 
   #takesPart(watcher: Watcher, chunk: Chunk): boolean {
     const { nextRevision } = watcher;
-    return (
-      nextRevision >= chunk.from && nextRevision <= coveredFor(watcher, chunk) && (chunk.prevKv || !watcher.prevKv)
-    );
+    if (watcher.prevKv && !this.#withPrevious.has(watcher)) return false;
+    return nextRevision >= chunk.from && nextRevision <= coveredFor(watcher, chunk);
   }
 
   #serve(chunk: Chunk): void {

@@ -14,7 +14,7 @@
 import { MisledError } from '../errors/repair-errors.js';
 import { invariant } from '../errors.js';
 import { limits } from '../limits.js';
-import { weightOfAll } from '../mvcc/read/history.js';
+import { type WithPrevious, weightOfAll } from '../mvcc/read/history.js';
 import { byPlace, hasLostPrevious, type MvccEvent, type RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Timer, Timers } from '../runtime/ports.js';
 import type { FeedSource, SourceListener } from './feed-source.js';
@@ -106,7 +106,7 @@ export class MergedSource implements FeedSource {
     return Math.max(...this.#parts.map(({ source }) => source.compactRevision));
   }
 
-  async history(from: number, to: number, eventsMax: number, prevKv: boolean): Promise<RevisionEvents[]> {
+  async history(from: number, to: number, eventsMax: number, prevKv: WithPrevious): Promise<RevisionEvents[]> {
     const relevant = this.#parts.filter(({ until }) => until >= from);
     const histories = await Promise.all(
       relevant.map(({ source, until }) => source.history(from, Math.min(to, until), eventsMax, prevKv)),

@@ -6,6 +6,7 @@
 
 import { errors } from '../errors.js';
 import { eventsOf, historyAtLeader, pageAtLeader } from '../multiraft/remote/replica-reader.js';
+import type { WithPrevious } from '../mvcc/read/history.js';
 import { pagesOf } from '../mvcc/read/revision-page.js';
 import type { MvccEvent, RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Random, Timers } from '../runtime/ports.js';
@@ -62,8 +63,9 @@ export class RemoteSource implements FeedSource {
     return Math.max(this.#options.known(), this.revision);
   }
 
-  history(from: number, to: number, eventsMax: number, prevKv: boolean): Promise<RevisionEvents[]> {
-    return historyAtLeader(this.#options.group, from, to, eventsMax, prevKv);
+  history(from: number, to: number, eventsMax: number, prevKv: WithPrevious): Promise<RevisionEvents[]> {
+    // The request cannot name the keys whose previous versions are needed.
+    return historyAtLeader(this.#options.group, from, to, eventsMax, prevKv !== false);
   }
 
   pages(revision: number, prevKv: boolean): AsyncIterable<readonly MvccEvent[]> {

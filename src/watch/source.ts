@@ -5,6 +5,7 @@ import type { GroupHandle } from '../multiraft/group-handle.js';
 import { KeptHistory } from '../multiraft/remote/kept-history.js';
 import { pageAtLeader } from '../multiraft/remote/replica-reader.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
+import type { WithPrevious } from '../mvcc/read/history.js';
 import { pagesOf } from '../mvcc/read/revision-page.js';
 import type { MvccEvent, RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Timer, Timers } from '../runtime/ports.js';
@@ -52,7 +53,7 @@ export class GroupSource implements FeedSource {
     return this.#group.store.compactRevision;
   }
 
-  history(from: number, to: number, eventsMax: number, prevKv: boolean): Promise<RevisionEvents[]> {
+  history(from: number, to: number, eventsMax: number, prevKv: WithPrevious): Promise<RevisionEvents[]> {
     return this.#group.store.history(from, to, eventsMax, prevKv, true, this.kept.pinFor(from));
   }
 
@@ -159,7 +160,7 @@ export class PlacedSource implements FeedSource {
     return this.#active.compactRevision;
   }
 
-  history(from: number, to: number, eventsMax: number, prevKv: boolean): Promise<RevisionEvents[]> {
+  history(from: number, to: number, eventsMax: number, prevKv: WithPrevious): Promise<RevisionEvents[]> {
     // Once the merged feed of all partitions no longer waits for this one, the local replica may be behind `to`. Read
     // from the leader then.
     const source = this.#active.revision < to ? this.#remote : this.#active;

@@ -9,6 +9,9 @@ import type { StateView } from '../state/state-view.js';
 import type { MvccEvent, RevisionEvents } from '../state-machine-types.js';
 import { scanAt } from './scan.js';
 
+/** Whether events include their previous versions: all, none, or those of the keys that a function accepts. */
+export type WithPrevious = boolean | ((key: Uint8Array) => boolean);
+
 /** How much an event counts toward `eventsMax`. Large events count as several. */
 const weightOf = ({ kv, prev }: MvccEvent): number => {
   const bytes = kv.key.length + kv.value.length + (prev?.value.length ?? 0);
@@ -27,16 +30,18 @@ export function weightOfAll(all: readonly RevisionEvents[]): number {
 
 /**
  * Yields the events of consecutive changes, in batches of bounded size. Moved keys have none. An event includes its
- * previous version if the revision before the event is at least `prevFrom`. If that is undefined, no event does.
+ * previous version if the revision before the event is at least `prevFrom`, and `prevKv` asks for it.
  */
 export async function* eventsOf(
   history: HistoryReader,
   changes: readonly StoredChange[],
-  prevFrom: number | undefined,
+  prevKv: WithPrevious,
+  prevFrom = 0,
 ): AsyncGenerator<MvccEvent[]> {
   const searches = changes.flatMap((change) => {
     const revision = change.revision - 1;
-    const next = prevFrom !== undefined && revision >= prevFrom ? change.previous : undefined;
+    const isWanted = typeof prevKv === 'boolean' ? prevKv : prevKv(change.kv.key);
+    const next = isWanted && revision >= prevFrom ? change.previous : undefined;
     return change.moved ? [] : { revision, next, kv: undefined as MvccEvent['prev'], change };
   });
   for await (const ended of resolve(history, searches))
@@ -52,14 +57,15 @@ export async function readHistory(
   from: number,
   to: number,
   eventsMax: number,
-  prevFrom: number | undefined,
+  prevKv: WithPrevious,
+  prevFrom: number,
   omitsLarge = false,
 ): Promise<RevisionEvents[]> {
   const out: { revision: number; events: MvccEvent[] }[] = [];
   let [total, totalBefore] = [0, 0];
   const countMax = Math.min(limits.rangeBatchKeys, eventsMax + 1);
   for await (const changes of history.scan({ revision: from, sub: 0 }, to, countMax)) {
-    for await (const events of eventsOf(history, changes, prevFrom)) {
+    for await (const events of eventsOf(history, changes, prevKv, prevFrom)) {
       for (const event of events) {
         const revision = event.kv.modRevision;
         let last = out.at(-1);

@@ -25,7 +25,7 @@ export async function readRevisionPage(
   const events: MvccEvent[] = [];
   let bytes = 0;
   for await (const changes of history.scan({ revision, sub: fromSub }, revision)) {
-    for await (const some of eventsOf(history, changes, prevKv ? 0 : undefined)) {
+    for await (const some of eventsOf(history, changes, prevKv)) {
       for (const event of some) {
         if (bytes >= limits.revisionPagePreviousBytes) return { events, nextSub: event.sub };
         bytes += event.prev?.value.length ?? 0;

@@ -37,7 +37,7 @@ import type { TimeTableView } from '../tables/time-table.js';
 import type { TxnTableView } from '../tables/txn-table.js';
 import type { UserTableView } from '../tables/user-table.js';
 import { keyValuesOf, readNewest, readPast } from './command-reads.js';
-import { hashState, readHistory } from './history.js';
+import { hashState, readHistory, type WithPrevious } from './history.js';
 import { PageCounts } from './page-counts.js';
 import { HistoryPin, rangeIn } from './pinned-history.js';
 import { readRevisionPage } from './revision-page.js';
@@ -417,13 +417,13 @@ export class MvccReads {
     from: number,
     to: number,
     eventsMax: number,
-    prevKv: boolean,
+    prevKv: WithPrevious,
     omitsLarge = false,
     pin?: HistoryPin,
   ): Promise<RevisionEvents[]> {
     const last = Math.min(to, this.revision);
     return this.#readHistory(from, last, pin, (history, compactRevision) =>
-      readHistory(history, from, last, eventsMax, prevKv ? compactRevision : undefined, omitsLarge),
+      readHistory(history, from, last, eventsMax, prevKv, compactRevision, omitsLarge),
     );
   }
 

@@ -21,6 +21,7 @@ import { errors, RpcError } from '../../../src/errors.js';
 import { type LeaseState, runLeaseCommand } from '../../../src/mvcc/apply/lease-commands.js';
 import { decodeGrant } from '../../../src/mvcc/format/command.js';
 import { type Interval, isKeyWithin } from '../../../src/mvcc/format/key-range.js';
+import type { WithPrevious } from '../../../src/mvcc/read/history.js';
 import type { MvccStore } from '../../../src/mvcc/state-machine.js';
 import {
   type ApplyResult,
@@ -210,10 +211,11 @@ export class FakeStore {
     this.#leases.announceReset();
   }
 
-  async history(from: number, to: number, eventsMax: number, prevKv: boolean): Promise<RevisionEvents[]> {
+  async history(from: number, to: number, eventsMax: number, prevKv: WithPrevious): Promise<RevisionEvents[]> {
     this.historyReads++;
     await this.historyDelay();
     if (from < this.compactRevision) throw errors.compacted();
+    const isWanted = ({ kv }: MvccEvent): boolean => (typeof prevKv === 'boolean' ? prevKv : prevKv(kv.key));
     const out: RevisionEvents[] = [];
     let count = 0;
     for (const { revision, events } of this.log) {
@@ -222,7 +224,7 @@ export class FakeStore {
       count += events.length;
       out.push({
         revision,
-        events: events.map((e) => ({ ...e, prev: prevKv ? this.keptPrev(revision, e) : undefined })),
+        events: events.map((e) => ({ ...e, prev: isWanted(e) ? this.keptPrev(revision, e) : undefined })),
       });
     }
     return out;
