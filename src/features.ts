@@ -28,6 +28,7 @@ export const features = {
   watchFilters: { since: 8, name: 'filtering watch events at a replica' },
   confirmedQuotas: { since: 9, name: 'confirming the usage of a quota with other members' },
   failoverEpochs: { since: 9, name: 'numbering promotions and swapping roles' },
+  leaseRevisions: { since: 9, name: 'giving each lease of a transaction its own revision' },
   partitionedStandby: { since: 9, name: 'a standby with several partitions' },
   spaceReports: { since: 9, name: 'asking a member for its space' },
 } as const satisfies Record<string, Feature>;

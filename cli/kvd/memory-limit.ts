@@ -34,7 +34,7 @@ export const SMALLEST_SIZES = {
   inflightAppendBytesMax: 4 * MiB,
   peerWindowBytesMax: 4 * MiB,
   remoteFollowBytesMax: 2 * MiB,
-  watchBlockedStreamBufferBytesMax: 4 * MiB,
+  watchBlockedStreamsBytes: 4 * MiB,
   watchMergeBufferBytesMax: 8 * MiB,
   watchReplicaFiltersBytesMax: 8 * MiB,
   leaseScanBytesMax: 8 * MiB,

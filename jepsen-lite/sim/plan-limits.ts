@@ -42,7 +42,7 @@ export const tightLimits = sometimes(
     'watchCatchUpEvents',
     'watchMergeBufferBytesMax',
     'watchStreamBufferBytesMax',
-    'watchBlockedStreamBufferBytesMax',
+    'watchBlockedStreamsBytes',
     'revisionStride',
     'leaseCallsPerMessageMax',
     'leaseMessagesInFlightMax',

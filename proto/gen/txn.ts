@@ -923,6 +923,7 @@ export interface TxnOutcome {
   route: RoutingTable | undefined;
   copied: DecidedAnswer[];
   selection: TxnSelection | undefined;
+  hasLeaseRevisions: boolean;
 }
 
 /** TxnOutcome as input to the encoder: omitted fields have their zero value. */
@@ -935,13 +936,14 @@ export interface TxnOutcomeInit {
   route?: RoutingTableInit | undefined;
   copied?: readonly DecidedAnswerInit[] | undefined;
   selection?: TxnSelectionInit | undefined;
+  hasLeaseRevisions?: boolean | undefined;
 }
 
 export const TxnOutcome: Codec<TxnOutcome, TxnOutcomeInit> = {
   name: 'hexkeep.txn.v1.TxnOutcome',
-  fields: { name: () => TxnName, state: TxnState, revision: 'number', changes: [() => TxnChange], leases: 'bytes', route: () => RoutingTable, copied: [() => DecidedAnswer], selection: () => TxnSelection },
+  fields: { name: () => TxnName, state: TxnState, revision: 'number', changes: [() => TxnChange], leases: 'bytes', route: () => RoutingTable, copied: [() => DecidedAnswer], selection: () => TxnSelection, hasLeaseRevisions: 'bool' },
   empty(): TxnOutcome {
-    return { name: undefined, state: 0, revision: 0, changes: [], leases: EMPTY, route: undefined, copied: [], selection: undefined };
+    return { name: undefined, state: 0, revision: 0, changes: [], leases: EMPTY, route: undefined, copied: [], selection: undefined, hasLeaseRevisions: false };
   },
   encodeTo(m: TxnOutcomeInit, w: Writer): Writer {
     if (m.name !== undefined) TxnName.encodeTo(m.name, w.uint32(10).fork()).ldelim();
@@ -952,6 +954,7 @@ export const TxnOutcome: Codec<TxnOutcome, TxnOutcomeInit> = {
     if (m.route !== undefined) RoutingTable.encodeTo(m.route, w.uint32(50).fork()).ldelim();
     if (m.copied !== undefined) for (const v of m.copied) DecidedAnswer.encodeTo(v, w.uint32(58).fork()).ldelim();
     if (m.selection !== undefined) TxnSelection.encodeTo(m.selection, w.uint32(82).fork()).ldelim();
+    if (m.hasLeaseRevisions === true) w.uint32(88).bool(m.hasLeaseRevisions);
     return w;
   },
   encode(m: TxnOutcomeInit): Uint8Array {
@@ -990,8 +993,11 @@ export const TxnOutcome: Codec<TxnOutcome, TxnOutcomeInit> = {
         case 82:
           m.selection = TxnSelection.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 88:
+          m.hasLeaseRevisions = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,10]);
+          skipField(r, tag, [1,2,3,4,5,6,7,10,11]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.txn.v1.TxnOutcome');
@@ -1009,6 +1015,7 @@ export interface TxnDecision {
   copied: DecidedAnswer[];
   plannedOn: RoutingStamp | undefined;
   fenceBelow: number;
+  hasLeaseRevisions: boolean;
 }
 
 /** TxnDecision as input to the encoder: omitted fields have their zero value. */
@@ -1022,13 +1029,14 @@ export interface TxnDecisionInit {
   copied?: readonly DecidedAnswerInit[] | undefined;
   plannedOn?: RoutingStampInit | undefined;
   fenceBelow?: number | undefined;
+  hasLeaseRevisions?: boolean | undefined;
 }
 
 export const TxnDecision: Codec<TxnDecision, TxnDecisionInit> = {
   name: 'hexkeep.txn.v1.TxnDecision',
-  fields: { name: () => TxnName, revision: 'number', parts: [() => TxnPart], leases: 'bytes', answers: [() => DecidedAnswer], route: () => RoutingTable, copied: [() => DecidedAnswer], plannedOn: () => RoutingStamp, fenceBelow: 'number' },
+  fields: { name: () => TxnName, revision: 'number', parts: [() => TxnPart], leases: 'bytes', answers: [() => DecidedAnswer], route: () => RoutingTable, copied: [() => DecidedAnswer], plannedOn: () => RoutingStamp, fenceBelow: 'number', hasLeaseRevisions: 'bool' },
   empty(): TxnDecision {
-    return { name: undefined, revision: 0, parts: [], leases: EMPTY, answers: [], route: undefined, copied: [], plannedOn: undefined, fenceBelow: 0 };
+    return { name: undefined, revision: 0, parts: [], leases: EMPTY, answers: [], route: undefined, copied: [], plannedOn: undefined, fenceBelow: 0, hasLeaseRevisions: false };
   },
   encodeTo(m: TxnDecisionInit, w: Writer): Writer {
     if (m.name !== undefined) TxnName.encodeTo(m.name, w.uint32(10).fork()).ldelim();
@@ -1040,6 +1048,7 @@ export const TxnDecision: Codec<TxnDecision, TxnDecisionInit> = {
     if (m.copied !== undefined) for (const v of m.copied) DecidedAnswer.encodeTo(v, w.uint32(58).fork()).ldelim();
     if (m.plannedOn !== undefined) RoutingStamp.encodeTo(m.plannedOn, w.uint32(66).fork()).ldelim();
     if (m.fenceBelow !== undefined && m.fenceBelow !== 0) writeNumber(w.uint32(72), m.fenceBelow);
+    if (m.hasLeaseRevisions === true) w.uint32(88).bool(m.hasLeaseRevisions);
     return w;
   },
   encode(m: TxnDecisionInit): Uint8Array {
@@ -1081,8 +1090,11 @@ export const TxnDecision: Codec<TxnDecision, TxnDecisionInit> = {
         case 72:
           m.fenceBelow = readUint64(r);
           break;
+        case 88:
+          m.hasLeaseRevisions = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,11]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.txn.v1.TxnDecision');

@@ -16,7 +16,7 @@ export const watchLimits = {
   /** Bytes of undelivered events of one watch stream or change stream; beyond this, it reads from history instead. */
   watchStreamBufferBytesMax: local(4 * MiB, [500, 5_000]),
   /** While the transport applies backpressure, a stream also stops buffering at its equal share of this among such streams. */
-  watchBlockedStreamBufferBytesMax: local(32 * MiB, [200, 2_000]),
+  watchBlockedStreamsBytes: local(32 * MiB, [200, 2_000]),
   /** Queued watch responses without events on one stream, besides two for each watch; beyond this, the stream is closed. */
   watchStreamControlsMax: fixed(20_000, 'It closes the stream of a client that floods it, which no workload does.'),
   /** A watch response with more events than this is encoded in slices of this many, one per event-loop tick. */

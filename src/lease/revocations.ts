@@ -79,7 +79,7 @@ export class Revocations {
     this.#ending.set(id, { incarnation, left: new Set(partitions), mayHaveKeys });
     const isSpread = partitions.length > (mayHaveKeys ? 0 : 1);
     if (!isSpread) return this.#revokePerPartition(lease);
-    // All leases of this event-loop tick share one transaction.
+    // All leases of this event-loop tick share one transaction, in which each has its own revision.
     if (this.#spread.push(lease) === 1) this.#options.runtime.timers.defer(() => this.#flushSpread());
   }
 

@@ -29,6 +29,8 @@ export interface Decided {
   /** The revision of the last change. */
   readonly revision: number;
   readonly leases?: Uint8Array;
+  /** Whether the leases take consecutive revisions that end at `revision`. */
+  readonly hasLeaseRevisions?: boolean;
   readonly answers?: readonly DecidedAnswer[];
   /** The routing table that applies from `revision` on. */
   readonly route?: RoutingTable;

@@ -21,7 +21,7 @@ import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
 import { decodeLeaseIncarnations, encodeLeaseIncarnations } from '../mvcc/format/command.js';
 import { decodeTxn } from '../mvcc/format/long-responses.js';
-import { CommandKind } from '../mvcc/state-machine-types.js';
+import { CommandKind, type LeaseLife } from '../mvcc/state-machine-types.js';
 import { outcomeFor } from '../mvcc/tables/txn-outcome.js';
 import { nameIn, txnId } from '../mvcc/tables/txn-table.js';
 import type { PageOutcome, PagePlan } from '../placement/migration/key-move.js';
@@ -116,7 +116,7 @@ export class Transactions {
   }
 
   /**
-   * Revokes leases that have keys in several `groups`: deletes all their keys in one revision, and the leases in their
+   * Revokes leases that have keys in several `groups`: deletes the keys of each in one revision, and the leases in their
    * home partition. `leases` is the output of `encodeLeaseIncarnations`. Rejects with RpcError, in which case the revocation may
    * still have committed.
    */
@@ -147,9 +147,9 @@ interface CoordinatorParts extends TransactionsOptions {
  * The leases that `txns` revoke, without duplicates. Duplicates occur when a home partition retries after a lost
  * response.
  */
-function leasesToRevoke(txns: readonly WaitingTxn[]): Uint8Array {
+function leasesToRevoke(txns: readonly WaitingTxn[]): LeaseLife[] {
   const lives = txns.flatMap(({ leases }) => decodeLeaseIncarnations(leases));
-  return encodeLeaseIncarnations([...new Map(lives.map((life) => [`${life.id} ${life.incarnation}`, life])).values()]);
+  return [...new Map(lives.map((life) => [`${life.id} ${life.incarnation}`, life])).values()];
 }
 
 /** The coordinator for one leader term of the system group. */
@@ -279,10 +279,10 @@ class Coordinator {
     const prepared = await this.#partitions.prepare(batch, reads);
     if (prepared === undefined) return this.#retry(batch, txns);
     // E5: request revisions only after all partitions have acknowledged the prepare.
+    if (revokes) return this.#endLeases(batch, txns);
     const asked = this.#takeRevisions(txns.length);
     if (alone?.work !== undefined) return this.#work(batch, alone, alone.work, asked);
     const first = await asked;
-    if (revokes) return this.#endLeases(batch, txns, first);
     const { routes } = router;
     const { fence } = this.#parts.system.store.users;
     // Under another table, the partitions may hold other keys of the batch.
@@ -340,8 +340,18 @@ class Coordinator {
    * Commits the revocation of leases. The commit entry names only the leases: each partition knows which keys are
    * attached to them, and all its replicas agree.
    */
-  async #endLeases(batch: Batch, txns: readonly WaitingTxn[], revision: number): Promise<void> {
-    await this.#decide(batch, { parts: new Map(), revision, leases: leasesToRevoke(txns) });
+  async #endLeases(batch: Batch, txns: readonly WaitingTxn[]): Promise<void> {
+    const lives = leasesToRevoke(txns);
+    // A watch gets a revision in one response, and many leases in one could exceed the size that a client accepts.
+    const hasLeaseRevisions = isEnabled(this.#parts.system.store, features.leaseRevisions);
+    const count = hasLeaseRevisions ? lives.length : 1;
+    const revision = (await this.#takeRevisions(count)) + count - 1;
+    await this.#decide(batch, {
+      parts: new Map(),
+      revision,
+      leases: encodeLeaseIncarnations(lives),
+      hasLeaseRevisions,
+    });
     for (const txn of txns) txn.answer({ response: NOTHING, revision });
   }
 

@@ -529,7 +529,7 @@ describe('slow streams', () => {
   });
 
   it('buffer less each if many are blocked, and more again once those have ended', async () => {
-    const others = Array.from({ length: limits.watchBlockedStreamBufferBytesMax / MiB }, () => new WatchClient(hub));
+    const others = Array.from({ length: limits.watchBlockedStreamsBytes / MiB }, () => new WatchClient(hub));
     for (const one of others) one.create('busy');
     await burst(3, others);
     expect(hub.slowWatchers).toBe(others.length);

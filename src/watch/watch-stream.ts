@@ -170,7 +170,7 @@ export class Stream implements Receiver {
   /** One client may pause during a burst, but many that have stopped reading must not fill the member's memory. */
   get #bufferBytesMax(): number {
     if (this.#blockedSinceMs === undefined) return limits.watchStreamBufferBytesMax;
-    const share = limits.watchBlockedStreamBufferBytesMax / this.#host.blockedStreams.size;
+    const share = limits.watchBlockedStreamsBytes / this.#host.blockedStreams.size;
     return Math.min(share, limits.watchStreamBufferBytesMax);
   }
 

@@ -81,7 +81,7 @@ export const FOCUSES: readonly Focus[] = [
       ...SWEEPS,
       'watchSliceEvents',
       'watchStreamBufferBytesMax',
-      'watchBlockedStreamBufferBytesMax',
+      'watchBlockedStreamsBytes',
       'watchCatchUpEvents',
     ],
     faults: ['clientsDelay', 'slowDisk'],

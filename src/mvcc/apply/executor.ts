@@ -34,7 +34,7 @@ import { checkStamp } from '../tables/routing-stamp.js';
 import { nameIn } from '../tables/txn-table.js';
 import { type CommitHost, Commits } from './commits.js';
 import { corruptionStopsWrites, raisesFence } from './corrupt-alarm.js';
-import { endLeases, type LeaseState, runLeaseCommand } from './lease-commands.js';
+import { earlierLeaseRevisions, endLeases, type LeaseState, runLeaseCommand } from './lease-commands.js';
 import { isMalformed, REJECTS_MALFORMED } from './malformed.js';
 import { isRefusedByStandby, isStandbyCommand, runStandbyCommand } from './standby-commands.js';
 
@@ -410,11 +410,11 @@ export class Executor {
     const { changes, leases, route, copied } = outcome;
     const name = nameIn(outcome);
     if (!this.#memory.txns.isPrepared(name)) return NONE;
-    const firstRevision = command.revision - (changes[0]?.earlier ?? 0);
+    const firstRevision = command.revision - (changes[0]?.earlier ?? earlierLeaseRevisions(outcome));
     if (firstRevision <= this.#memory.revision) return this.#outOfOrder(command);
     this.#awaitLeaseSweeps(changes);
     this.#prefetchMovedOut(changes);
-    if (leases.length > 0) endLeases(this.#leaseState, leases, command.revision);
+    if (leases.length > 0) endLeases(this.#leaseState, outcome, command.revision);
     else if (changes.every(({ rangeEnd }) => isSingle(rangeEnd))) this.#applyChanges(changes, command.revision);
     else this.#write(command.revision, (txn) => this.#applyWithRanges(txn, changes));
     this.#memory.answers.storeCopied(copied, this.#index);

@@ -1,6 +1,7 @@
 // Applies the commands that revoke or expire leases, and those that extend leases to other partitions.
 
 import { LeaseRevokeRequest } from '../../../proto/gen/rpc.js';
+import type { TxnOutcome } from '../../../proto/gen/txn.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { StateBatch } from '../../storage/storage-types.js';
@@ -142,7 +143,7 @@ function revokeChecked(state: LeaseState, check: Check, revision: number): Respo
 
 /**
  * Expires leases. Without a sequencer (`revision` is 0) each lease takes its own revision, as in etcd. Otherwise all
- * share `revision`.
+ * share `revision`, so a leader logs each lease that has keys by itself.
  */
 function expire(state: LeaseState, ids: readonly bigint[], revision: number): void {
   awaitIfLarge(state, ids);
@@ -179,10 +180,17 @@ function end(state: LeaseState, ids: readonly bigint[], revision: number): void 
  * Deletes leases and their keys as part of a transaction across all partitions that hold such keys. This group may
  * store the lease itself, have a stub (a record of a lease stored elsewhere), or no longer have either.
  */
-export function endLeases(state: LeaseState, payload: Uint8Array, revision: number): void {
-  const lives = decodeLeaseIncarnations(payload);
-  endHere(state, lives, lives, revision);
+export function endLeases(state: LeaseState, outcome: TxnOutcome, last: number): void {
+  const lives = decodeLeaseIncarnations(outcome.leases);
+  if (!outcome.hasLeaseRevisions) return endHere(state, lives, lives, last);
+  awaitIfLarge(state, idsOf(lives));
+  const first = last - earlierLeaseRevisions(outcome);
+  for (const [i, life] of lives.entries()) endHere(state, [life], [life], first + i);
 }
+
+/** The number of revisions before a transaction's last one that its leases take. */
+export const earlierLeaseRevisions = ({ leases, hasLeaseRevisions }: TxnOutcome): number =>
+  hasLeaseRevisions ? decodeLeaseIncarnations(leases).length - 1 : 0;
 
 function endHere(state: LeaseState, own: readonly LeaseLife[], others: readonly LeaseLife[], revision: number): void {
   const leases = idsOf(own.filter((life) => state.table.isEnding(life)));

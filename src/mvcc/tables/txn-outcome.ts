@@ -18,9 +18,10 @@ interface Tables {
 }
 
 /** The commit message for one participant. */
-export function outcomeFor({ name, revision, leases, route, copied, parts }: TxnDecision, group: number): TxnOutcome {
+export function outcomeFor(decision: TxnDecision, group: number): TxnOutcome {
+  const { name, revision, leases, hasLeaseRevisions, route, copied, parts } = decision;
   const { changes = [], selection } = parts.find((part) => part.group === group) ?? {};
-  return { name, state: TxnState.COMMITTED, revision, changes, leases, route, copied, selection };
+  return { name, state: TxnState.COMMITTED, revision, changes, leases, hasLeaseRevisions, route, copied, selection };
 }
 
 function selected({ candidates: numbers }: TxnSelection, candidates: readonly TxnChange[]): TxnChange[] {

@@ -112,6 +112,7 @@ describe('a partition’s state', () => {
       plannedOn: undefined,
       fenceBelow: 0,
       copied: [],
+      hasLeaseRevisions: false,
     };
     await replica.apply(CommandKind.txnDecide, TxnDecision.encode(decision));
     expect(replica.store.txns.decision(name(1))?.parts.map(({ group }) => group)).toEqual([1, 2]);

@@ -184,7 +184,7 @@ describe('the change stream', () => {
   });
 
   it('does not queue without bound for a slow consumer, which fails if its history is compacted', async () => {
-    Object.assign(limits, { watchStreamBufferBytesMax: 1, watchBlockedStreamBufferBytesMax: 1 });
+    Object.assign(limits, { watchStreamBufferBytesMax: 1, watchBlockedStreamsBytes: 1 });
     const { wait, services, client, put, signal } = await scene(1, { partitions: 1 });
     const [early, late] = [1, 2].map(() => memberSource(services()).follow(1, signal));
     const readUpTo = async (stream: typeof early, revision: number): Promise<ChangeBatch[]> => {

@@ -10,6 +10,7 @@ const CALL_MS = 10_000;
 it.each([
   ['one partition', 1, ['a/', 'b/']],
   ['one of several partitions', 4, ['a/', 'a/again/']],
+  ['several partitions', 4, ['a/', 'b/', 'c/', 'd/', 'e/']],
 ])('leases with keys in %s expire in a revision each', async (_, partitions, folders) => {
   const cluster = new SimCluster(1, 1, { partitions });
   await cluster.startAll();

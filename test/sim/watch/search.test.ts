@@ -17,7 +17,7 @@ it.each([3, 6])('a full stream cancels no quiet watch: seed %i', async (seed) =>
   const { anomalies } = await runSeed(seed, undefined, {
     steps: 3_000,
     profile: { callers: 2, pauseMsMax: 5, keys: 40, watchStreams: 4, watchesPerStream: 6, watchActionChance: 0.3 },
-    tightLimits: ['watchStreamBufferBytesMax', 'watchBlockedStreamBufferBytesMax'],
+    tightLimits: ['watchStreamBufferBytesMax', 'watchBlockedStreamsBytes'],
   });
   expect(anomalies).toEqual([]);
 });

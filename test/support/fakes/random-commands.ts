@@ -221,8 +221,10 @@ export class RandomCommands {
     if (this.#chance(0.3)) return { kind: CommandKind.txnAbort, payload: TxnName.encode(name) };
     const state = TxnState.COMMITTED;
     if (this.#chance(0.3)) {
-      const leases = encodeLeaseIncarnations([this.#life(LEASES)]);
-      return { kind: CommandKind.txnCommit, payload: TxnOutcome.encode({ name, state, leases }), revisions: 1 };
+      const lives = [this.#life(LEASES), this.#life(LEASES)];
+      const hasLeaseRevisions = this.#chance(0.5);
+      const payload = TxnOutcome.encode({ name, state, leases: encodeLeaseIncarnations(lives), hasLeaseRevisions });
+      return { kind: CommandKind.txnCommit, payload, revisions: hasLeaseRevisions ? lives.length : 1 };
     }
     const revisions = 1 + this.#random.below(3);
     const accepted = LEASES.filter((id) => this.#store.acceptsLease(id));
