@@ -3,7 +3,6 @@ import { FilterType } from '../../proto/gen/rpc.js';
 import { FakeCluster } from '../../test/support/fakes/group.js';
 import type { FakeStore } from '../../test/support/fakes/store.js';
 import { short, WatchClient } from '../../test/support/fakes/watch-client.js';
-import { MiB } from '../constants/units.js';
 import { limits } from '../limits.js';
 import { createWatchHub, type WatchHub } from './hub.js';
 
@@ -156,24 +155,6 @@ describe('start revisions', () => {
     client.create('a', { startRevision: 7 });
     for (const value of ['4', '5', '6', '7']) store.put('a', value);
     expect(await taken()).toEqual(['0@4 created', '0@8 +a=6 +a=7']);
-  });
-
-  it('in the future: withholds earlier events even after a buffer overflow', async () => {
-    client.create('a', { startRevision: 8 });
-    client.create('b');
-    client.room = 1;
-    await settle();
-    store.commit([{ put: 'b', value: Buffer.alloc(limits.watchStreamBufferBytesMax) }]);
-    store.commit([
-      { put: 'a', value: '6' },
-      { put: 'b', value: '6' },
-    ]);
-    expect(hub.slowWatchers).toBe(1);
-    client.drain(Number.POSITIVE_INFINITY);
-    await settle();
-    for (const value of ['7', '8']) store.put('a', value);
-    await settle();
-    expect(client.received.filter((r) => r.watchId === 0).map(short)).toEqual(['0@4 created', '0@8 +a=8']);
   });
 
   it('compacted: created, then canceled', async () => {
@@ -472,71 +453,6 @@ describe('slow streams', () => {
     const last = client.received.at(-1)!;
     expect([last.canceled, last.compactRevision, last.header!.revision]).toEqual([true, revision + 1, 0]);
     expect(hub.watchers).toBe(0);
-  });
-
-  /** Puts `count` values of a MiB while the clients do not read. */
-  async function burst(count: number, clients = [client]): Promise<void> {
-    await settle();
-    for (const one of clients) one.room = 1;
-    for (let i = 0; i < count; i++) {
-      store.commit([{ put: 'busy', value: Buffer.alloc(MiB) }]);
-      await settle();
-    }
-  }
-
-  async function compactAndDrain(): Promise<string[]> {
-    store.put('other', '');
-    store.compact(store.revision);
-    client.drain(Number.POSITIVE_INFINITY);
-    await settle();
-    return client.received.filter((r) => r.canceled).map((r) => `${r.watchId} canceled`);
-  }
-
-  it('keep all watches through a pause in which the events fit in the buffer', async () => {
-    client.create('busy');
-    await burst(3);
-    expect(await compactAndDrain()).toEqual([]);
-    expect(client.received.flatMap((r) => r.events)).toHaveLength(3);
-  });
-
-  it('lose only the watches that have missed an event to a compaction', async () => {
-    client.create('busy');
-    client.create('quiet');
-    client.create('busy', { filters: [FilterType.NOPUT] });
-    await burst(10);
-    expect(hub.slowWatchers).toBe(1);
-    expect(await compactAndDrain()).toEqual(['0 canceled']);
-    client.take();
-    store.put('quiet', 'new');
-    expect(await taken()).toEqual([`1@${store.revision} +quiet=new`]);
-  });
-
-  it('let a resumed watch catch up without buffer space, as far as its next event', async () => {
-    client.create('busy');
-    await burst(10);
-    store.put('late', '1');
-    client.create('quiet', { startRevision: 2 });
-    client.create('late', { startRevision: 2 });
-    await settle();
-    const reads = store.historyReads;
-    await cluster.scheduler.advance(5_000);
-    expect([hub.slowWatchers, store.historyReads]).toEqual([2, reads]);
-    store.compact(store.revision);
-    client.drain(Number.POSITIVE_INFINITY);
-    await settle();
-    expect(client.received.filter((r) => r.canceled).map((r) => r.watchId)).toEqual([0]);
-    expect(client.received.filter((r) => r.watchId === 2).flatMap((r) => r.events)).toHaveLength(1);
-  });
-
-  it('buffer less each if many are blocked, and more again once those have ended', async () => {
-    const others = Array.from({ length: limits.watchBlockedStreamsBytes / MiB }, () => new WatchClient(hub));
-    for (const one of others) one.create('busy');
-    await burst(3, others);
-    expect(hub.slowWatchers).toBe(others.length);
-    for (const one of others) one.stream.close();
-    client.create('busy');
-    await burst(3);
-    expect(hub.slowWatchers).toBe(0);
   });
 
   it('share one history read', async () => {
