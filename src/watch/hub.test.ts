@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { FilterType } from '../../proto/gen/rpc.js';
 import { FakeCluster } from '../../test/support/fakes/group.js';
 import type { FakeStore } from '../../test/support/fakes/store.js';
-import { short, WatchClient } from '../../test/support/fakes/watch-client.js';
+import { WatchClient } from '../../test/support/fakes/watch-client.js';
 import { limits } from '../limits.js';
 import { createWatchHub, type WatchHub } from './hub.js';
 
