@@ -8,6 +8,7 @@ it.each([
   ['a broken link', 29],
   ['leader balancing beside a member that catches up', 2085],
   ['slow syncs', 17],
+  ['leader balancing beside a disk that has just become slow', 606834492],
   ['a snapshot through stalls', 18],
 ])('the cluster stays live during %s (seed %i)', { timeout: 60_000 }, async (_, seed) => {
   const { operations, anomalies } = await runSeed(seed);

@@ -55,6 +55,8 @@ it.each<[Partial<Candidate>, refusedFor: Reason[]]>([
   [{ failedTransfers: 1 }, []],
   [{ failedTransfers: 2 }, ['balancing']],
   [{ failedTransfers: 3 }, ['balancing', 'brokenLink']],
+  [{ slowSyncMs: 300 }, []],
+  [{ slowSyncMs: 400 }, ['balancing']],
   [{ missingEntries: 1 }, ['balancing']],
   [{ isNewlyConnected: true }, ['balancing']],
   [{ isOutsideRegion: true }, ['balancing']],
@@ -66,7 +68,7 @@ it.each<[Partial<Candidate>, refusedFor: Reason[]]>([
   [{ isSpare: true, missingEntries: 1 }, ['shutdown', 'removal', 'moveLeader', 'unfit']],
 ])('a leader with one cut link refuses a candidate with %o only for %j', (fault, refusedFor) => {
   const reasons: Reason[] = ['balancing', 'brokenLink', 'shutdown', 'removal', 'moveLeader', 'unfit'];
-  const leader = { cutLinks: 1, unreliableLinks: 1 };
+  const leader = { cutLinks: 1, unreliableLinks: 1, slowSyncMs: 300 };
   const isRefused = (reason: Reason): boolean => successor(reason, leader, [{ ...SOUND, ...fault }]) === undefined;
   expect(reasons.filter(isRefused)).toEqual(refusedFor);
 });

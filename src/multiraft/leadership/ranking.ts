@@ -23,21 +23,21 @@ export type Reason =
   /** The Raft core must not go on leading: it has a bad disk or a CORRUPT alarm, or has lost its vote. */
   | 'unfit';
 
-/** A member's links to the other members (connectivity.ts). */
-export interface Links {
+/** The facts in which a candidate is compared with the leader itself (connectivity.ts, disk-policy.ts). */
+export interface Condition {
   /** Links that are down although both ends run. */
   readonly cutLinks: number;
   /** Links that are broken, or on probation after a break. */
   readonly unreliableLinks: number;
+  /** The duration of its log writes; 0 unless they take a large part of an election timeout. */
+  readonly slowSyncMs: number;
 }
 
 /** What a leader knows about a voter or spare voter that is connected and responds. */
-export interface Candidate extends Links {
+export interface Candidate extends Condition {
   readonly id: NodeId;
   /** Its DiskState flags: sound is less than full, and full is less than stalled (disk-policy.ts). */
   readonly diskFlags: number;
-  /** The duration of its log writes; 0 unless they take a large part of an election timeout. */
-  readonly slowSyncMs: number;
   /** It accepts entries as they come, and needs neither a probe nor a snapshot. */
   readonly isReplicating: boolean;
   /** Committed entries that it has not acknowledged. The group's writes wait while a target catches up. */
@@ -63,8 +63,8 @@ export interface Candidate extends Links {
 const FAILED_TRANSFERS_MAX = { balancing: 1, brokenLink: 2 } as const;
 
 /** Who may get a group, for each reason. A leader that has to go accepts a worse successor than one that could stay. */
-const QUALIFIES: Readonly<Record<Reason, (candidate: Candidate, leader: Links) => boolean>> = {
-  // S2, S11, S12: nothing is urgent, so the target must be without fault, and as well connected as the leader.
+const QUALIFIES: Readonly<Record<Reason, (candidate: Candidate, leader: Condition) => boolean>> = {
+  // S2, S11, S12: nothing is urgent, so the target must be without fault, and its disk and links as good as the leader's.
   balancing: (candidate, leader) =>
     candidate.isReplicating &&
     // A spare voter gets entries in batches, and catches up during its promotion.
@@ -73,6 +73,7 @@ const QUALIFIES: Readonly<Record<Reason, (candidate: Candidate, leader: Links) =
     !candidate.isNewlyConnected &&
     !candidate.isOutsideRegion &&
     candidate.failedTransfers <= FAILED_TRANSFERS_MAX.balancing &&
+    candidate.slowSyncMs <= leader.slowSyncMs &&
     candidate.cutLinks <= leader.cutLinks &&
     candidate.unreliableLinks <= leader.unreliableLinks,
   // S10: requests are waiting, so a better connected member will do even if it is slow or in another region.
@@ -118,6 +119,6 @@ function compare(a: Candidate, b: Candidate): number {
 }
 
 /** The best candidate that qualifies; undefined if none does, and the leader then keeps the group for now. */
-export function successor(reason: Reason, leader: Links, candidates: readonly Candidate[]): NodeId | undefined {
+export function successor(reason: Reason, leader: Condition, candidates: readonly Candidate[]): NodeId | undefined {
   return candidates.filter((candidate) => QUALIFIES[reason](candidate, leader)).sort(compare)[0]?.id;
 }

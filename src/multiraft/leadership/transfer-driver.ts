@@ -8,12 +8,12 @@ import { limits } from '../../limits.js';
 import { isJoint } from '../../raft/conf-change.js';
 import { DISK_FLAGS, NO_NODE, type NodeId, type RaftStatus } from '../../raft/raft-types.js';
 import type { Runtime } from '../../runtime/ports.js';
-import { syncMsOf } from '../disk-policy.js';
+import { type DiskPolicy, syncMsOf } from '../disk-policy.js';
 import type { GroupHandle } from '../group-handle.js';
 import type { Liveness } from '../quiescence/liveness.js';
 import type { Connectivity } from './connectivity.js';
 import { votersOf } from './gathering.js';
-import { type Candidate, type Links, type Reason, successor } from './ranking.js';
+import { type Candidate, type Condition, type Reason, successor } from './ranking.js';
 import type { SpareVoters } from './spare-voters.js';
 import { TransferBackoff } from './transfer-backoff.js';
 
@@ -34,6 +34,7 @@ export interface TransferHost {
   readonly beatsPerElection: number;
   readonly electionTicks: number;
   readonly healthyTicks: number;
+  readonly disks: Pick<DiskPolicy, 'stateOf'>;
   readonly links: Pick<Connectivity, 'cutBeats' | 'cuts' | 'unreliableLinks'>;
   readonly spareVoters?: Pick<SpareVoters, 'of'> | undefined;
   readonly runtime: Pick<Runtime, 'logger'>;
@@ -147,7 +148,7 @@ export class TransferDriver {
     if (nodes.length === 0) return undefined;
     const status = group.status();
     const candidates = nodes.flatMap((node) => this.#candidate(group.id, status, node, load) ?? []);
-    return successor(reason, this.#linksOf(self), candidates);
+    return successor(reason, this.#conditionOf(self), candidates);
   }
 
   /** Undefined if `node` does not respond. A transfer to it would time out, and block the group's writes meanwhile. */
@@ -162,9 +163,8 @@ export class TransferDriver {
     const steadyTicks = Math.max(STEADY_ELECTIONS * host.electionTicks, group === SYSTEM_GROUP ? host.healthyTicks : 0);
     return {
       id: node,
-      ...this.#linksOf(node),
+      ...this.#conditionOf(node),
       diskFlags: liveness.disk & DISK_FLAGS,
-      slowSyncMs: syncMsOf(liveness.disk),
       isReplicating: progress.state === 'replicate',
       missingEntries: Math.max(0, status.commit - progress.match),
       declines: liveness.leaving,
@@ -176,9 +176,13 @@ export class TransferDriver {
     };
   }
 
-  #linksOf(node: NodeId): Links {
-    const { links } = this.#host;
-    return { cutLinks: links.cuts(node), unreliableLinks: links.unreliableLinks(node) };
+  #conditionOf(node: NodeId): Condition {
+    const { links, disks } = this.#host;
+    return {
+      cutLinks: links.cuts(node),
+      unreliableLinks: links.unreliableLinks(node),
+      slowSyncMs: syncMsOf(disks.stateOf(node) ?? 0),
+    };
   }
 
   /**

@@ -6,6 +6,7 @@ import {
   decodePeerError,
   type ErrorStatus,
   errors,
+  invariant,
   peerErrorName,
   type RpcError,
   statusOfError,
@@ -124,6 +125,7 @@ export class Peer {
 
   /** Begins a stream on a link whose handshake is complete. */
   attach(link: Link, resumable?: Resumable): void {
+    invariant(this.#stream === undefined, 'a stream began before the previous one had ended');
     this.#stream = new Stream(() => this.#events.wantsFlush(), resumable);
     this.#stream.connect(link);
     this.setOutage(Outage.none);
@@ -140,6 +142,7 @@ export class Peer {
 
   /** Fails the requests that do not outlast this stage with connectionLost. The peer may still execute them. */
   setOutage(outage: Outage): void {
+    invariant((outage === Outage.ended) === (this.#stream === undefined), "a peer's outage contradicts its stream");
     if (outage === this.#outage) return;
     this.#outage = outage;
     if (this.up) return this.liveness.connected();

@@ -109,6 +109,7 @@ export class Nodes {
         cuts,
         unreliableLinks: cuts,
       },
+      disks: { stateOf: () => 0 },
       hostsMany: true,
       isAnyLinkCongested: false,
       isOutsideLeaderRegion: (group, node) => this.isOutsideLeaderRegion(group, node),
