@@ -32,7 +32,7 @@ export function startIdempotencyExpiry(
       // Measure elapsed time instead of counting checks: after a process pause, two checks can run in quick succession.
       if (mark !== undefined && nowMs - mark.atMs < limits.idempotencyRetentionMs) return false;
       marks.set(group, { index: group.store.appliedIndex, atMs: nowMs });
-      return mark !== undefined && group.leadership.ready && group.store.answers.hasIdleSince(mark.index) && mark;
+      return mark !== undefined && group.leadership.ready && group.store.idempotency.hasIdleSince(mark.index) && mark;
     },
     // After a failure, the entry of the next retention period covers these records too.
     run: (term, { index }) => term.log(CommandKind.expireIdempotencyRecords, packNumbers(index)),

@@ -47,7 +47,7 @@ async function member(keys: number, { hasOldEntries = false, bytes = 1 } = {}) {
   );
   for (let number = 0; number < keys; number++) await call.unary(TXN, { success: [put(number, bytes)] });
   const recordOf = (key: string) =>
-    node.store.answers.known({ name: `=${key}`, number: 0, settled: 0, user: '', isolated: true })?.answer;
+    node.store.idempotency.known({ name: `=${key}`, number: 0, settled: 0, user: '', isolated: true })?.answer;
   return { node, call, recordOf };
 }
 

@@ -93,7 +93,7 @@ export class WriteReads {
     const groups = groupsOfTxn(router, request, true);
     if (groups.length > 1) {
       await router.system.readIndex();
-      if (router.system.store.answers.known(id) !== undefined) return true;
+      if (router.system.store.idempotency.known(id) !== undefined) return true;
     }
     const probe = OnceWrite.encode({ id, kind: CommandKind.txn, request: PROBE });
     const { fence } = router.system.store.users;

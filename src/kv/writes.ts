@@ -268,7 +268,7 @@ export class Writes {
     const id = writeIdOf(context);
     if (id === undefined) return [kind, context.raw];
     // A follower's table may be outdated, so it leaves the check to apply.
-    if (leadership.isLeader) store.answers.checkCapacityFor(id);
+    if (leadership.isLeader) store.idempotency.checkCapacityFor(id);
     const defersReads = kind !== CommandKind.put;
     return [CommandKind.once, OnceWrite.encode({ id, kind, request: context.raw, defersReads })];
   }

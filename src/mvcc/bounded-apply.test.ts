@@ -63,7 +63,7 @@ it.each([
   expect(objectsOf(await replica.run(kind, payload))).toBe(0);
   // One more key shows that the range is larger, and one more is read because the put might have replaced it.
   expect(state.reads.records).toBe(limits.applyReadKeysMax + 2);
-  expect(replica.store.answers.known(idOf('a'))?.answer?.response.length ?? 0).toBeLessThan(200);
+  expect(replica.store.idempotency.known(idOf('a'))?.answer?.response.length ?? 0).toBeLessThan(200);
 });
 
 it('a transaction with a mass deletion scans the range of its compare once', async () => {
@@ -100,7 +100,7 @@ it('an entry of the previous release keeps its whole response encoded, also for 
   const { replica } = await filled();
   const payload = onceOf('a', PUT_AND_LISTS, false);
   for (const _attempt of ['first', 'retry']) expect(objectsOf(await replica.run(CommandKind.once, payload))).toBe(0);
-  expect(replica.store.answers.known(idOf('a'))?.answer?.response.length).toBeGreaterThan(8 * KEYS * 20);
+  expect(replica.store.idempotency.known(idOf('a'))?.answer?.response.length).toBeGreaterThan(8 * KEYS * 20);
 });
 
 it('an entry of the previous release stops reading once its response cannot be stored', async () => {

@@ -99,7 +99,7 @@ class Member {
       prepared: store.txns.prepared,
       staged: store.txns.staged && Buffer.from(store.txns.staged.contents).toString(),
       decisions: Array.from(store.txns.decisions(), (decision) => txnId(nameIn(decision))).sort(),
-      callers: store.answers.callers,
+      callers: store.idempotency.callers,
       misplaced: await store.misplacedKey(),
     };
   }

@@ -173,7 +173,7 @@ class Coordinator {
     this.#term = term;
     this.#parts = parts;
     this.#waiting = new WaitingTxns(parts.runtime.clock);
-    this.#attempts = new Attempts(parts.system.store.answers);
+    this.#attempts = new Attempts(parts.system.store.idempotency);
     this.#delivery = new Delivery(term, parts);
     this.#partitions = new BatchPartitions(parts.runtime, this.#delivery, () => this.#start());
     this.moves = new KeyMoves(parts, term.number, {

@@ -31,7 +31,7 @@ import { BatchChanges, bytesOfChanges, CHANGE_BYTES, changesOf, RangeBlocks, typ
 export interface PartitionState {
   readonly id: number;
   readonly store: Pick<MvccStore, 'current' | 'acceptsLease' | 'rangeAt' | 'compactRevision' | 'revision'> & {
-    readonly answers: Pick<IdempotencyTableView, 'find'>;
+    readonly idempotency: Pick<IdempotencyTableView, 'find'>;
     /** The number of keys in a range, if it is known without a read. */
     count?(range: RangeRequest): number | undefined;
   };
@@ -208,7 +208,7 @@ export interface BatchResult {
 function storedResponse({ once }: WaitingTxn, states: readonly PartitionState[]): TxnAnswer | undefined {
   if (once === undefined) return undefined;
   for (const { store } of states) {
-    const known = store.answers.find(once.id, CommandKind.txn, once.request);
+    const known = store.idempotency.find(once.id, CommandKind.txn, once.request);
     if (known === undefined) continue;
     // Rare branch: a retry reads its response from a participant
     return { response: known.response, revision: known.revision };

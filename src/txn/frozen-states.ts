@@ -140,7 +140,7 @@ export async function freezeStates(
 const localState = (replica: ReplicaView): PartitionState['store'] => ({
   revision: replica.store.revision,
   compactRevision: replica.store.compactRevision,
-  answers: { find: (id, kind, request) => replica.store.answers.find(id, kind, request) },
+  idempotency: { find: (id, kind, request) => replica.store.idempotency.find(id, kind, request) },
   current: (name) => replica.store.current(name),
   acceptsLease: (id) => replica.store.acceptsLease(id),
   count: (range) => replica.store.rangeFast({ ...range, countOnly: true })?.count,
@@ -167,7 +167,7 @@ class RemoteState {
   readonly #name: TxnName;
   readonly #group: GroupHandle;
   readonly #current = new Map<string, Current | null>();
-  readonly answers = new IdempotencyTable();
+  readonly idempotency = new IdempotencyTable();
   readonly #leases = new Set<bigint>();
   #valueBytes = 0;
   revision = 0;
@@ -196,7 +196,7 @@ class RemoteState {
   /** Stores the response to a read of `names`, and returns those that did not fit in it. */
   #addPage(names: readonly string[], fetched: TxnFrozen): string[] {
     const read = names.length - fetched.unread;
-    this.answers.storeCopied(fetched.answers, 0);
+    this.idempotency.storeCopied(fetched.answers, 0);
     for (const name of names.slice(0, read)) this.#current.set(name, null);
     for (const kv of fetched.kvs) {
       this.#current.set(toName(kv.key), { kv, sub: 0 });
@@ -279,7 +279,7 @@ export async function readFrozen({ store }: GroupHandle, body: Uint8Array): Prom
     }
     // Include the keys' current leases, because a put may keep them (`ignoreLease`).
     const named = new Set([...leases, ...kvs.map(({ lease }) => lease)]);
-    const answers = read.writes.flatMap((id) => store.answers.known(id) ?? []);
+    const answers = read.writes.flatMap((id) => store.idempotency.known(id) ?? []);
     return {
       kvs,
       leases: [...named].filter((id) => store.acceptsLease(id)),

@@ -61,7 +61,7 @@ it('I4: the stored response of another user is not returned for the same idempot
   const askAs = async (user: string) => {
     const once = { id: { ...id, user }, request, fingerprint: 0 };
     const { states } = await freeze([{ request: TxnRequest.decode(request), once }]);
-    return states[0]?.store.answers.find(once.id, CommandKind.txn, request)?.revision;
+    return states[0]?.store.idempotency.find(once.id, CommandKind.txn, request)?.revision;
   };
   expect(await askAs('anna')).toBe(5);
   await expect(askAs('bob')).rejects.toThrow('already used for a different write');

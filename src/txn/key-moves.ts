@@ -199,7 +199,7 @@ export class KeyMoves {
     const [revision, answers] = await Promise.all([pendingRevision, this.#collect(groups, view, plan, name)]);
     if (answers.some((response) => revision <= response.revision)) throw errors.timeout();
     const after = before.get(SYSTEM_GROUP)?.answersIndex ?? 0;
-    const own = store.answers.since(after, table.version, limits.idempotencyPageBytes);
+    const own = store.idempotency.since(after, table.version, limits.idempotencyPageBytes);
     // I4: no key moves until all idempotency records are copied.
     const recordsLeftBytes = answers.reduce((sum, { answersLeftBytes }) => sum + answersLeftBytes, own.leftBytes);
     const page: Page =

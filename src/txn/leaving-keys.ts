@@ -85,7 +85,7 @@ export class LeavingKeys {
     // The deleted keys may be announced only after the next page has moved, which would bring them back.
     store.onMassDeletion(() => this.#discardReadAhead());
     store.routing.onChange(() => this.#onRoutingChange());
-    store.answers.exemptWith((kind, request) => {
+    store.idempotency.exemptWith((kind, request) => {
       const view = this.#move?.view;
       return view === undefined || dependsOnMove(view, touchedBy(kind, request)) ? 0 : view.table.version;
     });
@@ -222,7 +222,7 @@ export class LeavingKeys {
     const bytesMax = limits.idempotencyPageBytes / sourcePartitions(table, slots, next).length;
     const byCaller = query.plannedOn === undefined;
     const after = byCaller || query.answersTerm === term ? query.answersAfter : 0;
-    return this.#group.store.answers.since(after, table.version, bytesMax, byCaller);
+    return this.#group.store.idempotency.since(after, table.version, bytesMax, byCaller);
   }
 
   async #read({ view, ranges }: Move, query: TxnMove, extra = 0): Promise<Found> {

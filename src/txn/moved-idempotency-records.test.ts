@@ -107,7 +107,7 @@ it('the new partition rejects a late duplicate of a write that a later write to 
   expect((await numbered(3, 3, leaving)).error?.message).toBe(errors.writeSettled().message);
   // The record of the write to the staying key was not copied.
   expect(
-    cluster.partition(3).store.answers.known({ name: 'a', number: 4, settled: 3, user: '', isolated: false }),
+    cluster.partition(3).store.idempotency.known({ name: 'a', number: 4, settled: 3, user: '', isolated: false }),
   ).toBeUndefined();
 });
 
@@ -117,12 +117,12 @@ it("a caller's records are copied over several pages, each exactly once", async 
     const write = OnceWrite.encode({ id: { name: 'a', number }, kind: CommandKind.put, request: put(key) });
     await cluster.partition(1).propose(CommandKind.once, write);
   }
-  const { answers } = cluster.partition(1).store;
-  const first = answers.since(0, 1, 300);
-  const second = answers.since(first.index, 1, 300);
+  const { idempotency } = cluster.partition(1).store;
+  const first = idempotency.since(0, 1, 300);
+  const second = idempotency.since(first.index, 1, 300);
   expect([first, second].map((page) => page.answers.map(({ id }) => id?.number).join(''))).toEqual(['123', '456']);
   expect([first.leftBytes > 300, second.leftBytes]).toEqual([true, 0]);
-  expect(answers.since(0, 1, 300, true).answers).toHaveLength(6);
+  expect(idempotency.since(0, 1, 300, true).answers).toHaveLength(6);
 });
 
 it('idempotency records are copied before the keys, even if they need several pages', async () => {

@@ -119,7 +119,7 @@ describe('G4: a response with a value', () => {
   it("is copied by a key move instead of the system group's record", async () => {
     const { cluster } = await committed();
     const groups = [cluster.system, cluster.groupOf('a')];
-    expect(groups.map(({ store }) => store.answers.since(0, 1, 1_000).answers.length)).toEqual([0, 1]);
+    expect(groups.map(({ store }) => store.idempotency.since(0, 1, 1_000).answers.length)).toEqual([0, 1]);
   });
 
   it('is read once for concurrent retries', async () => {

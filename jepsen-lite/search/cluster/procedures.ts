@@ -105,7 +105,7 @@ async function downgrade(scene: Scene): Promise<void> {
 async function idle(scene: Scene): Promise<void> {
   await scene.sleep(limits.idempotencyRetentionMs);
   await scene.until('the idempotency records expire', () =>
-    scene.router().inUse.every(({ store }) => !store.answers.hasIdleSince(store.appliedIndex)),
+    scene.router().inUse.every(({ store }) => !store.idempotency.hasIdleSince(store.appliedIndex)),
   );
 }
 

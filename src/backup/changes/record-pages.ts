@@ -18,7 +18,7 @@ export function serveRecordPages(group: GroupHandle): void {
     // This also waits for a prepared transaction, whose outcome may bring a record (G4).
     await group.readIndex();
     const after = from.term === term ? from.index : 0;
-    const { answers, index, isWhole } = group.store.answers.since(after, NO_MOVE, limits.idempotencyPageBytes);
+    const { answers, index, isWhole } = group.store.idempotency.since(after, NO_MOVE, limits.idempotencyPageBytes);
     // This cluster's routing versions mean nothing at the standby.
     const records = answers.map(({ id, answer }) => ({ id, answer: { ...answer, copied: 0 } }));
     return RecordPage.encode({ records, next: { group: group.id, term, index }, isLast: isWhole });

@@ -58,7 +58,7 @@ export function serveSubmitted(
       if (disks !== undefined && disks.alarms.length > 0 && grows(kind, payload)) throw errors.noSpace();
       const write = kind === CommandKind.once ? OnceWrite.decode(payload).id : undefined;
       if (write !== undefined) pauses?.checkArrival();
-      if (write !== undefined) store.answers.checkCapacityFor(write);
+      if (write !== undefined) store.idempotency.checkCapacityFor(write);
     } catch (error) {
       return Promise.reject(error);
     }

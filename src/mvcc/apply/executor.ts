@@ -137,7 +137,7 @@ export class Executor {
 
   #run(command: Command, reads: ResponseReads | undefined): Response {
     const { payload, revision } = command;
-    const { batch, registry, txns, answers, counters } = this.#memory;
+    const { batch, registry, txns, idempotency, counters } = this.#memory;
     switch (command.kind) {
       case CommandKind.put:
         return this.#put(revision, payload);
@@ -148,7 +148,7 @@ export class Executor {
           return command.kind === CommandKind.txn ? this.#txn(txn, payload) : this.#delete(txn, payload);
         });
       case CommandKind.expireIdempotencyRecords:
-        answers.forget(Buffer.from(payload).readDoubleLE(0));
+        idempotency.forget(Buffer.from(payload).readDoubleLE(0));
         return NONE;
       case CommandKind.compact:
         return this.#compact(CompactionRequest.decode(payload).revision);
@@ -394,12 +394,12 @@ export class Executor {
   // ---- cross-partition transactions ----
 
   #decide(decision: TxnDecision): Response {
-    const { answers, txns, registry, batch } = this.#memory;
+    const { idempotency, txns, registry, batch } = this.#memory;
     // Reject a step of a key move that was planned on another routing table or in another term (H9). No commit decision
     // is then stored, so the transaction's participants abort.
     checkStamp(decision.plannedOn, registry.routing.table, this.term);
     if (decision.fenceBelow > 0 && registry.users.fence >= decision.fenceBelow) throw errors.authRevisionOld();
-    answers.storeDecided(decision.answers, this.#index);
+    idempotency.storeDecided(decision.answers, this.#index);
     txns.decide({ ...decision, answers: [] });
     if (decision.route !== undefined) registry.routing.change(batch, decision.route);
     return NONE;
@@ -417,7 +417,7 @@ export class Executor {
     if (leases.length > 0) endLeases(this.#leaseState, outcome, command.revision);
     else if (changes.every(({ rangeEnd }) => isSingle(rangeEnd))) this.#applyChanges(changes, command.revision);
     else this.#write(command.revision, (txn) => this.#applyWithRanges(txn, changes));
-    this.#memory.answers.storeCopied(copied, this.#index);
+    this.#memory.idempotency.storeCopied(copied, this.#index);
     this.#memory.txns.end(this.#memory.batch, name);
     // Change the routing last: it notifies listeners, which read the rest of the state.
     if (route !== undefined) this.#memory.registry.routing.change(this.#memory.batch, route);

@@ -65,7 +65,7 @@ export function runStandbyCommand(state: StandbyState, { kind, payload }: Comman
 }
 
 function takeRole(state: StandbyState, payload: Uint8Array): void {
-  const { counters, batch, leases, answers, appliedIndex, registry } = state.memory;
+  const { counters, batch, leases, idempotency, appliedIndex, registry } = state.memory;
   const { standby } = registry;
   const role = StandbyRole.decode(Buffer.from(payload));
   const succession = decodeSuccession(role.succession);
@@ -78,7 +78,7 @@ function takeRole(state: StandbyState, payload: Uint8Array): void {
   counters.removedRevision = Math.max(counters.removedRevision, role.removedRevision);
   compact(state, role.compactRevision);
   // G5: another load discards writes.
-  if (phase === StandbyPhase.loading) answers.forget(appliedIndex);
+  if (phase === StandbyPhase.loading) idempotency.forget(appliedIndex);
   // F8: the other cluster may have renewed the leases.
   for (const lease of leases.all())
     if (lease.checkpoint?.remainingMs) leases.checkpoint(batch, { ...lease, remainingMs: 0, version: 0 });

@@ -133,8 +133,8 @@ export class MvccReads {
     return this.memory.txns;
   }
 
-  get answers(): IdempotencyTableView {
-    return this.memory.answers;
+  get idempotency(): IdempotencyTableView {
+    return this.memory.idempotency;
   }
 
   get alarms(): readonly AlarmMember[] {

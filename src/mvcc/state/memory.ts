@@ -38,7 +38,7 @@ export class Memory implements BaseState {
   readonly registry: Registry;
   readonly leases = new LeaseTable();
   readonly txns = new TxnTable();
-  readonly answers = new IdempotencyTable();
+  readonly idempotency = new IdempotencyTable();
   readonly pins = new HistoryPins();
   counters = newCounters();
   appliedIndex = 0;
@@ -113,7 +113,7 @@ export class Memory implements BaseState {
   }
 
   /** Switches atomically to the state on disk, from which the given tables were loaded. */
-  switchToLoaded({ disk, history, leases, txns, answers, deletions }: Tables): void {
+  switchToLoaded({ disk, history, leases, txns, idempotency, deletions }: Tables): void {
     const state = this.#state;
     this.release();
     this.disk = disk;
@@ -123,7 +123,7 @@ export class Memory implements BaseState {
     this.#registryBytes = 0;
     this.leases.become(leases);
     this.txns.become(txns);
-    this.answers.become(answers);
+    this.idempotency.become(idempotency);
     this.appliedIndex = state.appliedIndex;
     this.appliedTerm = state.appliedTerm;
     // Load the registry last: it notifies routing listeners, which read the rest of the state.
@@ -175,7 +175,7 @@ export class Memory implements BaseState {
     this.batch = this.#state.batch();
     this.#registryBytes = 0;
     this.leases.writeAttachments(batch);
-    this.answers.write(batch);
+    this.idempotency.write(batch);
     this.txns.write(batch);
     putCounters(batch, this.counters);
     this.registry.writeConf(batch);
@@ -195,7 +195,7 @@ export interface Tables {
   readonly history: History;
   readonly leases: LeaseTable;
   readonly txns: TxnTable;
-  readonly answers: IdempotencyTable;
+  readonly idempotency: IdempotencyTable;
   readonly deletions: PendingDeletions;
 }
 
@@ -203,7 +203,7 @@ export interface Tables {
 export async function loadTables(state: GroupState): Promise<Tables> {
   const disk = state.hold();
   const history = await openHistory(disk);
-  const [leases, txns, answers] = [new LeaseTable(), new TxnTable(), new IdempotencyTable()];
+  const [leases, txns, idempotency] = [new LeaseTable(), new TxnTable(), new IdempotencyTable()];
   await each(disk, leaseRange, (key, value) => leases.loaded(key, value));
   await each(disk, stubRange, (key, value) => leases.loadedStub(key, value));
   const pending = getDeferredDeletions(disk).map((record) => new PendingDeletion(record, () => new LeaseKeys()));
@@ -216,9 +216,9 @@ export async function loadTables(state: GroupState): Promise<Tables> {
     else deleted.add(toName(keyOfAttachment(key)));
   });
   await each(disk, txnRange, (key, value) => txns.loaded(nameOfTxnKey(key), value));
-  await each(disk, idempotencyRecordRange, (key, value) => answers.loaded(nameOfIdempotencyRecordKey(key), value));
+  await each(disk, idempotencyRecordRange, (key, value) => idempotency.loaded(nameOfIdempotencyRecordKey(key), value));
   const deletions = new PendingDeletions(pending);
-  return { disk, history, leases, txns, answers, deletions };
+  return { disk, history, leases, txns, idempotency, deletions };
 }
 
 async function each(view: View, range: KeyRange, visit: (key: Uint8Array, value: Uint8Array) => void): Promise<void> {

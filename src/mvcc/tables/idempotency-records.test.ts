@@ -66,7 +66,7 @@ describe('idempotency keys of different users', () => {
     const source = await Store.open();
     for (const user of ['anna', 'bob']) await source.put(id(user));
     const target = new IdempotencyTable();
-    target.storeCopied(target.withoutUserConflicts(source.store.answers.since(0, 1, 1e6).answers), 1);
+    target.storeCopied(target.withoutUserConflicts(source.store.idempotency.since(0, 1, 1e6).answers), 1);
     const found = ['anna', 'bob', 'carl'].map((user) => target.find(id(user), CommandKind.put, requestOf('k')));
     expect(found.map((answer) => answer?.revision)).toEqual([2, 3, undefined]);
   });
@@ -102,7 +102,7 @@ describe('stored responses', () => {
     expect(await after.put(id('anna'))).toBe(errors.responseNotKept().message);
     expect(after.store.current('k')?.kv.version).toBe(2);
     // Earlier releases compare fingerprints only, and must not return the empty response.
-    const stored = after.store.answers.known(id('anna'))?.answer;
+    const stored = after.store.idempotency.known(id('anna'))?.answer;
     expect(stored?.fingerprint).not.toBe(fingerprintOf(CommandKind.put, requestOf('k')));
   });
 
@@ -115,7 +115,7 @@ describe('stored responses', () => {
       while ((await replica.put(id(user, { name: `n${count}` }), `${user}${count}`)) !== FULL) count++;
       accepted.push(count);
       replica = await replica.restarted();
-      expect(() => replica.store.answers.checkCapacityFor(id(user))).toThrow(FULL);
+      expect(() => replica.store.idempotency.checkCapacityFor(id(user))).toThrow(FULL);
     }
     expect(accepted).toEqual([30, 7, 3, 3, 3]);
     expect(await replica.put(id('a', { name: 'n0' }), 'a0')).toBe(2);

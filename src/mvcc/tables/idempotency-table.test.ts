@@ -165,23 +165,26 @@ describe('idempotency records', () => {
     await replica.put(id(1, 0, 'new'), 'y');
     const until = Buffer.alloc(8);
     until.writeDoubleLE(1);
-    expect([replica.store.answers.hasIdleSince(0), replica.store.answers.hasIdleSince(1)]).toEqual([false, true]);
+    expect([replica.store.idempotency.hasIdleSince(0), replica.store.idempotency.hasIdleSince(1)]).toEqual([
+      false,
+      true,
+    ]);
     await replica.run(CommandKind.expireIdempotencyRecords, until);
-    expect(replica.store.answers.callers).toBe(1);
+    expect(replica.store.idempotency.callers).toBe(1);
     expect(await replica.put(id(1, 0, 'new'), 'y')).toBe('x@3 2');
     expect(await replica.put(id(1, 0, 'old'), 'x')).toBe('y@4 3');
     await replica.store.close();
     const after = await Keys.open(replica.state);
-    expect(after.store.answers.callers).toBe(2);
+    expect(after.store.idempotency.callers).toBe(2);
   });
 
   it('belong to the user who made the write', async () => {
     const replica = await Keys.open();
     await replica.put(id(1, 0, 'x', 'anna'), '1');
-    const { answers } = replica.store;
+    const { idempotency } = replica.store;
     expect(await replica.put(id(1, 0, 'x', 'bob'), '1')).toContain('already used for a different write');
     // Nor can another user drop the records by reporting that those writes will not be retried.
-    expect(() => answers.checkCapacityFor(id(2, 1, 'x', 'bob'))).toThrow('already used for a different write');
+    expect(() => idempotency.checkCapacityFor(id(2, 1, 'x', 'bob'))).toThrow('already used for a different write');
     expect(await replica.put(id(1, 0, 'x', 'anna'), '1')).toBe('-@2 1');
     // A retry is still the same write if authentication was disabled or enabled in between.
     expect(await replica.put(id(1, 0, 'x'), '1')).toBe('-@2 1');
@@ -236,12 +239,12 @@ describe('idempotency records', () => {
       Object.assign(limits, { idempotencyBytesMax: 400 });
       const request = PutRequest.encode({ key: KEY });
       for (const number of [1, 2, 3, 4, 5]) await replica.once(id(number), request);
-      const { answers } = replica.store;
-      expect(() => answers.checkCapacityFor(id(6))).toThrow('too many idempotency records');
-      expect(() => answers.checkCapacityFor(id(5))).not.toThrow();
+      const { idempotency } = replica.store;
+      expect(() => idempotency.checkCapacityFor(id(6))).toThrow('too many idempotency records');
+      expect(() => idempotency.checkCapacityFor(id(5))).not.toThrow();
       // Entries that are already in the log are not subject to this check.
       expect((await replica.once(id(6, 5), request)).error).toBeUndefined();
-      expect(() => answers.checkCapacityFor(id(7))).not.toThrow();
+      expect(() => idempotency.checkCapacityFor(id(7))).not.toThrow();
     } finally {
       Object.assign(limits, { idempotencyBytesMax: before });
     }
@@ -281,7 +284,7 @@ describe('idempotency records', () => {
     const answer = { number: 7, fingerprint, kind: CommandKind.txn, revision: 9, response: Buffer.from('answer') };
     const decision = { name: { term: 1, number: 1 }, revision: 9, answers: [{ id: id(7), answer }] };
     await apply(CommandKind.txnDecide, TxnDecision.encode(decision));
-    expect(store.answers.find(id(7), CommandKind.txn, request)?.revision).toBe(9);
+    expect(store.idempotency.find(id(7), CommandKind.txn, request)?.revision).toBe(9);
     expect(store.txns.decision({ term: 1, number: 1 })?.answers).toEqual([]);
   });
 });

@@ -13,7 +13,7 @@ import { fingerprintOf, withoutResponse } from './idempotency-records.js';
 import type { IdempotencyTable } from './idempotency-table.js';
 
 interface Applying {
-  readonly answers: IdempotencyTable;
+  readonly idempotency: IdempotencyTable;
   readonly appliedIndex: number;
   readonly revision: number;
 }
@@ -37,7 +37,7 @@ export function once(
 ): Outcome {
   const { id, request, defersReads, ...write } = OnceWrite.decode(command.payload);
   invariant(id !== undefined, 'an idempotent write has no ID');
-  const table = store.answers;
+  const table = store.idempotency;
   const kind = write.kind as CommandKind;
   const known = table.find(id, kind, request);
   if (known !== undefined) return { error: undefined, response: responseOf(known), revision: known.revision };

@@ -14,7 +14,7 @@ import { nameIn, type TxnTable } from './txn-table.js';
 
 interface Tables {
   readonly txns: Pick<TxnTable, 'staged' | 'isPrepared'>;
-  readonly answers: Pick<IdempotencyTable, 'withoutUserConflicts'>;
+  readonly idempotency: Pick<IdempotencyTable, 'withoutUserConflicts'>;
 }
 
 /** The commit message for one participant. */
@@ -43,7 +43,7 @@ function selected({ candidates: numbers }: TxnSelection, candidates: readonly Tx
  */
 export function commitEntryOf(
   { selection, ...outcome }: TxnOutcome,
-  { txns, answers }: Tables,
+  { txns, idempotency }: Tables,
 ): Uint8Array | undefined {
   let { changes, copied } = outcome;
   if (selection !== undefined) {
@@ -54,5 +54,5 @@ export function commitEntryOf(
     copied = contents.records;
   }
   // I4: the partition is locked, so no other user can claim one of these idempotency keys before the entry is applied.
-  return TxnOutcome.encode({ ...outcome, changes, copied: answers.withoutUserConflicts(copied) });
+  return TxnOutcome.encode({ ...outcome, changes, copied: idempotency.withoutUserConflicts(copied) });
 }

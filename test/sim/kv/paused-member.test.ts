@@ -31,7 +31,7 @@ it.each([
   cluster.machine(paused).freeze();
   await charge(names.find((name) => !groupAt(name).isHere) ?? paused, 'ride 1').catch(() => {});
   await charge(other, 'ride 1');
-  await world.until('the record expires', 150_000, () => groupAt(other).store.answers.callers === 0);
+  await world.until('the record expires', 150_000, () => groupAt(other).store.idempotency.callers === 0);
   const propose = vi.spyOn(groupAt(paused), 'propose');
   cluster.machine(paused).thaw();
   await wait(sleep(world, limits.requestTimeoutMs));

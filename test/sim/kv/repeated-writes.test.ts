@@ -19,7 +19,7 @@ function idempotencyRecordsAt(cluster: SimCluster, name: string): number {
   const router = cluster.node(name)?.services.router;
   if (router === undefined) throw new Error(`${name} does not run`);
   const groups = new Set([router.system, ...router.groups]);
-  return [...groups].reduce((sum, { store }) => sum + store.answers.callers, 0);
+  return [...groups].reduce((sum, { store }) => sum + store.idempotency.callers, 0);
 }
 
 describe.each([1, 4])('a retried write, with %i partitions', (partitions) => {
