@@ -18,9 +18,11 @@
 //   2. It is a long scan, and `longScansMax` others are running.
 //   3. It reads a range or is a short read, and this event-loop tick has started enough of those (runtime/tick-budget.ts).
 //
-// Apart from consensus, a request waits in only three other places. Before it is decoded, its connection waits for the
+// Outside this queue, a request waits for load in only three places. Before it is decoded, its connection waits for the
 // tick's time for input. At any time it may wait for memory (memory-budget.ts). And a long response yields between its
-// slices (kv/range-encoder.ts).
+// slices (kv/range-encoder.ts). All other waits belong to consensus and routing: for a leader, for a batch or a round
+// of ReadIndex, for capacity in the leader's window of proposals, and for a change of the routes. That window alone
+// bounds the writes that other members have admitted and forwarded.
 //
 // Members cannot deadlock, although an admitted read may wait for another member. A forwarded read is admitted only for
 // its local work, takes none of the long scans' places, and has its partition as its caller. So by reason 1 it waits at
