@@ -56,10 +56,7 @@ export const replicationLimits = {
   learnersMax: fixed(1, SETTING),
 
   /** Bytes queued for one peer; beyond this, Raft messages to the peer are dropped (Raft retransmits them). */
-  peerQueueBytesMax: fixed(
-    64 * MiB,
-    'It must exceed the largest message, and also caps responses to members of 0.1.0.',
-  ),
+  peerQueueBytesMax: fixed(64 * MiB, 'It must exceed the largest message.'),
   /** Bytes of data in one frame. Larger messages are sent in fragments. */
   peerFrameBytesMax: local(2 * MiB, [300, 5_000]),
   /** The first and the largest size of a stream's window, which limits its unacknowledged data. */

@@ -229,13 +229,7 @@ export class Writes {
     const execute = (timeoutMs: number) =>
       this.#execute(groups, context.raw, context, timeoutMs, routes.view.rank).then(
         (answer) => ({ answer, error: undefined }),
-        (error) => {
-          // `wanted` (the leases that each partition needs) is valid only for the routing table that it was computed
-          // from. If that table has changed, a coordinator of a release before 0.1.0 can report leaseNotFound, so route
-          // the request again (H9). [compat:peer]
-          const isStale = errors.leaseNotFound.is(error) && !router.isCurrent(routes);
-          return { answer: undefined, error: isStale ? errors.misrouted() : error };
-        },
+        (error) => ({ answer: undefined, error }),
       );
     const isWithLeases = wanted.some(({ leases }) => leases.length > 0);
     const { answer, error } = await (isWithLeases ? lessor.attempt(wanted, leftMs, execute) : execute(leftMs));

@@ -126,10 +126,7 @@ export const CommandKind = {
   recordTime: 55,
   /** At the partition that stores the leases: sets or clears their checkpoints (F8). See format/lease-checkpoints.ts. */
   leaseCheckpoint: 56,
-  /**
-   * System group. Payload: ClusterVersionChange (proto/upgrade.proto). A member of a release before 0.2.0 stops at this
-   * entry instead of skipping it, so its state is still correct when it is upgraded. [compat:peer]
-   */
+  /** System group. Payload: ClusterVersionChange (proto/upgrade.proto). */
   raiseClusterVersion: 57,
   /** Payloads: StandbyRole, StandbyStage and StandbyDelivery (proto/standby_log.proto). */
   standbyRole: 58,

@@ -28,8 +28,8 @@ export interface LeaseConfig {
   /** Maximum clock drift, as a fraction of the true rate. */
   readonly rateErrorMax: number;
   /**
-   * Whether `node` refuses to elect another leader for `promisedMs` after a ReadIndex heartbeat. Releases before 0.1.0
-   * do not. [compat:peer]
+   * Whether `node` refuses to elect another leader for `promisedMs` after a ReadIndex heartbeat. A member whose
+   * own settings exclude leader leases does not.
    */
   readonly isKeptBy: (node: NodeId) => boolean;
 }

@@ -52,8 +52,7 @@ export const MessageType = {
   /** Metadata only: the host transfers the state itself, in chunks. */
   snapshot: 9,
   timeoutNow: 10,
-  // 11 and 12 are reserved: releases before 0.1.0 used them. A follower asks the leader to transfer leadership to the
-  // sender. [compat:peer]
+  // 11 and 12 are no longer used. A follower asks the leader to transfer leadership to the sender.
   transferLeader: 13,
 } as const;
 export type MessageType = (typeof MessageType)[keyof typeof MessageType];

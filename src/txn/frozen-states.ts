@@ -241,10 +241,8 @@ class RemoteState {
         continue;
       }
       const { kvs, count } = fetched;
-      // A leader of a release before 0.2.0 sends no count, so its keys are counted here. [compat:peer]
-      if (range.countOnly && count > 0) return { ...response, count: response.count + count };
-      if (range.countOnly) response.count += kvs.length;
-      else if (take === undefined) response.kvs.push(...kvs);
+      if (range.countOnly) return { ...response, count };
+      if (take === undefined) response.kvs.push(...kvs);
       else await take(kvs);
       if (kvs.length < limit || range.rangeEnd.length === 0) break;
       page.key = keyAfter((kvs.at(-1) as KeyValue).key);

@@ -220,9 +220,8 @@ export class LeavingKeys {
     if (ranges.length === 0) return NO_RECORDS;
     const { table, slots, next } = view;
     const bytesMax = limits.idempotencyPageBytes / sourcePartitions(table, slots, next).length;
-    const byCaller = query.plannedOn === undefined;
-    const after = byCaller || query.answersTerm === term ? query.answersAfter : 0;
-    return this.#group.store.idempotency.since(after, table.version, bytesMax, byCaller);
+    const after = query.answersTerm === term ? query.answersAfter : 0;
+    return this.#group.store.idempotency.since(after, table.version, bytesMax);
   }
 
   async #read({ view, ranges }: Move, query: TxnMove, extra = 0): Promise<Found> {

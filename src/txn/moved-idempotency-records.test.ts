@@ -122,7 +122,6 @@ it("a caller's records are copied over several pages, each exactly once", async 
   const second = idempotency.since(first.index, 1, 300);
   expect([first, second].map((page) => page.answers.map(({ id }) => id?.number).join(''))).toEqual(['123', '456']);
   expect([first.leftBytes > 300, second.leftBytes]).toEqual([true, 0]);
-  expect(idempotency.since(0, 1, 300, true).answers).toHaveLength(6);
 });
 
 it('idempotency records are copied before the keys, even if they need several pages', async () => {

@@ -130,10 +130,7 @@ export class LeaderBalancer {
     this.#meanLoad.note(nodes, (node) => (node === self ? busy : this.#busy(node)));
   }
 
-  /**
-   * Whether all reachable peers report their load. Releases before 0.1.0 do not, nor do members that disable load-based
-   * balancing. [compat:peer]
-   */
+  /** Whether all reachable peers report their load. A member that disables load-based balancing does not. */
   get #doPeersReportLoad(): boolean {
     for (const { busy, liveTicks } of this.#host.livenesses) if (liveTicks > 0 && busy === undefined) return false;
     return true;

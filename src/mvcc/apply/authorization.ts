@@ -18,8 +18,8 @@ export const withCaller = (message: Uint8Array, caller: Caller | undefined): Uin
   caller === undefined ? message : Buffer.concat([message, WithCaller.encode({ caller })]);
 
 /**
- * Returns the caller that `withCaller` appended; undefined if the message comes from the server itself or from a
- * release before 0.1.0. [compat:peer]
+ * Returns the caller that `withCaller` appended; undefined if the message comes from the server itself or from the
+ * log of a release before 0.1.0. [compat:data]
  */
 export function callerIn(message: Uint8Array): Caller | undefined {
   try {

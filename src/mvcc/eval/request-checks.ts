@@ -36,8 +36,8 @@ function checkAdd({ key, sumMin, sumMax }: AddRequest): void {
 }
 
 /**
- * The operation's add, unless it has another request too. Such an operation is rejected now, but a member of a release
- * before 0.1.0 logs it and applies the other request. [compat:peer]
+ * The operation's add, unless it has another request too. Such an operation is rejected now, but the log of a release
+ * before 0.1.0 may have one, and that release applied the other request. [compat:data]
  */
 export const addOf = (op: RequestOp): AddRequest | undefined =>
   op.requestAdd === undefined ||

@@ -168,12 +168,9 @@ export class IdempotencyTable {
   /**
    * I4: returns the records stored after log entry `index` that the key move of this routing version must copy, up to
    * about `bytesMax`. `index` must be 0, or a result from this replica since it last loaded its state.
-   *
-   * `byCaller` is for coordinators of releases before 0.1.0, which may pass another replica's result. All records of a
-   * caller then count as stored by its newest write. [compat:peer]
    */
-  since(index: number, version: number, bytesMax: number, byCaller = false): IdempotencyRecordPage {
-    const uncopied = this.#uncopied(index, version, byCaller).sort((a, b) => a.index - b.index);
+  since(index: number, version: number, bytesMax: number): IdempotencyRecordPage {
+    const uncopied = this.#uncopied(index, version).sort((a, b) => a.index - b.index);
     const answers: DecidedAnswer[] = [];
     let [bytes, leftBytes, end] = [0, 0, index];
     for (const one of uncopied) {
@@ -190,13 +187,13 @@ export class IdempotencyTable {
     return { answers, index: end, isWhole: leftBytes === 0, leftBytes };
   }
 
-  #uncopied(after: number, version: number, byCaller: boolean): Uncopied[] {
+  #uncopied(after: number, version: number): Uncopied[] {
     const found: Uncopied[] = [];
     for (const caller of this.#all()) {
       if (caller.index <= after) continue;
       let newest = after;
       for (const answer of caller.answers.values()) {
-        const index = byCaller ? caller.index : answer.index;
+        const { index } = answer;
         if (index <= after || answer.exemptFrom === version) continue;
         // G4: the partition's record is copied instead, which has the response.
         if (answer.bytesInPartition !== undefined) continue;
@@ -205,7 +202,7 @@ export class IdempotencyTable {
       }
       // Each copied record also carries `settled`, the highest write number that the caller will not retry. If no
       // record carries the latest value, add a placeholder, or the new partition would apply a late duplicate.
-      const index = byCaller ? caller.index : caller.settledIndex;
+      const index = caller.settledIndex;
       if (caller.settled > 0 && index > newest) found.push({ caller, answer: settledRecord(caller.settled), index });
     }
     return found;
@@ -213,8 +210,7 @@ export class IdempotencyTable {
 
   /**
    * Filters records copied from other partitions, dropping those whose shared idempotency key belongs to another user
-   * here. Call it before proposing the records, because members of releases before 0.1.0 store everything that an entry
-   * contains. [compat:peer]
+   * here. Call it before proposing the records, so that the entry has only the records that are to be stored.
    */
   withoutUserConflicts(copied: readonly DecidedAnswer[]): DecidedAnswer[] {
     const users = new Map<string, string>();

@@ -100,8 +100,8 @@ export class UserTable extends Followed implements UserTableView {
 
   /**
    * Applies a change to users or roles. If it is rejected, throws RpcError and changes nothing. With `raisesFence`, a
-   * loss of permissions also invalidates commands that were authorized earlier. It is false for entries that members of
-   * a release before 0.1.0 may also apply. [compat:peer]
+   * loss of permissions also invalidates commands that were authorized earlier. It is false for entries from before
+   * cluster version 5, which an old log may have. [compat:data]
    */
   change(batch: StateBatch, change: UserChange, raisesFence = false): void {
     const restricted = raisesFence ? this.#restrictedBy(change) : [];

@@ -70,7 +70,7 @@ export function stallOf({ diskStall, syncPendingMs }: MemberReport): string | un
   return diskStall === '' ? undefined : `${capitalized(diskStall)}.`;
 }
 
-/** A release before 0.2.0 reports only its free space. [compat:peer] */
+/** A disk without free space is full even if its member has not noticed yet. */
 export const hasFullDisk = ({ isDiskFull, disks }: MemberReport): boolean =>
   isDiskFull || disks.some(({ availableBytes, sizeBytes }) => sizeBytes > 0 && availableBytes < DISK_FULL_BELOW_BYTES);
 

@@ -107,8 +107,7 @@ export async function countIn(
       if (keys === 0) example = page.example;
       keys += page.keys;
       onPage?.(page);
-      // Releases before 0.1.0 do not paginate; they stop counting at a limit. [compat:peer]
-      if (page.moreFrom.length === 0) return { keys, example, isPart: page.keys >= limits.routingKeysCountedMax };
+      if (page.moreFrom.length === 0) return { keys, example, isPart: false };
       moved = page.moreFrom;
     } catch (error) {
       const hasResponded = moved !== table.moved;

@@ -76,7 +76,7 @@ export class RoutingEdits {
   async count(add: RoutingRule, context: CallContext): Promise<RoutingEdited & Pick<KeysCounted, 'isPart'>> {
     const planned = await this.ask({ add, countsOnly: true, plan: true }, true, context);
     const { table } = planned;
-    // A leader on a release before 0.1.0 counts the keys itself and returns no pending table. [compat:peer]
+    // The rule exists already, so no table is planned and no key would move.
     if (table?.pending !== true) return { ...planned, isPart: false };
     const { router, runtime } = this.#services;
     const counted = await countConflictingKeys(router.groups, table, this.#timeLeft(context), runtime.timers);
