@@ -21,6 +21,7 @@ it.each<[string, Scene, [version: number, incarnation: bigint][]]>([
   ['a founder runs release 0.2.0', { peer: { up: true, clusterVersion: 7 } }, [[7, RANDOM]]],
   ['another member leads', { ready: false }, []],
   ['the cluster has version 4', { lineage: { legacy: true }, stateVersion: 4 }, [[7, RANDOM]]],
+  ['release 0.3.0 leads a cluster from before 0.1.0', { lineage: { legacy: true }, ready: false }, [[7, RANDOM]]],
   [
     'the cluster is being upgraded from version 7',
     { lineage: { incarnation: 9n, clusterVersion: 7 }, stateVersion: 7 },
@@ -56,7 +57,8 @@ it.each<[string, Scene, [version: number, incarnation: bigint][]]>([
 it('a failed proposal is repeated if the leadership has changed while it was in flight', async () => {
   const propose = vi.fn().mockRejectedValue(new Error('timed out'));
   const system = { store: { clusterVersion: 0 }, leadership: { ready: true }, propose } as unknown as GroupHandle;
-  const proposer = new VersionProposer({ system, runtime, lineage: () => EARLIER_RELEASE, peers: () => [] });
+  const lineage = { ...EARLIER_RELEASE, legacy: false };
+  const proposer = new VersionProposer({ system, runtime, lineage: () => lineage, peers: () => [] });
   proposer.propose();
   proposer.propose();
   await setImmediate();

@@ -59,8 +59,17 @@ export class VersionProposer {
     } else if (ready && system.store.clusterVersion < OLDEST_CLUSTER_VERSION) this.#run(this.#bootstrap());
   }
 
+  /**
+   * A cluster from before 0.1.0 has no version. It gets the oldest one, like a cluster of 0.1.0, so that an operator decides
+   * when its upgrade is finished.
+   */
+  get #requiredVersion(): number {
+    const { clusterVersion, legacy } = this.#options.lineage();
+    return legacy ? Math.max(clusterVersion, OLDEST_CLUSTER_VERSION) : clusterVersion;
+  }
+
   get #isStateBehind(): boolean {
-    return this.#options.system.store.clusterVersion < this.#options.lineage().clusterVersion;
+    return this.#options.system.store.clusterVersion < this.#requiredVersion;
   }
 
   /** A failed proposal is retried after any later call of `propose`. */
@@ -75,24 +84,22 @@ export class VersionProposer {
     });
   }
 
-  /**
-   * A connected founder of an earlier release lowers the version. One that connects later is refused. A cluster from before
-   * 0.1.0 gets the oldest version, like one of 0.1.0, so that an operator decides when its upgrade is finished.
-   */
+  /** A connected founder of an earlier release lowers the version. One that connects later is refused. */
   #bootstrap(): Promise<void> {
     const { system, runtime, lineage, peers, firstVersion = NEWEST_CLUSTER_VERSION } = this.#options;
     const supported = [...peers()].filter(({ up }) => up).map(({ clusterVersion }) => clusterVersion);
-    const version = lineage().legacy ? OLDEST_CLUSTER_VERSION : Math.min(firstVersion, ...supported);
+    const version = Math.min(firstVersion, ...supported);
     return proposeVersion(system, version, newIncarnation(lineage(), runtime), { term: system.leadership.term });
   }
 
   /**
-   * Proposes what the identity file records if the up-to-date local state lacks it. That happens after the data
-   * of release 0.1.0 was converted, and after this member alone was downgraded. A repeated entry changes nothing.
+   * Proposes the required version if the up-to-date local state lacks it. That happens after old data was converted, and
+   * after this member alone was downgraded. A follower proposes it too, because a leader of release 0.2.0 or 0.3.0 may
+   * not. A repeated entry changes nothing.
    */
   async #proposeAgain(): Promise<void> {
-    const { system, lineage } = this.#options;
+    const { system, runtime, lineage } = this.#options;
     await system.readIndex();
-    if (this.#isStateBehind) await proposeVersion(system, lineage().clusterVersion, lineage().incarnation);
+    if (this.#isStateBehind) await proposeVersion(system, this.#requiredVersion, newIncarnation(lineage(), runtime));
   }
 }
