@@ -11,8 +11,10 @@ const IMPORTERS = [
   'src/client/recipes/ownership/directory.ts',
   'src/errors.ts',
   'src/mvcc/state-machine.ts',
+  'src/mvcc/state-transfer.ts',
   'src/node/index.ts',
   'src/node/node.ts',
+  'src/node/repair/state-repair.ts',
   'src/storage/shared-log.ts',
 ];
 

@@ -82,7 +82,7 @@ class Forcing {
     if (this.#identity.forcing === undefined) await this.#begin(replicas);
     if (this.#identity.forcing === 'done') return this.#identity;
     // Applying the logs converts the states. The run may have been begun by release 0.1.0. [compat:data]
-    if (this.#identity.oldFormat !== undefined) await this.#record({ oldFormat: undefined });
+    if (this.#identity.oldFormat !== undefined) await this.#record({ oldFormat: undefined, hasOldRecords: true });
     if (this.#identity.forcing === 'applying') await this.#apply(replicas);
     if (this.#identity.forcing === 'installing') {
       for (const replica of replicas) await this.#install(replica);

@@ -7,7 +7,7 @@
 import { systemGroupOf } from '../../backup/offline/stopped-replica.js';
 import type { NodeConfig } from '../../config.js';
 import { openCheckedDisk } from '../../data-directory/data-directory.js';
-import { readIdentity, writeFormat } from '../../data-directory/member-identity.js';
+import { readIdentity, writeFormat, writeIdentity } from '../../data-directory/member-identity.js';
 import {
   type RepairRecord,
   repairRecordIn,
@@ -21,12 +21,13 @@ import { isFailedRead } from '../../errors/failed-reads.js';
 import { DivergedError, NoSourceError, notRepaired, repairObstacles } from '../../errors/repair-errors.js';
 import { CorruptionError, DAMAGE_REMEDY, messageOf, RemovedError, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
+import { hasSegments } from '../../mvcc/compat/conversion.js';
 import { isFull } from '../../runtime/io-errors.js';
 import { DAMAGED_FOLDER, REPAIR_FOLDER, type Runtime, STAMP_FILE } from '../../runtime/ports.js';
 import { sleep } from '../../runtime/sleep.js';
 import { formsOf, LockedDirectory } from '../../storage/locked-directory.js';
 import { openLogStore } from '../../storage/shared-log.js';
-import { openStateStore } from '../../storage/shared-state.js';
+import { openStateStore, type StateStore } from '../../storage/shared-state.js';
 import { Stamps } from '../../storage/stamps.js';
 import type { GroupLog, GroupState } from '../../storage/storage-types.js';
 import { continues, type Offer, RepairClient } from './repair-client.js';
@@ -42,6 +43,11 @@ export function needsRepair(error: unknown, dataDir: string): error is Corruptio
   return (
     error.file === 'member/state' || formsOf(`${dataDir}/member/state`).some((folder) => isWithin(error.file, folder))
   );
+}
+
+async function hasAnySegments(states: StateStore): Promise<boolean> {
+  for await (const disk of states.activeGenerations()) if (hasSegments(disk)) return true;
+  return false;
 }
 
 /** The repairs of one process, whose nodes follow one another. */
@@ -158,6 +164,9 @@ export class StateRepair {
       const states = await openStateStore(runtime, directory.state);
       try {
         for (const log of logs) await this.#copy(client, log, await states.openGroup(log.group), signal);
+        // Release 0.1.0 would see no keys in segments. A peer that has them has left that release behind. [compat:data]
+        if (identity.oldFormat !== undefined && (await hasAnySegments(states)))
+          await writeIdentity(config, runtime, { ...identity, oldFormat: undefined });
       } finally {
         await states.close();
       }

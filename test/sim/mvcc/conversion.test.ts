@@ -13,9 +13,10 @@ import { SnapshotReader } from '../../../src/backup/snapshot-file.js';
 import type { Client } from '../../../src/client/index.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { writeEarlierFormat } from '../../../src/data-directory/compat/downgrade-data.js';
-import { formatOf, readIdentity } from '../../../src/data-directory/member-identity.js';
+import { formatOf, readIdentity, writeIdentity } from '../../../src/data-directory/member-identity.js';
+import { CorruptionError, DAMAGE_REMEDY } from '../../../src/errors.js';
 import { NEWEST_CLUSTER_VERSION as NEWEST, OLDEST_CLUSTER_VERSION as OLDEST } from '../../../src/features.js';
-import { hasRecords, hasSegments } from '../../../src/mvcc/compat/conversion.js';
+import { convertToRecords, hasRecords, hasSegments } from '../../../src/mvcc/compat/conversion.js';
 import { openStateStore } from '../../../src/storage/shared-state.js';
 import { writeOldDirectory } from '../../support/fakes/old-directory.js';
 
@@ -199,6 +200,23 @@ describe('data of release 0.1.0', () => {
     expect(await scene.contents('n5')).toEqual(await scene.contents('n2'));
   });
 
+  it('gets the new format before a repair gives it segments, in which release 0.1.0 would see no keys', async () => {
+    const { scene, cluster, before } = await Scene.old(3);
+    await scene.start('n1', 'n2');
+    const { disk } = cluster.machine('n3');
+    const damage = new CorruptionError('/n3/member/state/000001.ldb', 0, 'a checksum does not match', DAMAGE_REMEDY);
+    cluster.sick.add('n3');
+    vi.spyOn(disk, 'openStore').mockImplementationOnce(() => Promise.reject(damage));
+    const formats = new Set<number>();
+    const moveStore = disk.moveStore.bind(disk);
+    vi.spyOn(disk, 'moveStore').mockImplementation(async (from, to) => {
+      formats.add(formatOf(await readIdentity('/n3', disk)));
+      return moveStore(from, to);
+    });
+    await scene.start('n3');
+    expect([[...formats], await scene.contents('n3')]).toEqual([[OLDEST], before]);
+  });
+
   it('stays unchanged on a member without space for the conversion, which the others do not need', async () => {
     const { scene, before } = await Scene.old(3);
     const space = scene.limitSpace('n2');
@@ -278,8 +296,34 @@ describe('offline tools', () => {
     Object.assign(scene.config, { forceNewCluster: true, forceBumpRevision: 1_000 });
     await scene.start('n1');
     expect(await scene.contents()).toEqual(before);
+    // This line follows the compaction that frees the space of the records.
+    expect(scene.lines.at(-1)).toEqual(['n1', ENDED]);
     await scene.stop('n1');
     expect(await scene.stored('n1')).toEqual(CONVERTED);
+  });
+
+  it('a forced cluster whose partitions release 0.1.0 has rebuilt, but not installed, keeps its keys', async () => {
+    const { scene, cluster, before } = await Scene.old(3);
+    const { disk } = cluster.machine('n1');
+    const writeFile = disk.writeFile.bind(disk);
+    const spy = vi.spyOn(disk, 'writeFile').mockImplementation(async (path, data) => {
+      await writeFile(path, data);
+      if (Buffer.from(data).includes('"installing"')) throw new Error('interrupted');
+    });
+    scene.config.forceNewCluster = true;
+    expect(await scene.refusal('n1')).toMatch('interrupted');
+    spy.mockRestore();
+    const runtime = cluster.machine('n1').runtime();
+    const rewrite = async (): Promise<void> => {
+      const store = await openStateStore(runtime, '/n1/member/state');
+      for await (const state of store.activeGenerations()) await convertToRecords(state).then(state.sync);
+      await store.close();
+      await writeIdentity({ dataDir: '/n1' }, runtime, { ...(await readIdentity('/n1', runtime.disk)), oldFormat: 5 });
+    };
+    await scene.wait(rewrite());
+    expect(await scene.stored('n1')).toEqual(UNCHANGED);
+    await scene.start('n1');
+    expect(await scene.contents()).toEqual(before);
   });
 
   it.each([1, 2])('a snapshot is saved from the records of %i partitions', async (partitions) => {
