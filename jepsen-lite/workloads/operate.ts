@@ -51,7 +51,7 @@ export async function operate(
   }
 }
 
-function hadNoEffect(error: unknown): boolean {
+export function hadNoEffect(error: unknown): boolean {
   if (error instanceof NoEffect) return true;
   return error instanceof RpcError && (error.retryable || REFUSALS.has(error.code));
 }

@@ -93,7 +93,7 @@ export class Checker {
         this.#mayRefuse(call, op) || this.#meetsGap(call),
         'no state during the request explains the error',
       );
-    this.#unknown.unshift({ floor: call.floor, op, writes: writesOf(op) });
+    if (call.hadNoEffect !== true) this.#unknown.unshift({ floor: call.floor, op, writes: writesOf(op) });
     return undefined;
   }
 

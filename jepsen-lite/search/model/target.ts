@@ -50,6 +50,8 @@ export interface Target {
   call(request: Request, metadata: Metadata, caller: number): Promise<Response>;
   /** Whether a fault or a limit explains an error that the model does not know. The outcome is then unknown. */
   tolerates(error: unknown): boolean;
+  /** Whether such an error promises that the request had no effect. */
+  hadNoEffect?(error: unknown): boolean;
   /** Whether the member that has just sent this response gets no response from the sequencer. */
   lacksSequencer?(response: Response): boolean;
   watch(listener: WatchListener): WatchConnection;
@@ -71,6 +73,10 @@ export interface Timing {
   readonly floor: number;
   /** See Target. */
   readonly lacksSequencer?: boolean;
+  /** It is a read with bounded staleness. */
+  readonly isBounded?: boolean;
+  /** It has failed with an error that the model does not predict, but that promises that it had no effect. */
+  readonly hadNoEffect?: boolean;
 }
 
 /** A finished request with all its retries. Its outcome is unknown if it has neither a response nor a refusal. */

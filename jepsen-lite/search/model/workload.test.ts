@@ -13,6 +13,7 @@ import { Workload } from './workload.js';
 interface Fault {
   readonly isOnePartition?: boolean;
   call?(request: Request, send: (request: Request) => Promise<Response>): Promise<Response>;
+  hadNoEffect?(error: unknown): boolean;
   watch?(response: WatchResponse): WatchResponse;
   /** The workload gets the state at revision `last` instead of the events from `first` to `last`. */
   readonly gap?: readonly [first: number, last: number];
@@ -25,6 +26,7 @@ async function anomaliesWith({
   isOnePartition = true,
   gap: [first, last] = [0, 0],
   stalenessMs,
+  hadNoEffect = () => false,
 }: Fault): Promise<string> {
   const [world, dice] = [new SimWorld(1), new Dice(1)];
   const pair = new ReplicaPair(world, dice);
@@ -34,6 +36,7 @@ async function anomaliesWith({
     isOnePartition,
     call: (request, metadata, caller) => call(request, (one) => pair.call(one, metadata, caller)),
     tolerates: (error) => pair.tolerates(error),
+    hadNoEffect,
     observe: (listener) =>
       pair.observe((event) => {
         const revision = event.kv?.modRevision ?? 0;
@@ -74,6 +77,14 @@ it('accepts lost requests and lost responses', async () => {
     return send(request).finally(lose);
   };
   expect(await anomaliesWith({ call })).toBe('');
+});
+
+it('reports a write that takes effect although its error promises otherwise', async () => {
+  const fail = (): Promise<never> => Promise.reject(errors.timeout());
+  const hadNoEffect = (): boolean => true;
+  expect(await anomaliesWith({ hadNoEffect, ...on('deleteRange', fail) })).toBe('');
+  const applied = on('deleteRange', (send) => send().then(fail));
+  expect(await anomaliesWith({ hadNoEffect, ...applied })).toMatch(/no request explains revision/);
 });
 
 it('checks the revisions outside a gap in its history', async () => {

@@ -183,7 +183,13 @@ export class Workload {
     const metadata = isBounded ? { [MAX_STALENESS_MS]: `${stalenessMs}` } : {};
     trace?.(`#${start} caller ${caller} ${method} ${show(request, 5_000)}`);
     const isIdempotent = generator.uses('idempotent') && isKv(one) && writesOf(operationOf(one)).length > 0;
-    const outcome = await (isIdempotent ? this.#retried(one, caller, start) : this.#attempt(one, metadata, caller));
+    let hadNoEffect = false;
+    const onError = (error: Error): void => {
+      hadNoEffect = this.#options.target.hadNoEffect?.(error) === true;
+    };
+    const outcome = await (isIdempotent
+      ? this.#retried(one, caller, start)
+      : this.#attempt(one, metadata, caller, onError));
     trace?.(`#${start} returns ${show(outcome, 5_000)}`);
     const response = typeof outcome === 'object' ? outcome : undefined;
     const refusal = typeof outcome === 'string' ? outcome : undefined;
@@ -191,7 +197,8 @@ export class Workload {
     // A member serves a read with bounded staleness without asking the sequencer.
     const lacksSequencer = isBounded || (response && this.#options.target.lacksSequencer?.(response));
     const endMs = world.nowMs;
-    const call = { method, request, response, refusal, start, end, startMs, endMs, floor, lacksSequencer } as Call;
+    const timing = { start, end, startMs, endMs, floor, lacksSequencer, isBounded, hadNoEffect };
+    const call = { method, request, response, refusal, ...timing } as Call;
     if ((isKv(one) || method === 'leaseRevoke') && !isSerializable(one) && !isBounded)
       generator.revision = Math.max(generator.revision, response?.header?.revision ?? 0);
     generator.learn(call);
@@ -213,12 +220,13 @@ export class Workload {
     );
   }
 
-  #attempt(request: Request, metadata: Metadata, caller: number): Promise<Outcome> {
+  #attempt(request: Request, metadata: Metadata, caller: number, onError?: (error: Error) => void): Promise<Outcome> {
     const { target, trace } = this.#options;
     return target.call(request, metadata, caller).catch((error: Error) => {
       const refusal = REFUSAL_BY_MESSAGE.get(error.message);
       if (refusal !== undefined) return refusal;
       trace?.(`caller ${caller}: ${error}`);
+      onError?.(error);
       if (!target.tolerates(error))
         this.anomalies.push(`${request.method} failed: ${error.stack}; request ${show(request.request)}`);
       return undefined;

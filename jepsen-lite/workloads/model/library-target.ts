@@ -1,13 +1,7 @@
 // Sends the model's requests through the connections of the client library, and records them in the run's history.
 
 import type { Event } from '../../../proto/gen/kv.js';
-import {
-  KVService,
-  LeaseService,
-  type WatchRequest,
-  type WatchResponse,
-  WatchService,
-} from '../../../proto/gen/rpc.js';
+import { KVService, type WatchRequest, type WatchResponse, WatchService } from '../../../proto/gen/rpc.js';
 import { IDEMPOTENCY_KEY } from '../../../proto/metadata.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import type { Connection } from '../../../src/client/connection/connection.js';
@@ -17,12 +11,12 @@ import { NamespacedConnection } from '../../../src/client/namespace.js';
 import { cancelError } from '../../../src/client/watch/watcher.js';
 import { RpcError } from '../../../src/errors.js';
 import type { Timers } from '../../../src/runtime/ports.js';
-import type { FaultKind } from '../../nemesis/types.js';
 import { show } from '../../search/model/difference.js';
 import { EVERYTHING } from '../../search/model/history.js';
 import type { Profile } from '../../search/model/profile.js';
 import {
   isKv,
+  type KvMethod,
   type Metadata,
   type Request,
   type Response,
@@ -31,46 +25,27 @@ import {
   type WatchListener,
 } from '../../search/model/target.js';
 import { operationOf, writesOf } from '../../search/model/validation.js';
-import { operate } from '../operate.js';
+import { reachesSequencer } from '../fault-classes.js';
+import { hadNoEffect, operate } from '../operate.js';
 import type { World } from '../types.js';
 import type { PrefixObserver } from './observer.js';
 
-const METHODS = { ...KVService, ...LeaseService };
 /** The length of a request or response in the history. */
 const SHOWN_LENGTH_MAX = 300;
 /** The reasons for which the model expects a watch to be cancelled. Others concern logins and limits. */
 const MODELLED_REASON = /^$|mvcc: /;
 
-/**
- * Faults under which every member can still reach the node that assigns revisions (the sequencer). Under other faults a
- * partition may keep serving without it, and then its read headers do not reflect other partitions (rule C1).
- */
-const CALM: ReadonlySet<FaultKind> = new Set([
-  'duplicate',
-  'reorder',
-  'lateOutcomes',
-  'clientsCut',
-  'clientsDelay',
-  'drift',
-  'clockJump',
-  'freezeClient',
-  'moveLeader',
-  'compact',
-  'moveReplica',
-  'refactor',
-  'reroute',
-]);
-
 export interface Shape {
   readonly prefix: string;
   /** The library retries writes whose outcome is unknown. */
   readonly retriesWrites?: boolean;
+  /** Each member's revisions must not go back, unless a fault may restart or replace members. */
+  readonly checksMembers?: boolean;
   readonly profile: Profile;
 }
 
-function kindOf(one: Request): CallKind {
-  if (isKv(one)) return writesOf(operationOf(one)).length > 0 ? 'once' : 'read';
-  return one.method === 'leaseTimeToLive' ? 'read' : 'write';
+function kindOf(one: Request<KvMethod>): CallKind {
+  return writesOf(operationOf(one)).length > 0 ? 'once' : 'read';
 }
 
 export class LibraryTarget implements Target {
@@ -99,8 +74,9 @@ export class LibraryTarget implements Target {
   readonly after: Timers['after'] = (ms, action) => this.#ofWatches.environment.after(ms, action);
 
   call(one: Request, { [IDEMPOTENCY_KEY]: key, ...metadata }: Metadata, caller: number): Promise<Response> {
+    if (!isKv(one)) throw new Error(`a profile must not send ${one.method}`);
     const connection = this.#connections[caller % this.#connections.length] as Connection;
-    const method = METHODS[one.method] as unknown as MethodDescriptor<object, object, Response, object>;
+    const method = KVService[one.method] as unknown as MethodDescriptor<object, object, Response, object>;
     const kind = kindOf(one);
     // The model's idempotency keys are the same in every run, and the cluster may remember those of the last one.
     const options =
@@ -132,9 +108,10 @@ export class LibraryTarget implements Target {
     return error instanceof RpcError && !this.#ofWatches.closed;
   }
 
+  readonly hadNoEffect: (error: unknown) => boolean = hadNoEffect;
+
   lacksSequencer(): boolean {
-    const { partitions, faults } = this.#world;
-    return partitions > 1 && ![...faults].every((kind) => CALM.has(kind));
+    return this.#world.partitions > 1 && !reachesSequencer(this.#world);
   }
 
   observe(listener: (event: Event) => void): void {

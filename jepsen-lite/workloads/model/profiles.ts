@@ -25,21 +25,26 @@ const USUAL = {
   watchActionChance: 0.1,
 } as const;
 
-/** Requests and options that are not named are not used. No profile may compact, which would disturb other workloads. */
-interface Definition extends Omit<Shape, 'profile'>, Partial<Omit<Profile, 'weights' | 'chances'>> {
-  readonly weights: Partial<Omit<Profile['weights'], 'compact' | 'keepAlive' | 'leases' | 'invalid'>>;
+type LeaseRequest = 'grant' | 'revoke' | 'keepAlive' | 'timeToLive' | 'leases';
+
+/**
+ * Requests and options that are not named are not used. No profile may compact, which would disturb other workloads, or
+ * grant leases, which would outlive the run.
+ */
+interface Definition extends Omit<Shape, 'profile'>, Partial<Omit<Profile, 'weights' | 'chances' | 'leases'>> {
+  readonly weights: Partial<Omit<Profile['weights'], 'compact' | 'invalid' | LeaseRequest>>;
   readonly chances: Partial<Profile['chances']>;
 }
 
 function profileOfModel(name: string, what: string, definition: Definition): Workload {
-  const { prefix, retriesWrites = false, weights, chances, ...sizes } = definition;
+  const { prefix, retriesWrites = false, checksMembers = false, weights, chances, ...sizes } = definition;
   const profile = {
     ...USUAL,
     ...sizes,
     weights: { ...zeroed(REQUEST_WEIGHTS), ...weights },
     chances: { ...zeroed(OPTION_CHANCES), ...chances },
   };
-  return { name, what, create: (world) => new ModelRun(world, { prefix, retriesWrites, profile }) };
+  return { name, what, create: (world) => new ModelRun(world, { prefix, retriesWrites, checksMembers, profile }) };
 }
 
 export const set = profileOfModel('set', 'keys are added and read with pagination: none is lost or invented', {
@@ -67,23 +72,11 @@ export const snapshot = profileOfModel(
   'multi-key reads, also serializable ones: each is a consistent snapshot within its staleness bound',
   {
     prefix: 'snapshot-',
+    checksMembers: true,
     keys: 8,
     stalenessMs: [0, 0, 50, 300, 1_500],
     weights: { put: 1, putMany: 3, get: 1, list: 4, readTxn: 1 },
     chances: { serializable: 0.4, wide: 0.5, rangeInTxn: 0.3 },
-  },
-);
-
-export const headers = profileOfModel(
-  'headers',
-  'requests of every kind on keys and leases, and watches: each header has the revision that its request promises',
-  {
-    prefix: 'headers-',
-    callers: 4,
-    leases: 3,
-    watchStreams: 1,
-    weights: { get: 3, list: 1, put: 4, delete: 2, compareAndSet: 1, txn: 1, readTxn: 1, revoke: 1, timeToLive: 1 },
-    chances: { lease: 0.5, fillLease: 1, past: 0.3 },
   },
 );
 

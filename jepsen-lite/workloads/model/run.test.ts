@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { SimCluster } from '../../sim/cluster.js';
 import { simWorld } from '../../sim/world.js';
 import { Driver } from '../driver.js';
-import { headers, past, watch } from './profiles.js';
+import { past, snapshot, watch } from './profiles.js';
 
 const PHASE_MS = 600;
 const WAIT_MS = 90_000;
@@ -13,7 +13,7 @@ it('allows for other workloads, an earlier round, and a compaction that overtake
   await cluster.startAll();
   const operator = cluster.client('operator');
   for (let round = 0; round < 2; round++) {
-    const workloads = [watch, headers, past];
+    const workloads = [watch, snapshot, past];
     const drivers = workloads.map((one) => new Driver(one, simWorld(cluster, `${one.name}${round}`, new Set())));
     await world.wait(Promise.all(drivers.map(({ run }) => run.prepare())), WAIT_MS);
     for (const driver of drivers) driver.start();
@@ -34,7 +34,6 @@ it('allows for other workloads, an earlier round, and a compaction that overtake
       expect(driver.judge(expect.fail).verdicts).toMatchObject([{ anomalies: [], stats: { gaps: 1 } }]);
     }
   }
-  expect(await world.wait(operator.lease.list(), WAIT_MS)).toEqual([]);
   cluster.closeClients();
   expect(cluster.failures).toEqual([]);
 });

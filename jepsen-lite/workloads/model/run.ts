@@ -3,10 +3,11 @@
 
 import { Findings } from '../../checkers/findings.js';
 import type { Verdict } from '../../checkers/types.js';
+import { revisionsGoingBack } from '../../search/model/members.js';
 import { Dice } from '../../search/model/profile.js';
 import type { Call } from '../../search/model/target.js';
-import { Timeline } from '../../search/model/timeline.js';
 import { Workload } from '../../search/model/workload.js';
+import { membersStay } from '../fault-classes.js';
 import type { Worker, WorkloadRun, World } from '../types.js';
 import { LibraryTarget, type Shape } from './library-target.js';
 import { PrefixObserver } from './observer.js';
@@ -18,6 +19,7 @@ export class ModelRun implements WorkloadRun {
   readonly workers: number;
   readonly #observer: PrefixObserver;
   readonly #workload: Workload;
+  readonly #checksMembers: boolean;
   /** Each worker's last call. */
   readonly #last: Call[] = [];
   /** The number of requests that the model has checked. */
@@ -26,6 +28,7 @@ export class ModelRun implements WorkloadRun {
   constructor(world: World, shape: Shape) {
     const { callers } = shape.profile;
     this.workers = callers;
+    this.#checksMembers = shape.checksMembers === true && membersStay(world);
     this.#observer = new PrefixObserver(world, world.client(`c${callers}`).namespace(shape.prefix));
     const target = new LibraryTarget(world, shape, this.#observer);
     // A staleness bound holds only while clock drift stays within its own.
@@ -50,13 +53,9 @@ export class ModelRun implements WorkloadRun {
   }
 
   async finish(): Promise<void> {
-    const workload = this.#workload;
     try {
-      // The model's leases last for days, and the cluster may outlive the run.
-      for (const ID of new Timeline(workload.calls).leaseIds) {
-        if (ID !== 0n) await workload.send({ method: 'leaseRevoke', request: { ID } });
-      }
-      this.#operations = (await workload.finish(await this.#observer.compactedAtMost())).operations;
+      this.#operations = (await this.#workload.finish(await this.#observer.compactedAtMost())).operations;
+      await this.#observer.checkOmittedValues();
     } finally {
       this.#observer.stop();
     }
@@ -65,6 +64,9 @@ export class ModelRun implements WorkloadRun {
   check(): Verdict[] {
     const findings = new Findings();
     for (const anomaly of this.#workload.anomalies) findings.add('mismatch', anomaly, []);
+    for (const anomaly of this.#observer.anomalies) findings.add('library-watch', anomaly, []);
+    if (this.#checksMembers)
+      for (const anomaly of revisionsGoingBack(this.#workload.calls)) findings.add('revision-goes-back', anomaly, []);
     const stats = { operations: this.#operations, gaps: this.#observer.gaps };
     return [findings.verdict('model', stats)];
   }

@@ -1,25 +1,25 @@
 // Calls every RPC whose response has a header at a member that lags, between two writes at the leader.
 
 import { expect, it } from 'vitest';
+import type { HeaderPromise } from '../../../jepsen-lite/checkers/headers.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { Exchange } from '../../../jepsen-lite/workloads/exchange.js';
 import type { ResponseHeader } from '../../../proto/gen/rpc.js';
 import { RPCS } from '../../../proto/gen/rpcs.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { REQUESTS } from '../../support/fakes/requests.js';
-import { Exchange } from './exchange.js';
 
 type Name = keyof typeof RPCS;
 type Response = { header?: ResponseHeader; rangeResponse?: Response } & Record<string, unknown>;
 type Method = MethodDescriptor<object, object, Response, object>;
 
 /**
- * What a header promises. `exact` is the revision that the request itself took, `current` is at least that of every
- * response before the request, and `known` is any revision that has been assigned. `logged` is `current` with one
- * partition and `known` with several, and `system` is `current` only if the system group stores the keys. `zero` is a
- * header without a revision, and `absent` is no header. A pattern is the error of an RPC that never succeeds.
+ * Besides the checker's promises: `logged` is `current` with one partition and `known` with several, and `system` is
+ * `current` only if the system group stores the keys. `zero` is a header without a revision, and `absent` is no header.
+ * A pattern is the error of an RPC that never succeeds.
  */
-type Expected = 'exact' | 'current' | 'known' | 'logged' | 'system' | 'zero' | 'absent' | RegExp;
+type Expected = HeaderPromise | 'logged' | 'system' | 'zero' | 'absent' | RegExp;
 
 const CALL_MS = 60_000;
 /** Multiplies the latency of messages to the member that lags. */

@@ -1,9 +1,9 @@
 // A stream that is read one response at a time.
 
-import type { MethodDescriptor } from '../../../proto/wire.js';
-import type { Connection } from '../../../src/client/connection/connection.js';
-import type { ClientStream } from '../../../src/client/connection/stream.js';
-import { Code, RpcError } from '../../../src/errors.js';
+import type { MethodDescriptor } from '../../proto/wire.js';
+import type { Connection } from '../../src/client/connection/connection.js';
+import type { ClientStream } from '../../src/client/connection/stream.js';
+import { Code, RpcError } from '../../src/errors.js';
 
 const RESPONSE_MS = 4_000;
 
