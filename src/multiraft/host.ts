@@ -363,7 +363,8 @@ export class MultiRaft implements GroupHost<Group> {
       if (beats) this.#broadcast.beat();
       // An idle node does not tick again before the next heartbeat, so it cannot defer sending this one.
       const isPatient = this.#awake.size > 0;
-      if (beats) for (const peer of this.peers) peer.beat(isPatient);
+      // Even with one group, a node repeats that it declines leadership, because a peer forgets that when it reconnects.
+      if (beats || (interval && this.leaving)) for (const peer of this.peers) peer.beat(isPatient);
       if (interval) for (const group of this.#groups.values()) group.expire();
     } catch (error) {
       this.fail(error);

@@ -2,7 +2,7 @@
 
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
-import type { NodeId } from '../../raft/raft-types.js';
+import { NO_NODE, type NodeId } from '../../raft/raft-types.js';
 import { poll } from '../../runtime/poll.js';
 import type { GroupHandle } from '../group-handle.js';
 import type { GroupHost } from '../replica/group-host.js';
@@ -22,9 +22,10 @@ export async function transferLeadership<G extends GroupHandle>(
     if (!isVoter || to === host.self) throw errors.badLeaderTransferee();
     if (!raft.transferLeadership(to).ok) throw errors.notLeader();
     host.schedule(group);
-    const hasEnded = (): boolean => group.leadership.leader === to || isClosed();
-    if (!(await poll(host.runtime, hasEnded, limits.leaderTransferPollMs, electionMs * 2))) throw errors.timeout();
-    if (group.leadership.leader !== to) throw errors.stopped();
+    // A third member may win, such as the target of an earlier transfer. Waiting on would only delay a planned stop.
+    const hasEnded = (): boolean => ![host.self, NO_NODE].includes(group.leadership.leader) || isClosed();
+    await poll(host.runtime, hasEnded, limits.leaderTransferPollMs, electionMs * 2);
+    if (group.leadership.leader !== to) throw isClosed() ? errors.stopped() : errors.timeout();
   };
   const { spareVoters } = host;
   return spareVoters?.of(group.id).includes(to) ? spareVoters.withVote(to, electionMs * 2, transfer) : transfer();
