@@ -18,7 +18,7 @@ export async function checkMemory(memory: Memory, history: HistoryReader, report
   const position = `in memory at entry ${memory.appliedIndex} of term ${memory.appliedTerm}`;
   const holders = [...leases.all(), ...leases.stubs()];
   const attached = new Map(holders.map(({ id }) => [id, new Set(leases.keys(id).map(toName))]));
-  const facts = new Map(holders.map(({ id, incarnation }) => [`lease ${id}`, `${incarnation} ${leases.accepts(id)}`]));
+  const facts = new Map(holders.map(({ id, grantIndex }) => [`lease ${id}`, `${grantIndex} ${leases.accepts(id)}`]));
   facts.set('revisions', `${revision} ${compactRevision} ${revisionBound}`);
   const stored = new Map<string, Current>();
   for await (const batch of versions.scanStored(EMPTY, TO_LAST)) for (const one of batch) stored.set(nameOf(one), one);

@@ -11,7 +11,7 @@ import {
 } from '../../proto/gen/rpc.js';
 import { FakeNode } from '../../test/support/fakes/node.js';
 import { short, WatchClient } from '../../test/support/fakes/watch-client.js';
-import { encodeLeaseIncarnations } from '../mvcc/format/command.js';
+import { encodeLeaseLives } from '../mvcc/format/command.js';
 import { CommandKind, type LeaseLife } from '../mvcc/state-machine-types.js';
 import { createElectionService } from './election.js';
 import { createLockService, Locks } from './lock.js';
@@ -70,7 +70,7 @@ describe('Watch', () => {
     const client = new WatchClient(node.services.watch);
     client.create('', { end: '\0' });
     const life = node.group.store.lease(7n) as LeaseLife;
-    await node.group.propose(CommandKind.leaseExpireIncarnations, encodeLeaseIncarnations([life]));
+    await node.group.propose(CommandKind.leaseExpireLives, encodeLeaseLives([life]));
     await node.scheduler.advance(10);
     expect(client.take()).toEqual(['0@3 created', '0@4 -a -b']);
   });

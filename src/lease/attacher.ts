@@ -127,8 +127,8 @@ export class Attacher {
   async #isGoneAtHome(group: GroupHandle, id: bigint): Promise<boolean> {
     if (!this.#isHome(group, id)) return false;
     if (group.isHere) return group.store.lease(id) === undefined && !group.store.routing.refusesLease(id);
-    const { incarnation, isElsewhere } = await group.reader.lease(id);
-    return incarnation === undefined && isElsewhere !== true;
+    const { grantIndex, isElsewhere } = await group.reader.lease(id);
+    return grantIndex === undefined && isElsewhere !== true;
   }
 
   /** Resolves when the group accepts keys with this lease, or to false if it does not exist. */

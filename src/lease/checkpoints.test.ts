@@ -253,7 +253,7 @@ it('examines a bounded number of leases at a time, and goes on a second later', 
   }));
 
 it('a downgrade removes checkpoints from the records', async () => {
-  const plain = { id: ID, ttlSeconds: 9, incarnation: 4, revoking: false, partitions: [2] };
+  const plain = { id: ID, ttlSeconds: 9, grantIndex: 4, revoking: false, partitions: [2] };
   const state = new MemoryState();
   const [first, second] = [state.batch(), state.batch()];
   first.put(leaseKey(ID), encodeLease({ ...plain, checkpoint: { remainingMs: 5, version: 1 } }));
@@ -264,7 +264,7 @@ it('a downgrade removes checkpoints from the records', async () => {
 });
 
 it('stores a checkpoint beside the owner and the partitions', () => {
-  const plain = { id: ID, ttlSeconds: 9, incarnation: 4, revoking: false, partitions: [2, 3] };
+  const plain = { id: ID, ttlSeconds: 9, grantIndex: 4, revoking: false, partitions: [2, 3] };
   const checkpoint = { remainingMs: 1_234, version: 2 };
   for (const extension of [{}, { owner: { name: 'anna', revision: 3 }, reopened: 1 }]) {
     const record = { ...plain, ...extension, checkpoint };

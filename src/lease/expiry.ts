@@ -5,7 +5,7 @@
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import type { LeaderTerm } from '../multiraft/leadership/leader-term.js';
-import { encodeLeaseIncarnations } from '../mvcc/format/command.js';
+import { encodeLeaseLives } from '../mvcc/format/command.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import type { Clock, Runtime, Timer } from '../runtime/ports.js';
 import { retryPauses } from '../runtime/retry.js';
@@ -122,22 +122,22 @@ export class Expiry {
     this.#propose(ending.filter(isSpread), CommandKind.leaseRevoking);
     this.#propose(
       ending.filter((lease) => !isSpread(lease)),
-      CommandKind.leaseExpireIncarnations,
+      CommandKind.leaseExpireLives,
     );
   }
 
   #propose(ending: readonly LeaseDeadline[], kind: CommandKind): void {
     if (ending.length === 0) return;
     const { group, term } = this.#parts;
-    // Identify each lease by its ID and the log index of its grant (its incarnation), because the ID may be granted
+    // Identify each lease by its ID and the log index of its grant, because the ID may be granted
     // again before the command is applied (F6).
-    const incarnations = ending.map(({ id }) => group.store.lease(id)).filter((lease) => lease !== undefined);
+    const lives = ending.map(({ id }) => group.store.lease(id)).filter((lease) => lease !== undefined);
     // The command is bound to this term. If a later leader appended it, it could expire leases that this later leader
     // has renewed.
     const logged =
       kind === CommandKind.leaseRevoking
-        ? term.log(kind, encodeLeaseIncarnations(incarnations))
-        : logWithOwnRevisions(group, term, kind, incarnations);
+        ? term.log(kind, encodeLeaseLives(lives))
+        : logWithOwnRevisions(group, term, kind, lives);
     logged.then(
       () => this.#retryRemaining(ending, undefined),
       (error: unknown) => this.#retryRemaining(ending, error),

@@ -88,7 +88,7 @@ export class LeaseHome {
       [PeerMethod.leaseAbandon, (body) => this.#abandon(body)],
       [PeerMethod.leaseRegister, (body) => this.#register(body)],
       [PeerMethod.leaseReopen, (body) => this.#reopen(body)],
-      [PeerMethod.leaseIncarnation, (body) => this.#incarnations(body)],
+      [PeerMethod.leaseIncarnation, (body) => this.#grantIndexes(body)],
     ];
     for (const [method, handler] of handlers) group.setLeaderHandler(method, handler);
   }
@@ -252,7 +252,7 @@ export class LeaseHome {
   // ---- requests from other partitions that hold keys attached to this partition's leases (F1, F9) ----
 
   /**
-   * Records that the sending partition will hold keys attached to these leases. Returns per lease its incarnation (the
+   * Records that the sending partition will hold keys attached to these leases. Returns per lease its grant index (the
    * log index of its grant), GONE, or UNDECIDED while the lease is being revoked.
    */
   async #register(body: Uint8Array): Promise<Uint8Array> {
@@ -273,7 +273,7 @@ export class LeaseHome {
       const lease = store.lease(id);
       if (lease === undefined) return this.#absent(id);
       // F5: a lease that is being revoked is not reported as GONE until it is deleted.
-      return isOpen(lease) && lease.partitions.includes(partition) ? lease.incarnation : UNDECIDED;
+      return isOpen(lease) && lease.partitions.includes(partition) ? lease.grantIndex : UNDECIDED;
     };
     // F1: respond from the applied state, because the registration is checked when it is applied.
     return packNumbers(...ids.map(outcome));
@@ -286,20 +286,20 @@ export class LeaseHome {
    */
   async #reopen(body: Uint8Array): Promise<Uint8Array> {
     const { term } = this.#leading.get();
-    const { id, incarnation } = decodeCheck(body);
+    const { id, grantIndex } = decodeCheck(body);
     await term.log(CommandKind.leaseRaiseVersion, body);
     const lease = this.#group.store.lease(id);
     if (lease === undefined) return packNumbers(this.#absent(id));
-    if (lease.incarnation !== incarnation) return packNumbers(GONE);
+    if (lease.grantIndex !== grantIndex) return packNumbers(GONE);
     return packNumbers(lease.revoking ? UNDECIDED : versionOf(lease));
   }
 
-  /** Returns per lease ID its incarnation (the log index of its grant), GONE or UNDECIDED. The read is linearizable. */
-  async #incarnations(body: Uint8Array): Promise<Uint8Array> {
+  /** Returns per lease ID the log index of its grant, GONE or UNDECIDED. The read is linearizable. */
+  async #grantIndexes(body: Uint8Array): Promise<Uint8Array> {
     const { term } = this.#leading.get();
     const ids = decodeLeaseIds(body);
     await this.#group.confirmState();
     term.check();
-    return packNumbers(...ids.map((id) => this.#group.store.lease(id)?.incarnation ?? this.#absent(id)));
+    return packNumbers(...ids.map((id) => this.#group.store.lease(id)?.grantIndex ?? this.#absent(id)));
   }
 }

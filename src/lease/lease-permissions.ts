@@ -39,7 +39,7 @@ export function isUnrestrictedOwner(who: Permissions, owner: LeaseOwner | undefi
 const inspectionOf = (parts: readonly LeaseAttachments[], permitted: readonly Interval[]): Inspection => ({
   isPermitted: parts.every(({ keys }) => keys.every((key) => isKeyWithin(permitted, toName(key)))),
   owner: parts[0]?.owner,
-  isMissing: parts[0]?.incarnation === undefined,
+  isMissing: parts[0]?.grantIndex === undefined,
 });
 
 export interface LeasePermissionsParts {
@@ -70,7 +70,7 @@ export class LeasePermissions {
     const { partition } = this.#parts;
     const [, home] = await this.#readAtHome(id, permitted);
     const others = await Promise.all(home.partitions.map((p) => partition(p).reader.lease(id, permitted)));
-    return [home, ...others.filter(({ incarnation }) => incarnation === home.incarnation)];
+    return [home, ...others.filter(({ grantIndex }) => grantIndex === home.grantIndex)];
   }
 
   /** Returns the lease's home and its record there. Waits if this member's routing table names the wrong one (F10). */
@@ -111,8 +111,8 @@ export class LeasePermissions {
   revoke(id: bigint, permitted: readonly Interval[], fence: number): Promise<ApplyResult> {
     const { runtime, partition } = this.#parts;
     return untilDecided<ApplyResult>(runtime, async () => {
-      const [home, { incarnation = 0, version, partitions }] = await this.#readAtHome(id, permitted);
-      const check = encodeCheck({ id, incarnation, version, permitted });
+      const [home, { grantIndex = 0, version, partitions }] = await this.#readAtHome(id, permitted);
+      const check = encodeCheck({ id, grantIndex, version, permitted });
       const closed = await Promise.all(partitions.map((p) => this.#closeStub(partition(p), id, check, fence)));
       const refused = closed.find(({ error }) => error !== undefined && !errors.leaseNotFound.is(error));
       if (refused !== undefined) return refused;

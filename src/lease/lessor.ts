@@ -255,13 +255,13 @@ class NodeLessor {
    * `index` is that of the entry that started the revocation. A newly added local replica that is behind `index` is not
    * used, as it may not know the lease yet.
    */
-  async #waitUntilDeleted(group: GroupHandle, { id, incarnation }: LeaseLife, index: number): Promise<void> {
+  async #waitUntilDeleted(group: GroupHandle, { id, grantIndex }: LeaseLife, index: number): Promise<void> {
     const deadlineMs = this.#deadlineMs();
     const now = async () => {
       const replica = ReplicaView.of(group, { index });
       return replica === undefined ? group.reader.lease(id) : replica.store.lease(id);
     };
-    while ((await now())?.incarnation === incarnation) {
+    while ((await now())?.grantIndex === grantIndex) {
       if (this.#closed) throw errors.stopped();
       if (this.#runtime.clock.monotonicMs() >= deadlineMs) throw errors.timeout();
       // Wake up as soon as the lease is deleted, because other clients may already see that its keys are gone.

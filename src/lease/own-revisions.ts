@@ -3,7 +3,7 @@
 
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import type { LeaderTerm } from '../multiraft/leadership/leader-term.js';
-import { encodeLeaseIncarnations } from '../mvcc/format/command.js';
+import { encodeLeaseLives } from '../mvcc/format/command.js';
 import type { CommandKind, LeaseLife } from '../mvcc/state-machine-types.js';
 
 /**
@@ -23,5 +23,5 @@ export async function logWithOwnRevisions(
     else withoutKeys.push(life);
   }
   if (withoutKeys.length > 0) entries.push(withoutKeys);
-  await Promise.all(entries.map((entry) => term.log(kind, encodeLeaseIncarnations(entry))));
+  await Promise.all(entries.map((entry) => term.log(kind, encodeLeaseLives(entry))));
 }

@@ -9,12 +9,7 @@ import type { Jobs } from '../multiraft/jobs.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
 import { packNumbers, unpackNumbers } from '../multiraft/transport/wire.js';
 import { encodeCheck } from '../mvcc/apply/authorization.js';
-import {
-  decodeLeaseIds,
-  decodeLeaseIncarnations,
-  encodeLeaseIds,
-  encodeLeaseIncarnations,
-} from '../mvcc/format/command.js';
+import { decodeLeaseIds, decodeLeaseLives, encodeLeaseIds, encodeLeaseLives } from '../mvcc/format/command.js';
 import { CommandKind, type LeaseLife } from '../mvcc/state-machine-types.js';
 import type { Router } from '../placement/routing/router-types.js';
 import type { Runtime } from '../runtime/ports.js';
@@ -67,11 +62,11 @@ export class LeasePartition {
     );
     group.setLeaderHandler(PeerMethod.leaseAttach, (body) => this.#attach(body));
     group.setLeaderHandler(PeerMethod.leaseCut, async (body) => {
-      await this.#cut(this.#leading.get(), decodeLeaseIncarnations(body));
+      await this.#cut(this.#leading.get(), decodeLeaseLives(body));
       return NOTHING;
     });
     group.setLeaderHandler(PeerMethod.leaseSettle, async (body) => {
-      await this.#settle(this.#leading.get(), decodeLeaseIncarnations(body));
+      await this.#settle(this.#leading.get(), decodeLeaseLives(body));
       return NOTHING;
     });
     jobs.periodic({
@@ -115,7 +110,7 @@ export class LeasePartition {
     const state: Registering = { cancelled: false, stub: undefined };
     const closed = store.leaseStub(id);
     const work =
-      closed === undefined ? this.#register(term, id, state) : this.#reopen(term, { id, incarnation: closed });
+      closed === undefined ? this.#register(term, id, state) : this.#reopen(term, { id, grantIndex: closed });
     const outcome = work.finally(() => byLease.delete(id));
     byLease.set(id, { state, outcome });
     return outcome;
@@ -124,15 +119,15 @@ export class LeasePartition {
   async #register(term: LeaderTerm, id: bigint, state: Registering): Promise<number> {
     // First register with the partition that stores the lease, so that a revocation will find this partition (F1). It
     // responds once it has committed and applied the registration.
-    const incarnation = await this.#homes.ask(this.#router.forLease(id), id);
-    if (incarnation === GONE || incarnation === UNDECIDED) return incarnation;
+    const grantIndex = await this.#homes.ask(this.#router.forLease(id), id);
+    if (grantIndex === GONE || grantIndex === UNDECIDED) return grantIndex;
     // A request to remove the lease from this partition (a cut) may have arrived meanwhile and be in the log already.
     // Appending the stub after it would revive a revoked lease (F2).
     if (state.cancelled || term.isOver) return UNDECIDED;
-    state.stub = term.log(CommandKind.leaseStub, encodeLeaseIncarnations([{ id, incarnation }]));
+    state.stub = term.log(CommandKind.leaseStub, encodeLeaseLives([{ id, grantIndex }]));
     await state.stub;
     // The lease's revocation may already have removed the stub again. The caller then retries.
-    return this.#group.store.leaseStub(id) === incarnation ? ATTACHED : UNDECIDED;
+    return this.#group.store.leaseStub(id) === grantIndex ? ATTACHED : UNDECIDED;
   }
 
   /**
@@ -143,14 +138,14 @@ export class LeasePartition {
     const { store } = this.#group;
     // Without the pause, a steady flow of puts could keep a revocation from ever succeeding.
     await sleep(this.#runtime.timers, REOPEN_PAUSE_MS);
-    if (store.leaseStub(life.id) !== life.incarnation) return UNDECIDED;
+    if (store.leaseStub(life.id) !== life.grantIndex) return UNDECIDED;
     const body = encodeCheck({ ...life, version: 0, permitted: [] });
     const response = await this.#router.forLease(life.id).callLeader(PeerMethod.leaseReopen, body);
     const [version = UNDECIDED] = unpackNumbers(response, 1);
     if (version === UNDECIDED || term.isOver) return UNDECIDED;
     // GONE: the lease no longer exists in its home partition, so delete its stub and keys here (F9). The next attempt
     // finds out whether the ID was granted again.
-    if (version === GONE) await term.log(CommandKind.leaseCut, encodeLeaseIncarnations([life]));
+    if (version === GONE) await term.log(CommandKind.leaseCut, encodeLeaseLives([life]));
     else await term.log(CommandKind.leaseReopenStub, encodeCheck({ ...life, version, permitted: [] }));
     return store.acceptsLease(life.id) ? ATTACHED : UNDECIDED;
   }
@@ -219,7 +214,7 @@ export class LeasePartition {
   async #checkHome(attempts: Attempts, home: GroupHandle, lives: readonly LeaseLife[]): Promise<void> {
     const body = await home.callLeader(PeerMethod.leaseIncarnation, encodeLeaseIds(lives.map(({ id }) => id)));
     const now = unpackNumbers(body, lives.length);
-    const gone = lives.filter(({ incarnation }, i) => now[i] !== incarnation && now[i] !== UNDECIDED);
+    const gone = lives.filter(({ grantIndex }, i) => now[i] !== grantIndex && now[i] !== UNDECIDED);
     if (gone.length > 0 && !attempts.term.isOver) await this.#cut(attempts, gone);
     // A revocation that was denied or abandoned leaves stubs that refuse new keys, so reopen them (U7).
     const { store } = this.#group;

@@ -10,7 +10,7 @@ import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { PeerMethod } from '../multiraft/group-handle.js';
 import { unpackNumbers } from '../multiraft/transport/wire.js';
-import { encodeLeaseIds, encodeLeaseIncarnations } from '../mvcc/format/command.js';
+import { encodeLeaseIds, encodeLeaseLives } from '../mvcc/format/command.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import type { Transactions } from '../txn/coordinator.js';
 import { KEEP_ALIVE_FIGURES, UNDECIDED } from './lease-messages.js';
@@ -141,9 +141,9 @@ describe('attaching', () => {
     expect(answer.value).toBe('ok');
     expect(kinds(HOME)).toEqual([CommandKind.leaseGrant, CommandKind.leaseRegister]);
     expect(kinds(2)).toEqual([CommandKind.leaseStub, CommandKind.put]);
-    const { partitions, incarnation } = leader(HOME).store.lease(LEASE)!;
+    const { partitions, grantIndex } = leader(HOME).store.lease(LEASE)!;
     expect(partitions).toEqual([2]);
-    expect(leader(2).store.leaseStub(LEASE)).toBe(incarnation);
+    expect(leader(2).store.leaseStub(LEASE)).toBe(grantIndex);
   });
 
   it('registers once for concurrent puts, and not at all for later puts or puts in the partition that stores the lease', async () => {
@@ -295,20 +295,20 @@ describe('revocation and expiry', () => {
   });
 
   it('F6: ignores messages for an earlier grant after the ID is granted again', async () => {
-    const old = { id: LEASE, incarnation: leader(2).store.leaseStub(LEASE)! };
+    const old = { id: LEASE, grantIndex: leader(2).store.leaseStub(LEASE)! };
     await now(lessors[0]!.revoke(LEASE));
     await now(lessors[0]!.grant(LEASE, 60));
     expect(await now(put('2/new'))).toEqual({ value: 'ok' });
     for (const kind of [CommandKind.leaseRevoking, CommandKind.leaseForget]) {
-      await now(leader(HOME).group.propose(kind, encodeLeaseIncarnations([old])));
+      await now(leader(HOME).group.propose(kind, encodeLeaseLives([old])));
     }
-    await now(leader(2).callHere(PeerMethod.leaseCut, encodeLeaseIncarnations([old])));
+    await now(leader(2).callHere(PeerMethod.leaseCut, encodeLeaseLives([old])));
     expect(has('2/new')).toBe(true);
     expect(leader(HOME).store.lease(LEASE)?.revoking).toBe(false);
   });
 
   it('F9: removes a stale stub whose lease no longer exists', async () => {
-    await now(leader(2).group.propose(CommandKind.leaseStub, encodeLeaseIncarnations([{ id: 6n, incarnation: 77 }])));
+    await now(leader(2).group.propose(CommandKind.leaseStub, encodeLeaseLives([{ id: 6n, grantIndex: 77 }])));
     leader(2).store.put('2/left', '', 6n);
     await world.scheduler.advance(limits.leaseStubCheckIntervalMs + 100);
     expect(has('2/left')).toBe(false);
@@ -409,8 +409,8 @@ describe('a lease that is being revoked', () => {
     await world.scheduler.advance(100);
     second.next();
     // A transaction that was presumed failed revokes the lease after all, and the ID is granted again.
-    await now(leader(3).group.propose(CommandKind.leaseCut, encodeLeaseIncarnations([life])));
-    await now(leader(HOME).group.propose(CommandKind.leaseForget, encodeLeaseIncarnations([life])));
+    await now(leader(3).group.propose(CommandKind.leaseCut, encodeLeaseLives([life])));
+    await now(leader(HOME).group.propose(CommandKind.leaseForget, encodeLeaseLives([life])));
     await now(lessors[0]!.grant(LEASE, 60));
     await now(Promise.all([put('2/b'), put('3/b')]));
     const revoked = track(lessors[0]!.revoke(LEASE));
@@ -477,7 +477,7 @@ describe('a revocation that races with a registration', () => {
     const release = holdCalls(HOME, PeerMethod.leaseRegister, 'after');
     const answer = track(put('2/a'));
     await world.scheduler.advance(50);
-    await now(leader(2).callHere(PeerMethod.leaseCut, encodeLeaseIncarnations([{ id: LEASE, incarnation: 0 }])));
+    await now(leader(2).callHere(PeerMethod.leaseCut, encodeLeaseLives([{ id: LEASE, grantIndex: 0 }])));
     release();
     await world.scheduler.advance(200);
     expect(answer.value).toBe('ok');

@@ -10,7 +10,7 @@ import { getOrAdd } from '../collections.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import type { LeaderTerm } from '../multiraft/leadership/leader-term.js';
-import { encodeLeaseIncarnations } from '../mvcc/format/command.js';
+import { encodeLeaseLives } from '../mvcc/format/command.js';
 import { CommandKind, type LeaseLife, type LeaseRecord } from '../mvcc/state-machine-types.js';
 import type { Runtime } from '../runtime/ports.js';
 import { retry } from '../runtime/retry.js';
@@ -29,7 +29,7 @@ export interface RevocationsOptions {
 /** A revocation in progress. */
 interface Ending {
   /** The log index of the lease's grant. Responses about another grant of the same ID are ignored (F6). */
-  readonly incarnation: number;
+  readonly grantIndex: number;
   /** The other partitions that have not yet confirmed deleting their keys and their record of the lease. */
   readonly left: Set<number>;
   /** If false, no key in the home partition is attached to the lease, and none ever will be. */
@@ -72,11 +72,11 @@ export class Revocations {
    * Starts revoking a lease whose `revoking` entry is applied. From then on, no more partitions can register for it.
    */
   add(lease: LeaseRecord): void {
-    const { id, incarnation, partitions } = lease;
+    const { id, grantIndex, partitions } = lease;
     // On a standby, the deletions come from the source.
     if (this.#ending.has(id) || this.#options.home.store.standby.isReadOnly) return;
     const mayHaveKeys = this.#mayHaveKeys(id);
-    this.#ending.set(id, { incarnation, left: new Set(partitions), mayHaveKeys });
+    this.#ending.set(id, { grantIndex, left: new Set(partitions), mayHaveKeys });
     const isSpread = partitions.length > (mayHaveKeys ? 0 : 1);
     if (!isSpread) return this.#revokePerPartition(lease);
     // All leases of this event-loop tick share one transaction, in which each has its own revision.
@@ -117,7 +117,7 @@ export class Revocations {
   async #revokeAtomically(leases: readonly LeaseRecord[]): Promise<void> {
     const { home, partition, transactions } = this.#options;
     const others = [...new Set(leases.flatMap(({ partitions }) => partitions))].map(partition);
-    const lives = encodeLeaseIncarnations(leases);
+    const lives = encodeLeaseLives(leases);
     // First have the other partitions cancel their pending registrations for these leases, so that none adds a stub
     // afterwards (F2). This also avoids locking partitions for a transaction while one of them has no leader.
     const settled = others.map((group) => group.callLeader(PeerMethod.leaseSettle, lives, limits.leasePartitionWaitMs));
@@ -128,8 +128,8 @@ export class Revocations {
     );
   }
 
-  #revokePerPartition({ id, incarnation, partitions }: LeaseRecord): void {
-    const life = { id, incarnation };
+  #revokePerPartition({ id, grantIndex, partitions }: LeaseRecord): void {
+    const life = { id, grantIndex };
     if (partitions.length === 0) this.#forget(life);
     else if (this.#endingOf(life)?.mayHaveKeys) this.#keyDeletions.add(life);
     for (const partition of partitions) this.#cutsIn(partition).add(life);
@@ -140,15 +140,15 @@ export class Revocations {
     if (ending !== undefined) (ending.mayHaveKeys ? this.#forgets : this.#drops).add(life);
   }
 
-  #endingOf({ id, incarnation }: LeaseLife): Ending | undefined {
+  #endingOf({ id, grantIndex }: LeaseLife): Ending | undefined {
     const ending = this.#ending.get(id);
-    return ending?.incarnation === incarnation ? ending : undefined;
+    return ending?.grantIndex === grantIndex ? ending : undefined;
   }
 
   #cutsIn(partition: number): Batches<LeaseLife> {
     return getOrAdd(this.#cuts, partition, () =>
       this.#retryingBatches(
-        (lives) => this.#options.partition(partition).callLeader(PeerMethod.leaseCut, encodeLeaseIncarnations(lives)),
+        (lives) => this.#options.partition(partition).callLeader(PeerMethod.leaseCut, encodeLeaseLives(lives)),
         (lives) => this.#acknowledged(partition, lives),
       ),
     );

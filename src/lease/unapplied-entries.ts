@@ -5,7 +5,7 @@ import { LeaseRevokeRequest } from '../../proto/gen/rpc.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { decodeCheck } from '../mvcc/apply/authorization.js';
-import { decodeCommand, decodeGrant, decodeLeaseIds, decodeLeaseIncarnations, isBulk } from '../mvcc/format/command.js';
+import { decodeCommand, decodeGrant, decodeLeaseIds, decodeLeaseLives, isBulk } from '../mvcc/format/command.js';
 import { type Command, CommandKind } from '../mvcc/state-machine-types.js';
 import { EntryType } from '../raft/raft-types.js';
 
@@ -18,9 +18,9 @@ function leasesEndedBy({ kind, payload }: Command): readonly bigint[] {
       return [decodeCheck(payload).id];
     case CommandKind.leaseExpire:
       return decodeLeaseIds(payload);
-    case CommandKind.leaseExpireIncarnations:
+    case CommandKind.leaseExpireLives:
     case CommandKind.leaseRevoking:
-      return decodeLeaseIncarnations(payload).map(({ id }) => id);
+      return decodeLeaseLives(payload).map(({ id }) => id);
     default:
       return [];
   }

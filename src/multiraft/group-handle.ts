@@ -39,7 +39,7 @@ export const PeerMethod = {
   /** To the partition that stores a lease: the client that holds the lease has disconnected. */
   leaseAbandon: 25,
   /**
-   * To the partition that stores a lease: register another partition that holds its keys; get the lease's incarnation,
+   * To the partition that stores a lease: register another partition that holds its keys; get the lease's grant index,
    * which identifies the current grant of its ID.
    */
   leaseRegister: 22,

@@ -6,7 +6,7 @@ import { LeaseGrantRequest, LeaseRevokeRequest, PutRequest } from '../../proto/g
 import { TxnName, TxnOutcome } from '../../proto/gen/txn.js';
 import { MemoryState } from '../../test/support/fakes/memory-state.js';
 import { Replica } from '../../test/support/fakes/replica.js';
-import { encodeLeaseIncarnations } from './format/command.js';
+import { encodeLeaseLives } from './format/command.js';
 import { attachmentKey } from './format/state-records.js';
 import { CommandKind } from './state-machine-types.js';
 import { ATTACHED } from './tables/lease-table.js';
@@ -22,7 +22,7 @@ const NAME = { term: 1, number: 1 };
  */
 async function runEarlierLog(replica: Replica): Promise<void> {
   await replica.run(CommandKind.leaseGrant, GRANT);
-  const life = encodeLeaseIncarnations([replica.store.lease(LEASE)!]);
+  const life = encodeLeaseLives([replica.store.lease(LEASE)!]);
   await replica.run(CommandKind.txnPrepare, TxnName.encode(NAME));
   await replica.run(CommandKind.leaseRevoking, life);
   await replica.run(CommandKind.leaseDrop, life);
@@ -59,7 +59,7 @@ describe('a key whose lease is gone', () => {
       batch.put(attachmentKey(LEASE, KEY), ATTACHED);
       await state.commit(batch, { index: 1, term: 1 });
       const upgraded = await restarted(before);
-      const life = encodeLeaseIncarnations([{ id: LEASE, incarnation: 3 }]);
+      const life = encodeLeaseLives([{ id: LEASE, grantIndex: 3 }]);
       await upgraded.run(kind, kind === CommandKind.leaseStub ? life : GRANT);
       const again = await restarted(upgraded);
       expect([upgraded, again].map(({ store }) => store.leaseKeys(LEASE))).toEqual([[], []]);

@@ -58,7 +58,7 @@ async function filled(blocks: readonly SnapshotBlock[]): Promise<MvccStore> {
   const writer = new HistoryWriter(state);
   for (const event of blocks.flatMap(({ events }) => events)) await writer.add(event);
   for (const { ID: id, ttl } of blocks.flatMap(({ leases }) => leases)) {
-    await writer.addLease({ id, ttlSeconds: ttl, incarnation: 1, revoking: false, partitions: [] });
+    await writer.addLease({ id, ttlSeconds: ttl, grantIndex: 1, revoking: false, partitions: [] });
   }
   await writer.finish({ revision, compactRevision, removedRevision, revisionBound: revision }, { index: 1, term: 1 });
   return open(state);

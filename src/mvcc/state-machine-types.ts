@@ -24,7 +24,7 @@ export const CommandKind = {
   /** Payload: Member, with the name and client URLs that a member publishes about itself. */
   publishMember: 8,
   /**
-   * Only in logs of releases before 0.1.0: like `leaseExpireIncarnations`, but with lease IDs and no incarnations.
+   * Only in logs of releases before 0.1.0: like `leaseExpireLives`, but with lease IDs and no grant indexes.
    * [compat:data]
    */
   leaseExpire: 9,
@@ -59,7 +59,7 @@ export const CommandKind = {
   /**
    * At the partition that stores the leases: expires them. Each is identified by its ID and the log index of its grant.
    */
-  leaseExpireIncarnations: 25,
+  leaseExpireLives: 25,
   /**
    * Deletes revoked leases that have no keys in the partition that stores them. Unlike leaseForget, it takes no
    * revision, which saves a request to the sequencer.
@@ -291,11 +291,11 @@ export interface RevisionPage {
   readonly nextSub: number;
 }
 
-/** Identifies one lease incarnation, from grant to revocation. The same ID may be granted again (rule F6). */
+/** Identifies one life of a lease, from grant to revocation. The same ID may be granted again (rule F6). */
 export interface LeaseLife {
   readonly id: bigint;
   /** Log index of the grant, in the group that stores the lease. */
-  readonly incarnation: number;
+  readonly grantIndex: number;
 }
 
 /** The user who granted a lease. */

@@ -266,8 +266,8 @@ export class HistoryWriter {
    * Adds the stub (local record) of a lease that is stored in another group and has keys in this one. The result is as
    * for `add`.
    */
-  addStub({ id, incarnation }: LeaseLife): Promise<void> | undefined {
-    this.#batch.put(stubKey(id), encodeStub(incarnation));
+  addStub({ id, grantIndex }: LeaseLife): Promise<void> | undefined {
+    this.#batch.put(stubKey(id), encodeStub(grantIndex));
     return this.#builder.writeIfFull();
   }
 

@@ -51,7 +51,7 @@ export interface Decided {
 
 export interface WaitingTxn {
   readonly request: TxnRequest;
-  /** Encoded incarnations of the leases to revoke. If there are any, `request` is empty. */
+  /** The encoded `LeaseLife` of each lease to revoke. If there are any, `request` is empty. */
   readonly leases: Uint8Array;
   /** Set if the transaction has an idempotency key. */
   readonly once: OnceId | undefined;

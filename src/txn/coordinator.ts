@@ -19,7 +19,7 @@ import { features, isEnabled } from '../features.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import { type LeaderTerm, WhileLeading } from '../multiraft/leadership/leader-term.js';
-import { decodeLeaseIncarnations, encodeLeaseIncarnations } from '../mvcc/format/command.js';
+import { decodeLeaseLives, encodeLeaseLives } from '../mvcc/format/command.js';
 import { decodeTxn } from '../mvcc/format/long-responses.js';
 import { CommandKind, type LeaseLife } from '../mvcc/state-machine-types.js';
 import { outcomeFor } from '../mvcc/tables/txn-outcome.js';
@@ -117,7 +117,7 @@ export class Transactions {
 
   /**
    * Revokes leases that have keys in several `groups`: deletes the keys of each in one revision, and the leases in their
-   * home partition. `leases` is the output of `encodeLeaseIncarnations`. Rejects with RpcError, in which case the revocation may
+   * home partition. `leases` is the output of `encodeLeaseLives`. Rejects with RpcError, in which case the revocation may
    * still have committed.
    */
   async endLeases(groups: readonly GroupHandle[], leases: Uint8Array): Promise<void> {
@@ -148,8 +148,8 @@ interface CoordinatorParts extends TransactionsOptions {
  * response.
  */
 function leasesToRevoke(txns: readonly WaitingTxn[]): LeaseLife[] {
-  const lives = txns.flatMap(({ leases }) => decodeLeaseIncarnations(leases));
-  return [...new Map(lives.map((life) => [`${life.id} ${life.incarnation}`, life])).values()];
+  const lives = txns.flatMap(({ leases }) => decodeLeaseLives(leases));
+  return [...new Map(lives.map((life) => [`${life.id} ${life.grantIndex}`, life])).values()];
 }
 
 /** The coordinator for one leader term of the system group. */
@@ -349,7 +349,7 @@ class Coordinator {
     await this.#decide(batch, {
       parts: new Map(),
       revision,
-      leases: encodeLeaseIncarnations(lives),
+      leases: encodeLeaseLives(lives),
       hasLeaseRevisions,
     });
     for (const txn of txns) txn.answer({ response: NOTHING, revision });

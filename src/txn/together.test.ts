@@ -6,7 +6,7 @@ import { TxnDecision } from '../../proto/gen/txn.js';
 import { TxnCluster } from '../../test/support/fakes/txn-cluster.js';
 import { limits } from '../limits.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
-import { decodeCommand, decodeLeaseIncarnations, encodeLeaseIncarnations } from '../mvcc/format/command.js';
+import { decodeCommand, decodeLeaseLives, encodeLeaseLives } from '../mvcc/format/command.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 
 let cluster: TxnCluster;
@@ -94,7 +94,7 @@ describe('a cross-partition transaction', () => {
   it('batches lease revocations without duplicates, and separately from requests', async () => {
     const { scheduler, groups, transactions, system } = await start();
     const ends = [1n, 2n, 2n].map((id) =>
-      transactions.endLeases(groups.slice(0, 2), encodeLeaseIncarnations([{ id, incarnation: 1 }])),
+      transactions.endLeases(groups.slice(0, 2), encodeLeaseLives([{ id, grantIndex: 1 }])),
     );
     const put = cluster.put(['a', 'b'], 'x');
     await scheduler.settle();
@@ -102,7 +102,7 @@ describe('a cross-partition transaction', () => {
     const decisions = system.log
       .map(({ data }) => decodeCommand(data))
       .filter(({ kind }) => kind === CommandKind.txnDecide)
-      .map(({ payload }) => decodeLeaseIncarnations(TxnDecision.decode(payload).leases).map(({ id }) => id));
+      .map(({ payload }) => decodeLeaseLives(TxnDecision.decode(payload).leases).map(({ id }) => id));
     expect(decisions).toEqual([[], [1n, 2n]]);
     expect(put.value?.response.succeeded).toBe(true);
   });

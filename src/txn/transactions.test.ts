@@ -17,7 +17,7 @@ import type { FakeTxnGroup } from '../../test/support/fakes/txn-group.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { PeerMethod } from '../multiraft/group-handle.js';
-import { encodeLeaseIncarnations } from '../mvcc/format/command.js';
+import { encodeLeaseLives } from '../mvcc/format/command.js';
 import { CommandKind, SUB_BY_KEY } from '../mvcc/state-machine-types.js';
 
 let cluster: TxnCluster;
@@ -276,11 +276,11 @@ describe('a cross-partition transaction', () => {
   it('revokes a lease and all its keys in one revision, and writes that waited find the lease gone', async () => {
     const { scheduler, groups } = await start();
     const [home, second, third] = groups as [FakeTxnGroup, FakeTxnGroup, FakeTxnGroup];
-    const { index: incarnation } = await home.propose(
+    const { index: grantIndex } = await home.propose(
       CommandKind.leaseGrant,
       LeaseGrantRequest.encode({ ID: 5n, TTL: 60 }),
     );
-    const lives = encodeLeaseIncarnations([{ id: 5n, incarnation }]);
+    const lives = encodeLeaseLives([{ id: 5n, grantIndex }]);
     for (const group of [second, third]) await group.propose(CommandKind.leaseStub, lives);
     const putWithLease = (key: string) =>
       track(cluster.groupOf(key).propose(CommandKind.put, PutRequest.encode({ key: Buffer.from(key), lease: 5n })));
@@ -309,7 +309,7 @@ describe('a cross-partition transaction', () => {
   it('does not lock partitions for a lease revocation while no revision is available', async () => {
     const { scheduler, groups } = await start();
     cluster.current = () => new Promise(() => {});
-    const ended = track(cluster.transactions.endLeases(groups, encodeLeaseIncarnations([{ id: 5n, incarnation: 1 }])));
+    const ended = track(cluster.transactions.endLeases(groups, encodeLeaseLives([{ id: 5n, grantIndex: 1 }])));
     await scheduler.advance(limits.sequencerWaitMs);
     expect(ended.error).toBe('etcdserver: request timed out');
     expect(groups.map(({ log }) => log.length)).toEqual([0, 0, 0]);

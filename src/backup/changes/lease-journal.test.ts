@@ -27,7 +27,7 @@ async function scene() {
     const lease = {
       id,
       ttlSeconds,
-      incarnation: 1,
+      grantIndex: 1,
       revoking: false,
       partitions: [],
       owner: { name: 'a', revision: 3 },

@@ -21,10 +21,10 @@ import { LeaseHolders } from './lease-holders.js';
 const BEGINNING = { index: 1, term: 1 };
 export type Beginning = typeof BEGINNING;
 /**
- * The incarnation of every restored lease. A lease's incarnation is the log index of its grant; this value is unique
+ * The grant index of every restored lease. This value is unique
  * because no grant can be at the first index of a log (F6).
  */
-const INCARNATION = 1;
+const GRANT_INDEX = 1;
 
 /**
  * Added to the revision of the user table. A JWT contains the revision at which it was issued, and the original cluster
@@ -154,7 +154,7 @@ export class SnapshotLoader {
       const { ID: id, ending, owner, ownerRevision } = held.lease;
       const home = this.#homeOf(id);
       const partitions = held.partitions.filter((partition) => partition !== home).sort((a, b) => a - b);
-      const life = { id, incarnation: INCARNATION };
+      const life = { id, grantIndex: GRANT_INDEX };
       const lease = {
         ...life,
         ttlSeconds: ttlSecondsOf(held.lease),

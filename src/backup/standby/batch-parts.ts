@@ -9,7 +9,7 @@ import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import { unpackNumbers } from '../../multiraft/transport/wire.js';
 import { encodeLeaseIds } from '../../mvcc/format/command.js';
-import { COPIED_INCARNATION, type Part, revisionOfEvent } from '../../mvcc/format/standby-commands.js';
+import { COPIED_GRANT_INDEX, type Part, revisionOfEvent } from '../../mvcc/format/standby-commands.js';
 import type { Router } from '../../placement/routing/router-types.js';
 
 /** An event of a key move names its partition. Any other goes to the owner of its key. */
@@ -46,10 +46,10 @@ export async function divide(batch: RoutedBatch, router: Router): Promise<Map<Gr
   }
   // F1: the registration and the stub take effect together with the key.
   for (const [home, ofHome] of holders) {
-    const incarnations = await incarnationsAt(home, [...ofHome.keys()]);
+    const grantIndexes = await grantIndexesAt(home, [...ofHome.keys()]);
     for (const [i, [lease, groups]] of [...ofHome].entries()) {
       for (const group of groups) {
-        const holder = { lease, incarnation: incarnations[i] as number, partition: group.id };
+        const holder = { lease, incarnation: grantIndexes[i] as number, partition: group.id };
         partOf(home).registrations.push(holder);
         partOf(group).stubs.push(holder);
       }
@@ -59,12 +59,12 @@ export async function divide(batch: RoutedBatch, router: Router): Promise<Map<Gr
 }
 
 /** A lease that the home lacks is granted by this batch, or has ended. */
-async function incarnationsAt(home: GroupHandle, ids: bigint[]): Promise<number[]> {
+async function grantIndexesAt(home: GroupHandle, ids: bigint[]): Promise<number[]> {
   const found: number[] = [];
   while (ids.length > 0) {
     const some = ids.splice(0, limits.leaseCallsPerMessageMax);
     const response = await home.callLeader(PeerMethod.leaseIncarnation, encodeLeaseIds(some));
-    found.push(...unpackNumbers(response, some.length).map((one) => (one > 0 ? one : COPIED_INCARNATION)));
+    found.push(...unpackNumbers(response, some.length).map((one) => (one > 0 ? one : COPIED_GRANT_INDEX)));
   }
   return found;
 }

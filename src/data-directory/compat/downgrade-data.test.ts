@@ -24,7 +24,7 @@ import { identityFileIn } from '../member-identity.js';
 import { writeEarlierFormat } from './downgrade-data.js';
 
 const FILE = identityFileIn('/a');
-const CLEARING = encodeCheckpoints([{ id: 7n, incarnation: 1, version: 0, remainingMs: 0 }]);
+const CLEARING = encodeCheckpoints([{ id: 7n, grantIndex: 1, version: 0, remainingMs: 0 }]);
 const MOVED: RoutingTable = { ...RoutingTable.empty(), version: 3, hasMoved: true };
 
 interface Contents {

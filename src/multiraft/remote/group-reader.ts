@@ -15,7 +15,7 @@ export interface LeaseAttachments {
   /**
    * The log index that identifies this grant of the lease ID; undefined if the partition has no record of the lease.
    */
-  readonly incarnation: number | undefined;
+  readonly grantIndex: number | undefined;
   /** Only in the partition that stores the lease: the other partitions that may hold keys attached to it. */
   readonly partitions: readonly number[];
   readonly keys: readonly Uint8Array[];

@@ -115,9 +115,13 @@ export class ReadServer {
     serve(PeerMethod.leaseKeys, async (body) => {
       await group.readIndex();
       const permitted = body.length > 8 ? decodeCheck(body.subarray(8)).permitted : undefined;
-      const { owner, ...found } = attachmentsIn(group, Buffer.from(body).readBigInt64LE(), permitted);
-      const exists = found.incarnation !== undefined;
-      return LeaseKeys.encode({ ...found, exists, owner: owner?.name, ownerRevision: owner?.revision });
+      const {
+        owner,
+        grantIndex: incarnation,
+        ...found
+      } = attachmentsIn(group, Buffer.from(body).readBigInt64LE(), permitted);
+      const exists = incarnation !== undefined;
+      return LeaseKeys.encode({ ...found, exists, incarnation, owner: owner?.name, ownerRevision: owner?.revision });
     });
     serve(PeerMethod.leaseIds, async (body) => {
       await group.readIndex();

@@ -170,12 +170,12 @@ export class ReplicaReader implements GroupReader {
     return this.#either(
       () => attachmentsIn(this.#group, id, permitted),
       async () => {
-        const check = permitted === undefined ? NOTHING : encodeCheck({ id, incarnation: 1, version: 0, permitted });
+        const check = permitted === undefined ? NOTHING : encodeCheck({ id, grantIndex: 1, version: 0, permitted });
         const body = Buffer.concat([encodeLeaseIds([id]), check]);
         const found = LeaseKeys.decode(await this.#group.callLeader(PeerMethod.leaseKeys, body));
         const { exists, incarnation, partitions, keys, version, owner, ownerRevision, isElsewhere } = found;
         return {
-          incarnation: exists ? incarnation : undefined,
+          grantIndex: exists ? incarnation : undefined,
           partitions,
           keys,
           version,
@@ -217,7 +217,7 @@ export function attachmentsIn({ store }: GroupHandle, id: bigint, permitted?: re
   const outside = permitted && store.leaseKeyOutside(id, permitted);
   const sample = outside === undefined ? [] : [fromName(outside)];
   return {
-    incarnation: lease?.incarnation ?? store.leaseStub(id),
+    grantIndex: lease?.grantIndex ?? store.leaseStub(id),
     partitions: lease?.partitions ?? [],
     keys: permitted === undefined ? store.leaseKeys(id) : sample,
     version: lease === undefined ? 0 : versionOf(lease),

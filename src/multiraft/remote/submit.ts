@@ -170,7 +170,7 @@ function wireOf(response: ApplyResult['response']): Partial<Submitted> {
     case 'leaseRevoke': {
       const { revoking } = response;
       if (revoking === undefined) return { revoked: true };
-      return { ending: { lease: revoking.id, incarnation: revoking.incarnation } };
+      return { ending: { lease: revoking.id, incarnation: revoking.grantIndex } };
     }
     case 'compact':
       return { compact: true };
@@ -199,7 +199,7 @@ function responseOf(m: Submitted): ApplyResult['response'] {
   if (m.txn !== undefined) return { kind: 'txn', txn: m.txn };
   if (m.granted !== undefined) return { kind: 'leaseGrant', id: m.granted.lease, ttlSeconds: m.granted.ttlSeconds };
   if (m.ending !== undefined) {
-    return { kind: 'leaseRevoke', revoking: { id: m.ending.lease, incarnation: m.ending.incarnation } };
+    return { kind: 'leaseRevoke', revoking: { id: m.ending.lease, grantIndex: m.ending.incarnation } };
   }
   if (m.revoked) return { kind: 'leaseRevoke', revoking: undefined };
   // There is no physical compaction to wait for, since this node stores nothing of the partition.

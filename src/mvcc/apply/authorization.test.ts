@@ -12,7 +12,7 @@ import { EMPTY } from '../../../proto/wire.js';
 import { encodeIncarnation } from '../../../test/support/fakes/cluster-version.js';
 import { MemoryState } from '../../../test/support/fakes/memory-state.js';
 import { Replica } from '../../../test/support/fakes/replica.js';
-import { encodeLeaseIncarnations, encodeOwnedGrant, encodeRegistration } from '../format/command.js';
+import { encodeLeaseLives, encodeOwnedGrant, encodeRegistration } from '../format/command.js';
 import { type Interval, isKeyWithin, NO_END } from '../format/key-range.js';
 import { CommandKind } from '../state-machine-types.js';
 import { forgetOwners, LeaseTable } from '../tables/lease-table.js';
@@ -129,7 +129,7 @@ it("U6: a partition's fence never decreases", async () => {
 
 describe('U7: permission-checked lease revocation', () => {
   const OWNER = { name: 'älice', revision: 3 };
-  const LIFE = { id: LEASE, incarnation: 1 };
+  const LIFE = { id: LEASE, grantIndex: 1 };
   const check = (version: number) => encodeCheck({ ...LIFE, version, permitted: [{ start: 'a', end: 'b' }] });
   const grant = () => replica.run(CommandKind.leaseGrantOwned, encodeOwnedGrant({ ID: LEASE, TTL: 5 }, OWNER));
 
@@ -154,14 +154,14 @@ describe('U7: permission-checked lease revocation', () => {
   });
 
   it('a lease stub that a revocation has closed accepts no new key until it is reopened at a higher lease version', async () => {
-    await replica.run(CommandKind.leaseStub, encodeLeaseIncarnations([LIFE]));
+    await replica.run(CommandKind.leaseStub, encodeLeaseLives([LIFE]));
     await put('b1', LEASE);
     expect(await outcome(CommandKind.leaseCloseStub, check(1))).toBe(DENIED);
     await put('b1');
     await put('a1', LEASE);
     expect(await outcome(CommandKind.leaseCloseStub, check(1))).toBe('ok');
     await restart();
-    await replica.run(CommandKind.leaseStub, encodeLeaseIncarnations([LIFE]));
+    await replica.run(CommandKind.leaseStub, encodeLeaseLives([LIFE]));
     await replica.run(CommandKind.leaseReopenStub, check(1));
     expect([await put('a1', LEASE), await put('b1', LEASE)]).toEqual(['ok', 'etcdserver: requested lease not found']);
     await replica.run(CommandKind.leaseReopenStub, check(2));
@@ -171,8 +171,8 @@ describe('U7: permission-checked lease revocation', () => {
   it('a downgrade leaves no owner, closed stub or fence', async () => {
     await grant();
     await replica.run(CommandKind.leaseRegister, encodeRegistration(2, [LIFE]));
-    const other = { id: 8n, incarnation: 1 };
-    await replica.run(CommandKind.leaseStub, encodeLeaseIncarnations([other]));
+    const other = { id: 8n, grantIndex: 1 };
+    await replica.run(CommandKind.leaseStub, encodeLeaseLives([other]));
     await replica.run(CommandKind.leaseCloseStub, encodeCheck({ ...other, version: 1, permitted: [] }));
     await outcome(CommandKind.raiseFence, EMPTY, 9);
     await restart(async (state) => {

@@ -56,10 +56,10 @@ const fromWire = ({ start, end }: KeyInterval): Interval => ({
   end: end.length === 0 ? NO_END : toName(end),
 });
 
-export const encodeCheck = ({ id, incarnation, version, permitted }: Check): Uint8Array =>
-  LeaseCheck.encode({ lease: id, incarnation, version, permitted: permitted.map(toWire) });
+export const encodeCheck = ({ id, grantIndex, version, permitted }: Check): Uint8Array =>
+  LeaseCheck.encode({ lease: id, incarnation: grantIndex, version, permitted: permitted.map(toWire) });
 
 export function decodeCheck(payload: Uint8Array): Check {
-  const { lease, incarnation, version, permitted } = LeaseCheck.decode(payload);
-  return { id: lease, incarnation, version, permitted: permitted.map(fromWire) };
+  const { lease, incarnation: grantIndex, version, permitted } = LeaseCheck.decode(payload);
+  return { id: lease, grantIndex, version, permitted: permitted.map(fromWire) };
 }

@@ -158,7 +158,7 @@ export class Executor {
         return this.#grant(decodeGrant(command));
       case CommandKind.leaseRevoke:
       case CommandKind.leaseExpire:
-      case CommandKind.leaseExpireIncarnations:
+      case CommandKind.leaseExpireLives:
       case CommandKind.leaseRegister:
       case CommandKind.leaseRevoking:
       case CommandKind.leaseForget:
@@ -488,7 +488,7 @@ export class Executor {
     if (this.#leaseState.refuses(ID)) throw errors.misrouted();
     if (leases.size >= limits.leasesMax) throw errors.tooManyRequests();
     this.#awaitSweeps(ID);
-    // F6: the grant's log index is the lease incarnation, which distinguishes it from other grants of the same ID.
+    // F6: the grant's log index distinguishes it from other grants of the same ID.
     leases.grant(batch, ID, TTL, this.#index, owner);
     return { kind: 'leaseGrant', id: ID, ttlSeconds: TTL };
   }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { StateBatch } from '../../storage/storage-types.js';
-import { encodeLeaseIncarnations } from '../format/command.js';
+import { encodeLeaseLives } from '../format/command.js';
 import { CommandKind } from '../state-machine-types.js';
 import { LeaseTable } from '../tables/lease-table.js';
 import { type LeaseState, runLeaseCommand } from './lease-commands.js';
@@ -13,7 +13,7 @@ function stateWith(partitions: readonly number[]): { state: LeaseState; table: L
   const table = new LeaseTable();
   const deleted: bigint[] = [];
   table.grant(batch, ID, 5, PRESENT);
-  for (const partition of partitions) table.register(batch, partition, { id: ID, incarnation: PRESENT });
+  for (const partition of partitions) table.register(batch, partition, { id: ID, grantIndex: PRESENT });
   const state = {
     table,
     awaitSweeps: () => {},
@@ -24,9 +24,9 @@ function stateWith(partitions: readonly number[]): { state: LeaseState; table: L
   return { state, table, deleted };
 }
 
-function expire(state: LeaseState, incarnation: number, revision = 0): void {
-  const payload = encodeLeaseIncarnations([{ id: ID, incarnation }]);
-  runLeaseCommand(state, { kind: CommandKind.leaseExpireIncarnations, origin: 1n, request: 1, revision, payload });
+function expire(state: LeaseState, grantIndex: number, revision = 0): void {
+  const payload = encodeLeaseLives([{ id: ID, grantIndex }]);
+  runLeaseCommand(state, { kind: CommandKind.leaseExpireLives, origin: 1n, request: 1, revision, payload });
 }
 
 describe('lease expiry', () => {
@@ -40,7 +40,7 @@ describe('lease expiry', () => {
   it.each([0, 99])('does not affect a later lease with the same ID (revision %i)', (revision) => {
     const { state, table, deleted } = stateWith([]);
     expire(state, PRESENT - 1, revision);
-    expect(table.get(ID)).toMatchObject({ incarnation: PRESENT, revoking: false });
+    expect(table.get(ID)).toMatchObject({ grantIndex: PRESENT, revoking: false });
     expect(deleted).toEqual([]);
   });
 

@@ -5,7 +5,7 @@ import type { TxnOutcome } from '../../../proto/gen/txn.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { StateBatch } from '../../storage/storage-types.js';
-import { decodeLeaseIds, decodeLeaseIncarnations, decodeRegistration } from '../format/command.js';
+import { decodeLeaseIds, decodeLeaseLives, decodeRegistration } from '../format/command.js';
 import { decodeCheckpoints } from '../format/lease-checkpoints.js';
 import {
   type ApplyResult,
@@ -60,9 +60,9 @@ export function runLeaseCommand(state: LeaseState, { kind, payload, revision }: 
     case CommandKind.leaseExpire:
       expire(state, decodeLeaseIds(payload), revision);
       return NONE;
-    case CommandKind.leaseExpireIncarnations: {
+    case CommandKind.leaseExpireLives: {
       // F6: since this was proposed, the lease may have been revoked and its ID granted again.
-      const alive = decodeLeaseIncarnations(payload).filter((life) => state.table.isAlive(life));
+      const alive = decodeLeaseLives(payload).filter((life) => state.table.isAlive(life));
       expire(state, idsOf(alive), revision);
       return NONE;
     }
@@ -72,7 +72,7 @@ export function runLeaseCommand(state: LeaseState, { kind, payload, revision }: 
       return NONE;
     }
     case CommandKind.leaseRevoking:
-      for (const life of decodeLeaseIncarnations(payload)) state.table.revoking(state.batch(), life);
+      for (const life of decodeLeaseLives(payload)) state.table.revoking(state.batch(), life);
       return NONE;
     case CommandKind.leaseForget:
       end(state, endingIn(state, payload), revision);
@@ -93,7 +93,7 @@ export function runLeaseCommand(state: LeaseState, { kind, payload, revision }: 
     default:
       // leaseCut deletes the stubs of leases that are stored in another partition, and their keys here. There may be no
       // stub (F3), and the stub of another grant of the same ID is left alone (F6).
-      endHere(state, [], decodeLeaseIncarnations(payload), revision);
+      endHere(state, [], decodeLeaseLives(payload), revision);
       return NONE;
   }
 }
@@ -101,13 +101,13 @@ export function runLeaseCommand(state: LeaseState, { kind, payload, revision }: 
 const idsOf = (lives: readonly LeaseLife[]): bigint[] => lives.map(({ id }) => id);
 
 function sweptIn(state: LeaseState, payload: Uint8Array): LeaseLife[] {
-  const lives = decodeLeaseIncarnations(payload);
+  const lives = decodeLeaseLives(payload);
   for (const { id } of lives) state.awaitSweeps(id);
   return lives;
 }
 
 const endingIn = ({ table }: LeaseState, payload: Uint8Array): bigint[] =>
-  idsOf(decodeLeaseIncarnations(payload).filter((life) => table.isEnding(life)));
+  idsOf(decodeLeaseLives(payload).filter((life) => table.isEnding(life)));
 
 /** F3: a lease that may have keys in other partitions is revoked in several steps, not by a single command. */
 const needsStagedRevocation = ({ partitions, revoking }: LeaseRecord): boolean => partitions.length > 0 || revoking;
@@ -136,7 +136,7 @@ function checkKeys({ table, awaitSweeps }: LeaseState, { id, permitted }: Check)
 function revokeChecked(state: LeaseState, check: Check, revision: number): Response {
   const lease = state.table.get(check.id);
   if (lease === undefined) throw state.refuses(check.id) ? errors.misrouted() : errors.leaseNotFound();
-  if (lease.incarnation !== check.incarnation || versionOf(lease) !== check.version) throw errors.leaseChanged();
+  if (lease.grantIndex !== check.grantIndex || versionOf(lease) !== check.version) throw errors.leaseChanged();
   checkKeys(state, check);
   return revoke(state, check.id, revision);
 }
@@ -181,7 +181,7 @@ function end(state: LeaseState, ids: readonly bigint[], revision: number): void 
  * store the lease itself, have a stub (a record of a lease stored elsewhere), or no longer have either.
  */
 export function endLeases(state: LeaseState, outcome: TxnOutcome, last: number): void {
-  const lives = decodeLeaseIncarnations(outcome.leases);
+  const lives = decodeLeaseLives(outcome.leases);
   if (!outcome.hasLeaseRevisions) return endHere(state, lives, lives, last);
   awaitIfLarge(state, idsOf(lives));
   const first = last - earlierLeaseRevisions(outcome);
@@ -190,7 +190,7 @@ export function endLeases(state: LeaseState, outcome: TxnOutcome, last: number):
 
 /** The number of revisions before a transaction's last one that its leases take. */
 export const earlierLeaseRevisions = ({ leases, hasLeaseRevisions }: TxnOutcome): number =>
-  hasLeaseRevisions ? decodeLeaseIncarnations(leases).length - 1 : 0;
+  hasLeaseRevisions ? decodeLeaseLives(leases).length - 1 : 0;
 
 function endHere(state: LeaseState, own: readonly LeaseLife[], others: readonly LeaseLife[], revision: number): void {
   const leases = idsOf(own.filter((life) => state.table.isEnding(life)));

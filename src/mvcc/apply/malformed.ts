@@ -11,7 +11,7 @@ import { RecordTime } from '../../../proto/gen/time.js';
 import { TxnDecision, TxnName, TxnOutcome, TxnStaged } from '../../../proto/gen/txn.js';
 import { ClusterVersionChange } from '../../../proto/gen/upgrade.js';
 import { UserChange } from '../../../proto/gen/users.js';
-import { decodeGrant, decodeLeaseIds, decodeLeaseIncarnations, decodeRegistration } from '../format/command.js';
+import { decodeGrant, decodeLeaseIds, decodeLeaseLives, decodeRegistration } from '../format/command.js';
 import { isAdministrative, isBulkKind } from '../format/command-table.js';
 import { decodeCheckpoints } from '../format/lease-checkpoints.js';
 import { decodePiece, decodeSource, decodeStep, decodeSuccession } from '../format/standby-commands.js';
@@ -64,13 +64,13 @@ const DECODERS: Readonly<Record<CommandKind, Decoder>> = {
   [CommandKind.leaseExpire]: decodeLeaseIds,
   [CommandKind.leaseRegister]: decodeRegistration,
   [CommandKind.leaseCheckpoint]: decodeCheckpoints,
-  [CommandKind.leaseRevoking]: decodeLeaseIncarnations,
-  [CommandKind.leaseForget]: decodeLeaseIncarnations,
-  [CommandKind.leaseStub]: decodeLeaseIncarnations,
-  [CommandKind.leaseCut]: decodeLeaseIncarnations,
-  [CommandKind.leaseExpireIncarnations]: decodeLeaseIncarnations,
-  [CommandKind.leaseDrop]: decodeLeaseIncarnations,
-  [CommandKind.leaseDeleteKeys]: decodeLeaseIncarnations,
+  [CommandKind.leaseRevoking]: decodeLeaseLives,
+  [CommandKind.leaseForget]: decodeLeaseLives,
+  [CommandKind.leaseStub]: decodeLeaseLives,
+  [CommandKind.leaseCut]: decodeLeaseLives,
+  [CommandKind.leaseExpireLives]: decodeLeaseLives,
+  [CommandKind.leaseDrop]: decodeLeaseLives,
+  [CommandKind.leaseDeleteKeys]: decodeLeaseLives,
   [CommandKind.leaseRevokeChecked]: decodeCheck,
   [CommandKind.leaseCloseStub]: decodeCheck,
   [CommandKind.leaseRaiseVersion]: decodeCheck,

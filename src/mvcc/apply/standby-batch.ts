@@ -5,7 +5,7 @@ import type { SnapshotChange, SnapshotLease } from '../../../proto/gen/snapshot.
 import { toName } from '../../bytes.js';
 import type { AnnouncedChange, WriteTxn } from '../eval/write-txn.js';
 import { ENDED_LEASE, ttlSecondsOf } from '../format/snapshot-lease.js';
-import { COPIED_INCARNATION, type Part, revisionOfEvent } from '../format/standby-commands.js';
+import { COPIED_GRANT_INDEX, type Part, revisionOfEvent } from '../format/standby-commands.js';
 import type { Memory } from '../state/memory.js';
 import { own, ownerOf } from '../state-machine-types.js';
 
@@ -21,7 +21,7 @@ export function applyBatch(memory: Memory, changes: Part, commit: Commit): void 
   if (changes.abandoned.length > 0) registry.abandoned.store(batch, changes.abandoned);
   for (const lease of changes.leases) copyLease(memory, lease, isPart);
   for (const { lease, partition } of changes.registrations) leases.addPartition(batch, lease, partition);
-  for (const { lease, incarnation } of changes.stubs) leases.putStub(batch, { id: lease, incarnation });
+  for (const { lease, incarnation: grantIndex } of changes.stubs) leases.putStub(batch, { id: lease, grantIndex });
   const detached = new Set<bigint>();
   const { events } = changes;
   const revisions = events.map(revisionOfEvent);
@@ -64,9 +64,9 @@ function copyLease({ leases, batch, appliedIndex }: Memory, lease: SnapshotLease
   if (!isSame) {
     // The source may have granted the ID again. The keys and stubs stay attached until their own events arrive.
     const keys = leases.keys(id);
-    const incarnation = isPart ? (known?.incarnation ?? COPIED_INCARNATION) : appliedIndex + 1;
+    const grantIndex = isPart ? (known?.grantIndex ?? COPIED_GRANT_INDEX) : appliedIndex + 1;
     if (known !== undefined) leases.revoke(batch, id);
-    leases.grant(batch, id, ttl, incarnation, ownerOf(owner, ownerRevision));
+    leases.grant(batch, id, ttl, grantIndex, ownerOf(owner, ownerRevision));
     for (const key of keys) leases.attach(id, toName(key));
     for (const partition of known?.partitions ?? []) leases.addPartition(batch, id, partition);
   }

@@ -45,7 +45,7 @@ const COMMANDS: Readonly<Record<keyof typeof CommandKind, Row>> = {
   leaseForget:              ['write',      'none',  'refuses', 'exempt',  2],
   leaseStub:                ['none',       'none',  'applies', 'exempt',  2],
   leaseCut:                 ['write',      'none',  'refuses', 'exempt',  2],
-  leaseExpireIncarnations:  ['write',      'none',  'refuses', 'exempt',  2],
+  leaseExpireLives:  ['write',      'none',  'refuses', 'exempt',  2],
   leaseDrop:                ['none',       'none',  'refuses', 'exempt',  2],
   leaseDeleteKeys:          ['write',      'none',  'refuses', 'exempt',  'refuse'],
   leaseGrantExact:          ['none',       'fence', 'refuses', 'grows',   2],

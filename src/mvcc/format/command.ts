@@ -104,22 +104,22 @@ export function decodeLeaseIds(payload: Uint8Array): bigint[] {
 
 const LIFE_BYTES = 16;
 
-/** Payload of leaseRevoking, leaseForget, leaseStub and leaseCut: [lease i64][incarnation f64] each. */
-export function encodeLeaseIncarnations(lives: readonly LeaseLife[]): Buffer {
+/** Payload of leaseRevoking, leaseForget, leaseStub and leaseCut: [lease i64][grant index f64] each. */
+export function encodeLeaseLives(lives: readonly LeaseLife[]): Buffer {
   const out = Buffer.allocUnsafe(lives.length * LIFE_BYTES);
-  lives.forEach(({ id, incarnation }, i) => {
+  lives.forEach(({ id, grantIndex }, i) => {
     out.writeBigInt64LE(id, i * LIFE_BYTES);
-    out.writeDoubleLE(incarnation, i * LIFE_BYTES + 8);
+    out.writeDoubleLE(grantIndex, i * LIFE_BYTES + 8);
   });
   return out;
 }
 
-export function decodeLeaseIncarnations(payload: Uint8Array): LeaseLife[] {
-  invariant(payload.length % LIFE_BYTES === 0, 'malformed lease incarnations');
+export function decodeLeaseLives(payload: Uint8Array): LeaseLife[] {
+  invariant(payload.length % LIFE_BYTES === 0, 'malformed list of leases');
   const bytes = asBuffer(payload);
   const lives: LeaseLife[] = [];
   for (let at = 0; at < bytes.length; at += LIFE_BYTES) {
-    lives.push({ id: bytes.readBigInt64LE(at), incarnation: bytes.readDoubleLE(at + 8) });
+    lives.push({ id: bytes.readBigInt64LE(at), grantIndex: bytes.readDoubleLE(at + 8) });
   }
   return lives;
 }
@@ -155,14 +155,14 @@ export function decodeGrant({ kind, payload }: Pick<Command, 'kind' | 'payload'>
   return isOwned ? { ...grant, owner: { name: bytes.toString('utf8', 24), revision: bytes.readDoubleLE(16) } } : grant;
 }
 
-/** Payload of leaseRegister: [partition u32], then the leases as `encodeLeaseIncarnations` writes them. */
+/** Payload of leaseRegister: [partition u32], then the leases as `encodeLeaseLives` writes them. */
 export function encodeRegistration(partition: number, lives: readonly LeaseLife[]): Buffer {
   const head = Buffer.allocUnsafe(4);
   head.writeUInt32LE(partition, 0);
-  return Buffer.concat([head, encodeLeaseIncarnations(lives)]);
+  return Buffer.concat([head, encodeLeaseLives(lives)]);
 }
 
 export function decodeRegistration(payload: Uint8Array): { partition: number; lives: LeaseLife[] } {
   invariant(payload.length >= 4, 'malformed lease registration');
-  return { partition: asBuffer(payload).readUInt32LE(0), lives: decodeLeaseIncarnations(payload.subarray(4)) };
+  return { partition: asBuffer(payload).readUInt32LE(0), lives: decodeLeaseLives(payload.subarray(4)) };
 }

@@ -1,4 +1,4 @@
-// The payload of leaseCheckpoint: [lease i64][incarnation f64][version f64][remaining ms f64] for each lease.
+// The payload of leaseCheckpoint: [lease i64][grant index f64][version f64][remaining ms f64] for each lease.
 
 import { asBuffer } from '../../bytes.js';
 import { invariant } from '../../errors.js';
@@ -10,11 +10,11 @@ export interface CheckpointChange extends LeaseLife, LeaseCheckpoint {}
 const CHANGE_BYTES = 32;
 
 export const checkpointChange = (
-  { id, incarnation, checkpoint }: LeaseRecord,
+  { id, grantIndex, checkpoint }: LeaseRecord,
   remainingMs: number,
 ): CheckpointChange => ({
   id,
-  incarnation,
+  grantIndex,
   version: checkpoint?.version ?? 0,
   remainingMs,
 });
@@ -23,10 +23,10 @@ export const hasCheckpoint = ({ checkpoint }: LeaseRecord): boolean => (checkpoi
 
 export function encodeCheckpoints(changes: readonly CheckpointChange[]): Buffer {
   const out = Buffer.allocUnsafe(changes.length * CHANGE_BYTES);
-  changes.forEach(({ id, incarnation, version, remainingMs }, i) => {
+  changes.forEach(({ id, grantIndex, version, remainingMs }, i) => {
     const at = i * CHANGE_BYTES;
     out.writeBigInt64LE(id, at);
-    out.writeDoubleLE(incarnation, at + 8);
+    out.writeDoubleLE(grantIndex, at + 8);
     out.writeDoubleLE(version, at + 16);
     out.writeDoubleLE(remainingMs, at + 24);
   });
@@ -40,7 +40,7 @@ export function decodeCheckpoints(payload: Uint8Array): CheckpointChange[] {
   for (let at = 0; at < bytes.length; at += CHANGE_BYTES) {
     changes.push({
       id: bytes.readBigInt64LE(at),
-      incarnation: bytes.readDoubleLE(at + 8),
+      grantIndex: bytes.readDoubleLE(at + 8),
       version: bytes.readDoubleLE(at + 16),
       remainingMs: bytes.readDoubleLE(at + 24),
     });

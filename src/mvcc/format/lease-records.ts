@@ -4,11 +4,11 @@ import { asBuffer } from '../../bytes.js';
 import { type LeaseRecord, ownerOf } from '../state-machine-types.js';
 
 /**
- * The incarnation (log index of the grant) assumed for a lease record that has none, as releases before 0.1.0 wrote
+ * The grant index assumed for a lease record that has none, as releases before 0.1.0 wrote
  * them in single-partition clusters. It cannot collide with a real grant, because the first log entry is a no-op.
  * [compat:data]
  */
-const FIRST_INCARNATION = 1;
+const FIRST_GRANT_INDEX = 1;
 
 /** A shared empty list, since most leases have no other partitions. */
 export const NO_PARTITIONS: readonly number[] = [];
@@ -21,13 +21,13 @@ const CHECKPOINT_BYTES = 8 + 8;
 const EXTENSION_BYTES = 8 + 8 + 4;
 
 /**
- * [ttl f64][incarnation f64][flags u8][extension][partition u32]...[checkpoint]
+ * [ttl f64][grant index f64][flags u8][extension][partition u32]...[checkpoint]
  * The extension, if its flag is set: [reopened f64][owner's revision f64][length u32][owner's name].
  * The checkpoint, if its flag is set: [remaining ms f64][version f64].
  */
 export function encodeLease({
   ttlSeconds,
-  incarnation,
+  grantIndex,
   revoking,
   partitions,
   owner,
@@ -40,7 +40,7 @@ export function encodeLease({
   const end = headBytes + 4 * partitions.length;
   const out = Buffer.allocUnsafe(checkpoint === undefined ? end : end + CHECKPOINT_BYTES);
   out.writeDoubleLE(ttlSeconds, 0);
-  out.writeDoubleLE(incarnation, 8);
+  out.writeDoubleLE(grantIndex, 8);
   out[16] = (revoking ? REVOKING : 0) | (isExtended ? EXTENDED : 0) | (checkpoint === undefined ? 0 : CHECKPOINTED);
   if (checkpoint !== undefined) {
     out.writeDoubleLE(checkpoint.remainingMs, end);
@@ -63,7 +63,7 @@ export function decodeLease(id: bigint, record: Uint8Array): LeaseRecord {
   const bytes = asBuffer(record);
   const ttlSeconds = bytes.readDoubleLE(0);
   if (bytes.length === TTL_BYTES) {
-    return { id, ttlSeconds, incarnation: FIRST_INCARNATION, revoking: false, partitions: NO_PARTITIONS };
+    return { id, ttlSeconds, grantIndex: FIRST_GRANT_INDEX, revoking: false, partitions: NO_PARTITIONS };
   }
   const flags = bytes[16] as number;
   const isExtended = (flags & EXTENDED) !== 0;
@@ -74,7 +74,7 @@ export function decodeLease(id: bigint, record: Uint8Array): LeaseRecord {
   const lease = {
     id,
     ttlSeconds,
-    incarnation: bytes.readDoubleLE(8),
+    grantIndex: bytes.readDoubleLE(8),
     revoking: (flags & REVOKING) !== 0,
     partitions: partitions.length === 0 ? NO_PARTITIONS : partitions,
     ...(end < bytes.length && {
@@ -90,17 +90,17 @@ export function decodeLease(id: bigint, record: Uint8Array): LeaseRecord {
 }
 
 /**
- * Encodes the record of a lease that is stored in another partition: [incarnation f64], then [lease version f64] while
+ * Encodes the record of a lease that is stored in another partition: [grant index f64], then [lease version f64] while
  * a revocation has closed it to new keys (U7).
  */
-export function encodeStub(incarnation: number, closedAt?: number): Buffer {
+export function encodeStub(grantIndex: number, closedAt?: number): Buffer {
   const out = Buffer.allocUnsafe(closedAt === undefined ? 8 : 16);
-  out.writeDoubleLE(incarnation, 0);
+  out.writeDoubleLE(grantIndex, 0);
   if (closedAt !== undefined) out.writeDoubleLE(closedAt, 8);
   return out;
 }
 
-export function decodeStub(record: Uint8Array): { incarnation: number; closedAt: number | undefined } {
+export function decodeStub(record: Uint8Array): { grantIndex: number; closedAt: number | undefined } {
   const bytes = asBuffer(record);
-  return { incarnation: bytes.readDoubleLE(0), closedAt: bytes.length > 8 ? bytes.readDoubleLE(8) : undefined };
+  return { grantIndex: bytes.readDoubleLE(0), closedAt: bytes.length > 8 ? bytes.readDoubleLE(8) : undefined };
 }

@@ -27,8 +27,8 @@ export const encodePart = (part: PartInit): Buffer =>
   Buffer.concat([ChangeBatch.encode(part), StandbyPart.encode(part)]);
 export const decodePart = (bytes: Uint8Array): Part => ({ ...ChangeBatch.decode(bytes), ...StandbyPart.decode(bytes) });
 
-/** The incarnation of a lease that a part grants. Other partitions must know it before the grant has a log index (F6). */
-export const COPIED_INCARNATION = 1;
+/** The grant index of a lease that a part grants. Other partitions must know it before the grant has a log index (F6). */
+export const COPIED_GRANT_INDEX = 1;
 
 const HEAD_BYTES = 20;
 const STEP_BYTES = 24;

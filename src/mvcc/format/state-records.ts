@@ -8,7 +8,7 @@
 //    h key', revision, sub       an old version or a tombstone; see ../compat/records/history-records.ts
 // The other records are the same in both:
 //    l lease u64                 a lease and its TTL
-//    s lease u64                 a lease stub and its incarnation
+//    s lease u64                 a lease stub and its grant index
 //    a lease u64, key            a key attached to a lease
 //    m name                      counters, members, alarms, configuration
 //    t name                      cross-partition transactions; see txn-table.ts

@@ -12,7 +12,7 @@ import type { KeyRange, StoreIterator, Timers } from '../../runtime/ports.js';
 import { SerialQueue } from '../../runtime/serial.js';
 import type { StateBatch, StateGeneration } from '../../storage/storage-types.js';
 import { convertToRecords } from '../compat/conversion.js';
-import { encodeCommand, encodeGrant, encodeLeaseIds, encodeLeaseIncarnations, stamp } from '../format/command.js';
+import { encodeCommand, encodeGrant, encodeLeaseIds, encodeLeaseLives, stamp } from '../format/command.js';
 import { getDeferredDeletions } from '../format/deferred-deletions.js';
 import { Tag } from '../format/state-records.js';
 import { type MvccStore, openMvcc } from '../state-machine.js';
@@ -103,7 +103,7 @@ describe('a sweep', () => {
     Object.assign(limits, { massDeletionKeys: 0, massDeletionSliceKeys: 1 });
     const state = new CrashingState();
     const store = await open(state);
-    const lives = encodeLeaseIncarnations([{ id: 7n, incarnation: 1 }]);
+    const lives = encodeLeaseLives([{ id: 7n, grantIndex: 1 }]);
     await apply(store, grant(7n), ...times(5, (i) => put(nameOf(i), 7n)), [CommandKind.leaseRevoking, lives]);
     const name = { ...TxnName.empty(), number: 1 };
     const changes = [{ key: Buffer.from('late'), value: Buffer.from('v'), lease: 7n }];

@@ -92,7 +92,7 @@ describe('while a sweep is held up', () => {
     const { replica, store, put, resume, deleteRange } = await scene();
     await put('a', LEASE);
     await deleteRange();
-    const check = encodeCheck({ id: LEASE, incarnation: 1, version: 0, permitted: PERMITTED });
+    const check = encodeCheck({ id: LEASE, grantIndex: 1, version: 0, permitted: PERMITTED });
     const revoked = replica.run(CommandKind.leaseRevokeChecked, check);
     expect([await isWaiting(revoked), store.leaseCount]).toEqual([true, 2]);
     await resume();

@@ -30,7 +30,7 @@ interface HomeLease extends Holder {
 }
 
 interface Stub extends Holder {
-  readonly incarnation: number;
+  readonly grantIndex: number;
   /**
    * The lease version at which a revocation closed this stub to new keys (U7). It can be reopened only once the lease
    * has a higher version. Undefined if it is open.
@@ -84,11 +84,11 @@ export class LeaseTable {
 
   /** The log index of the lease's grant, as recorded in its stub; undefined if there is no stub. */
   stub(id: bigint): number | undefined {
-    return this.#stubs.get(id)?.incarnation;
+    return this.#stubs.get(id)?.grantIndex;
   }
 
   *stubs(): Iterable<LeaseLife> {
-    for (const [id, { incarnation }] of this.#stubs) yield { id, incarnation };
+    for (const [id, { grantIndex }] of this.#stubs) yield { id, grantIndex };
   }
 
   get stubCount(): number {
@@ -148,8 +148,8 @@ export class LeaseTable {
     return this.#leases.get(id) ?? this.#stubs.get(id);
   }
 
-  grant(batch: StateBatch, id: bigint, ttlSeconds: number, incarnation: number, owner?: LeaseOwner): void {
-    const plain = { id, ttlSeconds, incarnation, revoking: false, partitions: NO_PARTITIONS };
+  grant(batch: StateBatch, id: bigint, ttlSeconds: number, grantIndex: number, owner?: LeaseOwner): void {
+    const plain = { id, ttlSeconds, grantIndex, revoking: false, partitions: NO_PARTITIONS };
     const record = owner === undefined ? plain : { ...plain, owner };
     this.#leases.set(id, { record, keys: new LeaseKeys() });
     batch.put(leaseKey(id), encodeLease(record));
@@ -165,16 +165,16 @@ export class LeaseTable {
   }
 
   /**
-   * Returns the lease if it exists and comes from this grant of the ID (`incarnation`), not from an earlier or later
+   * Returns the lease if it exists and comes from this grant of the ID (`grantIndex`), not from an earlier or later
    * one.
    */
-  #findIncarnation({ id, incarnation }: LeaseLife): HomeLease | undefined {
+  #findLife({ id, grantIndex }: LeaseLife): HomeLease | undefined {
     const lease = this.#leases.get(id);
-    return lease?.record.incarnation === incarnation ? lease : undefined;
+    return lease?.record.grantIndex === grantIndex ? lease : undefined;
   }
 
   isAlive(life: LeaseLife): boolean {
-    return this.#findIncarnation(life) !== undefined;
+    return this.#findLife(life) !== undefined;
   }
 
   /**
@@ -182,7 +182,7 @@ export class LeaseTable {
    * being revoked.
    */
   register(batch: StateBatch, partition: number, life: LeaseLife): void {
-    if (this.#findIncarnation(life)?.record.revoking === false) this.addPartition(batch, life.id, partition);
+    if (this.#findLife(life)?.record.revoking === false) this.addPartition(batch, life.id, partition);
   }
 
   /** Like `register`, without its checks. A standby also copies the keys of a lease that is being revoked. */
@@ -197,14 +197,14 @@ export class LeaseTable {
    * partitions (U7).
    */
   raiseVersion(batch: StateBatch, life: LeaseLife): void {
-    const lease = this.#findIncarnation(life);
+    const lease = this.#findLife(life);
     if (lease === undefined || lease.record.revoking) return;
     this.#change(batch, lease, { reopened: (lease.record.reopened ?? 0) + 1 });
   }
 
   /** F3: marks the lease as being revoked. From now on, no new key is attached to it, here or elsewhere. */
   revoking(batch: StateBatch, life: LeaseLife): void {
-    const lease = this.#findIncarnation(life);
+    const lease = this.#findLife(life);
     if (lease === undefined || lease.record.revoking) return;
     this.#change(batch, lease, { revoking: true });
     for (const observer of this.#observers) observer.revoking(lease.record);
@@ -215,7 +215,7 @@ export class LeaseTable {
    * the log later has no effect.
    */
   checkpoint(batch: StateBatch, change: CheckpointChange): void {
-    const lease = this.#findIncarnation(change);
+    const lease = this.#findLife(change);
     if (lease === undefined) return;
     const { remainingMs } = change;
     const version = lease.record.checkpoint?.version ?? 0;
@@ -228,9 +228,9 @@ export class LeaseTable {
     batch.put(leaseKey(lease.record.id), encodeLease(lease.record));
   }
 
-  /** Whether this incarnation of the lease exists and is being revoked, so that its record may be deleted. */
+  /** Whether this life of the lease exists and is being revoked, so that its record may be deleted. */
   isEnding(life: LeaseLife): boolean {
-    return this.#findIncarnation(life)?.record.revoking === true;
+    return this.#findLife(life)?.record.revoking === true;
   }
 
   /**
@@ -242,38 +242,38 @@ export class LeaseTable {
   }
 
   /** Adds an open stub, which takes over the keys of an earlier one. On a standby, the source deletes those. */
-  putStub(batch: StateBatch, { id, incarnation }: LeaseLife): void {
-    this.#stubs.set(id, { incarnation, closedAt: undefined, keys: this.#stubs.get(id)?.keys ?? new LeaseKeys() });
-    batch.put(stubKey(id), encodeStub(incarnation));
+  putStub(batch: StateBatch, { id, grantIndex }: LeaseLife): void {
+    this.#stubs.set(id, { grantIndex, closedAt: undefined, keys: this.#stubs.get(id)?.keys ?? new LeaseKeys() });
+    batch.put(stubKey(id), encodeStub(grantIndex));
   }
 
   /**
    * Whether there is a stub for exactly this grant of the lease ID. Commands for another grant must not affect it (F6).
    */
-  hasStub({ id, incarnation }: LeaseLife): boolean {
-    return this.#stubs.get(id)?.incarnation === incarnation;
+  hasStub({ id, grantIndex }: LeaseLife): boolean {
+    return this.#stubs.get(id)?.grantIndex === grantIndex;
   }
 
   /**
    * Stops new keys from being attached to the lease in this partition. `version` is the lease version that the
    * revocation read.
    */
-  closeStub(batch: StateBatch, { id, incarnation }: LeaseLife, version: number): void {
+  closeStub(batch: StateBatch, { id, grantIndex }: LeaseLife, version: number): void {
     const stub = this.#stubs.get(id);
-    if (stub?.incarnation !== incarnation) return;
+    if (stub?.grantIndex !== grantIndex) return;
     stub.closedAt = Math.max(stub.closedAt ?? 0, version);
-    batch.put(stubKey(id), encodeStub(incarnation, stub.closedAt));
+    batch.put(stubKey(id), encodeStub(grantIndex, stub.closedAt));
   }
 
   /**
    * Lets keys be attached to the lease again, unless a revocation blocked that at `version` or later, since that
    * revocation may still succeed.
    */
-  reopenStub(batch: StateBatch, { id, incarnation }: LeaseLife, version: number): void {
+  reopenStub(batch: StateBatch, { id, grantIndex }: LeaseLife, version: number): void {
     const stub = this.#stubs.get(id);
-    if (stub?.incarnation !== incarnation || stub.closedAt === undefined || version <= stub.closedAt) return;
+    if (stub?.grantIndex !== grantIndex || stub.closedAt === undefined || version <= stub.closedAt) return;
     stub.closedAt = undefined;
-    batch.put(stubKey(id), encodeStub(incarnation));
+    batch.put(stubKey(id), encodeStub(grantIndex));
   }
 
   /** Deletes a stub. Its keys must already have been deleted, and so detached. */
@@ -379,8 +379,8 @@ export async function forgetOwners(state: GroupState, batch: StateBatch): Promis
   }
   for await (const records of batches(state.iterate(stubRange))) {
     for (const [key, record] of records) {
-      const { incarnation, closedAt } = decodeStub(record);
-      if (closedAt !== undefined) batch.put(key, encodeStub(incarnation));
+      const { grantIndex, closedAt } = decodeStub(record);
+      if (closedAt !== undefined) batch.put(key, encodeStub(grantIndex));
     }
   }
 }

@@ -20,7 +20,7 @@ import {
 import { TxnDecision, TxnName, TxnOutcome, TxnStaged, TxnState } from '../../../proto/gen/txn.js';
 import { RpcError } from '../../../src/errors.js';
 import { checkDelete, checkPut, checkTxn } from '../../../src/mvcc/eval/request-checks.js';
-import { encodeLeaseIncarnations, encodeRegistration } from '../../../src/mvcc/format/command.js';
+import { encodeLeaseLives, encodeRegistration } from '../../../src/mvcc/format/command.js';
 import type { MvccStore } from '../../../src/mvcc/state-machine.js';
 import { CommandKind, type LeaseLife } from '../../../src/mvcc/state-machine-types.js';
 
@@ -193,21 +193,20 @@ export class RandomCommands {
    */
   #life(ids: readonly bigint[]): LeaseLife {
     const id = this.#pick(ids);
-    const known = this.#store.lease(id)?.incarnation ?? this.#store.leaseStub(id);
+    const known = this.#store.lease(id)?.grantIndex ?? this.#store.leaseStub(id);
     const other = 1 + this.#random.below(this.#store.appliedIndex + 1);
-    return { id, incarnation: known !== undefined && this.#chance(0.8) ? known : other };
+    return { id, grantIndex: known !== undefined && this.#chance(0.8) ? known : other };
   }
 
   #leaseStep(): RandomCommand {
-    const { leaseRegister, leaseRevoking, leaseForget, leaseDrop, leaseExpireIncarnations, leaseStub, leaseCut } =
-      CommandKind;
+    const { leaseRegister, leaseRevoking, leaseForget, leaseDrop, leaseExpireLives, leaseStub, leaseCut } = CommandKind;
     const dice = this.#random.float();
     if (dice < 0.2) return { kind: leaseRegister, payload: encodeRegistration(2, [this.#life(HOME_LEASES)]) };
     if (dice < 0.5) {
-      const kind = this.#pick([leaseRevoking, leaseForget, leaseDrop, leaseExpireIncarnations]);
-      return { kind, payload: encodeLeaseIncarnations([this.#life(HOME_LEASES), this.#life(HOME_LEASES)]) };
+      const kind = this.#pick([leaseRevoking, leaseForget, leaseDrop, leaseExpireLives]);
+      return { kind, payload: encodeLeaseLives([this.#life(HOME_LEASES), this.#life(HOME_LEASES)]) };
     }
-    return { kind: dice < 0.8 ? leaseStub : leaseCut, payload: encodeLeaseIncarnations([this.#life(FAR_LEASES)]) };
+    return { kind: dice < 0.8 ? leaseStub : leaseCut, payload: encodeLeaseLives([this.#life(FAR_LEASES)]) };
   }
 
   // ---- cross-partition transactions ----
@@ -223,7 +222,7 @@ export class RandomCommands {
     if (this.#chance(0.3)) {
       const lives = [this.#life(LEASES), this.#life(LEASES)];
       const hasLeaseRevisions = this.#chance(0.5);
-      const payload = TxnOutcome.encode({ name, state, leases: encodeLeaseIncarnations(lives), hasLeaseRevisions });
+      const payload = TxnOutcome.encode({ name, state, leases: encodeLeaseLives(lives), hasLeaseRevisions });
       return { kind: CommandKind.txnCommit, payload, revisions: hasLeaseRevisions ? lives.length : 1 };
     }
     const revisions = 1 + this.#random.below(3);

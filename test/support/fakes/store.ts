@@ -320,7 +320,7 @@ export class FakeStore {
         return { kind: 'leaseGrant', id: ID, ttlSeconds: TTL };
       }
       case CommandKind.leaseRevoke:
-      case CommandKind.leaseExpireIncarnations:
+      case CommandKind.leaseExpireLives:
       case CommandKind.leaseRegister:
       case CommandKind.leaseRevoking:
       case CommandKind.leaseForget:
