@@ -49,9 +49,13 @@ export async function convertOldData(identity: Identity, options: OldDataOptions
   const { lineage, oldFormat, hasOldRecords } = identity;
   const isUnchecked = lineage !== undefined && mayBeMiscounted(identity);
   if (oldFormat === undefined && hasOldRecords !== true && !isUnchecked) return identity;
-  const store = await openStateStore(options.runtime, `${options.config.dataDir}/member/state`);
+  const { config, runtime, createFront } = options;
+  const store = await openStateStore(runtime, `${config.dataDir}/member/state`);
   try {
-    return await new OldData(identity, store, options).convert();
+    // Even if nothing needs converting, counting the keys of a large member can outlast a liveness probe.
+    return await whileServingProbes(config, { createFront, logger: runtime.logger }, UPGRADING, () =>
+      new OldData(identity, store, options).convert(),
+    );
   } finally {
     await store.close();
   }
@@ -76,20 +80,17 @@ class OldData {
   }
 
   async convert(): Promise<Identity> {
-    const { config, runtime, createFront } = this.#options;
     const system = await this.#examine();
     const { oldFormat, hasOldRecords } = this.#identity;
     const hasWork = this.#withRecords.length + this.#miscounted.length > 0;
     if (oldFormat === undefined && hasOldRecords !== true && !hasWork) return this.#identity;
-    await whileServingProbes(config, { createFront, logger: runtime.logger }, UPGRADING, () =>
-      whileAnsweringPeers(
-        this.#options,
-        () => this.#identity,
-        async () => {
-          if (oldFormat !== undefined) await this.#awaitUpgrade(system);
-          await this.#convertAll();
-        },
-      ),
+    await whileAnsweringPeers(
+      this.#options,
+      () => this.#identity,
+      async () => {
+        if (oldFormat !== undefined) await this.#awaitUpgrade(system);
+        await this.#convertAll();
+      },
     );
     return this.#identity;
   }
