@@ -51,9 +51,12 @@ export class RealLogFolder implements LogFolder {
     return this.#sync;
   }
 
-  /** On a small or full disk a large log file would take most of the reserve. */
+  /**
+   * On a small or full disk a large log file would take most of the reserve. And even an idle log keeps up to five files,
+   * whose space a replica may need.
+   */
   get lengthMax(): number {
-    const affordable = Math.floor((this.#reserve()?.newFileBytesMax ?? Number.POSITIVE_INFINITY) / MiB) * MiB;
+    const affordable = Math.floor((this.#reserve()?.newFileBytesMax ?? Number.POSITIVE_INFINITY) / 2 / MiB) * MiB;
     return Math.max(this.lengthMin, Math.min(8 * MiB, affordable));
   }
 
