@@ -4,7 +4,7 @@ import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { expect, onTestFinished } from 'vitest';
 import { spoolIn } from '../../../src/data-directory/spool-folder.js';
 import { outputOf, run } from '../../kvctl/run.js';
-import { retryWhileCopying } from '../../procedures/retry.js';
+import { COPY_MS, retryWhileCopying } from '../../procedures/retry.js';
 import type { GuideProcedure } from '../../procedures/shapes/on-shape.js';
 import { REPLICAS } from '../../procedures/shapes/shape.js';
 import type { Site } from '../../procedures/shapes/site.js';
@@ -44,11 +44,14 @@ const mirrorToEtcd: GuideProcedure = {
     const etcd = site.successor([], 'etcd');
     await etcd.step('start etcd', () => etcd.cluster.bootstrap(1));
     const [from, to] = [await site.fullest(), etcd.cluster.members[0] as Member];
-    const mirror = startKvctl(['make-mirror', '--prefix=data-', `--endpoints=${from.endpoint}`, to.endpoint]);
+    // The first page has all data.
+    const flags = ['--prefix=data-', `--endpoints=${from.endpoint}`, `--command-timeout=${COPY_MS}ms`];
+    const mirror = startKvctl(['make-mirror', ...flags, to.endpoint]);
     onTestFinished(() => void mirror.child.kill('SIGKILL'));
     const keysAt = (at: Site): Promise<string> => at.kvctl('get data- --prefix --keys-only');
     const keys = await keysAt(site);
-    await retryWhileCopying('waiting for the mirror', async () => expect(await keysAt(etcd)).toBe(keys));
+    const copied = retryWhileCopying('waiting for the mirror', async () => expect(await keysAt(etcd)).toBe(keys));
+    expect(await Promise.race([copied, mirror.ended]), 'the outcome of make-mirror').toBeUndefined();
     mirror.child.kill('SIGKILL');
     await etcd.data.verify(etcd.callers);
   },
