@@ -5,6 +5,7 @@ import { ManualLoop } from '../../test/support/fakes/manual-loop.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import type { Timers } from '../runtime/ports.js';
+import { tickBudgetOf } from '../runtime/tick-budget.js';
 import { AdmissionQueue, GET, type ReadEstimate } from './admission-queue.js';
 import { MemoryBudget } from './memory-budget.js';
 
@@ -48,7 +49,7 @@ function setup() {
     return drain();
   };
   const names = (): string[] => [...running.keys()];
-  return { loop, queue, timeouts, cancels, callOf, workOf, read, drain, end, expire, names };
+  return { loop, timers, queue, timeouts, cancels, callOf, workOf, read, drain, end, expire, names };
 }
 
 it('bounds running work, first serves the caller with the least, and skips cancelled work', async () => {
@@ -142,6 +143,24 @@ it('a tick limits the number of reads that go on after their start, and only the
   while (!loop.isIdle) await loop.tick();
   for (let i = 0; i < 200; i++) void read(`user${i}`, SCAN);
   expect([cached, names().length]).toEqual([2_000, limits.tickSlicesMax]);
+});
+
+it('waiting reads get their whole allowance between bursts of new connections', async () => {
+  const { queue, loop, timers, callOf } = setup();
+  const accept = (): void => {
+    tickBudgetOf(timers).accepted();
+    loop.nowMs += 1;
+  };
+  await loop.tick(accept);
+  let started = 0;
+  const work = (): void => {
+    started++;
+    loop.nowMs += 1 / 8;
+  };
+  for (let i = 0; i < 500; i++) void queue.read(SCAN, callOf('a'), work);
+  expect(started).toBe(0);
+  while (started === 0) await loop.tick(accept);
+  expect(started).toBe(8 * limits.tickSliceMs);
 });
 
 it('a get waits only if its own caller has read many large values, and then only for the tick budget', async () => {

@@ -280,7 +280,7 @@ export class AdmissionQueue {
         if (request === undefined) continue;
         const isStalled = request.isStalled?.() === true;
         if (from.isPaced && !isStalled) {
-          if (!mayStart && !this.#tryStart()) continue;
+          if (!mayStart && !this.#tryStart(hasTurn)) continue;
           mayStart = false;
         }
         hasMoved = true;
@@ -295,8 +295,8 @@ export class AdmissionQueue {
   }
 
   /** Counts a start in this tick's budget. If that is used up, the queue advances again in a later tick. */
-  #tryStart(): boolean {
-    if (this.#starts.tryBegin()) return true;
+  #tryStart(hasTurn: boolean): boolean {
+    if (hasTurn ? this.#starts.tryContinue() : this.#starts.tryBegin()) return true;
     if (this.#awaitsTick) return false;
     this.#awaitsTick = true;
     this.#starts.enqueue(() => {

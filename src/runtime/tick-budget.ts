@@ -52,6 +52,11 @@ export class TickQueue {
     return this.waiting === 0 && !this.#host.isAccepting() && this.#count();
   }
 
+  /** Like `tryBegin`, for an enqueued task that starts several. It has waited for new connections already. */
+  tryContinue(): boolean {
+    return this.#count();
+  }
+
   /** Reports that a task has ended in the step in which it began. The clock shows all its work, so only its time counts. */
   ended(): void {
     this.#ended++;
