@@ -31,6 +31,7 @@ export interface CallContext {
   /**
    * `fn` runs if the call ends before its handler ends it: on cancellation, deadline, connection loss or a malformed
    * message. `byCaller` is true if the client cancelled or disconnected, and false if the server aborted the call.
+   * If that has happened already, `fn` runs at once.
    */
   onCancel(fn: (byCaller: boolean) => void): void;
 }

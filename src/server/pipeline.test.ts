@@ -150,6 +150,15 @@ describe('a pipeline', () => {
     expect(calls[2]?.cancelled).toBe(true);
   });
 
+  it('reports a cancellation to a handler that listens only later, as a read does after its ReadIndex round', () => {
+    const stream = open();
+    stream.write(ask(1, 2));
+    stream.write({ cancelled: [1] });
+    const reported: [number, boolean][] = [];
+    for (const [i, { context }] of calls.entries()) context.onCancel((byCaller) => reported.push([i + 1, byCaller]));
+    expect(reported).toEqual([[1, true]]);
+  });
+
   it('responds to all started calls before it ends', async () => {
     const stream = open();
     stream.write(ask(1));

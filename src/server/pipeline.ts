@@ -379,6 +379,8 @@ class OpenCall implements CallContext {
   readonly #onEnd: (code: Code) => void;
   #metadata: ReadonlyMap<string, string> | undefined;
   #cancels: ((byCaller: boolean) => void)[] | undefined;
+  /** Undefined until the call is cancelled. */
+  #cancelledByCaller: boolean | undefined;
 
   constructor(
     raw: Uint8Array,
@@ -407,12 +409,14 @@ class OpenCall implements CallContext {
   }
 
   onCancel(fn: (byCaller: boolean) => void): void {
-    if (this.#cancels === undefined) this.#cancels = [fn];
+    if (this.#cancelledByCaller !== undefined) fn(this.#cancelledByCaller);
+    else if (this.#cancels === undefined) this.#cancels = [fn];
     else this.#cancels.push(fn);
   }
 
   /** Cancels the call before its handler has responded. */
   end(byCaller: boolean, code: Code = Code.canceled): void {
+    this.#cancelledByCaller = byCaller;
     this.#onEnd(code);
     this.memory?.close();
     for (const fn of this.#cancels ?? []) fn(byCaller);
