@@ -331,7 +331,7 @@ it('begins no conversion for which the volume has no space', async () => {
   const machine = new Machine();
   const { disk } = machine;
   await machine.fill((await machine.open(undefined)) as Disk);
-  machine.spareBytes = (await disk.usedBytes(STATE)) - 1;
+  machine.spareBytes = (await disk.usedBytes(STATE)) + (await disk.usedBytes(LOG)) - 1;
   await expect(machine.open(given(KEY))).rejects.toThrow(/^encrypting the data needs .* Nothing was changed/);
   expect(await machine.count((await machine.open(undefined)) as Disk)).toBe(2 * RECORDS);
   machine.spareBytes = await disk.usedBytes(DIR);

@@ -100,8 +100,10 @@ async function verifyStores(disk: Disk, { stores, declareFiles }: EncryptionOpti
 async function checkSpace(disk: Disk, options: EncryptionOptions, isEncrypting: boolean): Promise<void> {
   const spareBytes = await options.spareBytesFor?.(isEncrypting);
   if (spareBytes === undefined) return;
+  // Nested folders may be on different volumes. A log takes at most half of the space that is available to it.
+  const folders = options.isNested === true ? options.stores : [...options.stores, ...options.logs];
   let neededBytes = 0;
-  for (const path of options.stores) neededBytes += await disk.usedBytes(isEncrypting ? path : encryptedPath(path));
+  for (const path of folders) neededBytes += await disk.usedBytes(isEncrypting ? path : encryptedPath(path));
   if (neededBytes <= spareBytes) return;
   throw new ConfigError(
     `${isEncrypting ? 'encrypting' : 'decrypting'} the data needs ${bytesText(neededBytes)} for a second copy, but the volume has ${bytesText(spareBytes)} to spare. Nothing was changed. Enlarge the volume, or replace this member with a new one`,
