@@ -96,12 +96,6 @@ export class Fields {
     return Array.isArray(found) ? found : this.#refuse(name, 'a list');
   }
 
-  objectOrNull(name: string): Fields | null {
-    const found = this.#get(name);
-    if (found === null) return null;
-    return found === undefined ? this.#refuse(name, 'an object or null') : new Fields(found, `${this.#where}.${name}`);
-  }
-
   #get(name: string): Json | undefined {
     const value = this.#value;
     if (value === null || typeof value !== 'object' || Array.isArray(value))

@@ -1,6 +1,7 @@
 // Who leads next. Whenever a leader gives a group away and nobody has named the target, `successor` chooses it: the
 // reason says who qualifies, and one order, the same for all reasons, says who is best. transfer-driver.ts collects the
-// facts from the monitors, and carries out the transfer. Without a leader, Raft elects one (election-order.ts).
+// facts from the monitors, and carries out the transfer, except that the Raft core does so for `unfit`. Without a
+// leader, Raft elects one (election-order.ts).
 //
 // Invariant: a transfer that the leader could do without (`balancing`, `brokenLink`) never goes to a member that declines
 // leadership or has more cut links, and `brokenLink` always lowers the number of cut links. So no reason undoes another,
