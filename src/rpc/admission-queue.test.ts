@@ -59,10 +59,10 @@ it('bounds running work, first serves the caller with the least, and skips cance
   cancels.get('a-4')?.(true);
   expect(await results[3]).toContain('context canceled');
   await end('a-1');
+  await end('b-1');
+  expect(names()).toEqual(['a-2', 'a-3', 'b-2']);
   await end('a-2');
-  expect(names()).toEqual(['a-3', 'b-1', 'b-2']);
-  await end('a-3');
-  expect(names()).toEqual(['b-1', 'b-2', 'a-5']);
+  expect(names()).toEqual(['a-3', 'b-2', 'a-5']);
 });
 
 it.each([1, 50])('50 long scans of %i callers run a few at a time', async (callers) => {
@@ -87,6 +87,18 @@ it.each(['ends', 'takes long'])(
     expect(names().slice(-2)).toEqual(['crowd-short', 'other-long']);
   },
 );
+
+it('a caller keeps its turn while its oldest requests time out', async () => {
+  const { read, names, end, cancels } = setup();
+  const others = 2 * limits.longScansMax;
+  for (let i = 0; i < 10 * others; i++) void read(`user${i % others}-${i}`, LONG);
+  for (let i = 0; i < 10 * others; i++) read(`hasty-${i}`, LONG).catch(() => {});
+  for (let i = 0; i <= others; i++) {
+    cancels.get(`hasty-${i}`)?.(false);
+    await end(names()[0] as string);
+  }
+  expect(names().filter((name) => name.startsWith('hasty'))).toHaveLength(1);
+});
 
 it('long scans that never end remain bounded by their memory', async () => {
   const { read, names, expire } = setup();

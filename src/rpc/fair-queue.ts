@@ -57,18 +57,25 @@ export class FairQueue<T extends Ticket> {
     return next !== undefined && this.#fits(next) ? next : undefined;
   }
 
-  /** Removes a waiting ticket, and moves its caller behind the others. Returns false if it was not waiting. */
+  /**
+   * Removes a waiting ticket. Returns false if it was not waiting. Its caller keeps its position, or one whose requests
+   * keep timing out would never be served.
+   */
   remove(ticket: T): boolean {
     const waiting = this.#waitingByCaller.get(ticket.caller);
     if (waiting === undefined || !waiting.delete(ticket)) return false;
-    this.#waitingByCaller.delete(ticket.caller);
-    if (waiting.size > 0) this.#waitingByCaller.set(ticket.caller, waiting);
+    if (waiting.size === 0) this.#waitingByCaller.delete(ticket.caller);
     return true;
   }
 
+  /** Counts a ticket as running, and moves its caller behind the others that wait. */
   begin({ caller, weight }: T): void {
     this.#running += weight;
     this.#runningByCaller.set(caller, (this.#runningByCaller.get(caller) ?? 0) + weight);
+    const waiting = this.#waitingByCaller.get(caller);
+    if (waiting === undefined) return;
+    this.#waitingByCaller.delete(caller);
+    this.#waitingByCaller.set(caller, waiting);
   }
 
   end({ caller, weight }: T): void {
