@@ -46,3 +46,20 @@ it('a transferee does not campaign if the leader has resumed appending meanwhile
   apply();
   expect([raft.role, raft.term]).toEqual(['follower', 1]);
 });
+
+// A transferee without a vote cannot campaign, and proposals would wait for it until the transfer times out.
+it.each([
+  ['remove', 3n, true],
+  ['addLearner', 3n, true],
+  ['addLearner', 2n, false],
+] as const)('a transfer ends only if its target loses its vote: %s %s', (type, node, ends) => {
+  const raft = new Raft({ ...firstOfThree().config, preVote: false });
+  raft.campaign();
+  for (const from of [2n, 3n]) raft.step(message(MessageType.voteResponse, 1n, 1, { from }));
+  raft.ready();
+  raft.persisted(raft.term, 0);
+  expect(raft.transferLeadership(3n).ok).toBe(true);
+  const data = encodeConfChange([{ type, node }], false);
+  raft.applyConfChange({ term: 1, index: 1, type: EntryType.confChange, data });
+  expect(raft.propose([Buffer.of(1)]).ok).toBe(ends);
+});

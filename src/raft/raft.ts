@@ -282,7 +282,7 @@ export class Raft implements RaftCore {
       this.#replication?.configure(this.#conf);
       this.#maybeCommit();
       this.#leaveIfDemoted();
-      if (!this.#replication?.followers.has(this.#transferee)) this.#transferee = NO_NODE;
+      if (this.#replication?.followers.get(this.#transferee)?.learner !== false) this.#transferee = NO_NODE;
     }
     return this.#conf;
   }
