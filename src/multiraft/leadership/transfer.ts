@@ -23,7 +23,10 @@ export async function transferLeadership<G extends GroupHandle>(
     if (!raft.transferLeadership(to).ok) throw errors.notLeader();
     host.schedule(group);
     // A third member may win, such as the target of an earlier transfer. Waiting on would only delay a planned stop.
-    const hasEnded = (): boolean => ![host.self, NO_NODE].includes(group.leadership.leader) || isClosed();
+    const hasSuccessor = (): boolean => ![host.self, NO_NODE].includes(group.leadership.leader);
+    // The target may have stopped at the same moment. The others elect a leader as soon as this member has stopped too.
+    const areBothLeaving = (): boolean => host.leaving && host.peer(to)?.up !== true;
+    const hasEnded = (): boolean => hasSuccessor() || areBothLeaving() || isClosed();
     await poll(host.runtime, hasEnded, limits.leaderTransferPollMs, electionMs * 2);
     if (group.leadership.leader !== to) throw isClosed() ? errors.stopped() : errors.timeout();
   };

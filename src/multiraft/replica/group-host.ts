@@ -19,6 +19,7 @@ export interface GroupHost<G extends GroupHandle> extends LeaderClientHost {
   readonly ticks: number;
   readonly beatsPerElection: number;
   readonly hostsMany: boolean;
+  readonly leaving: boolean;
   readonly spareVoters?: SpareVoters | undefined;
   readonly transfers: Pick<TransferDriver, 'handOver'>;
   schedule(group: G): void;

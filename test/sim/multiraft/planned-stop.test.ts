@@ -6,9 +6,9 @@ import { Scenario } from '../divergence/scenario.js';
 /** Much less than an election timeout. */
 const HAND_OVER_MS_MAX = 300;
 
-/** Three members with one group. The followers are in the order of their IDs, which breaks ties between successors. */
-async function start(seed: number) {
-  const cluster = await Scenario.begin({ partitions: 1, corruptCheckMs: 5_000 }, 3, seed);
+/** A cluster with one group. The followers are in the order of their IDs, which breaks ties between successors. */
+async function start(seed: number, size = 3) {
+  const cluster = await Scenario.begin({ partitions: 1, corruptCheckMs: 5_000 }, size, seed);
   cluster.closeClients();
   const idOf = (name: string): bigint => cluster.servicesOf(name).memberId;
   const leader = cluster.leader as string;
@@ -53,4 +53,18 @@ it.each([1, 2, 3, 4])('is not delayed by a transfer that has just begun: seed %i
   await cluster.wait(cluster.node(leader)!.stop());
   expect(cluster.world.nowMs - startMs).toBeLessThan(HAND_OVER_MS_MAX);
   expect(followers).toContain(cluster.leader);
+});
+
+it('is not delayed by a successor that stops at the same moment', async () => {
+  const { cluster, leader, followers } = await start(1, 5);
+  await cluster.world.advance(500);
+  const stopped: string[] = [];
+  const stop = async (name: string): Promise<void> => {
+    await cluster.node(name)!.stop();
+    stopped.push(name);
+  };
+  for (const name of [leader, followers[0]]) void stop(name);
+  await cluster.world.advance(HAND_OVER_MS_MAX);
+  expect(stopped).toEqual([followers[0], leader]);
+  expect(followers.slice(1)).toContain(cluster.leader);
 });
