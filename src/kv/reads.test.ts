@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest';
-import { RangeRequest, RangeResponse, TxnRequest } from '../../proto/gen/rpc.js';
+import { RangeRequest, RangeResponse, SortOrder, TxnRequest } from '../../proto/gen/rpc.js';
 import { MAX_STALENESS_MS } from '../../proto/metadata.js';
 import { FakeContext } from '../../test/support/fakes/call.js';
 import { ManualLoop } from '../../test/support/fakes/manual-loop.js';
@@ -190,6 +190,23 @@ it('H5: a read is routed again if the routes change while it waits for its ReadI
   expect(await read('k', new Map([[MAX_STALENESS_MS, '0']]))).toBe(NEWEST);
   expect(stores.map(({ mock }) => mock.calls.length)).toEqual([0, 1]);
 });
+
+it.each([
+  [SortOrder.NONE, 0, true],
+  [SortOrder.DESCEND, 0, true],
+  [SortOrder.DESCEND, limits.rangeBatchKeys + 1, true],
+  [SortOrder.DESCEND, limits.rangeBatchKeys, false],
+])(
+  'a remote range is streamed unless it is sorted and short: order %i, limit %i',
+  async (sortOrder, limit, isStreamed) => {
+    const { reads, first } = setup([200], { k: [1] });
+    Object.assign(first, { isHere: false });
+    const range = vi.spyOn(first.reader, 'range');
+    const request = { ...RangeRequest.empty(), key: Buffer.from('k'), rangeEnd: Buffer.from('l'), sortOrder, limit };
+    await reads.range(request, new FakeContext(Buffer.alloc(0), {}));
+    expect(range.mock.calls.map(([, take]) => take !== undefined)).toEqual([isStreamed]);
+  },
+);
 
 it('a serializable get of a local key is served synchronously', () => {
   const request = { ...RangeRequest.empty(), key: Buffer.from('k'), serializable: true };

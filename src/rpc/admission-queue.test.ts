@@ -65,6 +65,22 @@ it('bounds running work, first serves the caller with the least, and skips cance
   expect(names()).toEqual(['a-3', 'b-2', 'a-5']);
 });
 
+it('gives free capacity to the caller with less running work, although another has waited longer', async () => {
+  const { read, names, end } = setup();
+  for (let i = 0; i < 2 * limits.streamedScansMin; i++) void read(`a-${i}`, SCAN);
+  for (const name of ['b-1', 'b-2']) void read(name, SCAN);
+  await end('a-0');
+  await end('a-1');
+  expect(names().slice(-2)).toEqual(['b-1', 'b-2']);
+});
+
+it('reads of a partition without a leader are bounded, and leave their class free for others', () => {
+  const { queue, callOf, read, names } = setup();
+  for (let i = 0; i < 5; i++) void read(`a-${i}`, { ...SORTED, isStalled: () => true });
+  expect(names()).toEqual(['a-0', 'a-1', 'a-2']);
+  expect(queue.read({ ...SORTED, isStalled: () => false }, callOf('a'), () => 'at once')).toBe('at once');
+});
+
 it.each([1, 50])('50 long scans of %i callers run a few at a time', async (callers) => {
   const { read, names, end, timeouts } = setup();
   for (let i = 0; i < 50; i++) void read(`user${i % callers}-${i}`, LONG);
