@@ -13,7 +13,7 @@ import { startIdempotencyExpiry } from './idempotency-retention.js';
  */
 function ledGroup() {
   const forgotten: number[] = [];
-  const store = { appliedIndex: 0, answers: { hasIdleSince: () => true } };
+  const store = { appliedIndex: 0, idempotency: { hasIdleSince: () => true } };
   const propose = async (kind: CommandKind, payload: Uint8Array): Promise<object> => {
     expect(kind).toBe(CommandKind.expireIdempotencyRecords);
     forgotten.push(unpackNumbers(payload, 1)[0] as number);

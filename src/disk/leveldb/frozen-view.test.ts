@@ -3,7 +3,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { removeFolder, temporaryFolder } from '../os/temporary-folder.js';
 import { openLevel } from './level-store.js';
 
-const binding = createRequire(import.meta.url)('classic-level/cluster-binding.js');
+const binding = createRequire(import.meta.url)('classic-level/binding.js');
 const b = (text: string): Buffer => Buffer.from(text);
 
 // A seek blocks the event loop while it skips over deleted records.

@@ -6,7 +6,7 @@ import { removeFolder, temporaryFolder } from '../os/temporary-folder.js';
 import { openLevel } from './level-store.js';
 import { READ_AHEAD_BYTES } from './pinned.js';
 
-const binding = createRequire(import.meta.url)('classic-level/cluster-binding.js');
+const binding = createRequire(import.meta.url)('classic-level/binding.js');
 const b = (text: string): Buffer => Buffer.from(text, 'latin1');
 let folder: string;
 let store: OrderedStore;

@@ -108,7 +108,7 @@ describe('a compaction that would split the versions of a key over two tables', 
 it('no operation leaves a snapshot open in the binding, or lets the binding take its own', async () => {
   await write({ a: '1', b: '2' });
   type Native = Record<string, (...args: unknown[]) => unknown>;
-  const binding = createRequire(import.meta.url)('classic-level/cluster-binding.js') as Native;
+  const binding = createRequire(import.meta.url)('classic-level/binding.js') as Native;
   const calls = (name: string): unknown[][] => vi.spyOn(binding, name).mock.calls;
   const [taken, released] = [calls('snapshot_init'), calls('snapshot_close')];
   const [iterators, clears] = [calls('iterator_init'), calls('db_clear')];
@@ -135,7 +135,7 @@ it('a defragmentation removes the tables that a concurrent getMany was reading',
   await store.compactRange(b('a'), b('~'));
   await write({ k: 'new' });
   // The lookup stays in flight until the defragmentation has flushed and rewritten the table.
-  const binding = createRequire(import.meta.url)('classic-level/cluster-binding.js');
+  const binding = createRequire(import.meta.url)('classic-level/binding.js');
   const { iterator_nextv: read, db_compact_range: compact } = binding;
   const rewritten = new Promise<void>((resolve) => {
     vi.spyOn(binding, 'db_compact_range').mockImplementation(async (...args: unknown[]) => {

@@ -21,12 +21,12 @@ const applied = (index: number): ApplyResult => ({
 /** A fake leader that proposes the commands it receives. */
 function leader(
   propose: (payload: string) => Promise<ApplyResult>,
-  answers = new IdempotencyTable(),
+  idempotency = new IdempotencyTable(),
   held: readonly unknown[] = [],
 ): (call: ReturnType<typeof submitted>) => unknown {
   const handlers = new Map<PeerMethod, LeaderHandler>();
   const group = {
-    store: { quotaBytes: 0, answers },
+    store: { quotaBytes: 0, idempotency },
     propose: (_: CommandKind, payload: Uint8Array) => propose(Buffer.from(payload).toString()),
     setLeaderHandler: (method: PeerMethod, handler: LeaderHandler) => void handlers.set(method, handler),
   };
@@ -91,10 +91,10 @@ describe('commands for a partition without a local replica', () => {
   );
 
   it('are rejected if their idempotency key belongs to another user', async () => {
-    const answers = new IdempotencyTable();
+    const idempotency = new IdempotencyTable();
     const id = { name: 'a', number: 1, settled: 0, user: 'anna', isolated: false };
     const response = Buffer.alloc(0);
-    answers.keep(
+    idempotency.keep(
       id,
       {
         number: 1,
@@ -107,7 +107,7 @@ describe('commands for a partition without a local replica', () => {
       },
       1,
     );
-    const call = leader(() => Promise.resolve(applied(7)), answers);
+    const call = leader(() => Promise.resolve(applied(7)), idempotency);
     const write = (user: string) => {
       const payload = OnceWrite.encode({ id: { ...id, number: 2, user }, kind: CommandKind.put });
       return call(submitted([{ kind: CommandKind.once, payload, waitMs: 100 }]));
