@@ -13,7 +13,8 @@ import {
 } from '../../../proto/gen/peer.js';
 import { addressOf, type NodeConfig } from '../../config.js';
 import { ConfigError } from '../../errors.js';
-import { decodeOrEmpty } from '../../multiraft/transport/member-query.js';
+import { decodeOrEmpty, queryStanding } from '../../multiraft/transport/member-query.js';
+import { refuseOldCluster } from '../../multiraft/transport/old-peers.js';
 import type { Link, Listener, Runtime } from '../../runtime/ports.js';
 import { AGAIN, retry } from '../../runtime/retry.js';
 import {
@@ -113,6 +114,8 @@ export class Candidate {
   #mayPromise = false;
   /** The cluster that this node asks to join. */
   #wanted = 0n;
+  /** The cluster whose version this node has found to be supported. Invariant: it asks to join no other. */
+  #supported = 0n;
   /** Addresses besides the seeds, with the time when each was last mentioned. */
   readonly #learned = new Map<string, number>();
   #neighbourUrls: string[] = [];
@@ -134,7 +137,7 @@ export class Candidate {
 
   /**
    * Resolves to undefined if the node is stopped first. For the coordinator, the cluster exists only once the caller has
-   * stored the entry. Rejects with ConfigError if a port is in use or the cluster has other partitions.
+   * stored the entry. Rejects with ConfigError if a port is in use, or the cluster has other partitions or is too old.
    */
   async run(): Promise<ClusterPlace | undefined> {
     const { config, runtime, isStopped } = this.#options;
@@ -186,7 +189,7 @@ export class Candidate {
     this.#wanted = 0n;
     const proposal = this.#proposal;
     this.#proposal = undefined;
-    if (members.length > 0) return this.#join(members, firstFailure(round));
+    if (members.length > 0) return this.#join(members, round);
     const obstacle = seeds.problem ?? firstFailure(round);
     // A node that responds unusably may be a running member, so do not suggest that the cluster is lost.
     if ([...round.values()].some((r) => typeof r === 'string' && r !== 'silent')) return firstFailure(round) ?? '';
@@ -242,7 +245,7 @@ export class Candidate {
       this.#knowsCluster = true;
   }
 
-  #join(members: readonly JoinMember[], failure: string | undefined): ClusterPlace | string {
+  async #join(members: readonly JoinMember[], round: Round): Promise<ClusterPlace | string> {
     const { config, former, settings } = this.#options;
     const { memberId, promise } = this.#record;
     const first = members.find((m) => m.incarnationId !== 0n) ?? (members[0] as JoinMember);
@@ -277,11 +280,25 @@ export class Candidate {
     const urls = members.flatMap((m) => m.members.flatMap(({ peerUrls }) => peerUrls));
     if (this.#record.replaces !== true && urls.some((url) => config.advertisePeerUrls.includes(url)))
       this.#store({ ...this.#record, replaces: true });
+    if (this.#supported !== clusterId) await this.#checkVersion(clusterId, round);
+    if (this.#supported !== clusterId) return `waiting for a member of cluster ${hex(clusterId)} to report its version`;
     if (!isSurplus(config.name, settings.size?.())) this.#wanted = clusterId;
     const waiting = members.some(({ hasLeader }) => hasLeader)
       ? `waiting for the leader of cluster ${hex(clusterId)} to add this node`
       : `waiting for the leader of cluster ${hex(clusterId)}, which needs a quorum of members with data: start them, or, if their data is lost, recover one that has data with --force-new-cluster (recoverFrom in the Helm chart)`;
-    return members.find((m) => m.reason !== '')?.reason ?? withDetail(waiting, failure);
+    return members.find((m) => m.reason !== '')?.reason ?? withDetail(waiting, firstFailure(round));
+  }
+
+  /**
+   * Rejects with ConfigError if the cluster is too old. Its leader would admit this node all the same, and keep a learner
+   * that cannot run, with a directory that the old release refuses. A join response has no version, so this takes a query.
+   */
+  async #checkVersion(clusterId: bigint, round: Round): Promise<void> {
+    const addresses = [...round].flatMap(([address, r]) => (typeof r !== 'string' && r.member ? [address] : []));
+    const asker = { clusterId, memberId: this.#record.memberId };
+    const responses = await queryStanding(this.#options.runtime, addresses, asker);
+    refuseOldCluster(responses);
+    if (responses.length > 0) this.#supported = clusterId;
   }
 
   /** Every address of the round has responded as empty. `proposal` is what this node proposed in that round. */
