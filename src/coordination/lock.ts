@@ -55,7 +55,13 @@ export class Locks {
   async #isTaken({ name, lease, admission }: LockAcquisition): Promise<boolean> {
     const prefix = candidatePrefix(name);
     const own = candidateKey(prefix, admission, lease);
-    const request = { ...RangeRequest.empty(), ...admission.counts(prefix), keysOnly: true };
+    // Enough keys to fill the lock, and the caller's own.
+    const request = {
+      ...RangeRequest.empty(),
+      ...admission.counts(prefix),
+      keysOnly: true,
+      limit: admission.beside + 2,
+    };
     const { response } = await readNewestUnder(this.#services, prefix, (now) => now.range(request));
     return response.kvs.filter(({ key }) => Buffer.compare(key, own) !== 0).length > admission.beside;
   }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { KeyValue } from '../../proto/gen/kv.js';
 import { RoutingTable } from '../../proto/gen/routing.js';
-import { candidatePrefix } from '../lock-queue/candidate.js';
+import { candidatePrefix, candidatesUnder } from '../lock-queue/candidate.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { RoutingRecord } from '../mvcc/tables/routing-record.js';
 import { createRouter } from '../placement/routing/router.js';
@@ -59,7 +59,9 @@ it('candidates are read from the leader while the local replica may lack some', 
   const router = createRouter(stores as unknown as GroupHandle[]);
   const services = { router, rerouting: { run: (work: () => unknown) => work() } } as unknown as CoordinationServices;
   const prefix = candidatePrefix(Buffer.from('lock'));
-  const seen = async () => [onlyCandidate(services, prefix), ...(await readCandidates(services, prefix, false))];
+  const range = { ...candidatesUnder(prefix), keysOnly: false };
+  const after = async (entered: number) => (await readCandidates(services, prefix, range, entered)).kvs;
+  const seen = async () => [onlyCandidate(services, prefix), ...(await after(0))];
   expect(await seen()).toEqual([here, here]);
   const table = RoutingTable.decode(RoutingTable.encode({ version: 1, slots: [{ first: 0, partition: 2 }] }));
   const apply = (partition: number) =>
@@ -69,6 +71,5 @@ it('candidates are read from the leader while the local replica may lack some', 
   apply(2);
   expect(await seen()).toEqual([here, here]);
   // The leader acknowledged the candidate's entry, and the new local replica has not applied it yet.
-  const after = (entered: number) => readCandidates(services, prefix, false, entered);
   expect([await after(5), await after(6)]).toEqual([[here], [there]]);
 });

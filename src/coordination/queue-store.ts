@@ -4,7 +4,7 @@ import type { KeyValue } from '../../proto/gen/kv.js';
 import type { TxnRequestInit } from '../../proto/gen/rpc.js';
 import { RangeRequest, SortOrder, SortTarget, TxnRequest } from '../../proto/gen/rpc.js';
 import { errors, invariant } from '../errors.js';
-import { candidatesUnder } from '../lock-queue/candidate.js';
+import { candidatesUnder, type Watched } from '../lock-queue/candidate.js';
 import { foundBy } from '../lock-queue/place.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { localOrRemote, ReplicaView } from '../multiraft/remote/replica-view.js';
@@ -60,33 +60,39 @@ export const readNewestUnder = <T>(
   read: (snapshot: ReadSnapshot) => Promise<T>,
 ): Promise<{ response: T; revision: number }> => readAt(() => snapshotUnder(services, prefix), read);
 
+export interface Candidates {
+  /** In key order. */
+  readonly kvs: readonly KeyValue[];
+  /** The read includes no change after this revision. */
+  readonly revision: number;
+}
+
 /**
- * Reads all candidates from the local replica if possible, otherwise from the leaders. `entered` is the revision at
- * which the caller joined the queue; a replica that was added to this node since then may not have applied it yet.
+ * Reads candidates under `prefix` from the local replica if possible, otherwise from the leaders. `entered` is a revision
+ * that the caller has seen, such as that of its key; a replica that was added to this node may not have applied it yet.
  * Such a replica may also be behind the node's watches, so the read includes all changes up to revision `watchedAfter`.
  * Rejects with RpcError.
  */
-export function readCandidates(
+export async function readCandidates(
   services: CoordinationServices,
   prefix: Uint8Array,
-  keysOnly: boolean,
+  range: Watched & Pick<RangeRequest, 'keysOnly'>,
   entered = 0,
   watchedAfter = 0,
-): Promise<readonly KeyValue[]> {
-  const request = { ...RangeRequest.empty(), ...candidatesUnder(prefix), keysOnly };
-  return readUnder(services, prefix, async (groups, routes) => {
+): Promise<Candidates> {
+  const request = { ...RangeRequest.empty(), ...range };
+  const { response, revision } = await readUnder(services, prefix, (groups, routes) => {
     const [group, ...others] = groups;
     // Revisions are cluster-wide, so they order the candidates even across partitions.
-    if (group === undefined || others.length > 0)
-      return (await readNewestUnder(services, prefix, (now) => now.range(request))).response.kvs;
+    if (group === undefined || others.length > 0) return readNewestUnder(services, prefix, (now) => now.range(request));
     const isBehindWatch = watchedAfter > 0 && group.closed.revision < watchedAfter;
-    const { kvs } = await localOrRemote(
+    return localOrRemote(
       isBehindWatch ? undefined : upToDateReplica(group, routes, entered),
-      (store) => store.range(request),
-      async () => (await group.reader.range(request)).response,
+      async (store) => ({ response: await store.range(request), revision: store.revision }),
+      () => group.reader.range(request),
     );
-    return kvs;
   });
+  return { kvs: response.kvs, revision };
 }
 
 /**

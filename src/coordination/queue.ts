@@ -3,12 +3,21 @@
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
-import { type Admission, candidateKey, candidatePrefix, exclusive, shared } from '../lock-queue/candidate.js';
+import {
+  type Admission,
+  candidateKey,
+  candidatePrefix,
+  exclusive,
+  shared,
+  type Watched,
+} from '../lock-queue/candidate.js';
 import { createdAt, enter, leave, write, writtenAt } from '../lock-queue/place.js';
-import { type Change, type QueueStore, takeTurn, type View } from '../lock-queue/turn.js';
+import { type Change, type QueueStore, takeTurn } from '../lock-queue/turn.js';
 import { type Requester, SERVER } from '../multiraft/requester.js';
 import type { CallerSignal, CoordinationServices } from './dependencies.js';
 import { ForeignKeyLog } from './foreign-keys.js';
+import { findKey, type Position, positionIn } from './position.js';
+import { QueueReads } from './queue-reads.js';
 import { commit, commitIn, onlyCandidate, readCandidates, snapshotUnder } from './queue-store.js';
 
 /** TTL of the lease that is granted for a request without one (etcd's default for sessions). */
@@ -37,12 +46,14 @@ export class Queue {
   readonly services: CoordinationServices;
   readonly kind: 'lock' | 'election';
   readonly foreignKeys: ForeignKeyLog;
+  readonly reads: QueueReads;
   waiting = 0;
 
   constructor(services: CoordinationServices, kind: Queue['kind']) {
     this.services = services;
     this.kind = kind;
     this.foreignKeys = new ForeignKeyLog(services.runtime);
+    this.reads = new QueueReads(services);
   }
 
   /**
@@ -75,7 +86,7 @@ const isSame = (a: Uint8Array, b: Uint8Array): boolean => Buffer.compare(a, b) =
  * lease on a member that notices the cancellation late, and that request must not delete the key. So only the request
  * that last wrote the key may delete it.
  */
-export class Place implements QueueStore {
+export class Place implements QueueStore<Position> {
   readonly key: Buffer;
   readonly createRevision: number;
   /** Revision of the transaction that tried to create the key. */
@@ -177,26 +188,33 @@ export class Place implements QueueStore {
     await commit(this.#queue.services, this.key, leave(this.key, state), SERVER);
   }
 
-  async look(watchedAfter = 0): Promise<View> {
+  async look(watchedAfter = 0): Promise<Position> {
     const { admission, lease } = this.#request;
-    const all = await readCandidates(
-      this.#queue.services,
+    const { kvs, revision } = await this.#queue.reads.conflicting(
       this.#prefix,
-      admission.beside === 0,
+      admission,
       this.createRevision,
       watchedAfter,
     );
     // A lease that queues for the same lock in both shared and exclusive mode would wait for itself.
     const otherKey = candidateKey(this.#prefix, admission === shared ? exclusive : shared, lease);
-    if (this.#queue.kind === 'lock' && all.some(({ key }) => isSame(key, otherKey))) throw errors.heldInOtherMode();
-    const { rangeEnd } = admission.counts(this.#prefix);
-    return {
-      isPresent: all.some((kv) => kv.createRevision === this.createRevision && isSame(kv.key, this.key)),
-      hasSuccessor: all.some(({ createRevision }) => createRevision > this.createRevision),
-      ahead: all
-        .filter((kv) => kv.createRevision < this.createRevision && Buffer.compare(kv.key, rangeEnd) < 0)
-        .sort((a, b) => b.createRevision - a.createRevision),
-    };
+    if (this.#queue.kind === 'lock' && findKey(kvs, otherKey) !== undefined) throw errors.heldInOtherMode();
+    const position = positionIn(kvs, this.createRevision);
+    if (position.aheadCount > admission.beside) return position;
+    // A reader does not read the other readers, so its own key needs a second read, which must not be older.
+    const found = admission === shared ? await this.#read(this.key, revision) : findKey(kvs, this.key);
+    return { ...position, isPresent: found?.createRevision === this.createRevision };
+  }
+
+  async #read(key: Uint8Array, entered = this.createRevision, watchedAfter = 0): Promise<KeyValue | undefined> {
+    const { kvs } = await readCandidates(
+      this.#queue.services,
+      this.#prefix,
+      { key, keysOnly: true },
+      entered,
+      watchedAfter,
+    );
+    return kvs[0];
   }
 
   /**
@@ -206,14 +224,14 @@ export class Place implements QueueStore {
   async confirm(writes: boolean): Promise<number | undefined> {
     if (writes) return this.#write();
     const { revision } = await snapshotUnder(this.#queue.services, this.#prefix);
-    return (await this.look()).isPresent === true ? revision : undefined;
+    return (await this.#read(this.key))?.createRevision === this.createRevision ? revision : undefined;
   }
 
-  async change(change: Change, seen: View): Promise<void> {
+  async change(change: Change, seen: Position): Promise<void> {
     this.#mayBeHeld = false;
     // Warn if the oldest key ahead is not a real candidate (a foreign key). Only the oldest is checked, because such a
     // key never leaves and so reaches the front, and a queue can be long.
-    this.#queue.foreignKeys.inspect(this.#prefix, seen.ahead.slice(-1));
+    if (seen.oldest !== undefined) this.#queue.foreignKeys.inspect(this.#prefix, [seen.oldest]);
     // Rewrite a key that another request for the same lease created. Only the request that last wrote the key may
     // delete it.
     if (!this.#isOwn) await this.#write();
@@ -226,7 +244,8 @@ export class Place implements QueueStore {
     }
   }
 
-  #event({ range: { key, rangeEnd = Buffer.alloc(0) }, ignorePuts }: Change, { ahead }: View): Promise<void> {
+  #event({ range, ignorePuts }: Change, seen: Position): Promise<void> {
+    const { key, rangeEnd = Buffer.alloc(0) } = range;
     const signal = this.#signal as CallerSignal;
     return new Promise((resolve, reject) => {
       const aborted = (): void => settle(() => reject(errors.contextCanceled()));
@@ -246,15 +265,23 @@ export class Place implements QueueStore {
       );
       signal.addEventListener('abort', aborted);
       if (signal.aborted) return aborted();
-      // Read the queue again after subscribing, so that either the watch or the read sees any change since the previous
-      // read.
-      this.look(subscription.startRevision - 1).then(
-        (now) => {
-          const isSameQueue = now.ahead.length === ahead.length && now.ahead[0]?.modRevision === ahead[0]?.modRevision;
-          if (!isSameQueue) settle(resolve);
+      // Read the watched keys again after subscribing, so that either the watch or the read sees any change since the
+      // previous read.
+      this.#hasChanged(range, seen, subscription.startRevision - 1).then(
+        (hasChanged) => {
+          if (hasChanged) settle(resolve);
         },
         (error: unknown) => settle(() => reject(error)),
       );
     });
+  }
+
+  /** The watched range is the predecessor's key, or the whole queue. */
+  async #hasChanged({ key, rangeEnd }: Watched, seen: Position, watchedAfter: number): Promise<boolean> {
+    const before = seen.ahead[0]?.modRevision;
+    if (rangeEnd === undefined)
+      return (await this.#read(key, this.createRevision, watchedAfter))?.modRevision !== before;
+    const now = await this.look(watchedAfter);
+    return now.aheadCount !== seen.aheadCount || now.ahead[0]?.modRevision !== before;
   }
 }

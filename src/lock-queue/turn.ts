@@ -11,11 +11,15 @@ export interface View {
    * needed.
    */
   readonly ahead: readonly KeyValue[];
-  /** Whether the same read saw the candidate's own key. Undefined if that was not checked. */
+  /** Their number. If it is given, `ahead` needs only the newest. */
+  readonly aheadCount?: number;
+  /** Whether the same read, or a later one, saw the candidate's own key. Undefined if that was not checked. */
   readonly isPresent?: boolean;
   /** Whether there are later candidates. Undefined if that was not checked. */
   readonly hasSuccessor?: boolean;
 }
+
+const countAhead = ({ ahead, aheadCount = ahead.length }: View): number => aheadCount;
 
 export interface Change {
   readonly range: Watched;
@@ -50,7 +54,7 @@ export async function takeTurn<Seen extends View>(
 ): Promise<Turn> {
   for (let waited = false; ; waited = true) {
     const seen = await store.look();
-    if (seen.ahead.length <= beside) {
+    if (countAhead(seen) <= beside) {
       // In a semaphore, the next candidate watches this one's key to learn that it is now the first waiter, so rewrite
       // the key to wake it. This can be needed even without a wait: the successor may have seen this candidate waiting
       // before this candidate read the queue.
@@ -60,16 +64,16 @@ export async function takeTurn<Seen extends View>(
       return revision === undefined ? 'gone' : { revision };
     }
     if (!mayWait) return 'has to wait';
-    await store.change(nextChange(prefix, beside, seen.ahead), seen);
+    await store.change(nextChange(prefix, beside, seen), seen);
   }
 }
 
 /** The change to wait for: a candidate ahead leaves, or the immediate predecessor is admitted. */
-function nextChange(prefix: Uint8Array, beside: number, ahead: readonly KeyValue[]): Change {
-  const { key, value } = ahead[0] as KeyValue;
+function nextChange(prefix: Uint8Array, beside: number, seen: View): Change {
+  const { key, value } = seen.ahead[0] as KeyValue;
   if (beside === 0) return { range: { key }, ignorePuts: true };
   // The first waiter watches the whole queue, because any release admits it. The others watch their predecessor until
   // they become first, unless the predecessor specified more permits and so may have been admitted long ago.
-  if (ahead.length > beside + 1 && permitsIn(value) <= beside + 1) return { range: { key }, ignorePuts: false };
+  if (countAhead(seen) > beside + 1 && permitsIn(value) <= beside + 1) return { range: { key }, ignorePuts: false };
   return { range: candidatesUnder(prefix), ignorePuts: true };
 }

@@ -61,9 +61,9 @@ export const clientsMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/lock-queue/turn.ts',
-        find: '    await store.change(nextChange(prefix, beside, seen.ahead), seen);\n',
+        find: '    await store.change(nextChange(prefix, beside, seen), seen);\n',
         replace:
-          '    await store.change(nextChange(prefix, beside, seen.ahead), seen);\n    if (seen.ahead.length > 0) return { revision: undefined };\n',
+          '    await store.change(nextChange(prefix, beside, seen), seen);\n    if (seen.ahead.length > 0) return { revision: undefined };\n',
       },
     ],
     hint: { workloads: ['lock'], faults: ['clientsCut', 'isolate', 'crash'] },

@@ -249,6 +249,7 @@ export class FakeStore {
     if (request.revision > 0 && request.revision < this.compactRevision) throw errors.compacted();
     const state = request.revision > 0 ? this.#at(request.revision) : this.current;
     let kvs = [...state].filter(([key]) => inSpan(key, request)).map(([, kv]) => kv);
+    kvs.sort((a, b) => Buffer.compare(a.key, b.key));
     if (request.maxCreateRevision > 0) kvs = kvs.filter((kv) => kv.createRevision <= request.maxCreateRevision);
     if (request.sortOrder !== SortOrder.NONE) kvs.sort((a, b) => a.createRevision - b.createRevision);
     if (request.sortOrder === SortOrder.DESCEND) kvs.reverse();

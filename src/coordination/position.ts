@@ -1,0 +1,40 @@
+// Finds a candidate's position among the keys of its queue.
+
+import type { KeyValue } from '../../proto/gen/kv.js';
+import { firstIndex } from '../collections.js';
+import type { View } from '../lock-queue/turn.js';
+import { own } from '../mvcc/state-machine-types.js';
+
+/** Every waiter retains one, so its size must not depend on the length of the queue. `ahead` has only the newest. */
+export interface Position extends View {
+  readonly aheadCount: number;
+  readonly oldest: KeyValue | undefined;
+}
+
+/** A key from another member is a view of that member's whole response. */
+const copyOf = (kv: KeyValue): KeyValue => ({ ...kv, key: own(kv.key), value: own(kv.value) });
+
+export function positionIn(kvs: readonly KeyValue[], createRevision: number): Position {
+  let newest: KeyValue | undefined;
+  let oldest: KeyValue | undefined;
+  let [aheadCount, hasSuccessor] = [0, false];
+  for (const kv of kvs) {
+    if (kv.createRevision > createRevision) hasSuccessor = true;
+    if (kv.createRevision >= createRevision) continue;
+    aheadCount++;
+    if (newest === undefined || kv.createRevision > newest.createRevision) newest = kv;
+    if (oldest === undefined || kv.createRevision <= oldest.createRevision) oldest = kv;
+  }
+  return {
+    ahead: newest === undefined ? [] : [copyOf(newest)],
+    aheadCount,
+    oldest: oldest && copyOf(oldest),
+    hasSuccessor,
+  };
+}
+
+/** `kvs` must be in key order. */
+export function findKey(kvs: readonly KeyValue[], key: Uint8Array): KeyValue | undefined {
+  const found = kvs[firstIndex(0, kvs.length, (at) => Buffer.compare((kvs[at] as KeyValue).key, key) >= 0)];
+  return found !== undefined && Buffer.compare(found.key, key) === 0 ? found : undefined;
+}
