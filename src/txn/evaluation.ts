@@ -8,13 +8,13 @@ import { EMPTY } from '../../proto/wire.js';
 import { fromName, toName } from '../bytes.js';
 import { errors, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
+import { ChangedKeys } from '../mvcc/eval/changed-keys.js';
 import { evaluateTxn, finish } from '../mvcc/eval/evaluate.js';
 import { CappedRanges } from '../mvcc/eval/range-collector.js';
 import { hasOverlappingWrites, spansOf } from '../mvcc/eval/request-checks.js';
 import { ResponseReads } from '../mvcc/eval/response-reads.js';
 import { type Changed, Overlay, type Scan, type Visit } from '../mvcc/eval/scan.js';
 import { type BaseState, WriteTxn } from '../mvcc/eval/write-txn.js';
-import { rangeContains } from '../mvcc/format/key-range.js';
 import { encodeTxn } from '../mvcc/format/long-responses.js';
 import type { Current } from '../mvcc/format/state-records.js';
 import { visitAll } from '../mvcc/read/command-reads.js';
@@ -49,15 +49,20 @@ export interface Evaluated {
   readonly txn: WriteTxn;
 }
 
+interface ChangedKey {
+  readonly name: string;
+  /** Whether the key existed before the first transaction. */
+  readonly existed: boolean;
+  readonly current: Current | null;
+}
+
 /** The revision to pass in order to read the latest state. */
 export const NEWEST = Number.MAX_SAFE_INTEGER;
 
 export class Evaluation {
   readonly #partitions: Partitions;
   /** The resulting state of each key that the added transactions have changed. */
-  readonly #latest = new Map<string, Current | null>();
-  /** Those of these keys that did not exist before the first transaction. */
-  readonly #absentBefore = new Set<string>();
+  readonly #latest = new ChangedKeys<ChangedKey>();
   readonly #base: BaseState;
   #revision: number;
 
@@ -73,7 +78,7 @@ export class Evaluation {
       compactRevision: Math.max(...participants.map(({ store }) => store.compactRevision)),
       current: (name) => {
         const latest = this.#latest.get(name);
-        return latest === undefined ? partitions.forKey(fromName(name)).store.current(name) : latest;
+        return latest === undefined ? partitions.forKey(fromName(name)).store.current(name) : latest.current;
       },
       withoutValue: (name) => {
         const current = this.#base.current(name);
@@ -128,18 +133,15 @@ export class Evaluation {
   add({ txn }: Evaluated): void {
     this.#revision = txn.revision;
     for (const { type, name, kv, sub, old } of txn.changes) {
-      if (old === null && !this.#latest.has(name)) this.#absentBefore.add(name);
-      this.#latest.set(name, type === 'put' ? { kv, sub } : null);
+      const existed = this.#latest.get(name)?.existed ?? old !== null;
+      this.#latest.set(name, { name, existed, current: type === 'put' ? { kv, sub } : null });
     }
   }
 
   /** How many keys the added transactions have created in a range, less those that they have deleted. */
-  #addedTo({ key, rangeEnd }: RangeRequest): number {
+  #addedTo(range: RangeRequest): number {
     let added = 0;
-    for (const [name, current] of this.#latest) {
-      if (rangeContains(key, rangeEnd, fromName(name)))
-        added += Number(current !== null) - Number(!this.#absentBefore.has(name));
-    }
+    for (const { current, existed } of this.#latest.within(range)) added += Number(current !== null) - Number(existed);
     return added;
   }
 
@@ -173,10 +175,8 @@ export class Evaluation {
     wanted: number,
     visit: Visit,
   ): Promise<void> {
-    const changes: Changed[] = [];
-    for (const [name, current] of revision > 0 ? [] : this.#latest) {
-      if (rangeContains(range.key, range.rangeEnd, fromName(name))) changes.push([name, current?.kv]);
-    }
+    const changes =
+      revision > 0 ? [] : this.#latest.within(range).map(({ name, current }): Changed => [name, current?.kv]);
     // Each change can remove one of the first keys.
     const request = { ...range, limit: Number.isSafeInteger(wanted + changes.length) ? wanted + changes.length : 0 };
     const reads = states.map(

@@ -23,6 +23,7 @@ import type { DeferredDeletion } from '../format/deferred-deletions.js';
 import { type Interval, isEmptyRange, isSingle, isToLast, NO_END, rangeContains } from '../format/key-range.js';
 import type { Current } from '../format/state-records.js';
 import { nextVersion, own } from '../state-machine-types.js';
+import { ChangedKeys } from './changed-keys.js';
 import { keepIfDeciding, type TxnSource } from './evaluate.js';
 import type { ResponseReads, VisibleKeys } from './response-reads.js';
 import { type Bounds, type Changed, type Evaluation, Overlay, type Scan, type Visit } from './scan.js';
@@ -79,8 +80,11 @@ const scanOf = ({ start, end }: Interval): Pick<Scan, 'key' | 'end' | 'revision'
   revision: 0,
 });
 
-const byName = (changes: readonly KeyChange[]): Map<string, KeyChange> =>
-  new Map(changes.map((one) => [one.name, one]));
+function byName(changes: readonly AnnouncedChange[]): ChangedKeys<AnnouncedChange> {
+  const latest = new ChangedKeys<AnnouncedChange>();
+  for (const change of changes) latest.set(change.name, change);
+  return latest;
+}
 
 export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
   readonly #base: BaseState;
@@ -91,7 +95,7 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
   replacedBytes = 0;
   #nextSub: number;
   /** The latest change of each key. Undefined while there is at most one change. */
-  #latest: Map<string, KeyChange> | undefined;
+  #latest: ChangedKeys<AnnouncedChange> | undefined;
   /** The most recently read key, and its version before the transaction. Most keys are read more than once. */
   #lastReadName: string | undefined;
   #lastRead: Current | null = null;
@@ -172,13 +176,12 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
     this.#lastReadName = name;
   }
 
-  /** The latest change of each key in a range. */
-  #changesIn({ key, rangeEnd }: Bounds): Changed[] {
-    const changes: Changed[] = [];
-    for (const { type, name, kv } of this.#latest?.values() ?? this.changes) {
-      if (rangeContains(key, rangeEnd, kv.key)) changes.push([name, type === 'put' ? kv : undefined]);
-    }
-    return changes;
+  /** The latest change of each key in a range, in key order. */
+  #changesIn(bounds: Bounds): AnnouncedChange[] {
+    return (
+      this.#latest?.within(bounds) ??
+      this.changes.filter(({ kv }) => rangeContains(bounds.key, bounds.rangeEnd, kv.key))
+    );
   }
 
   *visit(bounds: Bounds, revision: number, wanted: number, visit: Visit): Evaluation<void> {
@@ -190,7 +193,9 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
       if (kv !== undefined) visit(kv);
       return;
     }
-    const changes = this.#changesIn(bounds);
+    const changes = this.#changesIn(bounds).map(
+      ({ type, name, kv }): Changed => [name, type === 'put' ? kv : undefined],
+    );
     const overlay = new Overlay(changes, visit);
     for (const part of this.#undeleted(key, end)) {
       // Each change can remove one of the first keys.
@@ -210,15 +215,14 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
     };
     if (revision > 0) yield { kind: 'count', key, end, revision, counted };
     else for (const part of this.#undeleted(key, end)) yield { kind: 'count', ...scanOf(part), counted };
-    return revision > 0 ? count : count + this.addedTo(bounds);
+    return revision > 0 ? count : count + this.#addedTo(bounds);
   }
 
   /** How many keys the transaction has added to a range, less those that it has deleted one by one. */
-  addedTo({ key, rangeEnd }: Bounds): number {
+  #addedTo(bounds: Bounds): number {
     let added = 0;
-    for (const { type, name, kv, old } of this.changes) {
-      if (rangeContains(key, rangeEnd, kv.key) && !this.#isDeferred(name))
-        added += Number(type === 'put') - Number(old !== null);
+    for (const { type, name, prev } of this.#changesIn(bounds)) {
+      if (!this.#isDeferred(name)) added += Number(type === 'put') - Number(prev !== undefined);
     }
     return added;
   }
@@ -271,8 +275,8 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
     const [changes, nextSub] = [this.changes.length, this.#nextSub];
     // Only logs of releases before 0.1.0 have transactions that delete a key after they have put it. The lowest is
     // last. [compat:data]
-    const puts = this.#changesIn(bounds).flatMap(([name, kv]) => (kv === undefined ? [] : [name]));
-    puts.sort().reverse();
+    const puts = this.#changesIn(bounds).flatMap(({ type, name }) => (type === 'put' ? [name] : []));
+    puts.reverse();
     // Remembered, because a sweep may change the result of `isLarge` while the stopped scan closes.
     let isStopped = false;
     const consume = (name: string, current: Current): boolean => {
