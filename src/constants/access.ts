@@ -4,7 +4,7 @@ import { CONTRACT, fixed, local, NO_BRANCH, REAL_IO, REPORTING, SAFETY, TIMEOUT 
 import { KiB, MiB } from './units.js';
 
 export const accessLimits = {
-  /** Total bytes of a cluster's users, roles and permissions. They form one record, which every auth change rewrites. */
+  /** Total bytes of a cluster's users, roles and permissions. They form one record, which a flush rewrites after a change. */
   usersBytesMax: fixed(8 * MiB, CONTRACT),
   /** Hash and HashKV requests that a node serves concurrently. */
   stateHashRequestsMax: local(4, [1, 2]),

@@ -173,7 +173,7 @@ export class Executor {
       case CommandKind.leaseCheckpoint:
         return runLeaseCommand(this.#leaseState, command);
       case CommandKind.raiseFence:
-        registry.users.raiseFence(batch, command.fence ?? 0);
+        registry.users.raiseFence(command.fence ?? 0);
         return NONE;
       case CommandKind.raiseBound:
         counters.revisionBound = Math.max(counters.revisionBound, Buffer.from(payload).readDoubleLE(0));
@@ -197,7 +197,7 @@ export class Executor {
         return NONE;
       case CommandKind.alarm: {
         const request = AlarmRequest.decode(payload);
-        if (raisesFence(registry, request)) registry.users.invalidateCommands(batch);
+        if (raisesFence(registry, request)) registry.users.invalidateCommands();
         return { kind: 'alarm', alarms: registry.alarm(batch, request, originIn(payload)) };
       }
       case CommandKind.route:

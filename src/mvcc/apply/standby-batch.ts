@@ -16,7 +16,7 @@ export type Commit = (txn: Pick<WriteTxn, 'revision' | 'changes'>) => void;
 export function applyBatch(memory: Memory, changes: Part, commit: Commit): void {
   const { leases, batch, registry } = memory;
   const isPart = changes.name !== undefined;
-  if (changes.users !== undefined) registry.users.copy(batch, changes.users);
+  if (changes.users !== undefined) registry.users.copy(changes.users);
   if (changes.limits !== undefined) registry.limits.copy(batch, changes.limits);
   if (changes.abandoned.length > 0) registry.abandoned.store(batch, changes.abandoned);
   for (const lease of changes.leases) copyLease(memory, lease, isPart);

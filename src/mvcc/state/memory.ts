@@ -151,7 +151,7 @@ export class Memory implements BaseState {
   }
 
   /**
-   * Applies a change to members, placement, users or limits. Each change rewrites its whole table, so the bytes count
+   * Applies a change to members, placement, users or limits. Most changes rewrite their whole table, so the bytes count
    * towards the next flush.
    */
   changeRegistry(command: Command): void {
@@ -177,6 +177,7 @@ export class Memory implements BaseState {
     this.leases.writeAttachments(batch);
     this.idempotency.write(batch);
     this.txns.write(batch);
+    this.registry.users.write(batch);
     putCounters(batch, this.counters);
     this.registry.writeConf(batch);
     if (this.#areDeletionsChanged) {

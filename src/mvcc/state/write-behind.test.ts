@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { Limit } from '../../../proto/gen/hexkeep.js';
+import { LimitChange } from '../../../proto/gen/limits.js';
 import { PutRequest, RangeRequest } from '../../../proto/gen/rpc.js';
 import { MemoryState } from '../../../test/support/fakes/memory-state.js';
 import { NEVER, turn } from '../../../test/support/fakes/scheduler.js';
@@ -7,7 +9,6 @@ import type { Timers } from '../../runtime/ports.js';
 import { encodeCommand } from '../format/command.js';
 import { type MvccStore, openMvcc } from '../state-machine.js';
 import { CommandKind } from '../state-machine-types.js';
-import { encodeUserChange, UserAction } from '../tables/user-table.js';
 import { FLUSH_AFTER_MS } from './write-behind.js';
 
 it('a few changes are flushed after the long delay, and large changes that follow shorten it', async () => {
@@ -75,18 +76,23 @@ async function held(timers = NEVER) {
   return { state, store: await openMvcc({ self: 1n, state, quotaBytes: 0, timers }) };
 }
 
-it('small changes of a large user table are flushed once their rewrites add up to 2 MiB', async () => {
+it('small changes of a large table are flushed once their rewrites add up to 2 MiB', async () => {
   const { state, store } = await held();
-  const addRole = async (role: string): Promise<void> => {
+  const setLimit = async (name: string, prefix = Buffer.from('p')): Promise<void> => {
     const index = store.appliedIndex + 1;
-    const data = encodeCommand(CommandKind.changeUsers, 9n, index, encodeUserChange(UserAction.addRole, { role }));
+    const data = encodeCommand(
+      CommandKind.changeLimits,
+      9n,
+      index,
+      LimitChange.encode({ name, limit: Limit.encode({ prefix, rate: 1 }) }),
+    );
     await store.apply([{ term: 1, index, type: EntryType.normal, data }]);
   };
-  await addRole('r'.repeat(64 * 1024));
-  for (let i = 0; i < 29; i++) await addRole(`r${i}`);
+  await setLimit('large', Buffer.alloc(64 * 1024, 'p'));
+  for (let i = 0; i < 29; i++) await setLimit(`l${i}`);
   await nextTicks();
   expect(state.held).toHaveLength(0);
-  for (const role of ['last but one', 'last']) await addRole(role);
+  for (const name of ['last-but-one', 'last']) await setLimit(name);
   await nextTicks();
   expect(state.held).toHaveLength(1);
 });

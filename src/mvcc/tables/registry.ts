@@ -223,7 +223,7 @@ export class Registry {
     else if (kind === CommandKind.raiseClusterVersion)
       this.members.raiseClusterVersion(batch, ClusterVersionChange.decode(payload));
     else if (kind === CommandKind.changeUsers)
-      this.users.change(batch, UserChange.decode(payload), this.#callerIn(payload) !== undefined);
+      this.users.change(UserChange.decode(payload), this.#callerIn(payload) !== undefined);
     else this.limits.change(batch, LimitChange.decode(payload));
   }
 

@@ -10,7 +10,7 @@ import {
   type UserChangeInit,
 } from '../../../proto/gen/users.js';
 import { EMPTY } from '../../../proto/wire.js';
-import { errors, InvariantViolation } from '../../errors.js';
+import { errors, InvariantViolation, invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import { isEmptyRange } from '../format/key-range.js';
@@ -74,6 +74,12 @@ const sameRange = (a: Permission, b: Permission): boolean =>
   Buffer.compare(a.key, b.key) === 0 && Buffer.compare(a.rangeEnd, b.rangeEnd) === 0;
 const byKey = (a: Permission, b: Permission): number => Buffer.compare(a.key, b.key);
 
+/** What a user or a role adds to the encoded table. */
+const userBytes = (user: User | undefined): number =>
+  user === undefined ? 0 : Record.encode({ users: [user] }).length;
+const roleBytes = (role: Role | undefined): number =>
+  role === undefined ? 0 : Record.encode({ roles: [role] }).length;
+
 export class UserTable extends Followed implements UserTableView {
   revision = FIRST_REVISION;
   enabled = false;
@@ -82,10 +88,14 @@ export class UserTable extends Followed implements UserTableView {
   /** Records are replaced, never mutated, so comparing references detects a change. */
   users = new Map<string, User>();
   roles = new Map<string, Role>();
+  /** Invariant: the encoded size of `users` and `roles`. It must be exact, because every release enforces the same limit. */
+  #listsBytes = 0;
+  #isUnwritten = false;
 
   load(state: GroupState): void {
     const before = this.revision;
     this.#read(Record.decode(state.getSync(USERS) ?? EMPTY));
+    this.#isUnwritten = false;
     if (this.revision !== before) this.changed();
   }
 
@@ -96,6 +106,7 @@ export class UserTable extends Followed implements UserTableView {
     this.secret = secret;
     this.users = new Map(users.map((user) => [user.name, user]));
     this.roles = new Map(roles.map((role) => [role.name, role]));
+    this.#listsBytes = Record.encode({ users: [...this.users.values()], roles: [...this.roles.values()] }).length;
   }
 
   /**
@@ -103,7 +114,7 @@ export class UserTable extends Followed implements UserTableView {
    * loss of permissions also invalidates commands that were authorized earlier. It is false for entries from before
    * cluster version 5, which an old log may have. [compat:data]
    */
-  change(batch: StateBatch, change: UserChange, raisesFence = false): void {
+  change(change: UserChange, raisesFence = false): void {
     const restricted = raisesFence ? this.#restrictedBy(change) : [];
     if (!this.#run(change)) return;
     this.revision++;
@@ -113,7 +124,7 @@ export class UserTable extends Followed implements UserTableView {
     }
     const restricts = restricted.length > 0 || change.action === UserAction.enable;
     if (raisesFence && restricts && this.enabled) this.fence = this.revision;
-    batch.put(USERS, this.encode());
+    this.#isUnwritten = true;
     this.changed();
   }
 
@@ -121,7 +132,7 @@ export class UserTable extends Followed implements UserTableView {
    * On a standby: replaces the table with the source's. `given.secret` is used only if the table has none. The fence
    * stays, because a standby has no writes in flight.
    */
-  copy(batch: StateBatch, given: Record): void {
+  copy(given: Record): void {
     const revision = Math.max(this.revision + 1, given.revision + COPIED_REVISION_BUMP);
     const users = given.users.map((user) => {
       const known = this.users.get(user.name);
@@ -134,7 +145,7 @@ export class UserTable extends Followed implements UserTableView {
     if (Buffer.compare(encoded, this.encode()) === 0) return;
     // Decode a copy, so that the table does not share memory with the log entry.
     this.#read({ ...Record.decode(Buffer.from(encoded)), revision });
-    batch.put(USERS, this.encode());
+    this.#isUnwritten = true;
     this.changed();
   }
 
@@ -165,16 +176,30 @@ export class UserTable extends Followed implements UserTableView {
    * Raises a partition's fence, so that it rejects commands that were authorized before that auth revision. A lower
    * value is ignored.
    */
-  raiseFence(batch: StateBatch, fence: number): void {
+  raiseFence(fence: number): void {
     if (fence <= this.fence) return;
     this.fence = fence;
-    batch.put(USERS, this.encode());
+    this.#isUnwritten = true;
   }
 
   /** In the system group: raises the fence above that of every command so far, without changing a permission. */
-  invalidateCommands(batch: StateBatch): void {
-    this.raiseFence(batch, ++this.revision);
+  invalidateCommands(): void {
+    this.raiseFence(++this.revision);
     this.changed();
+  }
+
+  /** Adds the table to a flush if it has changed. It is one record, so all changes since the last flush share its cost. */
+  write(batch: StateBatch): void {
+    if (!this.#isUnwritten) return;
+    this.#isUnwritten = false;
+    const record = this.encode();
+    invariant(record.length === this.#bytes, 'the counted size of the user table is wrong');
+    batch.put(USERS, record);
+  }
+
+  get #bytes(): number {
+    const { revision, enabled, fence, secret } = this;
+    return Record.encode({ revision, enabled, fence, secret }).length + this.#listsBytes;
   }
 
   encode(): Uint8Array {
@@ -196,7 +221,8 @@ export class UserTable extends Followed implements UserTableView {
         return this.#addUser(user, password);
       case UserAction.deleteUser:
         if (this.enabled && user === ROOT) throw errors.invalidAuthManagement();
-        if (!this.users.delete(user)) throw errors.userNotFound();
+        this.#listsBytes -= userBytes(this.#user(user));
+        this.users.delete(user);
         return true;
       case UserAction.changePassword: {
         const known = this.#user(user);
@@ -212,7 +238,7 @@ export class UserTable extends Followed implements UserTableView {
         if (role === '') throw errors.roleEmpty();
         if (this.roles.has(role)) throw errors.roleExists();
         this.#checkSize(role);
-        this.roles.set(role, { name: role, permissions: [] });
+        this.#setRole({ name: role, permissions: [] });
         return true;
       case UserAction.deleteRole:
         return this.#deleteRole(role);
@@ -232,7 +258,13 @@ export class UserTable extends Followed implements UserTableView {
   }
 
   #setUser(user: User): void {
+    this.#listsBytes += userBytes(user) - userBytes(this.users.get(user.name));
     this.users.set(user.name, user);
+  }
+
+  #setRole(role: Role): void {
+    this.#listsBytes += roleBytes(role) - roleBytes(this.roles.get(role.name));
+    this.roles.set(role.name, role);
   }
 
   #role(name: string): Role {
@@ -241,9 +273,9 @@ export class UserTable extends Followed implements UserTableView {
     return role;
   }
 
-  /** Enforces the size limit, because the table is a single record that every change rewrites. */
+  /** Enforces the size limit, because the table is a single record. */
   #checkSize(more: string): void {
-    if (this.encode().length + more.length > limits.usersBytesMax) throw errors.tooManyUsers();
+    if (this.#bytes + more.length > limits.usersBytesMax) throw errors.tooManyUsers();
   }
 
   #enable(secret: Uint8Array): boolean {
@@ -284,7 +316,7 @@ export class UserTable extends Followed implements UserTableView {
 
   #deleteRole(name: string): boolean {
     if (this.enabled && name === ROOT) throw errors.invalidAuthManagement();
-    this.#role(name);
+    this.#listsBytes -= roleBytes(this.#role(name));
     this.roles.delete(name);
     // Revoke the role from all users, so that they do not get a later role with the same name.
     for (const user of [...this.users.values()]) {
@@ -300,7 +332,7 @@ export class UserTable extends Followed implements UserTableView {
     const role = this.#role(name);
     this.#checkSize(`${name}${permission.key}${permission.rangeEnd}`);
     const others = role.permissions.filter((known) => !sameRange(known, permission));
-    this.roles.set(name, { name, permissions: [...others, permission].sort(byKey) });
+    this.#setRole({ name, permissions: [...others, permission].sort(byKey) });
     return true;
   }
 
@@ -308,7 +340,7 @@ export class UserTable extends Followed implements UserTableView {
     const role = this.#role(name);
     const permissions = role.permissions.filter((known) => !sameRange(known, permission));
     if (permissions.length === role.permissions.length) throw errors.permissionNotGranted();
-    this.roles.set(name, { name, permissions });
+    this.#setRole({ name, permissions });
     return true;
   }
 }
