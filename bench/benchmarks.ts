@@ -7,6 +7,10 @@ export const BENCHMARKS = {
   rows: ['rows', 'throughput, latency and CPU time of single workloads, beside etcd'],
   report: ['report', 'the comparison with etcd that docs/benchmarks.md publishes'],
   cost: ['cost', 'the code, allocations and I/O of each request in two builds; repeatable under load'],
+  'cost-growth': [
+    'cost-growth',
+    'the work for each request while keys, leases, watches or another dimension grow tenfold',
+  ],
   'scale-out': ['scale-out', 'how much more a cluster serves and holds when it has more members'],
   operations: ['operations', 'the cost of one-shot operations, such as a fill, a snapshot or a compaction'],
   scaling: ['scaling', 'those operations with ten times the keys, and a mass deletion in a 256 MiB heap'],

@@ -42,7 +42,7 @@ export interface Change extends Pair {
 
 const riseOf = ({ before, after }: Pair): number => after - before;
 
-function dearerFunctions(base: Count, changed: Count, operations: number): FunctionChange[] {
+export function dearerFunctions(base: Count, changed: Count, operations: number): FunctionChange[] {
   const riseMin = (SHARE_MIN * (changed.total - base.total)) / operations;
   return [...changed.byFunction]
     .map(([name, count]) => ({

@@ -34,12 +34,7 @@ export async function measureCosts(kvd: string, workloads: Readonly<Record<strin
   const cluster = await ProbedCluster.start(kvd);
   const leader = new Connection(cluster.members.leader.endpoint);
   const follower = new Connection(cluster.members.follower.endpoint);
-  const inRounds: Site['inRounds'] = async (count, width, request) => {
-    for (let first = 0; first < count; first += width) {
-      await Promise.all(Array.from({ length: Math.min(width, count - first) }, (_, i) => request(first + i)));
-      await cluster.idle();
-    }
-  };
+  const { inRounds } = cluster;
   const run = (name: string, workload: Workload): Promise<WorkloadCost> => {
     const site = { leader, follower, inRounds, keys: new Keys(`/${name}/`) };
     return withinSeconds(WORKLOAD_SECONDS_MAX, measureWorkload(cluster, site, workload)).catch((error: Error) => {

@@ -1,4 +1,4 @@
-// Three real members whose clocks are stopped, and which count their work (member/probe.ts).
+// Real members whose clocks are stopped, and which count their work (member/probe.ts).
 
 import { readFileSync, rmSync } from 'node:fs';
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
@@ -6,10 +6,17 @@ import { MaintenanceService } from '../../proto/gen/rpc.js';
 import { Cluster } from '../../test/support/harness/cluster.js';
 import type { Member } from '../../test/support/harness/member.js';
 import { until } from '../../test/support/harness/wait.js';
+import { enableAuthentication } from '../clusters/access-control.js';
 import type { Counts, Role } from './counts.js';
 import { FunctionNames } from './function-names.js';
 import { untilAsleep } from './idle.js';
-import { READING_FILE_VARIABLE, READING_SIGNAL, type Reading, STOP_CLOCK_SIGNAL } from './member/reading.js';
+import {
+  LIMITS_VARIABLE,
+  READING_FILE_VARIABLE,
+  READING_SIGNAL,
+  type Reading,
+  STOP_CLOCK_SIGNAL,
+} from './member/reading.js';
 
 const NODE_OPTIONS = [
   `--import=${new URL('./member/probe.js', import.meta.url).href}`,
@@ -62,24 +69,39 @@ async function makeLeader(cluster: Cluster, member: Member): Promise<void> {
   await until(`${member.name} to lead every group`, () => isSettled(cluster, member), WAIT_MS_MAX, 200);
 }
 
+export interface Shape {
+  /** Default 3. */
+  readonly size?: 1 | 3;
+  readonly flags?: readonly string[];
+  /** Values that replace those of `src/limits.ts`. */
+  readonly limits?: Readonly<Record<string, number>>;
+}
+
 export class ProbedCluster {
-  /** The third member is another follower, whose work is not counted. */
+  /** A third member is another follower, whose work is not counted. A single member has both roles. */
   readonly members: Readonly<Record<Role, Member>>;
   readonly #cluster: Cluster;
   readonly #names = new FunctionNames();
 
   private constructor(cluster: Cluster) {
-    const [leader, follower] = cluster.members as [Member, Member, Member];
+    const [leader, follower = leader] = cluster.members as [Member, Member?];
     this.#cluster = cluster;
     this.members = { leader, follower };
   }
 
-  static async start(kvd: string): Promise<ProbedCluster> {
-    const cluster = await Cluster.create({ kind: 'hexkeep', kvd, flags: FLAGS, nodeOptions: NODE_OPTIONS });
+  static async start(kvd: string, { size = 3, flags = [], limits }: Shape = {}): Promise<ProbedCluster> {
+    const cluster = await Cluster.create({
+      kind: 'hexkeep',
+      kvd,
+      size,
+      flags: [...FLAGS, ...flags],
+      nodeOptions: NODE_OPTIONS,
+    });
     const probed = new ProbedCluster(cluster);
-    for (const member of cluster.members) member.environment = ENVIRONMENT;
+    const environment = { ...ENVIRONMENT, ...(limits && { [LIMITS_VARIABLE]: JSON.stringify(limits) }) };
+    for (const member of cluster.members) member.environment = environment;
     for (const member of Object.values(probed.members))
-      member.environment = { ...ENVIRONMENT, [READING_FILE_VARIABLE]: readingFile(member) };
+      member.environment = { ...environment, [READING_FILE_VARIABLE]: readingFile(member) };
     try {
       await cluster.startAll(WAIT_MS_MAX);
       await makeLeader(cluster, probed.members.leader);
@@ -98,6 +120,19 @@ export class ProbedCluster {
     return untilAsleep(this.#cluster.pids);
   }
 
+  /** Runs `request` for 0 to `count - 1`, in rounds of `width` concurrent calls. */
+  readonly inRounds = async (count: number, width: number, request: (n: number) => Promise<unknown>): Promise<void> => {
+    for (let first = 0; first < count; first += width) {
+      await Promise.all(Array.from({ length: Math.min(width, count - first) }, (_, i) => request(first + i)));
+      await this.idle();
+    }
+  };
+
+  /** Resolves to the tokens of root and of an ordinary user. */
+  enableAuthentication(): Promise<{ root: string; load: string }> {
+    return enableAuthentication(this.#cluster);
+  }
+
   startCounting(): Promise<void> {
     return this.#signal(Object.values(this.members), READING_SIGNAL);
   }
@@ -106,12 +141,13 @@ export class ProbedCluster {
   async counts(): Promise<Record<Role, Counts>> {
     await this.#signal(Object.values(this.members), READING_SIGNAL);
     const countsOf = (role: Role): Counts => this.#names.countsOf(takeReading(this.members[role]));
-    return { leader: countsOf('leader'), follower: countsOf('follower') };
+    const leader = countsOf('leader');
+    return { leader, follower: this.members.follower === this.members.leader ? leader : countsOf('follower') };
   }
 
   /** Resolves when the members have handled the signal. */
   #signal(members: readonly Member[], signal: NodeJS.Signals): Promise<void> {
-    for (const member of members) member.signal(signal);
+    for (const member of new Set(members)) member.signal(signal);
     return this.idle();
   }
 

@@ -4,7 +4,8 @@ import { table } from '../report/tables.js';
 import { type Change, type Pair, RISE_MAX } from './compare.js';
 import { METRICS } from './counts.js';
 
-const amount = (count: number): string => count.toLocaleString('en-US', { maximumFractionDigits: count < 100 ? 1 : 0 });
+export const amount = (count: number): string =>
+  count.toLocaleString('en-US', { maximumFractionDigits: count < 100 ? 1 : 0 });
 
 function percent({ before, after }: Pair): string {
   if (before === 0) return after === 0 ? '+0.0%' : 'new';

@@ -88,6 +88,11 @@ export class Connection {
     this.#append(http2Frame(FrameType.windowUpdate, 0, 0, uint32(WINDOW_MAX - WINDOW_DEFAULT)));
   }
 
+  /** Bytes sent and received so far. */
+  get transferredBytes(): number {
+    return this.#socket.bytesRead + this.#socket.bytesWritten;
+  }
+
   /** Starts an RPC with one encoded request. The caller may reuse `request` at once. */
   call(path: string, request: Uint8Array, receiver: Receiver): void {
     this.#send(new Call(path, receiver, true), request);

@@ -5,9 +5,10 @@ import { GCProfiler, getHeapStatistics } from 'node:v8';
 import { isMainThread } from 'node:worker_threads';
 import { sampleBuffers, takeBufferSamples } from './buffer-samples.js';
 import { controlClock } from './clock.js';
+import { replaceLimits } from './limits.js';
 import { fixMemberIds } from './member-ids.js';
 import { FunctionProfiler } from './profiler.js';
-import { READING_FILE_VARIABLE, READING_SIGNAL, type Reading, STOP_CLOCK_SIGNAL } from './reading.js';
+import { LIMITS_VARIABLE, READING_FILE_VARIABLE, READING_SIGNAL, type Reading, STOP_CLOCK_SIGNAL } from './reading.js';
 
 interface Bytes {
   heap: number;
@@ -71,6 +72,8 @@ function countBetweenSignals(file: string): void {
 
 if (isMainThread) {
   fixMemberIds();
+  const limits = process.env[LIMITS_VARIABLE];
+  if (limits !== undefined) replaceLimits(JSON.parse(limits));
   process.on(STOP_CLOCK_SIGNAL, controlClock());
   const file = process.env[READING_FILE_VARIABLE];
   if (file !== undefined) countBetweenSignals(file);

@@ -8,6 +8,8 @@ export const STOP_CLOCK_SIGNAL = 'SIGUSR2';
 export const READING_SIGNAL = 'SIGWINCH';
 /** Only a member that has this environment variable counts its work. */
 export const READING_FILE_VARIABLE = 'COST_READING_FILE';
+/** A JSON object with values that replace those of `src/limits.ts`. */
+export const LIMITS_VARIABLE = 'COST_LIMITS';
 
 export interface FunctionCount {
   readonly url: string;

@@ -1,0 +1,142 @@
+// What can grow in a member, and how to make it grow.
+
+import { AuthService } from '../../../proto/gen/auth.js';
+import { Type } from '../../../proto/gen/permission.js';
+import type { RequestOpInit } from '../../../proto/gen/rpc.js';
+import { Keys, randomValue, scatter } from '../../load/data.js';
+import { CountingWatch } from '../../load/reads.js';
+import { SAMPLE_KEYS, type Scene, VALUE_BYTES } from './scene.js';
+
+export interface Setup {
+  readonly flags?: readonly string[];
+  readonly keyPaddingBytes?: number;
+  readonly hasAuthentication?: boolean;
+}
+
+export interface Dimension {
+  readonly sizes: readonly number[];
+  setup?(size: number): Setup;
+  /** Adds the items with these numbers. Without this function, each size gets a new member. */
+  grow?(scene: Scene, numbers: readonly number[]): Promise<unknown>;
+  /** The only requests that this dimension changes. Default: all. */
+  readonly requests?: readonly string[];
+  /** Why a request's cost rises with this dimension. Such a rise is reported, but does not fail the check. */
+  readonly knownCauses?: Readonly<Record<string, string>>;
+}
+
+const WIDTH = 100;
+const OTHERS = new Keys('other-', '/');
+
+const each = (
+  { cluster }: Scene,
+  numbers: readonly number[],
+  request: (n: number) => Promise<unknown>,
+): Promise<void> => cluster.inRounds(numbers.length, WIDTH, (i) => request(numbers[i] as number));
+
+/** A key between those of the sample. Its number is odd, and its random-looking end keeps an index from compressing it. */
+const between = ({ keys }: Scene, n: number): Buffer =>
+  Buffer.concat([keys.at(scatter(2 * n + 1)), Buffer.from(scatter(n).toString(16).repeat(4))]);
+
+const put = (key: Buffer, lease = 0n): RequestOpInit => ({
+  requestPut: { key, value: randomValue(VALUE_BYTES), lease },
+});
+
+/** A key for an even number, and a range for an odd one. */
+const otherRange = (n: number) => ({ key: OTHERS.at(2 * n), ...(n % 2 === 1 && { rangeEnd: OTHERS.at(2 * n + 1) }) });
+
+const authenticated = (): Setup => ({ hasAuthentication: true });
+
+const because = (cause: string, ...requests: string[]): Record<string, string> =>
+  Object.fromEntries(requests.map((request) => [request, cause]));
+
+export const DIMENSIONS: Readonly<Record<string, Dimension>> = {
+  keys: {
+    sizes: [200, 2_000, 20_000],
+    grow: (scene, numbers) => scene.write(numbers.map((n) => put(between(scene, n)))),
+  },
+  'key-bytes': { sizes: [50, 500, 5_000], setup: (size) => ({ keyPaddingBytes: size }) },
+  versions: {
+    sizes: [5, 50, 500],
+    grow: (scene, numbers) =>
+      each(scene, numbers, () => scene.write(Array.from({ length: SAMPLE_KEYS }, (_, i) => put(scene.sample(i))))),
+  },
+  'deleted-keys': {
+    sizes: [100, 1_000, 10_000],
+    async grow(scene, numbers) {
+      await scene.write(numbers.map((n) => put(between(scene, n))));
+      await scene.write(numbers.map((n) => ({ requestDeleteRange: { key: between(scene, n) } })));
+    },
+  },
+  leases: { sizes: [50, 500, 5_000], grow: (scene, numbers) => each(scene, numbers, () => scene.grant()) },
+  /** The keys of one lease, all of which its user must be permitted to write. */
+  'lease-keys': {
+    sizes: [30, 300, 3_000],
+    setup: authenticated,
+    grow: (scene, numbers) => scene.write(numbers.map((n) => put(OTHERS.at(n), scene.lease))),
+    requests: ['flush', 'put-delete', 'lease', 'keep-alive', 'try-lock'],
+  },
+  /** Half of them share a stream, and each of the others has its own. */
+  watches: {
+    sizes: [50, 500, 5_000],
+    async grow(scene, numbers) {
+      const half = numbers.length / 2;
+      await scene.onWatchStream(numbers.slice(0, half).map((n) => ({ createRequest: otherRange(n) })));
+      await each(scene, numbers.slice(half), (n) => new CountingWatch(scene.user, otherRange(n)).created());
+    },
+    knownCauses: {
+      progress: 'The response vouches for every watch of its stream.',
+      'user-change': 'Every open stream is authorized again.',
+    },
+  },
+  waiters: {
+    sizes: [3, 30, 300],
+    grow: ({ contention }, numbers) => contention.join(numbers.length),
+    knownCauses: because(
+      'Keys have no index by create revision, so finding the next candidate reads the queue.',
+      'lock',
+      'campaign',
+      'leader',
+    ),
+  },
+  operations: {
+    sizes: [10, 100, 1_000],
+    setup: () => ({ flags: ['--max-txn-ops=2000'] }),
+    grow: async (scene, numbers) => (scene.operations = (numbers.at(-1) as number) + 1),
+    requests: ['txn', 'range-txn'],
+  },
+  /** The same, in transactions across partitions. */
+  'spread-operations': {
+    sizes: [10, 100, 1_000],
+    setup: () => ({ flags: ['--max-txn-ops=2000', '--partitions=3'] }),
+    grow: async (scene, numbers) => (scene.operations = (numbers.at(-1) as number) + 1),
+    requests: ['txn', 'range-txn'],
+  },
+  /** Each has a role with one permission. */
+  users: {
+    sizes: [3, 30, 300],
+    setup: authenticated,
+    grow: (scene, numbers) =>
+      each(scene, numbers, async (n) => {
+        const [{ root }, name] = [scene, `user-${n}`];
+        await root.unary(AuthService.userAdd, { name, options: { noPassword: true } });
+        await root.unary(AuthService.roleAdd, { name });
+        await root.unary(AuthService.roleGrantPermission, {
+          name,
+          perm: { permType: Type.READWRITE, ...otherRange(n) },
+        });
+        await root.unary(AuthService.userGrantRole, { user: name, role: name });
+      }),
+  },
+  partitions: {
+    sizes: [3, 30],
+    setup: (size) => ({ flags: [`--partitions=${size}`] }),
+    knownCauses: because(
+      'The range or the compaction covers every partition.',
+      'page',
+      'old-page',
+      'count',
+      'put-delete',
+      'flush',
+    ),
+  },
+};

@@ -1,0 +1,55 @@
+// Decides whether the cost of a request has risen by more than its messages explain.
+
+import { dearerFunctions, type FunctionChange, NOISE } from '../compare.js';
+import { type Counts, METRICS, type Metric } from '../counts.js';
+
+/** The requests that one point counts. The first is among them, so that a cache cannot hide its cost. */
+export const REPETITIONS = 3;
+/** Trees get deeper and caches miss, so a count may double from one size to the next. */
+const FACTOR_MAX = 2;
+/** If the messages grow, it may grow this much faster than they do, as sorting does. */
+const MESSAGE_FACTOR_MAX = 1.5;
+/** A read takes whole blocks from the disk, so a few more cache misses multiply a small count. */
+const RISE_MIN: Readonly<Record<Metric, number>> = { ...NOISE, buffers: 512 * 1024, io: 128 * 1024 };
+
+export interface Point {
+  readonly size: number;
+  readonly counts: Counts;
+  /** Bytes of the gRPC requests and responses. */
+  readonly messageBytes: number;
+}
+
+/** The cost of one request at each size of one dimension. */
+export interface Series {
+  readonly dimension: string;
+  readonly request: string;
+  readonly points: readonly Point[];
+  readonly knownCause: string | undefined;
+}
+
+export interface Finding {
+  readonly series: Series;
+  /** After a jump the cost stays level. Growth lasts up to the largest size. */
+  readonly kind: 'jump' | 'growth';
+  readonly metric: Metric;
+  readonly dearer: readonly FunctionChange[];
+}
+
+function isUnexplained(metric: Metric, from: Point, to: Point): boolean {
+  const [before, after] = [from.counts[metric].total, to.counts[metric].total];
+  const factorMax = Math.max(FACTOR_MAX, (MESSAGE_FACTOR_MAX * to.messageBytes) / Math.max(1, from.messageBytes));
+  return after > factorMax * before && after - before > RISE_MIN[metric];
+}
+
+/** Returns the last unexplained rise, if there is one. */
+export function findingOf(series: Series): Finding | undefined {
+  const { points } = series;
+  for (let i = points.length - 1; i > 0; i--) {
+    const [from, to] = [points[i - 1] as Point, points[i] as Point];
+    const metric = METRICS.find((one) => isUnexplained(one, from, to));
+    if (metric === undefined) continue;
+    const dearer = dearerFunctions(from.counts[metric], to.counts[metric], REPETITIONS);
+    return { series, kind: i === points.length - 1 ? 'growth' : 'jump', metric, dearer };
+  }
+  return undefined;
+}
