@@ -27,6 +27,8 @@ export const SMALLEST_SIZES = {
   mvccCacheBytesMax: 2 * MiB,
   keyIndexBytesMax: 8 * MiB,
   keyLogBytesMax: 1 * MiB,
+  scanCopiedBytesMax: MiB / 4,
+  sharedRangesBytesMax: MiB / 4,
   logCacheBytesMax: 2 * MiB,
   flushBacklogBytes: 4 * MiB,
   encryptedTableBytes: 2 * MiB,

@@ -3,6 +3,7 @@
 
 import type { MvccStore } from '../../src/mvcc/state-machine.js';
 import { checkMemory } from './memory.js';
+import { checkKeyLog, checkSharedRanges } from './reads.js';
 import { StoreReport } from './report.js';
 import { checkStored } from './stored.js';
 
@@ -15,7 +16,12 @@ export async function checkStore(store: MvccStore): Promise<StoreReport> {
   const report = new StoreReport();
   const history = memory.history.open();
   try {
-    await Promise.all([checkMemory(memory, history, report), checkStored(memory.disk, report)]);
+    await Promise.all([
+      checkMemory(memory, history, report),
+      checkKeyLog(memory, history, report),
+      checkSharedRanges(memory, history, report),
+      checkStored(memory.disk, report),
+    ]);
   } finally {
     history.close();
   }

@@ -44,12 +44,21 @@ export const keyStoreLimits = {
   scanBatchBytes: local(256 * KiB, [16, 2_000], 'slows'),
   /** Records per write when a state is built, and when the layout that a conversion has replaced is removed. */
   builtStateWriteRecords: local(2_000, [2, 40]),
-  /** A seek costs about as much as reading this many records. */
-  seekCostRecords: local(16, [1, 2]),
+  /** A scan begins with a copy of this many bytes of cached versions, and reads the rest of its range from LevelDB. */
+  scanCopiedBytesMax: local(2 * MiB, [0, 2_000]),
+  /** Uncached keys among them that it looks up on the event loop. */
+  scanLookupsMax: local(32, [0, 3]),
+  /** After this many outdated records in a row, a scan risks reading beyond its last key to save round trips. */
+  scanSkippedRecordsMax: local(16, [0, 2]),
+  /** Blocks in one read of the scan that finds old versions. */
+  rewindScanBlocksMax: local(16, [1, 3]),
+  /** The recent long ranges that a group compares with each change, and the bytes of their responses that it keeps. */
+  sharedRangesMax: local(4, [1, 2]),
+  sharedRangesBytesMax: local(4 * MiB, [0, 2_000]),
   /** Blocks of versions that are read per batch. */
   versionBlocksPerRead: local(8, [1, 2]),
   /** Searches for older versions that are continued together. */
-  versionSearchesMax: local(256, [1, 4]),
+  versionSearchesMax: local(512, [1, 4]),
   /** A block is full at this size. Reading one value reads its whole block, and larger blocks compress better. */
   segmentBlockBytes: local(8 * KiB, [64, 500]),
   /** Short segments are merged once this many are adjacent. Each start and each mass deletion leaves one. */
@@ -122,6 +131,12 @@ export const keyStoreLimits = {
    * and compressed, to a fifth of the memory.
    */
   leaseKeysUnsortedMax: local(32, [0, 3]),
-  /** Estimated memory for a group's log of created and deleted keys. Beyond it, the older half is dropped. */
+  /** Estimated memory for a group's log of created and deleted keys. Beyond it, the oldest run is dropped. */
   keyLogBytesMax: local(8 * MiB, [1, 2_000]),
+  /** Entries of that log that are sorted together. It must be below 32,768. */
+  keyLogRunEntries: local(1_024, [1, 6]),
+  /** Entries of each run that one batch of a read undoes. */
+  keyLogStepEntries: local(128, [0, 3]),
+  /** Mass deletions that the log remembers. It does not reach beyond the one before them. */
+  keyLogGapsMax: local(64, [0, 2]),
 } as const;

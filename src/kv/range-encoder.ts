@@ -71,6 +71,13 @@ export class RangeEncoder {
     return response;
   }
 
+  /** Charges a response that another request has encoded. This one may be the last to keep it in memory. */
+  async adopt(response: LongRange): Promise<LongRange> {
+    await this.#hold(response.encoded?.bytes ?? 0);
+    this.#finishedBytes = this.#heldBytes;
+    return response;
+  }
+
   async #collect(shape: RangeRequest, read: StreamedRead, tag: number): Promise<LongRange> {
     this.#watchCall();
     let collector: RangeCollector | undefined;

@@ -75,9 +75,19 @@ export class LocalSource implements ReadSource {
   }
 
   async #scan(read: ReadRequest, timers: TickTimers, revision: number): Promise<Fetched> {
-    const response = await this.replica.read((store) =>
-      readRange(read.encoder(timers), this.route, this.#request, (one, take) => store.range(one, take)),
-    );
+    const request = this.#request;
+    const encoder = read.encoder(timers);
+    const response = await this.replica.read(async (store) => {
+      const isShareable = request.revision === 0 && !request.countOnly && !isSingle(request.rangeEnd);
+      const shared = isShareable ? store.sharedRanges.find(request) : undefined;
+      if (shared?.response !== undefined) {
+        // Rare branch: a range is served with the response of an earlier one
+        return encoder.adopt(shared.response);
+      }
+      const own = await readRange(encoder, this.route, request, (one, take) => store.range(one, take));
+      if (shared !== undefined) store.sharedRanges.offer(shared, own);
+      return own;
+    });
     noteScanned(read, this.#request, response);
     return { kind: 'range', response, revision: Math.max(response.header?.revision ?? 0, revision) };
   }

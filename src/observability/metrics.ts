@@ -190,6 +190,11 @@ function addMvcc(sources: Sources, services: Services): void {
   }
   sources.counter('etcd_mvcc_put_total', 'Total number of puts seen by this member.', () => puts);
   sources.counter('etcd_mvcc_delete_total', 'Total number of deletes seen by this member.', () => deletes);
+  sources.counter(
+    'hexkeep_history_scans_total',
+    'Reads at a revision older than the log of created and deleted keys, which may scan their whole range.',
+    () => sum(services, (group) => group.store.historyScans),
+  );
   sources.gauge('etcd_mvcc_db_total_size_in_bytes', 'Bytes that count against the space quota.', () =>
     countedBytes(services.router.groups),
   );

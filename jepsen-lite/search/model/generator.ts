@@ -83,6 +83,9 @@ export class Generator {
       const revision = last.request.revision > 0 ? last.request.revision : (last.response.header?.revision ?? 0);
       return { method: 'range', request: { ...last.request, key, revision } };
     }
+    // A member shares the response of a list that is repeated, until one of its keys changes.
+    if (last?.method === 'range' && last.request.rangeEnd.length > 0 && this.uses('nextPage') && this.#dice.chance(0.6))
+      return { method: 'range', request: last.request };
     if (last?.method === 'leaseGrant' && last.response && this.uses('fillLease'))
       return this.#putMany(1 + this.#dice.below(this.#profile.keysPerPutMax), last.response.ID);
     if (this.#ended.size > 0 && this.#dice.chance(0.2)) return this.#grant(this.#dice.pick([...this.#ended]));

@@ -55,6 +55,9 @@ export interface Interval {
 
 export const intervalOf = ({ key, end }: KeySpan): Interval => ({ start: key, end: end ?? `${key}\0` });
 
+export const intervalOfRange = (key: Uint8Array, end: Uint8Array): Interval =>
+  intervalOf({ key: toName(key), end: isSingle(end) ? undefined : isToLast(end) ? NO_END : toName(end) });
+
 /** Sorts the intervals and merges those that overlap or are adjacent. */
 export function mergeIntervals(intervals: readonly Interval[]): Interval[] {
   const union: { start: string; end: string }[] = [];

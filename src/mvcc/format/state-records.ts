@@ -321,6 +321,12 @@ export function decodeChange(revision: number, record: Uint8Array, at = 0, end =
   return { type: bytes[at] === PUT ? 'put' : 'delete', kv };
 }
 
+/** The name of the key of the change at offset `start`. */
+export function nameOfChange(bytes: Buffer, start: number): string {
+  const at = bytes[start] === MOVED_IN ? start + MOVED_IN_HEAD_BYTES : start;
+  return bytes.toString('latin1', at + CHANGE_HEAD_BYTES, at + CHANGE_HEAD_BYTES + bytes.readUInt32LE(at + 25));
+}
+
 // ---- small replicated records: counters are written with every flush, the others when they change ----
 
 export interface Counters {

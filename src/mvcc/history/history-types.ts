@@ -32,12 +32,23 @@ export interface HistoryEntry extends Position {
   readonly previous?: ChangeRef | undefined;
 }
 
+/** The search for a version of the key of `kv`. `next` is a change of that key, or undefined if the search has ended. */
+export interface Rewound {
+  next: ChangeRef | undefined;
+  readonly kv: Pick<KeyValue, 'key'> | undefined;
+}
+
 /** Reads the history as of its creation, whatever is removed later. It must be closed. */
 export interface HistoryReader {
   /** Scans the changes from `from` to the end of revision `to`, in batches of at most `countMax`. */
   scan(from: Position, to: number, countMax?: number): AsyncGenerator<StoredChange[]>;
   /** Reads the first of these changes: at least one, and about `limits.scanBatchBytes` at most. */
   read(refs: readonly ChangeRef[]): Promise<StoredChange[]>;
+  /**
+   * Moves each search back to the change that was its key's version at `revision`, or ends it if the key was created later.
+   * The keys must be distinct.
+   */
+  rewind(searches: readonly Rewound[], revision: number): Promise<void>;
   /** Yields the whole state as the records that a follower needs. Only for the reader of a view. */
   export(): AsyncGenerator<readonly StatePair[]>;
   close(): void;

@@ -1,6 +1,7 @@
 // Reads the versions that keys had at given revisions, following the links to previous changes where necessary.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
+import { EMPTY } from '../../../proto/wire.js';
 import { limits } from '../../limits.js';
 import { type Current, refOfCurrent, sinceOf } from '../format/state-records.js';
 import type { ChangeRef, HistoryEntry, HistoryReader } from './history-types.js';
@@ -36,8 +37,13 @@ export function searchAt(
   let next: ChangeRef | undefined;
   if (entry !== undefined) next = entry.previous;
   else if (current !== undefined && current.kv.createRevision <= revision) next = refOfCurrent(current);
-  const kv = { key, createRevision: 0, modRevision: 0, version: 0, value: key.subarray(0, 0), lease: 0n };
-  return next && { revision, next, kv };
+  return next && searchFrom(next, key, revision);
+}
+
+/** The search that starts at a change of the key which is the wanted version or a later one. */
+export function searchFrom(next: ChangeRef, key: Uint8Array, revision: number): Search {
+  const kv = { key, createRevision: 0, modRevision: 0, version: 0, value: EMPTY, lease: 0n };
+  return { revision, next, kv, fromMemory: undefined };
 }
 
 /**
@@ -84,12 +90,15 @@ async function step(history: HistoryReader, searches: readonly Search[], from: n
   }
 }
 
-/** Like `resolve`, for the versions that exist. */
+/** Like `resolve`, for the versions of distinct keys that exist at one revision. */
 export async function* versionsOf(
   history: HistoryReader,
   searches: readonly Search[],
   wanted?: { count: number },
 ): AsyncGenerator<KeyValue[]> {
+  const later = searches.filter(({ next, revision }) => next !== undefined && next.revision > revision);
+  if (later[0] !== undefined) await history.rewind(later, later[0].revision);
+  for (const search of later) if (search.next === undefined) search.kv = undefined;
   for await (const ended of resolve(history, searches, wanted)) {
     const kvs: KeyValue[] = [];
     for (const { kv } of ended) if (kv !== undefined) kvs.push(kv);

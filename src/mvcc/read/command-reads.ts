@@ -8,7 +8,8 @@ import { isSingle } from '../format/key-range.js';
 import type { Current } from '../format/state-records.js';
 import type { StateView } from '../state/state-view.js';
 import type { Versions } from '../state/versions.js';
-import { scanAt, scanPast } from './scan.js';
+import { scanPast } from './past-range.js';
+import { scanAt } from './scan.js';
 
 /** Serves a scan synchronously from the key index, if it can. Otherwise returns false without any effect. */
 export function readKnown(versions: Versions, scan: Scan): boolean {
@@ -43,28 +44,22 @@ export async function* keyValuesOf(scan: AsyncIterable<readonly Current[]>): Asy
   for await (const batch of scan) yield batch.map(({ kv }) => kv);
 }
 
-/** `view` must contain the changes of all earlier commands. */
-export async function readPast(versions: Versions, view: StateView, scan: Scan): Promise<void> {
+/** `openView` must resolve to a view that has the scan's revision. */
+export async function readPast(versions: Versions, scan: Scan, openView: () => Promise<StateView>): Promise<void> {
   const { key, end, revision } = scan;
-  const count = isSingle(end) ? undefined : versions.countAt(revision, key, end);
-  if (scan.kind === 'count') {
+  const count = scan.kind !== 'count' || isSingle(end) ? undefined : versions.countAt(revision, key, end);
+  if (scan.kind === 'count' && count !== undefined) return scan.counted(count);
+  const wanted = scan.kind === 'visit' ? scan.wanted : 0;
+  const undone = scanPast(versions, { key, end, revision, wanted, hasValues: true });
+  const view = undone === undefined ? await openView() : undefined;
+  try {
+    const batches = undone ?? scanAt(view as StateView, key, end, revision, wanted);
+    if (scan.kind === 'visit') return await visitAll(batches, scan.visit);
     let seen = 0;
-    if (count === undefined) for await (const { length } of scanAt(view, key, end, revision, 0)) seen += length;
-    scan.counted(count ?? seen);
-  } else if (scan.kind === 'visit') {
-    const namesFrom = (from: string) => versions.namesAt(revision, from, end);
-    const batches =
-      count === undefined
-        ? scanAt(view, key, end, revision, scan.wanted)
-        : scanPast(view, {
-            key,
-            end,
-            revision,
-            wanted: Math.min(scan.wanted, count),
-            namesFrom,
-            search: (one) => versions.search(one),
-          });
-    await visitAll(batches, scan.visit);
+    for await (const { length } of batches) seen += length;
+    if (scan.kind === 'count') scan.counted(seen);
+  } finally {
+    await view?.close();
   }
 }
 

@@ -82,19 +82,70 @@ it('does not read the history of keys that were deleted before the revision', as
   expect(state.reads.records).toBeLessThan(100);
 });
 
-it('finds many changed keys with one scan, and seeks within a long history', async () => {
+it.each([1, 10, 55])('the cost of a list of often-updated keys is the same %i updates back', async (back) => {
+  Object.assign(limits, { segmentBlockBytes: 1_000 });
   const [replica, state] = await filled(100);
-  for (let i = 0; i < 300; i++) await txn(replica, [put(90, i < 299 ? 'older' : 'old')]);
-  const { revision } = replica.store;
-  await txn(replica, [del(0, 100)]);
-  Object.assign(limits, { rangeBatchKeys: 85 });
+  for (let age = 60; age >= 0; age--)
+    await txn(
+      replica,
+      numbers(0, 100).map((i) => put((37 * i + age) % 100, age === back ? 'old' : 'new')),
+    );
   state.resetReads();
-  expect(shown((await replica.store.range({ ...ALL, revision })).kvs)).toEqual(old(numbers(0, 100)));
-  expect(state.reads.seeks).toBeLessThan(20);
-  expect(state.reads.records).toBeLessThan(350);
+  const { kvs } = await replica.store.range({ ...ALL, revision: replica.store.revision - back });
+  expect(shown(kvs)).toEqual(old(numbers(0, 100)));
+  // The changes of one revision take seven blocks.
+  expect(state.files.blocksRead).toBeLessThan(35);
+  expect(state.reads.seeks).toBe(0);
 });
 
-it('continues with a full scan if the key log drops the revision during a read', async () => {
+it.each([3, 300])('skips the changes of other keys, and most of %i later versions', async (versions) => {
+  Object.assign(limits, { segmentBlockBytes: 64 });
+  const [replica, state] = await filled(100);
+  const { revision } = replica.store;
+  for (let i = 0; i < 200 + versions; i++) await txn(replica, [put(i < 200 ? 1 : 0, 'new')]);
+  await txn(replica, [del(0)]);
+  state.resetReads();
+  expect(shown((await replica.store.range({ ...RangeRequest.empty(), key: keyOf(0), revision })).kvs)).toEqual(
+    old([0]),
+  );
+  expect(state.files.blocksRead).toBeLessThan(Math.min(50, 2 * versions));
+  expect(state.overruns).toBe(0);
+});
+
+it('no read of uncached keys looks beyond its last one, even after a mass deletion of others', async () => {
+  Object.assign(limits, { mvccCacheBytesMax: 1, massDeletionKeys: 50 });
+  const [replica, state] = await filled(400);
+  const { store } = replica;
+  const { revision } = store;
+  await txn(replica, [put(3, 'new'), del(199), put(1_000)]);
+  await txn(replica, [del(200, 400)]);
+  await store.massDeletion;
+  state.resetReads();
+  const first = { ...ALL, rangeEnd: keyOf(200) };
+  expect((await store.range(first)).kvs).toHaveLength(199);
+  expect(shown((await store.range({ ...first, revision })).kvs)).toEqual(old(numbers(0, 200)));
+  for (const i of [2, 3, 199, 999, 1_000]) {
+    const { kvs } = await store.range({ ...RangeRequest.empty(), key: keyOf(i), revision });
+    expect(shown(kvs)).toEqual(old(i < 400 ? [i] : []));
+  }
+  expect([state.overruns, store.historyScans]).toEqual([0, 0]);
+  expect([(await store.range({ ...ALL, revision })).kvs.length, store.historyScans]).toEqual([400, 1]);
+});
+
+it('a long range comes from the cache, up to a limit', async () => {
+  const [{ store }, state] = await filled(2_000);
+  for (const [scanCopiedBytesMax, records] of [
+    [usual.scanCopiedBytesMax, 0],
+    [1, 1_999],
+  ]) {
+    Object.assign(limits, { scanCopiedBytesMax, scanLookupsMax: 2_000 });
+    state.resetReads();
+    expect(shown((await store.range(ALL)).kvs)).toEqual(old(numbers(0, 2_000)));
+    expect(state.reads.records).toBe(records);
+  }
+});
+
+it('continues if the key log drops the revision during a read', async () => {
   const [replica] = await filled(100);
   const { revision } = replica.store;
   await txn(replica, [del(50)]);
@@ -133,6 +184,7 @@ it.each([false, true])('agrees with a full scan after random commands (several p
     const random = new SimRandom(seed);
     Object.assign(limits, { rangeBatchKeys: seed % 2 === 0 ? 2 : usual.rangeBatchKeys });
     Object.assign(limits, { keyLogBytesMax: seed % 3 === 0 ? 500 : usual.keyLogBytesMax });
+    Object.assign(limits, { keyLogRunEntries: seed, keyLogStepEntries: seed % 3, scanCopiedBytesMax: 300 * seed });
     drawSegmentLimits(seed);
     const replica = await Replica.on(new MemoryState(), sequenced);
     const { store } = replica;

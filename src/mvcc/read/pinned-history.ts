@@ -1,7 +1,7 @@
-// Reads ranges at old revisions from a frozen view.
+// Reads ranges at old revisions from the present state, or else from a frozen view.
 
 import type { RangeRequest, RangeResponse } from '../../../proto/gen/rpc.js';
-import { valuesRead, versionsRead } from '../eval/range-response.js';
+import { shapeRange, valuesRead, versionsRead } from '../eval/range-response.js';
 import { isSingle } from '../format/key-range.js';
 import type { Current } from '../format/state-records.js';
 import { type Search, searchOf } from '../history/resolve.js';
@@ -10,8 +10,9 @@ import type { StateView } from '../state/state-view.js';
 import type { WriteBehind } from '../state/write-behind.js';
 import type { TakeKeys } from '../state-machine-types.js';
 import { PageCounts } from './page-counts.js';
+import { scanPast } from './past-range.js';
 import type { RangeSource } from './range-streams.js';
-import { scanAt, scanPast } from './scan.js';
+import { scanAt } from './scan.js';
 
 export interface PastState {
   readonly memory: Memory;
@@ -19,6 +20,21 @@ export interface PastState {
   readonly counters: object;
   readonly view: StateView;
   readonly pages: PageCounts;
+}
+
+/** `r.revision` must be set. Returns undefined if the read needs a view. */
+export function rangeUndone(
+  { versions, compactRevision }: Memory,
+  pages: PageCounts,
+  r: RangeRequest,
+  take?: TakeKeys,
+): Promise<RangeResponse> | undefined {
+  const { key, rangeEnd: end, revision } = r;
+  if (revision < compactRevision) return undefined;
+  const count = isSingle(end) ? undefined : versions.countAt(revision, key, end);
+  if (count !== undefined && r.countOnly) return Promise.resolve(shapeRange(r, [], count));
+  const scan = scanPast(versions, { key, end, revision, wanted: versionsRead(r), hasValues: valuesRead(r) > 0 });
+  return scan && pages.shape(scan, r, revision, take, count);
 }
 
 /** `r.revision` must be set, and the view must have its history. */
@@ -30,19 +46,14 @@ export function rangeIn(
   const { versions } = memory;
   const { key, rangeEnd: end, revision } = r;
   const wanted = versionsRead(r);
-  // The key index describes the view's history only until a snapshot replaces the state.
+  // The cache describes the view's history only until a snapshot replaces the state.
   const isSameState = (): boolean => counters === memory.counters;
-  const count = !isSingle(end) && isSameState() ? versions.countAt(revision, key, end) : undefined;
-  const namesFrom = (from: string) => (isSameState() ? versions.namesAt(revision, from, end) : undefined);
   const search = (stored: Current): Search => {
     if (valuesRead(r) === 0) return { ...searchOf(stored), next: undefined };
     return isSameState() ? versions.search(stored) : searchOf(stored);
   };
-  const scan =
-    count === undefined
-      ? scanAt(view, key, end, revision, wanted, search)
-      : scanPast(view, { key, end, revision, wanted: Math.min(wanted, count), namesFrom, search });
-  return (isSameState() ? pages : new PageCounts()).shape(scan, r, revision, take, count);
+  const scan = scanAt(view, key, end, revision, wanted, search);
+  return (isSameState() ? pages : new PageCounts()).shape(scan, r, revision, take, undefined);
 }
 
 /** Keeps the revisions readable that are not compacted when it is created, and all later ones. It must be released. */
@@ -78,7 +89,10 @@ export class HistoryPin {
       // The view keeps the history from here on.
       this.release();
       const state = { memory: this.#memory, counters: this.#counters, view, pages: new PageCounts() };
-      await read((request, take) => rangeIn(state, request, take));
+      await read(async (request, take) => {
+        const isSameState = state.counters === state.memory.counters;
+        return (isSameState && rangeUndone(state.memory, state.pages, request, take)) || rangeIn(state, request, take);
+      });
       return true;
     } finally {
       await view.close();

@@ -1,10 +1,8 @@
 // Reads key versions from a point-in-time view of a group's state on disk.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
-import { fromName, toName } from '../../bytes.js';
-import { invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
-import { batches, Feed, keyAfter } from '../format/feed.js';
+import { batches, Feed } from '../format/feed.js';
 import { isSingle, upperBound } from '../format/key-range.js';
 import {
   type Current,
@@ -16,11 +14,10 @@ import {
   sinceOf,
   Tag,
 } from '../format/state-records.js';
-import { findEntries, findEntry } from '../history/find-entries.js';
+import { findEntry } from '../history/find-entries.js';
 import type { HistoryEntry } from '../history/history-types.js';
 import { type Search, searchAt, searchOf, versionsOf } from '../history/resolve.js';
 import { decodeAnchor } from '../history/segments/anchors.js';
-import type { PastNames } from '../state/key-index.js';
 import type { StateView } from '../state/state-view.js';
 
 /** Scans the stored current versions of [key, end), which lack large values. An undefined `end` means unbounded. */
@@ -52,7 +49,7 @@ export async function* scanEntries(
 const searchIn = (
   view: StateView,
   revision: number,
-  unchanged: PastRange['search'],
+  unchanged: typeof searchOf,
   key: Uint8Array,
   current?: Current,
   entry?: HistoryEntry,
@@ -72,15 +69,18 @@ export async function* scanAt(
   end: Uint8Array,
   revision: number,
   wanted = Number.POSITIVE_INFINITY,
-  unchanged: PastRange['search'] = searchOf,
+  unchanged: typeof searchOf = searchOf,
 ): AsyncGenerator<KeyValue[]> {
   const { history } = view;
   const left = { count: wanted };
   if (isSingle(end)) {
     const record = await view.get(currentKey(Tag.current, key));
     const current = record && decodeCurrent(key, record);
+    // The anchors are needed only if the key has been deleted or moved since.
+    const direct = searchIn(view, revision, unchanged, key, current);
+    for await (const kvs of versionsOf(history, direct === undefined ? [] : [direct], left)) return yield kvs;
     const entry = isOld(current, revision) ? undefined : await findEntry(view, key, revision);
-    const search = searchIn(view, revision, unchanged, key, current, entry);
+    const search = entry && searchIn(view, revision, unchanged, key, current, entry);
     return yield* versionsOf(history, search === undefined ? [] : [search], left);
   }
   const currents = new Feed(scanStored(view, key, upperBound(end)));
@@ -116,76 +116,3 @@ export async function* scanAt(
 
 const isOld = (current: Current | undefined, revision: number): boolean =>
   current !== undefined && sinceOf(current) <= revision;
-
-export interface PastRange {
-  readonly key: Uint8Array;
-  readonly end: Uint8Array;
-  readonly revision: number;
-  /** The scan ends after this many versions. */
-  readonly wanted: number;
-  /** The next names of the range at `revision`, starting at `from`. Undefined if they are no longer known. */
-  namesFrom(from: string): PastNames | undefined;
-  /** The search for the value of a version that has not changed since the revision. */
-  search(stored: Current): Search;
-}
-
-/**
- * Like `scanAt`, when the names of the keys at the revision are known. Only keys that have changed since need their
- * history, and the history of keys that did not exist then is skipped.
- */
-export async function* scanPast(view: StateView, range: PastRange): AsyncGenerator<KeyValue[]> {
-  const { end, revision } = range;
-  let left = range.wanted;
-  for (let from: string | undefined = toName(range.key); from !== undefined && left > 0; ) {
-    const found = range.namesFrom(from);
-    if (found === undefined) return yield* scanAt(view, fromName(from), end, revision, left, range.search);
-    const names = found.names.slice(0, left);
-    for (let at = 0; at < names.length; at += limits.rangeBatchKeys) {
-      yield* readNamed(view, names.slice(at, at + limits.rangeBatchKeys), range);
-    }
-    left -= names.length;
-    from = found.next;
-  }
-}
-
-/** Reads keys that existed at `revision`. `names` is sorted and not empty. */
-async function* readNamed(view: StateView, names: readonly string[], range: PastRange): AsyncGenerator<KeyValue[]> {
-  const [key, end] = [fromName(names[0] as string), keyAfter(fromName(names.at(-1) as string))];
-  let at = 0;
-  for await (const stored of scanStored(view, key, end, names.length)) {
-    const first = at;
-    const currents: (Current | undefined)[] = [];
-    for (const current of stored) {
-      const name = toName(current.kv.key);
-      for (; at < names.length && (names[at] as string) < name; at++) currents.push(undefined);
-      if (names[at] !== name) continue;
-      currents.push(current);
-      at++;
-    }
-    yield* withOldVersions(view, names.slice(first, at), currents, range);
-    if (at === names.length) return;
-  }
-  yield* withOldVersions(view, names.slice(at), [], range);
-}
-
-/** Yields a version for each name, given the current version at the same index. */
-async function* withOldVersions(
-  view: StateView,
-  names: readonly string[],
-  currents: readonly (Current | undefined)[],
-  { revision, search: unchanged }: PastRange,
-): AsyncGenerator<KeyValue[]> {
-  const changed = names.filter((_, i) => !isOld(currents[i], revision));
-  const entries = await findEntries(view, changed, revision);
-  let [next, count] = [0, 0];
-  const searches = names.flatMap((name, i) => {
-    const current = currents[i];
-    const entry = isOld(current, revision) ? undefined : entries[next++];
-    return searchIn(view, revision, unchanged, current?.kv.key ?? fromName(name), current, entry) ?? [];
-  });
-  for await (const kvs of versionsOf(view.history, searches)) {
-    count += kvs.length;
-    yield kvs;
-  }
-  invariant(count === names.length, `the key index lists a key that did not exist at revision ${revision}`);
-}

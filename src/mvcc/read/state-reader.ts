@@ -17,6 +17,7 @@ import { isEmptyRange, isKeyWithin, isSingle, mergeIntervals } from '../format/k
 import type { Current } from '../format/state-records.js';
 import type { HistoryReader } from '../history/history-types.js';
 import { Memory } from '../state/memory.js';
+import type { SharedRanges } from '../state/shared-ranges.js';
 import { type Frozen, WriteBehind } from '../state/write-behind.js';
 import type {
   HashResult,
@@ -39,7 +40,7 @@ import type { UserTableView } from '../tables/user-table.js';
 import { keyValuesOf, readNewest, readPast } from './command-reads.js';
 import { hashState, readHistory, type WithPrevious } from './history.js';
 import { PageCounts } from './page-counts.js';
-import { HistoryPin, rangeIn } from './pinned-history.js';
+import { HistoryPin, rangeIn, rangeUndone } from './pinned-history.js';
 import { readRevisionPage } from './revision-page.js';
 
 export interface MvccOptions {
@@ -71,6 +72,8 @@ export class MvccReads {
   protected readonly writes: WriteBehind;
   /** The member's storage quota, shared by all of its groups. */
   readonly quotaBytes: number;
+  /** Counts the reads at a revision that the key log does not reach. */
+  historyScans = 0;
   /** By the counters of a state, which are replaced with it. */
   readonly #pageCounts = new WeakMap<object, PageCounts>();
 
@@ -347,6 +350,10 @@ export class MvccReads {
     return withRevision(await this.#pages.shape(scan, r, revision, take, count), revision);
   }
 
+  get sharedRanges(): SharedRanges {
+    return this.memory.versions.sharedRanges;
+  }
+
   get #pages(): PageCounts {
     const { counters } = this.memory;
     const pages = this.#pageCounts.get(counters) ?? new PageCounts();
@@ -370,6 +377,9 @@ export class MvccReads {
     const state = { memory, counters: memory.counters, pages: this.#pages };
     const { revision } = this;
     const at = r.revision || revision;
+    const undone = rangeUndone(memory, state.pages, { ...r, revision: at }, take);
+    if (undone !== undefined) return withRevision(await undone, revision);
+    this.historyScans++;
     const { view, compactRevision } = await this.writes.frozen(at);
     try {
       if (r.revision > 0 && r.revision < compactRevision) throw errors.compacted();
@@ -392,13 +402,10 @@ export class MvccReads {
   /** Reads a range for the command being applied. */
   protected async scan(scan: Scan): Promise<void> {
     if (scan.revision === 0) return readNewest(this.memory.versions, scan);
-    // Historical reads use only the disk, so the changes of earlier commands must be flushed first.
-    const { view } = await this.writes.frozen(scan.revision, true);
-    try {
-      await readPast(this.memory.versions, view, scan);
-    } finally {
-      await view.close();
-    }
+    return readPast(this.memory.versions, scan, async () => {
+      this.historyScans++;
+      return (await this.writes.frozen(scan.revision, true)).view;
+    });
   }
 
   /** For tests: returns a key on which the in-memory key index and the state disagree, if there is one. */

@@ -7,13 +7,6 @@ import { KeySet } from './key-set.js';
 /** Estimated memory for a change that is buffered until the scan ends. */
 const CHANGE_BYTES = 100;
 
-/** Consecutive keys of a range at an old revision. There may be none, even if more follow. */
-export interface PastNames {
-  readonly names: readonly string[];
-  /** Where the rest of the range starts; undefined if there is no rest. */
-  readonly next: string | undefined;
-}
-
 /**
  * The index is filled from disk while commands are applied, and is not used until it is complete. It is dropped if it
  * would use too much memory.
@@ -88,30 +81,6 @@ export class KeyIndex {
   /** The first `max` names in [from, end), in order. Valid only while the index is complete. */
   names(from: string, end: string | undefined, max: number): string[] {
     return this.#keys.names(from, end, max);
-  }
-
-  /** Like `count`, at an old revision. Also undefined if the log does not reach back to it. */
-  countAt(revision: number, from: string, end: string | undefined): number | undefined {
-    if (!this.#isWhole || !this.log.covers(revision)) return undefined;
-    let count = this.#keys.count(from, end);
-    this.log.undo(revision, from, end, (_, existed) => {
-      count += existed ? 1 : -1;
-    });
-    return count;
-  }
-
-  /** The first names in [from, end) at an old revision. Undefined in the same cases as `countAt`. */
-  namesAt(revision: number, from: string, end: string | undefined): PastNames | undefined {
-    if (!this.#isWhole || !this.log.covers(revision)) return undefined;
-    const now = this.#keys.names(from, end, limits.rangeBatchKeys + 1);
-    const next = now.length > limits.rangeBatchKeys ? now.pop() : undefined;
-    // A key's oldest entry is visited last, and says whether the key existed at the revision.
-    const changed = new Map<string, boolean>();
-    this.log.undo(revision, from, next ?? end, (name, existed) => changed.set(name, existed));
-    if (changed.size === 0) return { names: now, next };
-    const names = now.filter((name) => !changed.has(name));
-    for (const [name, existed] of changed) if (existed) names.push(name);
-    return { names: names.sort(), next };
   }
 
   /** Empties the index. It is unusable until it is filled again. */

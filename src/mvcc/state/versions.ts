@@ -10,7 +10,7 @@ import { Scratch } from '../../storage/scratch.js';
 import type { StateBatch, StateGeneration } from '../../storage/storage-types.js';
 import type { KeyChange } from '../eval/write-txn.js';
 import { batches } from '../format/feed.js';
-import { isToLast, NO_END, upperBound } from '../format/key-range.js';
+import { intervalOfRange, isToLast, NO_END, upperBound } from '../format/key-range.js';
 import {
   type Counters,
   type Current,
@@ -30,9 +30,12 @@ import {
 import type { History, HistoryReader } from '../history/history-types.js';
 import { resolve, type Search, searchOf } from '../history/resolve.js';
 import { CurrentCache, cachedBytes } from './cache.js';
-import { KeyIndex, type PastNames } from './key-index.js';
+import { KeyIndex } from './key-index.js';
+import type { KeyLog } from './key-log.js';
+import { type MergeOptions, merge } from './merged-scan.js';
 import { type PendingDeletion, PendingDeletions } from './pending-deletions.js';
 import { type NamedVersion, ResidentVersions } from './resident-versions.js';
+import { SharedRanges } from './shared-ranges.js';
 
 /** Notified when keys are attached to a lease or detached from it. */
 export interface Attachments {
@@ -42,6 +45,10 @@ export interface Attachments {
 
 /** Limits on synchronous disk reads for a range whose keys are in the index. These reads block the event loop. */
 const READ_AT_ONCE_MAX = { keys: 64, bytes: 256 * 1024 };
+/** A lookup in LevelDB costs as much as scanning this many records. */
+const LOOKUP_RECORDS = 8;
+/** Approximate memory for the objects of a decoded version. */
+const VERSION_OBJECT_BYTES = 300;
 
 const TO_LAST = Buffer.of(0);
 const KEYS = new Scratch();
@@ -49,29 +56,6 @@ const VALUES = new Scratch();
 
 /** The end of a range as a name; undefined if the range is unbounded. */
 const endOf = (end: Uint8Array): string | undefined => (isToLast(end) ? undefined : toName(end));
-
-/** Merges the sorted changes in `over` into a scan of the disk. */
-async function* merge(disk: StoreIterator, over: readonly NamedVersion[], batchKeys?: number, wanted?: number) {
-  let at = 0;
-  let out: Current[] = [];
-  const add = (): void => {
-    const [, current] = over[at++] as NamedVersion;
-    if (current !== null) out.push(current);
-  };
-  for await (const entries of batches(disk, batchKeys, wanted)) {
-    for (const [place, record] of entries) {
-      const key = keyOfCurrent(place);
-      const name = at < over.length ? toName(key) : '';
-      while (at < over.length && (over[at] as NamedVersion)[0] < name) add();
-      if (over[at]?.[0] === name) add();
-      else out.push(decodeCurrent(key, record));
-    }
-    yield out;
-    out = [];
-  }
-  while (at < over.length) add();
-  if (out.length > 0) yield out;
-}
 
 async function* namesOf(disk: StoreIterator): AsyncGenerator<string[]> {
   for await (const entries of batches(disk)) yield entries.map(([place]) => toName(keyOfCurrent(place)));
@@ -91,6 +75,7 @@ export class Versions {
   history: History;
   /** Mass deletions that are visible, but whose keys are still stored (deletion-sweep.ts). */
   deletions = new PendingDeletions();
+  readonly sharedRanges = new SharedRanges();
   readonly #resident: ResidentVersions;
   /** The state's counters, once `learnKeys` has passed them. */
   #counters: Readonly<Counters> = newCounters();
@@ -101,6 +86,10 @@ export class Versions {
     this.history = history;
     const cache = new CurrentCache(limits.mvccCacheBytesMax, disk.spareCache, () => cachedBytes(this.#counters));
     this.#resident = new ResidentVersions(cache);
+  }
+
+  get keyLog(): KeyLog {
+    return this.#index.log;
   }
 
   get unwrittenRecords(): number {
@@ -114,6 +103,7 @@ export class Versions {
   /** Forgets everything, and continues with another state. */
   reset(disk: StateGeneration, history: History, deletions: PendingDeletions): void {
     [this.#disk, this.history, this.deletions] = [disk, history, deletions];
+    this.sharedRanges.clear();
     this.#resident.clear();
     this.#index.clear();
   }
@@ -175,10 +165,12 @@ export class Versions {
     const wanted = new Set(names);
     const sorted = [...names].sort();
     // Limit the scan: looking past the end of the range would skip over all deleted records there.
-    const limit = names.length === 1 ? 1 : limits.movePageScanKeys;
-    const disk = this.#iterate(fromName(sorted[0] as string), fromName(`${sorted.at(-1)}\0`), { limit });
-    const isWanted = (stored: Current): boolean => wanted.delete(toName(stored.kv.key)) && !deletions.hides(stored);
-    for await (const currents of this.#withValues(merge(disk, [], limit), this.history.open(), isWanted))
+    const [key, end] = [fromName(sorted[0] as string), fromName(`${sorted.at(-1)}\0`)];
+    const limit =
+      names.length === 1 ? 1 : Math.min(limits.movePageScanKeys, this.count(key, end) || Number.POSITIVE_INFINITY);
+    const isHidden = (stored: Current): boolean => !wanted.delete(toName(stored.kv.key)) || deletions.hides(stored);
+    const scan = merge(this.#iterate(key, end, { limit }), [], { batchKeys: limit, isHidden });
+    for await (const currents of this.#withValues(scan, this.history.open()))
       for (const current of currents) this.#resident.fill(toName(current.kv.key), current, epoch);
     // Cache a miss only for a single key. With several keys, the limit may have ended the scan early.
     if (names.length === 1) for (const name of wanted) this.#resident.fill(name, null, epoch);
@@ -194,31 +186,67 @@ export class Versions {
    * Scans what `stored` returns for the keys in [key, end), in order, as of this call. A flush in flight is harmless,
    * because all of its changes are merged over the disk too.
    */
-  scanStored(key: Uint8Array, end: Uint8Array, batchKeys?: number, wanted?: number): AsyncGenerator<Current[]> {
+  scanStored(key: Uint8Array, end: Uint8Array, batchKeys?: number): AsyncGenerator<Current[]> {
+    return this.#merged(key, end, { batchKeys });
+  }
+
+  #merged(key: Uint8Array, end: Uint8Array, options: MergeOptions): AsyncGenerator<Current[]> {
     const over = this.#changesIn(key, end).sort((a, b) => (a[0] < b[0] ? -1 : 1));
     // The iterator takes its snapshot here, in the same tick as `over` was collected.
-    return merge(this.#iterate(key, end), over, batchKeys, wanted);
+    return merge(this.#iterate(key, end), over, options);
   }
 
   /** Scans the newest versions in [key, end), in order, as of this call. */
   scan(key: Uint8Array, end: Uint8Array, options: ScanOptions = {}): AsyncGenerator<Current[]> {
-    const { deletions } = this;
-    const { batchKeys, wanted, values = wanted } = options;
-    const stored = this.scanStored(key, end, batchKeys, wanted);
-    return this.#withValues(stored, this.history.open(), (current) => !deletions.hides(current), values);
+    return this.#withValues(this.scanVisible(key, end, options), this.history.open(), options.values ?? options.wanted);
   }
 
-  /** Adds the values of the first `count` versions that pass the filter, and closes the reader. */
+  /** Like `scan`, but the versions may lack their values. The wanted ones come from memory as far as possible. */
+  scanVisible(key: Uint8Array, end: Uint8Array, { batchKeys, wanted }: ScanOptions): AsyncGenerator<Current[]> {
+    const { deletions } = this;
+    const total = this.count(key, end);
+    const first: Current[] = [];
+    const next = total ? fromName(this.#copyFirst(toName(key), endOf(end), Math.min(total, wanted ?? 0), first)) : key;
+    const count = total && total - first.length;
+    const options = { batchKeys, wanted, first, count, isHidden: (stored: Current) => deletions.hides(stored) };
+    return count === 0 ? merge(undefined, [], options) : this.#merged(next, end, options);
+  }
+
+  /**
+   * Adds up to `wanted` of the first versions of a range to `out`, until a scan becomes cheaper. Returns the name at which
+   * the rest of the range starts. The index must be exact for the range.
+   */
+  #copyFirst(from: string, end: string | undefined, wanted: number, out: Current[]): string {
+    let [next, bytes, lookups] = [from, 0, 0];
+    const isShort = wanted <= limits.scanLookupsMax;
+    for (;;) {
+      const names = this.#index.names(next, end, Math.min(wanted - out.length, out.length + limits.scanLookupsMax) + 1);
+      if (!names?.length) return next;
+      for (const name of names) {
+        if (out.length === wanted || bytes >= limits.scanCopiedBytesMax) return name;
+        // A list reads each of its keys once, so it should not displace others from the cache.
+        let current = this.#resident.get(name, true);
+        if (current === undefined) {
+          if (++lookups > limits.scanLookupsMax || (!isShort && lookups * LOOKUP_RECORDS > out.length)) return name;
+          current = this.#onDisk(name);
+        }
+        if (current === null) invariant(false, `"${name}" is in the key index but does not exist`);
+        bytes += VERSION_OBJECT_BYTES + name.length + current.kv.value.length;
+        out.push(current);
+      }
+      next = `${names.at(-1)}\0`;
+    }
+  }
+
+  /** Adds the values of the first `count` versions, and closes the reader. */
   async *#withValues(
     scan: AsyncGenerator<Current[]>,
     reader: HistoryReader,
-    passes: (stored: Current) => boolean,
     count = Number.POSITIVE_INFINITY,
   ): AsyncGenerator<Current[]> {
     const left = { count };
     try {
-      for await (const batch of scan) {
-        const stored = batch.filter(passes);
+      for await (const stored of scan) {
         if (left.count <= 0 || stored.every(({ separateBytes }) => separateBytes === undefined)) {
           left.count -= stored.length;
           yield stored;
@@ -261,12 +289,9 @@ export class Versions {
 
   /** Like `count`, at an old revision. Also undefined if too many keys were created or deleted since. */
   countAt(revision: number, key: Uint8Array, end: Uint8Array): number | undefined {
-    return this.#isIndexExact(key, end) ? this.#index.countAt(revision, toName(key), endOf(end)) : undefined;
-  }
-
-  /** The first names in [from, end) at an old revision. Undefined in the same cases as `countAt`. */
-  namesAt(revision: number, from: string, end: Uint8Array): PastNames | undefined {
-    return this.#isIndexExact(from, end) ? this.#index.namesAt(revision, from, endOf(end)) : undefined;
+    const changes = this.keyLog.since(revision, intervalOfRange(key, end));
+    const count = changes && this.count(key, end);
+    return changes === undefined || count === undefined ? undefined : count - changes.added;
   }
 
   /** Counts the keys in [key, end) with a scan. */
@@ -361,9 +386,10 @@ export class Versions {
   async misplacedKey(): Promise<string | undefined> {
     if (this.count(EMPTY, TO_LAST) === undefined) return undefined;
     const names = this.#index.names('', undefined, Number.POSITIVE_INFINITY);
+    const { deletions } = this;
     const found: string[] = [];
-    for await (const batch of this.scan(EMPTY, TO_LAST, { values: 0 }))
-      for (const { kv } of batch) found.push(toName(kv.key));
+    for await (const batch of this.scanStored(EMPTY, TO_LAST))
+      for (const one of batch) if (!deletions.hides(one)) found.push(toName(one.kv.key));
     return found.find((name, i) => name !== names[i]) ?? names[found.length];
   }
 
@@ -380,10 +406,11 @@ export class Versions {
     this.history.add({ type, name, kv, moved, revision, sub }, old, batch);
     if (old !== null) this.#subtract(name, old, counters, isPut && old.kv.lease === kv.lease ? undefined : leases);
     if (isPut === (old === null)) {
-      this.#index.log.add(name, revision, isPut);
+      this.#index.log.add(name, revision, old && refOfCurrent(old));
       this.#index.changed(name, isPut);
     }
     this.#resident.change(name, isPut ? { kv, sub, came } : null, old === null);
+    this.sharedRanges.changed(name);
     if (!isPut) return;
     counters.liveBytes += kv.key.length + kv.value.length;
     counters.keyCount++;
@@ -401,7 +428,8 @@ export class Versions {
     const { revision, start, end } = deletion.record;
     this.deletions = this.deletions.with(deletion);
     if (deletion.isRange && this.#index.deleted(start, end === NO_END ? undefined : end)) deletion.isIndexed = false;
-    this.#index.log.reset(revision);
+    this.#index.log.skip({ revision, start, end });
+    this.sharedRanges.clear();
   }
 
   /** Removes a version that a mass deletion hides. */

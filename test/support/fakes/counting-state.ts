@@ -13,7 +13,11 @@ export class CountingState extends MemoryState {
   /** What iterators have read, from the state and from its views. */
   reads = noReads();
 
+  /** Reads that have looked for a record beyond their range. LevelDB would step over all deleted records there. */
+  overruns = 0;
+
   resetReads(): void {
+    this.overruns = 0;
     this.reads = noReads();
     this.files.blocksRead = 0;
   }
@@ -30,10 +34,12 @@ export class CountingState extends MemoryState {
   #counted(iterator: StoreIterator, range: KeyRange): StoreIterator {
     this.reads.seeks++;
     if (range.reverse === true) this.reads.backwardSeeks++;
+    let left = range.limit ?? Number.POSITIVE_INFINITY;
     const nextMany: StoreIterator['nextMany'] = async (count) => {
       const found: [Uint8Array, Uint8Array][] = [];
       for (let bytes = 0; found.length < count && bytes < READ_BYTES; ) {
         const [entry] = await iterator.nextMany(1);
+        if (left-- > 0 && entry === undefined) this.overruns++;
         if (entry === undefined) break;
         found.push(entry);
         bytes += entry[1].length;

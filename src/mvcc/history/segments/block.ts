@@ -6,7 +6,7 @@
 
 import { compressSync, uncompressSync } from 'snappy';
 import { limits } from '../../../limits.js';
-import { type Change, changeBytes, decodeChange, writeChange } from '../../format/state-records.js';
+import { type Change, changeBytes, decodeChange, nameOfChange, writeChange } from '../../format/state-records.js';
 import type { ChangeRef, Position, StoredChange } from '../history-types.js';
 
 /** A block is stored uncompressed unless that makes it this much larger. */
@@ -87,10 +87,16 @@ export class Block {
     this.#bytes = stored[0] === 0 ? stored.subarray(1) : (uncompressSync(stored, { asBuffer: true }) as Buffer);
   }
 
+  get bytes(): number {
+    return this.#bytes.length;
+  }
+
   find({ revision, sub }: Position): StoredChange | undefined {
     const bytes = this.#bytes;
     for (let at = 0; at < bytes.length; at += bytes.readUInt32LE(at)) {
-      if (bytes.readDoubleLE(at + 4) === revision && bytes.readUInt32LE(at + 12) === sub) return this.#decode(at);
+      const found = bytes.readDoubleLE(at + 4);
+      if (found > revision) break;
+      if (found === revision && bytes.readUInt32LE(at + 12) === sub) return this.#decode(at);
     }
     return undefined;
   }
@@ -99,6 +105,16 @@ export class Block {
     const changes: StoredChange[] = [];
     for (let at = 0; at < this.#bytes.length; at += this.#bytes.readUInt32LE(at)) changes.push(this.#decode(at));
     return changes;
+  }
+
+  /** Visits the changes that have replaced or deleted the version that their key had at `revision`. */
+  linksAcross(revision: number, visit: (name: string, previous: ChangeRef) => void): void {
+    const bytes = this.#bytes;
+    for (let at = 0; at < bytes.length; at += bytes.readUInt32LE(at)) {
+      const previous = readRef(bytes, at + 16);
+      if (previous !== undefined && previous.revision <= revision && revision < bytes.readDoubleLE(at + 4))
+        visit(nameOfChange(bytes, at + HEAD_BYTES), previous);
+    }
   }
 
   #decode(at: number): StoredChange {

@@ -1,25 +1,41 @@
 // Reads changes from a fixed list of segments. Their files stay on disk until the reader is closed.
 
+import { getOrAdd } from '../../../collections.js';
 import { limits } from '../../../limits.js';
 import type { BlockRun } from '../../../runtime/ports.js';
 import type { StateGeneration, StateSnapshot } from '../../../storage/storage-types.js';
-import type { StatePair } from '../../format/feed.js';
-import { type ChangeRef, type HistoryReader, isBefore, type Position, type StoredChange } from '../history-types.js';
+import type { StatePair, View } from '../../format/feed.js';
+import {
+  type ChangeRef,
+  type HistoryReader,
+  isBefore,
+  type Position,
+  type Rewound,
+  type StoredChange,
+} from '../history-types.js';
 import { Block } from './block.js';
 import { blockReader, type Unused } from './dead-blocks.js';
+import { type BlockSource, rewind } from './rewind.js';
 import { damaged, indexOfSegment, type Removed, type Segment } from './segment.js';
 import { exportSegments } from './segment-transfer.js';
 
-function found(block: Block | undefined, position: Position, disk: StateGeneration): StoredChange {
-  const change = block?.find(position);
-  if (change === undefined) throw disk.failed(damaged(`the change ${position.revision}.${position.sub} is missing`));
-  return change;
+function missing({ revision, sub }: Position, disk: StateGeneration): never {
+  throw disk.failed(damaged(`the change ${revision}.${sub} is missing`));
+}
+
+const found = (block: Block, position: Position, disk: StateGeneration): StoredChange =>
+  block.find(position) ?? missing(position, disk);
+
+/** A block of a segment that is being read. */
+interface Slot {
+  readonly number: number;
+  block: Block | undefined;
 }
 
 /** Reads one change on the event loop. */
 export function readChangeSync(segments: readonly Segment[], position: Position, disk: StateGeneration): StoredChange {
   const segment = segments[indexOfSegment(segments, position)];
-  if (segment === undefined) return found(undefined, position, disk);
+  if (segment === undefined) return missing(position, disk);
   const number = segment.blockOf(position);
   const stored = segment.inMemory(number) ?? (disk.files.readSync(segment.run(number))[0] as Buffer);
   return found(new Block(stored), position, disk);
@@ -45,7 +61,7 @@ export async function* scanSegment(
   }
 }
 
-export class SegmentReader implements HistoryReader {
+export class SegmentReader implements HistoryReader, BlockSource {
   readonly #segments: readonly Segment[];
   readonly #disk: StateGeneration;
   /** Without a view, removed changes are not hidden, so only changes from the compaction revision on may be scanned. */
@@ -90,33 +106,80 @@ export class SegmentReader implements HistoryReader {
   }
 
   async read(refs: readonly ChangeRef[]): Promise<StoredChange[]> {
-    const segments = this.#segments;
-    /** The index in `stored` of each block, by segment and block number. */
-    const slots = new Map<Segment, Map<number, number>>();
-    const stored: (Buffer | undefined)[] = [];
-    const runs: BlockRun[] = [];
-    const slotOfRef: number[] = [];
-    for (
-      let bytes = 0;
-      slotOfRef.length < refs.length && bytes < limits.scanBatchBytes && stored.length < limits.segmentReadBlocksMax;
-    ) {
-      const ref = refs[slotOfRef.length] as ChangeRef;
-      const segment = segments[indexOfSegment(segments, ref)];
-      if (segment === undefined) return [found(undefined, ref, this.#disk)];
+    return (await this.blocksOf(refs)).map((block, i) => this.changeIn(block, refs[i] as ChangeRef));
+  }
+
+  rewind(searches: readonly Rewound[], revision: number): Promise<void> {
+    return rewind(this, searches, revision);
+  }
+
+  get anchors(): View {
+    return this.#view ?? this.#disk;
+  }
+
+  changeIn(block: Block, position: Position): StoredChange {
+    return found(block, position, this.#disk);
+  }
+
+  isFlushed(position: Position): boolean {
+    const segment = this.#segmentOf(position);
+    return segment.blockOf(position) < segment.durable.number;
+  }
+
+  #segmentOf(position: Position): Segment {
+    return this.#segments[indexOfSegment(this.#segments, position)] ?? missing(position, this.#disk);
+  }
+
+  async blocksOf(refs: readonly ChangeRef[]): Promise<Block[]> {
+    const slots = new Map<Segment, Map<number, Slot>>();
+    const slotOfRef: Slot[] = [];
+    let [bytes, count] = [0, 0];
+    for (const ref of refs) {
+      const segment = this.#segmentOf(ref);
       const number = segment.blockOf(ref);
-      const ofSegment = slots.get(segment) ?? new Map<number, number>();
+      const ofSegment = getOrAdd(slots, segment, () => new Map<number, Slot>());
       if (!ofSegment.has(number)) {
-        slots.set(segment, ofSegment.set(number, stored.length));
-        stored.push(segment.inMemory(number));
-        if (stored.at(-1) === undefined) runs.push(segment.run(number));
+        if (++count > limits.segmentReadBlocksMax) break;
+        ofSegment.set(number, { number, block: undefined });
       }
-      slotOfRef.push(ofSegment.get(number) as number);
+      slotOfRef.push(ofSegment.get(number) as Slot);
       bytes += ref.bytes;
+      if (bytes >= limits.scanBatchBytes) break;
     }
-    const read = runs.length > 0 ? await this.#disk.files.read(runs) : [];
-    let next = 0;
-    const blocks = stored.map((block) => new Block(block ?? (read[next++]?.[0] as Buffer)));
-    return slotOfRef.map((slot, i) => found(blocks[slot], refs[i] as ChangeRef, this.#disk));
+    const runs: BlockRun[] = [];
+    const unread: Slot[] = [];
+    for (const [segment, ofSegment] of slots) {
+      for (const slot of [...ofSegment.values()].sort((a, b) => a.number - b.number)) {
+        const stored = segment.inMemory(slot.number);
+        if (stored !== undefined) slot.block = new Block(stored);
+        else unread.push(slot);
+        if (stored !== undefined || ofSegment.has(slot.number - 1)) continue;
+        // Adjacent blocks share one read.
+        let length = 1;
+        while (ofSegment.has(slot.number + length)) length++;
+        runs.push(segment.run(slot.number, length));
+      }
+    }
+    const read = runs.length > 0 ? (await this.#disk.files.read(runs)).flat() : [];
+    for (const [i, slot] of unread.entries()) slot.block = new Block(read[i] as Buffer);
+    return slotOfRef.map(({ block }) => block as Block);
+  }
+
+  blocksFrom(position: Position): (count: number) => Promise<Buffer[] | undefined> {
+    let at = indexOfSegment(this.#segments, position);
+    let number: number | undefined;
+    return async (count) => {
+      const segment = this.#segments[at];
+      if (segment === undefined) return undefined;
+      number ??= segment.blockOf(position);
+      const inMemory = segment.inMemory(number);
+      const run = segment.run(number, count, count * limits.segmentBlockBytes);
+      // A damaged block may be dead. If it is not, the search that needs it reports the damage.
+      const [stored = []] = inMemory ? [[inMemory]] : await this.#disk.files.read([run], true);
+      number += stored.length;
+      if (number >= segment.blocks) [at, number] = [at + 1, 0];
+      return stored.filter(({ length }) => length > 0);
+    };
   }
 
   export(): AsyncGenerator<readonly StatePair[]> {
