@@ -34,6 +34,8 @@ const onceOf = (name: string, request: Uint8Array, defersReads: boolean): Uint8A
   OnceWrite.encode({ id: idOf(name), kind: CommandKind.txn, request, defersReads });
 
 async function filled() {
+  // Only reads of the disk are counted.
+  Object.assign(limits, { scanCopiedBytesMax: 0 });
   const state = new CountingState();
   const replica = await Replica.on(state);
   for (let at = 0; at < KEYS; at += 1_000) {

@@ -1,6 +1,6 @@
 // Tests asynchronous reads that overlap with writes, compactions and snapshots.
 
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   CompactionRequest,
   DeleteRangeRequest,
@@ -15,10 +15,11 @@ import { NEVER } from '../../test/support/fakes/scheduler.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/raft-types.js';
 import { encodeCommand } from './format/command.js';
+import { KeyLog } from './state/key-log.js';
 import { CommandKind, type RevisionEvents } from './state-machine-types.js';
 
 // Force every range read to scan the disk.
-(limits as { rangeFastPathKeysMax: number }).rangeFastPathKeysMax = 0;
+Object.assign(limits, { rangeFastPathKeysMax: 0, scanCopiedBytesMax: 0 });
 // Keep values only in segments, so that reads need their files.
 (limits as { inlineValueBytesMax: number }).inlineValueBytesMax = 0;
 
@@ -99,7 +100,10 @@ describe('a read at an old revision', () => {
     await compacted;
   });
 
-  it('also fails as compacted if the compaction was applied while it waited for a flush', async () => {
+  it.each([true, false])('fails by a later compaction only if it waits for a flush (%s)', async (waits) => {
+    const since = vi.spyOn(KeyLog.prototype, 'since');
+    onTestFinished(() => since.mockRestore());
+    if (waits) since.mockReturnValue(undefined);
     const { store } = await open();
     let index = 0;
     const entry = (kind: CommandKind, payload: Uint8Array) => ({
@@ -117,7 +121,8 @@ describe('a read at an old revision', () => {
       entry(CommandKind.compact, CompactionRequest.encode({ revision: 6 })),
     ]);
     const [flushed, unflushed] = [store.range(at(2)), store.range(at(5))];
-    await expect(unflushed).rejects.toThrow('compacted');
+    if (waits) await expect(unflushed).rejects.toThrow('compacted');
+    else expect(valuesOf((await unflushed).kvs)).toEqual(['4']);
     expect(valuesOf((await flushed).kvs)).toEqual(['1']);
     await applied;
   });

@@ -62,7 +62,8 @@ it('the history of a frequently changed key costs no more than that of other key
   expect(state.files.blocksRead).toBeLessThanOrEqual(2 * CHANGES);
   state.resetReads();
   const { kvs } = await store.range({ ...RangeRequest.empty(), key, revision: 50 });
-  expect([String(kvs[0]?.value), state.reads.records]).toEqual(['48', 1]);
+  expect([String(kvs[0]?.value), state.reads.records]).toEqual(['48', 0]);
+  expect(state.files.blocksRead).toBeLessThan(10);
 });
 
 it('a watch that catches up and a snapshot read only a few large values ahead', async () => {

@@ -135,7 +135,7 @@ it('no read of uncached keys looks beyond its last one, even after a mass deleti
 it('a long range comes from the cache, up to a limit', async () => {
   const [{ store }, state] = await filled(2_000);
   for (const [scanCopiedBytesMax, records] of [
-    [usual.scanCopiedBytesMax, 0],
+    [usual.scanCopiedBytesMax, 1],
     [1, 1_999],
   ]) {
     Object.assign(limits, { scanCopiedBytesMax, scanLookupsMax: 2_000 });

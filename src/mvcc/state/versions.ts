@@ -206,7 +206,11 @@ export class Versions {
     const { deletions } = this;
     const total = this.count(key, end);
     const first: Current[] = [];
-    const next = total ? fromName(this.#copyFirst(toName(key), endOf(end), Math.min(total, wanted ?? 0), first)) : key;
+    // A long range ends on disk, so that a transaction with many of them lets the event loop run.
+    const copiedMax = (total ?? 0) - Number((total ?? 0) > limits.rangeFastPathKeysMax);
+    const next = total
+      ? fromName(this.#copyFirst(toName(key), endOf(end), Math.min(copiedMax, wanted ?? 0), first))
+      : key;
     const count = total && total - first.length;
     const options = { batchKeys, wanted, first, count, isHidden: (stored: Current) => deletions.hides(stored) };
     return count === 0 ? merge(undefined, [], options) : this.#merged(next, end, options);

@@ -58,7 +58,7 @@ describe('reading', () => {
     expect(String(error)).toContain('segments/1: the file is missing');
   });
 
-  it('an old version of a key that changes often takes at most sixteen blocks', async () => {
+  it('an old version of a key that changes often takes at most four blocks', async () => {
     const { store, state, files, put } = await open();
     for (let version = 1; version <= 200; version++) await put(0, valueFor(version));
     const blocks: number[] = [];
@@ -69,8 +69,8 @@ describe('reading', () => {
       expect(state.reads.records).toBeLessThanOrEqual(1);
       blocks.push(files.blocksRead);
     }
-    // Version 31 is the one before an anchor. Version 16 is 16 steps from that anchor.
-    expect([blocks[30], blocks[15], Math.max(...blocks)]).toEqual([1, VERSIONS_PER_ANCHOR, VERSIONS_PER_ANCHOR]);
+    // Two links, the change after the revision, and the version itself.
+    expect(Math.max(...blocks)).toBe(4);
   });
 
   it.each([
