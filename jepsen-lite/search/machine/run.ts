@@ -29,6 +29,8 @@ const SIZE_LIMITS: readonly LimitName[] = [
   'inlineValueBytesMax',
   'segmentBytes',
 ];
+/** These make a short range behave like a long one. */
+const SCAN_LIMITS: readonly LimitName[] = ['rangeFastPathKeysMax', 'scanCopiedBytesMax', 'keyLogRunEntries'];
 
 interface SeedKind {
   /** The load ends after this many responses, simulated events and changes of keys together. */
@@ -44,7 +46,10 @@ const KINDS: Record<keyof typeof SHARES, SeedKind> = {
     profile: drawProfile,
     limits: (seed, dice) => {
       const tightShare = dice.pick([0, 0.5, 0.9, 0.9]);
-      return drawLimits(seed, { members: 2, always: SIZE_LIMITS.filter(() => dice.chance(tightShare)) });
+      return drawLimits(seed, {
+        members: 2,
+        always: [...SIZE_LIMITS, ...SCAN_LIMITS].filter(() => dice.chance(tightShare)),
+      });
     },
   },
   // Other tight limits would turn off many of the paths that a large store takes.

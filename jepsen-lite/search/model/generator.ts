@@ -84,7 +84,12 @@ export class Generator {
       return { method: 'range', request: { ...last.request, key, revision } };
     }
     // A member shares the response of a list that is repeated, until one of its keys changes.
-    if (last?.method === 'range' && last.request.rangeEnd.length > 0 && this.uses('nextPage') && this.#dice.chance(0.6))
+    if (
+      last?.method === 'range' &&
+      last.request.revision === 0 &&
+      (last.response?.count ?? 0) > 1 &&
+      this.#dice.chance(0.5)
+    )
       return { method: 'range', request: last.request };
     if (last?.method === 'leaseGrant' && last.response && this.uses('fillLease'))
       return this.#putMany(1 + this.#dice.below(this.#profile.keysPerPutMax), last.response.ID);
