@@ -9,7 +9,10 @@ export function replaceLimits(values: Readonly<Record<string, number>>): void {
     const built = fromEntries(entries);
     if (!('requestBytesMax' in built)) return built;
     Object.fromEntries = fromEntries;
-    return Object.assign(built, values);
+    // kvd later derives some limits from the machine's memory, which must not undo this.
+    for (const [name, value] of Object.entries(values))
+      Object.defineProperty(built, name, { get: () => value, set() {} });
+    return built;
   };
   process.on(STOP_CLOCK_SIGNAL, () => {
     if (Object.fromEntries !== fromEntries) throw new Error("the probe did not find the server's limits");
