@@ -591,6 +591,7 @@ export interface ReadHistory {
   omitsLarge: boolean;
   isPage: boolean;
   fromSub: number;
+  ranges: WatchedRange[];
 }
 
 /** ReadHistory as input to the encoder: omitted fields have their zero value. */
@@ -602,13 +603,14 @@ export interface ReadHistoryInit {
   omitsLarge?: boolean | undefined;
   isPage?: boolean | undefined;
   fromSub?: number | undefined;
+  ranges?: readonly WatchedRangeInit[] | undefined;
 }
 
 export const ReadHistory: Codec<ReadHistory, ReadHistoryInit> = {
   name: 'hexkeep.remote.v1.ReadHistory',
-  fields: { from: 'number', to: 'number', eventsMax: 'number', prevKv: 'bool', omitsLarge: 'bool', isPage: 'bool', fromSub: 'number' },
+  fields: { from: 'number', to: 'number', eventsMax: 'number', prevKv: 'bool', omitsLarge: 'bool', isPage: 'bool', fromSub: 'number', ranges: [() => WatchedRange] },
   empty(): ReadHistory {
-    return { from: 0, to: 0, eventsMax: 0, prevKv: false, omitsLarge: false, isPage: false, fromSub: 0 };
+    return { from: 0, to: 0, eventsMax: 0, prevKv: false, omitsLarge: false, isPage: false, fromSub: 0, ranges: [] };
   },
   encodeTo(m: ReadHistoryInit, w: Writer): Writer {
     if (m.from !== undefined && m.from !== 0) writeNumber(w.uint32(8), m.from);
@@ -618,6 +620,7 @@ export const ReadHistory: Codec<ReadHistory, ReadHistoryInit> = {
     if (m.omitsLarge === true) w.uint32(40).bool(m.omitsLarge);
     if (m.isPage === true) w.uint32(48).bool(m.isPage);
     if (m.fromSub !== undefined && m.fromSub !== 0) w.uint32(56).uint32(m.fromSub);
+    if (m.ranges !== undefined) for (const v of m.ranges) WatchedRange.encodeTo(v, w.uint32(66).fork()).ldelim();
     return w;
   },
   encode(m: ReadHistoryInit): Uint8Array {
@@ -653,8 +656,11 @@ export const ReadHistory: Codec<ReadHistory, ReadHistoryInit> = {
         case 56:
           m.fromSub = r.uint32();
           break;
+        case 66:
+          m.ranges.push(WatchedRange.decodeFrom(r, r.uint32() + r.pos));
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.remote.v1.ReadHistory');

@@ -25,6 +25,10 @@ export const watchLimits = {
   watchEncodingsCachedMax: fixed(8, 'Every workload with watches exceeds it.'),
   /** Events read from history per batch, for one group of lagging watches or for a standby's comparison with its source. */
   watchCatchUpEvents: local(1_000, [1, 20]),
+  /** A catch-up batch also ends when this many bytes of changes that no watch needs have been skipped. */
+  watchCatchUpSkippedBytes: local(4 * MiB, [50, 2_000], 'slows'),
+  /** Estimated memory for the ranges that a request for history names. With more, it asks for all events. */
+  watchCatchUpRangeBytesMax: local(512 * KiB, [400, 1_500]),
   /**
    * In a catch-up batch, a large event counts as one more event for each multiple of this size, so that a batch fits in a
    * stream's free buffer. Events that do not fit must be read again. Members must agree on it: a watch weighs a

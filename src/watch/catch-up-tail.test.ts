@@ -33,7 +33,7 @@ it.each([
     begin: () => {},
     history: async (from: number, to: number) => {
       if (source.reads++ === 0) for (let i = 0; i < 3; i++) write(valueBytes);
-      return log.filter(({ revision }) => revision >= from && revision <= to);
+      return { batches: log.filter(({ revision }) => revision >= from && revision <= to), covered: to };
     },
   };
   const feed = new GroupFeed(source as unknown as FeedSource, cluster.leader.host.runtime);

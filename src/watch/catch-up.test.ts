@@ -70,7 +70,7 @@ it('a watch catches up with a constant writer although other partitions take eve
     begin: () => {},
     history: async (from: number, to: number) => {
       if (log.length < 50) write();
-      return log.filter(({ revision }) => revision >= from && revision <= to);
+      return { batches: log.filter(({ revision }) => revision >= from && revision <= to), covered: to };
     },
   };
   const feed = new GroupFeed(source as unknown as FeedSource, cluster.leader.host.runtime);

@@ -7,6 +7,8 @@
 // Watchers at different positions would advance at the same pace and never meet, so each would read the rest of the
 // history on its own. Every second round therefore starts at the lowest position, and collects the others on its way.
 //
+// A chunk has only the keys of the watchers that could use it when its read began.
+//
 // A watcher whose receiver has no buffer space reads up to its next event, and waits there. Without one it becomes synced.
 //
 // Events applied while a chunk is being read are buffered and delivered right after it. Otherwise a watcher would never
@@ -15,8 +17,9 @@
 import { toName } from '../bytes.js';
 import { Code, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
-import { type WithPrevious, weightOfAll } from '../mvcc/read/history.js';
+import { weightOfAll } from '../mvcc/read/history.js';
 import { largeResultBytesMax } from '../mvcc/read/large-result.js';
+import { WatchedKeys } from '../mvcc/read/watched-history.js';
 import { hasLostPrevious, type RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
 import { retryPauses } from '../runtime/retry.js';
@@ -28,7 +31,8 @@ const ENCODING_CHECK_MS = 10;
 
 interface Chunk {
   readonly from: number;
-  /** Every event in [from, covered] is in `batches`. */
+  readonly keys: WatchedKeys;
+  /** Every event of `keys` in [from, covered] is in `batches`. */
   readonly covered: number;
   /** If set, the batches after this revision are live events, which a replica may have filtered. */
   readonly liveAfter?: number;
@@ -48,11 +52,6 @@ export class CatchUp {
    * so a compaction cancels them only once a read fails.
    */
   readonly #kept = new Set<Watcher>();
-  /**
-   * The watchers for whose keys the current chunk has previous values. Invariant: they have been in `#index` since its read
-   * began.
-   */
-  #withPrevious = new Set<Watcher>();
   /** The collected events of a large revision, while watchers wait for them. */
   #turn: Turn | undefined;
   #turnExpiry: Timer | undefined;
@@ -100,7 +99,6 @@ export class CatchUp {
   remove(watcher: Watcher): void {
     this.#queue.delete(watcher);
     this.#kept.delete(watcher);
-    this.#withPrevious.delete(watcher);
     this.#index.remove(watcher);
     watcher.receiver.lagging--;
   }
@@ -182,21 +180,20 @@ export class CatchUp {
     const { source } = this.#feed;
     const to = this.#feed.lastRevision;
     const epoch = ++this.#epoch;
-    const prevKv = this.#selectPrevious();
+    const readers = [...this.#queue].filter(({ nextRevision, canAdvance }) => nextRevision >= from && canAdvance);
+    const keys = new WatchedKeys(readers.map(({ interval }) => interval));
     this.#tail = [];
     this.#tailEvents = 0;
     try {
-      const batches = from > to ? [] : await source.history(from, to, limits.watchCatchUpEvents, prevKv);
+      const { batches, covered } =
+        from > to ? { batches: [], covered: to } : await source.history(from, to, limits.watchCatchUpEvents, keys);
       if (epoch !== this.#epoch) return undefined;
-      // A partition's last event is often below `to`, because other partitions took the revisions in between.
-      const isCutShort = weightOfAll(batches) >= limits.watchCatchUpEvents;
-      const covered = isCutShort ? (batches.at(-1)?.revision ?? to) : to;
       if (batches.at(-1)?.isOmitted) {
-        return { from, covered: covered - 1, batches: batches.slice(0, -1), endsAtLarge: true };
+        return { from, keys, covered: covered - 1, batches: batches.slice(0, -1), endsAtLarge: true };
       }
       if (covered < to || this.#tail === undefined || this.#tail.some(hasLostPrevious))
-        return { from, covered, batches };
-      return { from, covered: this.#feed.lastRevision, liveAfter: to, batches: [...batches, ...this.#tail] };
+        return { from, keys, covered, batches };
+      return { from, keys, covered: this.#feed.lastRevision, liveAfter: to, batches: [...batches, ...this.#tail] };
     } catch (error) {
       // The store was compacted or replaced meanwhile, so the error may concern a position that no watcher has any
       // more.
@@ -207,24 +204,8 @@ export class CatchUp {
     }
   }
 
-  /** Each previous value is a read of its own, so a chunk has them only for the keys of watchers that want them. */
-  #selectPrevious(): WithPrevious {
-    this.#withPrevious = new Set([...this.#queue].filter(({ prevKv }) => prevKv));
-    if (this.#withPrevious.size === 0) return false;
-    return (key) => {
-      const matched: Watcher[] = [];
-      this.#index.match(toName(key), matched);
-      return matched.some(({ prevKv }) => prevKv);
-    };
-  }
-
-  #takesPart(watcher: Watcher, chunk: Chunk): boolean {
-    const { nextRevision } = watcher;
-    if (watcher.prevKv && !this.#withPrevious.has(watcher)) return false;
-    return nextRevision >= chunk.from && nextRevision <= coveredFor(watcher, chunk);
-  }
-
   #serve(chunk: Chunk): void {
+    const served = new Set([...this.#queue].filter((watcher) => takesPart(watcher, chunk)));
     const admitted = new Map<Receiver, number>();
     /** The watchers that have reached an event for which there is no buffer space. */
     const stopped = new Set<Watcher>();
@@ -235,7 +216,7 @@ export class CatchUp {
         this.#index.match(toName(event.kv.key), matched);
         for (const watcher of matched) {
           if (watcher.state !== 'lagging' || watcher.nextRevision > revision || stopped.has(watcher)) continue;
-          if (revision > coveredFor(watcher, chunk) || !this.#takesPart(watcher, chunk)) continue;
+          if (revision > coveredFor(watcher, chunk) || !served.has(watcher)) continue;
           if (admit(admitted, watcher.receiver, revision)) watcher.deliver(revision, event);
           else if (watcher.wants(event)) {
             watcher.stopAt(revision);
@@ -245,7 +226,7 @@ export class CatchUp {
       }
     }
     for (const watcher of [...this.#queue]) {
-      if (this.#takesPart(watcher, chunk)) {
+      if (served.has(watcher)) {
         if (!stopped.has(watcher)) watcher.advance(coveredFor(watcher, chunk) + 1);
         this.#requeue(watcher);
       } else if (watcher.nextRevision > this.#feed.lastRevision) {
@@ -346,6 +327,13 @@ export class CatchUp {
 /** The revision up to which the chunk has all of the watcher's events. */
 const coveredFor = ({ completeAfter }: Watcher, { covered, liveAfter = covered }: Chunk): number =>
   completeAfter > liveAfter ? liveAfter : covered;
+
+function takesPart(watcher: Watcher, chunk: Chunk): boolean {
+  const { nextRevision } = watcher;
+  return (
+    nextRevision >= chunk.from && nextRevision <= coveredFor(watcher, chunk) && chunk.keys.includes(watcher.interval)
+  );
+}
 
 /**
  * Whether the receiver takes `revision`. Buffer space is checked once per revision, so a revision is delivered whole or

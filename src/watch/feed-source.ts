@@ -1,6 +1,7 @@
 // The interface between a feed and the source of its events. See source.ts for the implementations.
 
-import type { WithPrevious } from '../mvcc/read/history.js';
+import type { Stretch } from '../mvcc/read/history.js';
+import type { WatchedKeys } from '../mvcc/read/watched-history.js';
 import type { MayChange, MvccEvent, RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { WatchedRanges } from './watched-ranges.js';
 
@@ -33,8 +34,8 @@ export interface FeedSource {
   readonly compactRevision: number;
   /** If present, the source may announce only the events in these ranges. History always has all events. */
   readonly ranges?: WatchedRanges | undefined;
-  /** Like MvccStore.history with `omitsLarge`. `to` must be at or below `revision`. */
-  history(from: number, to: number, eventsMax: number, prevKv: WithPrevious): Promise<RevisionEvents[]>;
+  /** Like MvccStore.watchedHistory, but it may also return other events. `to` must be at or below `revision`. */
+  history(from: number, to: number, eventsMax: number, keys: WatchedKeys): Promise<Stretch>;
   /** Reads an omitted revision in pages. The events of different partitions are not in order. */
   pages(revision: number, prevKv: boolean): AsyncIterable<readonly MvccEvent[]>;
   /** Sets the listener. Call it once, before any event can occur. */

@@ -2,6 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { type FakePartition, FakePartitions } from '../../test/support/fakes/partitions.js';
 import { WatchClient } from '../../test/support/fakes/watch-client.js';
 import { limits } from '../limits.js';
+import { WatchedKeys } from '../mvcc/read/watched-history.js';
 import type { MvccEvent } from '../mvcc/state-machine-types.js';
 import { retryPauses } from '../runtime/retry.js';
 import type { FeedSource, SourceListener } from './feed-source.js';
@@ -308,9 +309,9 @@ class Part implements FeedSource {
   get present(): number {
     return this.revision;
   }
-  history = async () => {
+  history = async (_from: number, to: number) => {
     this.requested++;
-    return [];
+    return { batches: [], covered: to };
   };
   listen(listener: SourceListener): void {
     this.#listener = listener;
@@ -367,8 +368,8 @@ it('H8: waits for partitions that own keys, and for former owners until their la
   merged.follow();
   expect([await closed(second, 20), await closed(first, 11), first.isOpen]).toEqual([9, 11, true]);
   expect([await closed(first, 12), first.isOpen]).toEqual([20, false]);
-  await merged.history(13, 20, 10, false);
+  await merged.history(13, 20, 10, new WatchedKeys([]));
   expect(parts.map(({ requested }) => requested)).toEqual([0, 1]);
-  await merged.history(12, 20, 10, false);
+  await merged.history(12, 20, 10, new WatchedKeys([]));
   expect(parts.map(({ requested }) => requested)).toEqual([1, 2]);
 });

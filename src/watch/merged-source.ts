@@ -14,7 +14,8 @@
 import { MisledError } from '../errors/repair-errors.js';
 import { invariant } from '../errors.js';
 import { limits } from '../limits.js';
-import { type WithPrevious, weightOfAll } from '../mvcc/read/history.js';
+import type { Stretch } from '../mvcc/read/history.js';
+import type { WatchedKeys } from '../mvcc/read/watched-history.js';
 import { byPlace, hasLostPrevious, type MvccEvent, type RevisionEvents } from '../mvcc/state-machine-types.js';
 import type { Timer, Timers } from '../runtime/ports.js';
 import type { FeedSource, SourceListener } from './feed-source.js';
@@ -106,24 +107,25 @@ export class MergedSource implements FeedSource {
     return Math.max(...this.#parts.map(({ source }) => source.compactRevision));
   }
 
-  async history(from: number, to: number, eventsMax: number, prevKv: WithPrevious): Promise<RevisionEvents[]> {
+  async history(from: number, to: number, eventsMax: number, keys: WatchedKeys): Promise<Stretch> {
     const relevant = this.#parts.filter(({ until }) => until >= from);
-    const histories = await Promise.all(
-      relevant.map(({ source, until }) => source.history(from, Math.min(to, until), eventsMax, prevKv)),
-    );
-    // If one partition's result was cut off at the limit, the merged result is complete only up to that point.
     let covered = to;
-    for (const batches of histories) {
-      const last = batches.at(-1);
-      if (last !== undefined && weightOfAll(batches) >= eventsMax) covered = Math.min(covered, last.revision);
-    }
+    const histories = await Promise.all(
+      relevant.map(async ({ source, until }) => {
+        const last = Math.min(to, until);
+        const stretch = await source.history(from, last, eventsMax, keys);
+        // If one partition's result was cut off at a limit, the merged result is complete only up to that point.
+        if (stretch.covered < last || stretch.batches.at(-1)?.isOmitted) covered = Math.min(covered, stretch.covered);
+        return stretch.batches;
+      }),
+    );
     // A revision that one partition omits is omitted as a whole.
     const omitted = histories
       .map((batches) => batches.at(-1))
       .find((last) => last?.isOmitted && last.revision === covered);
     const last = omitted === undefined ? covered : covered - 1;
     const whole = merged(histories.map((batches) => batches.filter(({ revision }) => revision <= last)));
-    return omitted === undefined ? whole : [...whole, omitted];
+    return { batches: omitted === undefined ? whole : [...whole, omitted], covered };
   }
 
   async *pages(revision: number, prevKv: boolean): AsyncIterable<readonly MvccEvent[]> {

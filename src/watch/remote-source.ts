@@ -5,10 +5,11 @@
 // twice in a row, the source asks for all events, so that a stream of new watchers cannot starve the others.
 
 import { errors } from '../errors.js';
-import { eventsOf, historyAtLeader, pageAtLeader } from '../multiraft/remote/replica-reader.js';
-import type { WithPrevious } from '../mvcc/read/history.js';
+import { eventsOf, pageAtLeader, watchedHistoryAtLeader } from '../multiraft/remote/replica-reader.js';
+import type { Stretch } from '../mvcc/read/history.js';
 import { pagesOf } from '../mvcc/read/revision-page.js';
-import type { MvccEvent, RevisionEvents } from '../mvcc/state-machine-types.js';
+import type { WatchedKeys } from '../mvcc/read/watched-history.js';
+import type { MvccEvent } from '../mvcc/state-machine-types.js';
 import type { Random, Timers } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
 import type { FeedSource, SourceListener } from './feed-source.js';
@@ -63,9 +64,8 @@ export class RemoteSource implements FeedSource {
     return Math.max(this.#options.known(), this.revision);
   }
 
-  history(from: number, to: number, eventsMax: number, prevKv: WithPrevious): Promise<RevisionEvents[]> {
-    // The request cannot name the keys whose previous versions are needed.
-    return historyAtLeader(this.#options.group, from, to, eventsMax, prevKv !== false);
+  history(from: number, to: number, eventsMax: number, keys: WatchedKeys): Promise<Stretch> {
+    return watchedHistoryAtLeader(this.#options.group, from, to, eventsMax, keys);
   }
 
   pages(revision: number, prevKv: boolean): AsyncIterable<readonly MvccEvent[]> {

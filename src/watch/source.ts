@@ -5,9 +5,10 @@ import type { GroupHandle } from '../multiraft/group-handle.js';
 import { KeptHistory } from '../multiraft/remote/kept-history.js';
 import { pageAtLeader } from '../multiraft/remote/replica-reader.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
-import type { WithPrevious } from '../mvcc/read/history.js';
+import type { Stretch } from '../mvcc/read/history.js';
 import { pagesOf } from '../mvcc/read/revision-page.js';
-import type { MvccEvent, RevisionEvents } from '../mvcc/state-machine-types.js';
+import type { WatchedKeys } from '../mvcc/read/watched-history.js';
+import type { MvccEvent } from '../mvcc/state-machine-types.js';
 import type { Timer, Timers } from '../runtime/ports.js';
 import { retryPauses } from '../runtime/retry.js';
 import type { FeedSource, SourceListener } from './feed-source.js';
@@ -53,8 +54,8 @@ export class GroupSource implements FeedSource {
     return this.#group.store.compactRevision;
   }
 
-  history(from: number, to: number, eventsMax: number, prevKv: WithPrevious): Promise<RevisionEvents[]> {
-    return this.#group.store.history(from, to, eventsMax, prevKv, true, this.kept.pinFor(from));
+  history(from: number, to: number, eventsMax: number, keys: WatchedKeys): Promise<Stretch> {
+    return this.#group.store.watchedHistory(from, to, eventsMax, keys, this.kept.pinFor(from));
   }
 
   pages(revision: number, prevKv: boolean): AsyncIterable<readonly MvccEvent[]> {
@@ -160,11 +161,11 @@ export class PlacedSource implements FeedSource {
     return this.#active.compactRevision;
   }
 
-  history(from: number, to: number, eventsMax: number, prevKv: WithPrevious): Promise<RevisionEvents[]> {
+  history(from: number, to: number, eventsMax: number, keys: WatchedKeys): Promise<Stretch> {
     // Once the merged feed of all partitions no longer waits for this one, the local replica may be behind `to`. Read
     // from the leader then.
     const source = this.#active.revision < to ? this.#remote : this.#active;
-    return source.history(from, to, eventsMax, prevKv);
+    return source.history(from, to, eventsMax, keys);
   }
 
   pages(revision: number, prevKv: boolean): AsyncIterable<readonly MvccEvent[]> {

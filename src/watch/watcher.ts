@@ -2,7 +2,8 @@
 
 import type { Event } from '../../proto/gen/kv.js';
 import { InvariantViolation, invariant } from '../errors.js';
-import type { KeySpan } from '../mvcc/format/key-range.js';
+import { intervalOf, type KeySpan } from '../mvcc/format/key-range.js';
+import type { WatchedInterval } from '../mvcc/read/watched-history.js';
 import type { MvccEvent } from '../mvcc/state-machine-types.js';
 import { RangeTree } from '../range-tree.js';
 import type { FeedSource } from './feed-source.js';
@@ -131,6 +132,11 @@ export class Watcher {
     feed.add(this);
     // If the receiver was waiting for the old feed to advance, it must now wait for the new one.
     this.receiver.advanced();
+  }
+
+  get interval(): WatchedInterval {
+    const { start, end } = intervalOf(this);
+    return { start, end, prevKv: this.prevKv };
   }
 
   /** Equal for watchers that get the same events. */

@@ -83,6 +83,7 @@ export const FOCUSES: readonly Focus[] = [
       'watchStreamBufferBytesMax',
       'watchBlockedStreamsBytes',
       'watchCatchUpEvents',
+      'watchCatchUpSkippedBytes',
     ],
     faults: ['clientsDelay', 'slowDisk'],
     weights: { putMany: 4, deleteMany: 6, compact: 3 },

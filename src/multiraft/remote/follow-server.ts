@@ -10,13 +10,14 @@ import {
   FollowRanges,
 } from '../../../proto/gen/remote.js';
 import { limits } from '../../limits.js';
+import type { Stretch } from '../../mvcc/read/history.js';
 import { rankOf } from '../../mvcc/tables/routing-record.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Timer, Timers } from '../../runtime/ports.js';
 import { Waiters } from '../../runtime/sleep.js';
 import { type GroupHandle, PeerMethod } from '../group-handle.js';
 import { EventFilter, type Selected } from './event-filter.js';
-import { type Stretch, stretchOf, wireHistory } from './history-response.js';
+import { stretchOf, wireHistory } from './history-response.js';
 import { KeptHistory } from './kept-history.js';
 import type { ReadSharing } from './read-sharing.js';
 import { RecentEvents } from './recent-events.js';

@@ -3,35 +3,37 @@
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import type { HistoryInit, ReadHistory, RevisionEventsInit } from '../../../proto/gen/remote.js';
 import { limits } from '../../limits.js';
-import { weightOfAll } from '../../mvcc/read/history.js';
+import { intervalOf, watchSpan } from '../../mvcc/format/key-range.js';
+import { coveredBy, type Stretch } from '../../mvcc/read/history.js';
 import type { HistoryPin } from '../../mvcc/read/pinned-history.js';
+import { WatchedKeys } from '../../mvcc/read/watched-history.js';
 import type { RevisionEvents } from '../../mvcc/state-machine-types.js';
 import { previousOf } from '../../mvcc/state-machine-types.js';
 import type { GroupHandle } from '../group-handle.js';
 
-/** Whole revisions in order, which are complete up to revision `covered`. */
-export interface Stretch {
-  readonly batches: readonly RevisionEvents[];
-  readonly covered: number;
-}
-
 /** Reads the first `eventsMax` events of [from, to], in whole revisions. Throws compacted. */
 export async function stretchOf(
   { store }: GroupHandle,
-  { from, to, eventsMax, prevKv, omitsLarge }: Omit<ReadHistory, 'isPage' | 'fromSub'>,
+  { from, to, eventsMax, prevKv, omitsLarge }: Omit<ReadHistory, 'isPage' | 'fromSub' | 'ranges'>,
   pin: HistoryPin | undefined,
 ): Promise<Stretch> {
   const batches = await store.history(from, to, eventsMax, prevKv, omitsLarge, pin);
-  return { batches, covered: weightOfAll(batches) >= eventsMax ? (batches.at(-1)?.revision ?? to) : to };
+  return { batches, covered: coveredBy(batches, to, eventsMax) };
 }
 
-/** Like `stretchOf`, for as many revisions as fit in one message. */
+/** Like `stretchOf`, for the requested ranges and as many revisions as fit in one message. */
 export async function historyOf(
   group: GroupHandle,
   read: ReadHistory,
   pin: HistoryPin | undefined,
 ): Promise<HistoryInit> {
-  const { batches, covered } = await stretchOf(group, read, pin);
+  const intervals = read.ranges.flatMap(({ key, rangeEnd, prevKv }) => {
+    const span = watchSpan(key, rangeEnd);
+    return span === undefined ? [] : { ...intervalOf(span), prevKv };
+  });
+  const { batches, covered } = await (intervals.length === 0
+    ? stretchOf(group, read, pin)
+    : group.store.watchedHistory(read.from, read.to, read.eventsMax, new WatchedKeys(intervals), pin));
   return wireHistory(batches, covered);
 }
 

@@ -7,15 +7,18 @@ import {
   RangePart,
   ReadHistory,
   ReadRange,
+  type WatchedRangeInit,
   type RevisionEvents as WireEvents,
 } from '../../../proto/gen/remote.js';
 import type { RangeRequest, RangeResponse } from '../../../proto/gen/rpc.js';
 import { fromName } from '../../bytes.js';
 import { errors } from '../../errors.js';
+import { limits } from '../../limits.js';
 import { encodeCheck } from '../../mvcc/apply/authorization.js';
 import { decodeLeaseIds, encodeLeaseIds } from '../../mvcc/format/command.js';
-import type { Interval } from '../../mvcc/format/key-range.js';
-import { weightOfAll } from '../../mvcc/read/history.js';
+import { type Interval, rangeOf } from '../../mvcc/format/key-range.js';
+import { type Stretch, weightOfAll } from '../../mvcc/read/history.js';
+import type { WatchedKeys } from '../../mvcc/read/watched-history.js';
 import {
   type HashResult,
   type MvccEvent,
@@ -29,6 +32,7 @@ import type { NodeId } from '../../raft/raft-types.js';
 import { type GroupHandle, PeerMethod } from '../group-handle.js';
 import { SeenRevision } from '../seen-revision.js';
 import { packNumbers, unpackNumbers } from '../transport/wire.js';
+import { rangeBytes } from './event-filter.js';
 import type { GroupReader, LeaseAttachments, ReadAnswer } from './group-reader.js';
 import { localOrRemote, ReplicaView } from './replica-view.js';
 
@@ -251,6 +255,23 @@ export async function historyAtLeader(
     at = covered + 1;
   }
   return found;
+}
+
+/** Like MvccStore.watchedHistory, but reads from the leader. The result may also have the events of other keys. */
+export async function watchedHistoryAtLeader(
+  group: GroupHandle,
+  from: number,
+  to: number,
+  eventsMax: number,
+  { all, withPrevious }: WatchedKeys,
+): Promise<Stretch> {
+  const wireOf = (intervals: readonly Interval[], prevKv: boolean): WatchedRangeInit[] =>
+    intervals.map(({ start, end }) => ({ ...rangeOf({ key: start, end }), prevKv }));
+  const bytes = [...all, ...withPrevious].reduce((sum, interval) => sum + rangeBytes(interval), 0);
+  const ranges = bytes > limits.watchCatchUpRangeBytesMax ? [] : [...wireOf(all, false), ...wireOf(withPrevious, true)];
+  const body = ReadHistory.encode({ from, to, eventsMax, prevKv: withPrevious.length > 0, omitsLarge: true, ranges });
+  const { revisions, covered } = History.decode(await group.callLeader(PeerMethod.readHistory, body));
+  return { batches: revisions.map(eventsOf), covered };
 }
 
 /** Like MvccStore.revisionPage, but reads from the leader. */

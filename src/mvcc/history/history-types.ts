@@ -38,10 +38,18 @@ export interface Rewound {
   readonly kv: Pick<KeyValue, 'key'> | undefined;
 }
 
+/** Selects the changes of a scan before they are decoded. It also sees their neighbours outside the scanned revisions. */
+export interface ChangeFilter {
+  /** Called in order. `name` is the change's key, and `bytes` its uncompressed size. */
+  accepts(revision: number, name: string, bytes: number): boolean;
+  /** Whether it accepts no further change. */
+  readonly hasEnded: boolean;
+}
+
 /** Reads the history as of its creation, whatever is removed later. It must be closed. */
 export interface HistoryReader {
   /** Scans the changes from `from` to the end of revision `to`, in batches of at most `countMax`. */
-  scan(from: Position, to: number, countMax?: number): AsyncGenerator<StoredChange[]>;
+  scan(from: Position, to: number, countMax?: number, filter?: ChangeFilter): AsyncGenerator<StoredChange[]>;
   /** Reads the first of these changes: at least one, and about `limits.scanBatchBytes` at most. */
   read(refs: readonly ChangeRef[]): Promise<StoredChange[]>;
   /**

@@ -3,14 +3,20 @@
 import { crc32 } from '../../checksum.js';
 import { limits } from '../../limits.js';
 import { encodeChange } from '../format/state-records.js';
-import type { HistoryReader, StoredChange } from '../history/history-types.js';
+import type { ChangeFilter, HistoryReader, StoredChange } from '../history/history-types.js';
 import { resolve } from '../history/resolve.js';
 import type { StateView } from '../state/state-view.js';
 import type { MvccEvent, RevisionEvents } from '../state-machine-types.js';
 import { scanAt } from './scan.js';
 
 /** Whether events include their previous versions: all, none, or those of the keys that a function accepts. */
-export type WithPrevious = boolean | ((key: Uint8Array) => boolean);
+type WithPrevious = boolean | ((key: Uint8Array) => boolean);
+
+/** Whole revisions in order, which are complete up to revision `covered`. */
+export interface Stretch {
+  readonly batches: readonly RevisionEvents[];
+  readonly covered: number;
+}
 
 /** How much an event counts toward `eventsMax`. Large events count as several. */
 const weightOf = ({ kv, prev }: MvccEvent): number => {
@@ -27,6 +33,10 @@ export function weightOfAll(all: readonly RevisionEvents[]): number {
   }
   return weight;
 }
+
+/** The revision up to which a `readHistory` result is complete. */
+export const coveredBy = (all: readonly RevisionEvents[], to: number, eventsMax: number): number =>
+  weightOfAll(all) >= eventsMax ? (all.at(-1)?.revision ?? to) : to;
 
 /**
  * Yields the events of consecutive changes, in batches of bounded size. Moved keys have none. An event includes its
@@ -60,11 +70,12 @@ export async function readHistory(
   prevKv: WithPrevious,
   prevFrom: number,
   omitsLarge = false,
+  filter?: ChangeFilter,
 ): Promise<RevisionEvents[]> {
   const out: { revision: number; events: MvccEvent[] }[] = [];
   let [total, totalBefore] = [0, 0];
   const countMax = Math.min(limits.rangeBatchKeys, eventsMax + 1);
-  for await (const changes of history.scan({ revision: from, sub: 0 }, to, countMax)) {
+  for await (const changes of history.scan({ revision: from, sub: 0 }, to, countMax, filter)) {
     for await (const events of eventsOf(history, changes, prevKv, prevFrom)) {
       for (const event of events) {
         const revision = event.kv.modRevision;

@@ -38,10 +38,11 @@ import type { TimeTableView } from '../tables/time-table.js';
 import type { TxnTableView } from '../tables/txn-table.js';
 import type { UserTableView } from '../tables/user-table.js';
 import { keyValuesOf, readNewest, readPast } from './command-reads.js';
-import { hashState, readHistory, type WithPrevious } from './history.js';
+import { hashState, readHistory, type Stretch } from './history.js';
 import { PageCounts } from './page-counts.js';
 import { HistoryPin, rangeIn, rangeUndone } from './pinned-history.js';
 import { readRevisionPage } from './revision-page.js';
+import { readWatchedHistory, type WatchedKeys } from './watched-history.js';
 
 export interface MvccOptions {
   readonly self: NodeId;
@@ -424,13 +425,20 @@ export class MvccReads {
     from: number,
     to: number,
     eventsMax: number,
-    prevKv: WithPrevious,
+    prevKv: boolean,
     omitsLarge = false,
     pin?: HistoryPin,
   ): Promise<RevisionEvents[]> {
     const last = Math.min(to, this.revision);
     return this.#readHistory(from, last, pin, (history, compactRevision) =>
       readHistory(history, from, last, eventsMax, prevKv, compactRevision, omitsLarge),
+    );
+  }
+
+  /** Like `history` with `omitsLarge`, for the events of `keys`. No later change may get a revision up to `to`. */
+  watchedHistory(from: number, to: number, eventsMax: number, keys: WatchedKeys, pin?: HistoryPin): Promise<Stretch> {
+    return this.#readHistory(from, to, pin, (history, compactRevision) =>
+      readWatchedHistory(history, from, to, eventsMax, keys, compactRevision),
     );
   }
 

@@ -43,7 +43,7 @@ async function separate(): Promise<void> {
     });
   });
   await world.advance(1_000);
-  const historyReads = routers.map(({ groups }) => vi.spyOn(groups[0]!.store, 'history'));
+  const historyReads = routers.map(({ groups }) => vi.spyOn(groups[0]!.store, 'watchedHistory'));
 
   const written = new Map(TYPES.map((type) => [type, [] as number[]]));
   let [isStopped, count] = [false, 0];

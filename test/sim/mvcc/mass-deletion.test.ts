@@ -106,6 +106,8 @@ describe.each([
     for (const { store } of nodes.flatMap(({ router }) => router.groups)) {
       const history = store.history.bind(store);
       store.history = (...args) => compacted.then(() => history(...args));
+      const watched = store.watchedHistory.bind(store);
+      store.watchedHistory = (...args) => compacted.then(() => watched(...args));
     }
     await deleteAndCompact(all);
     await world.until('all have compacted', WAIT_MS, () =>

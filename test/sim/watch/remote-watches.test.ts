@@ -2,7 +2,7 @@
 
 import { afterEach, expect, it, vi } from 'vitest';
 import { RegionsScene } from '../../../jepsen-lite/sim/regions-scene.js';
-import { FollowRanges } from '../../../proto/gen/remote.js';
+import { FollowRanges, ReadHistory } from '../../../proto/gen/remote.js';
 import { op, type Watcher } from '../../../src/client/index.js';
 import { features } from '../../../src/features.js';
 import { limits } from '../../../src/limits.js';
@@ -69,6 +69,28 @@ it.each([
   expect(seen).toEqual([`${prefix}1=news`]);
   expect(bytes / puts / VALUE.length).toBeGreaterThan(least);
   expect(bytes / puts / VALUE.length).toBeLessThan(most);
+});
+
+it.each([
+  ['one partition', 'a/w', true],
+  ['all partitions', 'w', true],
+  ['one partition, whose leader is of 0.3.0 and ignores the ranges', 'a/w', false],
+])('a watch resumes behind the changes of other keys in %s', async (_, prefix, isFiltered) => {
+  const { cluster, outsider, watch, kv } = await start();
+  Object.assign(limits, { watchCatchUpSkippedBytes: 20 * VALUE.length });
+  const { decode } = ReadHistory;
+  if (!isFiltered) vi.spyOn(ReadHistory, 'decode').mockImplementation((body) => ({ ...decode(body), ranges: [] }));
+  const { revision } = await scene.wait(kv.put(prefix, 'old'));
+  for (let i = 0; i < 50; i++) await scene.wait(kv.put('a/other', VALUE));
+  await scene.wait(kv.put(prefix, 'new'));
+  let bytes = 0;
+  cluster.network.onFrame = (_from, to, frame) => {
+    if (to === outsider) bytes += frame.length;
+  };
+  const watcher = watch.prefix(prefix, { startRevision: revision + 1, prevKv: true });
+  const { value } = await scene.wait(watcher[Symbol.asyncIterator]().next());
+  expect(value?.events).toMatchObject([{ kv: { version: 2 }, prevKv: { modRevision: revision } }]);
+  expect(bytes < VALUE.length).toBe(isFiltered);
 });
 
 async function startBusy() {

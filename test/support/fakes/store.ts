@@ -17,11 +17,13 @@ import {
   TxnRequest,
   TxnResponse,
 } from '../../../proto/gen/rpc.js';
+import { toName } from '../../../src/bytes.js';
 import { errors, RpcError } from '../../../src/errors.js';
 import { type LeaseState, runLeaseCommand } from '../../../src/mvcc/apply/lease-commands.js';
 import { decodeGrant } from '../../../src/mvcc/format/command.js';
 import { type Interval, isKeyWithin } from '../../../src/mvcc/format/key-range.js';
-import type { WithPrevious } from '../../../src/mvcc/read/history.js';
+import { coveredBy, type Stretch } from '../../../src/mvcc/read/history.js';
+import type { WatchedKeys } from '../../../src/mvcc/read/watched-history.js';
 import type { MvccStore } from '../../../src/mvcc/state-machine.js';
 import {
   type ApplyResult,
@@ -211,7 +213,12 @@ export class FakeStore {
     this.#leases.announceReset();
   }
 
-  async history(from: number, to: number, eventsMax: number, prevKv: WithPrevious): Promise<RevisionEvents[]> {
+  async history(
+    from: number,
+    to: number,
+    eventsMax: number,
+    prevKv: boolean | ((key: Uint8Array) => boolean),
+  ): Promise<RevisionEvents[]> {
     this.historyReads++;
     await this.historyDelay();
     if (from < this.compactRevision) throw errors.compacted();
@@ -228,6 +235,15 @@ export class FakeStore {
       });
     }
     return out;
+  }
+
+  /** Skipped events count toward `eventsMax` here. */
+  async watchedHistory(from: number, to: number, eventsMax: number, keys: WatchedKeys): Promise<Stretch> {
+    const all = await this.history(from, to, eventsMax, (key) => isKeyWithin(keys.withPrevious, toName(key)));
+    const batches = all
+      .map((batch) => ({ ...batch, events: batch.events.filter(({ kv }) => isKeyWithin(keys.all, toName(kv.key))) }))
+      .filter(({ events }) => events.length > 0);
+    return { batches, covered: coveredBy(all, to, eventsMax) };
   }
 
   /** The event's previous version, or undefined if compaction has removed it. */

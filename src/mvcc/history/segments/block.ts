@@ -7,7 +7,7 @@
 import { compressSync, uncompressSync } from 'snappy';
 import { limits } from '../../../limits.js';
 import { type Change, changeBytes, decodeChange, nameOfChange, writeChange } from '../../format/state-records.js';
-import type { ChangeRef, Position, StoredChange } from '../history-types.js';
+import type { ChangeFilter, ChangeRef, Position, StoredChange } from '../history-types.js';
 
 /** A block is stored uncompressed unless that makes it this much larger. */
 const COMPRESSED_SHARE_MAX = 7 / 8;
@@ -101,9 +101,14 @@ export class Block {
     return undefined;
   }
 
-  all(): StoredChange[] {
+  all(filter?: ChangeFilter): StoredChange[] {
+    const bytes = this.#bytes;
     const changes: StoredChange[] = [];
-    for (let at = 0; at < this.#bytes.length; at += this.#bytes.readUInt32LE(at)) changes.push(this.#decode(at));
+    for (let at = 0, size = 0; at < bytes.length; at += size) {
+      size = bytes.readUInt32LE(at);
+      if (filter?.accepts(bytes.readDoubleLE(at + 4), nameOfChange(bytes, at + HEAD_BYTES), size) !== false)
+        changes.push(this.#decode(at));
+    }
     return changes;
   }
 

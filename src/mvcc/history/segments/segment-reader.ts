@@ -6,6 +6,7 @@ import type { BlockRun } from '../../../runtime/ports.js';
 import type { StateGeneration, StateSnapshot } from '../../../storage/storage-types.js';
 import type { StatePair, View } from '../../format/feed.js';
 import {
+  type ChangeFilter,
   type ChangeRef,
   type HistoryReader,
   isBefore,
@@ -48,6 +49,7 @@ export async function* scanSegment(
   stepBytes: () => number,
   from: Position = segment.first,
   unused: Unused = { view: disk },
+  filter?: ChangeFilter,
 ): AsyncGenerator<StoredChange[]> {
   const read = blockReader(segment, disk, unused);
   for (let number = segment.blockOf(from); number < segment.blocks; ) {
@@ -57,7 +59,11 @@ export async function* scanSegment(
     const stored = inMemory ? [inMemory] : await read(run());
     number += stored.length;
     // One block at a time, because the run is bounded only by its compressed size.
-    for (const block of stored) yield new Block(block).all();
+    for (const block of stored) {
+      const changes = new Block(block).all(filter);
+      if (changes.length > 0) yield changes;
+      if (filter?.hasEnded) return;
+    }
   }
 }
 
@@ -75,7 +81,12 @@ export class SegmentReader implements HistoryReader, BlockSource {
     this.close = close;
   }
 
-  async *scan(from: Position, to: number, countMax: number = limits.rangeBatchKeys): AsyncGenerator<StoredChange[]> {
+  async *scan(
+    from: Position,
+    to: number,
+    countMax: number = limits.rangeBatchKeys,
+    filter?: ChangeFilter,
+  ): AsyncGenerator<StoredChange[]> {
     const segments = this.#segments;
     const unused = this.#view === undefined ? { view: this.#disk, before: from } : { view: this.#view };
     let out: StoredChange[] = [];
@@ -88,10 +99,10 @@ export class SegmentReader implements HistoryReader, BlockSource {
     };
     for (let at = indexOfSegment(segments, from); at < segments.length; at++) {
       const segment = segments[at] as Segment;
-      if (segment.first.revision > to) break;
+      if (segment.first.revision > to || filter?.hasEnded) break;
       if (segment.lastRevision < from.revision) continue;
       const removed: Removed | undefined = this.#view && (await segment.removedIn(this.#view));
-      for await (const changes of scanSegment(segment, this.#disk, stepBytes, from, unused)) {
+      for await (const changes of scanSegment(segment, this.#disk, stepBytes, from, unused, filter)) {
         for (const change of changes) {
           if (change.revision > to || isBefore(change, from) || removed?.has(change)) continue;
           bytes += change.kv.value.length;

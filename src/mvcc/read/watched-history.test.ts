@@ -1,0 +1,79 @@
+import { afterEach, expect, it, vi } from 'vitest';
+import { PutRequest, TxnRequest } from '../../../proto/gen/rpc.js';
+import { Replica } from '../../../test/support/fakes/replica.js';
+import { seeded } from '../../../test/support/fakes/scheduler.js';
+import { limits } from '../../limits.js';
+import { Block } from '../history/segments/block.js';
+import { CommandKind, type MvccEvent } from '../state-machine-types.js';
+import { type WatchedInterval, WatchedKeys } from './watched-history.js';
+
+const KEYS = [...'abcdefgh'];
+const usual = { ...limits };
+
+afterEach(() => {
+  Object.assign(limits, usual);
+  vi.restoreAllMocks();
+});
+
+it('decodes only the changes of watched keys, and ends after a bounded number of others', async () => {
+  const replica = await Replica.on();
+  for (let i = 0; i < 100; i++) {
+    const put = { key: Buffer.from(i === 50 ? 'a' : 'b'), value: Buffer.alloc(1_000) };
+    await replica.run(CommandKind.put, PutRequest.encode(put));
+  }
+  const decoded = vi.spyOn(Block.prototype, 'all');
+  const keys = new WatchedKeys([{ start: 'a', end: 'b', prevKv: true }]);
+  const read = (): Promise<unknown> => replica.store.watchedHistory(2, 101, 5, keys);
+  expect(await read()).toMatchObject({ batches: [{ revision: 52 }], covered: 101 });
+  expect(decoded.mock.results.flatMap(({ value }) => value)).toHaveLength(1);
+  Object.assign(limits, { watchCatchUpSkippedBytes: 10_000 });
+  expect(await read()).toEqual({ batches: [], covered: 11 });
+});
+
+/** The events that the intervals want, as text. */
+const selected = (events: readonly MvccEvent[], intervals: readonly WatchedInterval[]): string[] =>
+  events.flatMap((event) => {
+    const matched = intervals.filter(({ start, end }) => start <= `${event.kv.key}` && `${event.kv.key}` < end);
+    return matched.length === 0
+      ? []
+      : shown(matched.some(({ prevKv }) => prevKv) ? event : { ...event, prev: undefined });
+  });
+
+const shown = ({ type, kv, prev }: MvccEvent): string =>
+  `${kv.modRevision} ${type} ${kv.key}=${kv.value} ${prev?.value}`;
+
+it.each([1, 2, 3, 4, 5])('equals the filtered history, wherever a read ends (seed %i)', async (seed) => {
+  const random = seeded(seed);
+  Object.assign(limits, { segmentBlockBytes: 64 + random.below(500) });
+  const replica = await Replica.on();
+  const { store } = replica;
+  for (let i = 0; i < 40; i++) {
+    const success = KEYS.filter(() => random.below(3) === 0).map((name) => {
+      const key = Buffer.from(name);
+      return random.below(4) === 0
+        ? { requestDeleteRange: { key } }
+        : { requestPut: { key, value: Buffer.from(`${i}`) } };
+    });
+    await replica.run(CommandKind.txn, TxnRequest.encode({ success }));
+  }
+  for (let i = 0; i < 200; i++) {
+    Object.assign(limits, {
+      watchCatchUpSkippedBytes: random.below(800),
+      historyRevisionEventsMax: 1 + random.below(8),
+    });
+    const intervals = Array.from({ length: 1 + random.below(3) }, () => {
+      const at = random.below(KEYS.length);
+      return { start: KEYS[at]!, end: KEYS[at + 1 + random.below(3)] ?? 'z', prevKv: random.below(2) === 0 };
+    });
+    const from = 1 + random.below(store.revision);
+    const to = from + random.below(15);
+    const { batches, covered } = await store.watchedHistory(from, to, 1 + random.below(10), new WatchedKeys(intervals));
+    expect(from <= covered && covered <= to).toBe(true);
+    const omitted = batches.find(({ isOmitted }) => isOmitted);
+    expect(omitted?.revision ?? covered).toBe(covered);
+    const all = await store.history(from, omitted ? covered - 1 : covered, 1e9, true);
+    expect(batches.flatMap(({ events }) => events.map(shown))).toEqual(
+      all.flatMap(({ events }) => selected(events, intervals)),
+    );
+  }
+});
