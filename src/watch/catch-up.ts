@@ -241,11 +241,12 @@ export class CatchUp {
     const { logger, timers } = this.#runtime;
     const isWaiting = (watcher: Watcher): boolean => this.#queue.has(watcher) && watcher.nextRevision === revision;
     const waiting = [...this.#queue].filter(isWaiting);
-    for (const watcher of waiting) watcher.stopAt(revision);
-    const ready = waiting.filter(({ receiver }) => receiver.hasRoom);
+    // Without buffer space, a watcher needs a turn only to learn whether it has events in the revision.
+    const withRoom = waiting.filter(({ receiver }) => receiver.hasRoom);
+    const ready = withRoom.length > 0 ? withRoom : waiting.filter(({ canAdvance }) => canAdvance);
     if (ready.length === 0) return;
     if (this.#turn?.revision !== revision || !ready.some(({ selection }) => this.#turn?.lists.has(selection)))
-      await this.#nextTurn(revision, [...ready, ...waiting.filter(({ receiver }) => !receiver.hasRoom)]);
+      await this.#nextTurn(revision, [...new Set([...ready, ...waiting])]);
     this.#turnExpiry?.cancel();
     let [delivered, cancelled] = [0, 0];
     for (const watcher of waiting) {
@@ -256,7 +257,11 @@ export class CatchUp {
       if (this.#closed) return;
       if (!isWaiting(watcher)) continue;
       const shared = this.#turn?.lists.get(watcher.selection);
-      if (shared === undefined || (shared?.events.length !== 0 && !watcher.receiver.hasRoom)) continue;
+      if (shared === undefined) continue;
+      if (shared?.events.length !== 0 && !watcher.receiver.hasRoom) {
+        watcher.stopAt(revision);
+        continue;
+      }
       if (shared === null) {
         // Clients handle a compaction by reading the keys again and watching from a later revision.
         this.#feed.remove(watcher);

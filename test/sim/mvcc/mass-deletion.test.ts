@@ -85,6 +85,25 @@ describe.each([
     }
   });
 
+  it('is passed by the quiet watches of a stream that has no buffer space', async () => {
+    const { cluster, world, wait, client, filled } = await scene(size, partitions);
+    await wait(client.call(KVService.deleteRange, JOBS, 'once'));
+    await world.advance(1_000);
+    const watchers = cluster.names.map((name) => new WatchClient(cluster.node(name)!.services.watch));
+    for (const watcher of watchers) {
+      watcher.room = 1;
+      watcher.create('jobs/', { end: 'jobs0', startRevision: filled + 1 });
+      watcher.create('jobs/quiet', { startRevision: filled + 1 });
+    }
+    await world.advance(1_000);
+    for (const watcher of watchers) {
+      expect([...watcher.stream.watchers].map(({ state }) => state)).toEqual(['lagging', 'synced']);
+      watcher.drain(Number.POSITIVE_INFINITY);
+    }
+    await world.advance(1_000);
+    for (const watcher of watchers) expect(watcher.received.flatMap(({ events }) => events)).toHaveLength(KEYS.length);
+  });
+
   /** Deletes the keys, and compacts the next revision before the deletion has been read. */
   async function deleteAndCompact({ wait, client, put }: Awaited<ReturnType<typeof scene>>): Promise<void> {
     await wait(client.call(KVService.deleteRange, JOBS, 'once'));
