@@ -34,7 +34,16 @@ export class ApplyLoop {
       const writing = writes.begin();
       if (writing !== undefined) await writing;
       this.#executor.hasShortQueue = entries.length <= limits.shortApplyQueueEntries;
+      let { keyCount, liveBytes } = memory.counters;
       for (const entry of entries) {
+        // Small entries can add up to a mass deletion, as when many leases expire together.
+        if (
+          keyCount - memory.counters.keyCount > limits.massDeletionKeys ||
+          liveBytes - memory.counters.liveBytes > limits.massDeletionBytes
+        ) {
+          await writes.pause();
+          ({ keyCount, liveBytes } = memory.counters);
+        }
         invariant(
           entry.index === memory.appliedIndex + 1,
           `entry ${entry.index} applied out of order, after ${memory.appliedIndex}`,
