@@ -27,6 +27,11 @@ export const watchLimits = {
   watchCatchUpEvents: local(1_000, [1, 20]),
   /** A catch-up batch also ends when this many bytes of changes that no watch needs have been skipped. */
   watchCatchUpSkippedBytes: local(4 * MiB, [50, 2_000], 'slows'),
+  /** A catch-up skips spans of this many blocks of history without reading them, if their key prefixes are not watched. */
+  keySummaryBlocks: local(64, [1, 3]),
+  /** The prefixes that are kept for one span, and their length. */
+  keySummaryPrefixes: local(16, [1, 3]),
+  keySummaryPrefixBytes: local(64, [1, 8]),
   /** Estimated memory for the ranges that a request for history names. With more, it asks for all events. */
   watchCatchUpRangeBytesMax: local(512 * KiB, [400, 1_500]),
   /**

@@ -84,6 +84,7 @@ export const FOCUSES: readonly Focus[] = [
       'watchBlockedStreamsBytes',
       'watchCatchUpEvents',
       'watchCatchUpSkippedBytes',
+      'keySummaryBlocks',
     ],
     faults: ['clientsDelay', 'slowDisk'],
     weights: { putMany: 4, deleteMany: 6, compact: 3 },

@@ -42,6 +42,8 @@ export interface Rewound {
 export interface ChangeFilter {
   /** Called in order. `name` is the change's key, and `bytes` its uncompressed size. */
   accepts(revision: number, name: string, bytes: number): boolean;
+  /** Whether to read blocks that begin at `revision` and whose keys all start with one of `prefixes`. */
+  mayAccept(revision: number, prefixes: readonly string[]): boolean;
   /** Whether it accepts no further change. */
   readonly hasEnded: boolean;
 }

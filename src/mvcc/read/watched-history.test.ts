@@ -7,7 +7,7 @@ import { Block } from '../history/segments/block.js';
 import { CommandKind, type MvccEvent } from '../state-machine-types.js';
 import { type WatchedInterval, WatchedKeys } from './watched-history.js';
 
-const KEYS = [...'abcdefgh'];
+const KEYS = ['a', 'aa', 'ab', 'b', 'ba', 'baa', 'c', 'd'];
 const usual = { ...limits };
 
 afterEach(() => {
@@ -30,6 +30,20 @@ it('decodes only the changes of watched keys, and ends after a bounded number of
   expect(await read()).toEqual({ batches: [], covered: 11 });
 });
 
+it('reads no blocks for keys between busy ones, and finds the same without a summary after a restart', async () => {
+  const replica = await Replica.on();
+  for (let i = 0; i < 100; i++)
+    await replica.run(CommandKind.put, PutRequest.encode({ key: Buffer.from(`${'ac'[i % 2]}/${i}`) }));
+  const restarted = await Replica.on(replica.state);
+  const decoded = vi.spyOn(Block.prototype, 'all');
+  const read = ({ store }: Replica, start: string): Promise<unknown> =>
+    store.watchedHistory(2, 101, 5, new WatchedKeys([{ start, end: `${start}~`, prevKv: false }]));
+  expect(await read(replica, 'b/')).toEqual({ batches: [], covered: 101 });
+  expect(decoded).not.toHaveBeenCalled();
+  for (const one of [replica, restarted])
+    expect(await read(one, 'c/99')).toMatchObject({ batches: [{ revision: 101 }], covered: 101 });
+});
+
 /** The events that the intervals want, as text. */
 const selected = (events: readonly MvccEvent[], intervals: readonly WatchedInterval[]): string[] =>
   events.flatMap((event) => {
@@ -44,7 +58,12 @@ const shown = ({ type, kv, prev }: MvccEvent): string =>
 
 it.each([1, 2, 3, 4, 5])('equals the filtered history, wherever a read ends (seed %i)', async (seed) => {
   const random = seeded(seed);
-  Object.assign(limits, { segmentBlockBytes: 64 + random.below(500) });
+  Object.assign(limits, {
+    segmentBlockBytes: 64 + random.below(200),
+    keySummaryBlocks: 1 + (seed % 3),
+    keySummaryPrefixes: seed,
+    keySummaryPrefixBytes: 1 + (seed % 4),
+  });
   const replica = await Replica.on();
   const { store } = replica;
   for (let i = 0; i < 40; i++) {

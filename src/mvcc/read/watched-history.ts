@@ -1,8 +1,9 @@
 // Reads the events of some keys from history. The changes of other keys are skipped without being decoded.
 
 import { toName } from '../../bytes.js';
+import { firstIndex } from '../../collections.js';
 import { limits } from '../../limits.js';
-import { type Interval, isKeyWithin, isWithin, mergeIntervals } from '../format/key-range.js';
+import { type Interval, isKeyWithin, isWithin, mergeIntervals, NO_END } from '../format/key-range.js';
 import type { ChangeFilter, HistoryReader } from '../history/history-types.js';
 import { coveredBy, readHistory, type Stretch } from './history.js';
 
@@ -46,12 +47,30 @@ class KeyFilter implements ChangeFilter {
   }
 
   accepts(revision: number, name: string, bytes: number): boolean {
-    if (revision < this.#from || this.hasEnded) return false;
-    if (revision > this.#to || this.#skippedBytes > limits.watchCatchUpSkippedBytes) this.endedAt = revision;
-    else if (isKeyWithin(this.#intervals, name)) return true;
+    if (revision < this.#from || !this.#continuesAt(revision)) return false;
+    if (isKeyWithin(this.#intervals, name)) return true;
     this.#skippedBytes += bytes;
     return false;
   }
+
+  mayAccept(revision: number, prefixes: readonly string[]): boolean {
+    if (!this.#continuesAt(Math.max(revision, this.#from))) return false;
+    if (prefixes.some((prefix) => overlapsPrefix(this.#intervals, prefix))) return true;
+    // Checking the prefixes costs less than scanning one block.
+    this.#skippedBytes += limits.segmentBlockBytes;
+    return false;
+  }
+
+  #continuesAt(revision: number): boolean {
+    if (revision > this.#to || this.#skippedBytes > limits.watchCatchUpSkippedBytes)
+      this.endedAt = Math.min(this.endedAt, revision);
+    return !this.hasEnded;
+  }
+}
+
+function overlapsPrefix(intervals: readonly Interval[], prefix: string): boolean {
+  const next = intervals[firstIndex(0, intervals.length, (at) => (intervals[at] as Interval).end > prefix)];
+  return next !== undefined && next.start < prefix + NO_END;
 }
 
 /** Like `readHistory` with `omitsLarge`, for the events of `keys`. The result covers at least revision `from`. */

@@ -53,6 +53,11 @@ export async function* scanSegment(
 ): AsyncGenerator<StoredChange[]> {
   const read = blockReader(segment, disk, unused);
   for (let number = segment.blockOf(from); number < segment.blocks; ) {
+    const span = filter && segment.summary.spanOf(number);
+    if (span !== undefined && !filter?.mayAccept(segment.firstOfBlock(number).revision, span.prefixes)) {
+      number = span.end;
+      continue;
+    }
     const inMemory = segment.inMemory(number);
     const bytes = inMemory ? 0 : stepBytes();
     const run = (): BlockRun => segment.run(number, Math.ceil(bytes / limits.segmentBlockBytes), bytes);

@@ -12,6 +12,7 @@ import { batches, firstOf, type StatePair, type View } from '../../format/feed.j
 import { type Change, changeBytes, Tag } from '../../format/state-records.js';
 import { type ChangeRef, isBefore, type Position } from '../history-types.js';
 import { BlockWriter } from './block.js';
+import { KeySummary } from './key-summary.js';
 
 const PAGE_BLOCKS = 64;
 const INDEX_ENTRY_BYTES = 16;
@@ -52,6 +53,8 @@ export class Removed {
 export class Segment {
   readonly id: number;
   readonly file: string;
+  /** It has all blocks of a segment that was created here since the start, and none of any other. */
+  readonly summary = new KeySummary();
   readonly #disk: StateGeneration;
   first: Position = { revision: 0, sub: 0 };
   lastRevision = 0;
@@ -122,6 +125,7 @@ export class Segment {
       this.#loaded.subs.push(sub);
     }
     writer.add(change, previous, bytes);
+    this.summary.add(this.blocks - 1, change.kv.key);
     this.lastRevision = revision;
     this.#lastSub = sub;
     this.bytes += bytes;
