@@ -245,8 +245,8 @@ export class CatchUp {
     const withRoom = waiting.filter(({ receiver }) => receiver.hasRoom);
     const ready = withRoom.length > 0 ? withRoom : waiting.filter(({ canAdvance }) => canAdvance);
     if (ready.length === 0) return;
-    if (this.#turn?.revision !== revision || !ready.some(({ selection }) => this.#turn?.lists.has(selection)))
-      await this.#nextTurn(revision, [...new Set([...ready, ...waiting])]);
+    const isNew = this.#turn?.revision !== revision || !ready.some(({ selection }) => this.#turn?.lists.has(selection));
+    if (isNew) await this.#nextTurn(revision, [...new Set([...ready, ...waiting])]);
     this.#turnExpiry?.cancel();
     let [delivered, cancelled] = [0, 0];
     for (const watcher of waiting) {
@@ -279,7 +279,9 @@ export class CatchUp {
     if (cancelled > 0)
       logger.warn({ revision, cancelled }, 'watch: a revision has too many events for this member to send');
     // A stream takes one large response at a time, so its other watchers need the turn again when it has drained.
-    if (waiting.some(isWaiting)) this.#turnExpiry = timers.after(limits.watchStallMs, () => this.#endTurn());
+    // A turn that was collected only for clients that do not read is not kept in memory.
+    const isInUse = withRoom.length > 0 || !isNew || delivered > 0;
+    if (isInUse && waiting.some(isWaiting)) this.#turnExpiry = timers.after(limits.watchStallMs, () => this.#endTurn());
     else this.#endTurn();
   }
 
