@@ -15,6 +15,7 @@ export const BENCHMARKS = {
   operations: ['operations', 'the cost of one-shot operations, such as a fill, a snapshot or a compaction'],
   scaling: ['scaling', 'those operations with ten times the keys, and a mass deletion in a 256 MiB heap'],
   million: ['scenarios/million', 'fill time, start time, memory and disk use of a member with a million keys'],
+  counts: ['scenarios/counts', 'the cost of a page with its count among a million UUID keys, also after a crash'],
   'big-range': ['scenarios/big-range', 'the latency of small requests while one client reads 100 MB'],
   'catch-up': ['scenarios/catch-up', 'the time in which a member that was down, and a watch, catch up'],
   leases: ['scenarios/leases', 'the cost of granting and renewing a million leases'],

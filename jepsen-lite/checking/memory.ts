@@ -6,6 +6,8 @@ import { toName } from '../../src/bytes.js';
 import { type Current, refOfCurrent } from '../../src/mvcc/format/state-records.js';
 import type { HistoryReader } from '../../src/mvcc/history/history-types.js';
 import type { Memory } from '../../src/mvcc/state/memory.js';
+import { PendingDeletions } from '../../src/mvcc/state/pending-deletions.js';
+import { checkBuckets } from './buckets.js';
 import { describeVersion, liveBytesOf, nameOf, type StoreReport } from './report.js';
 
 const TO_LAST = Buffer.of(0);
@@ -13,7 +15,7 @@ const TO_LAST = Buffer.of(0);
 /** Everything is taken before the first wait, so commands may be applied meanwhile. */
 export async function checkMemory(memory: Memory, history: HistoryReader, report: StoreReport): Promise<void> {
   const { versions, deletions, leases } = memory;
-  const { cached, indexed } = versions.inspect();
+  const { cached, buckets, names: indexed, putSince } = versions.inspect();
   const { keyCount, liveBytes, revision, compactRevision, revisionBound } = memory.counters;
   const position = `in memory at entry ${memory.appliedIndex} of term ${memory.appliedTerm}`;
   const holders = [...leases.all(), ...leases.stubs()];
@@ -32,20 +34,29 @@ export async function checkMemory(memory: Memory, history: HistoryReader, report
     const [whole] = expected.separateBytes === undefined ? [expected] : await history.read([refOfCurrent(expected)]);
     report.expect(`the checksum of the cached value of ${name}`, sumOf(current), whole && sumOf(whole));
   }
-  for (const name of indexed ?? []) report.expect(`the existence of the indexed key ${name}`, stored.has(name), true);
+  const inBuckets = checkBuckets('bucket', buckets, [...stored.keys()], report);
+  report.expectAll(
+    'the indexed key',
+    present(indexed),
+    present(inBuckets.filter((_, at) => buckets[at]?.isCached).flat()),
+  );
+  // The index keeps the keys of a revoked lease until they are swept.
+  const ranges = new PendingDeletions(deletions.all.filter(({ isIndexed }) => !isIndexed));
+  const putAgain = [...stored.values()].filter((one) => ranges.covers(nameOf(one)) && !ranges.hides(one));
+  report.expectAll('in a deleted range, the indexed key', present(putSince), present(putAgain.map(nameOf)));
   for (const [id, names] of attached)
     for (const name of names) report.expect(`the lease of the attached key ${name}`, stored.get(name)?.kv.lease, id);
-  const index = indexed && new Set(indexed);
   for (const [name, current] of stored) {
     if (deletions.hides(current)) continue;
     const isAttached = attached.get(current.kv.lease)?.has(name);
     facts.set(`key ${name}`, `${describeVersion(current)}${isAttached ? ', attached' : ''}`);
-    if (index !== undefined) report.expect(`the presence of ${name} in the key index`, index.has(name), true);
     // A key that has moved here may be left from an earlier grant of its lease's ID.
     if (isAttached === false && current.came === undefined)
       report.problems.push(`${name} is not attached to its lease`);
   }
   report.summaries.push({ position, facts });
 }
+
+const present = (names: readonly string[]): Map<string, string> => new Map(names.map((name) => [name, 'present']));
 
 const sumOf = ({ kv }: Pick<Current, 'kv'>): number => crc32(kv.value);

@@ -7,6 +7,7 @@ import {
   attachmentRange,
   type Current,
   decodeCurrent,
+  hasBucketCounts,
   idempotencyRecordRange,
   keyOfCurrent,
   metaKey,
@@ -17,7 +18,9 @@ import {
   txnRange,
 } from '../../src/mvcc/format/state-records.js';
 import type { StoredChange } from '../../src/mvcc/history/history-types.js';
+import { readBuckets } from '../../src/mvcc/state/key-buckets.js';
 import type { StateGeneration, StateSnapshot } from '../../src/storage/storage-types.js';
+import { checkBuckets } from './buckets.js';
 import { describeVersion, liveBytesOf, nameOf, type StoreReport } from './report.js';
 import { bytesOf, checkLinks, checkSegments, recordsIn } from './segments.js';
 
@@ -29,12 +32,14 @@ const META = ['users', 'limits', 'placement', 'alarms', 'routing'];
 export async function checkStored(disk: StateGeneration, report: StoreReport): Promise<void> {
   const view = disk.snapshot();
   const isWhole = getDeferredDeletions(disk).length === 0;
+  const hasBuckets = hasBucketCounts(disk);
   try {
     const counters = await readCounters(view);
     const changes = await checkSegments(view, disk, report);
     const records = await recordsIn(view, only(Tag.current));
     const currents = records.map(([key, record]) => decodeCurrent(keyOfCurrent(key), record));
     report.expect('the stored key counter', counters.keyCount, currents.length);
+    if (hasBuckets) checkBuckets('stored bucket', await readBuckets(view), currents.map(nameOf), report);
     report.expect('the stored counter of live bytes', counters.liveBytes, liveBytesOf(currents));
     report.expect('the stored size of the history', counters.sizeBytes, bytesOf(changes));
     const movedBytes = bytesOf(leftByMoves(changes));

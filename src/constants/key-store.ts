@@ -19,7 +19,7 @@ export const keyStoreLimits = {
   segmentBytes: local(4 * MiB, [100, 4_000]),
   /** A group's changes, and those of a compaction, are flushed at once when they make this many records. */
   flushRecords: local(2_000, [1, 4]),
-  /** Bytes of a group's in-memory key index; a larger index is discarded. */
+  /** Bytes of key names that a group's key index caches. */
   keyIndexBytesMax: local(64 * MiB, [500, 5_000]),
   /** A range of up to this many keys is served synchronously from the key index if all the values are cached. */
   rangeFastPathKeysMax: local(1_000, [1, 5]),
@@ -114,6 +114,14 @@ export const keyStoreLimits = {
   flushSliceKeys: local(250, [1, 5]),
   /** Garbage collection yields to queued tasks, but at most this often in a row: compactions may always be queued. */
   collectionYieldsMax: local(8, [0, 2]),
+  /** A bucket of the key index is split beyond this many keys. A count scans at most two buckets. */
+  bucketKeysMax: local(512, [2, 12]),
+  /** That size doubles each time a group has this many more buckets. */
+  bucketsPerDoubling: local(16_384, [8, 100]),
+  /** One scan splits at most this many buckets off a large one. Their names are cached in one event-loop tick. */
+  bucketSplitsPerScan: local(15, [1, 3]),
+  /** The names of a bucket are cached after this many lookups have missed them. */
+  bucketMissesPerScan: local(32, [1, 4]),
   /** A block of a `KeySet` is split at this many keys or bytes. */
   keySetBlockKeysMax: local(128, [4, 12]),
   keySetBlockBytesMax: local(2_048, [16, 200]),

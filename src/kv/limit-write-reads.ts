@@ -49,8 +49,7 @@ function keysIn({ store, isHere }: GroupHandle, { key, rangeEnd, revision, limit
   if (isSingle(rangeEnd)) return 1;
   let stored = Number.MAX_SAFE_INTEGER;
   if (isHere && revision > 0) stored = store.sizeBytes / KV_OVERHEAD_BYTES;
-  else if (isHere)
-    stored = store.rangeFast({ ...RangeRequest.empty(), key, rangeEnd, countOnly: true })?.count ?? store.keyCount;
+  else if (isHere) stored = store.countMax(key, rangeEnd);
   return limit > 0 ? Math.min(limit, stored) : stored;
 }
 

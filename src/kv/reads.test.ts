@@ -32,6 +32,7 @@ function setup(revisions: readonly number[], atFirst: KeyRoutes) {
       compactRevision: 0,
       routing: { ownsKeys: true },
       rangeFast: RangeResponse.empty,
+      countMax: () => 0,
     };
     const reader = {
       closedRevision: newest,
@@ -229,9 +230,8 @@ it.each([
   async (_, serializable, metadata) => {
     const { reads, read, loop, first } = setup([200], { k: [1] });
     let lists = 0;
-    vi.spyOn(first.store, 'rangeFast').mockImplementation(({ rangeEnd, countOnly }) => {
-      // The estimate of a list's cost only counts its keys.
-      if (rangeEnd.length > 0 && !countOnly) loop.nowMs = ++lists;
+    vi.spyOn(first.store, 'rangeFast').mockImplementation(({ rangeEnd }) => {
+      if (rangeEnd.length > 0) loop.nowMs = ++lists;
       return RangeResponse.empty();
     });
     const request = { ...RangeRequest.empty(), key: Buffer.from('k'), rangeEnd: Buffer.from('l'), serializable };

@@ -3,7 +3,7 @@ import { RangeRequest } from '../../proto/gen/rpc.js';
 import type { GroupHandle } from './group-handle.js';
 import { dataSizeOf, estimateRead } from './read-estimate.js';
 
-const store = { sizeBytes: 5_000, rangeFast: () => ({ count: 700 }) };
+const store = { sizeBytes: 5_000, countMax: () => 700 };
 const groups = [true, false, true].map((isHere) => ({ isHere, store }) as unknown as GroupHandle);
 
 it.each([
@@ -17,7 +17,7 @@ it.each([
 });
 
 it('the small limits of many ranges do not add up to a long scan if the ranges are empty', () => {
-  const empty = [{ isHere: true, store: { ...store, rangeFast: () => ({ count: 0 }) } } as unknown as GroupHandle];
+  const empty = [{ isHere: true, store: { ...store, countMax: () => 0 } } as unknown as GroupHandle];
   const ranges = Array(100).fill({ ...RangeRequest.empty(), rangeEnd: Buffer.of(0), limit: 9 });
   expect(estimateRead(empty, ranges, dataSizeOf(empty, 100), { isStreamed: false }).keys).toBe(0);
 });

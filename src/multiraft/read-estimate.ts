@@ -1,6 +1,6 @@
 // Estimates the cost of a read for the admission queue, without reading any value.
 
-import { RangeRequest } from '../../proto/gen/rpc.js';
+import type { RangeRequest } from '../../proto/gen/rpc.js';
 import { limits } from '../limits.js';
 import { versionsRead } from '../mvcc/eval/range-response.js';
 import { isSingle } from '../mvcc/format/key-range.js';
@@ -36,10 +36,7 @@ export function rangeBytesMax(
   return keys > 0 ? Math.min(storedBytes, keys * valueBytesMax) : storedBytes;
 }
 
-/**
- * The keys that one of a request's `rangeCount` ranges reads from local replicas. A replica whose key index cannot tell
- * counts as empty.
- */
+/** The most keys that one of a request's `rangeCount` ranges reads from local replicas. */
 function keysScanned(groups: readonly GroupHandle[], range: RangeRequest, rangeCount: number): number {
   const { key, rangeEnd } = range;
   const keysMax = versionsRead(range);
@@ -48,8 +45,8 @@ function keysScanned(groups: readonly GroupHandle[], range: RangeRequest, rangeC
   let keys = 0;
   for (const { isHere, store } of groups) {
     if (!isHere) continue;
-    const count = isFew ? keysMax : store.rangeFast({ ...RangeRequest.empty(), key, rangeEnd, countOnly: true })?.count;
-    keys += Math.min(count ?? 0, keysMax);
+    const count = isFew ? keysMax : store.countMax(key, rangeEnd);
+    keys += Math.min(count, keysMax);
   }
   return keys;
 }

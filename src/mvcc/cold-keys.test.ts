@@ -157,7 +157,6 @@ it('a key that is cached, unflushed or known to be missing is not prefetched', a
 
 it('a key is not prefetched while its flush is delayed or in flight', async () => {
   const { state } = (await restarted(LARGE)).replica;
-  const fill = vi.spyOn(KeyIndex.prototype, 'fill');
   const store = await openMvcc({ self: 1n, state, quotaBytes: 0, timers: NEVER });
   const put = (i: number): Promise<void> => {
     const index = store.appliedIndex + 1;
@@ -165,8 +164,7 @@ it('a key is not prefetched while its flush is delayed or in flight', async () =
     return store.apply([{ index, term: 1, type: EntryType.normal, data }]);
   };
   // With a complete key index, a put of a new key reads nothing, so the key is not cached until it is flushed.
-  expect(await fill.mock.results[0]?.value).toBe(true);
-  fill.mockRestore();
+  while (!store['memory'].versions.storedKeys.hasAllNames) await turn();
   await put(LARGE);
   await put(LARGE + 1);
   const iterate = vi.spyOn(state, 'iterate');

@@ -133,7 +133,7 @@ export class MvccStore extends MvccReads {
   }
 
   #startBackgroundWork(): void {
-    this.#keyWork.buildIndex();
+    this.#keyWork.startScans();
     this.#background.removeHistory(true);
   }
 
@@ -287,8 +287,7 @@ export class MvccStore extends MvccReads {
 
   async close(): Promise<void> {
     this.memory.pins.releaseAll();
-    this.memory.versions.dropKeyIndex();
-    await this.#keyWork.indexBuild;
+    await this.#keyWork.stopScans();
     // A failed sweep has been reported.
     await this.memory.deletions.swept?.catch(() => {});
     await this.writes.close();

@@ -204,6 +204,16 @@ function addMvcc(sources: Sources, services: Services): void {
   sources.gauge('etcd_debugging_mvcc_keys_total', 'Total number of keys.', () =>
     sum(services, (group) => group.store.keyCount),
   );
+  sources.counters(
+    'hexkeep_key_index_misses_total',
+    'Disk reads that the key index could not avoid: of a missing key, or of a bucket or a whole range for a count.',
+    'kind',
+    () =>
+      (['key', 'bucket', 'range'] as const).map((kind) => [
+        kind,
+        sum(services, ({ store }) => store.indexMisses[kind]),
+      ]),
+  );
   sources.gauge('etcd_debugging_mvcc_current_revision', 'The current revision of store.', () =>
     Math.max(...services.router.groups.map((group) => group.store.revision)),
   );

@@ -130,7 +130,6 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'lease/expiry.ts RENEWING_MS',
     'multiraft/transport/dialer.ts',
     'mvcc/state/cache.ts SLOT_BYTES',
-    'mvcc/state/key-index.ts CHANGE_BYTES',
     'server/memory/message-size.ts VIEW_BYTES ELEMENT_BYTES',
     'storage/cleaning-pace.ts STEP_BYTES',
     'txn/txn-changes.ts CHANGE_BYTES',

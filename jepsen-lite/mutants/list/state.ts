@@ -23,14 +23,32 @@ export const stateMutants: readonly Mutant[] = [
     hint: { workloads: ['register', 'watch'], faults: ['crash'] },
   },
   {
+    name: 'bucket-counts-flushed-late',
+    layer: 'mvcc',
+    what: 'The counts of the key index reach the disk one batch later than the keys: after a crash, ranges may report wrong counts.',
+    patches: [
+      { file: 'src/mvcc/state/memory.ts', find: 'buckets.write(batch);', replace: 'buckets.write(this.batch);' },
+    ],
+    hint: { search: 'machine' },
+  },
+  {
+    name: 'bucket-scan-misses-changes',
+    layer: 'mvcc',
+    what: 'The key index forgets the keys that are created or deleted while it scans their bucket: counts are wrong from then on.',
+    patches: [
+      { file: 'src/mvcc/state/stored-keys.ts', find: 'this.#scanning.changes.push([name, exists]);', replace: '' },
+    ],
+    hint: { search: 'machine' },
+  },
+  {
     name: 'revision-used-twice',
     layer: 'mvcc',
     what: 'The revision counter reaches the disk one batch later than the changes: after a crash the member reuses revisions.',
     patches: [
       {
         file: 'src/mvcc/state/memory.ts',
-        find: 'putCounters(batch, this.counters);',
-        replace: 'putCounters(this.batch, this.counters);',
+        find: 'putCounters(batch, this.counters, true);',
+        replace: 'putCounters(this.batch, this.counters, true);',
       },
     ],
     hint: { workloads: ['revision', 'watch'], faults: ['crash', 'crashLeader'] },

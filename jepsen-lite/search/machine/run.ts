@@ -20,6 +20,7 @@ type Trace = (line: string) => void;
 
 /** These make a small store behave like a large one. Many other limits matter only then, so they are tight more often. */
 const SIZE_LIMITS: readonly LimitName[] = [
+  'bucketKeysMax',
   'mvccCacheBytesMax',
   'spareCacheFactor',
   'massDeletionKeys',

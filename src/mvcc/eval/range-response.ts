@@ -64,7 +64,7 @@ export async function shapeScan(
   scan: AsyncIterable<readonly KeyValue[]>,
   r: RangeRequest,
   take?: TakeKeys,
-  count?: number,
+  count?: number | Promise<number>,
 ): Promise<RangeResponse> {
   if (!isInKeyOrder(r)) {
     const response = await rangeSorted(scan, r, count);
@@ -91,13 +91,13 @@ export async function shapeScan(
     else if (found.length > 0) await take(found);
     if (more && count !== undefined) break;
   }
-  return { header: undefined, kvs: all, more, count: count ?? counted };
+  return { header: undefined, kvs: all, more, count: (await count) ?? counted };
 }
 
 async function rangeSorted(
   scan: AsyncIterable<readonly KeyValue[]>,
   r: RangeRequest,
-  known: number | undefined,
+  known: number | Promise<number> | undefined,
 ): Promise<RangeResponse> {
   const fetched = fetchMax(r);
   const needsValues = !r.keysOnly || r.sortTarget === SortTarget.VALUE;
@@ -113,7 +113,7 @@ async function rangeSorted(
     // Drop the keys that can no longer be within the limit. The sort is stable, so ties stay in key order.
     if (kvs.length >= 2 * keptMax) kvs = sorted(r, kvs).slice(0, keptMax);
   }
-  return shapeRange(r, kvs, known ?? count);
+  return shapeRange(r, kvs, (await known) ?? count);
 }
 
 export function passes(r: RangeRequest, kv: KeyValue): boolean {

@@ -2,6 +2,7 @@
 //    C key                       the current version of a key, without its value if that is large
 //    V key', revision            an anchor; key' is escaped; see segments/anchors.ts
 //    S, G id, I id, D id         the list of segments; see segments/segment.ts
+//    N start, O number           the number of keys in each bucket; see ../state/key-buckets.ts
 // or, until they are converted (../compat), in the layout of release 0.1.0:
 //    k key                       the current version of a key
 //    r, b revision, sub          changes; see ../compat/records/version-blocks.ts
@@ -31,6 +32,8 @@ export const Tag = {
   removed: tagOf('D'),
   segment: tagOf('G'),
   blockIndex: tagOf('I'),
+  bucket: tagOf('N'),
+  bucketCounts: tagOf('O'),
   segmentList: tagOf('S'),
   anchor: tagOf('V'),
   versionBlock: tagOf('b'),
@@ -40,7 +43,15 @@ export const Tag = {
   /** Only in a snapshot for a follower: blocks of a segment. */
   blocks: 0xfe,
 } as const;
-export const SEGMENT_LAYOUT_TAGS = [Tag.current, Tag.removed, Tag.segment, Tag.blockIndex, Tag.anchor];
+export const SEGMENT_LAYOUT_TAGS = [
+  Tag.current,
+  Tag.removed,
+  Tag.segment,
+  Tag.blockIndex,
+  Tag.bucket,
+  Tag.bucketCounts,
+  Tag.anchor,
+];
 export const RECORD_LAYOUT_TAGS = [Tag.versionBlock, Tag.history, Tag.wholeCurrent, Tag.change];
 
 const L = 0x6c;
@@ -372,9 +383,18 @@ export const newCounters = (): Counters => ({
   movedBytes: 0,
 });
 
-export function putCounters(batch: StateBatch, counters: Counters): void {
-  batch.put(COUNTERS, encodeDoubles(FIELDS.map((field) => counters[field] ?? 0)));
+/** With `withBuckets`, the record has one more field, which says that the batch also brings the buckets up to date. */
+export function putCounters(batch: StateBatch, counters: Counters, withBuckets = false): void {
+  const fields = FIELDS.map((field) => counters[field] ?? 0);
+  batch.put(COUNTERS, encodeDoubles(withBuckets ? [...fields, 1] : fields));
 }
+
+/**
+ * Whether the stored buckets describe the stored keys. Every writer of keys also writes the counters, so one that keeps no
+ * buckets drops the field: a restore, a conversion, or a release before 0.4.0.
+ */
+export const hasBucketCounts = (state: Pick<GroupState, 'getSync'>): boolean =>
+  (state.getSync(COUNTERS)?.length ?? 0) > FIELDS.length * 8;
 
 export const getCounters = (state: Pick<GroupState, 'getSync'>): Counters => decodeCounters(state.getSync(COUNTERS));
 export const readCounters = (view: StateSnapshot): Promise<Counters> => view.get(COUNTERS).then(decodeCounters);

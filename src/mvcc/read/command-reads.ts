@@ -47,7 +47,7 @@ export async function* keyValuesOf(scan: AsyncIterable<readonly Current[]>): Asy
 /** `openView` must resolve to a view that has the scan's revision. */
 export async function readPast(versions: Versions, scan: Scan, openView: () => Promise<StateView>): Promise<void> {
   const { key, end, revision } = scan;
-  const count = scan.kind !== 'count' || isSingle(end) ? undefined : versions.countAt(revision, key, end);
+  const count = scan.kind !== 'count' || isSingle(end) ? undefined : await versions.countedAt(revision, key, end);
   if (scan.kind === 'count' && count !== undefined) return scan.counted(count);
   const wanted = scan.kind === 'visit' ? scan.wanted : 0;
   const undone = scanPast(versions, { key, end, revision, wanted, hasValues: true });

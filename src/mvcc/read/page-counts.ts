@@ -23,17 +23,21 @@ export class PageCounts {
   /** Oldest first. */
   readonly #rests = new Set<Rest>();
 
-  /** Like `shapeScan`, for a scan of the keys at `revision`. */
+  /** Like `shapeScan`, for a scan of the keys at `revision`. `counted` is called at once if a count is needed and unknown. */
   async shape(
     scan: Batches,
     r: RangeRequest,
     revision: number,
     take: TakeKeys | undefined,
-    count: number | undefined,
+    known: number | undefined,
+    counted?: () => number | Promise<number> | undefined,
   ): Promise<RangeResponse> {
-    if (r.limit <= 0 || r.countOnly || hasFilters(r) || !isInKeyOrder(r)) return shapeScan(scan, r, take, count);
+    // A scan that reads the whole range counts it too.
+    if (r.limit <= 0 || r.countOnly) return shapeScan(scan, r, take, known);
+    if (hasFilters(r) || !isInKeyOrder(r)) return shapeScan(scan, r, take, known ?? counted?.());
     const end = toName(r.rangeEnd);
     const rest = this.#nearest(revision, toName(r.key), end);
+    const count = known ?? (rest?.from === toName(r.key) ? rest.count : counted?.());
     let last: KeyValue | undefined;
     const taking: TakeKeys = (kvs) => {
       last = kvs.at(-1);

@@ -32,9 +32,11 @@ export function rangeUndone(
   const { key, rangeEnd: end, revision } = r;
   if (revision < compactRevision) return undefined;
   const count = isSingle(end) ? undefined : versions.countAt(revision, key, end);
-  if (count !== undefined && r.countOnly) return Promise.resolve(shapeRange(r, [], count));
+  const counted = () => (isSingle(end) ? undefined : versions.countedAt(revision, key, end));
+  const total = r.countOnly ? (count ?? counted()) : undefined;
+  if (total !== undefined) return Promise.resolve(total).then((keys) => shapeRange(r, [], keys));
   const scan = scanPast(versions, { key, end, revision, wanted: versionsRead(r), hasValues: valuesRead(r) > 0 });
-  return scan && pages.shape(scan, r, revision, take, count);
+  return scan && pages.shape(scan, r, revision, take, count, counted);
 }
 
 /** `r.revision` must be set, and the view must have its history. */

@@ -18,6 +18,7 @@ import type { Current } from '../format/state-records.js';
 import type { HistoryReader } from '../history/history-types.js';
 import { Memory } from '../state/memory.js';
 import type { SharedRanges } from '../state/shared-ranges.js';
+import type { IndexMisses } from '../state/versions.js';
 import { type Frozen, WriteBehind } from '../state/write-behind.js';
 import type {
   HashResult,
@@ -303,6 +304,15 @@ export class MvccReads {
     return keyValuesOf(this.memory.versions.scan(key, end, { batchKeys }));
   }
 
+  /** An upper bound for the keys in [key, end), which needs no read. It is exact if the key index has cached both ends. */
+  countMax(key: Uint8Array, end: Uint8Array): number {
+    return this.memory.versions.countMax(key, end);
+  }
+
+  get indexMisses(): Readonly<IndexMisses> {
+    return this.memory.versions.indexMisses;
+  }
+
   /** The only key in [key, end). Undefined if there is not exactly one, or if finding out would need a scan. */
   only(key: Uint8Array, end: Uint8Array): KeyValue | undefined {
     return this.memory.versions.only(key, end);
@@ -347,8 +357,9 @@ export class MvccReads {
       return withRevision(shapeRange(r, [], await versions.counted(r.key, r.rangeEnd)), revision);
     }
     const count = versions.count(r.key, r.rangeEnd);
+    const counted = () => versions.countedAt(undefined, r.key, r.rangeEnd);
     const scan = keyValuesOf(versions.scan(r.key, r.rangeEnd, { wanted: versionsRead(r), values: valuesRead(r) }));
-    return withRevision(await this.#pages.shape(scan, r, revision, take, count), revision);
+    return withRevision(await this.#pages.shape(scan, r, revision, take, count, counted), revision);
   }
 
   get sharedRanges(): SharedRanges {

@@ -39,8 +39,8 @@ const tombstoneOf = (key: Uint8Array, modRevision: number): MvccEvent['kv'] => (
 
 /** Takes a hidden version out of the current state, and returns its event. */
 export function unlink(memory: Memory, deletion: PendingDeletion, name: string, old: Current): MvccEvent {
-  const { record, isIndexed } = deletion;
-  memory.versions.unlink(name, old, isIndexed, memory.counters, memory.leases);
+  const { record } = deletion;
+  memory.versions.unlink(name, old, memory.counters, memory.leases);
   deletion.addUnlinked(name, memory.history.unlink(old, record, memory.batch));
   const kv = tombstoneOf(old.kv.key, record.revision);
   return { type: 'delete', sub: record.sub, kv, prev: old.kv, prevBytes: valueBytesOf(old) };

@@ -66,14 +66,16 @@ it('removal and garbage collection finish whichever read fails', async () => {
   for (let failing = 0; failing < count; failing++) expect((await outcomeOf(failing)).result).toEqual(result);
 });
 
-it('builds the key index once reads work again, with the changes since its first attempt', async () => {
+it('scans a bucket once reads work again, with the changes since its first attempt', async () => {
   let isFailing = true;
   const state = failingState((keysOnly) => keysOnly && isFailing);
-  const { store } = await filled(state);
-  const indexed = () => store['memory'].versions.inspect().indexed;
-  expect(indexed()).toBeUndefined();
+  await (await filled(state)).store.close();
+  const { store, run } = await filled(state);
+  await run(CommandKind.put, PutRequest.encode({ key: Buffer.from('d') }));
+  const indexed = () => store['memory'].versions.inspect().names;
+  expect(indexed()).toEqual([]);
   isFailing = false;
-  while (indexed() === undefined) await nextTick(timers);
-  expect(indexed()).toEqual(['a', 'c']);
+  while (indexed().length === 0) await nextTick(timers);
+  expect(indexed()).toEqual(['a', 'c', 'd']);
   await store.close();
 });

@@ -1,4 +1,5 @@
-import { expect, it, vi } from 'vitest';
+import { afterEach, expect, it, vi } from 'vitest';
+import { checkStore } from '../../../jepsen-lite/checking/store.js';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { DeleteRangeRequest, PutRequest, RangeRequest } from '../../../proto/gen/rpc.js';
 import { MemoryState, SlowState } from '../../../test/support/fakes/memory-state.js';
@@ -6,9 +7,13 @@ import { fromName, toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
 import { EntryType } from '../../raft/raft-types.js';
 import { encodeCommand } from '../format/command.js';
+import { getCounters, putCounters } from '../format/state-records.js';
 import { type MvccStore, openMvcc } from '../state-machine.js';
 import { CommandKind } from '../state-machine-types.js';
-import { KeyIndex } from './key-index.js';
+import { KeyBuckets, readBuckets } from './key-buckets.js';
+
+const usual = { ...limits };
+afterEach(() => void Object.assign(limits, usual));
 
 const PREFIXES = ['a/', 'a/b/', 'b/', 'c/d/'];
 const below = (prefix: string, more: Partial<RangeRequest> = {}): RangeRequest => ({
@@ -61,6 +66,10 @@ class Bench {
     return [...this.names].filter((name) => name.startsWith(prefix)).sort();
   }
 
+  async scanned(): Promise<void> {
+    await vi.waitFor(() => expect(this.store['memory'].versions.storedKeys.isScanDue).toBe(false));
+  }
+
   async learned(): Promise<void> {
     await vi.waitFor(() => expect(this.count('a/')).toBeDefined());
   }
@@ -93,15 +102,6 @@ it('the index is complete soon after a start, and stays correct under concurrent
   expect(known).toBeGreaterThan(500);
 });
 
-it('a scan is discarded if the state is replaced before it ends', async () => {
-  const index = new KeyIndex();
-  const scan = async function* () {
-    yield ['a'];
-    index.clear();
-  };
-  expect([await index.fill(scan(), new Map()), index.isWhole]).toEqual([false, false]);
-});
-
 it('a missing key and a count need no disk read', async () => {
   const state = new MemoryState();
   const first = await Bench.open(state);
@@ -121,19 +121,55 @@ it('a missing key and a count need no disk read', async () => {
   expect(iterate).not.toHaveBeenCalled();
 });
 
-it('an index that would use too much memory is dropped, and ranges are read from disk', async () => {
-  const all = limits as { keyIndexBytesMax: number };
-  const before = limits.keyIndexBytesMax;
-  all.keyIndexBytesMax = 3_000;
-  try {
-    const bench = await Bench.open(new MemoryState());
-    await bench.learned();
-    for (let i = 0; i < 400; i++) await bench.put(`a/${i}`);
-    expect(bench.count('a/')).toBeUndefined();
-    expect(await bench.store.range(below('a/', { countOnly: true }))).toMatchObject({ count: 400 });
-    await bench.delete('a/0');
-    expect(await bench.store.range(below('a/', { limit: 1 }))).toMatchObject({ count: 399, more: true, kvs: [{}] });
-  } finally {
-    all.keyIndexBytesMax = before;
-  }
+/** A closed state with 200 keys in small buckets. No names are cached. */
+async function manyBuckets(): Promise<MemoryState> {
+  Object.assign(limits, { bucketKeysMax: 8, keyIndexBytesMax: 0 });
+  const state = new MemoryState();
+  const bench = await Bench.open(state);
+  for (let i = 0; i < 200; i++) await bench.put(`${i % 2 === 0 ? 'a' : 'b'}/${i}`);
+  await bench.scanned();
+  await bench.store.close();
+  return state;
+}
+
+it('the first page after a start reads its own keys and at most two buckets', async () => {
+  const state = await manyBuckets();
+  const { store } = await Bench.open(state);
+  const iterate = state.iterate.bind(state);
+  let records = 0;
+  vi.spyOn(state, 'iterate').mockImplementation((range) => {
+    const inner = iterate(range);
+    const nextMany = async (count: number) => {
+      const entries = await inner.nextMany(count);
+      records += entries.length;
+      return entries;
+    };
+    return { nextMany, close: () => inner.close() };
+  });
+  expect(await store.range(below('a/', { limit: 2 }))).toMatchObject({ count: 100, more: true, kvs: [{}, {}] });
+  expect(records).toBeGreaterThanOrEqual(3);
+  expect(records).toBeLessThanOrEqual(3 + 2 * 8);
+  expect(store.current('a/none')).toBeNull();
+  expect(store.indexMisses).toEqual({ key: 1, bucket: 2, range: 0 });
+});
+
+it.each([
+  ['a release without buckets has written the state', false, 3],
+  ['they do not add up to the key counter', true, 0],
+])('stored counts are replaced if %s', async (_, withBuckets, moved) => {
+  const state = await manyBuckets();
+  const batch = state.batch();
+  const outdated = new KeyBuckets(200, await readBuckets(state), true);
+  outdated.add(outdated.of('a/5'), -3);
+  outdated.add(outdated.of('b/5'), moved);
+  outdated.write(batch);
+  putCounters(batch, getCounters(state), withBuckets);
+  await state.write(batch);
+  Object.assign(limits, { bucketKeysMax: 20 });
+  const bench = await Bench.open(state);
+  expect(await bench.store.range(below('a/', { countOnly: true }))).toMatchObject({ count: 100 });
+  await bench.scanned();
+  await bench.store.close();
+  expect((await readBuckets(state)).map(({ count }) => count)).toEqual(Array(20).fill(10));
+  expect((await checkStore((await Bench.open(state)).store)).problems).toEqual([]);
 });

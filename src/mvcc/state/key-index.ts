@@ -1,93 +1,99 @@
-// An in-memory index of the keys that exist. It avoids disk reads for missing keys and for counts.
+// Counts and names the keys that exist. These are the stored keys, except in the ranges that an unfinished
+// mass deletion hides.
 
-import { limits } from '../../limits.js';
+import { type Interval, isKeyWithin, mergeIntervals, NO_END } from '../format/key-range.js';
+import { KeyBuckets } from './key-buckets.js';
 import { KeyLog } from './key-log.js';
 import { KeySet } from './key-set.js';
+import { StoredKeys, type Tally } from './stored-keys.js';
 
-/** Estimated memory for a change that is buffered until the scan ends. */
-const CHANGE_BYTES = 100;
-
-/**
- * The index is filled from disk while commands are applied, and is not used until it is complete. It is dropped if it
- * would use too much memory.
- */
+/** Ranges are [from, end), and unbounded if `end` is undefined. */
 export class KeyIndex {
-  /** Invariant: once the index is complete, this holds exactly the keys that exist. */
-  readonly #keys = new KeySet();
-  #isWhole = false;
-  /** The caller adds an entry to it with every call of `changed`. */
+  readonly stored: StoredKeys;
+  /** The caller adds an entry to it for each key that a command creates or deletes. */
   readonly log = new KeyLog();
-  /** Keys created (true) or deleted (false) since the filling scan started. Undefined if no scan is running. */
-  #changed: Map<string, boolean> | undefined;
+  /** Sorted and disjoint. */
+  #hidden: readonly Interval[] = [];
+  /** Invariant: it holds exactly the keys that exist within `#hidden`. */
+  readonly #putSince = new KeySet();
 
-  get isWhole(): boolean {
-    return this.#isWhole;
+  /** Without `buckets`, the index knows nothing, and must not be used for ranges. */
+  constructor(buckets = new KeyBuckets(Number.POSITIVE_INFINITY)) {
+    this.stored = new StoredKeys(buckets);
   }
 
-  get size(): number {
-    return this.#keys.size;
-  }
-
-  /**
-   * Fills the index. `scan` yields the names of all keys as of this call, and `changed` overrides it. Resolves to false
-   * if the index was dropped or the state was replaced meanwhile.
-   */
-  async fill(scan: AsyncIterable<readonly string[]>, changed: Map<string, boolean>): Promise<boolean> {
-    this.#changed = changed;
-    for await (const names of scan) {
-      if (this.#changed !== changed) return false;
-      for (const name of names) this.#keys.add(name);
-      this.#dropIfTooLarge();
-    }
-    if (this.#changed !== changed) return false;
-    this.#changed = undefined;
-    this.#isWhole = true;
-    for (const [name, exists] of changed) this.changed(name, exists);
-    return this.#isWhole;
-  }
-
-  /** Records that a key was created or deleted. */
+  /** Records that a key was created, deleted, or removed by a sweep. */
   changed(name: string, exists: boolean): void {
-    if (!this.#isWhole) this.#changed?.set(name, exists);
-    else if (exists) this.#keys.add(name);
-    else this.#keys.delete(name);
-    if (exists) this.#dropIfTooLarge();
+    this.stored.changed(name, exists);
+    if (this.#hidden.length === 0) return;
+    if (!exists) this.#putSince.delete(name);
+    else if (isKeyWithin(this.#hidden, name)) this.#putSince.add(name);
   }
 
-  /** Records that the keys in [from, end) were deleted. Returns false without any effect unless the index is complete. */
-  deleted(from: string, end: string | undefined): boolean {
-    if (this.#isWhole) this.#keys.deleteRange(from, end);
-    return this.#isWhole;
+  /** Records that all keys of an interval were deleted, although they are still stored. */
+  hide(interval: Interval): void {
+    this.#hidden = mergeIntervals([...this.#hidden, interval]);
+    this.#putSince.deleteRange(interval.start, interval.end);
+    this.stored.evictWithin(interval);
   }
 
-  #dropIfTooLarge(): void {
-    const changes = this.#changed?.size ?? 0;
-    if (this.#keys.bytes + changes * CHANGE_BYTES > limits.keyIndexBytesMax) this.clear();
+  /** Records that only these of the hidden intervals still have deleted keys stored. */
+  keepHidden(intervals: readonly Interval[]): void {
+    this.#hidden = mergeIntervals(intervals);
+    for (const { start, end, isHidden } of this.#parts('')) if (!isHidden) this.#putSince.deleteRange(start, end);
+  }
+
+  /** Divides a range at the bounds of the hidden intervals. No part is empty. */
+  #parts(from: string, to = NO_END): (Interval & { isHidden: boolean })[] {
+    const parts = [];
+    let start = from;
+    for (const hidden of this.#hidden) {
+      if (hidden.end <= start || to <= hidden.start || to <= start) continue;
+      // The two middle bounds are those of the intersection.
+      const [first, end] = [start, to, hidden.start, hidden.end].sort().slice(1) as [string, string];
+      if (start < hidden.start) parts.push({ start, end: hidden.start, isHidden: false });
+      parts.push({ start: first, end, isHidden: true });
+      start = end;
+    }
+    if (start < to) parts.push({ start, end: to, isHidden: false });
+    return parts;
   }
 
   /** Whether the key is known not to exist. */
   lacks(name: string): boolean {
-    return this.#isWhole && !this.#keys.has(name);
+    const isHidden = this.#hidden.length > 0 && isKeyWithin(this.#hidden, name);
+    return isHidden ? !this.#putSince.has(name) : this.stored.lacks(name);
   }
 
-  /**
-   * Number of keys in [from, end), which is unbounded if `end` is undefined. Returns undefined unless the index is
-   * complete.
-   */
+  /** For the checking mode. */
+  inspect(): ReturnType<StoredKeys['inspect']> & { readonly putSince: readonly string[] } {
+    return { ...this.stored.inspect(), putSince: this.#putSince.names('', undefined, Number.POSITIVE_INFINITY) };
+  }
+
+  /** Counts the keys of a range as far as that is possible without a scan. */
+  tally(from: string, end: string | undefined): Tally {
+    const tally: Tally = { known: 0, unknown: [], unknownMax: 0 };
+    for (const part of this.#parts(from, end)) {
+      if (part.isHidden) tally.known += this.#putSince.count(part.start, part.end);
+      else this.stored.tally(part, tally);
+    }
+    return tally;
+  }
+
+  /** Like `tally`. Undefined if a scan is needed. */
   count(from: string, end: string | undefined): number | undefined {
-    return this.#isWhole ? this.#keys.count(from, end) : undefined;
+    const { known, unknown } = this.tally(from, end);
+    return unknown.length === 0 ? known : undefined;
   }
 
-  /** The first `max` names in [from, end), in order. Valid only while the index is complete. */
-  names(from: string, end: string | undefined, max: number): string[] {
-    return this.#keys.names(from, end, max);
-  }
-
-  /** Empties the index. It is unusable until it is filled again. */
-  clear(): void {
-    this.#keys.clear();
-    this.log.reset();
-    this.#isWhole = false;
-    this.#changed = undefined;
+  /** The first `max` names of a range, in order. Undefined unless all of them are cached. */
+  names(from: string, end: string | undefined, max: number): string[] | undefined {
+    const names: string[] = [];
+    for (const part of this.#parts(from, end)) {
+      if (part.isHidden)
+        for (const name of this.#putSince.names(part.start, part.end, max - names.length)) names.push(name);
+      else if (this.stored.list(part, max, names) !== undefined) return undefined;
+    }
+    return names;
   }
 }

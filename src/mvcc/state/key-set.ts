@@ -17,7 +17,7 @@ const BLOCK_OVERHEAD_BYTES = 500;
 const { latin1Slice } = Buffer.prototype as unknown as { latin1Slice(start: number, end: number): string };
 
 /** Length of the common prefix of two names. */
-function sharedBy(a: string, b: string): number {
+export function sharedBy(a: string, b: string): number {
   const most = Math.min(a.length, b.length);
   let shared = 0;
   while (shared < most && a.charCodeAt(shared) === b.charCodeAt(shared)) shared++;
@@ -363,23 +363,17 @@ export class KeySet {
     return block.position;
   }
 
-  /** Names of the first `max` keys of [from, end), in order. */
-  names(from: string, end: string | undefined, max: number): string[] {
+  /** Names of the first `max` keys of [from, end), in order, after leaving out `skipped` keys. */
+  names(from: string, end: string | undefined, max: number, skipped = 0): string[] {
     const names: string[] = [];
     let at = this.#find(from);
-    for (let position = this.#positionIn(at, from); at < this.#blocks.length && names.length < max; at++) {
+    for (let position = this.#positionIn(at, from) + skipped; at < this.#blocks.length && names.length < max; at++) {
       const block = this.#blocks[at] as Block;
       if (end !== undefined && block.first >= end) break;
-      for (const name of block.names(position, max - names.length, end)) names.push(name);
-      position = 0;
+      if (position < block.count) for (const name of block.names(position, max - names.length, end)) names.push(name);
+      position = Math.max(0, position - block.count);
     }
     return names;
-  }
-
-  clear(): void {
-    this.#blocks = [];
-    this.#size = 0;
-    this.#bytes = 0;
   }
 }
 

@@ -1,10 +1,10 @@
-// The background work on a group's keys: building the key index, and sweeping the keys of mass deletions.
+// The background work on a group's keys: scanning buckets of the key index, and sweeping the keys of mass deletions.
 
-import { isFailedRead } from '../../errors/failed-reads.js';
 import type { Logger } from '../../runtime/ports.js';
 import type { RevisionEvents } from '../state-machine-types.js';
 import { sweep } from './deletion-sweep.js';
 import type { Memory } from './memory.js';
+import type { StoredKeys } from './stored-keys.js';
 import type { WriteBehind } from './write-behind.js';
 
 interface KeyWorkHost {
@@ -17,39 +17,50 @@ interface KeyWorkHost {
 
 export class KeyWork {
   readonly #host: KeyWorkHost;
-  #indexBuild: Promise<unknown> = Promise.resolve();
+  /** The keys whose buckets are scanned. Undefined once the scans are stopped. */
+  #keys: StoredKeys | undefined;
+  #scan: Promise<unknown> | undefined;
 
   constructor(host: KeyWorkHost) {
     this.#host = host;
   }
 
-  /** Resolves when the latest build of the key index has ended. It never rejects. */
-  get indexBuild(): Promise<unknown> {
-    return this.#indexBuild;
+  /** Scans the buckets of the present state whenever they are due, one at a time. */
+  startScans(): void {
+    this.#keys = this.#host.memory.versions.storedKeys;
+    void this.#scanWhenDue(this.#keys);
   }
 
-  buildIndex(isRetry = false): void {
-    const { versions, counters } = this.#host.memory;
-    const logged = (error: unknown): void =>
-      this.#host.logger?.error(
-        { error: String(error) },
-        'could not build the in-memory key index; ranges and counts will be slower',
-      );
-    const failed = (error: unknown): void => {
-      if (!isFailedRead(error)) logged(error);
-      else if (!isRetry) this.#host.logger?.warn({ error: String(error) }, 'building the key index failed; retrying');
-      void this.#buildAgain(build, error);
-    };
-    const build: Promise<unknown> = versions.learnKeys(counters).then((problem) => problem && logged(problem), failed);
-    this.#indexBuild = build;
+  async stopScans(): Promise<void> {
+    this.#keys = undefined;
+    await this.#scan?.catch(() => {});
   }
 
-  /** Sweeps do not wait for this, and a build must not begin during one. */
-  async #buildAgain(failed: Promise<unknown>, error: unknown): Promise<void> {
-    const { memory, writes } = this.#host;
-    if (failed === this.#indexBuild) memory.versions.dropKeyIndex();
-    while ((await writes.mayRetry(error)) && failed === this.#indexBuild) {
-      if (!writes.isStopped && memory.deletions.isEmpty) return this.buildIndex(true);
+  async #scanWhenDue(keys: StoredKeys): Promise<void> {
+    const { memory, writes, logger } = this.#host;
+    for (let hasFailed = false; keys === this.#keys; ) {
+      if (!keys.isScanDue) {
+        await new Promise<void>((resolve) => {
+          keys.onDue = resolve;
+        });
+        keys.onDue = undefined;
+        continue;
+      }
+      try {
+        const scan = keys.scanNext((bucket) => memory.versions.scanNames(bucket));
+        this.#scan = scan;
+        const lacking = await scan;
+        if (lacking !== 0)
+          logger?.error({ lacking }, 'a count of the key index differed from the stored keys; corrected it');
+        hasFailed = false;
+      } catch (error) {
+        if (!hasFailed) logger?.warn({ error: String(error) }, 'a scan for the key index failed');
+        hasFailed = true;
+        if (!(await writes.mayRetry(error))) return;
+      }
+      if (keys.isScanDue || !keys.buckets.hasUnwrittenBounds || writes.isStopped) continue;
+      memory.bucketsSplit();
+      writes.flushEventually();
     }
   }
 
@@ -60,8 +71,7 @@ export class KeyWork {
     for (const [at, deletion] of all.entries()) {
       deletion.start(async () => {
         try {
-          // An index that is being built would have to buffer every deleted name.
-          await (all[at - 1]?.swept ?? this.#indexBuild);
+          await all[at - 1]?.swept;
           await sweep({ memory, writes, announce }, deletion);
           if (memory.deletions.isEmpty) writes.flushed().catch(() => {});
         } catch (error) {

@@ -8,6 +8,7 @@ import {
   attachmentRange,
   type Current,
   getCounters,
+  hasBucketCounts,
   idempotencyRecordRange,
   keyOfAttachment,
   leaseOfKey,
@@ -29,6 +30,7 @@ import { Registry } from '../tables/registry.js';
 import type { KeyOwnershipOf } from '../tables/routing-record.js';
 import { TxnTable } from '../tables/txn-table.js';
 import { HistoryPins } from './history-pins.js';
+import { KeyBuckets, readBuckets } from './key-buckets.js';
 import { PendingDeletion, PendingDeletions } from './pending-deletions.js';
 import { Versions } from './versions.js';
 
@@ -51,6 +53,7 @@ export class Memory implements BaseState {
   /** The records that have been flushed. Unlike a frozen view, they follow later flushes. */
   disk: StateGeneration;
   #areDeletionsChanged = false;
+  #areBucketsSplit = false;
   /** Records for the next flush, except those that the tables buffer themselves. */
   batch: StateBatch;
   /** Bytes that `changeRegistry` has added to `batch`. */
@@ -77,9 +80,14 @@ export class Memory implements BaseState {
     this.#areDeletionsChanged = true;
   }
 
+  /** Makes the next flush happen even if no command precedes it. */
+  bucketsSplit(): void {
+    this.#areBucketsSplit = true;
+  }
+
   /** Called when the oldest mass deletion has been swept. */
   endDeletion(): void {
-    this.versions.deletions = new PendingDeletions(this.deletions.all.slice(1));
+    this.versions.endDeletion();
     this.deletionsChanged();
   }
 
@@ -113,12 +121,12 @@ export class Memory implements BaseState {
   }
 
   /** Switches atomically to the state on disk, from which the given tables were loaded. */
-  switchToLoaded({ disk, history, leases, txns, idempotency, deletions }: Tables): void {
+  switchToLoaded({ disk, history, leases, txns, idempotency, deletions, buckets }: Tables): void {
     const state = this.#state;
     this.release();
     this.disk = disk;
-    this.versions.reset(disk, history, deletions);
     this.counters = getCounters(state);
+    this.versions.reset(disk, history, deletions, buckets, this.counters);
     this.batch = state.batch();
     this.#registryBytes = 0;
     this.leases.become(leases);
@@ -137,7 +145,13 @@ export class Memory implements BaseState {
 
   /** Whether any applied entries or history deletions are not yet on disk. */
   get isUnwritten(): boolean {
-    return this.unwrittenEntries > 0 || this.batch.length > 0 || this.history.isUnwritten || this.#areDeletionsChanged;
+    return (
+      this.unwrittenEntries > 0 ||
+      this.batch.length > 0 ||
+      this.history.isUnwritten ||
+      this.#areDeletionsChanged ||
+      this.#areBucketsSplit
+    );
   }
 
   /** Approximate number of records in the next flush. */
@@ -178,7 +192,9 @@ export class Memory implements BaseState {
     this.idempotency.write(batch);
     this.txns.write(batch);
     this.registry.users.write(batch);
-    putCounters(batch, this.counters);
+    putCounters(batch, this.counters, true);
+    this.versions.storedKeys.buckets.write(batch);
+    this.#areBucketsSplit = false;
     this.registry.writeConf(batch);
     if (this.#areDeletionsChanged) {
       const records = this.deletions.all.map(({ record, next }) => ({ ...record, start: next.start, sub: next.sub }));
@@ -198,6 +214,7 @@ export interface Tables {
   readonly txns: TxnTable;
   readonly idempotency: IdempotencyTable;
   readonly deletions: PendingDeletions;
+  readonly buckets: KeyBuckets;
 }
 
 /** Loads the tables into new objects, so that the live tables keep serving until loading is complete. */
@@ -219,7 +236,8 @@ export async function loadTables(state: GroupState): Promise<Tables> {
   await each(disk, txnRange, (key, value) => txns.loaded(nameOfTxnKey(key), value));
   await each(disk, idempotencyRecordRange, (key, value) => idempotency.loaded(nameOfIdempotencyRecordKey(key), value));
   const deletions = new PendingDeletions(pending);
-  return { disk, history, leases, txns, idempotency, deletions };
+  const buckets = new KeyBuckets(getCounters(disk).keyCount, await readBuckets(disk), hasBucketCounts(disk));
+  return { disk, history, leases, txns, idempotency, deletions, buckets };
 }
 
 async function each(view: View, range: KeyRange, visit: (key: Uint8Array, value: Uint8Array) => void): Promise<void> {

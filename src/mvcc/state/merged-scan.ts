@@ -1,8 +1,9 @@
 // Scans the current versions in LevelDB, with the unflushed changes merged in.
 
-import { toName } from '../../bytes.js';
+import { asBuffer, toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
 import type { StoreIterator } from '../../runtime/ports.js';
+import { batches } from '../format/feed.js';
 import { type Current, decodeCurrent, keyOfCurrent } from '../format/state-records.js';
 import type { NamedVersion } from './resident-versions.js';
 
@@ -67,4 +68,26 @@ export async function* merge(
   }
   while (at < over.length) add();
   while (out.length > 0) yield out.splice(0, batchKeys);
+}
+
+/** Like `merge`, for the names alone. */
+export async function* mergeNames(disk: StoreIterator, over: readonly NamedVersion[]): AsyncGenerator<string[]> {
+  let at = 0;
+  let out: string[] = [];
+  const add = (): void => {
+    const [name, current] = over[at++] as NamedVersion;
+    if (current !== null) out.push(name);
+  };
+  for await (const entries of batches(disk)) {
+    for (const [place] of entries) {
+      const name = asBuffer(place).toString('latin1', 1);
+      while (at < over.length && (over[at] as NamedVersion)[0] < name) add();
+      if (over[at]?.[0] === name) add();
+      else out.push(name);
+    }
+    yield out;
+    out = [];
+  }
+  while (at < over.length) add();
+  yield out;
 }

@@ -9,8 +9,7 @@ import type { StoreIterator } from '../../runtime/ports.js';
 import { Scratch } from '../../storage/scratch.js';
 import type { StateBatch, StateGeneration } from '../../storage/storage-types.js';
 import type { KeyChange } from '../eval/write-txn.js';
-import { batches } from '../format/feed.js';
-import { intervalOfRange, isToLast, NO_END, upperBound } from '../format/key-range.js';
+import { type Interval, intervalOfRange, isToLast, NO_END, upperBound } from '../format/key-range.js';
 import {
   type Counters,
   type Current,
@@ -19,7 +18,6 @@ import {
   currentKeyIn,
   currentRange,
   decodeCurrent,
-  keyOfCurrent,
   newCounters,
   refOfCurrent,
   sinceOf,
@@ -30,12 +28,14 @@ import {
 import type { History, HistoryReader } from '../history/history-types.js';
 import { resolve, type Search, searchOf } from '../history/resolve.js';
 import { CurrentCache, cachedBytes } from './cache.js';
+import type { KeyBuckets } from './key-buckets.js';
 import { KeyIndex } from './key-index.js';
 import type { KeyLog } from './key-log.js';
-import { type MergeOptions, merge } from './merged-scan.js';
+import { type MergeOptions, merge, mergeNames } from './merged-scan.js';
 import { type PendingDeletion, PendingDeletions } from './pending-deletions.js';
 import { type NamedVersion, ResidentVersions } from './resident-versions.js';
 import { SharedRanges } from './shared-ranges.js';
+import type { StoredKeys } from './stored-keys.js';
 
 /** Notified when keys are attached to a lease or detached from it. */
 export interface Attachments {
@@ -57,8 +57,20 @@ const VALUES = new Scratch();
 /** The end of a range as a name; undefined if the range is unbounded. */
 const endOf = (end: Uint8Array): string | undefined => (isToLast(end) ? undefined : toName(end));
 
-async function* namesOf(disk: StoreIterator): AsyncGenerator<string[]> {
-  for await (const entries of batches(disk)) yield entries.map(([place]) => toName(keyOfCurrent(place)));
+async function lengthOf(scan: AsyncIterable<readonly unknown[]>): Promise<number> {
+  let count = 0;
+  for await (const { length } of scan) count += length;
+  return count;
+}
+
+/** How often the key index has left a question to the disk. */
+export interface IndexMisses {
+  /** Point reads of keys that did not exist. */
+  key: number;
+  /** Scans of a part of a bucket, for a count. */
+  bucket: number;
+  /** Scans of a whole range for its count, during the sweep of a lease's keys. */
+  range: number;
 }
 
 export interface ScanOptions {
@@ -77,9 +89,10 @@ export class Versions {
   deletions = new PendingDeletions();
   readonly sharedRanges = new SharedRanges();
   readonly #resident: ResidentVersions;
-  /** The state's counters, once `learnKeys` has passed them. */
+  /** The state's counters, once `reset` has passed them. */
   #counters: Readonly<Counters> = newCounters();
-  readonly #index = new KeyIndex();
+  #index = new KeyIndex();
+  readonly indexMisses: IndexMisses = { key: 0, bucket: 0, range: 0 };
 
   constructor(disk: StateGeneration, history: History) {
     this.#disk = disk;
@@ -101,11 +114,19 @@ export class Versions {
   }
 
   /** Forgets everything, and continues with another state. */
-  reset(disk: StateGeneration, history: History, deletions: PendingDeletions): void {
+  reset(
+    disk: StateGeneration,
+    history: History,
+    deletions: PendingDeletions,
+    buckets: KeyBuckets,
+    counters: Readonly<Counters>,
+  ): void {
     [this.#disk, this.history, this.deletions] = [disk, history, deletions];
     this.sharedRanges.clear();
     this.#resident.clear();
-    this.#index.clear();
+    this.#counters = counters;
+    this.#index = new KeyIndex(buckets);
+    this.#index.log.reset(counters.revision);
   }
 
   // ---- single keys ----
@@ -150,6 +171,7 @@ export class Versions {
 
   #onDisk(name: string): Current | null {
     const record = this.#disk.getSync(currentKeyIn(KEYS, Tag.current, name));
+    if (record === undefined) this.indexMisses.key++;
     return record === undefined ? null : decodeCurrent(fromName(name), record);
   }
 
@@ -191,7 +213,7 @@ export class Versions {
   }
 
   #merged(key: Uint8Array, end: Uint8Array, options: MergeOptions): AsyncGenerator<Current[]> {
-    const over = this.#changesIn(key, end).sort((a, b) => (a[0] < b[0] ? -1 : 1));
+    const over = this.#changesIn(key, end);
     // The iterator takes its snapshot here, in the same tick as `over` was collected.
     return merge(this.#iterate(key, end), over, options);
   }
@@ -298,32 +320,51 @@ export class Versions {
     return changes === undefined || count === undefined ? undefined : count - changes.added;
   }
 
-  /** Counts the keys in [key, end) with a scan. */
-  async counted(key: Uint8Array, end: Uint8Array): Promise<number> {
-    let count = 0;
-    if (!this.deletions.isEmpty) {
-      for await (const { length } of this.scan(key, end, { values: 0 })) count += length;
-      return count;
-    }
-    const unwritten = this.#namesUnwritten(key, end);
-    for (const exists of unwritten.values()) if (exists) count++;
-    for await (const names of namesOf(this.#iterate(key, end, { keysOnly: true }))) {
-      for (const name of names) if (!unwritten.has(name)) count++;
-    }
-    return count;
-  }
-
-  /** Maps each key in [key, end) that has unflushed changes to whether it exists now. */
-  #namesUnwritten(key: Uint8Array, end: Uint8Array): Map<string, boolean> {
-    return new Map(this.#changesIn(key, end).map(([name, current]) => [name, current !== null]));
-  }
-
-  #changesIn(key: Uint8Array, end: Uint8Array): NamedVersion[] {
-    return this.#resident.changesIn(toName(key), endOf(end) ?? NO_END);
+  /** An upper bound for the keys in [key, end), which needs no scan. */
+  countMax(key: Uint8Array, end: Uint8Array): number {
+    const { known, unknownMax } = this.#index.tally(toName(key), endOf(end));
+    return known + unknownMax;
   }
 
   /**
-   * Returns the first `wanted` versions in [key, end) without a scan. Undefined if the index is incomplete, there are
+   * Counts the keys in [key, end) at `revision`, or else as of this call. It scans only the outer buckets, if they are not
+   * cached. Undefined beyond the key log, and while the range has keys of a lease that are being swept.
+   */
+  countedAt(revision: number | undefined, key: Uint8Array, end: Uint8Array): number | Promise<number> | undefined {
+    const added = revision === undefined ? 0 : this.keyLog.since(revision, intervalOfRange(key, end))?.added;
+    if (added === undefined) return undefined;
+    if (!this.#isIndexExact(key, end)) {
+      this.indexMisses.range++;
+      return undefined;
+    }
+    const { known, unknown } = this.#index.tally(toName(key), endOf(end));
+    if (unknown.length === 0) return known - added;
+    this.indexMisses.bucket += unknown.length;
+    const parts = Promise.all(unknown.map((part) => lengthOf(this.scanNames(part))));
+    const counted = parts.then((counts) => counts.reduce((sum, count) => sum + count, known - added));
+    // The caller may read its page first.
+    counted.catch(() => {});
+    return counted;
+  }
+
+  /** Counts the keys in [key, end) as of this call. */
+  async counted(key: Uint8Array, end: Uint8Array): Promise<number> {
+    return this.countedAt(undefined, key, end) ?? lengthOf(this.scan(key, end, { values: 0 }));
+  }
+
+  /** Like `scanStored`, for the names alone. */
+  scanNames({ start, end }: Interval): AsyncGenerator<string[]> {
+    const [key, to] = [fromName(start), end === NO_END ? TO_LAST : fromName(end)];
+    return mergeNames(this.#iterate(key, to, { keysOnly: true }), this.#changesIn(key, to));
+  }
+
+  /** The unflushed changes in [key, end), in order. */
+  #changesIn(key: Uint8Array, end: Uint8Array): NamedVersion[] {
+    return this.#resident.changesIn(toName(key), endOf(end) ?? NO_END).sort((a, b) => (a[0] < b[0] ? -1 : 1));
+  }
+
+  /**
+   * Returns the first `wanted` versions in [key, end) without a scan. Undefined if the index lacks their names, there are
    * too many keys, or too many are uncached. Without `hasValues`, the versions may lack their values.
    */
   known(key: Uint8Array, end: Uint8Array, wanted = Number.POSITIVE_INFINITY, hasValues = true): KeyValue[] | undefined {
@@ -334,9 +375,11 @@ export class Versions {
     // A list reads each of its pages once, so it should not displace cached keys. Point reads for an uncached page would
     // only be repeated by the scan.
     const isLongPage = wanted < count && wanted > READ_AT_ONCE_MAX.keys;
-    if (isLongPage && this.#index.names(toName(key), endOf(end), 1).some((name) => this.isUnread(name)))
+    if (isLongPage && this.#index.names(toName(key), endOf(end), 1)?.some((name) => this.isUnread(name)))
       return undefined;
-    for (const name of this.#index.names(toName(key), endOf(end), wanted)) {
+    const names = this.#index.names(toName(key), endOf(end), Math.min(count, wanted));
+    if (names === undefined) return undefined;
+    for (const name of names) {
       const found = this.#resident.get(name, isLongPage);
       // Each read fills the cache, so a range that is requested often ends up in memory.
       const current = found ?? (hasValues ? this.current(name) : this.#onDisk(name));
@@ -354,42 +397,26 @@ export class Versions {
 
   /** The only key in [key, end); undefined unless the index shows exactly one. */
   only(key: Uint8Array, end: Uint8Array): KeyValue | undefined {
-    if (!this.#index.isWhole || !this.#isIndexExact(key, end)) return undefined;
-    const [name, another] = this.#index.names(toName(key), endOf(end), 2);
+    if (!this.#isIndexExact(key, end)) return undefined;
+    const [name, another] = this.#index.names(toName(key), endOf(end), 2) ?? [];
     return name === undefined || another !== undefined ? undefined : this.current(name)?.kv;
   }
 
   // ---- the key index ----
 
-  /**
-   * Builds the key index in the background; commands may be applied meanwhile. Resolves to an error message if there
-   * are fewer keys than `counters` says, otherwise to undefined.
-   */
-  async learnKeys(counters: Readonly<Counters>): Promise<string | undefined> {
-    this.#counters = counters;
-    this.#index.log.reset(counters.revision);
-    const scan = namesOf(this.#iterate(EMPTY, TO_LAST, { keysOnly: true }));
-    const isWhole = await this.#index.fill(scan, this.#namesUnwritten(EMPTY, TO_LAST));
-    if (!isWhole || !this.deletions.isEmpty || this.#index.size >= counters.keyCount) return undefined;
-    const { size } = this.#index;
-    this.#index.clear();
-    return `the disk holds ${size} keys, but the key counter is ${counters.keyCount}`;
+  get storedKeys(): StoredKeys {
+    return this.#index.stored;
   }
 
-  dropKeyIndex(): void {
-    this.#index.clear();
-  }
-
-  /** For the simulator's checks: the contents of the cache, and of the key index if it is complete. */
-  inspect(): { readonly cached: readonly NamedVersion[]; readonly indexed: readonly string[] | undefined } {
-    const indexed = this.#index.isWhole ? this.#index.names('', undefined, Number.POSITIVE_INFINITY) : undefined;
-    return { cached: this.#resident.cached(), indexed };
+  /** For the simulator's checks: the contents of the cache and of the key index. */
+  inspect(): { readonly cached: readonly NamedVersion[] } & ReturnType<KeyIndex['inspect']> {
+    return { cached: this.#resident.cached(), ...this.#index.inspect() };
   }
 
   /** For tests: a key that is in the index and not in the state, or the other way round. */
   async misplacedKey(): Promise<string | undefined> {
-    if (this.count(EMPTY, TO_LAST) === undefined) return undefined;
     const names = this.#index.names('', undefined, Number.POSITIVE_INFINITY);
+    if (names === undefined || !this.#isIndexExact(EMPTY, TO_LAST)) return undefined;
     const { deletions } = this;
     const found: string[] = [];
     for await (const batch of this.scanStored(EMPTY, TO_LAST))
@@ -429,17 +456,25 @@ export class Versions {
 
   /** Makes a mass deletion visible. */
   defer(deletion: PendingDeletion): void {
-    const { revision, start, end } = deletion.record;
     this.deletions = this.deletions.with(deletion);
-    if (deletion.isRange && this.#index.deleted(start, end === NO_END ? undefined : end)) deletion.isIndexed = false;
+    if (deletion.isRange) this.#index.hide(deletion.record);
+    deletion.isIndexed = !deletion.isRange;
+    const { revision, start, end } = deletion.record;
     this.#index.log.skip({ revision, start, end });
     this.sharedRanges.clear();
   }
 
+  /** Called when the oldest mass deletion has been swept. */
+  endDeletion(): void {
+    const [ended, ...rest] = this.deletions.all;
+    this.deletions = new PendingDeletions(rest);
+    if (ended?.isIndexed === false) this.#index.keepHidden(this.deletions.ranges);
+  }
+
   /** Removes a version that a mass deletion hides. */
-  unlink(name: string, old: Current, isIndexed: boolean, counters: Counters, leases: Attachments): void {
+  unlink(name: string, old: Current, counters: Counters, leases: Attachments): void {
     this.#subtract(name, old, counters, leases);
-    if (isIndexed) this.#index.changed(name, false);
+    this.#index.changed(name, false);
     this.#resident.change(name, null, false);
   }
 
@@ -454,9 +489,10 @@ export class Versions {
     written.catch(() => {});
     let count = 0;
     // Do not cache moved keys: no client has requested them, and a whole partition would evict the working set.
-    // Deleted keys need no entry if the index is complete.
+    // Deleted keys need no entry if the index has all names, and those of a sweep would be too many.
+    const cachesDeleted = !this.storedKeys.hasAllNames && this.deletions.isEmpty;
     const isUseful = (current: Current | null): boolean =>
-      isCached && (current === null ? !this.#index.isWhole : current.came === undefined);
+      isCached && (current === null ? cachesDeleted : current.came === undefined);
     for (const [name, { current, isNew }] of this.#resident.flush(isUseful)) {
       const key = currentKeyIn(KEYS, Tag.current, name);
       if (current !== null) {

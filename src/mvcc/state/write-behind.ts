@@ -135,6 +135,11 @@ export class WriteBehind {
     if (isFailedRead(error)) this.#memory.disk.failed(error as Error);
   }
 
+  /** Flushes the changes of background work after the long delay, unless something else does before. */
+  flushEventually(): void {
+    if (this.#timers !== undefined) this.#flushLater(this.#timers, true);
+  }
+
   #flushLater(timers: Timers, areFew: boolean): void {
     if (this.#timer !== undefined && (areFew || !this.#waitsForMore)) return;
     this.#timer?.cancel();

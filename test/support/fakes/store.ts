@@ -251,6 +251,10 @@ export class FakeStore {
     return revision <= this.compactRevision ? undefined : event.prev;
   }
 
+  countMax(): number {
+    return 0;
+  }
+
   rangeFast(): undefined {
     return undefined;
   }
