@@ -2,9 +2,11 @@
 
 import { InvalidArgumentError, Option } from 'commander';
 import { benchmark } from './benchmarks.js';
+import { HARD_CASES } from './hard-cases/hard-cases.js';
 import { note } from './note.js';
 import { operationsNamed } from './operations/all-operations.js';
-import { keyCount, positive, serverIn, whole } from './options.js';
+import { DEFAULT_KEYS } from './operations/operation.js';
+import { keyCount, positive, serverIn, someOf, whole } from './options.js';
 import {
   allServers,
   DEFAULT_PARTS,
@@ -36,7 +38,7 @@ function partsNamed(text: string): (Part | typeof SPLITS)[] {
 }
 
 const command = benchmark('report')
-  .addOption(outOption(['rows', 'operations']))
+  .addOption(outOption(['rows', 'operations', 'cases']))
   .option('--render', 'with --out: measure nothing, and use the results that are in the folder', false)
   .addOption(
     new Option('--parts <names>', `separated by commas; --out keeps the others (default: ${DEFAULT_PARTS})`)
@@ -55,7 +57,7 @@ const command = benchmark('report')
     '--keys <n>',
     'number of keys; the part "deletion" has ten times as many, "disk" half and "production" a tenth',
     keyCount,
-    100_000,
+    DEFAULT_KEYS,
   )
   .option('--seconds <n>', 'length of a measurement', positive, 6)
   .option('--warm-up <seconds>', 'length of the load before a measurement', positive, 8)
@@ -65,6 +67,12 @@ const command = benchmark('report')
   .option('--minutes <n>', 'length of the updates of the part "big-member"', positive, 60)
   .option('--rows <names>', 'only these rows, separated by commas', rowsNamed)
   .option('--operations <names>', 'only these operations, separated by commas', operationsNamed)
+  .addOption(
+    new Option('--cases <names>', `only these hard cases, separated by commas: ${HARD_CASES.join(', ')}`)
+      .argParser(someOf(HARD_CASES))
+      .implies({ parts: ['hard-cases'] })
+      .conflicts(['rows', 'operations']),
+  )
   .addHelpText(
     'after',
     `

@@ -14,7 +14,7 @@ export const CONNECTIONS = 1_000;
 const HTTP_FLAG = '--listen-client-http-urls';
 
 /** On a TLS port that also serves HTTP, etcd uses a much slower gRPC server, and warns against that in production. */
-function separateHttpPort(): string[] {
+export function separateHttpPort(): string[] {
   const { stdout, stderr } = spawnSync(ETCD_PROGRAM, ['--help'], { encoding: 'utf8' });
   return `${stdout}${stderr}`.includes(HTTP_FLAG) ? [`${HTTP_FLAG}=https://127.0.0.1:0`] : [];
 }

@@ -25,3 +25,13 @@ export async function runLoops(steps: readonly (() => Promise<unknown>)[], secon
   );
   return sampleSince(start, latencies);
 }
+
+/** Runs each step in its own loop, concurrently, until they have run `count` times together. */
+export async function runSteps(steps: readonly (() => Promise<unknown>)[], count: number): Promise<void> {
+  let left = count;
+  await Promise.all(
+    steps.map(async (step) => {
+      while (left-- > 0) await step();
+    }),
+  );
+}

@@ -9,9 +9,9 @@ import { CountingWatch, pagedList } from '../load/reads.js';
 import { untilIdle } from '../measure/cost.js';
 import { evictFromPageCache } from '../measure/disk.js';
 import { despiteTimeouts } from './despite-timeouts.js';
-import type { Operation, OperationContext, Scenario, Size } from './operation.js';
+import { type Operation, type OperationContext, type Scenario, type Size, scaled } from './operation.js';
 
-const PODS = new Keys('/registry/pods/');
+export const PODS = new Keys('/registry/pods/web/');
 const OTHER_KEY = Buffer.from('/registry/other');
 const LEASE = 1n;
 /** Operations that take about a millisecond are repeated, so that their cost exceeds that of an idle cluster. */
@@ -20,12 +20,12 @@ const START_MS_MAX = 120_000;
 
 type Step = (leader: Connection, context: OperationContext) => Promise<unknown>;
 
-const onLeader =
+export const onLeader =
   (step: Step) =>
   async (context: OperationContext): Promise<unknown> =>
     step((await context.connect())[0], context);
 
-function expectCount(what: string, found: number, expected: number): void {
+export function expectCount(what: string, found: number, expected: number): void {
   if (found !== expected) throw new Error(`${what}: ${found} instead of ${expected}`);
 }
 
@@ -34,19 +34,19 @@ async function count(leader: Connection, expected: number): Promise<void> {
   expectCount('keys counted', response.count, expected);
 }
 
-async function put(leader: Connection, key: Buffer, valueBytes = VALUE_BYTES): Promise<number> {
+export async function put(leader: Connection, key: Buffer, valueBytes = VALUE_BYTES): Promise<number> {
   return (await leader.unary(KVService.put, { key, value: randomValue(valueBytes) })).header?.revision ?? 0;
 }
 
 const fillSmall: Step = (leader, { keys }) => fill(leader, PODS, keys, VALUE_BYTES);
 
 /** A server may respond before it has removed the keys, and delay the next write instead. So a put follows. */
-const deleteAll: Step = async (leader, { keys }) => {
+export const deleteAll: Step = async (leader, { keys }) => {
   expectCount('keys deleted', (await leader.unary(KVService.deleteRange, PODS.range)).deleted, keys);
   await despiteTimeouts(() => put(leader, OTHER_KEY));
 };
 
-const compact: Step = async (leader) =>
+export const compact: Step = async (leader) =>
   leader.unary(KVService.compact, { revision: await put(leader, OTHER_KEY), physical: true });
 
 const catchUp = (leader: Connection, events: number): Promise<void> =>
@@ -132,6 +132,12 @@ const stored: Scenario = [
     }),
   },
 ];
+
+/** One of the operations above, for another number of keys. */
+export function resized(name: 'fill' | 'list' | 'restart', keys: number): Operation {
+  const operation = stored.find((one) => one.name === name) as Operation;
+  return { ...operation, run: (context) => operation.run({ ...context, keys: scaled(context, keys) }) };
+}
 
 const deleted: Scenario = [
   { name: 'delete', title: 'range delete', isNeeded: true, prepare: onLeader(fillSmall), run: onLeader(deleteAll) },

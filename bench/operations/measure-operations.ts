@@ -20,6 +20,11 @@ export interface Setup extends Size {
   readonly timeout: number;
   /** Limit of each Hexkeep member's JavaScript heap. */
   readonly heapMiB?: number;
+  /** The CA certificate, if the servers' flags enable TLS. */
+  readonly ca?: string;
+  readonly environment?: Readonly<Record<string, string>>;
+  /** Whether Hexkeep's members record their event-loop blocks, which takes CPU time. Default true. */
+  readonly probesBlocks?: boolean;
 }
 
 export interface OperationResult {
@@ -32,14 +37,21 @@ export interface OperationResult {
 async function measureOn(
   cluster: Cluster,
   operation: Operation,
-  { keys, valueBytes, timeout, members }: Setup,
+  { keys, valueBytes, timeout, members, ca, probesBlocks = true }: Setup,
 ): Promise<Cost> {
-  let connections: [Connection, ...Connection[]] | undefined;
-  const connect: OperationContext['connect'] = async () => {
-    connections ??= (await leaderFirst(cluster)).map((at) => new Connection(at)) as [Connection, ...Connection[]];
-    return connections;
+  const connections = new Map<string, Connection[]>();
+  const connect: OperationContext['connect'] = async (count = members) => {
+    const name = `${count} to ${cluster.pids}`;
+    if (!connections.has(name)) {
+      const endpoints = await leaderFirst(cluster);
+      connections.set(
+        name,
+        Array.from({ length: count }, (_, i) => new Connection(endpoints[i % members] as string, { ca })),
+      );
+    }
+    return connections.get(name) as [Connection, ...Connection[]];
   };
-  const context = { cluster, keys, valueBytes, connect };
+  const context = { cluster, keys, valueBytes, ca, connect };
   const applied = async (): Promise<unknown> =>
     Promise.all(
       (await connect()).map((member) =>
@@ -52,7 +64,7 @@ async function measureOn(
     if (cluster.pids.length > 0) await withinSeconds(timeout, applied());
     const cost = await costOf(() => withinSeconds(timeout, operation.run(context)), {
       pids: () => cluster.pids,
-      blocksFile: cluster.kind === 'hexkeep' ? join(cluster.folder, 'blocks') : undefined,
+      blocksFile: probesBlocks && cluster.kind === 'hexkeep' ? join(cluster.folder, 'blocks') : undefined,
       applied: () => withinSeconds(timeout, applied()),
     });
     if (cluster.pids.length < members) throw new Error('a member has exited');
@@ -61,13 +73,18 @@ async function measureOn(
     note(cluster.logs(1_500));
     throw error;
   } finally {
-    for (const connection of connections ?? []) connection.close();
+    for (const connection of [...connections.values()].flat()) connection.close();
   }
 }
 
 async function startRunner(server: Server, setup: Setup): Promise<Runner> {
-  const nodeOptions = [BLOCK_PROBE, ...(setup.heapMiB === undefined ? [] : [`--max-old-space-size=${setup.heapMiB}`])];
-  const cluster = await Cluster.start({ ...clusterOptions(server), size: setup.members, nodeOptions });
+  const { members: size, heapMiB, ca, environment = {}, probesBlocks = true } = setup;
+  const nodeOptions = [
+    ...(probesBlocks ? [BLOCK_PROBE] : []),
+    ...(heapMiB === undefined ? [] : [`--max-old-space-size=${heapMiB}`]),
+  ];
+  const tls = ca === undefined ? {} : { scheme: 'https' as const, ca };
+  const cluster = await Cluster.start({ ...clusterOptions(server), ...tls, size, nodeOptions, environment });
   return { measure: (operation) => measureOn(cluster, operation, setup), close: () => cluster.close() };
 }
 

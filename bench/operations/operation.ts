@@ -9,10 +9,20 @@ export interface Size {
   readonly valueBytes: number;
 }
 
+export const DEFAULT_KEYS = 100_000;
+
+/** Returns `count` with the default number of keys, and proportionally more or less with another. */
+export const scaled = ({ keys }: Size, count: number): number => Math.ceil((count * keys) / DEFAULT_KEYS);
+
 export interface OperationContext extends Size {
   readonly cluster: Cluster;
-  /** Returns a connection to each member, the leader's first. They are closed after the operation. */
-  connect(): Promise<readonly [Connection, ...Connection[]]>;
+  /** The CA certificate under TLS, in PEM. */
+  readonly ca: string | undefined;
+  /**
+   * Returns `count` connections to the members in turn, the leader's first; by default, one to each. Later calls return the
+   * same ones, unless a member has restarted. They are closed after the operation.
+   */
+  connect(count?: number): Promise<readonly [Connection, ...Connection[]]>;
 }
 
 export interface Operation {

@@ -6,6 +6,7 @@ import { etcdVersion } from '../clusters/etcd-version.js';
 import { mediansOrFailure, onEach } from '../clusters/on-each.js';
 import { CONNECTIONS, startProduction } from '../clusters/production.js';
 import { clusterOptions, ENCRYPTED, ETCD, HEXKEEP, type Server } from '../clusters/servers.js';
+import { measureHardCases } from '../hard-cases/hard-cases.js';
 import { goProgram } from '../load/go-load.js';
 import type { Load } from '../measure/measure.js';
 import { OTHER_BUILD } from '../measure/result-table.js';
@@ -27,6 +28,8 @@ export interface ReportOptions extends Load {
   /** The data and the length of the updates of the part `big-member`. */
   readonly gigabytes: number;
   readonly minutes: number;
+  /** The selected rows of the part `hard-cases`. */
+  readonly cases?: readonly string[];
   readonly etcdBuild?: string;
   readonly runs: number;
   readonly timeout: number;
@@ -113,6 +116,10 @@ export const PARTS: PartTable = {
     summary: 'bulk fill, lists, range delete and compaction',
     measure: (options) => operationResults(OPERATIONS, options),
   },
+  'hard-cases': {
+    summary: 'new and restarted members, bulk work, and reads at older revisions; --keys scales the work',
+    measure: async (o) => ({ ...conditions(o), operations: await measureHardCases(serversOf(o), o) }),
+  },
   deletion: {
     summary: 'the delay of writes during a mass deletion, for this build and etcd',
     measure: async (options) => {
@@ -151,6 +158,7 @@ export const DEFAULT_PARTS: readonly Part[] = [
   'failover',
   'variants',
   'operations',
+  'hard-cases',
   'deletion',
   'disk',
 ];

@@ -16,7 +16,7 @@ import { PARTS } from './parts.js';
 import { DOCS, publishComparison, publishScaling, saved } from './publish.js';
 import { type Comparison, MAIN_PARTS, type Parts, type RowOutcomes, type RowResults, type Scaling } from './results.js';
 import { comparisonSections, readmeSections, withSections } from './sections.js';
-import { coresTable, deletionTable, rowsTable, scalingTable } from './tables.js';
+import { coresTable, deletionTable, ratioTable, rowsTable, scalingTable } from './tables.js';
 
 const measured = (perSecond: number, cpuUs: number, otherCores = 0): Measurement => ({
   perSecond,
@@ -174,6 +174,18 @@ describe('the page', () => {
   it('must have the markers of a section', () => {
     expect(() => withSections('<!-- end rows -->', { rows: '' })).toThrow('must contain <!-- begin rows -->');
   });
+});
+
+it('the hard cases compare each build with etcd', () => {
+  const outcomes = { hexkeep: cost(3), etcd: cost(2), [OTHER_BUILD]: FAILED };
+  expect(
+    ratioTable([{ name: 'fill', title: 'fill', outcomes }])
+      .split('\n')
+      .slice(2, 4),
+  ).toEqual([
+    '| fill | 3.00 / 2.00 | 1.50× | 1.00 / 1.00 | 1.00× | 200 / 200 |',
+    '| the same with the other build | failed / 2.00 | – | failed / 1.00 | – | failed / 200 |',
+  ]);
 });
 
 describe('the runs of a row', () => {

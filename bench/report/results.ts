@@ -69,6 +69,7 @@ export type RowPart = (typeof ROW_PARTS)[number];
 export interface Parts extends Record<RowPart, RowResults> {
   readonly production: ProductionResults;
   readonly operations: OperationResults;
+  readonly 'hard-cases': Omit<OperationResults, 'valueBytes'>;
   readonly deletion: ServerResults<DeletionDelays>;
   readonly disk: ServerResults<DiskUse>;
   readonly 'big-member': Pick<ServerResults<BigMember>, 'run' | 'runs' | 'outcomes'> & BigMemberData;

@@ -1,5 +1,6 @@
 // The generated parts of docs/benchmarks.md and the README, by the names of their markers.
 
+import { DEFAULT_KEYS } from '../operations/operation.js';
 import { GROWTH_MAX, SCALING_FACTOR } from './growth.js';
 import {
   type Comparison,
@@ -17,6 +18,7 @@ import {
   deletionTable,
   diskTable,
   headlineTable,
+  ratioTable,
   rowsTable,
   scalingTable,
 } from './tables.js';
@@ -61,6 +63,11 @@ const productionSection = (part: Parts['production']): string =>
 const operationsSection = (part: Parts['operations']): string =>
   `${runsOf(part)} with ${count(part.keys)} keys. Values have ${count(part.valueBytes)} B, and 256 B for the deletion.\n\n${costTable(part.operations)}`;
 
+function hardCasesSection(part: Parts['hard-cases']): string {
+  const scale = part.keys === DEFAULT_KEYS ? '' : `, at ${part.keys / DEFAULT_KEYS} times the stated sizes`;
+  return `${runsOf(part)} with Node.js ${part.run.node}${scale}. Cells show Hexkeep / etcd.\n\n${ratioTable(part.operations)}`;
+}
+
 const keysSection = (part: { readonly runs: number; readonly keys: number }, table: string, more = ''): string =>
   `${runsOf(part)} with ${count(part.keys)} keys${more}.\n\n${table}`;
 
@@ -81,6 +88,7 @@ export function comparisonSections(comparison: Comparison): Sections {
     ...(variants && { variants: rowsSection([variants]) }),
     ...(more && { more: rowsSection([more]) }),
     ...(operations && { operations: operationsSection(operations) }),
+    ...(comparison['hard-cases'] && { 'hard-cases': hardCasesSection(comparison['hard-cases']) }),
     ...(deletion && { deletion: keysSection(deletion, deletionTable(deletion.outcomes)) }),
     ...(disk && { disk: keysSection(disk, diskTable(disk.outcomes)) }),
     ...(big && { 'big-member': keysSection(big, bigMemberTable(big.outcomes), ` and ${big.minutes} min of updates`) }),

@@ -194,3 +194,29 @@ export const costTable = (results: readonly OperationResult[]): string =>
     ['peak RSS MB', peak],
     ['longest block ms', block],
   ]);
+
+/** One line for each operation and build of Hexkeep, with etcd's figures beside its own. */
+export function ratioTable(results: readonly OperationResult[]): string {
+  const lines = results.flatMap(({ title, outcomes }) =>
+    Object.keys(outcomes)
+      .filter((server) => server !== PEER)
+      .map((server) => {
+        const [ours, etcd] = [figuresOf(outcomes, server), figuresOf(outcomes, PEER)];
+        const pair = pairOf(ours, etcd);
+        const ratio = (name: 'cpuSeconds' | 'wallSeconds'): string =>
+          times((ours?.[name] ?? Number.NaN) / (etcd?.[name] ?? Number.NaN));
+        return [
+          server === OURS ? title : `the same with ${server}`,
+          pair(cpu),
+          ratio('cpuSeconds'),
+          pair(({ wallSeconds }) => seconds(wallSeconds)),
+          ratio('wallSeconds'),
+          pair(({ peakBytes }) => megabytes(peakBytes)),
+        ];
+      }),
+  );
+  return withFailures(
+    table(['workload', 'server CPU s:', 'ratio:', 'wall s:', 'ratio:', 'peak RSS MB:'], lines),
+    results,
+  );
+}

@@ -8,7 +8,7 @@ import type { Connection } from '../load/connection.js';
 import { Keys } from '../load/data.js';
 import { GuardedKeys } from '../load/guarded-keys.js';
 import { keepAlive } from '../load/keep-alive.js';
-import { runLoops } from '../load/loops.js';
+import { runLoops, runSteps } from '../load/loops.js';
 import { CountingWatch, pagedList } from '../load/reads.js';
 import { withinSeconds } from '../measure/time-limit.js';
 import { fillCluster, withConnections } from './connections.js';
@@ -22,6 +22,7 @@ const NODE_LEASE_BYTES = 400;
 const NODES = 1_000;
 const CALLERS = 64;
 const PERIOD_MS = 2_000;
+const PERIOD_REQUESTS = 3_000;
 const WATCH_LAG_SECONDS_MAX = 30;
 
 const podCount = ({ keys }: RowContext): number => Math.floor(keys / 10);
@@ -48,29 +49,43 @@ const prepare = (context: RowContext): Promise<void> =>
     states.set(context.cluster, { pods, leases, periodRevision: 0, compactedRevision: 0 });
   });
 
-/** In each period, compacts up to the start of the previous period, and lists all pods from the next member. */
-async function listAndCompact(context: RowContext, members: readonly Connection[], state: State): Promise<void> {
-  const start = performance.now();
-  const end = start + context.seconds * 1_000;
-  for (let period = 0; Math.max(performance.now(), start + period * PERIOD_MS) < end; period++) {
-    await sleep(Math.max(0, start + period * PERIOD_MS - performance.now()));
-    const member = members[period % members.length] as Connection;
-    if (state.periodRevision > state.compactedRevision) {
-      state.compactedRevision = state.periodRevision;
-      await member.unary(KVService.compact, { revision: state.compactedRevision });
-    }
-    let revision: number | undefined;
-    await pagedList(member, PODS.range, podCount(context), ({ header }) => (revision ??= header?.revision));
-    state.periodRevision = revision ?? 0;
+/** Compacts up to the start of the previous period, and lists all pods from `member`. */
+async function listAndCompact(context: RowContext, member: Connection, state: State): Promise<void> {
+  if (state.periodRevision > state.compactedRevision) {
+    state.compactedRevision = state.periodRevision;
+    await member.unary(KVService.compact, { revision: state.compactedRevision });
   }
+  let revision: number | undefined;
+  await pagedList(member, PODS.range, podCount(context), ({ header }) => (revision ??= header?.revision));
+  state.periodRevision = revision ?? 0;
 }
 
+/** Runs the callers' steps, and beside them the list and the compaction of each period. */
+type Driver<T> = (
+  steps: readonly (() => Promise<unknown>)[],
+  beginPeriod: (period: number) => Promise<void>,
+) => Promise<T>;
+
+const forSeconds =
+  (seconds: number): Driver<Sample> =>
+  async (steps, beginPeriod) => {
+    const start = performance.now();
+    const periods = async (): Promise<void> => {
+      for (let period = 0; Math.max(performance.now() - start, period * PERIOD_MS) < seconds * 1_000; period++) {
+        await sleep(Math.max(0, start + period * PERIOD_MS - performance.now()));
+        await beginPeriod(period);
+      }
+    };
+    return (await Promise.all([runLoops(steps, seconds), periods()]))[0];
+  };
+
 /** `members` has a connection to each member for its watches and lists, as if each served one API server. */
-async function mix(
+async function mix<T>(
   context: RowContext,
   callers: readonly Connection[],
   members: readonly Connection[],
-): Promise<Sample> {
+  drive: Driver<T>,
+): Promise<T> {
   const state = states.get(context.cluster) as State;
   const watch = ({ range }: Keys): CountingWatch[] =>
     members.map((member) => new CountingWatch(member, { ...range, prevKv: true }));
@@ -93,19 +108,30 @@ async function mix(
       };
     }),
   );
-  const [sample] = await Promise.all([runLoops(steps, context.seconds), listAndCompact(context, members, state)]);
+  const sample = await drive(steps, (period) =>
+    listAndCompact(context, members[period % members.length] as Connection, state),
+  );
   const received = [pods, leases].flatMap(({ watches, updates }) => watches.map((one) => one.received(updates)));
   await withinSeconds(WATCH_LAG_SECONDS_MAX, Promise.all(received));
   return sample;
 }
+
+const runMix = <T>(context: RowContext, drive: Driver<T>): Promise<T> =>
+  withConnections(context, CALLERS, (callers) =>
+    withConnections(context, context.endpoints.length, (members) => mix(context, callers, members, drive)),
+  );
+
+/** Sends a fixed number of requests, which also set the periods. The row must have filled and prepared the cluster. */
+export const kubernetesRequests = (context: RowContext, count: number): Promise<void> =>
+  runMix(context, async (steps, beginPeriod) => {
+    for (let period = 0, left = count; left > 0; period++, left -= PERIOD_REQUESTS)
+      await Promise.all([runSteps(steps, Math.min(left, PERIOD_REQUESTS)), beginPeriod(period)]);
+  });
 
 export const kubernetesRow: Row = {
   name: 'kubernetes',
   title: `Kubernetes-shaped mix, ${CALLERS} callers`,
   fill,
   prepare,
-  run: (context) =>
-    withConnections(context, CALLERS, (callers) =>
-      withConnections(context, context.endpoints.length, (members) => mix(context, callers, members)),
-    ),
+  run: (context) => runMix(context, forSeconds(context.seconds)),
 };

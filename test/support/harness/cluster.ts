@@ -22,6 +22,8 @@ export interface ClusterOptions {
   readonly identity?: Identity;
   /** Node.js options; only for Hexkeep. */
   readonly nodeOptions?: readonly string[];
+  /** Additional environment variables of every member. */
+  readonly environment?: Readonly<Record<string, string>>;
   /** Path of another build of kvd; default: this build. */
   readonly kvd?: string;
 }
@@ -84,6 +86,7 @@ export class Cluster {
         }),
     );
     if (options.kvd !== undefined) for (const member of members) member.kvd = options.kvd;
+    for (const member of members) member.environment = options.environment ?? {};
     return new Cluster(options, folder, members, ports);
   }
 
