@@ -10,8 +10,8 @@ it('V8 recognises every flag', () => {
   expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
 });
 
-it('the optimisation threshold is an integer for every version of V8', () => {
-  expect(['11.3', '12.4'].map((v8) => flagsFor(v8, 1, 8)[0]?.split('=')[1])).toEqual(['16896', '750']);
+it('the optimisation threshold is an integer, and is high if V8 has Maglev', () => {
+  expect(['11.3', '12.4', '13.6'].map((v8) => flagsFor(v8, 1, 8)[0]?.split('=')[1])).toEqual(['16896', '750', '24000']);
 });
 
 it("a flag on Node's command line takes precedence", () => {

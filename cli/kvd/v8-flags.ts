@@ -12,6 +12,13 @@ import { hasFewCores, isPoolSizeSet, lowerHelperPriority } from './v8-helpers.js
  */
 const THRESHOLD_FRACTION = 1 / 4;
 
+/**
+ * Node.js 24 also has Maglev, which compiles warm code at a fraction of TurboFan's cost. TurboFan then waits for this
+ * multiple of its threshold, or it would take almost half of a new member's CPU time.
+ */
+const THRESHOLD_WITH_MAGLEV = 8;
+const hasMaglev = (v8: string): boolean => Number.parseInt(v8, 10) >= 13;
+
 /** Returns the V8 flag that sets the optimisation threshold to `part` times its default. */
 export const compilation = (v8: string, part = 1): string =>
   Number.parseInt(v8, 10) < 12
@@ -51,7 +58,7 @@ const NO_CONCURRENT_SWEEPING = ['--no-concurrent-sweeping', '--no-concurrent-arr
 
 /** Returns the V8 flags. `share` is the process's CPU quota as a fraction of one core. */
 export const flagsFor = (v8: string, share: number, cores: number): readonly string[] => [
-  compilation(v8, THRESHOLD_FRACTION),
+  compilation(v8, hasMaglev(v8) ? THRESHOLD_WITH_MAGLEV : THRESHOLD_FRACTION),
   HEAP_GROWTH,
   ...(share < 1 || hasFewCores(cores) ? NO_PARALLEL_PAUSES : []),
   ...(share < 1 ? NO_CONCURRENT_SWEEPING : []),
@@ -72,7 +79,7 @@ export function setV8Flags(): void {
   const [share, cores] = [processorShare(), availableParallelism()];
   setUnlessGiven(flagsFor(process.versions.v8, share, cores));
   if (!isPoolSizeSet(process.execArgv, process.env['NODE_OPTIONS'])) lowerHelperPriority(cores);
-  if (share === 1) return;
+  if (share === 1 || hasMaglev(process.versions.v8)) return;
   const timer = setInterval(() => {
     if (process.cpuUsage().user < WARM_AFTER_US) return;
     clearInterval(timer);
