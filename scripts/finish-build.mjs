@@ -60,31 +60,8 @@ const asn1 = await rolldown({ input: issuer, platform: 'node', external: isOwnIm
 bundles.push(await asn1.write({ file: issuer, format: 'esm' }));
 await asn1.close();
 
-// Bundle the server, because loading six hundred modules would take half of its startup time. The bundle replaces its
-// entry module, so relative file paths still resolve.
-const server = join('dist', 'cli', 'kvd', 'main.js');
-const bundle = await rolldown({
-  input: server,
-  platform: 'node',
-  // These packages load native addons from their own directories. The OpenTelemetry SDK stays out so that only a
-  // member with tracing reads it; its API is bundled, because prom-client loads that anyway. So do the AWS SDK and the
-  // proxy agents, which only some S3 targets need.
-  external: ['classic-level', 'snappy', /^@node-rs\//, /^@opentelemetry\/(?!api$)/, /\/aws-sdk\.js$/, /-proxy-agent$/],
-});
-const serverBundle = await bundle.write({
-  file: server,
-  format: 'esm',
-  codeSplitting: false,
-  // V8 would keep a megabyte of them in memory.
-  comments: { jsdoc: false },
-  sourcemap: true,
-  sourcemapExcludeSources: true,
-});
-bundles.push(serverBundle);
-await bundle.close();
-// V8 keeps the source in memory, with two bytes for every character if one of them is not ASCII.
-const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
-writeFileSync(server, readFileSync(server, 'utf8').replace(/[\x80-\uffff]/g, escaped));
+bundles.push((await import('./bundle-kvd.mjs')).kvdBundle);
+await import('./write-code-cache.mjs');
 
 // Inline h3-js, so that `kvctl dispatch demo` works in an installed package, which does not depend on it.
 const city = join('dist', 'examples', 'dispatch', 'city.js');

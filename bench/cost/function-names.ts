@@ -5,8 +5,8 @@ import { SourceMap, type SourceMapping } from 'node:module';
 import type { Count, Counts } from './counts.js';
 import type { FunctionCount, RawCount, Reading } from './member/reading.js';
 
-/** Where a full build has the bundled server. */
-const BUNDLE = '/cli/kvd/main.js';
+/** Where a full build has the bundled server, and where earlier releases had it. */
+const BUNDLE = /\/cli\/kvd\/(bundle|main)\.js$/;
 
 interface Bundle {
   readonly map: SourceMap;
@@ -15,7 +15,7 @@ interface Bundle {
 }
 
 function loadBundle(url: string): Bundle | undefined {
-  if (!url.endsWith(BUNDLE) || !existsSync(new URL(`${url}.map`))) return undefined;
+  if (!BUNDLE.test(url) || !existsSync(new URL(`${url}.map`))) return undefined;
   const map = new SourceMap(JSON.parse(readFileSync(new URL(`${url}.map`), 'utf8')));
   const ends = readFileSync(new URL(url), 'utf8').matchAll(/\n/g);
   return { map, starts: [0, ...Array.from(ends, ({ index }) => index + 1)] };

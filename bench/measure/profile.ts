@@ -40,7 +40,7 @@ function shortUrl(url: string): string {
     .replace(/^.*\/node_modules\//, '');
 }
 
-const SERVER = join(ROOT, 'dist/cli/kvd/main.js');
+const SERVER = join(ROOT, 'dist/cli/kvd/bundle.js');
 const SERVER_URL = pathToFileURL(SERVER).href;
 
 /** Maps a frame of the bundled server to its original module, using the source map. */

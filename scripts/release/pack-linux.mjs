@@ -16,6 +16,8 @@ const manifest = readJson('package.json');
 const name = `hexkeep-${manifest.version}-linux-${process.arch}`;
 const output = resolve(process.argv[2] ?? 'release');
 const node = runningNode();
+// Another version of Node.js may have run the build.
+await import('../write-code-cache.mjs');
 
 process.umask(0o022);
 const work = mkdtempSync(join(tmpdir(), 'hexkeep-linux-'));

@@ -11,6 +11,7 @@ const READERS: Readonly<Record<string, readonly string[]>> = {
     'src/disk/',
     'src/runtime/logging/',
     'cli/kvd/dashboard-files.ts',
+    'cli/kvd/load-bundle.ts',
     'cli/kvctl/cluster.ts',
     'cli/kvctl/cluster/',
     'cli/kvctl/commands/snapshot-export.ts',

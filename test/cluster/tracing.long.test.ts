@@ -153,7 +153,7 @@ it('logs slow gRPC, pipelined and JSON requests without secrets, and counts span
 it('loads the OpenTelemetry SDK only if tracing is enabled, and does not bundle it', async () => {
   using collector = await Collector.start();
   expect(await Promise.all([loadsSdk(KVD, []), loadsSdk(KVD, collector.flags)])).toEqual([false, true]);
-  expect(readFileSync(join(ROOT, 'dist', 'cli', 'kvd', 'main.js'), 'utf8').includes('BatchSpanProcessorBase')).toBe(
+  expect(readFileSync(join(ROOT, 'dist', 'cli', 'kvd', 'bundle.js'), 'utf8').includes('BatchSpanProcessorBase')).toBe(
     false,
   );
 });
