@@ -93,7 +93,7 @@ export function writeNumber(w: Writer, v: number): Writer {
 // ---- whole messages ----
 
 /** The shared writer is discarded after a message larger than this, to release its buffer. */
-const KEPT_BYTES_MAX = 64 * 1024;
+const KEPT_BYTES_MAX = 1024 * 1024;
 /** A shared writer, reused so that its buffer need not grow again. Undefined while a message is being encoded. */
 let writer: Writer | undefined;
 

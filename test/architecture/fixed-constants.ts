@@ -160,6 +160,7 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'txn/read-retries.ts ATTEMPTS_MAX REREADS_MAX',
   ],
   'It only decides whether a buffer or a computed value is reused.': [
+    'multiraft/transport/wire.ts SHARED_PART_MIN',
     'disk/encryption/sealer.ts DERIVED_MAX',
     'disk/wal/file-log.ts FIRST_BUFFER_BYTES KEPT_BUFFER_BYTES',
     'placement/replicas/ring.ts RECENT_MAX',

@@ -89,7 +89,7 @@ export function payloadBytes(m: Message): number {
   return bytes;
 }
 
-/** Copies the entry data, because the log keeps it much longer than the frame that carried it. */
+/** The log keeps the entry data much longer than the frame that carried it, so it keeps little else of the frame alive. */
 export function fromWire(from: NodeId, to: NodeId, m: RaftMessage): Message {
   return {
     type: m.type as MessageType,
@@ -110,15 +110,19 @@ export function fromWire(from: NodeId, to: NodeId, m: RaftMessage): Message {
 
 const NO_ENTRIES: readonly Entry[] = [];
 
+/** Entries that fill this part of their frame's memory are not copied out of it. */
+const SHARED_PART_MIN = 7 / 8;
+
 /** One allocation holds the data of all entries of a message. */
 function ownEntries(entries: RaftMessage['entries']): Entry[] {
   let size = 0;
   for (const entry of entries) size += entry.data.length;
-  const block = Buffer.allocUnsafeSlow(size);
+  const frameBytes = entries.find(({ data }) => data.length > 0)?.data.buffer.byteLength ?? 0;
+  const block = size >= SHARED_PART_MIN * frameBytes ? undefined : Buffer.allocUnsafeSlow(size);
   let at = 0;
   return entries.map((entry) => {
-    let data: Uint8Array = EMPTY;
-    if (entry.data.length > 0) {
+    let data: Uint8Array = entry.data.length > 0 ? entry.data : EMPTY;
+    if (block !== undefined && data.length > 0) {
       block.set(entry.data, at);
       data = block.subarray(at, at + entry.data.length);
       at += entry.data.length;
