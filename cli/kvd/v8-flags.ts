@@ -1,7 +1,8 @@
 // Tunes V8 for a server; its defaults suit web pages.
 
 import { availableParallelism } from 'node:os';
-import { setFlagsFromString } from 'node:v8';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { MiB } from '../../src/constants/units.js';
 import { processorShare } from '../../src/runtime/cpu-quota.js';
 import { hasFewCores, isPoolSizeSet, lowerHelperPriority } from './v8-helpers.js';
 
@@ -64,6 +65,21 @@ export const flagsFor = (v8: string, share: number, cores: number): readonly str
   ...(share < 1 ? NO_CONCURRENT_SWEEPING : []),
 ];
 
+/**
+ * By default, every 64 MiB of new buffers start a full collection, which on Node.js 24 is one for every 6 MB of large values.
+ * With these flags, the heap and the buffers have one limit. It grows more slowly than HEAP_GROWTH, because it includes the
+ * caches.
+ */
+const BUFFERS_AS_HEAP = ['--external-memory-accounted-in-global-limit', '--heap-growing-percent=80'];
+/** The garbage then grows with the live buffers, so a member with less memory keeps the default. */
+const AMPLE = { limitBytes: 2048 * MiB, heapBytes: 1024 * MiB };
+
+/** Returns the flags that depend on the memory limit. V8 reports an unknown flag, so other versions than 13 get none. */
+export function bufferFlagsFor(v8: string, share: number, { limitBytes, heapBytes }: typeof AMPLE): readonly string[] {
+  const isAmple = share === 1 && limitBytes >= AMPLE.limitBytes && heapBytes >= AMPLE.heapBytes;
+  return isAmple && Number.parseInt(v8, 10) === 13 ? BUFFERS_AS_HEAP : [];
+}
+
 const nameOf = (flag: string): string => flag.replace(/^--(no[-_]?)?|=.*/g, '').replaceAll('_', '-');
 
 /** Leaves out the flags for which Node's command line has a value. */
@@ -72,6 +88,12 @@ export const unlessGiven = (flags: readonly string[], execArgv: readonly string[
 
 export function setUnlessGiven(flags: readonly string[]): void {
   for (const flag of unlessGiven(flags, process.execArgv)) setFlagsFromString(flag);
+}
+
+/** Call it after `setV8Flags`, once the memory limit is known. */
+export function setBufferFlags(limitBytes: number): void {
+  const heapBytes = getHeapStatistics().heap_size_limit;
+  setUnlessGiven(bufferFlagsFor(process.versions.v8, processorShare(), { limitBytes, heapBytes }));
 }
 
 /** Applies the settings to this process. None of them needs an option on Node's command line. */
