@@ -50,7 +50,9 @@ const mirrorToEtcd: GuideProcedure = {
     onTestFinished(() => void mirror.child.kill('SIGKILL'));
     const keysAt = (at: Site): Promise<string> => at.kvctl('get data- --prefix --keys-only');
     const keys = await keysAt(site);
-    const copied = retryWhileCopying('waiting for the mirror', async () => expect(await keysAt(etcd)).toBe(keys));
+    const copied = retryWhileCopying('waiting for the mirror', async () => {
+      expect(await keysAt(etcd)).toBe(keys);
+    });
     expect(await Promise.race([copied, mirror.ended]), 'the outcome of make-mirror').toBeUndefined();
     mirror.child.kill('SIGKILL');
     await etcd.data.verify(etcd.callers);
