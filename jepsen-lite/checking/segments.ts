@@ -22,8 +22,25 @@ export const bytesOf = (changes: readonly StoredChange[]): number =>
 const placeOf = (at: Position | undefined): string => (at === undefined ? 'none' : `${at.revision}.${at.sub}`);
 const describeRef = (ref: ChangeRef | undefined): string => `${placeOf(ref)} (${ref?.bytes ?? 0} bytes)`;
 
-/** Returns the changes that are not removed, in order. */
-export async function checkSegments(view: View, disk: StateGeneration, report: StoreReport): Promise<StoredChange[]> {
+/** A watch that catches up would miss the changes of a key that its span lacks. */
+function checkSummary({ id, summary }: Segment, byBlock: readonly StoredChange[][], report: StoreReport): void {
+  for (const [block, changes] of byBlock.entries()) {
+    const span = summary.spanOf(block);
+    if (span === undefined) continue;
+    for (const name of changes.map(nameOf)) {
+      if (!span.prefixes.some((prefix) => name.startsWith(prefix)))
+        report.problems.push(`the key summary of segment ${id} lacks ${name} in block ${block}`);
+    }
+  }
+}
+
+/** Returns the changes that are not removed, in order. `inUse` are the replica's own segments, which have the key summaries. */
+export async function checkSegments(
+  view: View,
+  disk: StateGeneration,
+  inUse: readonly Segment[],
+  report: StoreReport,
+): Promise<StoredChange[]> {
   const segments = (await recordsIn(view, only(Tag.segment)))
     .map((record) => Segment.decode(record, disk))
     .filter(({ isDropped }) => !isDropped)
@@ -32,7 +49,10 @@ export async function checkSegments(view: View, disk: StateGeneration, report: S
   let last: Position = { revision: 0, sub: 0 };
   for (const segment of segments) {
     const [blocks = []] = await disk.files.read([segment.run(0, segment.durable.number)]);
-    const changes = blocks.flatMap((block) => new Block(block).all());
+    const byBlock = blocks.map((block) => new Block(block).all());
+    const changes = byBlock.flat();
+    const used = inUse.find(({ id }) => id === segment.id);
+    if (used !== undefined) checkSummary(used, byBlock, report);
     const removed = await segment.removedIn(view);
     const kept = changes.filter((change) => !removed.has(change));
     const of = `of segment ${segment.id}`;

@@ -1,6 +1,7 @@
 // The checking mode: compares everything that a replica derives from its data with that data. It flushes nothing and fills
 // no cache, so it does not hide the bugs that depend on either.
 
+import type { SegmentHistory } from '../../src/mvcc/history/segments/segment-history.js';
 import type { MvccStore } from '../../src/mvcc/state-machine.js';
 import { checkMemory } from './memory.js';
 import { checkKeyLog, checkSharedRanges } from './reads.js';
@@ -20,7 +21,7 @@ export async function checkStore(store: MvccStore): Promise<StoreReport> {
       checkMemory(memory, history, report),
       checkKeyLog(memory, history, report),
       checkSharedRanges(memory, history, report),
-      checkStored(memory.disk, report),
+      checkStored(memory.disk, (memory.history as SegmentHistory).list.all, report),
     ]);
   } finally {
     history.close();

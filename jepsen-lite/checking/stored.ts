@@ -18,6 +18,7 @@ import {
   txnRange,
 } from '../../src/mvcc/format/state-records.js';
 import type { StoredChange } from '../../src/mvcc/history/history-types.js';
+import type { Segment } from '../../src/mvcc/history/segments/segment.js';
 import { readBuckets } from '../../src/mvcc/state/key-buckets.js';
 import type { StateGeneration, StateSnapshot } from '../../src/storage/storage-types.js';
 import { checkBuckets } from './buckets.js';
@@ -29,13 +30,17 @@ const TABLES = [attachmentRange, stubRange, txnRange, idempotencyRecordRange];
 const META = ['users', 'limits', 'placement', 'alarms', 'routing'];
 
 /** The caller must keep the segments from being removed. */
-export async function checkStored(disk: StateGeneration, report: StoreReport): Promise<void> {
+export async function checkStored(
+  disk: StateGeneration,
+  inUse: readonly Segment[],
+  report: StoreReport,
+): Promise<void> {
   const view = disk.snapshot();
   const isWhole = getDeferredDeletions(disk).length === 0;
   const hasBuckets = hasBucketCounts(disk);
   try {
     const counters = await readCounters(view);
-    const changes = await checkSegments(view, disk, report);
+    const changes = await checkSegments(view, disk, inUse, report);
     const records = await recordsIn(view, only(Tag.current));
     const currents = records.map(([key, record]) => decodeCurrent(keyOfCurrent(key), record));
     report.expect('the stored key counter', counters.keyCount, currents.length);
