@@ -8,7 +8,7 @@ import { isSingle } from '../format/key-range.js';
 import type { Current } from '../format/state-records.js';
 import type { StateView } from '../state/state-view.js';
 import type { Versions } from '../state/versions.js';
-import { scanPast } from './past-range.js';
+import { type Pause, scanPast } from './past-range.js';
 import { scanAt } from './scan.js';
 
 /** Serves a scan synchronously from the key index, if it can. Otherwise returns false without any effect. */
@@ -45,12 +45,17 @@ export async function* keyValuesOf(scan: AsyncIterable<readonly Current[]>): Asy
 }
 
 /** `openView` must resolve to a view that has the scan's revision. */
-export async function readPast(versions: Versions, scan: Scan, openView: () => Promise<StateView>): Promise<void> {
+export async function readPast(
+  versions: Versions,
+  scan: Scan,
+  pause: Pause,
+  openView: () => Promise<StateView>,
+): Promise<void> {
   const { key, end, revision } = scan;
   const count = scan.kind !== 'count' || isSingle(end) ? undefined : await versions.countedAt(revision, key, end);
   if (scan.kind === 'count' && count !== undefined) return scan.counted(count);
   const wanted = scan.kind === 'visit' ? scan.wanted : 0;
-  const undone = scanPast(versions, { key, end, revision, wanted, hasValues: true });
+  const undone = scanPast(versions, { key, end, revision, wanted, hasValues: true }, pause);
   const view = undone === undefined ? await openView() : undefined;
   try {
     const batches = undone ?? scanAt(view as StateView, key, end, revision, wanted);

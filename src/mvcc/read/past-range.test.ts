@@ -203,3 +203,38 @@ it.each([false, true])('agrees with a full scan after random commands (several p
     }
   }
 });
+
+it('lets the event loop run while it undoes many keys that were created and deleted since', async () => {
+  const [replica] = await filled(100);
+  const { store } = replica;
+  const { revision } = store;
+  for (let at = 100; at < 1_100; at += 100) {
+    const puts = numbers(at, at + 100).map((i) => put(i));
+    await txn(replica, puts);
+    await txn(replica, [del(at, at + 100)]);
+  }
+  Object.assign(limits, { rangeBatchKeys: 100 });
+  const pause = vi.spyOn(store['writes'], 'pause');
+  expect(shown((await store.range({ ...ALL, revision })).kvs)).toEqual(old(numbers(0, 100)));
+  expect(pause.mock.calls.length).toBeGreaterThanOrEqual(5);
+  pause.mockClear();
+  await txn(replica, [{ requestRange: { ...ALL, revision } }, put(0)]);
+  expect(pause.mock.calls.length).toBeGreaterThanOrEqual(5);
+});
+
+it('ends at a key that one transaction of an early release has created and put many times', async () => {
+  Object.assign(limits, { segmentBlockBytes: 64, keyLogBytesMax: 1 });
+  const [replica, state] = await filled(100);
+  const { revision } = replica.store;
+  await txn(
+    replica,
+    numbers(0, 40).map(() => put(100)),
+  );
+  state.resetReads();
+  const read = state.files.read.bind(state.files);
+  vi.spyOn(state.files, 'read').mockImplementation((...args) => {
+    expect(state.files.blocksRead).toBeLessThan(500);
+    return read(...args);
+  });
+  expect(shown((await replica.store.range({ ...ALL, revision })).kvs)).toEqual(old(numbers(0, 100)));
+});

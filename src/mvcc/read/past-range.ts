@@ -22,6 +22,9 @@ export interface PastRange {
   readonly hasValues: boolean;
 }
 
+/** Waits for the next event-loop tick. */
+export type Pause = () => Promise<void>;
+
 /** A key that existed at the revision: its newest version, or the last one before it was deleted. */
 type Origin = Current | { readonly name: string; readonly deleted: ChangeRef };
 type Batches<T> = AsyncIterable<readonly T[]> | Iterable<readonly T[]>;
@@ -30,7 +33,7 @@ type Batches<T> = AsyncIterable<readonly T[]> | Iterable<readonly T[]>;
  * Scans a range in order. Later changes and compactions do not affect the scan, which must be started. Returns undefined if
  * the key log does not reach back to the revision.
  */
-export function scanPast(versions: Versions, range: PastRange): AsyncGenerator<KeyValue[]> | undefined {
+export function scanPast(versions: Versions, range: PastRange, pause: Pause): AsyncGenerator<KeyValue[]> | undefined {
   const { key, end, revision, wanted } = range;
   const interval = intervalOfRange(key, end);
   const read = (origins: Batches<Origin>) => readOrigins(versions, versions.history.open(), origins, range);
@@ -39,7 +42,7 @@ export function scanPast(versions: Versions, range: PastRange): AsyncGenerator<K
   const changes = versions.keyLog.since(revision, interval);
   if (changes === undefined) return undefined;
   const newest = isSingle(end) ? [current === null ? [] : [current]] : versions.scanVisible(key, end, { wanted });
-  return read(changes.isEmpty ? newest : undo(newest, changes, interval, wanted));
+  return read(changes.isEmpty ? newest : undo(newest, changes, interval, wanted, pause));
 }
 
 /** Leaves out the keys that were created since the revision, and adds those that were deleted. */
@@ -48,13 +51,18 @@ async function* undo(
   since: KeyChanges,
   range: Interval,
   wanted: number,
+  pause: Pause,
 ): AsyncGenerator<Origin[]> {
   let { start } = range;
   let entriesMax = wanted;
-  function* upTo(bound: string, currents: readonly Current[]): Generator<Origin[]> {
+  let entriesSincePause = 0;
+  async function* upTo(bound: string, currents: readonly Current[]): AsyncGenerator<Origin[]> {
     const names = currents.map(({ kv }) => toName(kv.key));
     for (let at = 0; start < bound; entriesMax = 2 * entriesMax + 1) {
-      const { changes, end } = since.oldest({ start, end: bound }, Math.min(entriesMax, limits.keyLogStepEntries));
+      const { changes, end, entries } = since.oldest(
+        { start, end: bound },
+        Math.min(entriesMax, limits.keyLogStepEntries),
+      );
       const origins: Origin[] = [];
       for (const name of [...[...changes.keys()].sort(), end]) {
         for (; at < names.length && (names[at] as string) < name; at++)
@@ -63,6 +71,12 @@ async function* undo(
         if (deleted) origins.push({ name, deleted });
       }
       start = end;
+      // Keys that were both created and deleted since cause no disk read and no output, so nothing else would wait.
+      entriesSincePause += entries;
+      if (entriesSincePause > limits.rangeBatchKeys) {
+        entriesSincePause = 0;
+        await pause();
+      }
       yield origins;
     }
   }

@@ -10,7 +10,7 @@ import type { StateView } from '../state/state-view.js';
 import type { WriteBehind } from '../state/write-behind.js';
 import type { TakeKeys } from '../state-machine-types.js';
 import { PageCounts } from './page-counts.js';
-import { scanPast } from './past-range.js';
+import { type Pause, scanPast } from './past-range.js';
 import type { RangeSource } from './range-streams.js';
 import { scanAt } from './scan.js';
 
@@ -26,6 +26,7 @@ export interface PastState {
 export function rangeUndone(
   { versions, compactRevision }: Memory,
   pages: PageCounts,
+  pause: Pause,
   r: RangeRequest,
   take?: TakeKeys,
 ): Promise<RangeResponse> | undefined {
@@ -35,7 +36,8 @@ export function rangeUndone(
   const counted = () => (isSingle(end) ? undefined : versions.countedAt(revision, key, end));
   const total = r.countOnly ? (count ?? counted()) : undefined;
   if (total !== undefined) return Promise.resolve(total).then((keys) => shapeRange(r, [], keys));
-  const scan = scanPast(versions, { key, end, revision, wanted: versionsRead(r), hasValues: valuesRead(r) > 0 });
+  const range = { key, end, revision, wanted: versionsRead(r), hasValues: valuesRead(r) > 0 };
+  const scan = scanPast(versions, range, pause);
   return scan && pages.shape(scan, r, revision, take, count, counted);
 }
 
@@ -93,7 +95,8 @@ export class HistoryPin {
       const state = { memory: this.#memory, counters: this.#counters, view, pages: new PageCounts() };
       await read(async (request, take) => {
         const isSameState = state.counters === state.memory.counters;
-        return (isSameState && rangeUndone(state.memory, state.pages, request, take)) || rangeIn(state, request, take);
+        const undone = isSameState && rangeUndone(state.memory, state.pages, this.#writes.pause, request, take);
+        return undone || rangeIn(state, request, take);
       });
       return true;
     } finally {

@@ -389,7 +389,7 @@ export class MvccReads {
     const state = { memory, counters: memory.counters, pages: this.#pages };
     const { revision } = this;
     const at = r.revision || revision;
-    const undone = rangeUndone(memory, state.pages, { ...r, revision: at }, take);
+    const undone = rangeUndone(memory, state.pages, this.writes.pause, { ...r, revision: at }, take);
     if (undone !== undefined) return withRevision(await undone, revision);
     this.historyScans++;
     const { view, compactRevision } = await this.writes.frozen(at);
@@ -414,7 +414,7 @@ export class MvccReads {
   /** Reads a range for the command being applied. */
   protected async scan(scan: Scan): Promise<void> {
     if (scan.revision === 0) return readNewest(this.memory.versions, scan);
-    return readPast(this.memory.versions, scan, async () => {
+    return readPast(this.memory.versions, scan, this.writes.pause, async () => {
       this.historyScans++;
       return (await this.writes.frozen(scan.revision, true)).view;
     });

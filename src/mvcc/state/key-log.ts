@@ -78,9 +78,12 @@ export class KeyChanges {
 
   /**
    * The oldest change of each key in [start, result.end), which says whether the key existed at the revision. The result
-   * ends before `range` does if a run has more than `entriesMax` entries there.
+   * ends before `range` does if a run has more than `entriesMax` entries there. `entries` counts those that it has visited.
    */
-  oldest(range: Interval, entriesMax: number): { readonly changes: Map<string, Deleted>; readonly end: string } {
+  oldest(
+    range: Interval,
+    entriesMax: number,
+  ): { readonly changes: Map<string, Deleted>; readonly end: string; readonly entries: number } {
     let { end } = range;
     for (const run of this.#runs) {
       const entry = run.sorted.order[run.rank(range.start) + entriesMax];
@@ -88,13 +91,15 @@ export class KeyChanges {
       if (last < end) end = `${last}\0`;
     }
     const changes = new Map<string, Deleted>();
+    let entries = 0;
     for (const run of this.#runs) {
       for (const entry of run.sorted.order.subarray(run.rank(range.start), run.rank(end))) {
         const name = run.names[entry] as string;
+        entries++;
         if (!changes.has(name)) changes.set(name, run.deleted[entry] as Deleted);
       }
     }
-    return { changes, end };
+    return { changes, end, entries };
   }
 }
 

@@ -87,7 +87,8 @@ async function follow(source: BlockSource, chains: Chain[], revision: number): P
   for (const chain of long) {
     // A compaction may have removed anchors meanwhile, and a later one could belong to another life of the key.
     const anchor = await findEntry(source.anchors, keyOf(chain), revision);
-    if (anchor !== undefined && anchor.revision <= nextOf(chain).revision) chain.search.next = anchor.previous;
+    // Releases before 0.1.0 let a revision change a key many times, so its anchor may lead forwards again. [compat:data]
+    if (anchor !== undefined && anchor.revision < nextOf(chain).revision) chain.search.next = anchor.previous;
   }
   return count;
 }
