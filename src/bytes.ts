@@ -32,3 +32,11 @@ export function bytesText(bytes: number): string {
   const unit = Math.min(BYTE_UNITS.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
   return `${Number((bytes / 1024 ** unit).toFixed(1))} ${BYTE_UNITS[unit]}`;
 }
+
+/** Length of the common prefix of two names, up to `max`. */
+export function sharedBy(a: string, b: string, max = a.length): number {
+  const most = Math.min(max, b.length);
+  let shared = 0;
+  while (shared < most && a.charCodeAt(shared) === b.charCodeAt(shared)) shared++;
+  return shared;
+}

@@ -2,7 +2,7 @@
 
 import { fromName, toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
-import { sharedBy } from './key-set.js';
+import { sharedBy } from '../../bytes.js';
 
 export interface BucketScan {
   /** The keys before each bound, counted from the previous one. */

@@ -58,6 +58,8 @@ export class KeyBuckets {
   /** The slot for each changed bound, or undefined if the bound was removed. */
   readonly #unwrittenBounds = new Map<string, number | undefined>();
   readonly #unwrittenCounts = new Set<number>();
+  /** The last result of `indexOf`. Sweeps and ascending keys stay in one bucket. */
+  #recent = 0;
 
   /** Unless the `stored` buckets are current and have `keyCount` keys, one bucket with all keys replaces them. */
   constructor(keyCount: number, stored: Bucket[] = [], areCurrent = false) {
@@ -80,12 +82,15 @@ export class KeyBuckets {
 
   /** The position of a key's bucket in `all`. */
   indexOf(name: string): number {
+    const recent = this.#all[this.#recent];
+    if (recent !== undefined && recent.start <= name && name < recent.end) return this.#recent;
     let low = 0;
     for (let high = this.#all.length - 1; low < high; ) {
       const middle = (low + high + 1) >>> 1;
       if ((this.#all[middle] as Bucket).start <= name) low = middle;
       else high = middle - 1;
     }
+    this.#recent = low;
     return low;
   }
 

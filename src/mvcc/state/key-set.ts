@@ -5,9 +5,10 @@
 //
 //    [shared][length][bytes]     lengths of 255 and more: 255, then u32
 //
-// A lookup scans its block from the start. It compares bytes only for entries whose shared length equals the length
+// A lookup scans its block forwards. It compares bytes only for entries whose shared length equals the length
 // matched so far.
 
+import { sharedBy } from '../../bytes.js';
 import { limits } from '../../limits.js';
 
 const LONG = 255;
@@ -15,14 +16,6 @@ const LONG = 255;
 const BLOCK_OVERHEAD_BYTES = 500;
 
 const { latin1Slice } = Buffer.prototype as unknown as { latin1Slice(start: number, end: number): string };
-
-/** Length of the common prefix of two names. */
-export function sharedBy(a: string, b: string): number {
-  const most = Math.min(a.length, b.length);
-  let shared = 0;
-  while (shared < most && a.charCodeAt(shared) === b.charCodeAt(shared)) shared++;
-  return shared;
-}
 
 /** Scratch space for one or two entries that will replace others. */
 let scratch = Buffer.allocUnsafeSlow(2_048);
@@ -36,6 +29,9 @@ function writeLength(at: number, length: number): number {
   scratch.writeUInt32LE(length, at + 1);
   return at + 5;
 }
+
+/** The last `seek` of any block. Invariant: that block's entries before its cursor are unchanged, and sort before `name`. */
+const lastSeek: { block: Block | undefined; name: string } = { block: undefined, name: '' };
 
 class Block {
   first = '';
@@ -96,6 +92,15 @@ class Block {
   seek(name: string): boolean {
     const bytes = this.#bytes;
     let [at, position, matched] = [0, 0, 0];
+    // Continue from the cursor if possible: a put looks a key up before it adds it, and keys often arrive in order.
+    if (this === lastSeek.block && lastSeek.name <= name) {
+      at = this.#at;
+      position = this.position;
+      matched = this.#sharedBefore;
+      if (name !== lastSeek.name) matched = sharedBy(lastSeek.name, name, matched);
+    }
+    lastSeek.block = this;
+    lastSeek.name = name;
     this.#sharedThere = 0;
     for (; position < this.count; position++) {
       let start = at + 2;
@@ -184,8 +189,14 @@ class Block {
     }
     this.#replace(at, end, size);
     this.count--;
-    if (this.position === 0) this.first = this.names(0, 1)[0] ?? '';
+    if (this.position === 0) this.first = this.count === 0 ? '' : this.#readFirst();
     if (this.count === 0) this.last = '';
+  }
+
+  /** The first entry shares nothing, so it has its whole key. */
+  #readFirst(): string {
+    const start = this.#read(0);
+    return latin1Slice.call(this.#bytes, start, start + this.#length);
   }
 
   /** Replaces bytes [from, to) with the first `size` bytes of `scratch`. */
@@ -298,10 +309,11 @@ export class KeySet {
     if (this.count(from, end) === 0) return;
     const first = this.#find(from);
     const last = end === undefined ? this.#blocks.length - 1 : this.#find(end);
+    const firstKept = end === undefined ? Number.POSITIVE_INFINITY : this.#positionIn(last, end);
     const gone = this.#blocks.splice(first, last - first + 1);
     const before = (gone[0] as Block).names(0, Number.POSITIVE_INFINITY, from);
-    const after =
-      end === undefined ? [] : (gone.at(-1) as Block).names(0, Number.POSITIVE_INFINITY).filter((name) => name >= end);
+    const high = gone.at(-1) as Block;
+    const after = firstKept < high.count ? high.names(firstKept, Number.POSITIVE_INFINITY) : [];
     for (const { count, capacity } of gone) {
       this.#size -= count;
       this.#bytes -= BLOCK_OVERHEAD_BYTES + capacity;

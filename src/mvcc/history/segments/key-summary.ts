@@ -1,7 +1,7 @@
 // Summarises the keys in each span of a segment's blocks by a few prefixes, so that a scan for other keys need not read
 // them. A summary is kept in memory only, so segments from before a restart or from a snapshot have none.
 
-import { fromName, toName } from '../../../bytes.js';
+import { fromName, sharedBy, toName } from '../../../bytes.js';
 import { firstIndex } from '../../../collections.js';
 import { limits } from '../../../limits.js';
 
@@ -14,6 +14,8 @@ export interface Span {
 
 export class KeySummary {
   readonly #spans: Span[] = [];
+  /** The position of the prefix that covered the last key. It often covers the next one too. */
+  #recent = 0;
 
   /** Blocks must come in order. */
   add(block: number, key: Uint8Array): void {
@@ -23,10 +25,10 @@ export class KeySummary {
       this.#spans.push(span);
     }
     const { prefixes } = span;
-    insert(
-      prefixes,
-      toName(key.length > limits.keySummaryPrefixBytes ? key.subarray(0, limits.keySummaryPrefixBytes) : key),
-    );
+    const name = toName(key.length > limits.keySummaryPrefixBytes ? key.subarray(0, limits.keySummaryPrefixBytes) : key);
+    const recent = prefixes[this.#recent];
+    if (recent !== undefined && name.startsWith(recent)) return;
+    this.#recent = insert(prefixes, name);
     if (prefixes.length > limits.keySummaryPrefixes) insert(prefixes, longestShared(prefixes));
   }
 
@@ -36,13 +38,14 @@ export class KeySummary {
   }
 }
 
-/** Adds a prefix unless a shorter one covers it, and removes those that it covers. */
-function insert(prefixes: string[], prefix: string): void {
+/** Adds a prefix unless a shorter one covers it, and removes those that it covers. Returns the position of either. */
+function insert(prefixes: string[], prefix: string): number {
   const at = firstIndex(0, prefixes.length, (i) => (prefixes[i] as string) > prefix);
-  if (at > 0 && prefix.startsWith(prefixes[at - 1] as string)) return;
+  if (at > 0 && prefix.startsWith(prefixes[at - 1] as string)) return at - 1;
   let end = at;
   while (prefixes[end]?.startsWith(prefix)) end++;
   prefixes.splice(at, end - at, prefix);
+  return at;
 }
 
 /** The longest prefix that two of the sorted strings share. */
@@ -51,8 +54,8 @@ function longestShared(sorted: readonly string[]): string {
   for (let i = 1; i < sorted.length; i++) {
     const a = sorted[i - 1] as string;
     const b = sorted[i] as string;
-    let length = 0;
-    while (length < a.length && a.charCodeAt(length) === b.charCodeAt(length)) length++;
+    if (a.charCodeAt(longest.length) !== b.charCodeAt(longest.length)) continue;
+    const length = sharedBy(a, b);
     if (length > longest.length) longest = a.slice(0, length);
   }
   // A slice would keep its source in memory, and is slower to compare.
