@@ -48,6 +48,14 @@ class Bench {
     await this.#apply(CommandKind.put, PutRequest.encode({ key: fromName(name), value: fromName(name) }));
   }
 
+  async deleteAll(): Promise<void> {
+    this.names.clear();
+    await this.#apply(
+      CommandKind.deleteRange,
+      DeleteRangeRequest.encode({ key: Buffer.of(0), rangeEnd: Buffer.of(0) }),
+    );
+  }
+
   async delete(name: string): Promise<void> {
     this.names.delete(name);
     await this.#apply(CommandKind.deleteRange, DeleteRangeRequest.encode({ key: fromName(name) }));
@@ -151,6 +159,16 @@ it('the first page after a start reads its own keys and at most two buckets', as
   expect(records).toBeLessThanOrEqual(3 + 2 * 8);
   expect(store.current('a/none')).toBeNull();
   expect(store.indexMisses).toEqual({ key: 1, bucket: 2, range: 0 });
+});
+
+it('a count from the empty key omits the keys that a deletion of all keys has not swept yet', async () => {
+  const bench = await Bench.open(await manyBuckets());
+  Object.assign(limits, { massDeletionKeys: 10 });
+  const all = { ...RangeRequest.empty(), rangeEnd: Buffer.of(0), countOnly: true };
+  const response = new Promise((resolve) => bench.store.onApplied(() => resolve(bench.store.range(all))));
+  await bench.deleteAll();
+  expect(await response).toMatchObject({ count: 0 });
+  await bench.store.close();
 });
 
 it.each([

@@ -122,6 +122,21 @@ it('caches a bucket for a range at once, and for missing keys only after several
   expect([await missesOf(isListed('k1050')), await missesOf(() => model.keys.lacks('k1070x'))]).toEqual([3, 10]);
 });
 
+it.each(['during', 'after'])('caches a bucket whose too large name is deleted %s its scan', async (when) => {
+  Object.assign(limits, { keyIndexBytesMax: 4_000 });
+  const long = 'x'.repeat(3_000);
+  const model = new Model(['a', long]);
+  const scan = model.scan();
+  if (when === 'during') model.set(long, false);
+  await scan;
+  model.check({ start: 'a', end: 'b' });
+  expect(model.keys.isScanDue).toBe(when === 'during');
+  model.set(long, false);
+  model.check({ start: 'a', end: 'b' });
+  await model.settle();
+  expect(model.keys.inspect().names).toEqual(['a']);
+});
+
 it.each([3, 90, 130])('corrects a count of %i for 100 keys', async (keyCount) => {
   Object.assign(limits, { bucketKeysMax: 8, bucketSplitsPerScan: 2 });
   const model = new Model(numbered(100), keyCount);

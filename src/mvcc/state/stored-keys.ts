@@ -21,6 +21,9 @@ export type ScanNames = (interval: Interval) => AsyncIterable<readonly string[]>
 
 type Change = readonly [name: string, exists: boolean];
 
+/** The misses of a bucket whose names do not fit in the cache. Another scan would be in vain until a key is deleted. */
+const TOO_LARGE = Number.NEGATIVE_INFINITY;
+
 export class StoredKeys {
   readonly buckets: KeyBuckets;
   /** Invariant: it holds exactly the stored keys of the buckets in `#cached`. */
@@ -155,6 +158,7 @@ export class StoredKeys {
       return;
     }
     if (this.#cached.has(bucket)) this.#setName(name, exists);
+    else if (!exists && this.#misses.get(bucket) === TOO_LARGE) this.#misses.delete(bucket);
     if (exists) this.#splitIfLarge(bucket);
     else this.#mergeIfSmall(bucket);
     this.#evictExcess();
@@ -238,8 +242,8 @@ export class StoredKeys {
 
   #install(bucket: Bucket, { bounds, rest, names }: BucketScan, changes: readonly Change[]): void {
     this.#due.delete(bucket);
-    // Another scan for names that are too large would be in vain.
-    this.#misses.set(bucket, names === undefined && bounds.length === 0 ? Number.NEGATIVE_INFINITY : 0);
+    const isTooLarge = names === undefined && bounds.length === 0 && changes.every(([, exists]) => exists);
+    this.#misses.set(bucket, isTooLarge ? TOO_LARGE : 0);
     const parts = [bucket];
     for (const { start, count } of bounds) parts.push(this.buckets.split(parts.at(-1) as Bucket, start, count));
     if (rest === undefined) this.#schedule(parts.pop() as Bucket);

@@ -200,7 +200,7 @@ export class Versions {
 
   // ---- ranges ----
 
-  #iterate(key: Uint8Array, end: Uint8Array, options?: { limit?: number; keysOnly?: boolean }): StoreIterator {
+  #iterate(key: Uint8Array, end: Uint8Array, options?: { limit?: number }): StoreIterator {
     return this.#disk.iterate({ ...currentRange(Tag.current, key, upperBound(end)), ...options });
   }
 
@@ -213,7 +213,7 @@ export class Versions {
   }
 
   #merged(key: Uint8Array, end: Uint8Array, options: MergeOptions): AsyncGenerator<Current[]> {
-    const over = this.#changesIn(key, end);
+    const over = this.#changesIn(toName(key), endOf(end) ?? NO_END);
     // The iterator takes its snapshot here, in the same tick as `over` was collected.
     return merge(this.#iterate(key, end), over, options);
   }
@@ -354,13 +354,14 @@ export class Versions {
 
   /** Like `scanStored`, for the names alone. */
   scanNames({ start, end }: Interval): AsyncGenerator<string[]> {
-    const [key, to] = [fromName(start), end === NO_END ? TO_LAST : fromName(end)];
-    return mergeNames(this.#iterate(key, to, { keysOnly: true }), this.#changesIn(key, to));
+    // Unlike in a request, an end of "\0" is an ordinary bound here.
+    const range = currentRange(Tag.current, fromName(start), end === NO_END ? undefined : fromName(end));
+    return mergeNames(this.#disk.iterate({ ...range, keysOnly: true }), this.#changesIn(start, end));
   }
 
-  /** The unflushed changes in [key, end), in order. */
-  #changesIn(key: Uint8Array, end: Uint8Array): NamedVersion[] {
-    return this.#resident.changesIn(toName(key), endOf(end) ?? NO_END).sort((a, b) => (a[0] < b[0] ? -1 : 1));
+  /** The unflushed changes in [start, end), in order. */
+  #changesIn(start: string, end: string): NamedVersion[] {
+    return this.#resident.changesIn(start, end).sort((a, b) => (a[0] < b[0] ? -1 : 1));
   }
 
   /**
