@@ -15,6 +15,8 @@
 //   the two partitions: in their logs, or in their state.
 // - `standby`, `standby-flushed`: format 9. A switchover has made a cluster with two partitions the standby, in epoch 1.
 //   It has then copied a lease and a transaction that both have keys in the two partitions.
+// - `buckets-flushed`: format 9, with the counts of the key index in two records. Its buckets had at most 8 keys. Of the
+//   keys k/1000 to k/1399, those from k/1100 to k/1149 were deleted, which left unused slots.
 // Each comes from a single-member cluster that was killed. The exceptions are `*-flushed`, which were stopped, and
 // `given-a-snapshot`, which comes from one of three members after it received a snapshot from the leader.
 
@@ -24,6 +26,7 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { checkStore } from '../../jepsen-lite/checking/store.js';
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
+import { RangeRequest } from '../../proto/gen/rpc.js';
 import { StandbyService } from '../../proto/gen/standby.js';
 import { UpgradeService } from '../../proto/gen/upgrade.js';
 import { Client, op } from '../../src/client/index.js';
@@ -266,6 +269,17 @@ it.each(['standby', 'standby-flushed'])(
     expect(await member.stop()).toBe(0);
   },
 );
+
+it('buckets-flushed: the stored counts are used, and match the keys', async () => {
+  const states = await openStateStore({ disk: new RealDisk() }, `${unpacked('buckets-flushed')}/member/state`);
+  const store = await openMvcc({ self: 1n, state: await states.openGroup(1), quotaBytes: 0, sequenced: true });
+  const [key, rangeEnd] = [Buffer.from('k/1050'), Buffer.from('k/1350')];
+  expect(store.countMax(key, rangeEnd)).toBeLessThanOrEqual(250 + 2 * 8);
+  expect(await store.range({ ...RangeRequest.empty(), key, rangeEnd, countOnly: true })).toMatchObject({ count: 250 });
+  expect((await checkStore(store)).problems).toEqual([]);
+  await store.close();
+  await states.close();
+});
 
 it('a member with data from before users existed sets the root password', async () => {
   const file = join(folder, 'password');
