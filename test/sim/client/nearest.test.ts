@@ -100,6 +100,8 @@ it('stale reads and keep-alives stay in the region, and are spread over its memb
   await scene.warmUp();
   // The leader finds its fastest quorum within three rounds.
   for (let i = 0; i < 3; i++) await scene.wait(client.kv.get(key));
+  // If one of these rounds was slow, the client has probed all followers. That concerns only linearizable reads.
+  scene.reads.length = 0;
   const bounded = { maxStalenessMs: 200 };
   expect(await scene.slowestMs(() => client.kv.get(key, { serializable: true }))).toBeLessThan(TARGET_MS);
   expect(await scene.slowestMs(() => client.kv.get(key, bounded))).toBeLessThan(TARGET_MS);
