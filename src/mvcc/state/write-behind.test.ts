@@ -182,7 +182,8 @@ describe('a failed flush', () => {
     const [view, past] = [store.frozen(), store.range({ ...RangeRequest.empty(), key: KEY, revision: 2 })];
     await expect(applied).rejects.toThrow('no space left');
     await expect(view).rejects.toThrow('server stopped');
-    await expect(past).rejects.toThrow('server stopped');
+    // A read of a recent revision needs no flush.
+    expect((await past).kvs).toMatchObject([{ modRevision: 2, value: Buffer.from('1') }]);
     // The disk has space again, but the failed flush's changes are lost, so the store must not continue.
     state.isFull = false;
     await expect(store.frozen()).rejects.toThrow();
