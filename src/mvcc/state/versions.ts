@@ -25,8 +25,8 @@ import {
   valueBytesOf,
   writeCurrent,
 } from '../format/state-records.js';
-import type { History, HistoryReader } from '../history/history-types.js';
-import { resolve, type Search, searchOf } from '../history/resolve.js';
+import type { History } from '../history/history-types.js';
+import { type Search, searchOf } from '../history/resolve.js';
 import { CurrentCache, cachedBytes } from './cache.js';
 import type { KeyBuckets } from './key-buckets.js';
 import { KeyIndex } from './key-index.js';
@@ -34,6 +34,7 @@ import type { KeyLog } from './key-log.js';
 import { type MergeOptions, merge, mergeNames } from './merged-scan.js';
 import { type PendingDeletion, PendingDeletions } from './pending-deletions.js';
 import { type NamedVersion, ResidentVersions } from './resident-versions.js';
+import { withValues } from './scanned-values.js';
 import { SharedRanges } from './shared-ranges.js';
 import type { StoredKeys } from './stored-keys.js';
 
@@ -192,7 +193,7 @@ export class Versions {
       names.length === 1 ? 1 : Math.min(limits.movePageScanKeys, this.count(key, end) || Number.POSITIVE_INFINITY);
     const isHidden = (stored: Current): boolean => !wanted.delete(toName(stored.kv.key)) || deletions.hides(stored);
     const scan = merge(this.#iterate(key, end, { limit }), [], { batchKeys: limit, isHidden });
-    for await (const currents of this.#withValues(scan, this.history.open()))
+    for await (const currents of withValues(scan, this.history.open(), this))
       for (const current of currents) this.#resident.fill(toName(current.kv.key), current, epoch);
     // Cache a miss only for a single key. With several keys, the limit may have ended the scan early.
     if (names.length === 1) for (const name of wanted) this.#resident.fill(name, null, epoch);
@@ -220,7 +221,7 @@ export class Versions {
 
   /** Scans the newest versions in [key, end), in order, as of this call. */
   scan(key: Uint8Array, end: Uint8Array, options: ScanOptions = {}): AsyncGenerator<Current[]> {
-    return this.#withValues(this.scanVisible(key, end, options), this.history.open(), options.values ?? options.wanted);
+    return withValues(this.scanVisible(key, end, options), this.history.open(), this, options.values ?? options.wanted);
   }
 
   /** Like `scan`, but the versions may lack their values. The wanted ones come from memory as far as possible. */
@@ -261,29 +262,6 @@ export class Versions {
         out.push(current);
       }
       next = `${names.at(-1)}\0`;
-    }
-  }
-
-  /** Adds the values of the first `count` versions, and closes the reader. */
-  async *#withValues(
-    scan: AsyncGenerator<Current[]>,
-    reader: HistoryReader,
-    count = Number.POSITIVE_INFINITY,
-  ): AsyncGenerator<Current[]> {
-    const left = { count };
-    try {
-      for await (const stored of scan) {
-        if (left.count <= 0 || stored.every(({ separateBytes }) => separateBytes === undefined)) {
-          left.count -= stored.length;
-          yield stored;
-          continue;
-        }
-        const searches = stored.map((one) => Object.assign(this.search(one), { one }));
-        for await (const ended of resolve(reader, searches, left))
-          yield ended.map(({ kv, one }) => ({ kv: kv as KeyValue, sub: one.sub, came: one.came }));
-      }
-    } finally {
-      reader.close();
     }
   }
 

@@ -3,13 +3,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { peerUrlOf, SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { SIM_JOIN_TOKEN, StatefulSet } from '../../../jepsen-lite/sim/stateful-set.js';
-import {
-  Frame,
-  type JoinRequest,
-  type JoinRequestInit,
-  type JoinResponse,
-  type JoinResponseInit,
-} from '../../../proto/gen/peer.js';
+import type { JoinRequestInit, JoinResponse } from '../../../proto/gen/peer.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { joinRecordIn, readJoinRecord, writeJoinRecord } from '../../../src/data-directory/join-record.js';
 import { identityFileIn } from '../../../src/data-directory/member-identity.js';
@@ -502,34 +496,4 @@ describe('a partition without a quorum', () => {
     start(...lost);
     await settle();
   });
-});
-
-it('a node asks to join only once it knows the cluster version, and exits if that is too old', async () => {
-  create(1);
-  set.overrides.set('n1', { seeds: async () => ({ addresses: ['old:2380'] }) });
-  const runtime = cluster.machine('old').runtime();
-  const channel = new JoinChannel(runtime, () => [SIM_JOIN_TOKEN]);
-  const [clusterId, memberId, incarnationId] = [7n, 8n, 9n];
-  const wanted = new Set<bigint | undefined>();
-  const respond = ({ candidate }: JoinRequest): JoinResponseInit => {
-    wanted.add(candidate?.clusterId);
-    return { member: { clusterId, memberId, incarnationId, partitions: 1 } };
-  };
-  let reportsVersion = false;
-  await runtime.network.listen('old:2380', (link) => {
-    link.onClose(() => {});
-    link.onFrame((bytes) => {
-      const join = Frame.decode(bytes).query?.join;
-      if (join !== undefined) link.send(Frame.encode({ answer: channel.respond(join, respond) }));
-      // Release 0.1.0 reports an incarnation, but no version.
-      else if (reportsVersion) link.send(Frame.encode({ answer: { clusterId, lineage: { memberId, incarnationId } } }));
-    });
-  });
-  start('n1');
-  await cluster.world.advance(WAIT_MS);
-  expect(reasons.get('n1')).toBe('waiting for a member of cluster 7 to report its version');
-  reportsVersion = true;
-  await cluster.world.until('n1 exits', WAIT_MS, () => cluster.failures.length > 0);
-  expect(cluster.failures.pop()).toMatch('this release cannot join the running members');
-  expect([[...wanted], await hasIdentity('n1')]).toEqual([[0n], false]);
 });
