@@ -131,8 +131,8 @@ function targetsAmong(view: PlannerView, replicationFactor: number, ledger: Spac
 /** Counts every replica that takes space or soon will: planned, arriving, leaving, and not yet deleted. */
 export function ledgerInFlight({ space, table, partitions }: PlannerView): SpaceLedger {
   const ledger = new SpaceLedger(space, table.voters);
-  for (const { number, conf } of partitions) for (const id of membersOf(conf)) ledger.add(id, number);
-  for (const [id, { replicas = [] }] of space?.members ?? []) for (const number of replicas) ledger.add(id, number);
+  for (const { number, conf } of partitions) for (const id of membersOf(conf)) ledger.addUnplaced(id, number);
+  for (const [id, { replicas = [] }] of space?.members ?? []) for (const number of replicas) ledger.addUnplaced(id, number);
   return ledger;
 }
 

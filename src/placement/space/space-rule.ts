@@ -2,6 +2,7 @@
 // (docs/design/partitions.md). Pure.
 
 import { bytesText } from '../../bytes.js';
+import { getOrAdd } from '../../collections.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { countedCopies } from '../../mvcc/eval/request-checks.js';
@@ -133,6 +134,8 @@ export function refuseIfShort(what: string, shortage: Shortage | undefined): voi
 export class SpaceLedger {
   readonly #view: SpaceView;
   readonly #held = new Map<NodeId, Set<number>>();
+  /** The part of `#held` that is not placed on its member. */
+  readonly #unplaced = new Map<NodeId, Set<number>>();
 
   constructor(view: SpaceView | undefined, holders: Iterable<readonly [partition: number, ids: Iterable<NodeId>]>) {
     this.#view = view ?? UNLIMITED_SPACE;
@@ -141,6 +144,14 @@ export class SpaceLedger {
 
   add(id: NodeId, partition: number): void {
     this.#held.set(id, (this.#held.get(id) ?? new Set<number>()).add(partition));
+    this.#unplaced.get(id)?.delete(partition);
+  }
+
+  /** Adds a replica that takes space on its member, but may be leaving or gone, and so is no reason to fill another one. */
+  addUnplaced(id: NodeId, partition: number): void {
+    if (this.#held.get(id)?.has(partition)) return;
+    this.add(id, partition);
+    getOrAdd(this.#unplaced, id, () => new Set()).add(partition);
   }
 
   remove(id: NodeId, partition: number): void {
@@ -188,19 +199,20 @@ export class SpaceLedger {
 
   /** Whether another holder of one of the partitions has no more of its quota left than `id` would have. */
   #hasFullerHolder(id: NodeId, partitions: readonly number[]): boolean {
-    const left = this.#bytesLeft(id, partitions);
+    const left = this.#bytesLeft(id, this.storedBy(id, partitions));
     const count = new Set([...(this.#held.get(id) ?? []), ...partitions]).size;
     return [...this.#held].some(([other, held]) => {
-      if (other === id || !partitions.some((partition) => held.has(partition))) return false;
-      const otherLeft = this.#bytesLeft(other, []);
-      return otherLeft <= left || (count <= held.size && UNEVEN_SHARE * otherLeft <= left);
+      const placed = [...held].filter((partition) => !this.#unplaced.get(other)?.has(partition));
+      if (other === id || !partitions.some((partition) => placed.includes(partition))) return false;
+      const otherLeft = this.#bytesLeft(other, this.#sizeOf(placed));
+      return otherLeft <= left || (count <= placed.length && UNEVEN_SHARE * otherLeft <= left);
     });
   }
 
-  #bytesLeft(id: NodeId, added: readonly number[]): number {
+  #bytesLeft(id: NodeId, stored: StoredSize): number {
     const { quotaBytes } = this.#spaceOf(id);
     const limit = quotaBytes > 0 ? quotaBytes : Number.MAX_SAFE_INTEGER;
-    return limit - chargedBytes(this.storedBy(id, added), quotaBytes);
+    return limit - chargedBytes(stored, quotaBytes);
   }
 
   #sizeOf(partitions: readonly number[]): StoredSize {
