@@ -1,8 +1,7 @@
 // Reads the names of a bucket's keys, and finds the bounds at which a large bucket is split.
 
-import { fromName, toName } from '../../bytes.js';
+import { fromName, sharedBy, toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
-import { sharedBy } from '../../bytes.js';
 
 export interface BucketScan {
   /** The keys before each bound, counted from the previous one. */

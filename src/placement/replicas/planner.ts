@@ -132,7 +132,8 @@ function targetsAmong(view: PlannerView, replicationFactor: number, ledger: Spac
 export function ledgerInFlight({ space, table, partitions }: PlannerView): SpaceLedger {
   const ledger = new SpaceLedger(space, table.voters);
   for (const { number, conf } of partitions) for (const id of membersOf(conf)) ledger.addUnplaced(id, number);
-  for (const [id, { replicas = [] }] of space?.members ?? []) for (const number of replicas) ledger.addUnplaced(id, number);
+  for (const [id, { replicas = [] }] of space?.members ?? [])
+    for (const number of replicas) ledger.addUnplaced(id, number);
   return ledger;
 }
 

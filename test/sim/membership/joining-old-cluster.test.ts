@@ -12,11 +12,16 @@ const WAIT_MS = 8_000;
 
 it('a node asks to join only once it knows the cluster version, and exits if that is too old', async () => {
   let waitReason: unknown;
-  const cluster = new SimCluster(1, 1, {}, {
-    log: (_node, _level, message, { reason }) => {
-      if (message === 'waiting to join a cluster') waitReason = reason;
+  const cluster = new SimCluster(
+    1,
+    1,
+    {},
+    {
+      log: (_node, _level, message, { reason }) => {
+        if (message === 'waiting to join a cluster') waitReason = reason;
+      },
     },
-  });
+  );
   const set = new StatefulSet(cluster, true);
   set.overrides.set('n1', { seeds: async () => ({ addresses: ['old:2380'] }) });
   const runtime = cluster.machine('old').runtime();

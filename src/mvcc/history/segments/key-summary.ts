@@ -25,7 +25,9 @@ export class KeySummary {
       this.#spans.push(span);
     }
     const { prefixes } = span;
-    const name = toName(key.length > limits.keySummaryPrefixBytes ? key.subarray(0, limits.keySummaryPrefixBytes) : key);
+    const name = toName(
+      key.length > limits.keySummaryPrefixBytes ? key.subarray(0, limits.keySummaryPrefixBytes) : key,
+    );
     const recent = prefixes[this.#recent];
     if (recent !== undefined && name.startsWith(recent)) return;
     this.#recent = insert(prefixes, name);
