@@ -62,6 +62,9 @@ export async function cachedBuild(commit: string): Promise<string> {
     await buildRelease(hash.trim(), source);
     // `dist` comes last, because it marks the build as complete.
     for (const name of ['package.json', 'dist']) renameSync(join(source, name), join(folder, name));
+  } catch (error) {
+    // Another process may have finished the same build first.
+    if (!existsSync(join(folder, 'dist'))) throw error;
   } finally {
     rmSync(source, { recursive: true });
   }
