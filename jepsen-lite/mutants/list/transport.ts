@@ -22,6 +22,11 @@ export const transportMutants: readonly Mutant[] = [
     what: 'Forwarded keep-alives are queued with forwarded writes: large puts end sessions.',
     patches: [
       { file: 'src/multiraft/transport/traffic-classes.ts', find: '  PeerMethod.leaseKeepAlive,\n', replace: '' },
+      {
+        file: 'src/multiraft/transport/traffic-classes.ts',
+        find: '  PeerMethod.txnExecute,\n',
+        replace: '  PeerMethod.txnExecute,\n  PeerMethod.leaseKeepAlive,\n',
+      },
     ],
     hint: { search: 'network' },
   },
