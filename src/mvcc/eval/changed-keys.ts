@@ -1,8 +1,7 @@
 // The keys that a transaction, or a batch of them, has changed so far. Each later range must find its own among them
 // without comparing all.
 
-import { toName } from '../../bytes.js';
-import { isSingle, isToLast } from '../format/key-range.js';
+import { intervalOfRange } from '../format/key-range.js';
 import { KeySet } from '../state/key-set.js';
 import type { Bounds } from './scan.js';
 
@@ -26,8 +25,7 @@ export class ChangedKeys<Change> {
       this.#ordered = new KeySet();
       for (const name of [...this.#byName.keys()].sort()) this.#ordered.add(name);
     }
-    const start = toName(key);
-    const end = isSingle(rangeEnd) ? `${start}\0` : isToLast(rangeEnd) ? undefined : toName(rangeEnd);
+    const { start, end } = intervalOfRange(key, rangeEnd);
     return this.#ordered.names(start, end, Number.POSITIVE_INFINITY).map((name) => this.#byName.get(name) as Change);
   }
 }
