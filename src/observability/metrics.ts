@@ -195,6 +195,11 @@ function addMvcc(sources: Sources, services: Services): void {
     'Reads at a revision older than the log of created and deleted keys, which may scan their whole range.',
     () => sum(services, (group) => group.store.historyScans),
   );
+  sources.counter(
+    'hexkeep_watch_skipped_changes_total',
+    'Changes of other keys that watches have read from history while catching up.',
+    () => sum(services, (group) => group.store.skippedChanges),
+  );
   sources.gauge('etcd_mvcc_db_total_size_in_bytes', 'Bytes that count against the space quota.', () =>
     countedBytes(services.router.groups),
   );

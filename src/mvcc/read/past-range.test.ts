@@ -130,6 +130,8 @@ it('no read of uncached keys looks beyond its last one, even after a mass deleti
   }
   expect([state.overruns, store.historyScans]).toEqual([0, 0]);
   expect([(await store.range({ ...ALL, revision })).kvs.length, store.historyScans]).toEqual([400, 1]);
+  await store.pinHistory().read(async (range) => void (await range({ ...ALL, revision }, () => undefined)));
+  expect(store.historyScans).toBe(2);
 });
 
 it('a long range comes from the cache, up to a limit', async () => {

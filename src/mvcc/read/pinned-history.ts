@@ -47,6 +47,7 @@ export function rangeIn(
   r: RangeRequest,
   take?: TakeKeys,
 ): Promise<RangeResponse> {
+  memory.historyScans++;
   const { versions } = memory;
   const { key, rangeEnd: end, revision } = r;
   const wanted = versionsRead(r);

@@ -74,8 +74,8 @@ export class MvccReads {
   protected readonly writes: WriteBehind;
   /** The member's storage quota, shared by all of its groups. */
   readonly quotaBytes: number;
-  /** Counts the reads at a revision that the key log does not reach. */
-  historyScans = 0;
+  /** Counts the changes of other keys that were read in search of a watch's events. */
+  skippedChanges = 0;
   /** By the counters of a state, which are replaced with it. */
   readonly #pageCounts = new WeakMap<object, PageCounts>();
 
@@ -362,6 +362,10 @@ export class MvccReads {
     return withRevision(await this.#pages.shape(scan, r, revision, take, count, counted), revision);
   }
 
+  get historyScans(): number {
+    return this.memory.historyScans;
+  }
+
   get sharedRanges(): SharedRanges {
     return this.memory.versions.sharedRanges;
   }
@@ -391,7 +395,6 @@ export class MvccReads {
     const at = r.revision || revision;
     const undone = rangeUndone(memory, state.pages, this.writes.pause, { ...r, revision: at }, take);
     if (undone !== undefined) return withRevision(await undone, revision);
-    this.historyScans++;
     const { view, compactRevision } = await this.writes.frozen(at);
     try {
       if (r.revision > 0 && r.revision < compactRevision) throw errors.compacted();
@@ -415,7 +418,7 @@ export class MvccReads {
   protected async scan(scan: Scan): Promise<void> {
     if (scan.revision === 0) return readNewest(this.memory.versions, scan);
     return readPast(this.memory.versions, scan, this.writes.pause, async () => {
-      this.historyScans++;
+      this.memory.historyScans++;
       return (await this.writes.frozen(scan.revision, true)).view;
     });
   }
@@ -449,7 +452,7 @@ export class MvccReads {
   /** Like `history` with `omitsLarge`, for the events of `keys`. No later change may get a revision up to `to`. */
   watchedHistory(from: number, to: number, eventsMax: number, keys: WatchedKeys, pin?: HistoryPin): Promise<Stretch> {
     return this.#readHistory(from, to, pin, (history, compactRevision) =>
-      readWatchedHistory(history, from, to, eventsMax, keys, compactRevision),
+      readWatchedHistory(history, from, to, eventsMax, keys, compactRevision, this),
     );
   }
 

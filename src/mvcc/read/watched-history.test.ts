@@ -40,6 +40,8 @@ it('reads no blocks for keys between busy ones, and finds the same without a sum
     store.watchedHistory(2, 101, 5, new WatchedKeys([{ start, end: `${start}~`, prevKv: false }]));
   expect(await read(replica, 'b/')).toEqual({ batches: [], covered: 101 });
   expect(decoded).not.toHaveBeenCalled();
+  expect(await read(restarted, 'b/')).toEqual({ batches: [], covered: 101 });
+  expect([replica.store.skippedChanges, restarted.store.skippedChanges]).toEqual([0, 100]);
   for (const one of [replica, restarted])
     expect(await read(one, 'c/99')).toMatchObject({ batches: [{ revision: 101 }], covered: 101 });
 });

@@ -33,6 +33,7 @@ class KeyFilter implements ChangeFilter {
   readonly #from: number;
   readonly #to: number;
   #skippedBytes = 0;
+  skippedChanges = 0;
   /** Invariant: the scan has rejected no wanted change of [from, to] below this revision. */
   endedAt = Number.POSITIVE_INFINITY;
 
@@ -50,6 +51,7 @@ class KeyFilter implements ChangeFilter {
     if (revision < this.#from || !this.#continuesAt(revision)) return false;
     if (isKeyWithin(this.#intervals, name)) return true;
     this.#skippedBytes += bytes;
+    this.skippedChanges++;
     return false;
   }
 
@@ -81,10 +83,12 @@ export async function readWatchedHistory(
   eventsMax: number,
   keys: WatchedKeys,
   prevFrom: number,
+  totals: { skippedChanges: number },
 ): Promise<Stretch> {
   const filter = new KeyFilter(keys.all, from, to);
   const prevKv = (key: Uint8Array): boolean => isKeyWithin(keys.withPrevious, toName(key));
   const found = await readHistory(history, from, to, eventsMax, prevKv, prevFrom, true, filter);
+  totals.skippedChanges += filter.skippedChanges;
   if (filter.endedAt === from && from <= to) {
     // Rare branch: one revision has more changes of other keys than a read may skip
     return { batches: [{ revision: from, events: [], isOmitted: true }], covered: from };

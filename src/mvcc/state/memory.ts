@@ -43,6 +43,8 @@ export class Memory implements BaseState {
   readonly idempotency = new IdempotencyTable();
   readonly pins = new HistoryPins();
   counters = newCounters();
+  /** Counts the reads at a revision that the key log does not reach. */
+  historyScans = 0;
   appliedIndex = 0;
   appliedTerm = 0;
   /**
