@@ -14,7 +14,17 @@ const { PAGES, urlOf } = await import(new URL('../../site/pages.mjs', import.met
 const paths: readonly string[] = PAGES.map(urlOf);
 
 const PHONE = { width: 360, height: 740 };
+/** The narrowest windows in which examples must fit: without the outline beside them, and with it. */
+const LAPTOP_WIDTHS = [1_280, 1_536];
+/** Headless Chromium hides its scrollbar, which takes this much of a real window. */
+const SCROLLBAR = 'html { padding-right: 15px }';
 const DESKTOP = { width: 1_400, height: 900 };
+
+interface CodeBlock {
+  readonly language: string;
+  readonly isCut: boolean;
+  readonly wrapped: readonly string[];
+}
 
 let folder: string;
 let server: Server | undefined;
@@ -123,4 +133,40 @@ it('every page shows its title and images, and fits a phone', async () => {
     await open(path);
     for (const fault of await page.evaluate<string[]>(faults)) problems.push(`${path}: ${fault}`);
   }
+});
+
+it('a laptop shows all code without scrolling, and wraps no example or diagram', async () => {
+  const blocks = `[...document.querySelectorAll('.vp-doc pre')].map((pre) => ({
+    language: /language-(\\w*)/.exec(pre.parentElement.className)[1],
+    isCut: pre.scrollWidth > pre.clientWidth || pre.getBoundingClientRect().right > innerWidth,
+    wrapped: [...pre.querySelectorAll('.line')]
+      .filter((line) => line.offsetHeight > 1.5 * parseFloat(getComputedStyle(line).lineHeight))
+      .map((line) => line.textContent),
+  }))`;
+  let wrappedOutputs = 0;
+  for (const path of paths.filter((path) => textAt(BASE + path)?.includes('<pre'))) {
+    await open(path);
+    await page.addStyleTag({ content: SCROLLBAR });
+    const isGenerated = /reference\/(client|kvctl)\./.test(path);
+    for (const width of LAPTOP_WIDTHS) {
+      await page.setViewportSize({ ...DESKTOP, width });
+      for (const { language, isCut, wrapped } of await page.evaluate<CodeBlock[]>(blocks)) {
+        if (isCut) problems.push(`${path} at ${width} px: a block of ${language} is cut off`);
+        // The text blocks of the design pages are diagrams.
+        const isOutput = ['text', 'json'].includes(language) && !path.includes('/design/');
+        if (isOutput) wrappedOutputs += wrapped.length;
+        else if (!isGenerated) problems.push(...wrapped.map((line) => `${path} at ${width} px wraps: ${line}`));
+      }
+    }
+  }
+  // The guides quote some long lines, which shows that wrapping is detected.
+  expect(wrappedOutputs).toBeGreaterThan(0);
+});
+
+it.each(LAPTOP_WIDTHS)('the outline leads to a section at %i px', async (width) => {
+  await page.setViewportSize({ ...DESKTOP, width });
+  await open('/docs/guide/recipes/dispatcher.html');
+  if (width === LAPTOP_WIDTHS[0]) await page.getByRole('button', { name: 'On this page' }).click();
+  await page.getByRole('link', { name: 'Run it', exact: true }).click();
+  await page.waitForURL(/#run-it$/);
 });
