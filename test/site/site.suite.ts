@@ -135,28 +135,36 @@ it('every page shows its title and images, and fits a phone', async () => {
   }
 });
 
-it('a laptop shows all code without scrolling, and wraps no example or diagram', async () => {
-  const blocks = `[...document.querySelectorAll('.vp-doc pre')].map((pre) => ({
-    language: /language-(\\w*)/.exec(pre.parentElement.className)[1],
-    isCut: pre.scrollWidth > pre.clientWidth || pre.getBoundingClientRect().right > innerWidth,
-    wrapped: [...pre.querySelectorAll('.line')]
-      .filter((line) => line.offsetHeight > 1.5 * parseFloat(getComputedStyle(line).lineHeight))
-      .map((line) => line.textContent),
-  }))`;
+/** Lays out another page's content in the open page, which costs far less than loading it, and measures its code. */
+const codeBlocksOf = (html: string): Promise<CodeBlock[]> =>
+  page.evaluate(`{
+    const content = new DOMParser().parseFromString(${JSON.stringify(html)}, 'text/html').querySelector('.vp-doc');
+    document.querySelector('.vp-doc').replaceWith(content);
+    const blocks = [...content.querySelectorAll('pre')].map((pre) => ({
+      language: /language-(\\w*)/.exec(pre.parentElement.className)[1],
+      isCut: pre.scrollWidth > pre.clientWidth || pre.getBoundingClientRect().right > innerWidth,
+      wrapped: [...pre.querySelectorAll('.line')]
+        .filter((line) => line.offsetHeight > 1.5 * parseFloat(getComputedStyle(line).lineHeight))
+        .map((line) => line.textContent),
+    }));
+    content.replaceChildren();
+    blocks;
+  }`);
+
+it.each(LAPTOP_WIDTHS)('at %i px no code is cut off, and no example or diagram wraps', async (width) => {
+  await page.setViewportSize({ ...DESKTOP, width });
+  await open('/docs/guide/recipes/dispatcher.html');
+  await page.addStyleTag({ content: SCROLLBAR });
   let wrappedOutputs = 0;
-  for (const path of paths.filter((path) => textAt(BASE + path)?.includes('<pre'))) {
-    await open(path);
-    await page.addStyleTag({ content: SCROLLBAR });
+  for (const path of paths) {
+    const html = textAt(BASE + path) ?? '';
+    if (!html.includes('<pre')) continue;
     const isGenerated = /reference\/(client|kvctl)\./.test(path);
-    for (const width of LAPTOP_WIDTHS) {
-      await page.setViewportSize({ ...DESKTOP, width });
-      for (const { language, isCut, wrapped } of await page.evaluate<CodeBlock[]>(blocks)) {
-        if (isCut) problems.push(`${path} at ${width} px: a block of ${language} is cut off`);
-        // The text blocks of the design pages are diagrams.
-        const isOutput = ['text', 'json'].includes(language) && !path.includes('/design/');
-        if (isOutput) wrappedOutputs += wrapped.length;
-        else if (!isGenerated) problems.push(...wrapped.map((line) => `${path} at ${width} px wraps: ${line}`));
-      }
+    for (const { language, isCut, wrapped } of await codeBlocksOf(html)) {
+      if (isCut) problems.push(`${path} cuts off a block of ${language}`);
+      // The text blocks of the design pages are diagrams.
+      if (['text', 'json'].includes(language) && !path.includes('/design/')) wrappedOutputs += wrapped.length;
+      else if (!isGenerated) problems.push(...wrapped.map((line) => `${path} wraps: ${line}`));
     }
   }
   // The guides quote some long lines, which shows that wrapping is detected.
