@@ -15,6 +15,7 @@ import { encodeCommand, stamp, takesRevision } from './format/command.js';
 import { getDeferredDeletions } from './format/deferred-deletions.js';
 import { attachmentRange } from './format/state-records.js';
 import { pagesOf } from './read/revision-page.js';
+import { WatchedKeys } from './read/watched-history.js';
 import { WriteBehind } from './state/write-behind.js';
 import { type MvccStore, openMvcc } from './state-machine.js';
 import { type ApplyResult, CommandKind, type MvccEvent } from './state-machine-types.js';
@@ -72,6 +73,17 @@ async function stored(store: MvccStore): Promise<string> {
   ]);
 }
 
+/** The sweep is held up meanwhile, so a read that waited for it would never end. */
+async function expectSameEvents(sliced: MvccStore, atOnce: MvccStore, start: string): Promise<void> {
+  const interval = { start, end: `${start}\0`, prevKv: true };
+  const [keys, to] = [new WatchedKeys([interval]), sliced.revision];
+  const from = Math.max(to - 3, sliced.compactRevision + 1);
+  if (from > to || sliced.sweepAt(from, interval) !== undefined) return;
+  const found = await sliced.watchedHistory(from, to, 1e9, keys);
+  expect(found.covered).toBe(sliced.sweepAt(to, interval) === undefined ? to : to - 1);
+  expect(plain(found)).toBe(plain(await atOnce.watchedHistory(from, found.covered, 1e9, keys)));
+}
+
 function overlappingDeletions(random: SimRandom): Uint8Array {
   const key = (): Buffer => KEYS[random.below(KEYS.length)] as Buffer;
   const range = () => ({
@@ -110,6 +122,7 @@ async function compare(seed: number): Promise<number> {
   disk.flushed = async () => {
     flushes++;
     expect(await visible(sliced)).toBe(await visible(atOnce));
+    for (const key of KEYS) await expectSameEvents(sliced, atOnce, key.toString('latin1'));
     expect(await stored(await openMvcc({ ...options, state: disk.copy(new MemoryState()) }))).toBe(
       await stored(atOnce),
     );

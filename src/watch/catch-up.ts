@@ -11,6 +11,8 @@
 //
 // A watcher whose receiver has no buffer space reads up to its next event, and waits there. Without one it becomes synced.
 //
+// A watcher that has reached an unfinished mass deletion of its keys gets no round, because the read would wait for the sweep.
+//
 // Events applied while a chunk is being read are buffered and delivered right after it. Otherwise a watcher would never
 // catch up with a writer that is faster than one read.
 
@@ -57,6 +59,8 @@ export class CatchUp {
   #turnExpiry: Timer | undefined;
   /** The watchers that have been served from `#turn`, if another turn must follow. */
   #takers: Watcher[] = [];
+  /** The sweeps whose end starts a round. */
+  readonly #awaited = new WeakSet<Promise<void>>();
   #running = false;
   #closed = false;
   /** Whether the next round starts at the lowest position. */
@@ -119,6 +123,7 @@ export class CatchUp {
   /** Invalidates any read of past events in progress, because the store was replaced. */
   restart(): void {
     this.#epoch++;
+    this.kick();
   }
 
   /** Cancels the watchers below `compactRevision`. A watcher at exactly that revision still finds all its events. */
@@ -130,7 +135,7 @@ export class CatchUp {
   }
 
   kick(): void {
-    if (this.#running || this.#closed || this.#next() === undefined) return;
+    if (this.#running || this.#closed || this.#first(({ canAdvance }) => canAdvance) === undefined) return;
     this.#running = true;
     this.#runtime.timers.defer(() => void this.#round());
   }
@@ -140,21 +145,35 @@ export class CatchUp {
     watcher.receiver.compacted(watcher, this.#feed.source.compactRevision);
   }
 
-  #next(): Watcher | undefined {
-    for (const watcher of this.#queue) if (watcher.canAdvance) return watcher;
+  /** Whether the watcher can use a read from `revision`, and would not make it wait for a sweep. */
+  readonly #canRead = (watcher: Watcher, revision = watcher.nextRevision): boolean => {
+    if (!watcher.canAdvance) return false;
+    const sweep = this.#feed.source.sweepAt?.(revision, watcher.interval);
+    if (sweep !== undefined && !this.#awaited.has(sweep)) {
+      // Rare branch: a watcher waits for the sweep of a mass deletion
+      this.#awaited.add(sweep);
+      const kick = (): void => this.kick();
+      sweep.then(kick, kick);
+    }
+    return sweep === undefined;
+  };
+
+  #first(isWanted: (watcher: Watcher) => boolean): Watcher | undefined {
+    for (const watcher of this.#queue) if (isWanted(watcher)) return watcher;
     return undefined;
   }
 
   #lowest(): Watcher | undefined {
     let lowest: Watcher | undefined;
     for (const watcher of this.#queue) {
-      if ((lowest === undefined || watcher.nextRevision < lowest.nextRevision) && watcher.canAdvance) lowest = watcher;
+      if ((lowest === undefined || watcher.nextRevision < lowest.nextRevision) && this.#canRead(watcher))
+        lowest = watcher;
     }
     return lowest;
   }
 
   async #round(): Promise<void> {
-    const head = this.#closed ? undefined : this.#servesLowest ? this.#lowest() : this.#next();
+    const head = this.#closed ? undefined : this.#servesLowest ? this.#lowest() : this.#first(this.#canRead);
     let delayMs = 0;
     if (head !== undefined) {
       try {
@@ -165,6 +184,7 @@ export class CatchUp {
     }
     this.#servesLowest = !this.#servesLowest && this.#queue.size > 0;
     this.#running = false;
+    if (head === undefined) return;
     if (delayMs === 0) this.kick();
     else this.#runtime.timers.after(delayMs, () => this.kick());
   }
@@ -180,7 +200,7 @@ export class CatchUp {
     const { source } = this.#feed;
     const to = this.#feed.lastRevision;
     const epoch = ++this.#epoch;
-    const readers = [...this.#queue].filter(({ nextRevision, canAdvance }) => nextRevision >= from && canAdvance);
+    const readers = [...this.#queue].filter((watcher) => watcher.nextRevision >= from && this.#canRead(watcher, from));
     const keys = new WatchedKeys(readers.map(({ interval }) => interval));
     this.#tail = [];
     this.#tailEvents = 0;

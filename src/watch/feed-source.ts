@@ -1,5 +1,6 @@
 // The interface between a feed and the source of its events. See source.ts for the implementations.
 
+import type { Interval } from '../mvcc/format/key-range.js';
 import type { Stretch } from '../mvcc/read/history.js';
 import type { WatchedKeys } from '../mvcc/read/watched-history.js';
 import type { MayChange, MvccEvent, RevisionEvents } from '../mvcc/state-machine-types.js';
@@ -36,6 +37,8 @@ export interface FeedSource {
   readonly ranges?: WatchedRanges | undefined;
   /** Like MvccStore.watchedHistory, but it may also return other events. `to` must be at or below `revision`. */
   history(from: number, to: number, eventsMax: number, keys: WatchedKeys): Promise<Stretch>;
+  /** See MvccStore.sweepAt. Only the sweeps of local replicas are known. */
+  sweepAt?(revision: number, keys: Interval): Promise<void> | undefined;
   /** Reads an omitted revision in pages. The events of different partitions are not in order. */
   pages(revision: number, prevKv: boolean): AsyncIterable<readonly MvccEvent[]>;
   /** Sets the listener. Call it once, before any event can occur. */

@@ -14,6 +14,7 @@
 import { MisledError } from '../errors/repair-errors.js';
 import { invariant } from '../errors.js';
 import { limits } from '../limits.js';
+import type { Interval } from '../mvcc/format/key-range.js';
 import type { Stretch } from '../mvcc/read/history.js';
 import type { WatchedKeys } from '../mvcc/read/watched-history.js';
 import { byPlace, hasLostPrevious, type MvccEvent, type RevisionEvents } from '../mvcc/state-machine-types.js';
@@ -126,6 +127,14 @@ export class MergedSource implements FeedSource {
     const last = omitted === undefined ? covered : covered - 1;
     const whole = merged(histories.map((batches) => batches.filter(({ revision }) => revision <= last)));
     return { batches: omitted === undefined ? whole : [...whole, omitted], covered };
+  }
+
+  sweepAt(revision: number, keys: Interval): Promise<void> | undefined {
+    for (const { source, until } of this.#parts) {
+      const sweep = until >= revision ? source.sweepAt?.(revision, keys) : undefined;
+      if (sweep !== undefined) return sweep;
+    }
+    return undefined;
   }
 
   async *pages(revision: number, prevKv: boolean): AsyncIterable<readonly MvccEvent[]> {

@@ -5,6 +5,7 @@ import type { GroupHandle } from '../multiraft/group-handle.js';
 import { KeptHistory } from '../multiraft/remote/kept-history.js';
 import { pageAtLeader } from '../multiraft/remote/replica-reader.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
+import type { Interval } from '../mvcc/format/key-range.js';
 import type { Stretch } from '../mvcc/read/history.js';
 import { pagesOf } from '../mvcc/read/revision-page.js';
 import type { WatchedKeys } from '../mvcc/read/watched-history.js';
@@ -56,6 +57,10 @@ export class GroupSource implements FeedSource {
 
   history(from: number, to: number, eventsMax: number, keys: WatchedKeys): Promise<Stretch> {
     return this.#group.store.watchedHistory(from, to, eventsMax, keys, this.kept.pinFor(from));
+  }
+
+  sweepAt(revision: number, keys: Interval): Promise<void> | undefined {
+    return this.#group.store.sweepAt(revision, keys);
   }
 
   pages(revision: number, prevKv: boolean): AsyncIterable<readonly MvccEvent[]> {
@@ -166,6 +171,10 @@ export class PlacedSource implements FeedSource {
     // from the leader then.
     const source = this.#active.revision < to ? this.#remote : this.#active;
     return source.history(from, to, eventsMax, keys);
+  }
+
+  sweepAt(revision: number, keys: Interval): Promise<void> | undefined {
+    return this.#active.sweepAt?.(revision, keys);
   }
 
   pages(revision: number, prevKv: boolean): AsyncIterable<readonly MvccEvent[]> {

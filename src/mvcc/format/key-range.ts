@@ -77,3 +77,9 @@ export function isWithin(intervals: readonly Interval[], start: string, end: str
 
 export const isKeyWithin = (intervals: readonly Interval[], name: string): boolean =>
   isWithin(intervals, name, `${name}\0`);
+
+/** `intervals` must be sorted and disjoint. */
+export function overlapsAny(intervals: readonly Interval[], { start, end }: Interval): boolean {
+  const next = intervals[firstIndex(0, intervals.length, (at) => (intervals[at] as Interval).end > start)];
+  return next !== undefined && next.start < end;
+}

@@ -449,11 +449,22 @@ export class MvccReads {
     );
   }
 
-  /** Like `history` with `omitsLarge`, for the events of `keys`. No later change may get a revision up to `to`. */
+  /**
+   * Like `history` with `omitsLarge`, for the events of `keys`. No later change may get a revision up to `to`. The result
+   * ends before an unfinished mass deletion of such keys. The read waits only for one at `from`.
+   */
   watchedHistory(from: number, to: number, eventsMax: number, keys: WatchedKeys, pin?: HistoryPin): Promise<Stretch> {
-    return this.#readHistory(from, to, pin, (history, compactRevision) =>
-      readWatchedHistory(history, from, to, eventsMax, keys, compactRevision, this),
-    );
+    const read = (history: HistoryReader, compactRevision: number): Promise<Stretch> => {
+      const unswept = this.memory.deletions.firstIn(from, to, keys.all);
+      const last = unswept === undefined ? to : unswept.record.revision - 1;
+      return readWatchedHistory(history, from, last, eventsMax, keys, compactRevision, this);
+    };
+    return this.#readHistory(from, from, pin, read, keys.all);
+  }
+
+  /** The sweep for which `watchedHistory` would wait, if it read these keys from `revision` on. */
+  sweepAt(revision: number, keys: Interval): Promise<void> | undefined {
+    return this.memory.deletions.firstIn(revision, revision, [keys])?.swept;
   }
 
   /** Returns the next events of one revision, starting at sub-revision `fromSub`. Throws `compacted`, like `history`. */
@@ -463,17 +474,18 @@ export class MvccReads {
     );
   }
 
-  /** Runs `read` on a history that has all changes of [from, to]. */
+  /** Runs `read` on a history that has all changes of [from, to], or at least those of `keys`. */
   async #readHistory<T>(
     from: number,
     to: number,
     pin: HistoryPin | undefined,
     read: (history: HistoryReader, compactRevision: number) => Promise<T>,
+    keys?: readonly Interval[],
   ): Promise<T> {
     const { memory } = this;
     // This may be called in the middle of a command, which has to end first.
-    do await memory.deletions.sweptIn(from, to);
-    while (memory.deletions.sweptIn(from, to) !== undefined);
+    do await memory.deletions.firstIn(from, to, keys)?.swept;
+    while (memory.deletions.firstIn(from, to, keys) !== undefined);
     const history = memory.history.open();
     const { compactRevision } = pin?.isValid ? pin : this;
     try {

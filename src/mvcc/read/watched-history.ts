@@ -1,9 +1,8 @@
 // Reads the events of some keys from history. The changes of other keys are skipped without being decoded.
 
 import { toName } from '../../bytes.js';
-import { firstIndex } from '../../collections.js';
 import { limits } from '../../limits.js';
-import { type Interval, isKeyWithin, isWithin, mergeIntervals, NO_END } from '../format/key-range.js';
+import { type Interval, isKeyWithin, isWithin, mergeIntervals, NO_END, overlapsAny } from '../format/key-range.js';
 import type { ChangeFilter, HistoryReader } from '../history/history-types.js';
 import { coveredBy, readHistory, type Stretch } from './history.js';
 
@@ -57,7 +56,7 @@ class KeyFilter implements ChangeFilter {
 
   mayAccept(revision: number, prefixes: readonly string[]): boolean {
     if (!this.#continuesAt(Math.max(revision, this.#from))) return false;
-    if (prefixes.some((prefix) => overlapsPrefix(this.#intervals, prefix))) return true;
+    if (prefixes.some((start) => overlapsAny(this.#intervals, { start, end: start + NO_END }))) return true;
     // Checking the prefixes costs less than scanning one block.
     this.#skippedBytes += limits.segmentBlockBytes;
     return false;
@@ -68,11 +67,6 @@ class KeyFilter implements ChangeFilter {
       this.endedAt = Math.min(this.endedAt, revision);
     return !this.hasEnded;
   }
-}
-
-function overlapsPrefix(intervals: readonly Interval[], prefix: string): boolean {
-  const next = intervals[firstIndex(0, intervals.length, (at) => (intervals[at] as Interval).end > prefix)];
-  return next !== undefined && next.start < prefix + NO_END;
 }
 
 /** Like `readHistory` with `omitsLarge`, for the events of `keys`. The result covers at least revision `from`. */

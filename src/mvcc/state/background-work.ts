@@ -106,7 +106,7 @@ export class BackgroundWork {
       // With a sequencer, writes at or below the compaction revision may still arrive. The next removal handles them.
       const to = Math.min(revision, compactRevision);
       if (removedRevision >= to) return;
-      await memory.deletions.sweptIn(0, to);
+      await memory.deletions.sweptUpTo(to);
       await Promise.all([work.flushed(), memory.pins.released(to)]);
       if (!work.isCancelled()) await memory.history.remove(to, work);
     });

@@ -10,6 +10,7 @@
 
 import { EMPTY } from '../../../proto/wire.js';
 import { fromName, toName } from '../../bytes.js';
+import { invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { unpinnedBatches } from '../format/feed.js';
 import { rangeOf } from '../format/key-range.js';
@@ -39,7 +40,8 @@ const tombstoneOf = (key: Uint8Array, modRevision: number): MvccEvent['kv'] => (
 
 /** Takes a hidden version out of the current state, and returns its event. */
 export function unlink(memory: Memory, deletion: PendingDeletion, name: string, old: Current): MvccEvent {
-  const { record } = deletion;
+  const { record, bounds } = deletion;
+  invariant(bounds.start <= name && name < bounds.end, 'a mass deletion has a key outside its bounds');
   memory.versions.unlink(name, old, memory.counters, memory.leases);
   deletion.addUnlinked(name, memory.history.unlink(old, record, memory.batch));
   const kv = tombstoneOf(old.kv.key, record.revision);

@@ -1,19 +1,32 @@
 // Decides which stored keys a mass deletion has already deleted for readers and commands (deletion-sweep.ts).
 
 import { toName } from '../../bytes.js';
-import { getOrAdd } from '../../collections.js';
+import { firstIndex, getOrAdd } from '../../collections.js';
 import { limits } from '../../limits.js';
 import type { DeferredDeletion } from '../format/deferred-deletions.js';
-import { type Interval, NO_END } from '../format/key-range.js';
+import { type Interval, NO_END, overlapsAny } from '../format/key-range.js';
 import { type Current, sinceOf } from '../format/state-records.js';
 import type { ChangeRef } from '../history/history-types.js';
 import type { LeaseKeys } from '../tables/lease-keys.js';
 import { KeySet } from './key-set.js';
 
+function boundsOf(sets: Iterable<LeaseKeys>): Interval | undefined {
+  let [first, last] = [NO_END, ''];
+  for (const keys of sets) {
+    for (const name of keys.outerNames()) {
+      if (name < first) first = name;
+      if (name > last) last = name;
+    }
+  }
+  return first === NO_END ? undefined : { start: first, end: `${last}\0` };
+}
+
 export class PendingDeletion {
   readonly record: DeferredDeletion;
   /** The keys that were attached to each of its leases. Empty for a range. */
   readonly leaseKeys: ReadonlyMap<bigint, LeaseKeys>;
+  /** Invariant: the sweep adds no change outside these bounds to the history. */
+  readonly bounds: Interval;
   /** The key and the sub-revision with which the sweep continues. */
   next: { readonly start: string; readonly sub: number };
   /** Keys that are no longer stored as current, and whose change is not in the history yet. */
@@ -30,6 +43,7 @@ export class PendingDeletion {
   constructor(record: DeferredDeletion, keysOf: (lease: bigint) => LeaseKeys) {
     this.record = this.next = record;
     this.leaseKeys = new Map(record.leases.map((id) => [id, keysOf(id)]));
+    this.bounds = boundsOf(this.leaseKeys.values()) ?? { start: record.start, end: record.end };
     this.swept = new Promise((resolve) => {
       this.#settle = resolve;
     });
@@ -93,9 +107,19 @@ export class PendingDeletions {
     return this.all.at(-1)?.swept;
   }
 
-  /** Like `swept`, for those with a revision in [from, to]. */
-  sweptIn(from: number, to: number): Promise<void> | undefined {
-    return this.all.findLast(({ record }) => from <= record.revision && record.revision <= to)?.swept;
+  /** Like `swept`, for those up to a revision. */
+  sweptUpTo(revision: number): Promise<void> | undefined {
+    return this.all.findLast(({ record }) => record.revision <= revision)?.swept;
+  }
+
+  /** The oldest one with a revision in [from, to] that may have keys in `intervals`, which are sorted and disjoint. */
+  firstIn(from: number, to: number, intervals?: readonly Interval[]): PendingDeletion | undefined {
+    const { all } = this;
+    for (let at = firstIndex(0, all.length, (i) => (all[i] as PendingDeletion).record.revision >= from); ; at++) {
+      const one = all[at];
+      if (one === undefined || one.record.revision > to) return undefined;
+      if (intervals === undefined || overlapsAny(intervals, one.bounds)) return one;
+    }
   }
 
   get delaysCommands(): boolean {

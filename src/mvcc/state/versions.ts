@@ -438,8 +438,7 @@ export class Versions {
     this.deletions = this.deletions.with(deletion);
     if (deletion.isRange) this.#index.hide(deletion.record);
     deletion.isIndexed = !deletion.isRange;
-    const { revision, start, end } = deletion.record;
-    this.#index.log.skip({ revision, start, end });
+    this.#index.log.skip({ revision: deletion.record.revision, ...deletion.bounds });
     this.sharedRanges.clear();
   }
 

@@ -34,6 +34,13 @@ export class LeaseKeys {
     return found.sort().slice(0, max);
   }
 
+  /** Some names, among which are the first and the last. */
+  outerNames(): Iterable<string> {
+    const keys = this.#keys;
+    if (!(keys instanceof KeySet)) return keys;
+    return keys.size === 0 ? [] : [...keys.names('', undefined, 1), ...keys.names('', undefined, 1, keys.size - 1)];
+  }
+
   /** The order is unspecified. */
   *[Symbol.iterator](): Generator<string> {
     const keys = this.#keys;

@@ -2,7 +2,7 @@
 
 import { afterEach, expect, it, vi } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
-import { CompactionRequest, KVService, LeaseService, PutRequest } from '../../../proto/gen/rpc.js';
+import { CompactionRequest, KVService, LeaseService, PutRequest, RangeRequest } from '../../../proto/gen/rpc.js';
 import { limits } from '../../../src/limits.js';
 import type { WriteBehind } from '../../../src/mvcc/state/write-behind.js';
 import { CommandKind } from '../../../src/mvcc/state-machine-types.js';
@@ -33,7 +33,7 @@ async function scene() {
   const { writes } = store as unknown as { writes: WriteBehind };
   vi.spyOn(writes, 'pause').mockImplementation(() => new Promise((resolve) => world.after(1_000, resolve)));
   const follower = members.find((member) => member !== leader) ?? expect.unreachable();
-  return { world, wait, client, grant, jobs, leader, follower, store };
+  return { world, wait, client, grant, put, jobs, leader, follower, store };
 }
 
 it('acknowledges keep-alives, except those of leases that the held-up entries change', async () => {
@@ -75,4 +75,48 @@ it.each(['range', 'lease'])('keeps the watchers of other keys live through a com
   await world.advance(100);
   const lines = watcher.take().filter((line) => !line.endsWith('created'));
   expect(lines.map((line) => line.replace(/@\d+/, ''))).toEqual(['0 +config/a=', '1 +jobs=']);
+});
+
+it.each(['range', 'lease'])('lets only the watchers that need its events wait for the sweep (%s)', async (kind) => {
+  const { world, wait, client, put, jobs, leader, store } = await scene();
+  const watch = (key: string, startRevision: number): WatchClient => {
+    const watcher = new WatchClient(leader.watch);
+    watcher.create(`${key}/`, { end: `${key}0`, startRevision });
+    return watcher;
+  };
+  const live = watch('jobs', 0);
+  const before = store.revision + 1;
+  for (const key of ['config/a', 'nodes/a']) await wait(put(key));
+  if (kind === 'lease') await wait(client.call(LeaseService.leaseRevoke, { ID: jobs }, 'once'));
+  else await wait(client.call(KVService.deleteRange, JOBS, 'once'));
+  for (const key of ['config/b', 'jobs/new']) await wait(put(key));
+  const watchers = [
+    live,
+    watch('config', before + 2),
+    watch('jobs', before + 3),
+    watch('nodes', before),
+    watch('jobs', before - 1),
+  ];
+  const counts = (): number[] => watchers.map(({ received }) => received.flatMap(({ events }) => events).length);
+  await world.advance(100);
+  expect(store.massDeletion).toBeDefined();
+  expect(counts()).toEqual([0, 1, 1, 1, 1]);
+  await wait(store.massDeletion as Promise<void>);
+  await world.advance(100);
+  expect(counts()).toEqual([KEYS + 1, 1, 1, 1, KEYS + 2]);
+});
+
+it.each([2, 100])("scans for an old revision only among a revoked lease's keys (sorted from %i)", async (keys) => {
+  Object.assign(limits, { leaseKeysUnsortedMax: keys });
+  const { wait, client, put, jobs, store } = await scene();
+  for (const key of ['config', 'nodes']) await wait(put(key));
+  const { revision } = store;
+  await wait(client.call(LeaseService.leaseRevoke, { ID: jobs }, 'once'));
+  await wait(store.massDeletion as Promise<void>);
+  const count = async (key: string, end: string): Promise<number> => {
+    const request = { ...RangeRequest.empty(), key: Buffer.from(key), rangeEnd: Buffer.from(end), revision };
+    return (await wait(store.range(request))).count;
+  };
+  expect([await count('a', 'jobs/0'), await count('jobs/90', 'z'), store.historyScans]).toEqual([1, 1, 0]);
+  expect([await count('a', 'jobs/00'), await count('jobs/9', 'z'), store.historyScans]).toEqual([2, 2, 2]);
 });

@@ -251,6 +251,10 @@ export class FakeStore {
     return revision <= this.compactRevision ? undefined : event.prev;
   }
 
+  sweepAt(): undefined {
+    return undefined;
+  }
+
   countMax(): number {
     return 0;
   }
