@@ -15,7 +15,7 @@ export const tickLimits = {
   queuedInputBytesMax: fixed(64 * KiB, REAL_IO),
   /** Time per tick for each other kind of work. Together they stay below the default heartbeat interval. */
   tickSliceMs: fixed(10, REAL_TIME),
-  /** A scan of this many keys is long, and `longScansMax` of them run at a time. That keeps libuv's four threads busy. */
+  /** A scan of this many keys is long, and `longScansMax` of them run at a time. */
   longScanKeys: local(400, [1, 5]),
   longScansMax: local(4, [1, 2]),
   /** If no long scan ends for this time, one more begins, so that huge or stalled ones cannot block the others. */
