@@ -200,7 +200,9 @@ export class CatchUp {
     const { source } = this.#feed;
     const to = this.#feed.lastRevision;
     const epoch = ++this.#epoch;
-    const readers = [...this.#queue].filter((watcher) => watcher.nextRevision >= from && this.#canRead(watcher, from));
+    const readers = [...this.#queue].filter(
+      (watcher) => watcher.nextRevision >= from && this.#canRead(watcher) && this.#canRead(watcher, from),
+    );
     const keys = new WatchedKeys(readers.map(({ interval }) => interval));
     this.#tail = [];
     this.#tailEvents = 0;
