@@ -1,10 +1,12 @@
-// The cost of checking a batch of puts on a member without a replica.
+// Checks the size of a write's reads on a member without a replica.
 
 import { expect, it } from 'vitest';
 import { KeyValue } from '../../proto/gen/kv.js';
 import { RangeResponse, TxnRequest } from '../../proto/gen/rpc.js';
 import { numberedKey } from '../../test/support/fakes/request-shapes.js';
 import { MiB } from '../constants/units.js';
+import { errors } from '../errors.js';
+import type { TakeKeys } from '../mvcc/state-machine-types.js';
 import { realTimers } from '../runtime/real.js';
 import { ReadSizes } from './limit-write-reads.js';
 import type { NodeServices } from './node-services.js';
@@ -12,6 +14,13 @@ import type { NodeServices } from './node-services.js';
 const PUTS = TxnRequest.decode(
   TxnRequest.encode({ success: Array.from({ length: 128 }, (_, i) => ({ requestPut: { key: numberedKey(i) } })) }),
 );
+
+const servicesWith = (range: unknown): NodeServices =>
+  ({
+    router: { routes: { forRange: () => [{ isHere: false, store: {}, reader: { range } }] } },
+    config: { maxRequestBytes: 1.5 * MiB },
+    runtime: { timers: realTimers },
+  }) as unknown as NodeServices;
 
 it.each([
   { budgetMiB: 256, valueBytes: 10, fits: true, rounds: [] },
@@ -29,12 +38,23 @@ it.each([
     inFlight--;
     return { response: { ...RangeResponse.empty(), kvs } };
   };
-  const services = {
-    router: { routes: { forRange: () => [{ isHere: false, store: {}, reader: { range } }] } },
-    config: { maxRequestBytes: 1.5 * MiB },
-    runtime: { timers: realTimers },
-  } as unknown as NodeServices;
-  const fits = await new ReadSizes(services, expected.budgetMiB * MiB).fit(PUTS, { onCancel() {} });
+  const fits = await new ReadSizes(servicesWith(range), expected.budgetMiB * MiB).fit(PUTS, { onCancel() {} });
   expect(fits).toBe(expected.fits);
   expect(rounds).toEqual(expected.rounds);
+});
+
+it.each([
+  [1.5, false],
+  [2.5, true],
+])('measures a range again from its start if its replica moves (%f MiB)', async (budgetMiB, fits) => {
+  const kvs = [{ ...KeyValue.empty(), value: Buffer.alloc(MiB) }];
+  let reads = 0;
+  const range = async (_: unknown, take: TakeKeys) => {
+    await take(kvs);
+    if (++reads === 1) throw errors.rangeCursorGone();
+    return { response: { ...RangeResponse.empty(), kvs } };
+  };
+  const success = [{ requestDeleteRange: { key: numberedKey(0), rangeEnd: numberedKey(9), prevKv: true } }];
+  const sizes = new ReadSizes(servicesWith(range), budgetMiB * MiB);
+  expect(await sizes.fit(TxnRequest.decode(TxnRequest.encode({ success })), { onCancel() {} })).toBe(fits);
 });

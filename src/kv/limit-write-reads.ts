@@ -13,6 +13,7 @@ import { isSingle } from '../mvcc/format/key-range.js';
 import { pulled, type StreamedRead } from '../mvcc/read/range-streams.js';
 import type { CallContext } from '../rpc/handlers.js';
 import { nextTick } from '../runtime/sleep.js';
+import { rereading } from '../txn/read-retries.js';
 import type { NodeServices } from './node-services.js';
 import { bytesOf } from './range-encoder.js';
 
@@ -163,7 +164,7 @@ export class ReadSizes {
   }
 
   async #measureRead(read: Read): Promise<void> {
-    for (const group of read.groups) read.least += await this.#sizeIn(group, read.range);
+    for (const group of read.groups) read.least += await rereading(() => this.#sizeIn(group, read.range));
     read.most = read.least;
   }
 

@@ -8,6 +8,7 @@ import { isBeyondMemoryBudget } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { keyAfter } from '../../mvcc/format/feed.js';
 import type { Router } from '../../placement/routing/router-types.js';
+import { rereading } from '../../txn/read-retries.js';
 import { snapshotAt } from '../../txn/read-snapshots.js';
 
 /** The lowest key. As the end of a range, it means no upper bound. */
@@ -44,7 +45,7 @@ export const tombstoneOf = (key: Uint8Array, modRevision: number): KeyValue => (
 
 /** Reads all partitions of this cluster at `revision`, and keeps no more than a page's bytes. */
 export function ownKeysAt({ inUse }: Pick<Router, 'inUse'>, revision: number): ReadKeys {
-  return async (request) => {
+  const read: ReadKeys = async (request) => {
     await Promise.all(inUse.map(({ reader }) => reader.closedRevision()));
     const kvs: KeyValue[] = [];
     let bytes = 0;
@@ -59,6 +60,7 @@ export function ownKeysAt({ inUse }: Pick<Router, 'inUse'>, revision: number): R
     take(response.kvs);
     return { kvs, more: response.count > kvs.length };
   };
+  return (request) => rereading(() => read(request));
 }
 
 const endOf = ({ kvs, more }: Awaited<ReturnType<ReadKeys>>): Uint8Array | undefined =>
