@@ -1,6 +1,6 @@
 // Tests which commands are applied while the sweep of a mass deletion is held up, and which wait for it.
 
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import {
   DeleteRangeRequest,
   LeaseGrantRequest,
@@ -15,6 +15,7 @@ import { limits } from '../../limits.js';
 import { encodeCheck } from '../apply/authorization.js';
 import { encodeLeaseIds } from '../format/command.js';
 import { CommandKind } from '../state-machine-types.js';
+import { PendingDeletions } from './pending-deletions.js';
 
 const usual = { ...limits };
 afterEach(() => void Object.assign(limits, usual));
@@ -57,6 +58,19 @@ async function isWaiting(promise: Promise<unknown>): Promise<boolean> {
 }
 
 describe('while a sweep is held up', () => {
+  it.each([[[]], [['k5']], [['k4', 'k6']]])('a scan skips the deleted range, except for %j', async (again) => {
+    Object.assign(limits, { mvccCacheBytesMax: 1, keyIndexBytesMax: 0 });
+    const { store, put, resume, deleteRange, keys } = await scene();
+    for (const key of ['a', 'z']) await put(key);
+    await (await store.frozen()).close();
+    await deleteRange();
+    for (const key of again) await put(key);
+    using hides = vi.spyOn(PendingDeletions.prototype, 'hides');
+    expect(await keys()).toEqual(['a', ...again, 'z']);
+    expect(hides.mock.results.filter(({ value }) => value)).toHaveLength(again.length === 2 ? 1 : 0);
+    await resume();
+  });
+
   it('puts and a lease expiry are applied, also in the deleted range', async () => {
     const { replica, store, put, resume, deleteRange, keys } = await scene();
     await put('k9', OTHER);

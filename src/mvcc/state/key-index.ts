@@ -59,6 +59,16 @@ export class KeyIndex {
     return parts;
   }
 
+  /** Sorted parts of a range that have all of its existing keys, and as few hidden ones as is known without a scan. */
+  partsWithKeys(from: string, to: string | undefined): Interval[] {
+    return this.#parts(from, to).flatMap((part) => {
+      if (!part.isHidden) return part;
+      const count = this.#putSince.count(part.start, part.end);
+      const nameAt = (position: number): string => this.#putSince.names(part.start, part.end, 1, position)[0] as string;
+      return count === 0 ? [] : { start: nameAt(0), end: `${nameAt(count - 1)}\0` };
+    });
+  }
+
   /** Whether the key is known not to exist. */
   lacks(name: string): boolean {
     const isHidden = this.#hidden.length > 0 && isKeyWithin(this.#hidden, name);

@@ -1,10 +1,11 @@
 // Scans the current versions in LevelDB, with the unflushed changes merged in.
 
-import { asBuffer, toName } from '../../bytes.js';
+import { asBuffer, fromName, toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
-import type { StoreIterator } from '../../runtime/ports.js';
+import type { KeyRange, StoreIterator } from '../../runtime/ports.js';
 import { batches } from '../format/feed.js';
-import { type Current, decodeCurrent, keyOfCurrent } from '../format/state-records.js';
+import { type Interval, NO_END } from '../format/key-range.js';
+import { type Current, currentRange, decodeCurrent, keyOfCurrent, Tag } from '../format/state-records.js';
 import type { NamedVersion } from './resident-versions.js';
 
 export interface MergeOptions {
@@ -20,6 +21,25 @@ export interface MergeOptions {
    * by itself, LevelDB would step over all deleted records that follow it.
    */
   readonly count?: number | undefined;
+}
+
+/** Unlike in a request, an end of "\0" is an ordinary bound here. */
+export const recordsOf = ({ start, end }: Interval): KeyRange =>
+  currentRange(Tag.current, fromName(start), end === NO_END ? undefined : fromName(end));
+
+/** Reads the iterators one after another. */
+export function chained(parts: readonly StoreIterator[]): StoreIterator {
+  let at = 0;
+  return {
+    async nextMany(count) {
+      for (; at < parts.length; at++) {
+        const entries = await (parts[at] as StoreIterator).nextMany(count);
+        if (entries.length > 0) return entries;
+      }
+      return [];
+    },
+    close: async () => void (await Promise.all(parts.map((part) => part.close()))),
+  };
 }
 
 /** `over` has the unflushed changes in the range of `disk`, sorted. Closes the iterator. */

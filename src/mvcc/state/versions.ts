@@ -31,7 +31,7 @@ import { CurrentCache, cachedBytes } from './cache.js';
 import type { KeyBuckets } from './key-buckets.js';
 import { KeyIndex } from './key-index.js';
 import type { KeyLog } from './key-log.js';
-import { type MergeOptions, merge, mergeNames } from './merged-scan.js';
+import { chained, type MergeOptions, merge, mergeNames, recordsOf } from './merged-scan.js';
 import { type PendingDeletion, PendingDeletions } from './pending-deletions.js';
 import { type NamedVersion, ResidentVersions } from './resident-versions.js';
 import { withValues } from './scanned-values.js';
@@ -210,13 +210,19 @@ export class Versions {
    * because all of its changes are merged over the disk too.
    */
   scanStored(key: Uint8Array, end: Uint8Array, batchKeys?: number): AsyncGenerator<Current[]> {
-    return this.#merged(key, end, { batchKeys });
+    return this.#merged(this.#iterate(key, end), key, end, { batchKeys });
   }
 
-  #merged(key: Uint8Array, end: Uint8Array, options: MergeOptions): AsyncGenerator<Current[]> {
-    const over = this.#changesIn(toName(key), endOf(end) ?? NO_END);
-    // The iterator takes its snapshot here, in the same tick as `over` was collected.
-    return merge(this.#iterate(key, end), over, options);
+  /** `disk` must have taken its snapshot in this tick. */
+  #merged(disk: StoreIterator, key: Uint8Array, end: Uint8Array, options: MergeOptions): AsyncGenerator<Current[]> {
+    return merge(disk, this.#changesIn(toName(key), endOf(end) ?? NO_END), options);
+  }
+
+  /** Skips the ranges that are still being swept. */
+  #iterateVisible(key: Uint8Array, end: Uint8Array): StoreIterator {
+    if (this.deletions.isEmpty) return this.#iterate(key, end);
+    const parts = this.#index.partsWithKeys(toName(key), endOf(end));
+    return chained(parts.map((part) => this.#disk.iterate(recordsOf(part))));
   }
 
   /** Scans the newest versions in [key, end), in order, as of this call. */
@@ -236,7 +242,9 @@ export class Versions {
       : key;
     const count = total && total - first.length;
     const options = { batchKeys, wanted, first, count, isHidden: (stored: Current) => deletions.hides(stored) };
-    return count === 0 ? merge(undefined, [], options) : this.#merged(next, end, options);
+    return count === 0
+      ? merge(undefined, [], options)
+      : this.#merged(this.#iterateVisible(next, end), next, end, options);
   }
 
   /**
@@ -332,8 +340,7 @@ export class Versions {
 
   /** Like `scanStored`, for the names alone. */
   scanNames({ start, end }: Interval): AsyncGenerator<string[]> {
-    // Unlike in a request, an end of "\0" is an ordinary bound here.
-    const range = currentRange(Tag.current, fromName(start), end === NO_END ? undefined : fromName(end));
+    const range = recordsOf({ start, end });
     return mergeNames(this.#disk.iterate({ ...range, keysOnly: true }), this.#changesIn(start, end));
   }
 
