@@ -1,6 +1,7 @@
 // Checks that what a replica has flushed is consistent in itself, as it must be after a crash.
 
 import { crc32 } from 'node:zlib';
+import { AlarmMember } from '../../proto/gen/rpc.js';
 import { toName } from '../../src/bytes.js';
 import { getDeferredDeletions } from '../../src/mvcc/format/deferred-deletions.js';
 import {
@@ -16,6 +17,7 @@ import {
   stubRange,
   Tag,
   txnRange,
+  unpack,
 } from '../../src/mvcc/format/state-records.js';
 import type { StoredChange } from '../../src/mvcc/history/history-types.js';
 import type { Segment } from '../../src/mvcc/history/segments/segment.js';
@@ -27,7 +29,7 @@ import { bytesOf, checkLinks, checkSegments, recordsIn } from './segments.js';
 
 /** The records that replicas store byte for byte alike. */
 const TABLES = [attachmentRange, stubRange, txnRange, idempotencyRecordRange];
-const META = ['users', 'limits', 'placement', 'alarms', 'routing'];
+const META = ['users', 'limits', 'placement', 'routing'];
 
 /** The caller must keep the segments from being removed. */
 export async function checkStored(
@@ -99,5 +101,8 @@ async function tablesIn(view: StateSnapshot): Promise<Map<string, string>> {
       facts.set(`the checksum of record ${JSON.stringify(toName(key))}`, `${crc32(record)}`);
   }
   for (const name of META) facts.set(`the checksum of ${name}`, `${crc32((await view.get(metaKey(name))) ?? '')}`);
+  // An alarm's origin may differ, because a replica that ran an earlier release has dropped it (alarm-origin.ts).
+  const alarms = unpack(await view.get(metaKey('alarms'))).map((record) => AlarmMember.decode(record));
+  facts.set('the list of alarms', alarms.map(({ memberID, alarm }) => `${alarm} at ${memberID}`).join());
   return facts;
 }
