@@ -4,6 +4,7 @@ import { KVService } from '../../proto/gen/rpc.js';
 import { StandbyService } from '../../proto/gen/standby.js';
 import { FIRST_PARTITION } from '../../proto/slots.js';
 import type { Client } from '../../src/client/index.js';
+import { Numbering } from '../../src/mvcc/tables/routing-record.js';
 import { SimDisk } from '../runtime/sim-disk.js';
 import { difference } from '../search/model/difference.js';
 import { EVERYTHING } from '../search/model/history.js';
@@ -35,10 +36,12 @@ export async function differenceFromSource(standby: Client, source: Client): Pro
   return found && `at revision ${revision}, the standby's keys${found}`;
 }
 
-/** Whether both clusters have the same slots and rules, and neither moves keys. */
+/** Whether both clusters have the same slots and rules, and no move is left that could finish. */
 export function haveSameLayout(standby: SimCluster, source: SimCluster): boolean {
-  const [copy, original] = [standby, source].map((cluster) => {
-    const view = cluster.node(cluster.leader ?? '')?.services.router.routes.view;
+  const views = [standby, source].map((cluster) => cluster.node(cluster.leader ?? '')?.services.router.routes.view);
+  // A source that has never been split has no gaps in its revisions, so a former primary's move waits for its promotion.
+  if (views[0]?.table.moving && views[1]?.table.numbering === Numbering.first && !views[1].table.pending) return true;
+  const [copy, original] = views.map((view) => {
     if (view === undefined || view.table.pending) return undefined;
     return { runs: view.slots.runs, rules: view.table.rules.map(({ prefix, segments }) => ({ prefix, segments })) };
   });
