@@ -49,16 +49,25 @@ const authenticated = (): Setup => ({ hasAuthentication: true });
 const because = (cause: string, ...requests: string[]): Record<string, string> =>
   Object.fromEntries(requests.map((request) => [request, cause]));
 
+const BEYOND_KEY_LOG = { 'old-page': 'A revision that the key log does not reach needs a scan of the range.' };
+const SKIPPED = { 'old-watch': 'A watch steps over the changes of other keys that share a prefix with its own.' };
+
 export const DIMENSIONS: Readonly<Record<string, Dimension>> = {
   keys: {
     sizes: [200, 2_000, 20_000],
     grow: (scene, numbers) => scene.write(numbers.map((n) => put(between(scene, n)))),
+    knownCauses: {
+      ...BEYOND_KEY_LOG,
+      ...SKIPPED,
+      ...because('The names of a bucket are read if they are not cached.', 'page', 'count'),
+    },
   },
   'key-bytes': { sizes: [50, 500, 5_000], setup: (size) => ({ keyPaddingBytes: size }) },
   versions: {
     sizes: [5, 50, 500],
     grow: (scene, numbers) =>
       each(scene, numbers, () => scene.write(Array.from({ length: SAMPLE_KEYS }, (_, i) => put(scene.sample(i))))),
+    knownCauses: SKIPPED,
   },
   'deleted-keys': {
     sizes: [100, 1_000, 10_000],
@@ -66,6 +75,7 @@ export const DIMENSIONS: Readonly<Record<string, Dimension>> = {
       await scene.write(numbers.map((n) => put(between(scene, n))));
       await scene.write(numbers.map((n) => ({ requestDeleteRange: { key: between(scene, n) } })));
     },
+    knownCauses: { ...BEYOND_KEY_LOG, ...SKIPPED },
   },
   leases: { sizes: [50, 500, 5_000], grow: (scene, numbers) => each(scene, numbers, () => scene.grant()) },
   /** The keys of one lease, all of which its user must be permitted to write. */
