@@ -151,6 +151,7 @@ export function automaticGrowth(scene: Scene, goal: Goal): Activity {
     async settle() {
       await stages;
       setLimits({ growthSamplesToSplit: Infinity, growthSamplesToMerge: Infinity });
+      cluster.reconfigure({ quotaBytes: limits.quotaBytesDefault });
       // An operator would restart the members with another flag, but a restart could hide work that is stuck.
       for (const { system, groups } of cluster.names.map((name) => scene.router(name)))
         for (const { store } of [system, ...groups]) Object.assign(store, { quotaBytes: limits.quotaBytesDefault });
