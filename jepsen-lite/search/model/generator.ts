@@ -48,6 +48,8 @@ export class Generator {
   readonly #keys: readonly Uint8Array[];
   /** The leases that requests use. Some may have ended. */
   readonly #leases: bigint[];
+  /** The first lease that a put of the latest random transaction names. */
+  #txnLease = 0n;
   /** Those of `#leases` that are thought not to exist. */
   readonly #ended: Set<bigint>;
   #compacted = 1;
@@ -314,6 +316,7 @@ export class Generator {
 
   #txn(depth: number, mayWrite: boolean): TxnRequest {
     const dice = this.#dice;
+    if (depth === 0) this.#txnLease = 0n;
     const branch = (): RequestOp[] => {
       const ops = times(dice.scale(0, depth === 0 ? 8 : 3), () => this.#operation(depth, mayWrite));
       return ops.length < 2 || dice.chance(0.05) ? ops : withoutConflicts(ops);
@@ -328,7 +331,10 @@ export class Generator {
     if (!mayWrite || dice.chance(0.35)) return operation({ requestRange: this.#range(this.uses('rangeInTxn')) });
     if (dice.chance(0.3)) return operation({ requestDeleteRange: this.#delete(this.uses('rangeInTxn')) });
     if (this.#profile.weights.add > 0 && dice.chance(0.1)) return operation({ requestAdd: this.#add() });
-    return operation({ requestPut: this.#put(this.#key()) });
+    const put = this.#put(this.#key());
+    this.#txnLease ||= put.lease;
+    const lease = put.lease !== 0n && this.#profile.omitsUnusedLeases ? this.#txnLease : put.lease;
+    return operation({ requestPut: { ...put, lease } });
   }
 
   /** A request that is invalid, or at the edge of being so. */

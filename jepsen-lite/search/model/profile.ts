@@ -113,7 +113,7 @@ export interface Profile {
   readonly watchesPerStream: number;
   /** Watch streams send no progress requests. */
   readonly omitsProgressRequests?: boolean;
-  /** A transaction that only puts names no missing lease in its other branch. */
+  /** A transaction names at most one lease, so no other can be missing in a branch that does not run. */
   readonly omitsUnusedLeases?: boolean;
   /** No watch starts at a negative revision. */
   readonly omitsNegativeStarts?: boolean;
