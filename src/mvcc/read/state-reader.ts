@@ -7,8 +7,7 @@ import type { AlarmMember, AlarmType, RangeRequest, RangeResponse } from '../../
 import { EMPTY } from '../../../proto/wire.js';
 import { toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
-import type { ConfState, NodeId } from '../../raft/raft-types.js';
-import type { Logger, Timers } from '../../runtime/ports.js';
+import type { ConfState } from '../../raft/raft-types.js';
 import type { GroupState } from '../../storage/storage-types.js';
 import { hasFilters, shapeRange, valuesRead, versionsRead, withRevision } from '../eval/range-response.js';
 import type { Scan } from '../eval/scan.js';
@@ -16,6 +15,7 @@ import type { Interval } from '../format/key-range.js';
 import { isEmptyRange, isKeyWithin, isSingle, mergeIntervals } from '../format/key-range.js';
 import type { Current } from '../format/state-records.js';
 import type { HistoryReader } from '../history/history-types.js';
+import type { MvccOptions } from '../options.js';
 import { Memory } from '../state/memory.js';
 import type { SharedRanges } from '../state/shared-ranges.js';
 import type { IndexMisses } from '../state/versions.js';
@@ -34,7 +34,7 @@ import type { IdempotencyTableView } from '../tables/idempotency-table.js';
 import type { LimitTableView } from '../tables/limit-table.js';
 import type { MemberTableView } from '../tables/member-table.js';
 import type { PlacementView } from '../tables/registry.js';
-import type { KeyOwnershipOf, RoutingRecordView } from '../tables/routing-record.js';
+import type { RoutingRecordView } from '../tables/routing-record.js';
 import type { TimeTableView } from '../tables/time-table.js';
 import type { TxnTableView } from '../tables/txn-table.js';
 import type { UserTableView } from '../tables/user-table.js';
@@ -44,28 +44,6 @@ import { PageCounts } from './page-counts.js';
 import { HistoryPin, rangeIn, rangeUndone } from './pinned-history.js';
 import { readRevisionPage } from './revision-page.js';
 import { readWatchedHistory, type WatchedKeys } from './watched-history.js';
-
-export interface MvccOptions {
-  readonly self: NodeId;
-  readonly state: GroupState;
-  readonly quotaBytes: number;
-  /**
-   * True if writes carry cluster-wide revisions from the sequencer, so other groups may have newer ones. Default false.
-   */
-  readonly sequenced?: boolean;
-  /** With several partitions: which keys belong to this group. */
-  readonly keyOwnershipOf?: KeyOwnershipOf | undefined;
-  readonly logger?: Logger;
-  /** Timers for delayed flushes. Without them, every batch is flushed as soon as it is applied. */
-  readonly timers?: Timers;
-  /** Whether a mass deletion may be stored unfinished. Default true. Tests compare a store with one that may not. */
-  readonly mayDeferDeletions?: (() => boolean) | undefined;
-  /**
-   * Whether release 0.2.0 may have written the state that is being loaded, whose keys must then be counted. Default false.
-   * [compat:data]
-   */
-  readonly mayBeMiscounted?: (() => boolean) | undefined;
-}
 
 export class MvccReads {
   protected readonly state: GroupState;

@@ -2,7 +2,7 @@
 
 import { CompactionRequest } from '../../../proto/gen/rpc.js';
 import { encodeCommand, stamp } from '../../../src/mvcc/format/command.js';
-import type { MvccOptions } from '../../../src/mvcc/read/state-reader.js';
+import type { MvccOptions } from '../../../src/mvcc/options.js';
 import { type MvccStore, openMvcc } from '../../../src/mvcc/state-machine.js';
 import { type ApplyResult, CommandKind } from '../../../src/mvcc/state-machine-types.js';
 import { EntryType } from '../../../src/raft/raft-types.js';

@@ -9,7 +9,7 @@ import { NEVER, turn } from '../../../../test/support/fakes/scheduler.js';
 import { CorruptionError } from '../../../errors.js';
 import { limits } from '../../../limits.js';
 import { only, Tag } from '../../format/state-records.js';
-import type { MvccOptions } from '../../read/state-reader.js';
+import type { MvccOptions } from '../../options.js';
 import { CommandKind } from '../../state-machine-types.js';
 import { VERSIONS_PER_ANCHOR } from './anchors.js';
 
