@@ -1,4 +1,4 @@
-// `npm run bench -- report`: compares Hexkeep with etcd, and writes the results, the tables and the chart.
+// `npm run bench -- report`: compares Hexkeep with etcd, and writes the results and the tables.
 
 import { InvalidArgumentError, Option } from 'commander';
 import { benchmark } from './benchmarks.js';
@@ -19,7 +19,7 @@ import {
 } from './report/parts.js';
 import { checkRuns, outOption, publishComparison, saved } from './report/publish.js';
 import { type Comparison, MAIN_PARTS } from './report/results.js';
-import { comparisonSections } from './report/sections.js';
+import { details } from './report/sections.js';
 import { FAILURE_PREFIX } from './report/tables.js';
 import { rowsNamed } from './rows/all-rows.js';
 import type { Row } from './rows/row.js';
@@ -84,10 +84,11 @@ ${Object.entries(PARTS)
 
 HEXKEEP_GO_LOAD selects a build of bench/go; by default it is built from Debian's packages.
 HEXKEEP_ETCD selects the etcd binary; the default is the one on the PATH. With --out, each part is saved when it ends.
+The page shows the default parts; --render prints all that are saved.
 The exit code is 1 if a measurement fails.
 
 Example:
-  HEXKEEP_ETCD=/opt/etcd/etcd npm run bench -- report --out docs --parts large,variants`,
+  HEXKEEP_ETCD=/opt/etcd/etcd npm run bench -- report --out docs --parts small,disk`,
   );
 const options = command.parse().opts<
   ReportOptions & {
@@ -132,7 +133,7 @@ async function results(): Promise<Comparison> {
   };
 }
 
-const text = Object.values(comparisonSections(await results())).join('\n\n');
+const text = details(await results());
 process.stdout.write(`${text}\n`);
 process.exitCode = text.includes(FAILURE_PREFIX) ? 1 : 0;
 if (options.parts?.includes(SPLITS) === true) {

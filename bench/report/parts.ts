@@ -150,18 +150,8 @@ export const PARTS: PartTable = {
   },
 };
 
-export const DEFAULT_PARTS: readonly Part[] = [
-  'production',
-  'small',
-  'large',
-  'kubernetes',
-  'failover',
-  'variants',
-  'operations',
-  'hard-cases',
-  'deletion',
-  'disk',
-];
+/** The parts that the page's table shows. */
+export const DEFAULT_PARTS: readonly Part[] = ['small', 'production', 'hard-cases', 'failover', 'disk'];
 
 /** Passes each part to `onPart` as soon as it is measured, so that an interrupted run keeps the finished parts. */
 export async function measureParts(

@@ -9,7 +9,6 @@ import { note } from '../note.js';
 import { scaleOutChart } from '../scale-out/chart.js';
 import { merge, type Point } from '../scale-out/results.js';
 import { scaleOutSections } from '../scale-out/tables.js';
-import { chart } from './chart.js';
 import type { Comparison, Scaling } from './results.js';
 import { comparisonSections, readmeSections, scalingSections, withSections } from './sections.js';
 
@@ -72,34 +71,32 @@ export function publishScaling(folder: string, name: Name, results: Scaling): vo
   );
 }
 
-/** Saves and returns changed results. The earlier ones are those of the folder, or else the published ones. */
-function update<T extends object>(folder: string, name: Name, change: (earlier: T) => T): T {
-  save(folder, name, change(saved<T>(existsSync(resultsFile(folder, name)) ? folder : DOCS, name)));
-  // The tables must show the figures as they are saved, or rounding could change them when they are rendered again.
-  return saved<T>(folder, name);
-}
+/** The results of the folder, or else the published ones. */
+const current = <T>(folder: string, name: Name): T =>
+  saved<T>(existsSync(resultsFile(folder, name)) ? folder : DOCS, name);
 
-function updatePage(folder: string, sections: Record<string, string>): void {
-  const page = join(folder, PAGE);
-  write(page, withSections(readFileSync(existsSync(page) ? page : join(DOCS, PAGE), 'utf8'), sections));
+/** It shows the figures as they are saved, or rounding could change them when they are rendered again. */
+function writePage(folder: string): void {
+  const points = current<Point[]>(folder, 'scale-out');
+  const sections = { ...comparisonSections(current(folder, 'comparison')), ...scaleOutSections(points) };
+  write(join(folder, PAGE), withSections(readFileSync(join(DOCS, PAGE), 'utf8'), sections));
+  write(join(folder, 'images', 'scale-out.svg'), scaleOutChart(points));
 }
 
 /** Replaces the given results of the scale-out benchmark, and keeps the others. */
 export function publishScaleOut(folder: string, points: readonly Point[]): void {
   const own = points.filter(({ server }) => server === OURS || server.startsWith(PEER));
-  const results = update<Point[]>(folder, 'scale-out', (earlier) => merge(earlier, own));
-  updatePage(folder, scaleOutSections(results));
-  write(join(folder, 'images', 'scale-out.svg'), scaleOutChart(results));
+  save(folder, 'scale-out', merge(current(folder, 'scale-out'), own));
+  writePage(folder);
 }
 
 /** Replaces the given parts of the comparison, and keeps the others. Only the project's own docs/ has a README beside it. */
 export function publishComparison(folder: string, parts: Comparison): void {
-  const results = update<Comparison>(folder, 'comparison', (earlier) => ({ ...earlier, ...parts }));
-  updatePage(folder, comparisonSections(results));
-  write(join(folder, 'images', 'benchmark.svg'), chart(results));
+  save(folder, 'comparison', { ...current<Comparison>(folder, 'comparison'), ...parts });
+  writePage(folder);
   if (resolve(folder) !== DOCS) return;
   const readme = join(ROOT, 'README.md');
-  write(readme, withSections(readFileSync(readme, 'utf8'), readmeSections(results)));
+  write(readme, withSections(readFileSync(readme, 'utf8'), readmeSections(current(folder, 'comparison'))));
 }
 
 /** Reads the results of an earlier run. Exits if there are none. */

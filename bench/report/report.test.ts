@@ -8,14 +8,14 @@ import { ETCD, HEXKEEP } from '../clusters/servers.js';
 import type { Cost } from '../measure/cost.js';
 import { type Measurement, middle, OTHER_BUILD } from '../measure/result-table.js';
 import type { OperationResult } from '../operations/measure-operations.js';
+import type { DiskUse } from '../parts/disk-use.js';
 import { rowsNamed } from '../rows/all-rows.js';
 import { scaleOutSections } from '../scale-out/tables.js';
-import { chart } from './chart.js';
 import { type GroupMeter, measureRows } from './measure-rows.js';
-import { PARTS } from './parts.js';
+import { overview } from './overview.js';
 import { DOCS, publishComparison, publishScaling, saved } from './publish.js';
-import { type Comparison, MAIN_PARTS, type Parts, type RowOutcomes, type RowResults, type Scaling } from './results.js';
-import { comparisonSections, readmeSections, withSections } from './sections.js';
+import type { Comparison, Parts, RowOutcomes, RowResults, Scaling } from './results.js';
+import { comparisonSections, details, readmeSections, withSections } from './sections.js';
 import { coresTable, deletionTable, ratioTable, rowsTable, scalingTable } from './tables.js';
 
 const measured = (perSecond: number, cpuUs: number, otherCores = 0): Measurement => ({
@@ -34,7 +34,7 @@ const operation = (name: string, outcomes: OperationResult['outcomes']): Operati
   title: name,
   outcomes,
 });
-const run = { date: '2026-01-01', cores: 2, node: '20.0.0' };
+const run = { date: '2026-01-01', cores: 2, node: '20.0.0', build: '1.0.0' };
 const rowResults = (rows: RowOutcomes[], etcd = '3.6.14'): RowResults => ({
   ...{ run, etcd, keys: 100_000, seconds: 6, warmUp: 4, runs: 3 },
   rows,
@@ -87,26 +87,57 @@ describe('the tables', () => {
   });
 });
 
-describe('the chart', () => {
-  it('draws bars in proportion, and none for a failure', () => {
-    const svg = chart({
-      small: rowResults([
-        { ...row('put1', { hexkeep: measured(300, 1), etcd: measured(100, 1) }), title: 'a < b' },
-        row('put64', { hexkeep: FAILED, etcd: FAILED }),
-      ]),
+describe('the overview', () => {
+  const small = rowResults([row('put64', { hexkeep: measured(2_000, 60), etcd: measured(1_000, 100) })]);
+  const production = { ...rowResults([row('go-put', {})]), client: '3.6.0', connections: 10 };
+
+  it('compares rates, latencies, times and sizes, each in its own direction', () => {
+    const use = (bytes: number): DiskUse => ({ liveBytes: 1, filledBytes: bytes, updatedBytes: 1, totalBytes: 1 });
+    const watch = row('watch', { hexkeep: { ...measured(500, 1, 0.5), p50Ms: 3 }, etcd: measured(500, 1) });
+    const text = overview({
+      small: rowResults([...small.rows, watch]),
+      'hard-cases': operations(
+        operation('fill', { hexkeep: { ...cost(3), wallSeconds: 4 }, etcd: cost(2) }),
+        operation('list', { hexkeep: FAILED, etcd: cost(2) }),
+      ),
+      disk: { ...operations(), outcomes: { hexkeep: use(1e6), etcd: use(5e6) } },
     });
-    const widths = [...svg.matchAll(/width="(\d+)" height="14" rx="2" class="(\w+)"/g)].map(([, w, c]) => `${c} ${w}`);
-    // The first two are the legend.
-    expect(widths.slice(2)).toEqual(['hexkeep 210', 'etcd 70', 'hexkeep 210', 'etcd 210']);
-    expect(svg.match(/>failed</g)).toHaveLength(4);
-    expect(svg).toContain('>a &lt; b<');
+    for (const line of [
+      '| put64 | 2,000/s | 1,000/s | 2.00× faster | 0.60× | 4.00 / 4.00 |',
+      '| watch | 3.00 ms (noisy) | 2.00 ms | **1.50× slower** | 1.00× | 4.00 / 4.00 |',
+      '| fill | 4.00 s | 1.00 s | **4.00× slower** | 1.50× | – |',
+      '| list | **failed** | 1.00 s | – | – | – |',
+      '| data after the fill | 1 MB | 5 MB | 5.00× smaller | – | – |',
+      '| **Failover**: not measured |',
+      `- Failed: list (hexkeep): \`${FAILED.error}\``,
+    ])
+      expect(text).toContain(line);
+  });
+
+  it.each([
+    ['Node.js 24.0.0', { run: { ...run, node: '24.0.0' } }],
+    ['Hexkeep 2.0.0', { run: { ...run, build: '2.0.0' } }],
+    ['etcd 3.7.1', { etcd: '3.7.1' }],
+    ['(from source)', { etcdBuild: 'from source' }],
+    ['20 s of warm-up', { warmUp: 20 }],
+    ['One run', { runs: 1 }],
+  ])('attributes "%s" only to the rows of that part', (condition, change) => {
+    const text = overview({ small, production: { ...production, ...change } });
+    expect(text).toMatch(/\| put64 ¹ \|.*\| go-put ² \|/s);
+    expect(text.split('\n').filter((line) => line.includes(condition))).toEqual([expect.stringMatching(/^- ² /)]);
+  });
+
+  it('ignores the conditions of parts that it does not show, which the details give', () => {
+    const comparison = { small, large: rowResults([], '3.7.1') };
+    expect(overview(comparison)).toBe(overview({ small }));
+    expect(details(comparison).match(/## \w+|etcd 3\.\d/g)).toEqual(['## small', 'etcd 3.6', '## large', 'etcd 3.7']);
   });
 });
 
 describe('the page', () => {
   const comparison: Comparison = {
     small: rowResults([row('put64', { hexkeep: measured(2_000, 60), etcd: measured(1_000, 100) })]),
-    operations: operations(operation('fill', { hexkeep: cost(1, 20), etcd: cost(2) })),
+    'hard-cases': operations(operation('fill', { hexkeep: cost(1, 20), etcd: cost(2) })),
   };
 
   function emptyFolder(): string {
@@ -120,8 +151,7 @@ describe('the page', () => {
     const page = (): string => readFileSync(join(folder, 'benchmarks.md'), 'utf8');
     publishComparison(folder, comparison);
     const first = page();
-    for (const text of ['| fill | hexkeep | 1.00 |', '| put64 | hexkeep | 2,000 |', '## Method'])
-      expect(first).toContain(text);
+    expect(first).toMatch(/\| put64.* \| 2,000\/s .*\| fill.* \| 1\.00 s .*## Method/s);
     publishComparison(folder, saved<Comparison>(folder, 'comparison'));
     expect(page()).toBe(first);
   });
@@ -136,7 +166,6 @@ describe('the page', () => {
       ...comparison,
       large,
     });
-    expect(readFileSync(join(folder, 'benchmarks.md'), 'utf8')).toContain('etcd is 3.7.1 (from source): large.');
   });
 
   it('does not get the figures of another build', () => {
@@ -146,14 +175,8 @@ describe('the page', () => {
     expect(saved<Comparison>(folder, 'comparison').variants?.rows).toEqual([row('put64', { hexkeep: measured(2, 1) })]);
   });
 
-  it('has the markers of every part', () => {
-    const names = [
-      'conditions',
-      'main',
-      'cores',
-      ...Object.keys(scaleOutSections([])),
-      ...Object.keys(PARTS).filter((part) => !MAIN_PARTS.some((main) => main === part)),
-    ];
+  it('has the markers of every section', () => {
+    const names = Object.keys({ ...comparisonSections({}), ...scaleOutSections([]) });
     const page = readFileSync(join(DOCS, 'benchmarks.md'), 'utf8');
     expect([...page.matchAll(/<!-- begin (\S+) -->/g)].map(([, name]) => name).sort()).toEqual(names.sort());
   });
@@ -222,11 +245,11 @@ it('gives the README its headlines, also those that Hexkeep loses or fails', () 
     row('get64', { hexkeep: FAILED, etcd: measured(1_000, 1) }),
   ]);
   expect(body(readmeSections({ small })['performance'] ?? '')).toEqual([
-    '| puts/s | 500 (400–700) | 1,000 | 0.50× |',
-    '| linearizable gets/s | failed | 1,000 | – |',
-    '| time without writes after `kill -9` of the leader | 2.00 ms (worst 4.00) | 2.00 ms (worst 4.00) | – |',
+    '| puts | 500/s (400–700) | 1,000/s | **2.00× slower** |',
+    '| linearizable gets | **failed** | 1,000/s | – |',
+    '| time without writes after `kill -9` of the leader | 2.00 ms | 2.00 ms | 1.00× faster |',
     '',
-    'Medians of 3 runs on 2 cores, beside etcd 3.6.14.',
+    'Measured on 2026-01-01 with Hexkeep 1.0.0, Node.js 20.0.0 and 2 cores, beside etcd 3.6.14.',
   ]);
 });
 
@@ -239,9 +262,5 @@ describe('the saved results; if this fails, run `npm run bench -- report --out d
     ['docs/benchmarks.md', comparisonSections(results)],
   ])('are what %s shows', (file, sections) => {
     expect(read(file)).toBe(withSections(read(file), sections));
-  });
-
-  it('are what the chart shows', () => {
-    expect(read('docs/images/benchmark.svg')).toBe(chart(results));
   });
 });

@@ -1,6 +1,7 @@
 // The results of a run, as they are saved in JSON.
 
 import { availableParallelism } from 'node:os';
+import { describeBuild } from '../clusters/build.js';
 import type { Measurement } from '../measure/result-table.js';
 import type { OperationResult } from '../operations/measure-operations.js';
 import type { Size } from '../operations/operation.js';
@@ -13,12 +14,15 @@ export interface Run {
   readonly date: string;
   readonly cores: number;
   readonly node: string;
+  /** Identifies the server's code. Results of 0.3.0 and earlier may lack it. */
+  readonly build?: string;
 }
 
 export const describeRun = (): Run => ({
   date: new Date().toISOString().slice(0, 10),
   cores: availableParallelism(),
   node: process.versions.node,
+  build: describeBuild(),
 });
 
 export interface RowOutcomes {
@@ -61,7 +65,7 @@ export interface ServerResults<T> extends Conditions {
   readonly outcomes: Record<string, T | Failure>;
 }
 
-/** The parts whose rows the chart shows. */
+/** The parts that `--parts main` selects. */
 export const MAIN_PARTS = ['small', 'large', 'kubernetes', 'failover'] as const;
 export const ROW_PARTS = [...MAIN_PARTS, 'production', 'variants', 'more'] as const;
 export type RowPart = (typeof ROW_PARTS)[number];
@@ -78,12 +82,8 @@ export interface Parts extends Record<RowPart, RowResults> {
 /** The parts that have been measured. */
 export type Comparison = Partial<Parts>;
 
-export const mainResults = (comparison: Comparison): RowResults[] =>
-  MAIN_PARTS.flatMap((part) => comparison[part] ?? []);
-
-/** The rows of the chart. */
-export const headlineRows = (comparison: Comparison): RowOutcomes[] =>
-  mainResults(comparison).flatMap(({ rows }) => rows);
+/** Such a row measures latency. Its throughput says nothing, and most of its CPU time does not depend on the requests. */
+export const hasFixedRate = ({ name }: RowOutcomes): boolean => ['watch', 'go-fan-out', 'gap'].includes(name);
 
 export interface Scaling {
   readonly run: Run;

@@ -27,7 +27,7 @@ type Outcomes = { readonly title: string; readonly outcomes: Record<string, obje
 export const FAILURE_PREFIX = '- Failed: ';
 
 /** Appends a list of the failures and their reasons. */
-function withFailures(text: string, results: readonly Outcomes[]): string {
+export function withFailures(text: string, results: readonly Outcomes[]): string {
   const failures = results.flatMap(({ title, outcomes }) =>
     Object.entries(outcomes).flatMap(([column, outcome]) =>
       isFailure(outcome) ? [`${FAILURE_PREFIX}${title} (${column}): \`${outcome.error.replaceAll('`', "'")}\``] : [],
@@ -37,25 +37,25 @@ function withFailures(text: string, results: readonly Outcomes[]): string {
 }
 
 /** Formats one figure of two outcomes as `first / second`. */
-const pairOf =
+export const pairOf =
   <T>(first: T | undefined, second: T | undefined) =>
   (format: (figures: T) => string): string =>
     [first, second].map((figures) => (figures === undefined ? 'failed' : format(figures))).join(' / ');
 
 export const times = (ratio: number): string =>
   Number.isFinite(ratio) ? `${ratio.toFixed(ratio < 10 ? 2 : 1)}×` : '–';
-const seconds = (value: number): string => (value < 0.1 ? value.toFixed(3) : formatNumber(value));
-const megabytes = (bytes: number): string => Math.round(bytes / 1e6).toLocaleString('en-US');
+export const seconds = (value: number): string => (value < 0.1 ? value.toFixed(3) : formatNumber(value));
+export const megabytes = (bytes: number): string => Math.round(bytes / 1e6).toLocaleString('en-US');
 const blockMs = (ms: number): string => (ms < BLOCK_MS_MIN ? `<${BLOCK_MS_MIN}` : ms.toLocaleString('en-US'));
 
 /** Returns a function that formats one figure, followed by the range of its runs. */
-const figure =
-  <Name extends string>(name: Name, format: (value: number) => string = formatNumber) =>
+export const figure =
+  <Name extends string>(name: Name, format: (value: number) => string = formatNumber, unit = '') =>
   (figures: { readonly [N in Name]?: number | undefined } & Spread): string => {
     const value: number | undefined = figures[name];
     if (value === undefined) return '–';
     const [least, most] = figures.ranges?.[name]?.map(format) ?? [];
-    return least === most ? format(value) : `${format(value)} (${least}–${most})`;
+    return `${format(value)}${unit}${least === most ? '' : ` (${least}–${most})`}`;
   };
 
 const cpu = figure('cpuSeconds', seconds);
@@ -63,21 +63,8 @@ const wall = figure('wallSeconds', seconds);
 const peak = figure('peakBytes', megabytes);
 const block = figure('blockMs', blockMs);
 
-const noise = ({ otherCores }: Measurement): string => (otherCores > OTHER_CORES_MAX ? ' (noisy)' : '');
+export const noise = ({ otherCores }: Measurement): string => (otherCores > OTHER_CORES_MAX ? ' (noisy)' : '');
 const throughput = (m: Measurement): string => `${figure('perSecond')(m)}${noise(m)}`;
-
-/** The README's table. A row without a throughput shows its median time. */
-export function headlineTable(rows: readonly RowOutcomes[]): string {
-  const cell = (m: Measurement | undefined): string => {
-    if (m === undefined) return 'failed';
-    return m.perSecond === undefined ? `${formatNumber(m.p50Ms)} ms (worst ${formatNumber(m.p99Ms)})` : throughput(m);
-  };
-  const lines = rows.map(({ title, outcomes }) => {
-    const [ours, etcd] = [figuresOf(outcomes, OURS), figuresOf(outcomes, PEER)];
-    return [title, cell(ours), cell(etcd), times((ours?.perSecond ?? Number.NaN) / (etcd?.perSecond ?? Number.NaN))];
-  });
-  return table(['workload', 'Hexkeep:', 'etcd:', 'ratio:'], lines);
-}
 
 /** A heading, and the function that formats its cells. */
 type Column<T> = readonly [heading: string, format: (figures: T) => string];
@@ -175,6 +162,18 @@ export function coresTable(rows: readonly RowOutcomes[]): string {
   const bound = `upper bound with ${LARGE_SERVER_CORES} cores, requests/s:`;
   return table(['workload', 'busiest thread µs/request:', 'busiest member µs/request:', bound], lines);
 }
+
+/** The same bounds as a list. */
+export const boundsList = (rows: readonly RowOutcomes[]): string =>
+  rows
+    .map(({ title, outcomes }) => {
+      const [ours, etcd] = [OURS, PEER].map((server) => {
+        const figures = figuresOf(outcomes, server);
+        return formatNumber(figures && ceiling(figures, server));
+      });
+      return `- ${title}: ${ours}/s for Hexkeep, and ${etcd}/s for etcd`;
+    })
+    .join('\n');
 
 /** Operations at two sizes; each cell has the figure for the smaller size and then for the larger. */
 export function scalingTable(results: readonly OperationResult[]): string {

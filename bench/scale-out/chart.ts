@@ -1,8 +1,8 @@
 // Draws throughput over the number of members as an SVG line chart.
 
 import { formatNumber, OURS, PEER } from '../measure/result-table.js';
-import { svg, text } from '../report/chart.js';
 import { type Point, select } from './results.js';
+import { svg, text } from './svg.js';
 import { serversOf, sizesOf } from './tables.js';
 
 const HEIGHT = 440;

@@ -13,7 +13,7 @@ import type { Options } from './options.js';
 import { type Part, type Point, type Sample, summarize } from './results.js';
 import { realMs } from './slow-clock.js';
 import { type Setup, SlowCluster } from './slow-cluster.js';
-import { ROW_NAMES, type RowName, WORKLOADS } from './workloads.js';
+import { callersOf, ROW_NAMES, type RowName, WORKLOADS } from './workloads.js';
 
 const SIZES: Record<Part, readonly number[]> = { emulated: [3, 6, 9, 12], quotas: [3, 12], capacity: [6, 10] };
 const CHART_ROWS: readonly RowName[] = ['put', 'put-library', 'get', 'get-library'];
@@ -36,14 +36,14 @@ function progress({ part, server, members }: Setup, row: string, { value, refusa
   );
 }
 
-function pointOf(setup: Setup, row: Point['row'], samples: readonly Sample[], options: Options): Point {
+export function pointOf(setup: Setup, row: Point['row'], samples: readonly Sample[], options: Options): Point {
   const { part, server, members } = setup;
   const { runs, seconds, share, callers } = options;
   const count = runs === 1 ? 'one run' : `${runs} runs`;
   const method =
-    part === 'capacity'
+    row === 'capacity'
       ? `${count} with sizes divided by ${SIZE_DIVISOR}`
-      : `${count} of ${seconds} real seconds, with ${share} % of a core and ${callers} callers for each member`;
+      : `${count} of ${seconds} real seconds, with ${share} % of a core and ${callersOf(WORKLOADS[row], callers)} callers for each member`;
   const name = server.kind === 'etcd' ? `etcd ${etcdVersion()}` : server.name;
   return { part, server: name, members, row, ...summarize(samples), run: describeRun(), method };
 }

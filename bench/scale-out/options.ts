@@ -57,7 +57,7 @@ export function parseOptions(argv: readonly string[]): Options {
     .option('--rate <n>', 'requests per real second for each member (default: as many as it serves)', positive)
     .option(
       '--warm-up <n>',
-      'requests for each member before the first workload; later ones get a fifth',
+      'requests for each member before the first workload and the gets; others get a fifth',
       positive,
       25_000,
     )

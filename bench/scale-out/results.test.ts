@@ -2,10 +2,12 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { errors } from '../../src/errors.js';
+import { HEXKEEP } from '../clusters/servers.js';
 import { DOCS, saved } from '../report/publish.js';
 import { withSections } from '../report/sections.js';
 import { Callers, type Interval } from './callers.js';
 import { scaleOutChart } from './chart.js';
+import { pointOf } from './measure.js';
 import { parseOptions } from './options.js';
 import { merge, type Point, summarize } from './results.js';
 import { type Observation, sampleOf } from './sample.js';
@@ -72,15 +74,32 @@ describe('results', () => {
     expect(merge(earlier, [point('put', 3, 4), refused]).map(({ value }) => value)).toEqual([2, 3, 4]);
   });
 
+  it.each([{ node: '24' }, { build: 'next' }])('of %j replace all sizes of their workload', (change) => {
+    const earlier = [point('put', 3, 1), point('put', 12, 2), point('get', 3, 3)];
+    const later = point('put', 3, 4);
+    expect(merge(earlier, [{ ...later, run: { ...later.run, ...change } }]).map(({ value }) => value)).toEqual([3, 4]);
+  });
+
+  it('name the callers that their workload really had, and the build', () => {
+    const { method, run } = pointOf(
+      { part: 'emulated', server: HEXKEEP, members: 3 },
+      'cross',
+      [{ value: 1 }],
+      parseOptions([]),
+    );
+    expect(method).toContain(' 64 callers');
+    expect(run.build).toMatch(/^\d\S+ \(bundle [\da-f]{8}\)$/);
+  });
+
   it('are compared by their medians', () => {
     const points = [
       point('put-library', 12, 90e3, 29e3, 30e3),
       point('put-library', 3, 10e3),
       point('leased', 12, 27e3),
     ];
-    expect(partSection(points, 'emulated').split('\n').slice(-2)).toEqual([
-      '| put, library | 10.0 | 30.0 (29.0–90.0) | 3.00× |',
-      '| put with a lease, stock | – | 27.0 | – |',
+    expect(partSection(points, 'emulated').split('\n').slice(4, 6)).toEqual([
+      '| put, library | emulated | 10.0 | 30.0 (29.0–90.0) | 3.00× |',
+      '| put with a lease, stock | emulated | – | 27.0 | – |',
     ]);
   });
 

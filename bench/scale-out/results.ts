@@ -64,8 +64,14 @@ export const select = (points: readonly Point[], wanted: Partial<Subject>): Poin
     )
     .sort((a, b) => a.members - b.members);
 
-/** Later points replace earlier ones of the same subject. Refused points are left out. */
+/** Sizes that were measured under different conditions cannot be compared, so they must not share a line of the table. */
+const replaces = (later: Point, earlier: Point): boolean =>
+  (['part', 'server', 'row'] as const).every((key) => later[key] === earlier[key]) &&
+  (later.members === earlier.members ||
+    (['build', 'node', 'cores'] as const).some((key) => later.run[key] !== earlier.run[key]));
+
+/** Later points replace earlier ones. Refused points are left out. */
 export function merge(earlier: readonly Point[], later: readonly Point[]): Point[] {
   const trusted = later.filter(({ refusal }) => refusal === undefined);
-  return [...earlier.filter((point) => select(trusted, point).length === 0), ...trusted];
+  return [...earlier.filter((point) => !trusted.some((one) => replaces(one, point))), ...trusted];
 }

@@ -17,12 +17,12 @@ import type { Part, Sample } from './results.js';
 import { sampleOf } from './sample.js';
 import { realMs } from './slow-clock.js';
 import { Watchers } from './watchers.js';
-import { type Cell, ROUTING_RULES, type Workload, writeCells } from './workloads.js';
+import { type Cell, callersOf, ROUTING_RULES, type Workload, writeCells } from './workloads.js';
 
 const REPLICAS = 3;
 /** Under a quota, a garbage collection can take seconds, which must not cause an election. */
 const ELECTION_FLAGS = ['--heartbeat-interval=500', '--election-timeout=5000'];
-/** Later workloads share most of their code with the first, and get this fraction of its warm-up. */
+/** Most later workloads share their code with the first, and get this fraction of its warm-up. */
 const LATER_WARM_UP = 0.2;
 
 export interface Setup {
@@ -99,8 +99,9 @@ export class SlowCluster {
       this.#watchers = workload.isWatched === true ? new Watchers() : undefined;
       await this.#watchers?.open(this.#stock, this.#cells);
       const each = this.#options.warmUp * (workload.load ?? 1);
+      const isWarm = this.#isWarm && workload.hasOwnCode !== true;
       // etcd compiles nothing, and only has to grow its heap and its file.
-      const count = server.kind === 'etcd' ? each * LATER_WARM_UP : each * members * (this.#isWarm ? LATER_WARM_UP : 1);
+      const count = server.kind === 'etcd' ? each * LATER_WARM_UP : each * members * (isWarm ? LATER_WARM_UP : 1);
       await this.#underLoad(workload, undefined, (callers) => callers.until(() => callers.finished.length >= count));
       this.#isWarm = true;
     } finally {
@@ -118,7 +119,7 @@ export class SlowCluster {
       const cell = this.#cells[randomBelow(this.#cells.length)] as Cell;
       return workload.request(client, cell.keys[randomBelow(cell.keys.length)] as Buffer, cell);
     };
-    const each = Math.ceil(this.#options.callers * (workload.load ?? 1));
+    const each = callersOf(workload, this.#options.callers);
     const callers = new Callers(each * this.setup.members, request, rate === undefined ? 0 : (1_000 * each) / rate);
     const result = await work(callers).finally(() => callers.stop());
     await this.#watchers?.expectEvents(callers.finished.length);

@@ -98,12 +98,16 @@ export interface Workload {
   readonly isWatched?: boolean;
   /** The fraction of the usual callers and of the usual warm-up. Default: 1. */
   readonly load?: number;
+  /** It shares little code with the workloads before it, so it needs a whole warm-up. */
+  readonly hasOwnCode?: boolean;
 }
+
+export const callersOf = ({ load = 1 }: Workload, usual: number): number => Math.ceil(usual * load);
 
 const workloads = {
   put: { title: 'put', client: 'stock', request: put },
   'put-library': { title: 'put', client: 'library', request: put },
-  get: { title: 'linearizable get', client: 'stock', request: get },
+  get: { title: 'linearizable get', client: 'stock', request: get, hasOwnCode: true },
   'get-library': { title: 'linearizable get', client: 'library', request: get },
   watched: { title: 'watched put', client: 'stock', request: put, isWatched: true },
   'guarded-library': { title: 'guarded transaction', client: 'library', request: guarded },
