@@ -11,9 +11,9 @@ import { measureOperations, type OperationResult, type Setup } from '../operatio
 import type { Scenario } from '../operations/operation.js';
 import { LARGE_VALUE_BYTES } from '../rows/put-and-get.js';
 import { largeStore } from './large-store.js';
-import { plaintext, withTls } from './new-cluster.js';
+import { bulk, plaintext, withTls } from './new-cluster.js';
 
-export const HARD_CASES: readonly string[] = [...withTls, ...plaintext, ...largeStore].map(({ name }) => name);
+export const HARD_CASES: readonly string[] = [...withTls, ...plaintext, ...bulk, ...largeStore].map(({ name }) => name);
 
 interface Options extends Pick<Setup, 'keys' | 'timeout'> {
   readonly runs: number;
@@ -50,6 +50,7 @@ export async function measureHardCases(
     return [
       ...(await measure(withTls, secured, { members: 3, ca: authority.ca.cert })),
       ...(await measure(plaintext, servers, { members: 3 })),
+      ...(await measure(bulk, servers, { members: 3 })),
       ...(await measure(largeStore, servers, { members: 1 })),
     ];
   } finally {

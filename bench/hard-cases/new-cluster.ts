@@ -79,13 +79,10 @@ async function restartFollower({ cluster, connect }: OperationContext): Promise<
   ]);
 }
 
+const firstPuts = (context: OperationContext): Promise<void> => send(context, CALLERS, 15_000, smallPut);
+
 export const plaintext: Scenario = [
-  {
-    name: 'first-puts',
-    title: 'first 15,000 puts',
-    isNeeded: true,
-    run: (context) => send(context, CALLERS, 15_000, smallPut),
-  },
+  { name: 'first-puts', title: 'first 15,000 puts', isNeeded: true, run: firstPuts },
   {
     name: 'cold-mix',
     title: 'Kubernetes-shaped mix, first 9,000 requests',
@@ -97,7 +94,14 @@ export const plaintext: Scenario = [
     run: mix,
   },
   { name: 'warm-mix', title: 'Kubernetes-shaped mix, next 9,000 requests', run: mix },
-  { ...resized('fill', FILLED_KEYS), title: 'bulk fill, 70,000 values of 2 kB' },
+];
+
+/**
+ * It does not follow the mix. A minute after that one's compactions, the members compare their state hashes, which would
+ * count towards whichever row runs then.
+ */
+export const bulk: Scenario = [
+  { ...resized('fill', FILLED_KEYS), title: 'bulk fill, 70,000 values of 2 kB', prepare: firstPuts },
   { ...resized('list', FILLED_KEYS), title: 'list of those in pages of 500' },
   {
     name: 'large-puts',
