@@ -87,3 +87,14 @@ it('uses a few bytes per key in any insertion order, and frees them on deletion'
   expect(inOrder.count('', undefined)).toBe(200);
   expect(inOrder.bytes).toBeLessThan(20_000);
 });
+
+it('does not merge and split blocks while a short key comes and goes beside long ones', () => {
+  const keys = new KeySet();
+  for (const name of ['a'.repeat(5_000), 'z'.repeat(5_000), 'lock/1', 'lock/2', 'lock/4', 'lock/5']) keys.add(name);
+  const sizes = Array.from({ length: 10 }, (_, i) => {
+    if (i % 2 === 0) keys.add('lock/3');
+    else keys.delete('lock/3');
+    return keys.bytes;
+  });
+  expect(new Set(sizes.slice(4)).size).toBe(1);
+});

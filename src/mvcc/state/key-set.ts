@@ -66,6 +66,15 @@ class Block {
     return this.count < limits.keySetBlockKeysMax / 4 && this.#used < limits.keySetBlockBytesMax / 4;
   }
 
+  /** Whether the keys of both fit in half a block, so that the next insertion does not split them again. */
+  fitsWith(other: Block | undefined): boolean {
+    return (
+      other !== undefined &&
+      this.count + other.count <= limits.keySetBlockKeysMax / 2 &&
+      this.#used + other.#used <= limits.keySetBlockBytesMax / 2
+    );
+  }
+
   /** Reads the two lengths of the entry at `at`, and returns the offset of its bytes. */
   #read(at: number): number {
     const bytes = this.#bytes;
@@ -340,15 +349,14 @@ export class KeySet {
     this.#insertBlock(at + 1, blockOf(names.slice(half)));
   }
 
-  /** Merges a sparse block with its smaller neighbour, if their keys fit in half a block. */
+  /** Merges a sparse block with a neighbour that is small enough. */
   #join(at: number): void {
-    if (this.#blocks[at]?.isSparse !== true) return;
-    const before = this.#blocks[at - 1];
-    const after = this.#blocks[at + 1];
-    const first = before !== undefined && (after === undefined || before.count < after.count) ? at - 1 : at;
-    const [a, b] = [this.#blocks[first], this.#blocks[first + 1]];
-    if (a === undefined || b === undefined || a.count + b.count > limits.keySetBlockKeysMax / 2) return;
-    const joined = blockOf([a, b].flatMap((block) => block.names(0, Number.POSITIVE_INFINITY)));
+    const blocks = this.#blocks;
+    const block = blocks[at] as Block;
+    if (!block.isSparse) return;
+    const first = block.fitsWith(blocks[at - 1]) ? at - 1 : at;
+    if (first === at && !block.fitsWith(blocks[at + 1])) return;
+    const joined = blockOf(blocks.slice(first, first + 2).flatMap((one) => one.names(0, Number.POSITIVE_INFINITY)));
     this.#removeBlock(first);
     this.#removeBlock(first);
     this.#insertBlock(first, joined);
