@@ -2,6 +2,7 @@
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import type { RangeRequest, RangeResponse } from '../../../proto/gen/rpc.js';
+import { firstIndex } from '../../collections.js';
 import { errors } from '../../errors.js';
 import type { TakeKeys } from '../state-machine-types.js';
 
@@ -52,35 +53,50 @@ export async function* pulled(read: StreamedRead): AsyncGenerator<Batch, RangeRe
   }
 }
 
-const byKey = (a: KeyValue, b: KeyValue): number => Buffer.compare(a.key, b.key);
+/** One read of a merge. The keys of `kvs` before `at` have been merged. */
+interface Part {
+  readonly scan: AsyncGenerator<Batch, RangeResponse>;
+  kvs: Batch;
+  at: number;
+}
+
+const nextOf = ({ kvs, at }: Part): KeyValue => kvs[at] as KeyValue;
+const isBefore = (a: Part, b: Part): boolean => Buffer.compare(nextOf(a).key, nextOf(b).key) < 0;
 
 /** Merges reads of distinct keys in key order, holding one batch of each. `counted` receives the count of each read. */
 export async function* merged(
   reads: readonly StreamedRead[],
   counted?: (count: number) => void,
 ): AsyncGenerator<Batch> {
-  const parts = reads.map((read) => ({ scan: pulled(read), kvs: [] as Batch, isDone: false }));
-  const refill = async (part: (typeof parts)[number]): Promise<void> => {
-    while (part.kvs.length === 0 && !part.isDone) {
+  const parts = reads.map((read): Part => ({ scan: pulled(read), kvs: [], at: 0 }));
+  /** The parts that have keys left, in descending order of their next key. */
+  const queue: Part[] = [];
+  const enqueue = (part: Part): void => {
+    const place = firstIndex(0, queue.length, (i) => isBefore(queue[i] as Part, part));
+    queue.splice(place, 0, part);
+  };
+  const refill = async (part: Part): Promise<void> => {
+    [part.kvs, part.at] = [[], 0];
+    while (part.kvs.length === 0) {
       const step = await part.scan.next();
-      part.isDone = step.done === true;
-      if (step.done === true) counted?.(step.value.count);
-      else part.kvs = step.value;
+      if (step.done === true) return counted?.(step.value.count);
+      part.kvs = step.value;
     }
+    enqueue(part);
   };
   try {
-    for (;;) {
-      await Promise.all(parts.map(refill));
-      // No read can still produce a key below the lowest of the last keys.
-      const [bound] = parts.flatMap(({ kvs }) => kvs.slice(-1)).sort(byKey);
-      if (bound === undefined) return;
-      const batch = parts.flatMap((part) => {
-        const { kvs } = part;
-        const end = kvs.findIndex((kv) => byKey(kv, bound) > 0);
-        part.kvs = end < 0 ? [] : kvs.slice(end);
-        return end < 0 ? kvs : kvs.slice(0, end);
-      });
-      yield batch.sort(byKey);
+    await Promise.all(parts.map(refill));
+    let batch: KeyValue[] = [];
+    for (let part = queue.pop(); part !== undefined; part = queue.pop()) {
+      const second = queue.at(-1);
+      do batch.push(nextOf(part));
+      while (++part.at < part.kvs.length && (second === undefined || isBefore(part, second)));
+      if (part.at < part.kvs.length) enqueue(part);
+      else {
+        yield batch;
+        batch = [];
+        await refill(part);
+      }
     }
   } finally {
     // Not awaited: a read may be waiting for a partition that is unavailable.
