@@ -1,21 +1,20 @@
 // Scans the current versions in LevelDB, with the unflushed changes merged in.
 
-import { asBuffer, fromName, toName } from '../../bytes.js';
+import { asBuffer, fromName } from '../../bytes.js';
 import { limits } from '../../limits.js';
 import type { KeyRange, StoreIterator } from '../../runtime/ports.js';
-import { batches } from '../format/feed.js';
 import { type Interval, NO_END } from '../format/key-range.js';
 import { type Current, currentRange, decodeCurrent, keyOfCurrent, Tag } from '../format/state-records.js';
 import type { NamedVersion } from './resident-versions.js';
 
-export interface MergeOptions {
+export interface MergeOptions<T = Current> {
   /** The approximate size of a batch. */
   readonly batchKeys?: number | undefined;
   /** The number of versions after which the caller expects to stop. */
   readonly wanted?: number | undefined;
   /** Versions that precede the iterator's range. */
-  readonly first?: Current[];
-  readonly isHidden?: (stored: Current) => boolean;
+  readonly first?: T[];
+  readonly isHidden?: (stored: T) => boolean;
   /**
    * The number of visible keys in the iterator's range. The scan then ends at the last one. To find the end of the range
    * by itself, LevelDB would step over all deleted records that follow it.
@@ -42,21 +41,28 @@ export function chained(parts: readonly StoreIterator[]): StoreIterator {
   };
 }
 
+/** A key's name, and null if the key is deleted. */
+type Change<T> = readonly [name: string, item: T | null];
+
+const nameAt = (place: Uint8Array): string => asBuffer(place).toString('latin1', 1);
+const versionAt = (place: Uint8Array, record: Uint8Array): Current => decodeCurrent(keyOfCurrent(place), record);
+
 /** `over` has the unflushed changes in the range of `disk`, sorted. Closes the iterator. */
-export async function* merge(
+async function* mergeAs<T>(
+  decode: (place: Uint8Array, record: Uint8Array) => T,
   disk: StoreIterator | undefined,
-  over: readonly NamedVersion[],
-  { batchKeys = limits.rangeBatchKeys, wanted = 0, first = [], isHidden, count }: MergeOptions,
-): AsyncGenerator<Current[]> {
-  const isVisible = (stored: Current | null): stored is Current => stored !== null && !isHidden?.(stored);
+  over: readonly Change<T>[],
+  { batchKeys = limits.rangeBatchKeys, wanted = 0, first = [], isHidden, count }: MergeOptions<T>,
+): AsyncGenerator<T[]> {
+  const isVisible = (stored: T | null): stored is T => stored !== null && !isHidden?.(stored);
   let onlyOnDisk = (count ?? Number.POSITIVE_INFINITY) - over.filter(([, one]) => isVisible(one)).length;
   let wantedLeft = wanted - first.length;
   /** The records since the last one that was used. A long run of them is not read one by one. */
   let skipped = 0;
   let at = 0;
-  let out: Current[] = [];
+  let out: T[] = [];
   const add = (): void => {
-    const [, current] = over[at++] as NamedVersion;
+    const [, current] = over[at++] as Change<T>;
     if (isVisible(current)) out.push(current);
   };
   try {
@@ -69,10 +75,9 @@ export async function* merge(
       if (entries.length === 0) break;
       wantedLeft -= entries.length;
       for (const [place, record] of entries) {
-        const key = keyOfCurrent(place);
-        const name = at < over.length ? toName(key) : '';
-        while (at < over.length && (over[at] as NamedVersion)[0] < name) add();
-        const stored = over[at]?.[0] === name ? null : decodeCurrent(key, record);
+        const name = at < over.length ? nameAt(place) : '';
+        while (at < over.length && (over[at] as Change<T>)[0] < name) add();
+        const stored = over[at]?.[0] === name ? null : decode(place, record);
         if (stored === null) add();
         skipped++;
         if (!isVisible(stored)) continue;
@@ -90,24 +95,13 @@ export async function* merge(
   while (out.length > 0) yield out.splice(0, batchKeys);
 }
 
-/** Like `merge`, for the names alone. */
-export async function* mergeNames(disk: StoreIterator, over: readonly NamedVersion[]): AsyncGenerator<string[]> {
-  let at = 0;
-  let out: string[] = [];
-  const add = (): void => {
-    const [name, current] = over[at++] as NamedVersion;
-    if (current !== null) out.push(name);
-  };
-  for await (const entries of batches(disk)) {
-    for (const [place] of entries) {
-      const name = asBuffer(place).toString('latin1', 1);
-      while (at < over.length && (over[at] as NamedVersion)[0] < name) add();
-      if (over[at]?.[0] === name) add();
-      else out.push(name);
-    }
-    yield out;
-    out = [];
-  }
-  while (at < over.length) add();
-  yield out;
+export const merge = (
+  disk: StoreIterator | undefined,
+  over: readonly NamedVersion[],
+  options: MergeOptions,
+): AsyncGenerator<Current[]> => mergeAs(versionAt, disk, over, options);
+
+export function mergeNames(disk: StoreIterator, over: readonly NamedVersion[]): AsyncGenerator<string[]> {
+  const changes = over.map(([name, current]): Change<string> => [name, current && name]);
+  return mergeAs(nameAt, disk, changes, {});
 }
