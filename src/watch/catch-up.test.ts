@@ -27,6 +27,18 @@ it('watches that resume at many revisions read the history at most twice', async
   expect(store.historyReads).toBeLessThanOrEqual(2 * chunks);
 });
 
+it('watches that resume at one revision share the search for a sweep', async () => {
+  const cluster = new FakeCluster();
+  const { store, router, host } = cluster.leader;
+  const client = new WatchClient(createWatchHub({ router, runtime: host.runtime }));
+  store.put('a');
+  const sweepAt = vi.spyOn(store, 'sweepAt');
+  for (let i = 0; i < 50; i++) client.create('a', { startRevision: 2 });
+  await cluster.scheduler.settle();
+  expect(client.take().filter((line) => line.includes('+a'))).toHaveLength(50);
+  expect(sweepAt).toHaveBeenCalledTimes(2);
+});
+
 it('a watch that resumes loads the previous values of its own keys only, also if it starts during a read', async () => {
   const cluster = new FakeCluster();
   const { store, router, host } = cluster.leader;

@@ -17,8 +17,10 @@
 // catch up with a writer that is faster than one read.
 
 import { toName } from '../bytes.js';
+import { getOrAdd } from '../collections.js';
 import { Code, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
+import { type Interval, NO_END } from '../mvcc/format/key-range.js';
 import { weightOfAll } from '../mvcc/read/history.js';
 import { largeResultBytesMax } from '../mvcc/read/large-result.js';
 import { WatchedKeys } from '../mvcc/read/watched-history.js';
@@ -30,6 +32,7 @@ import { collectTurn, type Turn } from './large-revision.js';
 import type { Feed, Receiver, Watcher, WatcherIndex } from './watcher.js';
 
 const ENCODING_CHECK_MS = 10;
+const ALL_KEYS: Interval = { start: '', end: NO_END };
 
 interface Chunk {
   readonly from: number;
@@ -196,14 +199,23 @@ export class CatchUp {
     if (chunk?.endsAtLarge && !this.#closed) await this.#serveLarge(chunk.covered + 1);
   }
 
+  /** Sweeps are rare, so a watcher's own keys are checked only at a revision that has one. */
+  #readersFrom(from: number): Watcher[] {
+    const hasSweep = new Map<number, boolean>();
+    const canRead = (watcher: Watcher, revision: number): boolean =>
+      getOrAdd(hasSweep, revision, () => this.#feed.source.sweepAt?.(revision, ALL_KEYS) !== undefined)
+        ? this.#canRead(watcher, revision)
+        : watcher.canAdvance;
+    return [...this.#queue].filter(
+      (watcher) => watcher.nextRevision >= from && canRead(watcher, watcher.nextRevision) && canRead(watcher, from),
+    );
+  }
+
   async #read(from: number): Promise<Chunk | undefined> {
     const { source } = this.#feed;
     const to = this.#feed.lastRevision;
     const epoch = ++this.#epoch;
-    const readers = [...this.#queue].filter(
-      (watcher) => watcher.nextRevision >= from && this.#canRead(watcher) && this.#canRead(watcher, from),
-    );
-    const keys = new WatchedKeys(readers.map(({ interval }) => interval));
+    const keys = new WatchedKeys(this.#readersFrom(from).map(({ interval }) => interval));
     this.#tail = [];
     this.#tailEvents = 0;
     try {
