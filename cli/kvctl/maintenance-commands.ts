@@ -81,7 +81,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
     args: 'ignored',
     summary: "Prints a hash of each endpoint's keys, to compare members",
     examples: ['kvctl endpoint hashkv --cluster --rev=120000'],
-    flags: [new Flag('rev', 'int', '0', 'hash the history up to this revision; 0 is the latest')],
+    flags: [new Flag('rev', 'int', '0', 'hash the keys at this revision; 0 is the latest')],
     load: async () => (await endpoint()).hashKv,
   },
   {
