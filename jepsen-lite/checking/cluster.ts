@@ -29,6 +29,8 @@ export class ClusterChecks {
   /** The progress of each replica at its last check. */
   readonly #checked = new WeakMap<MvccStore, string>();
   #hasFailed = false;
+  /** Set it before a node starts with the code of an earlier release. */
+  hasRunEarlierRelease = false;
 
   /** `intact` lists the running nodes whose data no fault has damaged. */
   constructor(cluster: CheckedCluster, intact: () => readonly (readonly [name: string, node: Node])[]) {
@@ -67,7 +69,8 @@ export class ClusterChecks {
         const report = await checkStore(store).catch((error: Error) => this.#fail(`${group} of ${name}`, [`${error}`]));
         if (report === undefined) continue;
         this.#fail(`${group} of ${name}`, report.problems);
-        for (const [peer, other] of reports) this.#fail(`${group} of ${name} and ${peer}`, differences(report, other));
+        for (const [peer, other] of reports)
+          this.#fail(`${group} of ${name} and ${peer}`, differences(report, other, this.hasRunEarlierRelease));
         reports.set(name, report);
         comparisons += report.comparisons;
       }

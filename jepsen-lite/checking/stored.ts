@@ -3,6 +3,7 @@
 import { crc32 } from 'node:zlib';
 import { AlarmMember } from '../../proto/gen/rpc.js';
 import { toName } from '../../src/bytes.js';
+import { originIn } from '../../src/mvcc/format/alarm-origin.js';
 import { getDeferredDeletions } from '../../src/mvcc/format/deferred-deletions.js';
 import {
   attachmentRange,
@@ -24,7 +25,7 @@ import type { Segment } from '../../src/mvcc/history/segments/segment.js';
 import { readBuckets } from '../../src/mvcc/state/key-buckets.js';
 import type { StateGeneration, StateSnapshot } from '../../src/storage/storage-types.js';
 import { checkBuckets } from './buckets.js';
-import { describeVersion, liveBytesOf, nameOf, type StoreReport } from './report.js';
+import { ALARM_ORIGINS, describeVersion, liveBytesOf, nameOf, type StoreReport } from './report.js';
 import { bytesOf, checkLinks, checkSegments, recordsIn } from './segments.js';
 
 /** The records that replicas store byte for byte alike. */
@@ -101,8 +102,9 @@ async function tablesIn(view: StateSnapshot): Promise<Map<string, string>> {
       facts.set(`the checksum of record ${JSON.stringify(toName(key))}`, `${crc32(record)}`);
   }
   for (const name of META) facts.set(`the checksum of ${name}`, `${crc32((await view.get(metaKey(name))) ?? '')}`);
-  // An alarm's origin may differ, because a replica that ran an earlier release has dropped it (alarm-origin.ts).
-  const alarms = unpack(await view.get(metaKey('alarms'))).map((record) => AlarmMember.decode(record));
+  const records = unpack(await view.get(metaKey('alarms')));
+  const alarms = records.map((record) => AlarmMember.decode(record));
   facts.set('the list of alarms', alarms.map(({ memberID, alarm }) => `${alarm} at ${memberID}`).join());
+  facts.set(ALARM_ORIGINS, records.map(originIn).join());
   return facts;
 }
