@@ -3,12 +3,15 @@
 import { AuthService } from '../../../proto/gen/auth.js';
 import { Type } from '../../../proto/gen/permission.js';
 import type { RequestOpInit } from '../../../proto/gen/rpc.js';
+import { limits } from '../../../src/limits.js';
 import { Keys, randomValue, scatter } from '../../load/data.js';
 import { CountingWatch } from '../../load/reads.js';
 import { SAMPLE_KEYS, type Scene, VALUE_BYTES } from './scene.js';
 
 export interface Setup {
   readonly flags?: readonly string[];
+  /** Values that replace the lowered limits. */
+  readonly limits?: Readonly<Record<string, number>>;
   readonly keyPaddingBytes?: number;
   readonly hasAuthentication?: boolean;
 }
@@ -46,11 +49,19 @@ const otherRange = (n: number) => ({ key: OTHERS.at(2 * n), ...(n % 2 === 1 && {
 
 const authenticated = (): Setup => ({ hasAuthentication: true });
 
+/** One such transaction would overflow the lowered cache of the log. The real cache holds ten of the largest requests. */
+const largeTxns = (...flags: string[]): Setup => ({
+  flags: ['--max-txn-ops=2000', ...flags],
+  limits: { logCacheBytesMax: limits.logCacheBytesMax },
+});
+
 const because = (cause: string, ...requests: string[]): Record<string, string> =>
   Object.fromEntries(requests.map((request) => [request, cause]));
 
 const BEYOND_KEY_LOG = { 'old-page': 'A revision that the key log does not reach needs a scan of the range.' };
-const SKIPPED = { 'old-watch': 'A watch steps over the changes of other keys that share a prefix with its own.' };
+const SKIPPED = {
+  'old-watch': 'A watch steps over the changes of other keys in each span of history that may have its own.',
+};
 
 export const DIMENSIONS: Readonly<Record<string, Dimension>> = {
   keys: {
@@ -62,9 +73,14 @@ export const DIMENSIONS: Readonly<Record<string, Dimension>> = {
       ...because('The names of a bucket are read if they are not cached.', 'page', 'count'),
     },
   },
-  'key-bytes': { sizes: [50, 500, 5_000], setup: (size) => ({ keyPaddingBytes: size }) },
+  'key-bytes': {
+    sizes: [50, 500, 5_000],
+    setup: (size) => ({ keyPaddingBytes: size }),
+    knownCauses: { ...BEYOND_KEY_LOG, ...SKIPPED },
+  },
+  /** With fewer versions, the whole history is shorter than the blocks that one read or compaction takes. */
   versions: {
-    sizes: [5, 50, 500],
+    sizes: [50, 500, 5_000],
     grow: (scene, numbers) =>
       each(scene, numbers, () => scene.write(Array.from({ length: SAMPLE_KEYS }, (_, i) => put(scene.sample(i))))),
     knownCauses: SKIPPED,
@@ -101,23 +117,27 @@ export const DIMENSIONS: Readonly<Record<string, Dimension>> = {
   waiters: {
     sizes: [3, 30, 300],
     grow: ({ contention }, numbers) => contention.join(numbers.length),
-    knownCauses: because(
-      'Keys have no index by create revision, so finding the next candidate reads the queue.',
-      'lock',
-      'campaign',
-      'leader',
-    ),
+    knownCauses: {
+      ...BEYOND_KEY_LOG,
+      ...SKIPPED,
+      ...because(
+        'Keys have no index by create revision, so finding the next candidate reads the queue.',
+        'lock',
+        'campaign',
+        'leader',
+      ),
+    },
   },
   operations: {
     sizes: [10, 100, 1_000],
-    setup: () => ({ flags: ['--max-txn-ops=2000'] }),
+    setup: () => largeTxns(),
     grow: async (scene, numbers) => (scene.operations = (numbers.at(-1) as number) + 1),
     requests: ['txn', 'range-txn'],
   },
   /** The same, in transactions across partitions. */
   'spread-operations': {
     sizes: [10, 100, 1_000],
-    setup: () => ({ flags: ['--max-txn-ops=2000', '--partitions=3'] }),
+    setup: () => largeTxns('--partitions=3'),
     grow: async (scene, numbers) => (scene.operations = (numbers.at(-1) as number) + 1),
     requests: ['txn', 'range-txn'],
   },

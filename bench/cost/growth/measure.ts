@@ -6,6 +6,7 @@ import { withinSeconds } from '../../measure/time-limit.js';
 import { ProbedCluster } from '../probed-cluster.js';
 import type { Dimension, Setup } from './dimensions.js';
 import { type Point, REPETITIONS, type Series } from './findings.js';
+import { logFilesIn, withoutPreallocation } from './preallocation.js';
 import type { Request } from './requests.js';
 import { Scene } from './scene.js';
 
@@ -33,10 +34,13 @@ async function prepare(scene: Scene, { hasAuthentication }: Setup): Promise<void
 async function measureRequest(scene: Scene, request: Request, size: number): Promise<Point> {
   const { cluster } = scene;
   await cluster.idle();
+  const { dataDir } = cluster.members.leader.options;
+  const logFiles = logFilesIn(dataDir);
   await cluster.startCounting();
   const before = scene.transferredBytes;
   await cluster.inRounds(REPETITIONS, 1, (n) => request(scene, n));
-  const { leader: counts } = await cluster.counts();
+  const { leader } = await cluster.counts();
+  const counts = withoutPreallocation(leader, logFiles, logFilesIn(dataDir));
   return { size, counts, messageBytes: scene.transferredBytes - before };
 }
 
@@ -48,7 +52,8 @@ async function* measureMember(
   requests: readonly (readonly [string, Request])[],
 ): AsyncGenerator<[request: string, point: Point]> {
   const setup = dimension.setup?.(sizes[0] as number) ?? {};
-  const cluster = await ProbedCluster.start(kvd, { size: 1, flags: setup.flags ?? [], limits: LOWERED_LIMITS });
+  const limits = { ...LOWERED_LIMITS, ...setup.limits };
+  const cluster = await ProbedCluster.start(kvd, { size: 1, flags: setup.flags ?? [], limits });
   const scene = new Scene(cluster, setup.keyPaddingBytes);
   const step = <T>(name: string, work: Promise<T>): Promise<T> =>
     withinSeconds(STEP_SECONDS_MAX, work).catch((error: Error) => {

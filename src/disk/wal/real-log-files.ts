@@ -12,6 +12,8 @@ import { LoopWrites } from './inline-writes.js';
 import type { LogFile, LogFolder } from './log-files.js';
 
 const MiB = 1024 * 1024;
+/** The size of the buffer from which a new log file is filled. */
+export const ZEROS_BYTES: number = MiB;
 const NAME = /^(\d+)\.segment$/;
 const UNFINISHED = '.new';
 /** A disk takes several ms to discard a log file's blocks. This pause limits removal to 160 MiB per second. */
@@ -103,7 +105,7 @@ export class RealLogFolder implements LogFolder {
   async #fill(path: string, length: number, isAwaited: () => boolean): Promise<void> {
     const file = await open(path, 'w', 0o600);
     try {
-      const zeros = Buffer.alloc(Math.min(length, MiB));
+      const zeros = Buffer.alloc(Math.min(length, ZEROS_BYTES));
       for (let at = 0; at < length; ) {
         at += (await file.write(zeros, 0, Math.min(zeros.length, length - at), at)).bytesWritten;
         if (this.#sync && (at === length || !isAwaited())) await file.sync();
