@@ -63,6 +63,11 @@ describe('a simple token', () => {
       tokens.open(`${nowMs}.${i}1`);
       if (i % 1_000 === 0) expect(tokens.open('0').name).toBe('0');
     }
+    expect(tokens.evictions).toBe(1);
+    // The eviction of an expired token costs nothing.
+    nowMs = 100;
+    tokens.open('100');
+    expect(tokens.evictions).toBe(1);
   });
 
   it('is invalid if it is altered, or if its user is recreated or gets a new password', async () => {

@@ -67,6 +67,8 @@ export interface Reauthorizable {
 export class Auth {
   /** Whether authentication is enabled. Callers are identified and checked only if it is. */
   enabled = false;
+  /** Counts the permitted leases that streams have dropped from their full caches. */
+  evictedLeaseChecks = 0;
   readonly #options: AuthOptions;
   readonly #table: UserTableView;
   readonly #passwords: Passwords;
@@ -100,6 +102,10 @@ export class Auth {
     this.#tokens = new KnownTokens(tokens, ttlMs, nowMs);
     this.#table.onChange(() => this.#changed());
     this.#changed();
+  }
+
+  get evictedTokens(): number {
+    return this.#tokens.evictions;
   }
 
   /** Registers the RPCs in flight on this node. A second call replaces the first. */

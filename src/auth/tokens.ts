@@ -87,6 +87,8 @@ export class KnownTokens {
   /** Ordered from least to most recently used. Between two additions, only a token's first use counts. */
   readonly #known = new Map<string, Known>();
   #additions = 0;
+  /** Counts the tokens that were evicted while they were valid. */
+  evictions = 0;
 
   constructor(tokens: Tokens, ttlMs: number, nowMs: () => number) {
     this.#tokens = tokens;
@@ -102,8 +104,7 @@ export class KnownTokens {
   open(token: string): TokenClaims {
     const nowMs = this.#nowMs();
     const known = this.#known.get(token) ?? this.#verifyAndCache(token, nowMs);
-    const { expiresMs, slides } = known.claims;
-    if (nowMs >= expiresMs && !(slides && nowMs < known.usedMs + this.#ttlMs)) {
+    if (this.#hasExpired(known, nowMs)) {
       this.#known.delete(token);
       throw errors.invalidAuthToken();
     }
@@ -117,11 +118,19 @@ export class KnownTokens {
     return known.claims;
   }
 
+  #hasExpired({ claims: { expiresMs, slides }, usedMs }: Known, nowMs: number): boolean {
+    return nowMs >= expiresMs && !(slides && nowMs < usedMs + this.#ttlMs);
+  }
+
   #verifyAndCache(token: string, nowMs: number): Known {
     const claims = this.#tokens.open(token);
     if (nowMs >= claims.expiresMs) throw errors.invalidAuthToken();
-    const [oldest] = this.#known.keys();
-    if (this.#known.size >= limits.tokensCachedMax && oldest !== undefined) this.#known.delete(oldest);
+    const [oldest] = this.#known;
+    if (this.#known.size >= limits.tokensCachedMax && oldest !== undefined) {
+      const [evicted, entry] = oldest;
+      this.#known.delete(evicted);
+      if (!this.#hasExpired(entry, nowMs)) this.evictions++;
+    }
     const known = { claims, usedMs: nowMs, additions: ++this.#additions };
     this.#known.set(token, known);
     return known;

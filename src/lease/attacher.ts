@@ -31,6 +31,8 @@ export class Attacher {
   readonly #calls = new Map<GroupHandle, HomeCalls>();
   /** For groups without a local replica: the leases that their leaders have accepted. Some may have been revoked since. */
   readonly #accepted = new Map<GroupHandle, Set<bigint>>();
+  /** Counts the leases that were dropped from `#accepted` because it was full. */
+  evictions = 0;
 
   constructor(router: Router, runtime: Pick<Runtime, 'clock' | 'timers'>) {
     this.#router = router;
@@ -120,7 +122,10 @@ export class Attacher {
 
   #remember(group: GroupHandle, id: bigint): void {
     const accepted = getOrAdd(this.#accepted, group, () => new Set<bigint>());
-    if (accepted.size * this.#accepted.size >= limits.acceptedLeasesMax) accepted.clear();
+    if (accepted.size * this.#accepted.size >= limits.acceptedLeasesMax) {
+      this.evictions += accepted.size;
+      accepted.clear();
+    }
     accepted.add(id);
   }
 

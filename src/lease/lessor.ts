@@ -93,6 +93,7 @@ class NodeLessor {
   readonly attempt: Attacher['attempt'];
   readonly inspect: LeasePermissions['inspect'];
   readonly inspectHere: LeasePermissions['inspectHere'];
+  readonly #attacher: Attacher;
   readonly #permissions: LeasePermissions;
   readonly #partitions: readonly LeasePartition[];
   readonly #unmarkTimeCritical: readonly (() => void)[];
@@ -113,7 +114,8 @@ class NodeLessor {
     this.#router = router;
     this.#runtime = runtime;
     this.#revisions = revisions;
-    const { propose, attempt } = new Attacher(router, runtime);
+    this.#attacher = new Attacher(router, runtime);
+    const { propose, attempt } = this.#attacher;
     this.propose = propose;
     this.attempt = attempt;
     const partition = (id: number): GroupHandle => this.#homeById(id).group;
@@ -139,6 +141,10 @@ class NodeLessor {
     // With a single partition, no lease has keys outside the partition that stores it, so no LeasePartition is needed.
     const others = router.groups.length > 1 ? router.groups : [];
     this.#partitions = others.map((group) => new LeasePartition(group, router, runtime, jobs));
+  }
+
+  get evictedStubs(): number {
+    return this.#attacher.evictions;
   }
 
   /** Sets the listener for leases that this node has expired. It receives the time from deadline to deletion. */

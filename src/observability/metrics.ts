@@ -40,6 +40,7 @@ import { addStandbyMetrics, type StandbyLag } from './standby-metrics.js';
 
 type Services = Pick<
   NodeServices,
+  | 'auth'
   | 'config'
   | 'diskBytes'
   | 'disks'
@@ -227,6 +228,19 @@ function addMvcc(sources: Sources, services: Services): void {
   );
 }
 
+function addEvictions(sources: Sources, { auth, lessor }: Services): void {
+  sources.counters(
+    'hexkeep_cache_evictions_total',
+    "Entries that a full cache has dropped, and whose next use needs a new check: valid tokens, a stream's permissions for leases, or leases that remote partitions have accepted.",
+    'kind',
+    () => [
+      ['tokens', auth.evictedTokens],
+      ['lease_permissions', auth.evictedLeaseChecks],
+      ['lease_stubs', lessor.evictedStubs],
+    ],
+  );
+}
+
 function addAlarms(sources: Sources, services: Services): void {
   sources.gauges('hexkeep_alarm_active', 'Whether any member of the cluster has this alarm.', 'alarm', () =>
     (['NOSPACE', 'CORRUPT'] as const).map((name) => [
@@ -289,6 +303,7 @@ export function createMetrics(services: Services, options: MetricsOptions = {}):
   if (options.checks !== undefined) addDivergenceMetrics(sources, options.checks);
   if (options.backup !== undefined) addBackupMetrics(sources, options.backup, services.runtime.clock);
   addMvcc(sources, services);
+  addEvictions(sources, services);
   addWatchMetrics(sources, services.watch, runtime.clock);
   addLeaseMetrics(sources, services);
   addLockMetrics(sources, router.groups, runtime.clock);

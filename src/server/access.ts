@@ -136,7 +136,10 @@ export class Access implements OpenCalls {
     if (unknown.length === 0) return undefined;
     const leaseCheck = this.#mayUse(who, unknown, (lease, { owner, isMissing }) => {
       // Bounds the cache. Most of the cached leases have long expired.
-      if (stream.leases.size >= limits.leasesCheckedMax) stream.leases.clear();
+      if (stream.leases.size >= limits.leasesCheckedMax) {
+        this.#auth.evictedLeaseChecks += stream.leases.size;
+        stream.leases.clear();
+      }
       if (isMissing !== true && !isForeign(owner)) stream.leases.add(lease);
     });
     const checkOpen = (): void => {

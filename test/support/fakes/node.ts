@@ -186,6 +186,7 @@ export class FakeNode {
       owner: undefined,
     });
     return {
+      evictedStubs: 0,
       onExpired: () => {},
       minTtlSeconds: 2,
       propose: (group, kind, payload, _leases, timeoutMs, fence = 0) =>
