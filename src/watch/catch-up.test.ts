@@ -39,6 +39,28 @@ it('watches that resume at one revision share the search for a sweep', async () 
   expect(sweepAt).toHaveBeenCalledTimes(2);
 });
 
+it('a watch that waits for a sweep is left out of the reads for other keys', async () => {
+  const cluster = new FakeCluster();
+  const { store, router, host } = cluster.leader;
+  const client = new WatchClient(createWatchHub({ router, runtime: host.runtime }));
+  let endSweep = (): void => {};
+  const sweep = new Promise<void>((resolve) => {
+    endSweep = resolve;
+  });
+  const sweepAt = vi
+    .spyOn(store as Required<Pick<FeedSource, 'sweepAt'>>, 'sweepAt')
+    .mockImplementation((revision, { end }) => (revision === 2 && end > 'b' ? sweep : undefined));
+  const keys = (): string[] => client.received.flatMap(({ events }) => events.map(({ kv }) => `${kv?.key}`));
+  for (const key of ['b', 'a']) store.put(key);
+  for (const key of ['b', 'a']) client.create(key, { startRevision: 2 });
+  await cluster.scheduler.settle();
+  expect(keys()).toEqual(['a']);
+  sweepAt.mockRestore();
+  endSweep();
+  await cluster.scheduler.settle();
+  expect(keys()).toEqual(['a', 'b']);
+});
+
 it('a watch that resumes loads the previous values of its own keys only, also if it starts during a read', async () => {
   const cluster = new FakeCluster();
   const { store, router, host } = cluster.leader;

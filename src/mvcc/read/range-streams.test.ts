@@ -38,3 +38,24 @@ it('needs a logarithmic number of comparisons for each of many reads', async () 
   await collect(kvs.map((_, i) => readOf([kvs[(i * 101) % 256]!], () => 1)));
   expect(compare.mock.calls.length).toBeLessThanOrEqual(256 * 8);
 });
+
+it('passes on the keys of a batch before it reads the next one', async () => {
+  const kvs = sortedKeys(100);
+  let [offered, received] = [0, 0];
+  const reads = [0, 1].map(
+    (parity): StreamedRead =>
+      (take) => {
+        const own = kvs.filter((_, i) => i % 2 === parity);
+        const read = readOf(own, () => 5);
+        return read((batch) => {
+          offered += batch.length;
+          return take(batch);
+        });
+      },
+  );
+  for await (const batch of merged(reads)) {
+    expect(offered - received).toBeLessThanOrEqual(2 * 5);
+    received += batch.length;
+  }
+  expect(received).toBe(100);
+});
