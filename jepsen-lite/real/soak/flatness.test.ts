@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { flatness, type Sample } from './flatness.js';
 
-const ALLOWANCE = { share: 0.1, amount: 5 };
+const ALLOWANCE = { fromQuarter: 3, share: 0.1, amount: 5 } as const;
 
 const series = (valueAt: (minute: number) => number, minutes = 120): Sample[] =>
   Array.from({ length: minutes }, (_, i) => ({ atMs: (i + 1) * 60_000, value: valueAt(i + 1) }));
@@ -24,12 +24,16 @@ describe('flatness', () => {
     expect(flatness(series(valueAt), ALLOWANCE).verdict).toBe(verdict);
   });
 
-  it('reports the medians of the last two quarters', () => {
+  it('reports the medians of the quarters, and the bound', () => {
     const samples = series((minute) => minute);
-    expect(flatness(samples, ALLOWANCE)).toEqual({ verdict: 'grows', before: 75.5, after: 105.5 });
+    expect(flatness(samples, ALLOWANCE)).toEqual({
+      verdict: 'grows',
+      medians: [15.5, 45.5, 75.5, 105.5],
+      bound: 83.05,
+    });
   });
 
-  it('needs eight samples in each of these quarters', () => {
+  it('needs eight samples in each quarter that it compares', () => {
     const verdictOf = (samples: readonly Sample[]): string => flatness(samples, ALLOWANCE).verdict;
     expect(verdictOf(series(() => 1, 32))).toBe('flat');
     expect(verdictOf(series(() => 1, 28))).toBe('unknown');

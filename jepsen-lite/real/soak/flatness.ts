@@ -1,14 +1,16 @@
-// Judges whether the use of a resource is flat in the second half of a run. It compares the medians of the last two
-// quarters, because garbage collection, compaction and restarts make single samples vary widely.
+// Judges whether a figure has grown by the end of a run. It compares the medians of quarters, because garbage
+// collection, compaction and restarts make single samples vary widely.
 
 export interface Sample {
   readonly atMs: number;
   readonly value: number;
 }
 
-/** The larger of the two is allowed. */
+/** The larger of `share` and `amount` is allowed. */
 export interface Allowance {
-  /** A fraction of the third quarter's median. */
+  /** The first quarter in which the figure should be steady. The baseline is the lowest median from there to the third. */
+  readonly fromQuarter: 1 | 2 | 3;
+  /** A fraction of the baseline. */
   readonly share: number;
   readonly amount: number;
 }
@@ -16,25 +18,30 @@ export interface Allowance {
 export interface Flatness {
   /** `unknown` means that a quarter has too few samples. */
   readonly verdict: 'flat' | 'grows' | 'unknown';
-  /** The medians of the third and the fourth quarter; NaN without samples. */
-  readonly before: number;
-  readonly after: number;
+  /** The medians of the four quarters; NaN without samples. */
+  readonly medians: readonly number[];
+  /** The most that the last median may be. */
+  readonly bound: number;
 }
 
 export const QUARTER_SAMPLES_MIN = 8;
 
-function median(samples: readonly Sample[]): number {
-  const sorted = samples.map(({ value }) => value).sort((a, b) => a - b);
+export function median(values: readonly number[]): number {
+  const sorted = values.toSorted((a, b) => a - b);
   const middle = (sorted.length - 1) / 2;
   return ((sorted[Math.floor(middle)] ?? Number.NaN) + (sorted[Math.ceil(middle)] ?? Number.NaN)) / 2;
 }
 
 /** The run lasts from 0 to the last sample. */
-export function flatness(samples: readonly Sample[], { share, amount }: Allowance): Flatness {
+export function flatness(samples: readonly Sample[], { fromQuarter, share, amount }: Allowance): Flatness {
   const quarterMs = (samples.at(-1)?.atMs ?? 0) / 4;
-  const third = samples.filter(({ atMs }) => atMs > 2 * quarterMs && atMs <= 3 * quarterMs);
-  const fourth = samples.filter(({ atMs }) => atMs > 3 * quarterMs);
-  const [before, after] = [median(third), median(fourth)];
-  if (Math.min(third.length, fourth.length) < QUARTER_SAMPLES_MIN) return { verdict: 'unknown', before, after };
-  return { verdict: after - before > Math.max(amount, before * share) ? 'grows' : 'flat', before, after };
+  const quarters = [1, 2, 3, 4].map((quarter) =>
+    samples.filter(({ atMs }) => Math.ceil(atMs / quarterMs) === quarter).map(({ value }) => value),
+  );
+  const medians = quarters.map(median);
+  const baseline = Math.min(...medians.slice(fromQuarter - 1, 3));
+  const bound = baseline + Math.max(amount, baseline * share);
+  if (quarters.slice(fromQuarter - 1).some(({ length }) => length < QUARTER_SAMPLES_MIN))
+    return { verdict: 'unknown', medians, bound };
+  return { verdict: (medians[3] as number) <= bound ? 'flat' : 'grows', medians, bound };
 }

@@ -1,34 +1,15 @@
-// Samples the memory, open files and disk use of a soak test. Needs Linux's /proc.
+// Samples the descriptors, disk use and metrics of a soak test's members.
 
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, realpathSync, statSync } from 'node:fs';
+import { get } from 'node:https';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { MiB } from '../../../src/constants/units.js';
 import type { RealCluster } from '../cluster.js';
-import { type Allowance, type Flatness, flatness, type Sample } from './flatness.js';
+import { descriptors } from './proc.js';
+import type { Figures } from './trends.js';
 
-const MiB = 1024 * 1024;
-
-const ALLOWANCES = {
-  'memory (MiB)': { share: 0.1, amount: 8 },
-  'open files': { share: 0.1, amount: 8 },
-  // Two segments of the Raft log.
-  'disk (MiB)': { share: 0.1, amount: 16 },
-  // The number of full snapshots in the backup depends on how many gaps the faults have caused.
-  'size (MiB)': { share: 0.5, amount: 8 },
-} as const satisfies Readonly<Record<string, Allowance>>;
-
-type Resource = keyof typeof ALLOWANCES;
-
-export interface Judged extends Flatness {
-  /** Such as `n1 open files`. */
-  readonly name: string;
-}
-
-/** Mapped files do not count, because the kernel can drop them. */
-function anonymousMiB(pid: number): number {
-  const status = readFileSync(`/proc/${pid}/status`, 'utf8');
-  const kiB = (field: string): number => Number(new RegExp(`^${field}:\\s*(\\d+)`, 'm').exec(status)?.[1] ?? 0);
-  return (kiB('RssAnon') + kiB('VmSwap')) / 1024;
-}
+const METRICS_MS = 10_000;
 
 /** Ignores files that are removed meanwhile. */
 function folderMiB(folder: string): number {
@@ -44,34 +25,42 @@ function folderMiB(folder: string): number {
   return miB;
 }
 
-export class Resources {
-  readonly #series = new Map<string, { readonly resource: Resource; readonly samples: Sample[] }>();
+/** `pids` has the process of each member. */
+export function resources(
+  cluster: Pick<RealCluster, 'dataDir'>,
+  pids: ReadonlyMap<string, number>,
+  backup: string,
+): Figures {
+  const each = (value: (dataDir: string, pid: number) => number): Record<string, number> =>
+    Object.fromEntries([...pids].map(([name, pid]) => [name, value(realpathSync(cluster.dataDir(name)), pid)]));
+  // The number of data files varies with the data, which would hide a slow leak of sockets or deleted files.
+  const isData = (path: string, dataDir: string): boolean => path.startsWith(dataDir) && !path.endsWith(' (deleted)');
+  return {
+    'open data files': each((dataDir, pid) => descriptors(pid).filter((path) => isData(path, dataDir)).length),
+    'other descriptors': each((dataDir, pid) => descriptors(pid).filter((path) => !isData(path, dataDir)).length),
+    'disk (MiB)': each(folderMiB),
+    'size (MiB)': { backup: folderMiB(backup) },
+  };
+}
 
-  /** Returns the new values by name. Memory is sampled only for `spared`, because a restart resets it. */
-  sample(atMs: number, cluster: RealCluster, spared: string, backup: string): Record<string, number> {
-    const values: Record<string, number> = {};
-    const add = (owner: string, resource: Resource, value: number): void => {
-      const name = `${owner} ${resource}`;
-      const series = this.#series.get(name) ?? { resource, samples: [] };
-      this.#series.set(name, series);
-      series.samples.push({ atMs, value });
-      values[name] = Math.round(value);
-    };
-    for (const name of cluster.names) {
-      const pid = cluster.pid(name);
-      if (pid === undefined) throw new Error(`${name} is not running:\n${cluster.lastLines(name)}`);
-      if (name === spared) add(name, 'memory (MiB)', anonymousMiB(pid));
-      add(name, 'open files', readdirSync(`/proc/${pid}/fd`).length);
-      add(name, 'disk (MiB)', folderMiB(cluster.dataDir(name)));
-    }
-    add('backup', 'size (MiB)', folderMiB(backup));
-    return values;
-  }
+/** What explains a member's figures, and is not judged. */
+export interface Details {
+  readonly pid: number;
+  readonly descriptors: readonly string[];
+  /** The lines of /metrics that are not zero, or the reason why they are missing. */
+  readonly metrics: readonly string[];
+}
 
-  judge(): Judged[] {
-    return [...this.#series].map(([name, { resource, samples }]) => ({
-      name,
-      ...flatness(samples, ALLOWANCES[resource]),
-    }));
-  }
+export async function detailsOf({ network, security }: RealCluster, name: string, pid: number): Promise<Details> {
+  const { ca = '', serverName } = security?.operator.tls ?? {};
+  const options = {
+    ca: Buffer.from(ca),
+    servername: serverName,
+    agent: false,
+    signal: AbortSignal.timeout(METRICS_MS),
+  };
+  const page = await new Promise<string>((resolve, reject) => {
+    get(`https://${network.clientAddress(name)}/metrics`, options, (body) => resolve(text(body))).on('error', reject);
+  }).catch((error: Error) => error.message);
+  return { pid, descriptors: descriptors(pid), metrics: page.split('\n').filter((line) => !/^#|^$| 0$/.test(line)) };
 }

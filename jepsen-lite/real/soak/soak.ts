@@ -1,11 +1,11 @@
 // A long test of one cluster with every feature enabled. It runs in rounds, each with its own workloads and history, so
-// that the memory of this process does not grow. Between rounds it checks the backup and samples the resources.
+// that the memory of this process does not grow. Between rounds it checks the backup and samples costs and resources.
 
 import { cpSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { SMALLEST_BYTES, SMALLEST_SIZES } from '../../../cli/kvd/memory-limit.js';
-import { Client, prefixEnd } from '../../../src/client/index.js';
-import { errors } from '../../../src/errors.js';
+import { type SMALLEST_SIZES, sizesFor } from '../../../cli/kvd/memory-limit.js';
+import { Client, type ConnectionOptions, prefixEnd } from '../../../src/client/index.js';
+import { MiB } from '../../../src/constants/units.js';
 import { limits } from '../../../src/limits.js';
 import type { RunResult } from '../../report/types.js';
 import { SimRandom } from '../../runtime/random.js';
@@ -21,14 +21,19 @@ import { type LocalTarget, localTarget } from '../local-target.js';
 import { runRound } from '../run.js';
 import { possibleFaults } from '../target.js';
 import { sleep } from '../wait.js';
+import { type Availability, availability, type Probe, probing } from './availability.js';
 import { RETENTION_MS, type Recorded, SoakBackup } from './backup.js';
+import { costs, measure, type Slices } from './cost.js';
+import { Dispatcher, revoke } from './dispatcher.js';
+import { median } from './flatness.js';
 import { type Elections, Incidents } from './incidents.js';
-import { type Judged, Resources } from './resources.js';
+import { type Memory, Monitor, memory, type Second, starvedMs } from './monitor.js';
+import { type Details, detailsOf, resources } from './resources.js';
+import { rides } from './rides.js';
+import { type Figures, type Trend, Trends } from './trends.js';
 import { lastingValues, VALUES_PREFIX } from './values.js';
 
 const FLAGS = [
-  // The smallest caches, which a small machine can exceed with data.
-  `--memory-limit-bytes=${SMALLEST_BYTES}`,
   '--auto-compaction-retention=30s',
   // A short Raft log reaches its final size early, and members that were down catch up from snapshots.
   '--snapshot-count=1000',
@@ -55,8 +60,10 @@ const keepsReplicas = (kind: RealFaultKind): boolean =>
   !(REAL_FAULTS[kind].needs === 'machines' || ['refactor', 'moveReplica', 'moveBoth'].includes(kind));
 
 /** The most that a member's caches and write buffers can hold of the partitions' values. */
-function cacheBytes(partitions: number): number {
-  const { stateCacheBytes, stateWriteBufferBytes, mvccCacheBytesMax, logCacheBytesMax } = SMALLEST_SIZES;
+function cacheBytes({ partitions, memoryLimitMib }: SoakOptions): number {
+  const { stateCacheBytes, stateWriteBufferBytes, mvccCacheBytesMax, logCacheBytesMax } = sizesFor(
+    memoryLimitMib * MiB,
+  ) as Record<keyof typeof SMALLEST_SIZES, number>;
   const shared = stateCacheBytes + 2 * stateWriteBufferBytes + limits.spareCacheFactor * mvccCacheBytesMax;
   return shared + partitions * (mvccCacheBytesMax + logCacheBytesMax);
 }
@@ -64,17 +71,37 @@ function cacheBytes(partitions: number): number {
 /** Proxies run in this process, so the links between members stall whenever it is busy with a check. */
 const judgesElections = ({ cluster }: LocalTarget): boolean => cluster.network.kind === 'namespaces';
 
-export interface SoakRound {
+/** What is measured between two rounds. All of it is missing after an anomaly. */
+interface Measured {
+  /** The revisions that were restored and compared. */
+  readonly restored?: readonly number[];
+  readonly figures?: Figures;
+  readonly slices?: Slices;
+  readonly details?: Readonly<Record<string, Details>>;
+}
+
+export interface SoakRound extends Measured {
   readonly number: number;
   readonly atMs: number;
+  /** The wall-clock time from which the times of `result` count. */
+  readonly beginMs: number;
   readonly result: RunResult;
   readonly elections: Elections;
   /** The size of the lasting values, and how much of them a member can keep in memory. */
   readonly sizes: { readonly valueBytes: number; readonly cacheBytes: number };
-  /** The revisions that were restored and compared after this round. */
-  readonly restored: readonly number[];
-  /** Empty if the round failed. */
-  readonly resources: Readonly<Record<string, number>>;
+  readonly availability: Availability;
+  readonly memory: Memory;
+  readonly seconds: readonly Second[];
+  /** The part of the round in which some process waited for a CPU. */
+  readonly starvedShare: number;
+  /** The bounds that were exceeded. Unlike an anomaly, they leave the data intact, so the test continues. */
+  readonly violations: readonly string[];
+}
+
+export interface SoakResult {
+  readonly trends: readonly Trend[];
+  /** Those of all rounds and of the trends. */
+  readonly violations: readonly string[];
 }
 
 export interface SoakOptions {
@@ -83,9 +110,10 @@ export interface SoakOptions {
   readonly roundSeconds: number;
   readonly seed: number;
   readonly partitions: number;
+  readonly memoryLimitMib: number;
   /** Mean pause of a worker between two operations. */
   readonly pauseMs: number;
-  /** They run beside `values` in every round. Default: all take turns. */
+  /** They run beside the soak's own in every round. Default: all take turns. */
   readonly workloads?: readonly Workload[] | undefined;
   /** After a failure, the members' logs and data and the backup are copied to this directory. */
   readonly keep?: string | undefined;
@@ -94,44 +122,51 @@ export interface SoakOptions {
 }
 
 /** Stops after the first round that is not valid. Rejects if the test is not possible on this machine. */
-export async function soak(options: SoakOptions): Promise<Judged[]> {
+export async function soak(options: SoakOptions): Promise<SoakResult> {
   if (process.platform !== 'linux') throw new Error('the soak test needs Linux, because it reads /proc');
   const folder = new TemporaryFolder();
   const continuous = new SoakBackup(folder.path);
-  const flags = [...FLAGS, ...continuous.flags];
+  const flags = [...FLAGS, `--memory-limit-bytes=${options.memoryLimitMib * MiB}`, ...continuous.flags];
   const target = await localTarget({ nodes: 3, partitions: options.partitions, secure: true, flags });
+  const monitor = new Monitor(target.cluster);
   try {
     const unjudged = judgesElections(target) ? [] : ['unexplained elections are no failure without network namespaces'];
     options.onLimits([...target.limits, ...unjudged]);
-    const run = new Soak(options, target, continuous);
+    const run = new Soak(options, target, continuous, monitor);
     const isValid = await run.rounds();
-    const judged = run.resources.judge();
-    if (options.keep !== undefined && (!isValid || judged.some(({ verdict }) => verdict === 'grows'))) {
+    const { trends, violations: growth } = run.trends.judge();
+    const violations = [...run.violations, ...growth];
+    if (options.keep !== undefined && (!isValid || violations.length > 0)) {
       await Promise.all(target.names.map((name) => target.cluster.retire(name)));
       const filter = (path: string): boolean => !statSync(path).isSocket() && !basename(path).startsWith('disk-');
       for (const from of [target.cluster.folder, folder.path]) cpSync(from, options.keep, { recursive: true, filter });
     }
-    return judged;
+    return { trends, violations };
   } finally {
+    monitor.close();
     await target.close().finally(() => folder.remove());
   }
 }
 
 class Soak {
-  readonly resources = new Resources();
+  readonly trends = new Trends();
+  readonly violations: string[] = [];
+  readonly #monitor: Monitor;
   readonly #options: SoakOptions;
   readonly #target: LocalTarget;
   readonly #backup: SoakBackup;
   readonly #random: SimRandom;
   readonly #incidents: Incidents;
   readonly #values = lastingValues();
+  readonly #dispatchers = [0, 1].map((i) => new Dispatcher(`${VALUES_PREFIX}rides-${i}/`));
   readonly #beginMs = performance.now();
   /** When the current round's workloads began, by the wall clock. */
   #roundBeginMs = 0;
   /** The recorded states that the backup's retention still covers. */
   #recorded: (Recorded & { readonly atMs: number })[] = [];
 
-  constructor(options: SoakOptions, target: LocalTarget, continuous: SoakBackup) {
+  constructor(options: SoakOptions, target: LocalTarget, continuous: SoakBackup, monitor: Monitor) {
+    this.#monitor = monitor;
     this.#options = options;
     this.#target = target;
     this.#backup = continuous;
@@ -147,38 +182,64 @@ class Soak {
   async rounds(): Promise<boolean> {
     const lengthMs = this.#options.minutes * 60_000;
     for (let number = 1; ; number++) {
-      let result = await this.#run(number, this.#nowMs >= lengthMs / 4 ? SPARED : undefined);
+      const probes: Probe[] = [];
+      const result = await this.#run(number, this.#nowMs >= lengthMs / 4 ? SPARED : undefined, probes);
       const isLast = this.#nowMs >= lengthMs;
-      const failures: string[] = [];
+      const failures = [...result.failures];
       this.#target.onEnded((name, how, lines) => failures.push(`${name} exited unexpectedly (${how}):\n${lines}`));
-      let [restored, resources]: [number[], Record<string, number>] = [[], {}];
+      let measured: Measured = {};
       try {
-        if (result.valid) {
-          await this.#recordAndClear(number === 1);
-          if (isLast || number % RESTORE_EVERY_ROUNDS === 1) restored = await this.#restore(isLast);
-          resources = this.resources.sample(this.#nowMs, this.#target.cluster, SPARED, this.#backup.target);
-        }
+        if (result.valid) measured = await this.#afterRound(number, isLast);
       } catch (error) {
         failures.push(`after the round: ${(error as Error).message}`);
       }
-      const { elections, damage } = this.#incidents.judge(result.faults, this.#roundBeginMs);
-      failures.push(...damage, ...(judgesElections(this.#target) ? elections.unexplained : []));
-      if (failures.length > 0) result = { ...result, failures: [...result.failures, ...failures], valid: false };
-      const sizes = { valueBytes: this.#values.bytes(), cacheBytes: cacheBytes(this.#options.partitions) };
-      await this.#options.onRound({ number, atMs: this.#nowMs, result, elections, sizes, restored, resources });
-      if (isLast || !result.valid) return result.valid;
+      const round = this.#judge(number, { ...result, failures }, probes, measured);
+      this.trends.add(round.atMs, round.figures ?? {});
+      this.violations.push(...round.violations.map((violation) => `round ${number}: ${violation}`));
+      await this.#options.onRound(round);
+      if (isLast || !round.result.valid) return round.result.valid;
     }
   }
 
-  #run(number: number, spared: string | undefined): Promise<RunResult> {
+  #judge(number: number, result: RunResult, probes: readonly Probe[], measured: Measured): SoakRound {
+    const [beginMs, seconds] = [this.#roundBeginMs, this.#monitor.take()];
+    const starved = (fromMs: number, toMs: number): number => starvedMs(seconds, beginMs + fromMs, beginMs + toMs);
+    const { elections, damage } = this.#incidents.judge(result.faults, beginMs);
+    const failures = [...result.failures, ...damage];
+    const served = availability(probes, result.faults, starved);
+    const held = memory(seconds, this.#target.names, this.#options.memoryLimitMib);
+    const usualMiB = median(seconds.flatMap(({ memoryMiB }) => memoryMiB[SPARED] ?? []));
+    return {
+      number,
+      atMs: this.#nowMs,
+      beginMs,
+      violations: [
+        ...served.violations,
+        ...held.violations,
+        ...(judgesElections(this.#target) ? elections.unexplained : []),
+      ],
+      result: { ...result, failures, valid: result.valid && failures.length === 0 },
+      elections,
+      sizes: { valueBytes: this.#values.bytes(), cacheBytes: cacheBytes(this.#options) },
+      availability: served,
+      memory: held,
+      starvedShare: starvedMs(seconds, 0, Date.now()) / (1_000 * seconds.length),
+      ...measured,
+      figures: { 'memory (MiB)': { [SPARED]: usualMiB }, ...measured.figures },
+      seconds,
+    };
+  }
+
+  #run(number: number, spared: string | undefined, probes: Probe[]): Promise<RunResult> {
     const { seed, roundSeconds, pauseMs, workloads } = this.#options;
     const inTurn = (all: readonly Workload[], turn: number): Workload => all[turn % all.length] as Workload;
     const turn = seed + number;
     const others = workloads ?? [inTurn(GENERAL, turn), inTurn(RECIPES, turn)];
+    const probed = probing(this.#target.names, this.#target.access('operator').endpoints, probes);
     const options = {
       seconds: roundSeconds,
       calmMs: Math.round(CALM_SHARE * roundSeconds * 1_000),
-      workloads: [this.#values, ...others],
+      workloads: [this.#values, rides(this.#dispatchers), probed, ...others],
       seed: this.#random.below(2 ** 31),
       clusterKind: 'processes',
       pace: { operationMs: pauseMs, faultMs: FAULT_PAUSE_MS, statusMs: STATUS_EVERY_MS },
@@ -190,24 +251,40 @@ class Soak {
     return runRound(options, this.#target, possibleFaults(this.#target).filter(keepsReplicas));
   }
 
-  /** Records the state, then removes the round's keys and leases, because workloads expect an empty store. */
-  async #recordAndClear(isFirst: boolean): Promise<void> {
-    const target = this.#target;
-    const client = new Client({ callTimeoutMs: CALL_MS, ...target.access('operator'), ...target.security?.operator });
-    try {
-      if (isFirst) await this.#values.preload(client, this.#random);
-      await settled({ sleep }, () => revokeLeases(client, KEPT_TTL_SECONDS_MIN));
-      const atMs = this.#nowMs;
-      this.#recorded.push({ atMs, ...(await this.#backup.record(client)) });
-      this.#recorded = this.#recorded.filter((recorded) => recorded.atMs > atMs - RETENTION_MS / 2);
-      await settled({ sleep }, async () => {
-        await revokeLeases(client, Number.POSITIVE_INFINITY);
-        await client.kv.deleteRange('\0', VALUES_PREFIX);
-        await client.kv.deleteRange(prefixEnd(Buffer.from(VALUES_PREFIX)), '\0');
-      });
-    } finally {
-      client.close();
+  async #afterRound(number: number, isLast: boolean): Promise<Measured> {
+    const { cluster, names, security, access, address } = this.#target;
+    const pids = new Map<string, number>();
+    for (const name of names) {
+      const pid = cluster.pid(name);
+      if (pid === undefined) throw new Error(`${name} is not running:\n${cluster.lastLines(name)}`);
+      pids.set(name, pid);
     }
+    await withClient({ ...access('operator'), ...security?.operator }, async (client) => {
+      if (number === 1) await this.#values.preload(client, this.#random);
+      await this.#recordAndClear(client);
+    });
+    const restored = isLast || number % RESTORE_EVERY_ROUNDS === 1 ? await this.#restore(isLast) : [];
+    const slices = await withClient({ endpoints: [address(SPARED)], ...security?.worker }, (client) =>
+      measure(client, this.#dispatchers[0] as Dispatcher, pids, this.#random),
+    );
+    const figures = { ...resources(cluster, pids, this.#backup.target), ...costs(slices, names, SPARED) };
+    const details: Record<string, Details> = {};
+    for (const [name, pid] of pids) details[name] = await detailsOf(cluster, name, pid);
+    return { restored, figures, slices, details };
+  }
+
+  /** Records the state, then removes the round's keys and leases, because workloads expect an empty store. */
+  async #recordAndClear(client: Client): Promise<void> {
+    const lasting = new Set(this.#dispatchers.flatMap(({ book }) => book.rides.map(({ lease }) => lease)));
+    await settled({ sleep }, () => revokeLeases(client, KEPT_TTL_SECONDS_MIN, lasting));
+    const atMs = this.#nowMs;
+    this.#recorded.push({ atMs, ...(await this.#backup.record(client)) });
+    this.#recorded = this.#recorded.filter((recorded) => recorded.atMs > atMs - RETENTION_MS / 2);
+    await settled({ sleep }, async () => {
+      await revokeLeases(client, Number.POSITIVE_INFINITY, lasting);
+      await client.kv.deleteRange('\0', VALUES_PREFIX);
+      await client.kv.deleteRange(prefixEnd(Buffer.from(VALUES_PREFIX)), '\0');
+    });
   }
 
   /** Restores a random recent state, and at the end also the last one. Resolves to their revisions. */
@@ -219,11 +296,14 @@ class Soak {
   }
 }
 
-async function revokeLeases({ lease }: Client, belowTtlSeconds: number): Promise<void> {
-  for (const id of await lease.list()) {
-    if ((await lease.timeToLive(id)).grantedTtlSeconds >= belowTtlSeconds) continue;
-    await lease.revoke(id).catch((error: unknown) => {
-      if (!errors.leaseNotFound.is(error)) throw error;
-    });
+function withClient<T>(options: ConnectionOptions, use: (client: Client) => Promise<T>): Promise<T> {
+  const client = new Client({ callTimeoutMs: CALL_MS, ...options });
+  return use(client).finally(() => client.close());
+}
+
+async function revokeLeases(client: Client, belowTtlSeconds: number, except: ReadonlySet<bigint>): Promise<void> {
+  for (const id of await client.lease.list()) {
+    if (!except.has(id) && (await client.lease.timeToLive(id)).grantedTtlSeconds < belowTtlSeconds)
+      await revoke(client, id);
   }
 }

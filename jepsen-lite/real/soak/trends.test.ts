@@ -1,0 +1,58 @@
+import { expect, it } from 'vitest';
+import { costs, type Slice } from './cost.js';
+import { type Figures, Trends } from './trends.js';
+
+function violations(figuresAt: (minute: number) => Figures): readonly string[] {
+  const trends = new Trends();
+  for (let minute = 1; minute <= 120; minute++) trends.add(minute * 60_000, figuresAt(minute));
+  return trends.judge().violations;
+}
+
+const USUAL: Slice = { requests: 10, cpuUs: { n1: 4_000, n2: 2_000 }, ioBytes: 40_000, referenceUs: 100 };
+const DEARER: Slice = { ...USUAL, cpuUs: { n1: 8_000, n2: 4_000 } };
+
+/** The slices of the second half replace the usual ones. */
+const later = (...slices: Slice[]): readonly string[] =>
+  violations((minute) => {
+    const now = minute > 60 ? slices : [USUAL];
+    return costs({ write: now, get: [USUAL], list: now }, ['n1', 'n2'], 'n1');
+  });
+
+it('finds requests that need more CPU time than at the start', () => {
+  expect(later(DEARER)).toEqual([
+    'write CPU (relative) grows: its quarters have 6, 6, 12, 12; the bound is 9',
+    'list CPU (relative) grows: its quarters have 4, 4, 8, 8; the bound is 6',
+  ]);
+});
+
+it('finds them on a machine that has become faster', () => {
+  expect(later({ ...USUAL, referenceUs: 50 })).toHaveLength(2);
+});
+
+it('accepts a machine that has become slower, and background work in a few slices', () => {
+  expect(later({ ...DEARER, referenceUs: 200 })).toEqual([]);
+  expect(later(USUAL, { ...DEARER, ioBytes: 1e9 }, USUAL)).toEqual([]);
+});
+
+it('finds requests that need more I/O', () => {
+  expect(later({ ...USUAL, ioBytes: 70_000 })).toContain(
+    'write I/O (bytes) grows: its quarters have 4,000, 4,000, 7,000, 7,000; the bound is 6,000',
+  );
+});
+
+it('finds growth that a slow start would hide', () => {
+  const get = (minute: number): number => (minute <= 30 ? 200 : minute);
+  expect(violations((minute) => ({ 'CPU (relative)': { get: get(minute) } }))).toHaveLength(1);
+});
+
+it('finds a descriptor that leaks every ten minutes', () => {
+  expect(violations((minute) => ({ 'other descriptors': { n1: 30 + Math.ceil(minute / 10), n2: 30 } }))).toEqual([
+    'n1 other descriptors grows: its quarters have 32, 35, 38, 41; the bound is 40',
+  ]);
+});
+
+it.each(['memory (MiB)', 'open data files', 'disk (MiB)'])('finds steady growth of %s', (kind) => {
+  expect(violations((minute) => ({ [kind]: { n1: 100 + minute } }))).toEqual([
+    `n1 ${kind} grows: its quarters have 116, 146, 176, 206; the bound is 193`,
+  ]);
+});
