@@ -21,6 +21,8 @@ const PACKAGES = {
 const GO_CLIENT = '/usr/share/gocode/src/go.etcd.io/etcd/clientv3';
 /** Debian's etcd client for Python. */
 const PYTHON_CLIENT = '/usr/lib/python3/dist-packages/etcd3';
+/** Patroni needs this library for etcd, but its package also accepts that of another store. */
+const PATRONI_CLIENT = '/usr/lib/python3/dist-packages/etcd';
 /** Programs and folders that only suites need. */
 const SUITE_PACKAGES = {
   ip: 'iproute2',
@@ -30,6 +32,8 @@ const SUITE_PACKAGES = {
   go: 'golang-go',
   mmdebstrap: 'mmdebstrap',
   zsh: 'zsh',
+  patroni: 'patroni',
+  [PATRONI_CLIENT]: 'python3-etcd',
   [GO_CLIENT]: 'golang-etcd-server-dev',
   [PYTHON_CLIENT]: 'python3-etcd3',
 };
@@ -47,6 +51,7 @@ export const SUITES = {
   recovery: ['etcd', 'etcdctl'],
   observability: ['prometheus', 'promtool', 'cc'],
   kubernetes: ['etcd', 'etcdctl', 'ip', 'curl', 'openssl'],
+  programs: ['ip', 'patroni', PATRONI_CLIENT],
   dispatch: ['etcd'],
   memory: [],
 };

@@ -36,6 +36,7 @@ jobs:
           - test:recovery
           - test:observability
           - test:kubernetes
+          - test:programs
           - test:dispatch
           - test:memory
           - test:seeds
@@ -52,7 +53,7 @@ jobs:
         with:
           fetch-depth: 0 # The upgrade tests build earlier releases from the history.
           persist-credentials: false
-      # The suites use it to install SeaweedFS, Kubernetes, Helm and actionlint.
+      # The suites use it to install programs that Debian lacks, such as SeaweedFS and Kubernetes.
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
