@@ -1,11 +1,12 @@
 // Damages the tables of an open store. Every read must return what a model has, or fail with CorruptionError.
 
 import { readdirSync, readFileSync, truncateSync, unlinkSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { CorruptionError } from '../../errors.js';
+import { limits } from '../../limits.js';
 import type { KeyRange, OrderedStore } from '../../runtime/ports.js';
 import { removeFolder, temporaryFolder } from '../os/temporary-folder.js';
 import { tablesIn } from './defragment.js';
@@ -14,6 +15,7 @@ import { avoidMappings } from './no-mmap.js';
 import type { Db } from './pinned.js';
 import { ReadCheck } from './read-check.js';
 import { LevelScrub } from './scrub.js';
+import type { OpenTable } from './table-format.js';
 
 const NAMES = Array.from({ length: 80 }, (_, i) => `k${100 + i}${'-'.repeat(i % 4)}`);
 const tablesOf = (folder: string): string[] =>
@@ -81,15 +83,75 @@ it.each(Object.keys(READS))('%s never reports a hidden key as missing', async (k
   }
 });
 
-it('a read fails after a compaction has copied the damage into a table with valid checksums', async () => {
-  const { folder, model, table } = await filled(new SimRandom(1));
-  const db: Db = new ClassicLevel(folder, { keyEncoding: 'buffer', valueEncoding: 'buffer' });
+/** The scrub runs only when the test asks for it. */
+async function checked(folder: string, openTablesMax: number) {
+  const db: Db = new ClassicLevel(folder, { keyEncoding: 'buffer', valueEncoding: 'buffer', compression: false });
   await db.open();
   const liveTables = () => tablesIn(db.getProperty('leveldb.sstables'));
-  const scrub = new LevelScrub({ folder, liveTables, openTablesMax: 10, onDamage: () => {} });
+  const scrub = new LevelScrub({ folder, liveTables, openTablesMax, onDamage: () => {} });
+  const track = vi.spyOn(scrub, 'track');
   const check = new ReadCheck(db, scrub);
   onTestFinished(() => Promise.all([check.close(), db.close()]).then(() => scrub.close()));
   check.follow();
+  const unreleased = (): number =>
+    new Set(track.mock.results.flatMap(({ value }) => (value.isReleased ? [] : value))).size;
+  const compact = async (key = 'k150'): Promise<void> => {
+    await db.put(Buffer.from(key), Buffer.from('value'));
+    await db.compactRange(Buffer.of(0), Buffer.of(0));
+    check.follow();
+    await db.compactRange(Buffer.from('a'), Buffer.from('z'));
+    check.follow();
+  };
+  return { db, scrub, check, compact, unreleased };
+}
+
+it.each([1_000, 10])('replaced tables stay few however rarely the scrub runs, with %i open', async (openMax) => {
+  const random = new SimRandom(openMax);
+  const { folder } = await filled(random);
+  const { scrub, check, compact, unreleased } = await checked(folder, openMax);
+  const rounds: Promise<void>[] = [];
+  const waiting: number[] = [];
+  for (let step = 0; step < 100; step++) {
+    if (step > 40 && random.below(25) === 0) rounds.push(scrub.round());
+    const name = NAMES[random.below(NAMES.length)] as string;
+    await compact(name);
+    check.key(Buffer.from(name));
+    waiting.push(unreleased() - tablesOf(folder).length);
+  }
+  await Promise.all(rounds);
+  expect(Math.max(...waiting)).toBe(limits.replacedTablesMax);
+});
+
+it('a table is not closed while the scrub reads it', async () => {
+  const { folder, table } = await filled(new SimRandom(1));
+  const { scrub, compact } = await checked(folder, 10);
+  const tracked = scrub.track(basename(table), 0);
+  await compact();
+  const results: boolean[] = [];
+  vi.spyOn(tracked.handle as OpenTable, 'stat').mockImplementation(async () => {
+    results.push(scrub.releaseNow(tracked, () => {}));
+    return tracked;
+  });
+  await scrub.releaseMerged();
+  expect([results, tracked.isReleased]).toEqual([[false], true]);
+});
+
+it.each(['deleted', 'kept for an iterator'])('damage is found in an excess table that is %s', async (state) => {
+  const { folder, model } = await filled(new SimRandom(1));
+  const { db, check, compact } = await checked(folder, 1_000);
+  for (let step = 0; step < limits.replacedTablesMax; step++) await compact();
+  const [table] = tablesOf(folder) as [string];
+  const iterator = state === 'deleted' ? undefined : db.iterator();
+  if (iterator !== undefined) await compact();
+  hide(table, NAMES.findLast((one) => model.get(one)?.startsWith('new')) as string);
+  await compact();
+  await expect(check.range(undefined, undefined)).rejects.toThrow(table);
+  await iterator?.close();
+});
+
+it('a read fails after a compaction has copied the damage into a table with valid checksums', async () => {
+  const { folder, model, table } = await filled(new SimRandom(1));
+  const { db, check } = await checked(folder, 10);
   const name = NAMES.findLast((one) => model.get(one)?.startsWith('new')) as string;
   hide(table, name);
   await db.compactRange(Buffer.from('a'), Buffer.from('z'));

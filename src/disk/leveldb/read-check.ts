@@ -5,21 +5,21 @@
 // the tables that a compaction has replaced, until the scrub has verified them whole, because a compaction copies damage into
 // blocks with valid checksums. LevelDB appends to its manifest before it uses a table, so the manifest names all of them.
 
-import { closeSync, openSync, readSync } from 'node:fs';
+import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { setImmediate as nextTick } from 'node:timers/promises';
 import { asBuffer, fromName, toName } from '../../bytes.js';
 import { firstIndex } from '../../collections.js';
 import { CorruptionError, errors } from '../../errors.js';
 import { limits } from '../../limits.js';
-import { isMissing } from '../../runtime/io-errors.js';
+import { isMissing, systemCodeOf } from '../../runtime/io-errors.js';
 import type { KeyRange, StoreIterator } from '../../runtime/ports.js';
 import { levelReadError, noteReadError } from '../os/unreadable-files.js';
 import { type ListedTable, tableName } from './manifest.js';
 import { ManifestTail } from './manifest-tail.js';
 import type { Db } from './pinned.js';
 import type { LevelScrub, Tracked } from './scrub.js';
-import { damaged, endOf, type Handle, runsOf, verify, verifyRun } from './table-format.js';
+import { damaged, endOf, type Handle, READ_BYTES, runsOf, verification, verify, verifyRun } from './table-format.js';
 import { bloomHash, TableIndex } from './table-index.js';
 
 interface Table extends ListedTable {
@@ -29,7 +29,7 @@ interface Table extends ListedTable {
 
 /** Sorts after every key name. */
 const AFTER_ALL = '\uffff';
-const SCRATCH = Buffer.allocUnsafeSlow(64 * 1024);
+const SCRATCH = Buffer.allocUnsafeSlow(READ_BYTES);
 
 export class ReadCheck {
   readonly #db: Db;
@@ -40,6 +40,8 @@ export class ReadCheck {
   #layers: Table[][] = [];
   /** Oldest first. */
   readonly #indexes = new Map<Table, TableIndex>();
+  /** The tables that the manifest no longer lists, in the order in which that was noticed. */
+  readonly #replaced = new Set<Table>();
   #isClosed = false;
 
   constructor(db: Db, scrub: LevelScrub) {
@@ -59,6 +61,8 @@ export class ReadCheck {
       const tracked = this.#scrub.track(name, table.size);
       this.#tables.set(table.number, { ...table, file: join(this.#db.location, name), tracked });
     }
+    // A compaction replaces about as many tables as it adds, so this outpaces LevelDB.
+    this.#limitReplaced(2 * added.length);
     this.#layers = [];
     for (const table of [...this.#tables.values()].sort((a, b) => (a.first < b.first ? -1 : 1))) {
       if (table.tracked.isReleased) {
@@ -69,6 +73,35 @@ export class ReadCheck {
       const layer = this.#layers.find((one) => (one.at(-1) as Table).last < table.first);
       if (layer === undefined) this.#layers.push([table]);
       else layer.push(table);
+    }
+  }
+
+  /**
+   * Each read of the scrub takes an event-loop tick, so under load it falls behind LevelDB. Every replaced table then holds
+   * disk space and slows lookups, which makes the ticks longer still. So the excess is verified here, up to `countMax`
+   * tables. The latest come first, because the kernel has just read them.
+   */
+  #limitReplaced(countMax: number): void {
+    const replaced = this.#replaced;
+    for (const table of this.#tables.values()) if (!this.#manifest.lists(table.number)) replaced.add(table);
+    for (const table of replaced) if (table.tracked.isReleased) replaced.delete(table);
+    let excess = Math.min(countMax, replaced.size - limits.replacedTablesMax);
+    for (const table of [...replaced].reverse()) if (excess > 0 && this.#releaseIfDeleted(table)) excess--;
+  }
+
+  #releaseIfDeleted(table: Table): boolean {
+    try {
+      // LevelDB keeps a replaced table while an iterator can still read it.
+      if (statSync(table.file, { throwIfNoEntry: false }) !== undefined) return false;
+      return this.#scrub.releaseNow(table.tracked, () => {
+        const steps = verification(table.file, table.size);
+        for (let step = steps.next(); !step.done; ) step = steps.next(read(table, ...step.value));
+      });
+    } catch (error) {
+      if (error instanceof CorruptionError) this.#scrub.found(tableName(table.number), error);
+      // The scrub repeats a failed read.
+      else if (systemCodeOf(error) === undefined) throw error;
+      return false;
     }
   }
 

@@ -80,6 +80,8 @@ export class LevelScrub {
   /** By file name, the least recently verified first. Only tasks of the queue remove entries. */
   readonly #tables = new Map<string, Tracked>();
   readonly #queue = new SerialQueue();
+  /** The descriptor from which a task of the queue is reading. */
+  #reading: OpenTable | undefined;
   #round = 0;
   #openCount = 0;
   #timer: ReturnType<typeof startTimer> | undefined;
@@ -176,6 +178,16 @@ export class LevelScrub {
     return this.#run((names) => this.#releaseMerged(names));
   }
 
+  /** Releases a table that LevelDB has unlinked, unless `verify` throws. Returns false if the scrub is reading the table. */
+  releaseNow(table: Tracked, verify: () => void): boolean {
+    if (table.handle !== undefined) {
+      if (table.handle === this.#reading) return false;
+      verify();
+    }
+    void this.#closeTable(table);
+    return true;
+  }
+
   /** Call it after LevelDB is closed, so that its last merge is verified too. Never rejects. */
   async close(): Promise<void> {
     this.#isClosed = true;
@@ -259,10 +271,15 @@ export class LevelScrub {
     });
   }
 
-  async #release(name: string, table: Tracked): Promise<void> {
+  #release(name: string, table: Tracked): Promise<void> {
+    this.#tables.delete(name);
+    return this.#closeTable(table);
+  }
+
+  async #closeTable(table: Tracked): Promise<void> {
     const { handle } = table;
     table.isReleased = true;
-    this.#tables.delete(name);
+    table.handle = undefined;
     if (handle === undefined) return;
     this.#openCount--;
     await handle.close().catch(() => {});
@@ -270,6 +287,7 @@ export class LevelScrub {
 
   async #verify(name: string, { size, handle }: Pick<Tracked, 'size' | 'handle'>): Promise<void> {
     const file = join(this.#options.folder, name);
+    this.#reading = handle;
     try {
       await (handle === undefined ? verifyTable(file, size) : verifyOpenTable(handle, file, size));
     } catch (error) {
@@ -277,6 +295,8 @@ export class LevelScrub {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
       if (error instanceof CorruptionError) await this.#reportTable(name, error);
       throw error;
+    } finally {
+      this.#reading = undefined;
     }
   }
 

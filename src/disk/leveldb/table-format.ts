@@ -15,7 +15,7 @@ export const FOOTER_BYTES = 48;
 const TABLE_MAGIC = Buffer.from('57fb808b247547db', 'hex');
 export const TRAILER_BYTES = 5;
 /** Bytes of data blocks that are read and verified in one event-loop tick, unless a single block is larger. */
-const READ_BYTES = 512 * 1024;
+export const READ_BYTES: number = 512 * 1024;
 
 /** The part of a `FileHandle` that verification uses. */
 export interface OpenTable {
@@ -61,19 +61,24 @@ export async function checkLength(handle: OpenTable, file: string, size: number)
 /** Like `verifyTable`, for an open file, which may have been unlinked since. */
 export async function verifyOpenTable(handle: OpenTable, file: string, size: number): Promise<void> {
   await checkLength(handle, file, size);
-  const read = async (offset: number, length: number): Promise<Buffer> => {
-    if (offset + length > size) throw damaged(file, offset, 'a block lies beyond the end of the table');
-    const out = Buffer.allocUnsafe(length);
-    const { bytesRead } = await readable(file, handle.read(out, 0, length, offset));
-    if (bytesRead !== length) throw damaged(file, offset, 'the table is truncated');
+  const read = async (start: number, end: number): Promise<Buffer> => {
+    if (end > size) throw damaged(file, start, 'a block lies beyond the end of the table');
+    const out = Buffer.allocUnsafe(end - start);
+    const { bytesRead } = await readable(file, handle.read(out, 0, out.length, start));
+    if (bytesRead !== out.length) throw damaged(file, start, 'the table is truncated');
     return out;
   };
-  const indexes = indexesIn(file, size, await read(size - FOOTER_BYTES, FOOTER_BYTES));
+  const steps = verification(file, size);
+  for (let step = steps.next(); !step.done; ) step = steps.next(await read(...step.value));
+}
+
+/** Verifies a whole table. It yields the spans that it needs, and uses their bytes only until the next step. */
+export function* verification(file: string, size: number): Generator<[start: number, end: number], void, Buffer> {
   // The meta-index lists the Bloom filter, which is verified too: a damaged filter would hide existing keys.
-  for (const index of indexes) {
-    const stored = await read(index.offset, index.size + TRAILER_BYTES);
+  for (const index of indexesIn(file, size, yield [size - FOOTER_BYTES, size])) {
+    const stored = yield [index.offset, endOf(index)];
     for (const run of runsOf(listedIn(file, index.offset, block(file, index.offset, stored)))) {
-      verifyRun(file, run, await read(run.start, run.end - run.start));
+      verifyRun(file, run, yield [run.start, run.end]);
     }
   }
 }
