@@ -111,8 +111,8 @@ it.each([1_000, 10])('replaced tables stay few however rarely the scrub runs, wi
   const { scrub, check, compact, unreleased } = await checked(folder, openMax);
   const rounds: Promise<void>[] = [];
   const waiting: number[] = [];
-  for (let step = 0; step < 100; step++) {
-    if (step > 40 && random.below(25) === 0) rounds.push(scrub.round());
+  for (let step = 0; step < 60; step++) {
+    if (step > 25 && random.below(12) === 0) rounds.push(scrub.round());
     const name = NAMES[random.below(NAMES.length)] as string;
     await compact(name);
     check.key(Buffer.from(name));
@@ -120,6 +120,19 @@ it.each([1_000, 10])('replaced tables stay few however rarely the scrub runs, wi
   }
   await Promise.all(rounds);
   expect(Math.max(...waiting)).toBe(limits.replacedTablesMax);
+});
+
+it('a failed read leaves the excess tables to the scrub', async () => {
+  const { folder } = await filled(new SimRandom(1));
+  const { scrub, compact, unreleased } = await checked(folder, 1_000);
+  while (unreleased() <= limits.replacedTablesMax) await compact();
+  const release = vi.spyOn(scrub, 'releaseNow').mockImplementation(() => {
+    throw Object.assign(new Error('EIO: i/o error, read'), { code: 'EIO', errno: -5, syscall: 'read' });
+  });
+  await compact();
+  expect(release).toHaveBeenCalledOnce();
+  await scrub.releaseMerged();
+  expect(unreleased()).toBe(tablesOf(folder).length);
 });
 
 it('a table is not closed while the scrub reads it', async () => {

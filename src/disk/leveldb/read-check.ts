@@ -86,23 +86,25 @@ export class ReadCheck {
     for (const table of this.#tables.values()) if (!this.#manifest.lists(table.number)) replaced.add(table);
     for (const table of replaced) if (table.tracked.isReleased) replaced.delete(table);
     let excess = Math.min(countMax, replaced.size - limits.replacedTablesMax);
-    for (const table of [...replaced].reverse()) if (excess > 0 && this.#releaseIfDeleted(table)) excess--;
+    for (const table of [...replaced].reverse()) {
+      try {
+        if (excess > 0 && this.#releaseIfDeleted(table)) excess--;
+      } catch (error) {
+        if (error instanceof CorruptionError) this.#scrub.found(tableName(table.number), error);
+        else if (systemCodeOf(error) === undefined) throw error;
+        // The next read may fail too, and block for long. The scrub repeats failed reads.
+        return;
+      }
+    }
   }
 
   #releaseIfDeleted(table: Table): boolean {
-    try {
-      // LevelDB keeps a replaced table while an iterator can still read it.
-      if (statSync(table.file, { throwIfNoEntry: false }) !== undefined) return false;
-      return this.#scrub.releaseNow(table.tracked, () => {
-        const steps = verification(table.file, table.size);
-        for (let step = steps.next(); !step.done; ) step = steps.next(read(table, ...step.value));
-      });
-    } catch (error) {
-      if (error instanceof CorruptionError) this.#scrub.found(tableName(table.number), error);
-      // The scrub repeats a failed read.
-      else if (systemCodeOf(error) === undefined) throw error;
-      return false;
-    }
+    // LevelDB keeps a replaced table while an iterator can still read it.
+    if (statSync(table.file, { throwIfNoEntry: false }) !== undefined) return false;
+    return this.#scrub.releaseNow(table.tracked, () => {
+      const steps = verification(table.file, table.size);
+      for (let step = steps.next(); !step.done; ) step = steps.next(read(table, ...step.value));
+    });
   }
 
   missingFile(): string | undefined {
