@@ -32,7 +32,6 @@ import { parseArguments, parseConfigFile, parseEnvironment, type Settings, type 
 import { clusterAt, standbySourceOf } from './standby-source.js';
 import { notifyReady } from './systemd.js';
 import { slowThresholdsOf, tracingOf } from './tracing-settings.js';
-import { setBufferFlags } from './v8-flags.js';
 
 /** Exit codes: 0 after a clean shutdown, 1 for an invalid configuration or any failure of the node. */
 const OK = 0;
@@ -93,7 +92,6 @@ function fitMemory(limitBytes: number): void {
   setMemoryLimit(limitBytes);
   Object.assign(limits, sizesFor(limitBytes));
   if (limitBytes < FULL_BYTES) limitGarbage(limitBytes);
-  setBufferFlags(limitBytes);
 }
 
 /** Runs the node until it stops. `warnings` is emptied once its entries are logged. */

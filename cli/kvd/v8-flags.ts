@@ -1,8 +1,7 @@
 // Tunes V8 for a server; its defaults suit web pages.
 
 import { availableParallelism } from 'node:os';
-import { getHeapStatistics, setFlagsFromString } from 'node:v8';
-import { MiB } from '../../src/constants/units.js';
+import { setFlagsFromString } from 'node:v8';
 import { processorShare } from '../../src/runtime/cpu-quota.js';
 import { hasFewCores, isPoolSizeSet, lowerHelperPriority } from './v8-helpers.js';
 
@@ -14,10 +13,9 @@ import { hasFewCores, isPoolSizeSet, lowerHelperPriority } from './v8-helpers.js
 const THRESHOLD_FRACTION = 1 / 4;
 
 /**
- * Node.js 24 also has Maglev, which compiles warm code at a fraction of TurboFan's cost. TurboFan then waits for this
- * multiple of its threshold, or it would take almost half of a new member's CPU time.
+ * Node.js 24 also has Maglev, which compiles warm code at a fraction of TurboFan's cost, so it keeps the default threshold.
+ * A higher one makes a new member cheaper, but code that runs once for each batch of requests then stays slow for long.
  */
-const THRESHOLD_WITH_MAGLEV = 8;
 const hasMaglev = (v8: string): boolean => Number.parseInt(v8, 10) >= 13;
 
 /** Returns the V8 flag that sets the optimisation threshold to `part` times its default. */
@@ -59,26 +57,11 @@ const NO_CONCURRENT_SWEEPING = ['--no-concurrent-sweeping', '--no-concurrent-arr
 
 /** Returns the V8 flags. `share` is the process's CPU quota as a fraction of one core. */
 export const flagsFor = (v8: string, share: number, cores: number): readonly string[] => [
-  compilation(v8, hasMaglev(v8) ? THRESHOLD_WITH_MAGLEV : THRESHOLD_FRACTION),
+  compilation(v8, hasMaglev(v8) ? 1 : THRESHOLD_FRACTION),
   HEAP_GROWTH,
   ...(share < 1 || hasFewCores(cores) ? NO_PARALLEL_PAUSES : []),
   ...(share < 1 ? NO_CONCURRENT_SWEEPING : []),
 ];
-
-/**
- * By default, every 64 MiB of new buffers start a full collection, which on Node.js 24 is one for every 6 MB of large values.
- * With these flags, the heap and the buffers have one limit. It grows more slowly than HEAP_GROWTH, because it includes the
- * caches.
- */
-const BUFFERS_AS_HEAP = ['--external-memory-accounted-in-global-limit', '--heap-growing-percent=80'];
-/** The garbage then grows with the live buffers, so a member with less memory keeps the default. */
-const AMPLE = { limitBytes: 2048 * MiB, heapBytes: 1024 * MiB };
-
-/** Returns the flags that depend on the memory limit. V8 reports an unknown flag, so other versions than 13 get none. */
-export function bufferFlagsFor(v8: string, share: number, { limitBytes, heapBytes }: typeof AMPLE): readonly string[] {
-  const isAmple = share === 1 && limitBytes >= AMPLE.limitBytes && heapBytes >= AMPLE.heapBytes;
-  return isAmple && Number.parseInt(v8, 10) === 13 ? BUFFERS_AS_HEAP : [];
-}
 
 const nameOf = (flag: string): string => flag.replace(/^--(no[-_]?)?|=.*/g, '').replaceAll('_', '-');
 
@@ -88,12 +71,6 @@ export const unlessGiven = (flags: readonly string[], execArgv: readonly string[
 
 export function setUnlessGiven(flags: readonly string[]): void {
   for (const flag of unlessGiven(flags, process.execArgv)) setFlagsFromString(flag);
-}
-
-/** Call it after `setV8Flags`, once the memory limit is known. */
-export function setBufferFlags(limitBytes: number): void {
-  const heapBytes = getHeapStatistics().heap_size_limit;
-  setUnlessGiven(bufferFlagsFor(process.versions.v8, processorShare(), { limitBytes, heapBytes }));
 }
 
 /** Applies the settings to this process. None of them needs an option on Node's command line. */
