@@ -2,8 +2,8 @@
 
 import { Resolver } from 'node:dns/promises';
 import { expect } from 'vitest';
+import { programPath } from '../recovery/programs.js';
 import { SOON } from './host.js';
-import { pathOf } from './install.js';
 import { testProgram, upTo } from './scenario.js';
 
 /** `freePorts` holds the UDP ports that it reserves. This one is free, because the network namespace is new. */
@@ -19,7 +19,7 @@ testProgram('CoreDNS', '/skydns/ +3', async (host) => {
       endpoint ${host.urls.join(' ')}
     }
   }`;
-  host.start(pathOf('coredns'), '-conf', host.write('Corefile', corefile));
+  host.start(programPath('coredns'), '-conf', host.write('Corefile', corefile));
   const resolver = new Resolver({ timeout: 5_000, tries: 1 });
   resolver.setServers([`127.0.0.1:${PORT}`]);
   await expect.poll(() => resolver.resolveSoa('test'), SOON).toBeDefined();

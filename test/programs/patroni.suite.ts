@@ -4,8 +4,8 @@ import { realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
 import { freePorts } from '../../src/net/free-ports.js';
+import { programPath } from '../recovery/programs.js';
 import { type Host, httpOk, type Program, SOON } from './host.js';
-import { pathOf } from './install.js';
 import { testProgram, upTo } from './scenario.js';
 
 /**
@@ -25,7 +25,7 @@ interface Node {
 
 async function startNode(host: Host, name: string, role: 'primary' | 'replica'): Promise<Node> {
   const [port = 0, sqlPort = 0] = await freePorts(2);
-  const bin = dirname(realpathSync(pathOf('postgres')));
+  const bin = dirname(realpathSync(programPath('postgres')));
   const config = host.write(`${name}.yml`, {
     scope: 'rides',
     name,
@@ -44,7 +44,7 @@ async function startNode(host: Host, name: string, role: 'primary' | 'replica'):
     },
     watchdog: { mode: 'off' },
   });
-  const program = host.start(...AS_MACHINE, pathOf('patroni'), config);
+  const program = host.start(...AS_MACHINE, 'patroni', config);
   await expect.poll(() => httpOk(port, `/${role}`), SOON).toBeDefined();
   const url = `postgresql://postgres@127.0.0.1:${sqlPort}`;
   return { port, program, sql: (statement) => host.run(join(bin, 'psql'), '-Atc', statement, url) };

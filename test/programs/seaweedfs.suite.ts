@@ -3,8 +3,8 @@
 import { expect } from 'vitest';
 import { KVService } from '../../proto/gen/rpc.js';
 import { freePorts } from '../../src/net/free-ports.js';
+import { programPath } from '../recovery/programs.js';
 import { type Host, http, httpOk, SOON } from './host.js';
-import { pathOf } from './install.js';
 import { testProgram, upTo } from './scenario.js';
 
 const FILES = upTo(20).map((i) => `file${100 + i}`);
@@ -17,7 +17,7 @@ async function startFiler(host: Host): Promise<number> {
   const servers = host.cluster.endpoints.join(',');
   host.write('filer.toml', `[etcd]\nenabled = true\nservers = "${servers}"\nkey_prefix = "filer"\n`);
   host.start(
-    ...[pathOf('weed'), 'server', '-dir=.', '-ip=127.0.0.1', '-ip.bind=127.0.0.1', '-master.telemetry=false'],
+    ...[programPath('weed'), 'server', '-dir=.', '-ip=127.0.0.1', '-ip.bind=127.0.0.1', '-master.telemetry=false'],
     ...['-master.peers=none', '-master.volumeSizeLimitMB=64', '-filer', '-filer.localSocket=filer.sock'],
     ...listeners.map((name, i) => `-${name}=${ports[i]}`),
   );

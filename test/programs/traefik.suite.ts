@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { expect, onTestFinished } from 'vitest';
 import { freePorts } from '../../src/net/free-ports.js';
+import { programPath } from '../recovery/programs.js';
 import { http, SOON } from './host.js';
-import { pathOf } from './install.js';
 import { testProgram, upTo } from './scenario.js';
 
 testProgram('Traefik', 'traefik/ +3', async (host) => {
@@ -15,7 +15,7 @@ testProgram('Traefik', 'traefik/ +3', async (host) => {
   await once(backend, 'listening');
   await host.change({ 'traefik/http/services/echo/loadbalancer/servers/0/url': `http://127.0.0.1:${backendPort}` });
   host.start(
-    pathOf('traefik'),
+    programPath('traefik'),
     '--global.checkNewVersion=false',
     '--global.sendAnonymousUsage=false',
     `--entryPoints.web.address=127.0.0.1:${port}`,

@@ -2,8 +2,8 @@
 
 import { expect } from 'vitest';
 import { freePorts } from '../../src/net/free-ports.js';
+import { programPath } from '../recovery/programs.js';
 import { type Host, http, httpOk, type Program, SOON } from './host.js';
-import { pathOf } from './install.js';
 import { testProgram, upTo } from './scenario.js';
 
 /** The statuses of Vault's health check. */
@@ -30,7 +30,7 @@ async function startServer(host: Host): Promise<Server> {
     disable_mlock: true,
     reporting: { license: { enabled: false } },
   });
-  const program = host.start(pathOf('vault'), 'server', `-config=${config}`);
+  const program = host.start(programPath('vault'), 'server', `-config=${config}`);
   await expect.poll(() => health(port), SOON).toBeDefined();
   return { port, program };
 }
