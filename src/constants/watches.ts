@@ -59,6 +59,8 @@ export const watchLimits = {
   watchKeptHistoryMsMax: local(300_000, [50, 1_000], 'rejects'),
   /** It keeps none for a client that has accepted no response for this long, or for a feed that has not advanced. */
   watchStallMs: local(10_000, [50, 1_000], 'rejects'),
+  /** It keeps history for this long after a client's watch has found its buffer full. A physical compaction waits meanwhile. */
+  watchBurstKeptMs: local(3_000, [50, 1_000], 'rejects'),
   /** How often it checks whether that history is still needed. */
   watchKeptHistoryCheckMs: local(50, [10, 30]),
   /** How long a stream's events wait for a progress response that must precede them. After that, the response waits. */

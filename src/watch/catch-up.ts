@@ -48,15 +48,15 @@ interface Chunk {
 
 export class CatchUp {
   readonly #feed: Feed;
-  readonly #runtime: Pick<Runtime, 'timers' | 'logger' | 'memory'>;
+  readonly #runtime: Pick<Runtime, 'clock' | 'timers' | 'logger' | 'memory'>;
   readonly #index: WatcherIndex;
   /** Lagging watchers, in the order in which they will be served. */
   readonly #queue = new Set<Watcher>();
   /**
-   * The watchers in `#queue` that were synced and lag although their clients kept up. The source keeps history for them,
-   * so a compaction cancels them only once a read fails.
+   * The watchers in `#queue` that were synced and whose clients may be keeping up, each with the monotonic time until which
+   * the source keeps history for it. Until then, a compaction cancels it only once a read fails.
    */
-  readonly #kept = new Set<Watcher>();
+  readonly #keptUntilMs = new Map<Watcher, number>();
   /** The collected events of a large revision, while watchers wait for them. */
   #turn: Turn | undefined;
   #turnExpiry: Timer | undefined;
@@ -76,7 +76,7 @@ export class CatchUp {
   #tailEvents = 0;
 
   /** `index` must be empty. */
-  constructor(feed: Feed, index: WatcherIndex, runtime: Pick<Runtime, 'timers' | 'logger' | 'memory'>) {
+  constructor(feed: Feed, index: WatcherIndex, runtime: Pick<Runtime, 'clock' | 'timers' | 'logger' | 'memory'>) {
     this.#feed = feed;
     this.#index = index;
     this.#runtime = runtime;
@@ -89,23 +89,26 @@ export class CatchUp {
   /** See SourceListener.neededAfter. */
   get neededAfter(): number {
     let revision = Number.POSITIVE_INFINITY;
-    for (const { nextRevision, receiver } of this.#kept)
-      if (nextRevision <= revision && !receiver.isStalled) revision = nextRevision - 1;
+    for (const watcher of this.#keptUntilMs.keys()) {
+      const { nextRevision, receiver } = watcher;
+      if (nextRevision <= revision && this.#isKept(watcher) && !receiver.isStalled) revision = nextRevision - 1;
+    }
     return revision;
   }
 
-  add(watcher: Watcher, isKept: boolean): void {
-    if (isKept) this.#kept.add(watcher);
+  /** `keptMs` is how long the source should keep the watcher's history despite compactions. */
+  add(watcher: Watcher, keptMs: number): void {
+    if (keptMs > 0) this.#keptUntilMs.set(watcher, this.#runtime.clock.monotonicMs() + keptMs);
     this.#queue.add(watcher);
     this.#index.add(watcher);
     watcher.receiver.lagging++;
-    if (!isKept && watcher.nextRevision < this.#feed.source.compactRevision) this.#cancel(watcher);
+    if (this.#isOvertaken(watcher, this.#feed.source.compactRevision)) this.#cancel(watcher);
     else this.kick();
   }
 
   remove(watcher: Watcher): void {
     this.#queue.delete(watcher);
-    this.#kept.delete(watcher);
+    this.#keptUntilMs.delete(watcher);
     this.#index.remove(watcher);
     watcher.receiver.lagging--;
   }
@@ -133,14 +136,22 @@ export class CatchUp {
   cancelCompacted(compactRevision: number): void {
     // The read in progress may have missed events that the compaction removed.
     this.#epoch++;
-    for (const watcher of [...this.#queue])
-      if (watcher.nextRevision < compactRevision && !this.#kept.has(watcher)) this.#cancel(watcher);
+    for (const watcher of [...this.#queue]) if (this.#isOvertaken(watcher, compactRevision)) this.#cancel(watcher);
   }
 
   kick(): void {
     if (this.#running || this.#closed || this.#first(({ canAdvance }) => canAdvance) === undefined) return;
     this.#running = true;
     this.#runtime.timers.defer(() => void this.#round());
+  }
+
+  #isKept(watcher: Watcher): boolean {
+    const untilMs = this.#keptUntilMs.get(watcher);
+    return untilMs !== undefined && this.#runtime.clock.monotonicMs() < untilMs;
+  }
+
+  #isOvertaken(watcher: Watcher, compactRevision: number): boolean {
+    return watcher.nextRevision < compactRevision && !this.#isKept(watcher);
   }
 
   #cancel(watcher: Watcher): void {
@@ -352,12 +363,12 @@ export class CatchUp {
   /** Handles a failed read. Returns the milliseconds to wait before the next round. */
   #readFailed(head: Watcher, error: unknown): number {
     if (error instanceof RpcError && error.code === Code.outOfRange) {
-      // The store decides whether the compaction revision itself is readable. It refused, so cancel watchers at that
-      // revision too. History may still be kept for those that are ahead of the failed read.
+      // The store decides whether the compaction revision itself is readable, so watchers at that revision are cancelled
+      // only if the read began there. History may still be kept for those that are ahead of the failed read.
       const { compactRevision } = this.#feed.source;
       const lostUpTo = Math.min(compactRevision, head.nextRevision);
       for (const watcher of [...this.#queue])
-        if (watcher.nextRevision <= (this.#kept.has(watcher) ? lostUpTo : compactRevision)) this.#cancel(watcher);
+        if (watcher.nextRevision <= lostUpTo || this.#isOvertaken(watcher, compactRevision)) this.#cancel(watcher);
       if (head.state !== 'lagging') return 0;
     }
     this.#runtime.logger.warn({ err: error, group: this.#feed.source.id }, 'watch: cannot read history; retrying');

@@ -19,6 +19,9 @@ import { CatchUp } from './catch-up.js';
 import type { FeedSource } from './feed-source.js';
 import { type Feed, type Receiver, type Watcher, WatcherIndex } from './watcher.js';
 
+/** How long history is kept for a watcher whose client has no part in its lag. KeptHistory has its own limit. */
+const UNTIL_READ = Number.POSITIVE_INFINITY;
+
 export class GroupFeed implements Feed {
   readonly source: FeedSource;
   readonly #live = new WatcherIndex();
@@ -136,12 +139,12 @@ export class GroupFeed implements Feed {
   #lagIncomplete(): void {
     if (this.#incomplete.size === 0) return;
     // Rare branch: a new watcher needs events that a replica has filtered out
-    for (const watcher of this.#incomplete) this.#leave(watcher, this.#lastRevision + 1, true);
+    for (const watcher of this.#incomplete) this.#leave(watcher, this.#lastRevision + 1, UNTIL_READ);
   }
 
-  #lag(watcher: Watcher, isKept = false): void {
+  #lag(watcher: Watcher, keptMs = 0): void {
     watcher.state = 'lagging';
-    this.#catchUp.add(watcher, isKept);
+    this.#catchUp.add(watcher, keptMs);
   }
 
   /** An unavailable partition must not keep the others from removing their compacted history. */
@@ -193,15 +196,18 @@ export class GroupFeed implements Feed {
   /** Makes a watcher lag at a live revision for which its receiver has no buffer space. */
   #fallBehind(watcher: Watcher, revision: number): void {
     watcher.stopAt(revision);
+    const { client, isEncoding } = watcher.receiver;
+    // A follower that catches up can apply a burst, and the compaction after it, faster than any client reads.
+    const burstMs = client === undefined ? 0 : limits.watchBurstKeptMs;
     // While this member encodes a large response, the backlog does not show that the client is slow.
-    this.#leave(watcher, revision, watcher.receiver.isEncoding);
+    this.#leave(watcher, revision, isEncoding ? UNTIL_READ : burstMs);
   }
 
-  #leave(watcher: Watcher, nextRevision: number, isKept: boolean): void {
+  #leave(watcher: Watcher, nextRevision: number, keptMs: number): void {
     this.#live.remove(watcher);
     this.#incomplete.delete(watcher);
     watcher.advance(nextRevision);
-    this.#lag(watcher, isKept);
+    this.#lag(watcher, keptMs);
   }
 
   /** Handles a reset of the source, such as a snapshot. The skipped revisions are available only from history. */
@@ -214,7 +220,8 @@ export class GroupFeed implements Feed {
     this.#catchUp.restart();
     for (const watcher of this.#live.all()) {
       // A watcher of other keys stays synced. Otherwise the next compaction could cancel it.
-      if (watcher.nextRevision <= revision && mayChange(intervalOf(watcher))) this.#leave(watcher, next, isKept);
+      if (watcher.nextRevision <= revision && mayChange(intervalOf(watcher)))
+        this.#leave(watcher, next, isKept ? UNTIL_READ : 0);
     }
     this.#catchUp.cancelCompacted(this.source.compactRevision);
     this.#notifyWaiting();

@@ -7,6 +7,7 @@ import type { WatchHub, WatchStream } from '../../../src/watch/hub.js';
 import type { WatchSink } from '../../../src/watch/watch-stream.js';
 
 export class WatchClient implements WatchSink {
+  readonly client: WatchSink['client'] = { peer: 'test', user: () => undefined };
   readonly received: WatchResponse[] = [];
   readonly stream: WatchStream;
   /** Number of responses that the sink accepts before it reports being full; `drain` then resumes it. */
