@@ -93,8 +93,9 @@ class Block {
   }
 
   #readLong(at: number): number {
-    const [a, b, c, d] = this.#bytes.subarray(at, at + 4) as unknown as [number, number, number, number];
-    return a + b * 2 ** 8 + c * 2 ** 16 + d * 2 ** 24;
+    let value = 0;
+    for (let i = 3; i >= 0; i--) value = value * 256 + (this.#bytes[at + i] as number);
+    return value;
   }
 
   /** Returns whether `name` is in the block, and positions the cursor at it or at its insertion point. */
@@ -336,6 +337,11 @@ export class KeySet {
     this.#bytes += BLOCK_OVERHEAD_BYTES + block.capacity;
   }
 
+  #replaceBlock(at: number, block: Block): void {
+    this.#bytes += block.capacity - (this.#blocks[at] as Block).capacity;
+    this.#blocks[at] = block;
+  }
+
   #removeBlock(at: number): void {
     const [block] = this.#blocks.splice(at, 1);
     this.#bytes -= BLOCK_OVERHEAD_BYTES + (block as Block).capacity;
@@ -343,9 +349,8 @@ export class KeySet {
 
   #split(at: number): void {
     const names = (this.#blocks[at] as Block).names(0, Number.POSITIVE_INFINITY);
-    this.#removeBlock(at);
     const half = names.length >>> 1;
-    this.#insertBlock(at, blockOf(names.slice(0, half)));
+    this.#replaceBlock(at, blockOf(names.slice(0, half)));
     this.#insertBlock(at + 1, blockOf(names.slice(half)));
   }
 
@@ -357,9 +362,8 @@ export class KeySet {
     const first = block.fitsWith(blocks[at - 1]) ? at - 1 : at;
     if (first === at && !block.fitsWith(blocks[at + 1])) return;
     const joined = blockOf(blocks.slice(first, first + 2).flatMap((one) => one.names(0, Number.POSITIVE_INFINITY)));
-    this.#removeBlock(first);
-    this.#removeBlock(first);
-    this.#insertBlock(first, joined);
+    this.#replaceBlock(first, joined);
+    this.#removeBlock(first + 1);
   }
 
   /** Number of keys in [from, end), which is unbounded if `end` is undefined. */
