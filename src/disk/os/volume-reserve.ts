@@ -82,7 +82,7 @@ export class VolumeReserve {
     const volume = new VolumeReserve(folder, measure);
     const numbers = (await namesIn(volume.#reserve).catch(() => [])).filter((name) => /^\d+$/.test(name)).map(Number);
     for (const number of numbers.sort((a, b) => a - b)) {
-      // The files are not synced, so a power failure may have cut them short. `refill` writes those again.
+      // A power failure may have cut unsynced files short. `refill` writes those again.
       const size = (await stat(volume.#pathOf(number)).catch(() => undefined))?.size;
       if (size === limits.diskReserveFileBytes) volume.#files.push(number);
     }
@@ -187,7 +187,10 @@ export class VolumeReserve {
     while (this.#files[number] === number) number++;
     try {
       await mkdir(this.#reserve, { mode: 0o700 }).catch(() => {});
-      await writeFile(this.#pathOf(number), data, { mode: 0o600 });
+      // The kernel would write all unsynced files at once, and log writes would wait behind them. The minimum reserve is
+      // too small for that to matter, and is needed soonest.
+      const flush = this.#heldBytes >= limits.diskReserveBytesMin;
+      await writeFile(this.#pathOf(number), data, { mode: 0o600, flush });
     } catch {
       await unlink(this.#pathOf(number)).catch(() => {});
       return false;
