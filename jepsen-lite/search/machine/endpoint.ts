@@ -127,6 +127,7 @@ export class Endpoint {
       listener.ended(error);
     };
     const stream = this.services.watch.open({
+      client: { peer: '', user: () => undefined },
       send: (response) => listener.response(WatchResponse.decode(WatchResponse.encode(response))),
       fail,
     });

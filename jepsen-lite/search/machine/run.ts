@@ -32,6 +32,8 @@ const SIZE_LIMITS: readonly LimitName[] = [
 ];
 /** These make a short range behave like a long one. */
 const SCAN_LIMITS: readonly LimitName[] = ['rangeFastPathKeysMax', 'scanCopiedBytesMax', 'keyLogRunEntries'];
+/** With these, a short pause of a client overflows its watch buffer and can outlast the history that is kept for it. */
+export const BURST_LIMITS: readonly LimitName[] = ['watchStreamBufferBytesMax', 'watchBurstKeptMs'];
 
 interface SeedKind {
   /** The load ends after this many responses, simulated events and changes of keys together. */
@@ -47,10 +49,9 @@ const KINDS: Record<keyof typeof SHARES, SeedKind> = {
     profile: drawProfile,
     limits: (seed, dice) => {
       const tightShare = dice.pick([0, 0.5, 0.9, 0.9]);
-      return drawLimits(seed, {
-        members: 2,
-        always: [...SIZE_LIMITS, ...SCAN_LIMITS].filter(() => dice.chance(tightShare)),
-      });
+      const always = [...SIZE_LIMITS, ...SCAN_LIMITS].filter(() => dice.chance(tightShare));
+      if (tightShare > 0.5) always.push(...BURST_LIMITS);
+      return drawLimits(seed, { members: 2, always });
     },
   },
   // Other tight limits would turn off many of the paths that a large store takes.

@@ -1,7 +1,8 @@
 // Short seeds of the search world `machine`, with many watches on few keys.
 
 import { expect, it } from 'vitest';
-import { runSeed } from '../../../jepsen-lite/search/machine/run.js';
+import { BURST_LIMITS, runSeed } from '../../../jepsen-lite/search/machine/run.js';
+import { OPTION_CHANCES, REQUEST_WEIGHTS } from '../../../jepsen-lite/search/model/profile.js';
 
 it.each(Array.from({ length: 5 }, (_, i) => i + 101))('watches match the model: seed %i', async (seed) => {
   const { operations, anomalies } = await runSeed(seed, undefined, {
@@ -18,6 +19,24 @@ it.each([3, 6])('a full stream cancels no quiet watch: seed %i', async (seed) =>
     steps: 3_000,
     profile: { callers: 2, pauseMsMax: 5, keys: 40, watchStreams: 4, watchesPerStream: 6, watchActionChance: 0.3 },
     tightLimits: ['watchStreamBufferBytesMax', 'watchBlockedStreamsBytes'],
+  });
+  expect(anomalies).toEqual([]);
+});
+
+it.each([4, 8, 11])('a watch skips no event when a compaction follows an overflow: seed %i', async (seed) => {
+  const { anomalies } = await runSeed(seed, undefined, {
+    steps: 3_000,
+    profile: {
+      callers: 2,
+      pauseMsMax: 20,
+      keys: 8,
+      watchStreams: 4,
+      watchesPerStream: 6,
+      watchActionChance: 0.3,
+      weights: { ...REQUEST_WEIGHTS, compact: 5 },
+      chances: { ...OPTION_CHANCES, slowWatch: 1 },
+    },
+    tightLimits: [...BURST_LIMITS, 'segmentBytes'],
   });
   expect(anomalies).toEqual([]);
 });
