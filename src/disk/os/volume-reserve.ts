@@ -196,8 +196,8 @@ export class VolumeReserve {
       return false;
     }
     this.#files = [...this.#files, number].sort((a, b) => a - b);
-    this.#freeBytes -= data.length;
-    this.#freeInodes--;
+    // Another program may have filled the disk during a slow sync.
+    await this.#measure();
     return true;
   }
 
