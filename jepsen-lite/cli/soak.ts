@@ -13,6 +13,9 @@ import { workloadNamed } from '../workloads/index.js';
 import { CannotRun, whole, workloadList, workloadsHelp } from './options.js';
 import { checkOutputs, checkWritable, HISTORY_HELP, type OutputFlags, told, writeOutputs } from './output.js';
 
+/** What docs/guide/sizing.md asks for with logins, encryption, backups and several partitions together. */
+const MEMORY_LIMIT_MIB = 384;
+
 interface SoakFlags extends OutputFlags {
   readonly minutes: number;
   readonly roundSeconds: number;
@@ -36,12 +39,7 @@ export function addSoak(program: Command): void {
     .option('--round-seconds <number>', 'how long faults are injected in a round', whole(1), 60)
     .option('--seed <number>', 'determines faults and workloads', whole(0), 1)
     .option('--partitions <number>', 'number of partitions', whole(1), 4)
-    .option(
-      '--memory-limit-mib <number>',
-      "each member's memory limit",
-      whole(SMALLEST_BYTES / MiB),
-      SMALLEST_BYTES / MiB,
-    )
+    .option('--memory-limit-mib <number>', "each member's memory limit", whole(SMALLEST_BYTES / MiB), MEMORY_LIMIT_MIB)
     .option('--pause-ms <number>', 'mean pause of a client between two operations', whole(1), 400)
     .option('--workloads <names>', 'comma-separated workloads of every round; default: all take turns', workloadList)
     .option('--samples <file>', "append each round's figures, faults and metrics as a line of JSON")

@@ -25,6 +25,15 @@ function folderMiB(folder: string): number {
   return miB;
 }
 
+type DescriptorKind = 'data' | 'replaced' | 'other';
+
+/** The numbers of data files and of replaced tables vary, which would hide a slow leak of sockets or deleted files. */
+export function descriptorKind(path: string, dataDir: string): DescriptorKind {
+  if (!path.startsWith(`${dataDir}/`)) return 'other';
+  if (path.endsWith('.ldb (deleted)')) return 'replaced';
+  return path.endsWith(' (deleted)') ? 'other' : 'data';
+}
+
 /** `pids` has the process of each member. */
 export function resources(
   cluster: Pick<RealCluster, 'dataDir'>,
@@ -33,11 +42,12 @@ export function resources(
 ): Figures {
   const each = (value: (dataDir: string, pid: number) => number): Record<string, number> =>
     Object.fromEntries([...pids].map(([name, pid]) => [name, value(realpathSync(cluster.dataDir(name)), pid)]));
-  // The number of data files varies with the data, which would hide a slow leak of sockets or deleted files.
-  const isData = (path: string, dataDir: string): boolean => path.startsWith(dataDir) && !path.endsWith(' (deleted)');
+  const count = (kind: DescriptorKind): Record<string, number> =>
+    each((dataDir, pid) => descriptors(pid).filter((path) => descriptorKind(path, dataDir) === kind).length);
   return {
-    'open data files': each((dataDir, pid) => descriptors(pid).filter((path) => isData(path, dataDir)).length),
-    'other descriptors': each((dataDir, pid) => descriptors(pid).filter((path) => !isData(path, dataDir)).length),
+    'open data files': count('data'),
+    'replaced tables': count('replaced'),
+    'other descriptors': count('other'),
     'disk (MiB)': each(folderMiB),
     'size (MiB)': { backup: folderMiB(backup) },
   };

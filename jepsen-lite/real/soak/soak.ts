@@ -28,6 +28,7 @@ import { Dispatcher, revoke } from './dispatcher.js';
 import { median } from './flatness.js';
 import { type Elections, Incidents } from './incidents.js';
 import { type Memory, Monitor, memory, type Second, starvedMs } from './monitor.js';
+import { refill } from './refill.js';
 import { type Details, detailsOf, resources } from './resources.js';
 import { rides } from './rides.js';
 import { type Figures, type Trend, Trends } from './trends.js';
@@ -260,6 +261,7 @@ class Soak {
       pids.set(name, pid);
     }
     await withClient({ ...access('operator'), ...security?.operator }, async (client) => {
+      await refill(client, this.#options.partitions, [process.pid, ...pids.values()]);
       if (number === 1) await this.#values.preload(client, this.#random);
       await this.#recordAndClear(client);
     });

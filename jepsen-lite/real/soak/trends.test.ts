@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { costs, type Slice } from './cost.js';
+import { descriptorKind } from './resources.js';
 import { type Figures, Trends } from './trends.js';
 
 function violations(figuresAt: (minute: number) => Figures): readonly string[] {
@@ -48,6 +49,22 @@ it('finds growth that a slow start would hide', () => {
 it('finds a descriptor that leaks every ten minutes', () => {
   expect(violations((minute) => ({ 'other descriptors': { n1: 30 + Math.ceil(minute / 10), n2: 30 } }))).toEqual([
     'n1 other descriptors grows: its quarters have 32, 35, 38, 41; the bound is 40',
+  ]);
+});
+
+it.each([
+  ['/n1/state/000012.ldb', 'data'],
+  ['/n1/state/000012.ldb (deleted)', 'replaced'],
+  ['/n1/state/000013.log (deleted)', 'other'],
+  ['/n1.log', 'other'],
+  ['socket:[7]', 'other'],
+])('counts a descriptor of %s as %s', (path, kind) => {
+  expect(descriptorKind(path, '/n1')).toBe(kind);
+});
+
+it('accepts as many replaced tables as may wait for verification, and no more', () => {
+  expect(violations((minute) => ({ 'replaced tables': minute > 90 ? { n1: 32, n2: 33 } : { n1: 0, n2: 0 } }))).toEqual([
+    'n2 replaced tables grows: its quarters have 0, 0, 0, 33; the bound is 32',
   ]);
 });
 

@@ -1,11 +1,14 @@
 // The figures that a soak test samples after each round, and how much each may grow.
 
+import { limits } from '../../../src/limits.js';
 import { ratio } from '../../report/format.js';
 import { type Allowance, type Flatness, flatness, type Sample } from './flatness.js';
 
 const ALLOWANCES = {
   'memory (MiB)': { fromQuarter: 3, share: 0.1, amount: 8 },
   'open data files': { fromQuarter: 3, share: 0.1, amount: 8 },
+  // A member keeps the tables that LevelDB has deleted open until it has verified them.
+  'replaced tables': { fromQuarter: 1, share: 0, amount: limits.replacedTablesMax },
   'other descriptors': { fromQuarter: 1, share: 0, amount: 8 },
   // Two segments of the Raft log.
   'disk (MiB)': { fromQuarter: 3, share: 0.1, amount: 16 },

@@ -18,8 +18,8 @@ const KEYS = 600;
 const BULK_KEYS = 2_400;
 const BULK_SHARE = 0.001;
 const TXN_KEYS = 120;
-/** Keys that are written once and then only read. Those of all writers hold 70 MiB, which no cache can keep. */
-const COLD_KEYS = 1_500;
+/** Keys that are written once and then only read. Those of all writers hold 94 MiB, which exceeds the caches. */
+const COLD_KEYS = 2_000;
 const COLD_TXN_KEYS = 30;
 const coldSize = (random: Random): number => 8_192 + random.below(16_384);
 const SHOWN_KEYS_MAX = 5;
