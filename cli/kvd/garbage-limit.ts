@@ -1,7 +1,7 @@
 // Keeps uncollected garbage within a member's memory limit. V8 lets 64 MiB of dead buffers and more accumulate whatever
 // the limit, and its heap limit cannot be changed once the process runs.
 
-import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { setUnlessGiven } from './v8-flags.js';
 
@@ -11,6 +11,8 @@ const CHECK_MS = 10;
  * applies near the limit, where the allocator's fragmentation has used up the margin.
  */
 const GARBAGE_PART = { usual: 1 / 10, least: 1 / 24 };
+/** The fraction of the memory limit up to which the young generation may grow. */
+const YOUNG_PART = 1 / 16;
 
 const isNearLimit = (residentBytes: number, limitBytes: number): boolean => residentBytes >= 0.8 * limitBytes;
 
@@ -36,6 +38,15 @@ function collectAndCompact(collect: () => void): void {
   setUnlessGiven(['--no-optimize-for-size']);
 }
 
+/**
+ * Under load, Node.js 24 doubles the young generation up to 128 MiB, and its pages stay resident after a collection.
+ * That maximum is fixed at startup, but the growth factor is not.
+ */
+function youngGrowthFactor(limitBytes: number): number {
+  const bytes = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')?.space_size ?? 0;
+  return 2 * bytes <= YOUNG_PART * limitBytes ? 2 : 1;
+}
+
 /** Collects garbage whenever it exceeds `garbageBytesMax`, for as long as the process runs. */
 export function limitGarbage(limitBytes: number): void {
   setFlagsFromString('--expose-gc');
@@ -43,7 +54,11 @@ export function limitGarbage(limitBytes: number): void {
   setFlagsFromString('--no-concurrent-array-buffer-sweeping');
   const collect = runInNewContext('gc') as (options?: { type: 'minor' }) => void;
   let liveBytes = usedBytes();
+  let growthFactor = 2;
   setInterval(() => {
+    const factor = youngGrowthFactor(limitBytes);
+    if (factor !== growthFactor) setUnlessGiven([`--semi-space-growth-factor=${factor}`]);
+    growthFactor = factor;
     const bytes = usedBytes();
     liveBytes = Math.min(liveBytes, bytes);
     // The resident size costs a system call.
