@@ -6,6 +6,7 @@ import { KVService, LeaseService, WatchService } from '../../../proto/gen/rpc.js
 import { ClusterVersionChange } from '../../../proto/gen/upgrade.js';
 import { Code, errors, RpcError } from '../../../src/errors.js';
 import { NEWEST_CLUSTER_VERSION, OLDEST_CLUSTER_VERSION } from '../../../src/features.js';
+import { limits } from '../../../src/limits.js';
 import { CommandKind, type HashResult } from '../../../src/mvcc/state-machine-types.js';
 import { NO_NODE, type NodeId } from '../../../src/raft/raft-types.js';
 import { sleep } from '../../../src/runtime/sleep.js';
@@ -98,8 +99,22 @@ export class ReplicaPair implements Target {
   call(request: Request, metadata: Metadata, caller: number): Promise<Response> {
     const replica = this.#replica(caller);
     const response = replica.endpoint.call(request, metadata);
-    response.catch(this.#observeCall(replica, METHODS[request.method].path));
+    const check = this.#observeCall(replica, METHODS[request.method].path);
+    response.catch(request.method === 'leaseKeepAlive' ? this.#unlessLeaderLags(check) : check);
     return response;
+  }
+
+  /**
+   * With tight limits, the leader's state can fall far behind the log. A keep-alive may time out if the leader needs
+   * the whole request timeout to apply the entries before it, which may include the lease's grant.
+   */
+  #unlessLeaderLags(check: (error: unknown) => void): typeof check {
+    const startMs = this.#world.nowMs;
+    let lagMs = 0;
+    void this.#leader.group.readIndex().then(() => (lagMs = this.#world.nowMs - startMs));
+    return (error) => {
+      if (!errors.timeout.is(error) || lagMs < limits.requestTimeoutMs) check(error);
+    };
   }
 
   /** Returns the function that checks a failure. Only the follower has faults: it ends, or lags until a snapshot. */
