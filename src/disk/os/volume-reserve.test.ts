@@ -1,7 +1,8 @@
 // The reserve on real files, with the free space of a small file system that another program shares.
 
 import { existsSync, mkdtempSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
+import fs from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
@@ -9,8 +10,6 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { MiB } from '../../constants/units.js';
 import { limits } from '../../limits.js';
 import { type Measure, VolumeReserve } from './volume-reserve.js';
-
-vi.mock('node:fs/promises', { spy: true });
 
 const FILE_BYTES = MiB / 2;
 const SIZE_BYTES = 64 * MiB;
@@ -45,6 +44,7 @@ beforeEach(() => {
 });
 afterEach(() => {
   vi.restoreAllMocks();
+  syncBuiltinESMExports();
   rmSync(folder, { recursive: true });
 });
 
@@ -62,9 +62,10 @@ it('releases only what a write needs, and takes it back when there is space agai
 
 it('syncs each file beyond the minimum, so that the kernel does not write a large reserve at once', async () => {
   writeFileSync(join(folder, 'data'), Buffer.alloc(6 * MiB));
-  vi.mocked(writeFile).mockClear();
+  const writeFile = vi.spyOn(fs, 'writeFile');
+  syncBuiltinESMExports();
   await open(async () => ({ bsize: MiB, blocks: 1_024, bfree: 900, bavail: 900, files: 0, ffree: 0 }));
-  const synced = vi.mocked(writeFile).mock.calls.map(([, , options]) => (options as { flush?: boolean }).flush);
+  const synced = writeFile.mock.calls.map(([, , options]) => (options as { flush?: boolean }).flush);
   expect(synced).toEqual([...Array(16).fill(false), ...Array(8).fill(true)]);
 });
 
