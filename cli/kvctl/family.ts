@@ -9,10 +9,13 @@ interface Stat {
   readonly foreground: number;
   /** Start time. PIDs are reused, so only the PID and start time together identify a process. */
   readonly started: string;
+  readonly isKernelThread: boolean;
 }
 
+const PF_KTHREAD = 0x200000;
+
 /** Reads /proc/PID/stat. Returns undefined if the process has exited. */
-function statOf(pid: number | 'self'): Stat | undefined {
+export function statOf(pid: number | 'self'): Stat | undefined {
   let text: string;
   try {
     text = readFileSync(`/proc/${pid}/stat`, 'latin1');
@@ -21,13 +24,14 @@ function statOf(pid: number | 'self'): Stat | undefined {
   }
   // Parse the fields after the command name, which is in parentheses and may itself contain parentheses (see proc(5)).
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
-  const [state = '', parent, group, , , foreground] = fields;
+  const [state = '', parent, group, , , foreground, flags] = fields;
   if ('ZX'.includes(state)) return undefined;
   return {
     parent: Number(parent),
     group: Number(group),
     foreground: Number(foreground),
     started: fields[19] ?? '',
+    isKernelThread: (Number(flags) & PF_KTHREAD) !== 0,
   };
 }
 

@@ -94,7 +94,7 @@ it.each([
   await untilPrints(run, 'starting 3 nodes');
   await sleep(afterMs);
   run.child.kill(signal);
-  expect(await run.code).toBe(130);
+  expect(await run.code, run.output()).toBe(130);
   expectNothingLeft(run);
 });
 

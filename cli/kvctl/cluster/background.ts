@@ -2,7 +2,7 @@
 
 import { closeSync, existsSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import { pause } from '../../../src/timer.js';
-import { isAlive } from '../family.js';
+import { isAlive, statOf } from '../family.js';
 import { launch } from './member-process.js';
 
 const STOP_TIMEOUT_MS = 10_000;
@@ -17,7 +17,9 @@ export function startInBackground(args: readonly string[], logFile: string, env:
 export function isRunning(pid: number, path: string): boolean {
   if (pid === 0 || !isAlive(pid)) return false;
   try {
-    return readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(path);
+    const commandLine = readFileSync(`/proc/${pid}/cmdline`, 'utf8');
+    // `spawn` can return before execve has set the command line. Zombies and kernel threads have none either.
+    return commandLine === '' ? statOf(pid)?.isKernelThread === false : commandLine.includes(path);
   } catch {
     return true; // without /proc, trust the recorded PID
   }
