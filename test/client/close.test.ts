@@ -25,7 +25,8 @@ const script = (endpoints: readonly string[]): string => `
   const [call] = [client.kv.get('a').catch((error) => error.message)];
   client.close();
   console.log(await call, '|', await waiting, '|', (await hanging).done, lock.held);
-  await new Promise((resolve) => setTimeout(resolve, 100));
+  // A socket takes several ticks to close, and a process that waits for a CPU may have only one in a fixed time.
+  for (let tick = 0; tick < 20; tick++) await new Promise((resolve) => setTimeout(resolve, 5));
   await new Promise((resolve) => setImmediate(resolve));
   console.log(JSON.stringify(process.getActiveResourcesInfo().filter((name) => !/^(Pipe|TTY|FS)/.test(name))));
 `;

@@ -1,20 +1,22 @@
-// Makes grpc-js encrypt its connections by the rules of tls.ts.
+// Makes grpc-js encrypt its connections by the rules of tls.ts, and end the connection attempts of a closed channel.
 
+import type { Socket } from 'node:net';
 import type { TlsOptions } from './environment.js';
 import { grpc } from './grpc-js.js';
 import { createSecurer, type Securer } from './tls.js';
 
 /** The credentials of grpc-js cannot accept a chain that OpenSSL rejects, so these use its connector interface instead. */
-class VerifyingCredentials extends grpc.ChannelCredentials {
-  readonly #secure: Securer;
+class ConnectorCredentials extends grpc.ChannelCredentials {
+  /** Undefined if connections are not encrypted. */
+  readonly #secure: Securer | undefined;
 
-  constructor(secure: Securer) {
+  constructor(secure: Securer | undefined) {
     super();
     this.#secure = secure;
   }
 
   _isSecure(): boolean {
-    return true;
+    return this.#secure !== undefined;
   }
 
   _equals(other: grpc.ChannelCredentials): boolean {
@@ -26,17 +28,29 @@ class VerifyingCredentials extends grpc.ChannelCredentials {
     _options: unknown,
     callCredentials = grpc.CallCredentials.createEmpty(),
   ): grpc.experimental.SecureConnector {
+    /** A connector serves one address, and makes one attempt at a time. */
+    let latest: { readonly tcp: Socket; http2?: Socket } | undefined;
+    let isDestroyed = false;
     return {
-      connect: async (socket) => ({ socket: await this.#secure(socket), secure: true }),
+      connect: async (tcp) => {
+        // grpc-js closes the socket after a rejection.
+        if (isDestroyed) throw new Error('the channel is closed');
+        const attempt: typeof latest = { tcp };
+        latest = attempt;
+        attempt.http2 = (await this.#secure?.(tcp)) ?? tcp;
+        return { socket: attempt.http2, secure: this._isSecure() };
+      },
       waitForReady: () => Promise.resolve(),
       getCallCredentials: () => callCredentials,
-      destroy() {},
+      // grpc-js closes a connection only after the server's first frame, which a hung server never sends.
+      destroy() {
+        isDestroyed = true;
+        if (!latest?.http2?.bytesRead) (latest?.http2 ?? latest?.tcp)?.destroy();
+      },
     };
   }
 }
 
 /** Undefined options: not encrypted. `name`: the server's certificate must be for it. Throws TypeError for unusable certificates and keys. */
-export function createCredentials(tls: TlsOptions | undefined, name: string): grpc.ChannelCredentials {
-  if (tls === undefined) return grpc.credentials.createInsecure();
-  return new VerifyingCredentials(createSecurer(tls, name, ['h2']));
-}
+export const createCredentials = (tls: TlsOptions | undefined, name: string): grpc.ChannelCredentials =>
+  new ConnectorCredentials(tls && createSecurer(tls, name, ['h2']));

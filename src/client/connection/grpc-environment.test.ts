@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import http2, { type ClientHttp2Session, type ServerHttp2Stream } from 'node:http2';
-import { type AddressInfo, createServer, type Server } from 'node:net';
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { Code, type RpcError } from '../../errors.js';
 import type { Channel } from './environment.js';
@@ -37,6 +37,26 @@ it.each(['127.0.0.1', 'localhost'])('bypasses the proxy for %s', async (host) =>
   await vi.waitFor(() => expect(server.connections).toBeGreaterThan(0), 5_000);
   channel.close();
   expect(proxy.connections).toBe(0);
+});
+
+describe.each([
+  ['without TLS', undefined],
+  ['with TLS', { insecureSkipVerify: true }],
+])('a closed channel ends its connection to a hung server, %s', (_, tls) => {
+  it.each(['call', 'connection', 'data'])('after the first %s', async (event) => {
+    const server = createServer();
+    servers.push(server);
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const channel = grpcEnvironment.channel(address, { ...settings, tls }, () => {});
+    channel.connect();
+    if (event === 'call') channel.close();
+    const [socket] = (await once(server, 'connection')) as [Socket];
+    socket.on('error', () => {}).resume();
+    if (event === 'data') await once(socket, 'data');
+    channel.close();
+    await expect.poll(() => socket.closed, { timeout: 10_000 }).toBe(true);
+  });
 });
 
 /** Returns a channel to an HTTP/2 server that passes each request to `onStream`. */

@@ -116,7 +116,7 @@ class GrpcChannel implements Channel {
     if (state === grpc.connectivityState.SHUTDOWN) return;
     channel.watchConnectivityState(state, Number.POSITIVE_INFINITY, () => {
       this.#onChange();
-      this.#follow();
+      if (channel === this.#instance?.getChannel()) this.#follow();
     });
   }
 
@@ -208,7 +208,11 @@ class GrpcChannel implements Channel {
 
   close(): void {
     this.#abandonTimer?.cancel();
-    this.#instance?.close();
+    const instance = this.#instance;
     this.#instance = undefined;
+    // grpc-js resolves an IP address in the next tick, and then connects even if the channel has been closed.
+    if (instance?.getChannel().getConnectivityState(false) === grpc.connectivityState.CONNECTING)
+      setImmediate(() => instance.close());
+    else instance?.close();
   }
 }

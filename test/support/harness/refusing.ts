@@ -15,7 +15,8 @@ export async function refusing(): Promise<Refusing> {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const accepted = once(server, 'connection');
-  const near = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  // Without the explicit bind, a client could get the same local port, and would then connect to itself.
+  const near = connect({ port: (server.address() as AddressInfo).port, host: '127.0.0.1', localAddress: '127.0.0.1' });
   await Promise.all([accepted, once(near, 'connect')]);
   server.close();
   return { address: `127.0.0.1:${near.localPort}`, close: () => near.destroy() };
