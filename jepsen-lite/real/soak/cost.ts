@@ -12,9 +12,12 @@ import type { Figures } from './trends.js';
 
 /** Members that do more I/O than this without requests are busy, for example with a full backup. */
 const QUIET = { bytes: 256 * 1_024, ms: 500, waitMsMax: 15_000 };
-/** A flush or a garbage collection falls into some slices, so the median CPU time and the least I/O count. */
-const SLICES = 9;
-const CALLS = { write: 6, get: 30, list: 8 } as const;
+/**
+ * A flush or a garbage collection falls into some slices, so the median CPU time and the least I/O count. A slice must
+ * be short enough to fit between the steps of such work.
+ */
+const SLICES = 36;
+const CALLS = { write: 1, get: 8, list: 3 } as const;
 /** A linearizable read would cost less whenever the member leads the partition. */
 const LOCAL = { serializable: true };
 
