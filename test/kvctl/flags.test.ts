@@ -1,4 +1,4 @@
-// Tests refused requests, and the flags and commands that etcdctl gained after 3.4, which differential.test.ts cannot
+// Tests refused requests, and the flags and commands that etcdctl gained after 3.4, which the differential test cannot
 // compare.
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
