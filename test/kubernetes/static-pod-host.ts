@@ -9,10 +9,10 @@ import { promisify } from 'node:util';
 import { parse } from 'yaml';
 import { instructionsOf } from '../deploy/dockerfile.js';
 import { Program } from '../recovery/control-plane.js';
-import { programPath } from '../recovery/programs.js';
 import { track } from '../support/harness/cleanup.js';
 import { ROOT } from '../support/harness/paths.js';
 import { until } from '../support/harness/wait.js';
+import { programPath } from '../support/third-party-programs.js';
 
 const PROBES = ['startupProbe', 'livenessProbe', 'readinessProbe'] as const;
 const COMMAND_MS = 240_000;

@@ -7,9 +7,9 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { VERSION } from '../../src/version.js';
 import type { Program } from '../recovery/control-plane.js';
-import { programPath } from '../recovery/programs.js';
 import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { until } from '../support/harness/wait.js';
+import { programPath } from '../support/third-party-programs.js';
 import { Host, layOutImage } from './static-pod-host.js';
 
 const START_MS = 180_000;

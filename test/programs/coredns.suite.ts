@@ -2,7 +2,7 @@
 
 import { Resolver } from 'node:dns/promises';
 import { expect } from 'vitest';
-import { programPath } from '../recovery/programs.js';
+import { programPath } from '../support/third-party-programs.js';
 import { SOON } from './host.js';
 import { testProgram, upTo } from './scenario.js';
 

@@ -1,7 +1,7 @@
 // Installs the programs before the tests start, because the tests have no network. A program on PATH is used as it is.
 
 import { spawnSync } from 'node:child_process';
-import { installIfMissing } from '../recovery/programs.js';
+import { installIfMissing } from '../support/third-party-programs.js';
 import { ISOLATION } from './isolated-worker.js';
 
 export function setup(): void {

@@ -4,7 +4,7 @@ import { realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
 import { freePorts } from '../../src/net/free-ports.js';
-import { programPath } from '../recovery/programs.js';
+import { programPath } from '../support/third-party-programs.js';
 import { type Host, httpOk, type Program, SOON } from './host.js';
 import { testProgram, upTo } from './scenario.js';
 

@@ -3,7 +3,7 @@
 import { expect } from 'vitest';
 import { KVService } from '../../proto/gen/rpc.js';
 import { freePorts } from '../../src/net/free-ports.js';
-import { programPath } from '../recovery/programs.js';
+import { programPath } from '../support/third-party-programs.js';
 import { type Host, http, httpOk, SOON } from './host.js';
 import { testProgram, upTo } from './scenario.js';
 

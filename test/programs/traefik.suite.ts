@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { expect, onTestFinished } from 'vitest';
 import { freePorts } from '../../src/net/free-ports.js';
-import { programPath } from '../recovery/programs.js';
+import { programPath } from '../support/third-party-programs.js';
 import { http, SOON } from './host.js';
 import { testProgram, upTo } from './scenario.js';
 

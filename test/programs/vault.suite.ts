@@ -2,7 +2,7 @@
 
 import { expect } from 'vitest';
 import { freePorts } from '../../src/net/free-ports.js';
-import { programPath } from '../recovery/programs.js';
+import { programPath } from '../support/third-party-programs.js';
 import { type Host, http, httpOk, type Program, SOON } from './host.js';
 import { testProgram, upTo } from './scenario.js';
 

@@ -10,7 +10,7 @@ import { promisify } from 'node:util';
 import { freePorts } from '../../src/net/free-ports.js';
 import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
 import { until } from '../support/harness/wait.js';
-import { programPath } from './programs.js';
+import { programPath } from '../support/third-party-programs.js';
 
 const START_MS = 120_000;
 const LOG_CHARS_MAX = 20_000;

@@ -17,8 +17,8 @@ import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup
 import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
 import { until } from '../support/harness/wait.js';
+import { programPath } from '../support/third-party-programs.js';
 import { failingKvctl, kvctl, metricAt, startKvctl } from './backup-programs.js';
-import { programPath } from './programs.js';
 
 const { signal } = new AbortController();
 const credentials = { accessKeyId: 'backup', secretAccessKey: randomBytes(20).toString('hex') };

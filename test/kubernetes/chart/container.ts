@@ -4,8 +4,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { programPath } from '../../recovery/programs.js';
 import { track } from '../../support/harness/cleanup.js';
+import { programPath } from '../../support/third-party-programs.js';
 import type { Container, Pod } from './objects.js';
 
 const PATH = '/usr/local/bin:/usr/bin';

@@ -5,8 +5,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { ControlPlane } from '../../recovery/control-plane.js';
-import { programPath } from '../../recovery/programs.js';
 import { ROOT } from '../../support/harness/paths.js';
+import { programPath } from '../../support/third-party-programs.js';
 
 const CHART = join(ROOT, 'deploy/helm/hexkeep');
 
