@@ -229,12 +229,13 @@ export class Leases {
     check('ttlSeconds', ttlSeconds, seconds);
     checkOptions(options, sessionOptions);
     const remaining = sharingTimeout(this.#connection.environment, options);
-    const session = await this.#open(ttlSeconds, options);
+    const again = (): Promise<Session> => this.#open(ttlSeconds, remaining());
+    const session = await this.#open(ttlSeconds, options, again);
     // The grant may have been the client's first request after a restore. Its lease is then revoked as a precaution.
-    return session.binding?.isOver === true ? this.#open(ttlSeconds, remaining()) : session;
+    return session.binding?.isOver === true ? again() : session;
   }
 
-  async #open(ttlSeconds: number, options: SessionOptions): Promise<Session> {
+  async #open(ttlSeconds: number, options: SessionOptions, again?: () => Promise<Session>): Promise<Session> {
     const { lease, guarded, ...rest } = options;
     const { graceMs = ttlSeconds < ETCD_TTL_SECONDS_MIN ? ttlSeconds * 1_000 : undefined, ...call } = rest;
     // The TTL is counted from before the request, so the lease always expires earlier on the client than on the server.
@@ -246,6 +247,9 @@ export class Leases {
       ? grant.call(this, ttlSeconds, call)
       : this.#adopt(lease, graceMs, call));
     if (this.#closings !== closings) throw withCallerStack(clientErrors.closed());
+    // Connecting, a login or an election can leave too little of the TTL for the first renewal. An unused lease expires.
+    const isLate = this.#connection.environment.nowMs() - sentAtMs > (granted.ttlSeconds * 1_000) / 2;
+    if (isLate && guarded !== true && again !== undefined) return again();
     const keepAlives = graceMs === undefined ? this.#keepAlives : this.#sessionKeepAlives;
     // The renewal of an adopted lease is retried until it succeeds in the current binding.
     const binding = lease === undefined ? before : this.#connection.binding;
