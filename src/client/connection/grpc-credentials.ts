@@ -28,24 +28,31 @@ class ConnectorCredentials extends grpc.ChannelCredentials {
     _options: unknown,
     callCredentials = grpc.CallCredentials.createEmpty(),
   ): grpc.experimental.SecureConnector {
-    /** A connector serves one address, and makes one attempt at a time. */
-    let latest: { readonly tcp: Socket; http2?: Socket } | undefined;
+    /**
+     * A connector serves one address, and makes one attempt at a time. `bytesBefore` is what the socket had read when HTTP/2
+     * began, such as the response of a proxy.
+     */
+    let latest: { readonly socket: Socket; readonly bytesBefore: number } | undefined;
     let isDestroyed = false;
+    const checkOpen = (): void => {
+      if (isDestroyed) throw new Error('the channel is closed');
+    };
     return {
       connect: async (tcp) => {
         // grpc-js closes the socket after a rejection.
-        if (isDestroyed) throw new Error('the channel is closed');
-        const attempt: typeof latest = { tcp };
-        latest = attempt;
-        attempt.http2 = (await this.#secure?.(tcp)) ?? tcp;
-        return { socket: attempt.http2, secure: this._isSecure() };
+        checkOpen();
+        latest = { socket: tcp, bytesBefore: Number.POSITIVE_INFINITY };
+        const socket = (await this.#secure?.(tcp)) ?? tcp;
+        latest = { socket, bytesBefore: socket.bytesRead };
+        return { socket, secure: this._isSecure() };
       },
-      waitForReady: () => Promise.resolve(),
+      // grpc-js calls this before each attempt. It repeats a failed attempt even if the channel was closed during the backoff.
+      waitForReady: async () => checkOpen(),
       getCallCredentials: () => callCredentials,
       // grpc-js closes a connection only after the server's first frame, which a hung server never sends.
       destroy() {
         isDestroyed = true;
-        if (!latest?.http2?.bytesRead) (latest?.http2 ?? latest?.tcp)?.destroy();
+        if (latest !== undefined && latest.socket.bytesRead <= latest.bytesBefore) latest.socket.destroy();
       },
     };
   }

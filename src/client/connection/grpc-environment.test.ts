@@ -3,6 +3,7 @@ import http2, { type ClientHttp2Session, type ServerHttp2Stream } from 'node:htt
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { Code, type RpcError } from '../../errors.js';
+import { pause } from '../../timer.js';
 import type { Channel } from './environment.js';
 import { grpcEnvironment } from './grpc-environment.js';
 
@@ -59,6 +60,38 @@ describe.each([
   });
 });
 
+it('a closed channel ends its connection to a hung server behind a proxy', async () => {
+  const proxy = createServer();
+  servers.push(proxy);
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  vi.stubEnv('grpc_proxy', `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
+  for (const name of ['no_grpc_proxy', 'no_proxy']) vi.stubEnv(name, '');
+  const channel = grpcEnvironment.channel('member.test:2379', { ...settings, connectTimeoutMs: 30_000 }, () => {});
+  channel.connect();
+  const [socket] = (await once(proxy, 'connection')) as [Socket];
+  socket.on('error', () => {});
+  await once(socket, 'data');
+  socket.write('HTTP/1.1 200 Connection Established\r\n\r\n');
+  await once(socket, 'data');
+  channel.close();
+  await expect.poll(() => socket.closed, { timeout: 10_000 }).toBe(true);
+});
+
+it('a channel that is closed after a failed attempt makes no further one', async () => {
+  const server = await countingServer();
+  await new Promise<void>((resolve) => {
+    const channel = grpcEnvironment.channel(`127.0.0.1:${server.port}`, settings, () => {
+      if (!channel.isUnreachable) return;
+      channel.close();
+      resolve();
+    });
+    channel.connect();
+  });
+  // The first backoff lasts about 100 ms.
+  await pause(300);
+  expect(server.connections).toBe(1);
+});
+
 /** Returns a channel to an HTTP/2 server that passes each request to `onStream`. */
 async function channelTo(onStream: (stream: ServerHttp2Stream) => void): Promise<Channel> {
   const server = http2
@@ -77,6 +110,14 @@ const unary: Call = (channel) =>
   new Promise((resolve) => channel.unary('/a.B/C', new Uint8Array(), performance.now() + 5_000, resolve));
 const stream: Call = (channel) =>
   new Promise((onEnd) => channel.stream('/a.B/C', false, { onMessage: () => {}, onEnd }).send(new Uint8Array()));
+
+it('a closed channel lets a call in flight finish', async () => {
+  const channel = await channelTo((request) => {
+    channel.close();
+    request.respond({ 'grpc-status': Code.notFound }, { endStream: true });
+  });
+  expect(await unary(channel)).toMatchObject({ code: Code.notFound });
+});
 
 describe.each(Object.entries({ unary, stream }))('a failed %s call', (_, call) => {
   const { NGHTTP2_REFUSED_STREAM, NGHTTP2_INTERNAL_ERROR, NGHTTP2_ENHANCE_YOUR_CALM } = http2.constants;
