@@ -69,6 +69,14 @@ it('syncs each file beyond the minimum, so that the kernel does not write a larg
   expect(synced).toEqual([...Array(16).fill(false), ...Array(8).fill(true)]);
 });
 
+it('stops growing when another program fills the disk meanwhile', async () => {
+  const volume = await open((path) => {
+    if (files() === 2) fillUp();
+    return measure(path);
+  });
+  expect([files(), volume.shortage]).toEqual([2, expect.stringContaining('out of space')]);
+});
+
 it('reports a shortage before the disk is full, and ends it only with some more space', async () => {
   const volume = await open();
   const isShortWith = async (freeMiB: number): Promise<boolean> => {

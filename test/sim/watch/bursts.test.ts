@@ -12,14 +12,14 @@ const PUTS = 100;
 const VALUE = Buffer.alloc(128 * KiB);
 
 /** A cluster with a watch of all keys on n3. */
-async function scene(partitions: number) {
+async function scene(partitions: number, Sink = WatchClient) {
   const cluster = new SimCluster(1, 3, { partitions, snapshotCount: 10_000, catchUpEntries: 5_000 });
   const { world } = cluster;
   await cluster.startAll();
   await world.advance(6_000);
   const { watch, router } = cluster.node('n3')?.services ?? expect.unreachable();
   for (const { store } of router.groups) store.onReset(() => expect.fail('n3 must catch up from the log'));
-  const watcher = new WatchClient(watch);
+  const watcher = new Sink(watch);
   watcher.create('\0', { end: '\0' });
   await world.advance(1_000);
   const { kv } = cluster.client('writer', { endpoints: ['n1:2379'] });
@@ -80,4 +80,18 @@ describe.each([1, 4])('a burst and a compaction with %i partitions', { timeout: 
     expect(received()).toEqual(keys.slice(0, received().length));
     expect(cluster.failures).toEqual([]);
   });
+});
+
+it('a burst keeps no history for a stream that no client has opened', { timeout: 60_000 }, async () => {
+  class InnerSink extends WatchClient {
+    override readonly client = undefined;
+  }
+  const { cluster, watcher, isCancelled, burst } = await scene(1, InnerSink);
+  const { kv } = cluster.client('operator', { endpoints: ['n3:2379'] });
+  watcher.drain(1);
+  await cluster.world.wait(kv.compact(await burst()), WAIT_MS);
+  watcher.drain(Number.POSITIVE_INFINITY);
+  await cluster.world.advance(1_000);
+  cluster.closeClients();
+  expect(isCancelled()).toBe(true);
 });
