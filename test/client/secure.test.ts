@@ -116,9 +116,9 @@ describe('TLS', () => {
     let files = { ca: 'missing.crt', cert: 'client.crt', key: 'client.key' };
     const load = async () => ({ ca: pem(files.ca), cert: pem(files.cert), key: pem(files.key) });
     using client = new Client({ endpoints: [endpoint], tls: { load } });
-    expect((await rejection(client.kv.get('a', { timeoutMs: 500 }))).message).toMatch(/tls\.load failed: ENOENT/);
-    files = { ...files, ca: 'foreign.crt' };
     const failure = async (): Promise<string> => (await rejection(client.kv.get('a', { timeoutMs: 300 }))).message;
+    await expect.poll(failure, { timeout: 10_000 }).toMatch(/tls\.load failed: ENOENT/);
+    files = { ...files, ca: 'foreign.crt' };
     await expect.poll(failure, { timeout: 10_000 }).toMatch(/not trusted/);
     files = { ...files, ca: 'ca.crt' };
     await client.kv.put('a', 'renewed');

@@ -2,7 +2,7 @@
 // Needs: etcd
 
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { Client, type Session } from '../../src/client/index.js';
 import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
@@ -81,7 +81,10 @@ async function holder(members: number): Promise<{ client: Client; proxies: TcpPr
 
 async function hold(client: Client, key: string, ttlSeconds: number, graceMs?: number): Promise<Session> {
   const session = await client.lease.session(ttlSeconds, graceMs === undefined ? {} : { graceMs });
+  const renewed = vi.spyOn(session, 'renewed');
   await client.kv.put(key, 'held', { lease: session.lease });
+  // The first renewal binds the lease to its connection.
+  if (graceMs !== undefined) await vi.waitFor(() => expect(renewed).toHaveBeenCalled(), 10_000);
   return session;
 }
 
@@ -107,7 +110,6 @@ describe('a session that ends with its connection', () => {
   it('releases its keys soon after its process exits', async () => {
     const { client, proxies } = await holder(1);
     await hold(client, 'sessions/crash', 30, 100);
-    await sleep(50);
     // Closing the proxies also prevents reconnection, as if the process had exited.
     for (const proxy of proxies) proxy.close();
     expect(await untilGone('sessions/crash')).toBeLessThan(2_000);
@@ -116,7 +118,6 @@ describe('a session that ends with its connection', () => {
   it('survives if the client reconnects in time', async () => {
     const { client, proxies } = await holder(3);
     const session = await hold(client, 'sessions/moved', 30, 1_500);
-    await sleep(50);
     for (const proxy of proxies) proxy.cut();
     await sleep(2_500);
     expect([session.alive, (await observer.kv.get('sessions/moved'))?.lease]).toEqual([true, session.lease]);
@@ -127,7 +128,6 @@ describe('a session that ends with its connection', () => {
   it('lasts for its TTL if the client is only unresponsive', async () => {
     const { client, proxies } = await holder(1);
     const session = await hold(client, 'sessions/silent', 1.5, 50);
-    await sleep(50);
     for (const proxy of proxies) proxy.stall();
     const took = await untilGone('sessions/silent');
     expect(took).toBeGreaterThan(900);
@@ -138,7 +138,6 @@ describe('a session that ends with its connection', () => {
   it('survives a restart of its member while the client is unresponsive', async () => {
     const { client, proxies } = await holder(1);
     await hold(client, 'sessions/member stops', 30, 50);
-    await sleep(50);
     for (const proxy of proxies) proxy.stall();
     const [member] = cluster.members as [Member];
     await member.stop();

@@ -3,12 +3,10 @@
 import { once } from 'node:events';
 import { appendFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, test } from 'vitest';
 import { pause } from '../../../src/timer.js';
 import { removeFolder, temporaryFolder } from '../../../test/support/harness/cleanup.js';
 import { LocalCluster, type LocalMember } from './local-cluster.js';
-
-vi.mock('./background.js', async (original) => ({ ...(await original()), isRunning: () => true }));
 
 /** Shorter than two polls, so a wait fails unless nearly every poll sees progress. */
 const TIMEOUT_MS = 75;
@@ -19,7 +17,8 @@ let member: LocalMember;
 beforeEach(async () => {
   cluster = await LocalCluster.create(temporaryFolder('local-cluster'), { nodes: 1, basePort: 0 });
   member = cluster.member('node1');
-  member.pid = process.pid;
+  // A member counts as running if its command line contains its data directory.
+  Object.assign(member, { pid: process.pid, dataDir: '' });
 });
 
 afterEach(async () => {

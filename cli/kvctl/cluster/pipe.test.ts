@@ -1,12 +1,13 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { becomes, sleep } from '../../../jepsen-lite/real/wait.js';
 import { Gate, tie } from './pipe.js';
 
 const open: (Server | Socket)[] = [];
 
 afterEach(() => {
+  vi.useRealTimers();
   for (const one of open.splice(0))
     if ('close' in one) one.close();
     else one.destroy();
@@ -49,8 +50,7 @@ describe('a pipe', () => {
     const [outward, inward] = [new Gate(), new Gate()];
     const { socket, received } = await piped(outward, inward);
     socket.write('a');
-    await sleep(50);
-    expect(received()).toBe('a');
+    await expect.poll(received, { timeout: 10_000 }).toBe('a');
     inward.cut = true;
     socket.write('b');
     await sleep(50);
@@ -58,19 +58,25 @@ describe('a pipe', () => {
     await sleep(50);
     expect(received()).toBe('a');
     inward.cut = false;
-    await sleep(50);
-    expect(received()).toBe('abc');
+    await expect.poll(received, { timeout: 10_000 }).toBe('abc');
   });
 
   it('delays each direction', async () => {
     const [outward, inward] = [new Gate(), new Gate()];
-    const { socket, received } = await piped(outward, inward);
+    const { socket, received, far } = await piped(outward, inward);
+    const server = await far;
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
     outward.delayMs = 150;
     inward.delayMs = 50;
     socket.write('a');
-    await sleep(140);
-    expect(received()).toBe('');
-    await sleep(120);
+    while (vi.getTimerCount() === 0) await new Promise(setImmediate);
+    expect(server.bytesWritten).toBe(0);
+    vi.runAllTimers();
+    expect(performance.now()).toBe(150);
+    await once(server, 'data');
+    vi.runAllTimers();
+    expect(performance.now()).toBe(200);
+    await once(socket, 'data');
     expect(received()).toBe('a');
   });
 

@@ -12,7 +12,7 @@ const OPTIONS = {
   'grpc.max_receive_message_length': -1,
   'grpc.max_send_message_length': -1,
   'grpc.keepalive_time_ms': 300,
-  'grpc.keepalive_timeout_ms': 300,
+  'grpc.keepalive_timeout_ms': 1_300,
   'grpc.keepalive_permit_without_calls': 1,
 };
 type Former = grpc.ClientDuplexStream<Buffer, Buffer> | grpc.ServerDuplexStream<Buffer, Buffer>;
@@ -81,8 +81,8 @@ it.each(['former', 'today'] as const)(
     await vi.waitFor(() => expect([there.length, here.length]).toEqual([toFormer.length, toToday.length]), 10_000);
     expect(Buffer.concat(there).equals(Buffer.concat(toFormer))).toBe(true);
     expect(Buffer.concat(here).equals(Buffer.concat(toToday))).toBe(true);
-    // Both sides send keepalive pings and get responses.
-    await new Promise((resolve) => setTimeout(resolve, 1_000));
+    // Both sides send keepalive pings and get responses. A ping without one would end the stream within this time.
+    await new Promise((resolve) => setTimeout(resolve, 2_000));
     expect(ends).toEqual([]);
   },
 );
