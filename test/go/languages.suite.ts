@@ -239,6 +239,10 @@ it('runs the examples with TLS and a login through a rotation, a switchover, a f
   ];
   const standby = (at: Cluster, ...args: string[]) =>
     run('kvctl', [`--endpoints=${at.endpoints}`, ...asRoot, 'standby', ...args]);
+  const takeOver = async (at: Cluster, ...args: string[]): Promise<void> => {
+    const { code, stderr } = await standby(at, ...args);
+    expect(code, stderr).toBe(0);
+  };
   const startStandby = async (at: Cluster, of: Cluster): Promise<void> => {
     const [only] = at.members as [Member];
     await only.kill();
@@ -305,16 +309,16 @@ it('runs the examples with TLS and a login through a rotation, a switchover, a f
   await until('the member has closed the old connections', () => /revoked/.test(a.logs()), WAIT_MS);
   expect(await working(atA, 'with a new certificate')).toEqual(tokens);
 
-  expect(await standby(b, 'switchover', '--one-way')).toMatchObject({ code: 0 });
+  await takeOver(b, 'switchover');
   expect(await working(atB, 'after the switchover')).toEqual(tokens);
   await startStandby(a, b);
-  expect(await standby(a, 'switchover')).toMatchObject({ code: 0 });
+  await takeOver(a, 'switchover');
   expect(await working(atA, 'after the failback')).toEqual(tokens);
   expect(workers.flatMap(({ lines }) => lines.filter((line) => line.startsWith('refused')))).toEqual([]);
 
   await startStandby(b, a);
   await a.close();
-  expect(await standby(b, 'promote', '--force', '--mark-compacted')).toMatchObject({ code: 0 });
+  await takeOver(b, 'promote', '--force', '--mark-compacted');
   expect(Math.min(...(await working(atB, 'after the promotion')))).toBeGreaterThan(Math.max(...tokens));
 });
 
