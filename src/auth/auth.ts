@@ -154,7 +154,7 @@ export class Auth {
    * Returns the caller. Throws invalidAuthToken, authRevisionOld, userEmpty, or permissionDenied if the certificate
    * names an unknown user.
    */
-  identify({ metadata, commonName }: Identity): Principal {
+  identify({ metadata, commonName }: Identity, acceptsExpired = false): Principal {
     const token = metadata.get('token') ?? metadata.get('authorization');
     if (token === undefined) {
       const trustsCertificates = this.#options.config.clientTls?.clientCertAuth === true;
@@ -163,7 +163,8 @@ export class Auth {
       if (principal === undefined) throw errors.permissionDenied();
       return principal;
     }
-    const { name, since, revision } = this.#tokens.open(token.startsWith(BEARER) ? token.slice(BEARER.length) : token);
+    const bare = token.startsWith(BEARER) ? token.slice(BEARER.length) : token;
+    const { name, since, revision } = acceptsExpired ? this.#tokens.openEvenIfExpired(bare) : this.#tokens.open(bare);
     if (revision !== undefined && revision < this.#table.revision) throw errors.authRevisionOld();
     const principal = this.#principal(name);
     if (principal === undefined || (since !== undefined && since !== principal.user.since))

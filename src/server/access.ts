@@ -75,14 +75,14 @@ export class Access implements OpenCalls {
     }
   }
 
-  #identify(caller: Caller): Principal {
+  #identify(caller: Caller, acceptsExpired = false): Principal {
     const { record } = caller;
-    if (record === undefined) return this.#auth.identify(caller);
+    if (record === undefined) return this.#auth.identify(caller, acceptsExpired);
     const known = record.principal as Principal | undefined;
     // Principals are replaced whenever the user table changes.
     const isCurrent = known !== undefined && this.#auth.now(known) === known;
     if (isCurrent && this.#runtime.clock.monotonicMs() - record.receivedMs < limits.identityReusedMsMax) return known;
-    record.principal = this.#auth.identify(caller);
+    record.principal = this.#auth.identify(caller, acceptsExpired);
     return record.principal as Principal;
   }
 
@@ -94,7 +94,7 @@ export class Access implements OpenCalls {
     const auth = this.#auth;
     if (!auth.enabled || method.callersOf(request, this.#protectsStatus) === 'everybody') return undefined;
     auth.checkPermit();
-    const who = known === undefined ? this.#identify(caller) : auth.now(known);
+    const who = known === undefined ? this.#identify(caller, method.acceptsExpiredToken) : auth.now(known);
     if (who === undefined) throw errors.invalidAuthToken();
     if (!allows(who, method, request)) throw errors.permissionDenied();
     return who;

@@ -1,6 +1,6 @@
 import { beforeEach, expect, it, type MockInstance, vi } from 'vitest';
 import { KVService, RangeRequest } from '../../proto/gen/rpc.js';
-import { FakeContext } from '../../test/support/fakes/call.js';
+import { FakeCaller, FakeContext } from '../../test/support/fakes/call.js';
 import { FakeNode } from '../../test/support/fakes/node.js';
 import { errors } from '../errors.js';
 import { UserAction } from '../mvcc/tables/user-table.js';
@@ -17,6 +17,7 @@ const TTL_SECONDS = 5;
 let node: FakeNode;
 let identify: MockInstance;
 let records: string[];
+let call: FakeCaller;
 /** Runs a get that has arrived, and has been charged to its user's memory account. */
 let serve: () => Promise<unknown>;
 
@@ -27,6 +28,7 @@ beforeEach(async () => {
   const file = { write: (record: string) => void records.push(record) } as unknown as RecordFile;
   const api = createApi(node.services, new Audit(node.services, file, 'verb=read'));
   const methods = createMethods(api, undefined, new MemoryBudget(2 ** 28, runtime.timers));
+  call = new FakeCaller(methods);
   const range = methods.find(({ path }) => path === KVService.range.path) as RpcMethod & { kind: 'unary' };
   const password = await auth.hashOf({ password: 'secret', hashedPassword: '' });
   await auth.change(UserAction.addRole, { role: 'root' });
@@ -62,4 +64,25 @@ it('rejects a call whose user was deleted while it waited', async () => {
 it('rejects a call whose user lost the permission while it waited', async () => {
   await node.services.auth.change(UserAction.revokeRole, { user: 'anna', role: 'root' });
   await expect(serve()).rejects.toThrow(errors.permissionDenied().message);
+});
+
+it('accepts an expired simple token only for a keep-alive, and only until the password changes', async () => {
+  const { auth } = node.services;
+  const metadata = { token: await auth.authenticate('anna', 'secret') };
+  await node.scheduler.advance(1_000 * TTL_SECONDS + 1);
+  node.leases.set(5n, 10);
+  const renew = async (path = '/etcdserverpb.Lease/LeaseKeepAlive'): Promise<object> => {
+    const stream = call.stream(path, {}, metadata);
+    stream.write({ ID: 5n, lease: 5n });
+    await node.scheduler.settle();
+    return { sent: stream.sent, code: stream.status?.code };
+  };
+  const refused = { sent: [], code: errors.invalidAuthToken().code };
+  expect(await renew()).toMatchObject({ sent: [{ ID: 5n, TTL: 10 }] });
+  // The end of this stream can revoke the lease.
+  expect(await renew('/hexkeep.v1.Sessions/Keep')).toEqual(refused);
+  expect(await call.refusal('/etcdserverpb.Lease/LeaseRevoke', { ID: 5n }, metadata)).toMatch(/invalid auth token/);
+  const password = await auth.hashOf({ password: 'other', hashedPassword: '' });
+  await auth.change(UserAction.changePassword, { user: 'anna', password });
+  expect(await renew()).toEqual(refused);
 });
