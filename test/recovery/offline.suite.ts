@@ -235,7 +235,8 @@ describe('a large snapshot', () => {
     const small = temporaryFolder('small');
     execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${megabytes}m,mode=700`, 'hexkeep-test', small]);
     onTestFinished(() => void execFileSync('umount', [small]));
-    const line = command === 'save' ? `${small}/f --data-dir=${source}` : `${file} --data-dir=${small}/new`;
+    const line =
+      command === 'save' ? `${small}/f --data-dir=${source}` : `${file} --data-dir=${small}/new --skip-space-check`;
     expect(await kvctl(`snapshot ${command} ${line}`)).toMatch(/^1 .*no space left/is);
     expect(readdirSync(small)).toEqual([]);
   });

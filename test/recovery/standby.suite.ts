@@ -82,13 +82,16 @@ it.each(['etcd', 'hexkeep'] as const)('follows %s and takes over from it', async
   await old.call(LeaseService.leaseGrant, { ID: 8n, TTL: 600 }, 'write');
   await old.users.add('late', 'other');
   await old.users.grantRole('late', 'root');
+  const history = (client: Client) =>
+    Promise.all(Array.from({ length: last - oldest + 1 }, (_, i) => keysAt(client, oldest + i)));
+  const original = await history(old);
   const stdout = expect.stringMatching(`^Promoted at revision ${last}\n.*whether a client renews 2 of the leases`);
   expect(await asRoot('promote', '--quiet-period=2s')).toMatchObject({ code: 0, stdout });
   expect((await asRoot('promote')).stdout).toMatch(/already/);
 
   const late = clientOf(standby, 'late', 'other');
-  for (let revision = oldest; revision <= last; revision++)
-    expect(await keysAt(late, revision)).toEqual(await keysAt(old, revision));
+  expect(await history(late)).toEqual(original);
+  if (kind === 'hexkeep') await expect.poll(() => keysAt(old).then(String, String), POLL).toMatch(/switched over/);
   await expect(keysAt(late, oldest - 1)).rejects.toThrow(/compacted/);
   expect(await put(late, 'own', 8n)).toBe(last + 1);
   const resumed: string[] = [];
