@@ -72,7 +72,7 @@ export function httpGetter(
       const signal = AbortSignal.timeout(timeoutMs);
       const fail = (error: Error): void => {
         const late = connected
-          ? 'the server accepts connections but does not respond: it hangs, or is not an etcd or Hexkeep server'
+          ? 'the server accepts connections but does not respond: it hangs, is overloaded, or is not an etcd or Hexkeep server'
           : 'the host does not respond';
         reject(new Error(signal.aborted ? late : failureText(error)));
       };

@@ -58,7 +58,10 @@ afterAll(() => {
 describe('an unusable endpoint', () => {
   test.each([
     ['nobody', 'connection refused: nothing listens there'],
-    ['silent', 'the server accepts connections but does not respond: it hangs, or is not an etcd or Hexkeep server'],
+    [
+      'silent',
+      'the server accepts connections but does not respond: it hangs, is overloaded, or is not an etcd or Hexkeep server',
+    ],
     ['web', NO_SERVER],
     ['secure', 'the server requires TLS: write https:// before the address'],
     ['other', NO_SERVER],

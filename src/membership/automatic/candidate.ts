@@ -74,7 +74,7 @@ const FIRST_FRAME_TIMEOUT_MS = 5_000;
 const REPEATED_LOG_MS = 30_000;
 
 const KNOWS_CLUSTER =
-  'a cluster exists, but none of its members responds: start them, and check --join. If its data is lost for good, restart all members with empty data directories';
+  'a cluster exists, but none of its members responds: check that they run and are not overloaded, and check --join. Only if every member has lost its data, restart all members with empty data directories';
 
 const NOTHING_TO_RECOVER =
   'this node has no data to recover, so it bootstraps no cluster: give --force-new-cluster to a member that has data (recoverFrom in the Helm chart), or remove the flag to bootstrap an empty cluster';

@@ -79,7 +79,9 @@ const longRoundTrips = (links: readonly Link[]): Problem[] => {
   const slow = links.filter(({ isSlow }) => isSlow);
   const fast = links.filter(({ isSlow, roundTripMicros }) => !isSlow && roundTripMicros > 0);
   const fastMicros = Math.max(0, ...fast.map(({ roundTripMicros }) => roundTripMicros));
-  const comparison = fast.length === 0 ? '' : ` Other links take at most ${microsText(fastMicros)}.`;
+  // A link between busy members can take longer than a slow link.
+  const isContrast = fast.length > 0 && slow.every(({ roundTripMicros }) => roundTripMicros > fastMicros);
+  const comparison = isContrast ? ` Other links take at most ${microsText(fastMicros)}.` : '';
   const action =
     'Look for congestion and packet loss on that path. If the distance is intended, set --heartbeat-interval above the round trip and --election-timeout to ten times that.';
   const touches = ({ ends }: Link, { memberId }: Member): boolean => ends.some((end) => end.memberId === memberId);
