@@ -16,8 +16,10 @@ const IDLE_MS = 10_000;
  * parallel.
  */
 const IDLE_CORE_MAX = 0.06;
-/** Allows for ten node heartbeats a second to each of two peers. */
-const IDLE_SENT_BYTES_PER_SECOND_MAX = 1_000;
+/** A space report has up to 9 bytes for each of these small replicas. */
+const SPACE_REPORT_BYTES = 9 * GROUPS;
+/** Allows for ten node heartbeats and one space report a second to each of two peers. */
+const IDLE_SENT_BYTES_PER_SECOND_MAX = 1_000 + 2 * SPACE_REPORT_BYTES;
 const TICK_MS = 10;
 const SAMPLE_MS = 500;
 
