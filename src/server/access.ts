@@ -63,19 +63,19 @@ export class Access implements OpenCalls {
   }
 
   /** Returns the caller; undefined if authentication is disabled, or its credentials are missing or invalid. */
-  identify(caller: Caller): Principal | undefined {
+  identify(caller: Caller, acceptsExpired = false): Principal | undefined {
     if (!this.#auth.enabled) return undefined;
     // Check for credentials first, because throwing an exception costs more than the rest of a rejection.
     const { metadata, commonName } = caller;
     if (!metadata.has('token') && !metadata.has('authorization') && commonName === undefined) return undefined;
     try {
-      return this.#identify(caller);
+      return this.#identify(caller, acceptsExpired);
     } catch {
       return undefined;
     }
   }
 
-  #identify(caller: Caller, acceptsExpired = false): Principal {
+  #identify(caller: Caller, acceptsExpired: boolean): Principal {
     const { record } = caller;
     if (record === undefined) return this.#auth.identify(caller, acceptsExpired);
     const known = record.principal as Principal | undefined;

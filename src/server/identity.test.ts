@@ -26,7 +26,7 @@ beforeEach(async () => {
   const { auth, runtime } = node.services;
   records = [];
   const file = { write: (record: string) => void records.push(record) } as unknown as RecordFile;
-  const api = createApi(node.services, new Audit(node.services, file, 'verb=read'));
+  const api = createApi(node.services, new Audit(node.services, file, 'verb=read,renew'));
   const methods = createMethods(api, undefined, new MemoryBudget(2 ** 28, runtime.timers));
   call = new FakeCaller(methods);
   const range = methods.find(({ path }) => path === KVService.range.path) as RpcMethod & { kind: 'unary' };
@@ -79,6 +79,7 @@ it('accepts an expired simple token only for a keep-alive, and only until the pa
   };
   const refused = { sent: [], code: errors.invalidAuthToken().code };
   expect(await renew()).toMatchObject({ sent: [{ ID: 5n, TTL: 10 }] });
+  expect(records.map((record) => JSON.parse(record))).toMatchObject([{ user: 'anna', code: 'OK' }]);
   // The end of this stream can revoke the lease.
   expect(await renew('/hexkeep.v1.Sessions/Keep')).toEqual(refused);
   expect(await call.refusal('/etcdserverpb.Lease/LeaseRevoke', { ID: 5n }, metadata)).toMatch(/invalid auth token/);
