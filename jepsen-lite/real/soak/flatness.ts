@@ -13,6 +13,8 @@ export interface Allowance {
   /** A fraction of the baseline. */
   readonly share: number;
   readonly amount: number;
+  /** The figure rises for one round after some faults, so the lower of each sample and the one before it counts. */
+  readonly hasPeaks?: boolean;
 }
 
 export interface Flatness {
@@ -32,8 +34,12 @@ export function median(values: readonly number[]): number {
   return ((sorted[Math.floor(middle)] ?? Number.NaN) + (sorted[Math.ceil(middle)] ?? Number.NaN)) / 2;
 }
 
+const withoutPeaks = (samples: readonly Sample[]): Sample[] =>
+  samples.map(({ atMs, value }, i) => ({ atMs, value: Math.min(value, samples[i - 1]?.value ?? value) }));
+
 /** The run lasts from 0 to the last sample. */
-export function flatness(samples: readonly Sample[], { fromQuarter, share, amount }: Allowance): Flatness {
+export function flatness(all: readonly Sample[], { fromQuarter, share, amount, hasPeaks }: Allowance): Flatness {
+  const samples = hasPeaks === true ? withoutPeaks(all) : all;
   const quarterMs = (samples.at(-1)?.atMs ?? 0) / 4;
   const quarters = [1, 2, 3, 4].map((quarter) =>
     samples.filter(({ atMs }) => Math.ceil(atMs / quarterMs) === quarter).map(({ value }) => value),

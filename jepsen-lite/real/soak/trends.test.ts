@@ -68,8 +68,15 @@ it('accepts as many replaced tables as may wait for verification, and no more', 
   ]);
 });
 
-it.each(['memory (MiB)', 'open data files', 'disk (MiB)'])('finds steady growth of %s', (kind) => {
+it.each(['memory (MiB)', 'open data files'])('finds steady growth of %s', (kind) => {
   expect(violations((minute) => ({ [kind]: { n1: 100 + minute } }))).toEqual([
     `n1 ${kind} grows: its quarters have 116, 146, 176, 206; the bound is 193`,
   ]);
+});
+
+it('finds steady growth of disk use, but accepts the peaks after key moves', () => {
+  expect(violations((minute) => ({ 'disk (MiB)': { n1: 100 + minute } }))).toEqual([
+    'n1 disk (MiB) grows: its quarters have 115, 145, 175, 205; the bound is 192',
+  ]);
+  expect(violations((minute) => ({ 'disk (MiB)': { n1: minute > 90 && minute % 3 > 0 ? 250 : 160 } }))).toEqual([]);
 });

@@ -10,8 +10,8 @@ const ALLOWANCES = {
   // A member keeps the tables that LevelDB has deleted open until it has verified them.
   'replaced tables': { fromQuarter: 1, share: 0, amount: limits.replacedTablesMax },
   'other descriptors': { fromQuarter: 1, share: 0, amount: 8 },
-  // Two segments of the Raft log.
-  'disk (MiB)': { fromQuarter: 3, share: 0.1, amount: 16 },
+  // Two segments of the Raft log. Moved keys take space twice until the next round.
+  'disk (MiB)': { fromQuarter: 3, share: 0.1, amount: 16, hasPeaks: true },
   // The number of full snapshots in the backup depends on how many gaps the faults have caused.
   'size (MiB)': { fromQuarter: 3, share: 0.5, amount: 8 },
   // Costs depend on where the faults have left the leaders and the keys.
