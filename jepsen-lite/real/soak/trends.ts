@@ -29,14 +29,19 @@ export interface Trend extends Flatness {
   readonly name: string;
 }
 
+interface Series {
+  readonly allowance: Allowance;
+  readonly samples: Sample[];
+}
+
 export class Trends {
-  readonly #series = new Map<string, { readonly allowance: Allowance; readonly samples: Sample[] }>();
+  readonly #series = new Map<string, Series>();
 
   add(atMs: number, figures: Figures): void {
     for (const [kind, values] of Object.entries(figures)) {
       for (const [owner, value] of Object.entries(values)) {
         const name = `${owner} ${kind}`;
-        const series = this.#series.get(name) ?? { allowance: ALLOWANCES[kind as Kind], samples: [] };
+        const series: Series = this.#series.get(name) ?? { allowance: ALLOWANCES[kind as Kind], samples: [] };
         this.#series.set(name, series);
         series.samples.push({ atMs, value });
       }
