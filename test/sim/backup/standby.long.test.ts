@@ -100,20 +100,24 @@ it.each(SEEDS)('equals its source at every revision, with faults on both (seed %
   await source.world.advance(10_000);
   expect([...scene.failures, ...source.failures]).toEqual([]);
   const last = await scene.put('last');
-  expect((await scene.promote()).revision).toBeGreaterThanOrEqual(last);
   // Revisions have gaps after a split, so deletions are found beside the puts.
   const compared = new Set([oldest, ...revisions.flatMap((r) => [r - 1, r, r + 1]), last]);
+  // The promotion stops the source, so that is read first.
+  const history = new Map<number, unknown>();
   for (const revision of [...compared].filter((r) => r >= oldest && r <= last))
-    expect(await scene.keysAt(reader, revision)).toEqual(await scene.keysAt(writer, revision));
+    history.set(revision, await scene.keysAt(writer, revision));
+  const leases = await leasesOf(scene, writer);
+  expect((await scene.promote()).revision).toBeGreaterThanOrEqual(last);
+  for (const [revision, keys] of history) expect(await scene.keysAt(reader, revision)).toEqual(keys);
   await expect(scene.keysAt(reader, oldest - 1)).rejects.toSatisfy(errors.compacted.is);
-  expect(await leasesOf(scene, reader)).toEqual(await leasesOf(scene, writer));
+  expect(await leasesOf(scene, reader)).toEqual(leases);
 
   const own = await scene.put('own', 0n, reader);
   expect(own).toBeGreaterThan(last);
   if (seed % 2 === 1) await editRouting(scene, scene.nodes.get('s1'), { slots: { from: 1, to: 2 } });
   await scene.wait(reader.call(KVService.compact, { revision: own, physical: true }, 'write'));
   await source.world.advance(5_000);
-  expect((await scene.keysAt(reader)).filter(({ key }) => key !== 'own')).toEqual(await scene.keysAt(writer));
+  expect((await scene.keysAt(reader)).filter(({ key }) => key !== 'own')).toEqual(history.get(last));
   expect([...scene.failures, ...source.failures]).toEqual([]);
 });
 
@@ -193,7 +197,7 @@ it('is not promoted while the source is written, but while its leases expire', a
   expect((await scene.keysAt(reader)).map(({ key }) => key)).toEqual(['a', 'late']);
   expect(await scene.promote()).toMatchObject({ alreadyPromoted: true, revision });
 
-  await scene.put('not copied');
+  await expect(scene.put('not copied')).rejects.toSatisfy(errors.switchedOver.is);
   scene.crash(...STANDBYS);
   await scene.startAll();
   expect(await scene.put('own', 0n, reader)).toBe(revision + 1);

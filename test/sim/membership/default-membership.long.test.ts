@@ -126,6 +126,8 @@ describe('a cluster that was grown from one member', () => {
           await operator.cluster.world.advance(1_000);
           await operator.wait(operator.services(name).membership.promote(ID));
         }
+        // A new member can serve before it is connected to every follower, and counts only connected ones.
+        if (name !== 'n5') await operator.cluster.world.advance(500);
         tolerated.push(operator.services(name).failuresTolerated());
       }
       expect(tolerated).toEqual([0, 1, 1, 2]);

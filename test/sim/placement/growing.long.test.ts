@@ -209,7 +209,7 @@ it('a leaderless member serves all its keys, while a partition gets its first ke
   });
 });
 
-it('disarms NOSPACE ever more rarely if a member with a smaller quota raises it again', () =>
+it('raises no NOSPACE alarm when a member joins whose quota is too small for the data', () =>
   withLimits({ partitionsGrownMax: 4, growthSampleMs: 100 }, async () => {
     const config = { partitions: 0, grows: true, replicationFactor: 3, strictReconfigCheck: false };
     const cluster = new SimCluster(1, 3, { ...config, quotaBytes: 200_000 });
@@ -228,10 +228,11 @@ it('disarms NOSPACE ever more rarely if a member with a smaller quota raises it 
     await world.advance(3_000);
     const { kv } = cluster.client('d', { endpoints: ['n4:2379'] });
     for (let i = 0; i < 100; i++) {
-      await expect(world.wait(kv.put('more', ''), CALL_MS)).rejects.toThrow(errors.noSpace().message);
+      await world.wait(kv.put('more', ''), CALL_MS);
       await world.advance(100);
     }
-    // The waits are 0.3, 0.6, 1.2, 2.4 and 4.8 seconds.
-    expect([disarmed, cluster.failures]).toEqual([5, []]);
+    const { system, groups } = (cluster.node('n4') ?? expect.unreachable()).services.router;
+    expect(groups.reduce((bytes, { store }) => bytes + store.quotaUsedBytes, 0)).toBeLessThanOrEqual(50_000);
+    expect([disarmed, system.store.alarms, cluster.failures]).toEqual([0, [], []]);
     cluster.closeClients();
   }));

@@ -3,12 +3,14 @@
 import { describe, expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { type PartitionRecoverResponse, PartitionsService, RecoveryPhase } from '../../../proto/gen/hexkeep.js';
+import { StandbyRole } from '../../../proto/gen/standby_log.js';
 import { memberSource } from '../../../src/backup/changes/member-source.js';
 import { type Client, op } from '../../../src/client/index.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { checkpointChange, encodeCheckpoints } from '../../../src/mvcc/format/lease-checkpoints.js';
-import { encodeSource, encodeStep } from '../../../src/mvcc/format/standby-commands.js';
+import { encodeSource } from '../../../src/mvcc/format/standby-commands.js';
 import { CommandKind } from '../../../src/mvcc/state-machine-types.js';
+import { StandbyPhase } from '../../../src/mvcc/tables/standby-table.js';
 
 const CALL_MS = 40_000;
 const KEYS = Array.from({ length: 12 }, (_, i) => `k${i}`);
@@ -287,8 +289,12 @@ describe('partition recovery', { timeout: 120_000 }, () => {
     await cluster.world.advance(1_000);
     cluster.crash(scene.kept[0] as string);
     await cluster.world.advance(4_000);
-    for (const kind of isPromoted ? [CommandKind.standbyLoaded, CommandKind.standbyPromote] : [])
-      await scene.wait(partition.propose(kind, encodeStep(0, 0)));
+    for (const phase of isPromoted ? [StandbyPhase.following, StandbyPhase.promoted] : []) {
+      const number = partition.store.standby.role.number + 1;
+      await scene.wait(
+        partition.propose(CommandKind.standbyRole, StandbyRole.encode({ phase, number, since: number })),
+      );
+    }
     await cluster.world.advance(10_000);
     await scene.lose();
     if (!isPromoted) return expect(scene.recover()).rejects.toThrow('a standby cannot be recovered online');
