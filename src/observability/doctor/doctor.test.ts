@@ -196,7 +196,7 @@ const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
     { absent: { 3: DOWN }, links: { '2=3': 1 } },
     ['warning broken-link n1 n3'],
   ],
-  ['a slow link', { links: { '2=3': 200 } }, ['warning slow-link n2 n3'], '200 ms. Other links take at most 1 ms'],
+  ['slow link', { links: { '2=3': 200 } }, ['warning slow-link n2 n3'], 'takes 200 ms. Other links take at most 1 ms'],
   [
     'a slow link beside longer round trips to a busy member',
     { recent: { 1: { loopDelayP50Micros: 300_000 } }, links: { '1=2': 300, '2=3': 200 } },
