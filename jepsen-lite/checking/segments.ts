@@ -22,6 +22,9 @@ export const bytesOf = (changes: readonly StoredChange[]): number =>
 const placeOf = (at: Position | undefined): string => (at === undefined ? 'none' : `${at.revision}.${at.sub}`);
 const describeRef = (ref: ChangeRef | undefined): string => `${placeOf(ref)} (${ref?.bytes ?? 0} bytes)`;
 
+/** A copy of a state has this in place of a damaged block of removed changes (dead-blocks.ts). */
+const isPlaceholder = (change: StoredChange | undefined): boolean => change?.kv.key.length === 0;
+
 /** A watch that catches up would miss the changes of a key that its span lacks. */
 function checkSummary({ id, summary }: Segment, byBlock: readonly StoredChange[][], report: StoreReport): void {
   for (const [block, changes] of byBlock.entries()) {
@@ -56,10 +59,14 @@ export async function checkSegments(
     const removed = await segment.removedIn(view);
     const kept = changes.filter((change) => !removed.has(change));
     const of = `of segment ${segment.id}`;
-    report.expect(`the size ${of}`, segment.bytes, bytesOf(changes));
+    // The description still counts the changes that a placeholder has replaced.
+    const found = { bytes: bytesOf(changes), lastRevision: changes.at(-1)?.revision ?? 0 };
+    if (changes.some(isPlaceholder)) found.bytes = Math.max(found.bytes, segment.bytes);
+    if (isPlaceholder(changes.at(-1))) found.lastRevision = Math.max(found.lastRevision, segment.lastRevision);
+    report.expect(`the size ${of}`, segment.bytes, found.bytes);
     report.expect(`the live size ${of}`, segment.liveBytes, bytesOf(kept));
     report.expect(`the start ${of}`, placeOf(segment.first), placeOf(changes[0]));
-    report.expect(`the last revision ${of}`, segment.lastRevision, changes.at(-1)?.revision);
+    report.expect(`the last revision ${of}`, segment.lastRevision, found.lastRevision);
     for (const change of changes) {
       if (!isBefore(last, change)) report.problems.push(`the change ${placeOf(change)} follows ${placeOf(last)}`);
       last = change;

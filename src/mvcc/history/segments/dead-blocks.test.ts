@@ -2,6 +2,7 @@
 
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
+import { checkStore } from '../../../../jepsen-lite/checking/store.js';
 import { SimRandom } from '../../../../jepsen-lite/runtime/random.js';
 import { DeleteRangeRequest, PutRequest } from '../../../../proto/gen/rpc.js';
 import { MemoryState } from '../../../../test/support/fakes/memory-state.js';
@@ -85,7 +86,8 @@ it.each([1, 2, 3, 4])('damage in compacted changes has no effect (seed %i)', asy
   const replacement = copy.replace();
   await copyState(state, replacement);
   await replacement.finish({ index: state.appliedIndex, term: 1 });
-  const others = [await Replica.on(state), await Replica.on(copy)];
+  const others = [await Replica.on(state), await Replica.on(copy)] as const;
+  expect((await checkStore(others[1].store)).problems).toEqual([]);
   await scrub();
   for (const one of others) expect(await contentOf(one)).toEqual(await contentOf(intact));
   for (const one of [intact, ...others]) {
