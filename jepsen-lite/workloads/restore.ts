@@ -43,13 +43,15 @@ export const restore = workload(
     const stop = new AbortController();
     const { signal } = new AbortController();
     const writer = new Writer(world);
+    const runner = new BackupRunner({ source, repository, runtime });
     let running = Promise.resolve();
 
     const ranges = async () => (await repository.catalogs(signal)).flatMap((catalog) => catalog.ranges);
     /** Makes a write, and waits until the backup covers it. */
     async function catchUp(): Promise<void> {
       const { revision } = await settled(world, () => clients[0].kv.put('end-of-restore', ''));
-      const deadlineMs = world.nowMs() + CATCH_UP_MS;
+      // Each further failure of a full snapshot doubles the pause before the next.
+      const deadlineMs = world.nowMs() + CATCH_UP_MS * 2 ** Math.max(0, runner.stats.failures.full - 1);
       while (!(await ranges()).some(({ end }) => end.revision >= revision)) {
         if (world.nowMs() > deadlineMs) throw new Error(`the backup did not reach revision ${revision}`);
         await world.sleep(250);
@@ -68,7 +70,7 @@ export const restore = workload(
 
     return {
       async prepare() {
-        running = new BackupRunner({ source, repository, runtime }).run(stop.signal);
+        running = runner.run(stop.signal);
         await catchUp();
         const latencyMs = world.random.below(2) * world.random.below(SLOW_TARGET_MS_MAX);
         store.concurrency = 1 + world.random.below(store.concurrency);

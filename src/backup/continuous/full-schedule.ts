@@ -101,7 +101,8 @@ export class FullSchedule {
       } catch (error) {
         if (takesFailure(error) || signal.aborted) return;
         const retryMs = backoffMs(this.#failures++, backupLimits.roundMs, backupLimits.fullRetryMsMax);
-        this.#nextAttemptMs = runtime.clock.monotonicMs() + retryMs;
+        // The wait for the round that starts the retry is part of the pause.
+        this.#nextAttemptMs = runtime.clock.monotonicMs() + retryMs - backupLimits.roundMs;
         onFailure('full', error);
       }
     }).finally(() => {

@@ -48,6 +48,21 @@ describe('the backup runner', () => {
     expect((await restore({})).revision).toBeGreaterThan(900);
   });
 
+  it('retries a failed full snapshot in the next round, and then after two and four rounds', async () => {
+    const { world, runtime, store, start } = scene(2_000);
+    const startMs = runtime.clock.monotonicMs();
+    const rounds: number[] = [];
+    store.before = async (operation, key) => {
+      if (operation !== 'put' || !key.includes('/full/')) return;
+      rounds.push(Math.floor((runtime.clock.monotonicMs() - startMs) / backupLimits.roundMs));
+      await sleep(runtime.timers, 1_000);
+      throw new StoreError('the upload failed');
+    };
+    start();
+    await world.advance(6 * MINUTE);
+    expect(rounds).toEqual([0, 1, 3, 7]);
+  });
+
   it('takes full snapshots and merges log objects although the target refuses deletions', async () => {
     const { world, cluster, store, start, catalog, restore } = scene(2_000);
     store.before = (operation) => {

@@ -23,7 +23,7 @@ export const backupLimits = valuesOf({
   unfinishedMsMax: fixed(24 * HOUR_MS, SAFETY),
   /** How often a member checks whether it is the one that should write. */
   roleCheckMs: fixed(500, NO_BRANCH),
-  /** A failed full snapshot is retried after `roundMs`, then after twice that, up to this maximum. */
+  /** A failed full snapshot is retried within `roundMs`, then within twice that, up to this maximum. */
   fullRetryMsMax: fixed(HOUR_MS / 4, NO_BRANCH),
   /** The pause after a block of a full snapshot, as a multiple of the time that the block took, and its maximum. */
   fullPauseFactor: fixed(4, NO_BRANCH),
