@@ -6,6 +6,7 @@ import { changeBytes, only, type RecordRange, Tag } from '../../src/mvcc/format/
 import { type ChangeRef, isBefore, type Position, type StoredChange } from '../../src/mvcc/history/history-types.js';
 import { decodeAnchor, isAnchor } from '../../src/mvcc/history/segments/anchors.js';
 import { Block, refOf } from '../../src/mvcc/history/segments/block.js';
+import { isPlaceholder } from '../../src/mvcc/history/segments/dead-blocks.js';
 import { Segment } from '../../src/mvcc/history/segments/segment.js';
 import type { StateGeneration } from '../../src/storage/storage-types.js';
 import { nameOf, type StoreReport } from './report.js';
@@ -21,9 +22,6 @@ export const bytesOf = (changes: readonly StoredChange[]): number =>
 
 const placeOf = (at: Position | undefined): string => (at === undefined ? 'none' : `${at.revision}.${at.sub}`);
 const describeRef = (ref: ChangeRef | undefined): string => `${placeOf(ref)} (${ref?.bytes ?? 0} bytes)`;
-
-/** A copy of a state has this in place of a damaged block of removed changes (dead-blocks.ts). */
-const isPlaceholder = (change: StoredChange | undefined): boolean => change?.kv.key.length === 0;
 
 /** A watch that catches up would miss the changes of a key that its span lacks. */
 function checkSummary({ id, summary }: Segment, byBlock: readonly StoredChange[][], report: StoreReport): void {
@@ -62,7 +60,7 @@ export async function checkSegments(
     // The description still counts the changes that a placeholder has replaced.
     const found = { bytes: bytesOf(changes), lastRevision: changes.at(-1)?.revision ?? 0 };
     if (changes.some(isPlaceholder)) found.bytes = Math.max(found.bytes, segment.bytes);
-    if (isPlaceholder(changes.at(-1))) found.lastRevision = Math.max(found.lastRevision, segment.lastRevision);
+    if (byBlock.at(-1)?.some(isPlaceholder)) found.lastRevision = Math.max(found.lastRevision, segment.lastRevision);
     report.expect(`the size ${of}`, segment.bytes, found.bytes);
     report.expect(`the live size ${of}`, segment.liveBytes, bytesOf(kept));
     report.expect(`the start ${of}`, placeOf(segment.first), placeOf(changes[0]));

@@ -21,6 +21,7 @@ import {
 } from '../../mvcc/format/state-records.js';
 import { isBefore, type Position, type StoredChange } from '../../mvcc/history/history-types.js';
 import { Block } from '../../mvcc/history/segments/block.js';
+import { isPlaceholder } from '../../mvcc/history/segments/dead-blocks.js';
 import { Segment } from '../../mvcc/history/segments/segment.js';
 import type { StateGeneration } from '../../storage/storage-types.js';
 import type { SalvagedGroup } from './salvaged-group.js';
@@ -74,7 +75,7 @@ async function readFile(group: SalvagedGroup, file: string, segment: Segment | u
       if (isAfterGap) [missingUntil, isAfterGap] = [change.revision, false];
       const isRemoved = removed?.has(change) === true;
       if (!isRemoved) liveBytes += changeBytes(change);
-      visit(change, place, isRemoved);
+      if (!isPlaceholder(change)) visit(change, place, isRemoved);
     }
   }
   const hasAllMarks = group.lostBelow(Buffer.of(Tag.removed)).length === 0;

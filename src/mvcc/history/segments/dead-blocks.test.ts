@@ -7,11 +7,14 @@ import { SimRandom } from '../../../../jepsen-lite/runtime/random.js';
 import { DeleteRangeRequest, PutRequest } from '../../../../proto/gen/rpc.js';
 import { MemoryState } from '../../../../test/support/fakes/memory-state.js';
 import { Replica } from '../../../../test/support/fakes/replica.js';
+import { findKeys } from '../../../backup/rescue/find-keys.js';
+import { SalvagedGroup } from '../../../backup/rescue/salvaged-group.js';
 import type { FramedFiles } from '../../../disk/blocks/framed-files.js';
 import { openLevel } from '../../../disk/leveldb/level-store.js';
 import { removeFolder, temporaryFolder } from '../../../disk/os/temporary-folder.js';
 import { CorruptionError } from '../../../errors.js';
 import { StateStore } from '../../../storage/shared-state.js';
+import { Tag } from '../../format/state-records.js';
 import type { StateView } from '../../state/state-view.js';
 import { CommandKind } from '../../state-machine-types.js';
 import { copyState, stateAt } from '../../state-transfer.js';
@@ -63,6 +66,8 @@ async function written(seed: number) {
   return {
     path: `${folder}/segments/${file}`,
     random,
+    level,
+    stores,
     state,
     replica,
     intact,
@@ -98,6 +103,23 @@ it.each([1, 2, 3, 4])('damage in compacted changes has no effect (seed %i)', asy
   }
   for (const { store } of others) await store.close();
   expect(failures).toEqual([]);
+});
+
+it('the rescue of a copy does not take a placeholder for a key', async () => {
+  const { level, stores, state, replica, dead, damage } = await written(1);
+  await replica.compact();
+  await replica.store.close();
+  const rescued = async (group: number): Promise<string[]> => {
+    const salvaged = new SalvagedGroup(level, { lost: [], mayBeOutdated: true }, [], group);
+    return (await findKeys(salvaged, Tag.current, true)).unconfirmed.map(({ name }) => name);
+  };
+  const expected = await rescued(1);
+  expect(expected).not.toEqual([]);
+  damage(dead[0] as Buffer);
+  const replacement = (await stores.openGroup(2)).replace();
+  await copyState(state, replacement);
+  await replacement.finish({ index: state.appliedIndex, term: 1 });
+  expect(await rescued(2)).toEqual(expected);
 });
 
 it('damage in a live change is found among dead ones', async () => {

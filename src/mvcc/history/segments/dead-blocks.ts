@@ -8,7 +8,7 @@ import { limits } from '../../../limits.js';
 import type { BlockRun } from '../../../runtime/ports.js';
 import type { StateGeneration } from '../../../storage/storage-types.js';
 import type { View } from '../../format/feed.js';
-import { changeBytes } from '../../format/state-records.js';
+import { type Change, changeBytes } from '../../format/state-records.js';
 import { isBefore, type Position } from '../history-types.js';
 import { Block, BlockWriter } from './block.js';
 import type { Removed, Segment } from './segment.js';
@@ -50,6 +50,8 @@ function placeholderAt(position: Position): Buffer {
   writer.add(change, undefined, changeBytes(change));
   return writer.finish();
 }
+
+export const isPlaceholder = ({ kv }: Change): boolean => kv.key.length === 0;
 
 /** The changes that a scan does not use: those that are removed in `view`, and only before `before` if that is given. */
 export interface Unused {
