@@ -12,6 +12,7 @@ import { type Client, type KeyValue, op } from '../../src/client/index.js';
 import { errors } from '../../src/errors.js';
 import { openMvcc } from '../../src/mvcc/state-machine.js';
 import type { Runtime } from '../../src/runtime/ports.js';
+import { backoffMs } from '../../src/runtime/retry.js';
 import { openStores } from '../../src/storage/stores.js';
 import { checkRestore, type Restored, type RestoredKey, type Write } from '../checkers/restore.js';
 import { lastWorker, NoEffect, operate, settled, textOf, workload } from './operate.js';
@@ -50,10 +51,11 @@ export const restore = workload(
     /** Makes a write, and waits until the backup covers it. */
     async function catchUp(): Promise<void> {
       const { revision } = await settled(world, () => clients[0].kv.put('end-of-restore', ''));
-      // Each further failure of a full snapshot doubles the pause before the next.
-      const deadlineMs = world.nowMs() + CATCH_UP_MS * 2 ** Math.max(0, runner.stats.failures.full - 1);
+      const startMs = world.nowMs();
       while (!(await ranges()).some(({ end }) => end.revision >= revision)) {
-        if (world.nowMs() > deadlineMs) throw new Error(`the backup did not reach revision ${revision}`);
+        // Each further failure of a full snapshot doubles the pause before the next.
+        const allowedMs = backoffMs(Math.max(0, runner.stats.failures.full - 1), CATCH_UP_MS, 4 * CATCH_UP_MS);
+        if (world.nowMs() > startMs + allowedMs) throw new Error(`the backup did not reach revision ${revision}`);
         await world.sleep(250);
       }
     }

@@ -101,7 +101,7 @@ export class FullSchedule {
       } catch (error) {
         if (takesFailure(error) || signal.aborted) return;
         const retryMs = backoffMs(this.#failures++, backupLimits.roundMs, backupLimits.fullRetryMsMax);
-        // The wait for the round that starts the retry is part of the pause.
+        // Unless the log resumes, a round starts the retry. The wait for that round is part of the pause.
         this.#nextAttemptMs = runtime.clock.monotonicMs() + retryMs - backupLimits.roundMs;
         onFailure('full', error);
       }
