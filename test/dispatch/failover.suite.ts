@@ -80,7 +80,7 @@ it('accounts for every ride after ten switchovers, and a forced promotion and a 
   console.log(`undisturbed switchovers: pauses of ${pausesMs.join(', ')} ms; sessions ended: ${endedSessions}`);
   const planned = [...sink.answered];
   // The standby copies asynchronously, and is killed next.
-  await region.untilFollowing(JSON.parse(await region.kvctl('get', 'none', '-w', 'json')).header.revision);
+  await region.untilFollowing(await region.revision());
 
   const saved: string[] = [];
   for (const { name } of [region.serving, region.other]) {

@@ -154,6 +154,11 @@ export class Region {
     return [...this.serving.members, ...this.other.members];
   }
 
+  /** The current revision of the serving cluster. */
+  async revision(): Promise<number> {
+    return JSON.parse(await this.kvctl('get', 'none', '-w', 'json')).header.revision;
+  }
+
   /** Waits until the standby is healthy and has reached `revision`. */
   async untilFollowing(revision = 0): Promise<void> {
     let printed = '';

@@ -67,14 +67,14 @@ export class Rides {
     const { sessions } = sink;
     sink.waitedMsMax = 0;
     await procedure();
-    const { header } = JSON.parse(await this.#region.kvctl('get', 'none', '-w', 'json'));
+    const revision = await this.#region.revision();
     await this.untilMore(what);
     console.log(
       `${what}: the slowest ride took ${Math.round(sink.waitedMsMax)} ms; sessions replaced: ${sink.sessions - sessions}`,
     );
     expect(sink.problems, what).toEqual([]);
-    if (hasStandby) await this.#region.untilFollowing(header.revision);
-    await this.#region.kvctl('compaction', String(header.revision));
+    if (hasStandby) await this.#region.untilFollowing(revision);
+    await this.#region.kvctl('compaction', String(revision));
   }
 
   async keepingTokens(what: string, procedure: () => Promise<unknown>): Promise<void> {
