@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { MemberQuery, PeerLineage } from '../../proto/gen/peer.js';
 import { Member } from '../../proto/gen/rpc.js';
 import { Scheduler } from '../../test/support/fakes/scheduler.js';
 import { errors } from '../errors.js';
@@ -24,6 +25,8 @@ function scene(initial: readonly PeerAddress[] = [], readIndex = async (): Promi
   const routing = new RoutingRecord();
   const store = { memberTable: table, confState: { ...NO_CONF, voters: [1n, 2n, 9n] }, routing };
   const updates: PeerAddress[][] = [];
+  const leadership = { leader: 1n };
+  const admission = { fits: ({ incarnationId }: PeerLineage) => incarnationId === 0n };
   let removals = 0;
   let changes = 0;
   const following = new MembershipWatcher({
@@ -31,8 +34,8 @@ function scene(initial: readonly PeerAddress[] = [], readIndex = async (): Promi
     self: 1n,
     partitions: 4,
     grows: false,
-    system: { store, readIndex, leadership: { leader: 1n } } as unknown as GroupHandle,
-    transport: { update: (peers: PeerAddress[]) => void updates.push(peers) } as unknown as Transport,
+    system: { store, readIndex, leadership } as unknown as GroupHandle,
+    transport: { admission, update: (peers: PeerAddress[]) => void updates.push(peers) } as unknown as Transport,
     runtime: new Scheduler().host().runtime as Runtime,
     initial,
     electionMs: 1_000,
@@ -54,7 +57,7 @@ function scene(initial: readonly PeerAddress[] = [], readIndex = async (): Promi
       toMemberId: 0n,
       ...query,
     });
-  return { following, table, updates, sendQuery, removals: () => removals, changes: () => changes };
+  return { following, leadership, table, updates, sendQuery, removals: () => removals, changes: () => changes };
 }
 
 describe('a node that queries a member', () => {
@@ -154,5 +157,41 @@ describe('a node that watches the member table', () => {
     following.follow();
     expect(updates).toHaveLength(3);
     expect(removals()).toBe(1);
+  });
+});
+
+describe('a node that another member contacts', () => {
+  function contact(following: MembershipWatcher, query: Partial<MemberQuery>, lineage: Partial<PeerLineage> = {}) {
+    following.contacted(
+      { ...MemberQuery.empty(), clusterId: CLUSTER, memberId: 5n, peerUrls: [url(5)], ...query },
+      { ...PeerLineage.empty(), toMemberId: 1n, ...lineage },
+    );
+  }
+
+  it('adds the addresses to those that it knows, while it has no leader', () => {
+    const { following, leadership, updates } = scene();
+    contact(following, { memberId: 6n });
+    leadership.leader = 0n;
+    contact(following, {});
+    for (const n of [7, 8, 2, 8]) contact(following, { memberId: 2n, peerUrls: [url(n)] });
+    contact(following, { memberId: 4n, peerUrls: [url(9)] });
+    expect(updates.at(-1)).toEqual([
+      { id: 2n, addresses: ['n2:2380', 'n7:2380', 'n8:2380'] },
+      { id: 4n, addresses: ['n4:2380', 'n9:2380'] },
+      { id: 5n, addresses: ['n5:2380'] },
+    ]);
+  });
+
+  it.each([
+    ['belongs to another cluster', { clusterId: 5n }, {}],
+    ['belongs to another incarnation', {}, { incarnationId: 7n }],
+    ['expects another member at this address', {}, { toMemberId: 3n }],
+    ['has been removed', { memberId: 3n }, {}],
+    ['sends no URLs, as earlier releases do', { peerUrls: [] }, {}],
+  ])('ignores one that %s', (_, query, lineage) => {
+    const { following, leadership } = scene();
+    leadership.leader = 0n;
+    contact(following, query, lineage);
+    expect(following.peers().map(({ id }) => id)).toEqual([2n, 4n]);
   });
 });

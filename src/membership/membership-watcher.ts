@@ -1,6 +1,6 @@
 // Watches the member table: updates the node's peers, responds to member queries, and detects the node's own removal.
 
-import type { MemberAnswer, MemberAnswerInit, MemberQuery } from '../../proto/gen/peer.js';
+import type { MemberAnswer, MemberAnswerInit, MemberQuery, PeerLineage, PeerMember } from '../../proto/gen/peer.js';
 import type { Member } from '../../proto/gen/rpc.js';
 import { addressOf } from '../config.js';
 import { errors } from '../errors.js';
@@ -33,6 +33,10 @@ export interface MembershipWatcherOptions {
 /** Election timeouts without a leader after which a node asks a peer whether it is still a member. */
 const LEADERLESS_TIMEOUTS = 2;
 const COMPARE_PEER_URLS = 'compare it with --initial-advertise-peer-urls';
+
+const union = (first: readonly string[] | undefined, second: readonly string[]): string[] => [
+  ...new Set([...(first ?? []), ...second]),
+];
 
 export class MembershipWatcher {
   readonly #options: MembershipWatcherOptions;
@@ -73,7 +77,7 @@ export class MembershipWatcher {
     const { memberTable } = this.#options.system.store;
     if (memberTable.version === this.#version) return;
     this.#version = memberTable.version;
-    this.#options.transport.update(this.peers(), memberTable.removed);
+    this.#updatePeers();
     if (!this.#changed && this.#isChanged()) {
       this.#changed = true;
       this.#options.onChanged();
@@ -85,6 +89,10 @@ export class MembershipWatcher {
     if (memberTable.removed.has(this.#options.self)) this.wasRemoved();
   }
 
+  #updatePeers(): void {
+    this.#options.transport.update(this.peers(), this.#options.system.store.memberTable.removed);
+  }
+
   #isChanged(): boolean {
     const { initial, system } = this.#options;
     const { members, removed } = system.store.memberTable;
@@ -93,7 +101,7 @@ export class MembershipWatcher {
     return removed.size > 0 || [...members.values()].some(isNew);
   }
 
-  /** Every other member, with the newest addresses that this node knows. */
+  /** Every other member, with the addresses at which it may be. */
   peers(): PeerAddress[] {
     const { initial, system, self } = this.#options;
     const { members, removed } = system.store.memberTable;
@@ -102,7 +110,7 @@ export class MembershipWatcher {
     const first = initial.filter(({ id }) => members.size === 0 || voting.has(id));
     const addresses = new Map<NodeId, readonly string[]>(first.map((p) => [p.id, p.addresses]));
     for (const [id, { peerURLs }] of members) if (peerURLs.length > 0) addresses.set(id, peerURLs.map(addressOf));
-    for (const [id, learned] of this.#learnedAddresses) addresses.set(id, learned);
+    for (const [id, learned] of this.#learnedAddresses) addresses.set(id, union(addresses.get(id), learned));
     return [...addresses]
       .filter(([id]) => id !== self && !removed.has(id))
       .map(([id, addresses]) => ({ id, addresses }));
@@ -129,6 +137,13 @@ export class MembershipWatcher {
     if (this.#removed) return;
     this.#removed = true;
     this.#options.onRemoved();
+  }
+
+  /** Every member in a stale table may be gone, so a member also learns of those that contact it. */
+  contacted(query: MemberQuery, lineage: PeerLineage | undefined): void {
+    const { clusterId, self, transport } = this.#options;
+    if (query.clusterId !== clusterId || lineage?.toMemberId !== self || query.peerUrls.length === 0) return;
+    if (transport.admission?.fits(lineage) === true) this.#learn([query]);
   }
 
   answer(query: MemberQuery): MemberAnswerInit {
@@ -181,28 +196,32 @@ export class MembershipWatcher {
     const leaderless = system.leadership.leader === 0n;
     const again = leaderless && this.#leaderless;
     this.#leaderless = leaderless;
+    if (!leaderless) this.#forgetLearnedAddresses();
     if (!again) return;
     const peers = this.peers();
     const peer = peers[this.#queryCount++ % Math.max(1, peers.length)];
-    const address = peer?.addresses[this.#queryCount % peer.addresses.length];
-    if (address === undefined) return;
-    queryMember(runtime, address, { clusterId, memberId: self })
-      .then((response) => this.#onQueryResponse(response))
-      .catch((error) => runtime.logger.warn({ address, error: String(error) }, 'a peer sent a malformed member list'));
+    for (const address of peer?.addresses ?? [])
+      queryMember(runtime, address, { clusterId, memberId: self })
+        .then((response) => this.#onQueryResponse(response))
+        .catch((error) =>
+          runtime.logger.warn({ address, error: String(error) }, 'a peer sent a malformed member list'),
+        );
   }
 
   /**
    * Contacts disconnected members. A sole founder that lost its data bootstraps a new cluster and knows no peer to
    * contact, so the leader notifies it that the cluster exists. If there is no leader, every remaining member does so.
+   * The peer URLs are for a member that has missed the sender's addition.
    */
   #contactDisconnected(): void {
     const { system, transport, runtime, clusterId, self } = this.#options;
     const { isLeader, leader } = system.leadership;
     if (!isLeader && leader !== 0n) return;
+    const query = { clusterId, memberId: self, peerUrls: system.store.memberTable.members.get(self)?.peerURLs };
     for (const { id, addresses } of this.peers()) {
       if (transport.peers.get(id)?.up === true) continue;
       const lineage = transport.admission?.describe(id);
-      for (const address of addresses) void queryMember(runtime, address, { clusterId, memberId: self }, lineage);
+      for (const address of addresses) void queryMember(runtime, address, query, lineage);
     }
   }
 
@@ -212,9 +231,22 @@ export class MembershipWatcher {
     // removed one with this member's ID.
     if (this.#options.transport.admission?.examine(response.lineage) !== undefined) return;
     if (response.removed) return this.toldRemoved(response.lineage.memberId);
+    this.#learn(response.members);
+  }
+
+  /** Addresses are only added, because the sender's table may be the stale one. */
+  #learn(members: readonly PeerMember[]): void {
     if (this.#options.system.leadership.leader !== 0n) return;
-    for (const { memberId, peerUrls } of response.members)
-      this.#learnedAddresses.set(memberId, peerUrls.map(addressOf));
-    this.#options.transport.update(this.peers(), this.#options.system.store.memberTable.removed);
+    for (const { memberId, peerUrls } of members)
+      this.#learnedAddresses.set(memberId, union(this.#learnedAddresses.get(memberId), peerUrls.map(addressOf)));
+    this.#updatePeers();
+  }
+
+  /** With a leader the table becomes current, so a learned address is either in it or out of date. */
+  #forgetLearnedAddresses(): void {
+    const { members } = this.#options.system.store.memberTable;
+    const listed = [...this.#learnedAddresses.keys()].filter((id) => members.has(id));
+    for (const id of listed) this.#learnedAddresses.delete(id);
+    if (listed.length > 0) this.#updatePeers();
   }
 }

@@ -1,6 +1,6 @@
 // Wires a node together, and starts and stops it: data directory, Raft groups, services and listeners.
 
-import type { MemberAnswerInit, MemberQuery } from '../../proto/gen/peer.js';
+import type { MemberAnswerInit, MemberQuery, PeerLineage } from '../../proto/gen/peer.js';
 import { FIRST_PARTITION, SYSTEM_GROUP } from '../../proto/slots.js';
 import { ensureAuthentication } from '../auth/initial-root.js';
 import { MemberBackup, type MemberBackupSettings } from '../backup/continuous/member-backup.js';
@@ -204,17 +204,18 @@ class RunningNode implements Node {
       logBudget: new LogBudget(stores.log, data.reserve, config.catchUpEntries),
       tracer: deps.tracer,
       onFailure: (error) => this.#failed(error),
-      onQuery: (query, link) => this.#respond(query, link),
+      onQuery: (query, link, lineage) => this.#respond(query, link, lineage),
       onRemoved: (by) => this.#watcher?.toldRemoved(by),
     });
   }
 
-  #respond(query: MemberQuery, link: Link): MemberAnswerInit | undefined {
+  #respond(query: MemberQuery, link: Link, lineage: PeerLineage | undefined): MemberAnswerInit | undefined {
     const [watcher, source] = [this.#watcher, this.#repairSource];
     if (watcher === undefined || source === undefined) return { refused: 'this member is starting; retry' };
     if (query.repair?.copies) return void source.send(query, link);
     const joinAnswer = query.join && this.#manager?.respond(query.join);
     if (joinAnswer !== undefined) return joinAnswer;
+    watcher.contacted(query, lineage);
     const dataFormat = query.clusterId === this.#identity.clusterId ? formatOf(this.#identityFile.durable) : 0;
     return { ...watcher.answer(query), offers: source.offers(query), dataFormat };
   }

@@ -36,7 +36,7 @@ export interface TransportEvents extends PeerEvents {
   /** Called when the peer refuses connections or its stream has ended, but not for mere silence. */
   down(peer: NodeId): void;
   /** Responds to a query from a node that need not be a peer; see queryMember. Undefined takes over the stream. */
-  query(query: MemberQuery, link: Link): MemberAnswerInit | undefined;
+  query(query: MemberQuery, link: Link, lineage: PeerLineage | undefined): MemberAnswerInit | undefined;
   /** Called when a peer reports that this member was removed from the cluster. */
   removed(by: NodeId | undefined): void;
 }
@@ -175,7 +175,7 @@ export class Transport {
 
   #respond(connection: Connection, query: MemberQuery, lineage: PeerLineage | undefined): void {
     connection.release();
-    const answer = this.#events.query(query, connection.link);
+    const answer = this.#events.query(query, connection.link, lineage);
     if (answer === undefined) return;
     connection.send({ answer: { ...answer, lineage: this.admission?.describe(query.memberId) } });
     connection.close('the query is complete');
