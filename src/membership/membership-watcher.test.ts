@@ -27,6 +27,9 @@ function scene(initial: readonly PeerAddress[] = [], readIndex = async (): Promi
   const updates: PeerAddress[][] = [];
   const leadership = { leader: 1n };
   const admission = { fits: ({ incarnationId }: PeerLineage) => incarnationId === 0n };
+  const scheduler = new Scheduler();
+  // With every peer connected, the watcher contacts none.
+  const peers = { get: () => ({ up: true }) };
   let removals = 0;
   let changes = 0;
   const following = new MembershipWatcher({
@@ -35,8 +38,8 @@ function scene(initial: readonly PeerAddress[] = [], readIndex = async (): Promi
     partitions: 4,
     grows: false,
     system: { store, readIndex, leadership } as unknown as GroupHandle,
-    transport: { admission, update: (peers: PeerAddress[]) => void updates.push(peers) } as unknown as Transport,
-    runtime: new Scheduler().host().runtime as Runtime,
+    transport: { admission, peers, update: (all: PeerAddress[]) => void updates.push(all) } as unknown as Transport,
+    runtime: scheduler.host().runtime as Runtime,
     initial,
     electionMs: 1_000,
     onLeaving: () => {},
@@ -57,7 +60,16 @@ function scene(initial: readonly PeerAddress[] = [], readIndex = async (): Promi
       toMemberId: 0n,
       ...query,
     });
-  return { following, leadership, table, updates, sendQuery, removals: () => removals, changes: () => changes };
+  return {
+    following,
+    scheduler,
+    leadership,
+    table,
+    updates,
+    sendQuery,
+    removals: () => removals,
+    changes: () => changes,
+  };
 }
 
 describe('a node that queries a member', () => {
@@ -180,6 +192,20 @@ describe('a node that another member contacts', () => {
       { id: 4n, addresses: ['n4:2380', 'n9:2380'] },
       { id: 5n, addresses: ['n5:2380'] },
     ]);
+  });
+
+  it('keeps the addresses until it has a leader and its table lists the member', async () => {
+    const { following, scheduler, leadership, updates } = scene();
+    const dialed = () => updates.at(-1)?.flatMap(({ addresses }) => addresses);
+    following.start();
+    leadership.leader = 0n;
+    contact(following, {});
+    contact(following, { memberId: 2n, peerUrls: [url(7)] });
+    await scheduler.advance(2_000);
+    expect(dialed()).toEqual(['n2:2380', 'n7:2380', 'n4:2380', 'n5:2380']);
+    leadership.leader = 5n;
+    await scheduler.advance(2_000);
+    expect(dialed()).toEqual(['n2:2380', 'n4:2380', 'n5:2380']);
   });
 
   it.each([
