@@ -73,6 +73,8 @@ describe('--force-new-cluster', () => {
     for (const value of ['1', '2']) await json(`put k ${value} --lease=${lease}`);
     const reads = () => Promise.all(['get k', 'get k --rev=2', 'lease list'].map(json));
     const before = await reads();
+    // etcd discards the entries after its stored commit index, and syncs that index only with the next entry.
+    if (kind === 'etcd') await json('del absent');
     await Promise.all(members.map((member) => member.kill()));
 
     const flags = ['--force-new-cluster'];

@@ -224,7 +224,7 @@ describe('an invalid restore is refused', () => {
     ],
     [
       'a damaged file',
-      () => [damaged('flip', (b) => b.fill(1, 300, 301))],
+      () => [damaged('flip', (b) => b.fill(b.readUInt8(300) ^ 1, 300, 301))],
       1,
       /flip at offset \d+: it is damaged\. Copy the file again/,
     ],
