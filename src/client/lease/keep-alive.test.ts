@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { Code, RpcError } from '../../errors.js';
+import { Code, errors, RpcError } from '../../errors.js';
 import type { Connection } from '../connection/connection.js';
 import type { RenewalHandlers } from './keep-alive.js';
 import { KeepAlives, type KeptLease } from './keep-alive.js';
@@ -157,6 +157,17 @@ describe('keep-alives', () => {
     await bench.advance(30);
     expect(bench.stream(2).renewals).toBe(1);
   });
+
+  it.each(['invalidAuthToken', 'authRevisionOld', 'permissionsChanged', 'userEmpty', 'stopped'] as const)(
+    'open another stream without reporting a loss when the member ends one with %s',
+    async (kind) => {
+      bench.hold(100);
+      await bench.advance(10);
+      bench.stream(1).handlers.onEnd(errors[kind]());
+      await bench.advance(30);
+      expect([bench.reported, bench.stream(2).renewals]).toEqual([[], 1]);
+    },
+  );
 
   it('ignore the loss of an old stream once a newer one has renewed the lease', async () => {
     bench.hold(100);

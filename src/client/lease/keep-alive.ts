@@ -6,6 +6,7 @@ import { type LeaseKeepAliveRequestInit, type LeaseKeepAliveResponse, LeaseServi
 import { clientErrors, errors, type RpcError, recognise } from '../../errors.js';
 import type { Connection } from '../connection/connection.js';
 import type { ClientTimer } from '../connection/environment.js';
+import { isTokenOutdated } from '../connection/login.js';
 import { backoffMs } from '../connection/timing.js';
 
 /** The interval between renewals, as a fraction of the TTL. */
@@ -14,8 +15,10 @@ const RENEWAL_INTERVAL_OF_TTL = 1 / 3;
 const RENEWAL_TIMEOUT_OF_TTL = 1 / 4;
 const REOPEN_MS_MIN = 20;
 const REOPEN_MS_MAX = 500;
-/** A member ends the stream itself at a shutdown, a password change or a switchover, and does not start the grace period. */
-const DELIBERATE_ENDS = [errors.stopped, errors.permissionsChanged, errors.switchingOver, errors.standbyKeepAlive];
+const DELIBERATE_ENDS = [errors.stopped, errors.switchingOver, errors.standbyKeepAlive, errors.userEmpty];
+/** A member ends the stream itself at a shutdown or a switchover, or to ask for a login, and does not start the grace period. */
+const isDeliberateEnd = (error: RpcError): boolean =>
+  isTokenOutdated(error) || DELIBERATE_ENDS.some((kind) => kind.is(error));
 
 /** A lease that is kept alive, and the callbacks of its holder. Times are the environment's monotonic milliseconds. */
 export interface KeptLease {
@@ -252,7 +255,7 @@ export class KeepAlives {
   #onStreamEnd(state: StreamState, error: RpcError | undefined): void {
     const isCurrent = this.#current === state;
     if (isCurrent) this.#current = undefined;
-    const isDeliberate = error !== undefined && DELIBERATE_ENDS.some((kind) => kind.is(recognise(error)));
+    const isDeliberate = error !== undefined && isDeliberateEnd(recognise(error));
     if (!isDeliberate && (isCurrent || error !== undefined)) {
       for (const kept of [...this.#kept.values()]) {
         if (state.carried.has(kept) && kept.renewedByStream <= state.number) kept.lease.disconnected();
