@@ -110,6 +110,16 @@ describe(`three nodes with ${PARTITIONS} partitions`, () => {
         expect(sent).toBeLessThan(IDLE_SENT_BYTES_PER_SECOND_MAX);
       });
 
+      // On a graceful stop, all leadership is transferred before the process exits, half to each other node.
+      // This comes before the crash, after which a node may be on probation and rank last as a successor (S12).
+      expect(await second.stop()).toBe(0);
+      const after = await Promise.all([first, third].map(figures));
+      expect(leading(after)).toBe(GROUPS);
+      expect(spread(after)).toBeLessThanOrEqual(2);
+      await write(cluster, first);
+      await cluster.startAll();
+      await spreadAndQuiet(cluster.members);
+
       // Kill a process while the groups are quiescent, which leaves its groups without a leader.
       await third.kill();
       await write(cluster, first);
@@ -120,13 +130,6 @@ describe(`three nodes with ${PARTITIONS} partitions`, () => {
 
       await cluster.startAll();
       await spreadAndQuiet(cluster.members);
-
-      // On a graceful stop, all leadership is transferred before the process exits, half to each other node.
-      expect(await second.stop()).toBe(0);
-      const after = await Promise.all([first, third].map(figures));
-      expect(leading(after)).toBe(GROUPS);
-      expect(spread(after)).toBeLessThanOrEqual(2);
-      await write(cluster, first);
     } catch (error) {
       throw new Error(`${(error as Error).message}\n${cluster.logs()}`, { cause: error });
     } finally {
