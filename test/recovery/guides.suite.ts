@@ -176,8 +176,12 @@ describe('Backup and recovery', () => {
     const flags = (n: number) => `--region=${n === 3 ? 'eu' : 'us'} --replication-factor=1 --backup-target=backup`;
     const members = await startCluster(shell, 3, flags);
     await shell.waitFor(at(1, 'kvctl placement set vienna/ --regions=eu'), 'vienna/');
-    // The command fails harmlessly if the other keys are in us already.
-    await shell.start(at(1, 'kvctl partition move 1 --from=n3 --to=n1')).ended;
+    // The other keys may start on n3. The command only begins a move, and is refused while another one is under way.
+    const hasLeftN3 = async (): Promise<boolean> => {
+      await shell.start(at(1, 'kvctl partition move 1 --from=n3 --to=n1')).ended;
+      return !(await shell.run(at(1, 'kvctl partition show 1'))).includes('n3');
+    };
+    await until('partition 1 to have no replica on n3', hasLeftN3, 60_000, 250);
     const { header } = JSON.parse(await shell.run(at(1, 'kvctl put vienna/ride 1 -w json')));
     await shell.waitFor('kvctl backup list backup', `(revision ${header.revision})`);
     await members[2]?.stop('SIGKILL');
