@@ -8,6 +8,7 @@ import { expect, it } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import type { OrderedStore } from '../../runtime/ports.js';
 import { RealDisk } from '../real-disk.js';
+import { readRecords, SYNC_MARK } from './log-format.js';
 import { readManifest } from './manifest.js';
 import { checkLevel } from './start-check.js';
 
@@ -27,6 +28,15 @@ const logsIn = (folder: string): string[] => readdirSync(folder).filter((name) =
 
 function currentManifest(folder: string): Buffer {
   return readFileSync(join(folder, readFileSync(join(folder, 'CURRENT'), 'utf8').trim()));
+}
+
+/** The end of the last synced record that another one follows. LevelDB appended that one only after the sync. */
+function endOfCompletedSync(log: Buffer): number {
+  for (let at = log.lastIndexOf(SYNC_MARK); at > 0; at = log.lastIndexOf(SYNC_MARK, at - 1)) {
+    const end = at + SYNC_MARK.length;
+    if (end < log.length && readRecords(log.subarray(0, end)).end === end) return end;
+  }
+  return 0;
 }
 
 class Run {
@@ -117,7 +127,8 @@ class Run {
     for (const name of logsIn(copy)) {
       const file = join(copy, name);
       const data = readFileSync(file);
-      const from = Math.min(this.#synced.get(name) ?? 0, data.length);
+      // `#synced` lacks a sync that was concurrent with other writes.
+      const from = Math.max(endOfCompletedSync(data), Math.min(this.#synced.get(name) ?? 0, data.length));
       if (from === data.length) continue;
       // A real power failure does not lose just a few bytes.
       const at = from + this.#random.below(Math.max(1, data.length - from - SHORTEST_LOSS_BYTES));
