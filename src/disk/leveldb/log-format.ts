@@ -100,7 +100,7 @@ export function readBatches(data: Buffer): BatchLogEnd {
 
 /** Whether LevelDB would read anything after `end`: an intact record there, or any data from the next block on. */
 export function hasReadableDataAfter(data: Buffer, end: number): boolean {
-  return isIntact(data, end) || data.subarray(blockAfter(end)).some((byte) => byte !== 0);
+  return isIntact(data, end) || !isZeros(data.subarray(blockAfter(end)));
 }
 
 /**
@@ -158,10 +158,13 @@ function faultAt(data: Buffer, at: number): Fault {
 function hasBlankSector(data: Buffer, from: number, to: number): boolean {
   for (let sector = from - (from % SECTOR_BYTES); sector < to; sector += SECTOR_BYTES) {
     const end = Math.min(sector + SECTOR_BYTES, data.length);
-    if (data.subarray(Math.max(from, end - BLANK_BYTES), end).every((byte) => byte === 0)) return true;
+    if (isZeros(data.subarray(Math.max(from, sector, end - BLANK_BYTES), end))) return true;
   }
-  return false;
+  // The zeros may begin in the last bytes of the fragment, and continue to the end of the file.
+  return isZeros(data.subarray(to - 1)) && isZeros(data.subarray(-BLANK_BYTES));
 }
+
+const isZeros = (bytes: Buffer): boolean => bytes.every((byte) => byte === 0);
 
 /** The offset of the first intact record between `at` and `to`. */
 function intactAfter(data: Buffer, at: number, to: number): number | undefined {
