@@ -72,6 +72,7 @@ export interface StateHashResponse {
   keys: Uint8Array;
   history: Uint8Array;
   tables: Uint8Array;
+  lowerRevision: number;
 }
 
 /** StateHashResponse as input to the encoder: omitted fields have their zero value. */
@@ -79,18 +80,20 @@ export interface StateHashResponseInit {
   keys?: Uint8Array | undefined;
   history?: Uint8Array | undefined;
   tables?: Uint8Array | undefined;
+  lowerRevision?: number | undefined;
 }
 
 export const StateHashResponse: Codec<StateHashResponse, StateHashResponseInit> = {
   name: 'hexkeep.divergence.v1.StateHashResponse',
-  fields: { keys: 'bytes', history: 'bytes', tables: 'bytes' },
+  fields: { keys: 'bytes', history: 'bytes', tables: 'bytes', lowerRevision: 'number' },
   empty(): StateHashResponse {
-    return { keys: EMPTY, history: EMPTY, tables: EMPTY };
+    return { keys: EMPTY, history: EMPTY, tables: EMPTY, lowerRevision: 0 };
   },
   encodeTo(m: StateHashResponseInit, w: Writer): Writer {
     if (m.keys !== undefined && m.keys.length > 0) w.uint32(10).bytes(m.keys);
     if (m.history !== undefined && m.history.length > 0) w.uint32(18).bytes(m.history);
     if (m.tables !== undefined && m.tables.length > 0) w.uint32(26).bytes(m.tables);
+    if (m.lowerRevision !== undefined && m.lowerRevision !== 0) writeNumber(w.uint32(32), m.lowerRevision);
     return w;
   },
   encode(m: StateHashResponseInit): Uint8Array {
@@ -114,8 +117,11 @@ export const StateHashResponse: Codec<StateHashResponse, StateHashResponseInit> 
         case 26:
           m.tables = r.bytes();
           break;
+        case 32:
+          m.lowerRevision = readInt64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,4]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.divergence.v1.StateHashResponse');

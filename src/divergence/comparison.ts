@@ -11,6 +11,7 @@ import { CommandKind } from '../mvcc/state-machine-types.js';
 import { isJoint, membersOf } from '../raft/conf-change.js';
 import type { NodeId } from '../raft/raft-types.js';
 import { within } from '../runtime/within.js';
+import { collectHashes } from './collect.js';
 import type { Hasher } from './hasher.js';
 import { HASH_FORMAT, NO_HASHES } from './state-hash.js';
 import { judge, type Verdict } from './verdict.js';
@@ -94,12 +95,10 @@ export class Comparison {
     if (peers.length === 0) return INCONCLUSIVE;
 
     const request = { format: HASH_FORMAT, index, revision, compactRevision, urgent };
-    const responses = new Map(
-      await Promise.all([
-        this.#hasher.hash(group, request).then((hashes) => [self, hashes] as const),
-        ...peers.map(async (peer) => [peer.id, await this.#request(peer, group, request)] as const),
-      ]),
-    );
+    const responses = await collectHashes([self, ...peers.map(({ id }) => id)], request, (id, at) => {
+      const peer = peers.find((other) => other.id === id);
+      return peer === undefined ? this.#hasher.hash(group, at) : this.#request(peer, group, at);
+    });
     const verdict = judge(conf.voters, responses);
     if (verdict.kind === 'minority' || verdict.kind === 'noMajority') {
       const hashes = [...responses].map(([id, response]) => `${id.toString(16)}: ${summaryOf(response)}`).join('; ');
@@ -125,7 +124,8 @@ export class Comparison {
   }
 }
 
-function summaryOf({ keys, history, tables }: StateHashResponse): string {
+function summaryOf({ keys, history, tables, lowerRevision }: StateHashResponse): string {
   const short = (hash: Uint8Array): string => Buffer.from(hash.subarray(0, 8)).toString('hex') || '-';
-  return `keys ${short(keys)} history ${short(history)} tables ${short(tables)}`;
+  const lower = lowerRevision > 0 ? ` at revision ${lowerRevision}` : '';
+  return `keys ${short(keys)}${lower} history ${short(history)} tables ${short(tables)}`;
 }

@@ -49,7 +49,8 @@ describe('the state hash', () => {
     };
     const first = await hashAfterPut();
     expect(first.keys).not.toHaveLength(0);
-    expect(await hashAfterPut()).toEqual(first);
+    expect(first.lowerRevision).toBe(store.revision);
+    expect(await hashAfterPut()).toEqual({ ...first, lowerRevision: store.revision });
   });
 
   it.each([false, true])(

@@ -1,7 +1,8 @@
 // Hashes one replica's state at a revision, reading it from disk in rate-limited slices.
 //
 // Invariant: replicas that have applied the same log get the same hashes, regardless of what each has applied since,
-// has physically removed or the layout that it uses. A hash that a replica cannot compute exactly is left empty.
+// has physically removed or the layout that it uses. A hash that a replica cannot compute exactly is left empty. The
+// exception is a response with `lowerRevision`, whose hash of the keys depends on what the replica has applied since.
 
 import { createHash } from 'node:crypto';
 import type { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
@@ -20,13 +21,13 @@ import { STANDBY_POSITION } from '../mvcc/tables/standby-table.js';
 /** Must be incremented whenever the same state would produce different hashes. */
 export const HASH_FORMAT = 1;
 
-export const NO_HASHES: StateHashResponse = { keys: EMPTY, history: EMPTY, tables: EMPTY };
+export const NO_HASHES: StateHashResponse = { keys: EMPTY, history: EMPTY, tables: EMPTY, lowerRevision: 0 };
 
 /**
- * The response of a replica that has passed the requested index without reaching the requested revision. Either it or
- * the requester has diverged. Healthy replicas must agree in that case, whatever each has applied since.
+ * Replaces the hash of the keys on a replica that has passed the requested index without reaching the requested
+ * revision. Either it or the requester has diverged.
  */
-const LACKS_REVISION: StateHashResponse = { ...NO_HASHES, keys: Buffer.from('lacks the revision') };
+export const LACKS_REVISION: Uint8Array = Buffer.from('lacks the revision');
 
 /** Runs one slice of the work, pausing in proportion to its cost. */
 export type Pace = <T>(slice: () => Promise<T>) => Promise<T>;
@@ -128,6 +129,7 @@ export async function hashReplica(
   at: StateHashRequest,
   pace: Pace,
 ): Promise<StateHashResponse> {
+  let lowerRevision = 0;
   let lacksRevision = false;
   // Each slice opens its own view. A view held during a pause would keep deleted data, and data under a retired
   // encryption key, on disk.
@@ -135,9 +137,13 @@ export async function hashReplica(
     pace(async () => {
       const view = await store.frozen();
       try {
-        lacksRevision ||= view.appliedIndex > at.index && (await readCounters(view)).revision < at.revision;
         // The replica is behind, or was discarded since the last slice.
-        return lacksRevision || view.appliedIndex < at.index ? UNAVAILABLE : await read(view);
+        if (view.appliedIndex < at.index) return UNAVAILABLE;
+        const { revision } = await readCounters(view);
+        if (revision < at.revision) lowerRevision = revision;
+        // At the index itself the hashes are still of use to releases before 0.4.0, which ignore `lowerRevision`.
+        lacksRevision ||= lowerRevision > 0 && view.appliedIndex > at.index;
+        return lacksRevision ? UNAVAILABLE : await read(view);
       } finally {
         await view.close();
       }
@@ -159,6 +165,10 @@ export async function hashReplica(
   const tables = await inView((view) => hashTables(view, at));
   const history = await inSlices(at.compactRevision + 1, historySlice);
   const keys = await inSlices<Buffer>(Buffer.alloc(0), keysSlice);
-  if (lacksRevision) return LACKS_REVISION;
-  return { keys, history, tables: tables === UNAVAILABLE ? EMPTY : tables };
+  return {
+    keys: lacksRevision ? LACKS_REVISION : keys,
+    history: lowerRevision > 0 ? EMPTY : history,
+    tables: tables === UNAVAILABLE ? EMPTY : tables,
+    lowerRevision,
+  };
 }

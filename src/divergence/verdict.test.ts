@@ -7,7 +7,10 @@ function verdictOf(voters: number, words: string): Verdict {
   const hash = (letter = '-'): Uint8Array => (letter === '-' ? NO_HASHES.keys : Buffer.from(letter));
   const responses = words
     .split(' ')
-    .map((word, i) => [BigInt(i + 1), { keys: hash(word[0]), history: hash(word[1]), tables: hash(word[2]) }] as const);
+    .map(
+      (word, i) =>
+        [BigInt(i + 1), { ...NO_HASHES, keys: hash(word[0]), history: hash(word[1]), tables: hash(word[2]) }] as const,
+    );
   const ids = responses.slice(0, voters).map(([id]) => id);
   return judge(ids, new Map(responses));
 }

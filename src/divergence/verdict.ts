@@ -18,7 +18,7 @@ export type Verdict =
 
 type Responses = ReadonlyMap<NodeId, StateHashResponse>;
 
-function judgePart(voters: readonly NodeId[], responses: Responses, part: keyof StateHashResponse): Verdict {
+function judgePart(voters: readonly NodeId[], responses: Responses, part: 'keys' | 'history' | 'tables'): Verdict {
   const hashes = [...responses]
     .map(([id, response]) => ({ id, hash: Buffer.from(response[part]).toString('hex') }))
     .filter(({ hash }) => hash !== '');
