@@ -332,6 +332,16 @@ describe('after a power failure', () => {
     expect(await keys()).toEqual(all(20));
   });
 
+  it('a manifest keeps its incomplete edit if a table that the edit may have dropped is gone', async () => {
+    await fill(600);
+    unlinkSync(newestTable());
+    const manifest = newest(/^MANIFEST-/);
+    const data = Buffer.concat([readFileSync(manifest), Buffer.alloc(40)]);
+    writeFileSync(manifest, data);
+    expect((await damage()).message).toContain('the last record is damaged, or a table is missing');
+    expect(readFileSync(manifest)).toEqual(data);
+  });
+
   it('an interrupted creation of a store is completed', async () => {
     writeFileSync(join(folder, 'MANIFEST-000001'), '');
     expect(await keys()).toEqual([]);

@@ -65,6 +65,13 @@ export async function checkLevel(folder: string, unverified?: UnverifiedTables):
   }
   if (end === 0) throw damaged(file, 0, 'the manifest is empty');
   const manifest = manifestOf(file, data.subarray(0, end));
+  // LevelDB deletes a table only after it has synced the edit that drops it, so no crash explains the loss of that edit.
+  if (
+    end < data.length &&
+    tables.filter((table) => manifest.tables.has(numberOf(table))).length < manifest.tables.size
+  ) {
+    throw damaged(file, at, 'the last record is damaged, or a table is missing');
+  }
   const cuts = await checkLogs(folder, logs, manifest.log);
   const sizes = new Map([...manifest.tables].map(([number, { size }]) => [number, size]));
   await checkTables(folder, names, sizes, unverified);
