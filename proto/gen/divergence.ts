@@ -72,7 +72,8 @@ export interface StateHashResponse {
   keys: Uint8Array;
   history: Uint8Array;
   tables: Uint8Array;
-  lowerRevision: number;
+  index: number;
+  revision: number;
 }
 
 /** StateHashResponse as input to the encoder: omitted fields have their zero value. */
@@ -80,20 +81,22 @@ export interface StateHashResponseInit {
   keys?: Uint8Array | undefined;
   history?: Uint8Array | undefined;
   tables?: Uint8Array | undefined;
-  lowerRevision?: number | undefined;
+  index?: number | undefined;
+  revision?: number | undefined;
 }
 
 export const StateHashResponse: Codec<StateHashResponse, StateHashResponseInit> = {
   name: 'hexkeep.divergence.v1.StateHashResponse',
-  fields: { keys: 'bytes', history: 'bytes', tables: 'bytes', lowerRevision: 'number' },
+  fields: { keys: 'bytes', history: 'bytes', tables: 'bytes', index: 'number', revision: 'number' },
   empty(): StateHashResponse {
-    return { keys: EMPTY, history: EMPTY, tables: EMPTY, lowerRevision: 0 };
+    return { keys: EMPTY, history: EMPTY, tables: EMPTY, index: 0, revision: 0 };
   },
   encodeTo(m: StateHashResponseInit, w: Writer): Writer {
     if (m.keys !== undefined && m.keys.length > 0) w.uint32(10).bytes(m.keys);
     if (m.history !== undefined && m.history.length > 0) w.uint32(18).bytes(m.history);
     if (m.tables !== undefined && m.tables.length > 0) w.uint32(26).bytes(m.tables);
-    if (m.lowerRevision !== undefined && m.lowerRevision !== 0) writeNumber(w.uint32(32), m.lowerRevision);
+    if (m.index !== undefined && m.index !== 0) writeNumber(w.uint32(32), m.index);
+    if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(40), m.revision);
     return w;
   },
   encode(m: StateHashResponseInit): Uint8Array {
@@ -118,10 +121,13 @@ export const StateHashResponse: Codec<StateHashResponse, StateHashResponseInit> 
           m.tables = r.bytes();
           break;
         case 32:
-          m.lowerRevision = readInt64(r);
+          m.index = readUint64(r);
+          break;
+        case 40:
+          m.revision = readInt64(r);
           break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.divergence.v1.StateHashResponse');

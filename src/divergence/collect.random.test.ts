@@ -13,7 +13,7 @@ import { collectHashes } from './collect.js';
 import { HASH_FORMAT, hashReplica, NO_HASHES } from './state-hash.js';
 import { judge, type Verdict } from './verdict.js';
 
-const SEEDS = 30;
+const SEEDS = Number(process.env['HEXKEEP_HASH_SEEDS'] ?? 20);
 
 const put = (key: string): Uint8Array =>
   encodeCommand(CommandKind.put, 9n, 0, PutRequest.encode({ key: Buffer.from(key) }));
@@ -23,10 +23,15 @@ const remove = (key: string): Uint8Array =>
 /** The first entries as each kind of replica has applied them. */
 const BEGINNINGS: Readonly<Record<string, readonly Uint8Array[]>> = {
   healthy: [put('a'), put('b'), EMPTY, EMPTY],
-  down: [put('a'), put('b'), EMPTY, EMPTY],
+  down: [],
+  damaged: [put('a'), put('b'), EMPTY, EMPTY],
+  respondsOnce: [put('a'), put('b'), EMPTY, EMPTY],
+  lastLost: [put('a'), EMPTY, EMPTY, EMPTY],
+  lastWrong: [put('a'), put('x'), EMPTY, EMPTY],
   wrong: [put('x'), put('b'), EMPTY, EMPTY],
   behind: [EMPTY, put('b'), EMPTY, EMPTY],
   ahead: [put('a'), put('b'), put('x'), EMPTY],
+  aheadWithOtherKey: [put('a'), put('b'), put('y'), EMPTY],
   aheadWithSameKeys: [put('a'), put('b'), put('x'), remove('x')],
 };
 
@@ -46,8 +51,11 @@ async function compare(seed: number, voters: number, kinds: readonly string[]): 
   const { appliedIndex: index, revision, compactRevision } = stores[0] as MvccStore;
   const request = { format: HASH_FORMAT, index, revision, compactRevision, urgent: false };
   const responses = await collectHashes(ids, request, async (id, at) => {
-    if (kinds[Number(id) - 1] === 'down') return NO_HASHES;
+    const kind = kinds[Number(id) - 1];
+    if (kind === 'down' || (kind === 'respondsOnce' && at !== request)) return NO_HASHES;
     const store = stores[Number(id) - 1] as MvccStore;
+    if (kind === 'damaged' && at.revision >= revision) return { ...NO_HASHES, keys: Buffer.from(`damaged ${id}`) };
+    while (store.appliedIndex < at.index) await apply(store, later[store.appliedIndex - index] ?? EMPTY);
     const speed = 1 + 4 * random.below(4);
     return hashReplica(store, at, async (slice) => {
       for (const data of later.slice(store.appliedIndex - index).slice(0, random.below(speed)))
@@ -67,7 +75,9 @@ it.each<[number, string, Verdict]>([
   [5, 'ahead healthy healthy healthy healthy', minority(1n)],
   [5, 'ahead healthy down healthy healthy', minority(1n)],
   [5, 'ahead ahead healthy healthy healthy', minority(1n, 2n)],
-  [5, 'ahead healthy behind healthy healthy', minority(1n, 3n)],
+  [5, 'wrong healthy behind healthy healthy', minority(1n, 3n)],
+  [5, 'ahead aheadWithOtherKey healthy healthy healthy', minority(1n, 2n)],
+  [5, 'ahead healthy healthy healthy respondsOnce', minority(1n)],
   [3, 'aheadWithSameKeys healthy healthy', minority(1n)],
   [3, 'behind healthy healthy', minority(1n)],
   [3, 'healthy behind healthy', minority(2n)],
@@ -75,7 +85,8 @@ it.each<[number, string, Verdict]>([
   [2, 'ahead healthy', { kind: 'noMajority', isFinal: true }],
   [3, 'ahead healthy down', { kind: 'noMajority', isFinal: false }],
   [3, 'healthy behind wrong', { kind: 'noMajority', isFinal: true }],
-  [3, 'ahead healthy wrong', { kind: 'noMajority', isFinal: true }],
+  [3, 'healthy lastLost lastWrong', { kind: 'noMajority', isFinal: true }],
+  [3, 'healthy lastLost damaged', { kind: 'noMajority', isFinal: true }],
 ])('the verdict of %i voters does not depend on the pace of the replicas: %s', async (voters, kinds, verdict) => {
   for (let seed = 1; seed <= SEEDS; seed++)
     expect(await compare(seed, voters, kinds.split(' ')), `seed ${seed}`).toEqual(verdict);

@@ -1,38 +1,47 @@
 // Collects the state hashes of a group's replicas.
 //
-// Invariant: the hashes of two healthy replicas are equal or missing, even if the requester has diverged.
+// Invariant: two healthy replicas that both differ from the requester get equal or missing hashes.
 
 import type { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
 import { EMPTY } from '../../proto/wire.js';
 import type { NodeId } from '../raft/raft-types.js';
-import { LACKS_REVISION, NO_HASHES } from './state-hash.js';
+import { isDamaged } from './hasher.js';
+import { lacksRevision, NO_HASHES } from './state-hash.js';
+
+/** Keeps a repeated hash different from the requester's, whose keys may be the same at another revision. */
+const REPEATED = Buffer.from('repeated');
 
 const differ = (a: Uint8Array, b: Uint8Array): boolean => a.length > 0 && b.length > 0 && Buffer.compare(a, b) !== 0;
 
-/** Whether a replica has responded, and is not known to have the requester's state. */
-function mayDiffer({ keys, history, lowerRevision }: StateHashResponse, own: StateHashResponse): boolean {
-  if (lowerRevision > 0) return true;
-  return keys.length > 0 && (Buffer.compare(keys, own.keys) !== 0 || differ(history, own.history));
-}
-
-/** The first of `replicas` is the requester. `hashOf` must not reject. */
+/** `request` has the index and revision of the first of `replicas`, the requester. `hashOf` must not reject. */
 export async function collectHashes(
   replicas: readonly NodeId[],
   request: StateHashRequest,
   hashOf: (replica: NodeId, request: StateHashRequest) => Promise<StateHashResponse>,
 ): Promise<ReadonlyMap<NodeId, StateHashResponse>> {
-  const first = await Promise.all(replicas.map(async (id) => [id, await hashOf(id, request)] as const));
-  const others = first.filter(([, response]) => mayDiffer(response, first[0]?.[1] ?? NO_HASHES));
-  const revision = Math.min(...others.map(([, { lowerRevision }]) => lowerRevision || request.revision));
-  if (others.length < 2 || revision === request.revision) return new Map(first);
+  const found = await Promise.all(replicas.map(async (id) => ({ id, ...(await hashOf(id, request)) })));
+  const responses = new Map<NodeId, StateHashResponse>(found.map((response) => [response.id, response]));
+  const own = found[0] ?? NO_HASHES;
+  const lacks = (response: StateHashResponse): boolean => lacksRevision(response, request);
+  const others = found
+    .slice(1)
+    .filter((other) => other.keys.length > 0 && !isDamaged(other))
+    .filter((other) => lacks(other) || Buffer.compare(other.keys, own.keys) !== 0 || differ(other.history, own.history))
+    .sort((a, b) => b.revision - a.revision);
+  const { index, revision, keys } = others[0] ?? NO_HASHES;
+  if (!others.some(lacks) || others.every((other) => lacks(other) && !differ(other.keys, keys))) return responses;
 
   // If the requester is ahead, some healthy replicas lack its revision, and others have reached it with later entries.
-  // Only a revision that they all have shows whether they agree.
-  const repeated = others.map(async ([id, { tables }]) => {
-    const hash = (await hashOf(id, { ...request, revision, urgent: true })).keys;
-    // The suffix keeps the hash different from the requester's, whose keys may be the same at its higher revision.
-    const keys = hash.length > 0 ? Buffer.concat([hash, LACKS_REVISION]) : EMPTY;
-    return [id, { keys, history: EMPTY, tables, lowerRevision: revision }] as const;
-  });
-  return new Map([...first, ...(await Promise.all(repeated))]);
+  // One of them takes its place: the one with the highest revision, because a lower one could precede a divergence.
+  const ids = others.map(({ id }) => id);
+  const repeated = await collectHashes(ids, { ...request, index, revision, urgent: true }, hashOf);
+  for (const other of others) {
+    const hash = repeated.get(other.id)?.keys ?? EMPTY;
+    responses.set(other.id, {
+      ...other,
+      keys: hash.length > 0 ? Buffer.concat([hash, REPEATED]) : EMPTY,
+      history: EMPTY,
+    });
+  }
+  return responses;
 }

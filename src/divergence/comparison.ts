@@ -124,8 +124,7 @@ export class Comparison {
   }
 }
 
-function summaryOf({ keys, history, tables, lowerRevision }: StateHashResponse): string {
+function summaryOf({ keys, history, tables }: StateHashResponse): string {
   const short = (hash: Uint8Array): string => Buffer.from(hash.subarray(0, 8)).toString('hex') || '-';
-  const lower = lowerRevision > 0 ? ` at revision ${lowerRevision}` : '';
-  return `keys ${short(keys)}${lower} history ${short(history)} tables ${short(tables)}`;
+  return `keys ${short(keys)} history ${short(history)} tables ${short(tables)}`;
 }

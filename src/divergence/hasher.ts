@@ -17,6 +17,9 @@ const APPLY_POLL_MS = 50;
  */
 const BURST_MS = 5_000;
 
+const DAMAGED = 'damaged ';
+export const isDamaged = ({ keys }: StateHashResponse): boolean => Buffer.from(keys).includes(DAMAGED);
+
 type HashedGroup = Pick<GroupHandle, 'id' | 'store'>;
 
 export class Hasher {
@@ -72,7 +75,7 @@ export class Hasher {
       logger.warn({ group: id, error: String(error) }, 'computing the state hash failed');
       // Return a value unique to this member, so a damaged replica matches no other, not even another damaged one.
       return error instanceof CorruptionError
-        ? { ...NO_HASHES, keys: Buffer.from(`damaged ${this.#self}`) }
+        ? { ...NO_HASHES, keys: Buffer.from(`${DAMAGED}${this.#self}`) }
         : NO_HASHES;
     } finally {
       if (request.urgent) this.#urgent--;

@@ -49,8 +49,7 @@ describe('the state hash', () => {
     };
     const first = await hashAfterPut();
     expect(first.keys).not.toHaveLength(0);
-    expect(first.lowerRevision).toBe(store.revision);
-    expect(await hashAfterPut()).toEqual({ ...first, lowerRevision: store.revision });
+    expect(await hashAfterPut()).toEqual({ ...first, index: store.appliedIndex, revision: store.revision });
   });
 
   it.each([false, true])(

@@ -2,7 +2,7 @@
 //
 // Invariant: replicas that have applied the same log get the same hashes, regardless of what each has applied since,
 // has physically removed or the layout that it uses. A hash that a replica cannot compute exactly is left empty. The
-// exception is a response with `lowerRevision`, whose hash of the keys depends on what the replica has applied since.
+// exception is a replica that lacks the revision; see collect.ts.
 
 import { createHash } from 'node:crypto';
 import type { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
@@ -21,13 +21,16 @@ import { STANDBY_POSITION } from '../mvcc/tables/standby-table.js';
 /** Must be incremented whenever the same state would produce different hashes. */
 export const HASH_FORMAT = 1;
 
-export const NO_HASHES: StateHashResponse = { keys: EMPTY, history: EMPTY, tables: EMPTY, lowerRevision: 0 };
+export const NO_HASHES: StateHashResponse = { keys: EMPTY, history: EMPTY, tables: EMPTY, index: 0, revision: 0 };
 
-/**
- * Replaces the hash of the keys on a replica that has passed the requested index without reaching the requested
- * revision. Either it or the requester has diverged.
- */
-export const LACKS_REVISION: Uint8Array = Buffer.from('lacks the revision');
+type LogPosition = Pick<StateHashResponse, 'index' | 'revision'>;
+
+/** Whether a replica has applied the requested index without reaching the revision. It or the requester has diverged. */
+export const lacksRevision = ({ index, revision }: LogPosition, at: LogPosition): boolean =>
+  index >= at.index && revision < at.revision;
+
+/** Replaces the hash of the keys on a replica that lacks the revision and no longer has the state at the index. */
+const LACKS_REVISION = Buffer.from('lacks the revision');
 
 /** Runs one slice of the work, pausing in proportion to its cost. */
 export type Pace = <T>(slice: () => Promise<T>) => Promise<T>;
@@ -129,8 +132,8 @@ export async function hashReplica(
   at: StateHashRequest,
   pace: Pace,
 ): Promise<StateHashResponse> {
-  let lowerRevision = 0;
-  let lacksRevision = false;
+  let began: LogPosition = NO_HASHES;
+  let hasPassedIndex = false;
   // Each slice opens its own view. A view held during a pause would keep deleted data, and data under a retired
   // encryption key, on disk.
   const inView = <T>(read: (view: StateView) => Promise<T>): Promise<T | typeof UNAVAILABLE> =>
@@ -139,11 +142,9 @@ export async function hashReplica(
       try {
         // The replica is behind, or was discarded since the last slice.
         if (view.appliedIndex < at.index) return UNAVAILABLE;
-        const { revision } = await readCounters(view);
-        if (revision < at.revision) lowerRevision = revision;
-        // At the index itself the hashes are still of use to releases before 0.4.0, which ignore `lowerRevision`.
-        lacksRevision ||= lowerRevision > 0 && view.appliedIndex > at.index;
-        return lacksRevision ? UNAVAILABLE : await read(view);
+        if (began.index === 0) began = { index: view.appliedIndex, revision: (await readCounters(view)).revision };
+        hasPassedIndex ||= view.appliedIndex > at.index;
+        return hasPassedIndex && lacksRevision(began, at) ? UNAVAILABLE : await read(view);
       } finally {
         await view.close();
       }
@@ -165,10 +166,6 @@ export async function hashReplica(
   const tables = await inView((view) => hashTables(view, at));
   const history = await inSlices(at.compactRevision + 1, historySlice);
   const keys = await inSlices<Buffer>(Buffer.alloc(0), keysSlice);
-  return {
-    keys: lacksRevision ? LACKS_REVISION : keys,
-    history: lowerRevision > 0 ? EMPTY : history,
-    tables: tables === UNAVAILABLE ? EMPTY : tables,
-    lowerRevision,
-  };
+  if (hasPassedIndex && lacksRevision(began, at)) return { ...NO_HASHES, ...began, keys: LACKS_REVISION };
+  return { ...began, keys, history, tables: tables === UNAVAILABLE ? EMPTY : tables };
 }
