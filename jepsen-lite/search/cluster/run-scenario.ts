@@ -44,7 +44,8 @@ export async function runScenario(scenario: Scenario, options: ScenarioOptions):
     if (options.setUp !== undefined) await world.wait(options.setUp(cluster), SET_UP_MS);
     const disks: SimDiskBehaviour[] = [...cluster.nodes.values()].map(({ disk }) => disk);
     for (const disk of disks) disk.entriesPerRead = dice.pick([5, 100, 1_000, 1_000]);
-    const target = new ClusterTarget(cluster, scenario, dice, await world.wait(logIn(cluster, dice), FINISH_MS));
+    const logins = await world.wait(logIn(cluster, scenario, dice), FINISH_MS);
+    const target = new ClusterTarget(cluster, scenario, dice, logins);
     const workload = new Workload({ world, target, dice, profile, trace });
     const scene = new Scene({ cluster, scenario, dice, workload, target, result, trace });
     const activities = options.activities(scene);

@@ -106,16 +106,33 @@ describe('JWTs', () => {
   });
 });
 
-it('a simple token stays valid when a member whose clock is ahead leads, and when all clocks step', async () => {
+it.each([MONTH_MS, -MONTH_MS])('a simple token outlasts a leader and all clocks that are off by %i ms', async (ms) => {
   await start({});
   const { username, password } = cluster.credentials ?? { username: '', password: '' };
   const authOf = (name: string) => cluster.node(name)?.services.auth;
   const token = await cluster.world.wait(authOf('n1')?.authenticate(username, password) as Promise<string>, 5_000);
-  await leadWithWrongClock(MONTH_MS);
-  for (const { clock } of cluster.nodes.values()) clock.wallOffsetMs = MONTH_MS;
+  await leadWithWrongClock(ms);
+  for (const { clock } of cluster.nodes.values()) clock.wallOffsetMs = ms;
   await cluster.world.advance(RENEWED_MS);
   const users = cluster.names.map(
     (name) => authOf(name)?.identify({ metadata: new Map([['token', token]]) }).user.name,
   );
   expect(users).toEqual(['root', 'root', 'root']);
+});
+
+it('a client logs in again after all members have restarted with clocks that precede its simple token', async () => {
+  await start({});
+  const { username, password } = cluster.credentials ?? { username: '', password: '' };
+  const auth = () => cluster.node('n1')?.services.auth;
+  const token = await cluster.world.wait(auth()?.authenticate(username, password) as Promise<string>, 5_000);
+  const { kv } = cluster.client('c');
+  await cluster.world.wait(kv.put('key', 'value'), 5_000);
+  for (const name of cluster.names) {
+    cluster.crash(name);
+    cluster.machine(name).clock.wallOffsetMs = -MONTH_MS;
+  }
+  await cluster.startAll();
+  await cluster.world.advance(RENEWED_MS);
+  expect(() => auth()?.identify({ metadata: new Map([['token', token]]) })).toThrow('invalid auth token');
+  expect(await cluster.world.wait(kv.getText('key'), 5_000)).toBe('value');
 });
