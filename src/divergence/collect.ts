@@ -1,6 +1,6 @@
 // Collects the state hashes of a group's replicas.
 //
-// Invariant: two healthy replicas that both differ from the requester get equal or missing hashes.
+// Invariant: if most replicas differ from the requester, the healthy ones among them get equal or missing hashes.
 
 import type { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
 import { EMPTY } from '../../proto/wire.js';
@@ -23,13 +23,15 @@ export async function collectHashes(
   const responses = new Map<NodeId, StateHashResponse>(found.map((response) => [response.id, response]));
   const own = found[0] ?? NO_HASHES;
   const lacks = (response: StateHashResponse): boolean => lacksRevision(response, request);
-  const others = found
-    .slice(1)
-    .filter((other) => other.keys.length > 0 && !isDamaged(other))
+  const hashed = found.filter((response) => response.keys.length > 0 && !isDamaged(response));
+  const others = hashed
+    .filter((other) => other !== own)
     .filter((other) => lacks(other) || Buffer.compare(other.keys, own.keys) !== 0 || differ(other.history, own.history))
     .sort((a, b) => b.revision - a.revision);
   const { index, revision, keys } = others[0] ?? NO_HASHES;
   if (!others.some(lacks) || others.every((other) => lacks(other) && !differ(other.keys, keys))) return responses;
+  // A repeat that fails would hide a minority. Releases before 0.4.0 do not report their index and revision.
+  if (2 * others.length < hashed.length || others.some((other) => other.index === 0)) return responses;
 
   // If the requester is ahead, some healthy replicas lack its revision, and others have reached it with later entries.
   // One of them takes its place: the one with the highest revision, because a lower one could precede a divergence.
