@@ -40,6 +40,11 @@ export function standby(scene: Scene): Activity {
     roles: await client.roles.list(),
     limits: (await client.call(LimitsService.list, {}, 'read')).limits,
   });
+  const readyLeaders = (): string =>
+    source.names
+      .flatMap((name) => source.node(name)?.services.router.groups ?? [])
+      .flatMap(({ id, leadership }) => (leadership.ready ? `${id} ${leadership.term}` : []))
+      .join();
   const promote = async (): Promise<void> => {
     const client = scene.client(cluster);
     let status = StandbyStatus.empty();
@@ -67,7 +72,17 @@ export function standby(scene: Scene): Activity {
     const markCompacted = bumpRevision > 0 && dice.chance(0.5);
     const settings = await settingsOf(scene.client());
     const promotion = { force, bumpRevision, markCompacted, quietMs: 500, detach: force };
-    await client.call(StandbyService.promote, promotion, 'write');
+    await scene.until('the promotion succeeds', async () => {
+      const before = readyLeaders();
+      try {
+        await client.call(StandbyService.promote, promotion, 'write');
+        return true;
+      } catch (error) {
+        // A new leader restarts the TTLs, which the standby cannot tell from keep-alives.
+        if (/still renews/.test(`${error}`) && readyLeaders() !== before) return false;
+        throw error;
+      }
+    });
     if (!markCompacted) await scene.expectHistory('the promoted standby', client);
     if (!force) scene.expect('the promoted standby', await settingsOf(client), settings);
     await scene.expectRevocations('the promoted standby', client);

@@ -213,7 +213,8 @@ class CatchUp {
       if (this.#lacking.length > 0 || clock.monotonicMs() < quietUntilMs) continue;
       if (!isFinal) {
         const renewed = sample && (await this.#renewalSince(sample, signal));
-        if (renewed !== undefined) return `a client still renews lease ${renewed.toString(16)} at the source`;
+        if (renewed !== undefined)
+          return `a client still renews lease ${renewed.toString(16)} at the source (if a leader change there restarted its TTL instead, promote again)`;
         await this.#copyLastRecords(control, signal);
         // The stream may lag, so ask for the revision once more, and see what the changes up to it are.
         this.#target = (await source.status(signal)).revision;
