@@ -417,10 +417,18 @@ export class MultiRaft implements GroupHost<Group> {
     }
   }
 
+  /** Its leader may have given up and appended more entries. A campaign would then end the term, and could not win. */
+  #isDelayedTransfer({ message: { type, from } }: GroupMessage): boolean {
+    const peer = type === MessageType.timeoutNow ? this.peer(from) : undefined;
+    if (peer === undefined) return false;
+    return this.runtime.clock.monotonicMs() - peer.resumedMs < TICKS_PER_HEARTBEAT * this.#tickMs;
+  }
+
   #raft(received: GroupMessage): void {
     if (this.#closed) return;
     // The entries would pile up in memory. The leader sends them again once the disk has recovered.
     if (this.disks.stall !== undefined && received.message.type === MessageType.append) return;
+    if (this.#isDelayedTransfer(received)) return;
     logTransfer(received.group, received.message, this.runtime.logger);
     const group = this.#groups.get(received.group);
     // Outside the `try`, so that a flaw ends the peer's stream and not this node.

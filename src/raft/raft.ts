@@ -158,6 +158,8 @@ export class Raft implements RaftCore {
       this.#heartbeatElapsed = 0;
       this.#replication?.heartbeat(this.#commit, this.#reads.newest);
     }
+    // The transferee's host drops a timeoutNow that arrives within a heartbeat interval after a stall.
+    if (this.#electionElapsed === 2 * this.#config.heartbeatTicks) this.#continueTransfer();
     this.#leaveIfDemoted();
   }
 

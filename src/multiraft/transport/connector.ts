@@ -102,6 +102,7 @@ export class Connector {
     const { peer } = this;
     const wasUp = peer.up;
     peer.setOutage(this.#outage);
+    if (peer.up && !wasUp) peer.resumedMs = this.#host.runtime.clock.monotonicMs();
     if (peer.up !== wasUp) this.#host.changed(peer, reason);
   }
 

@@ -65,6 +65,8 @@ export class Peer {
   #nextCall = 1;
   /** Monotonic time at which the peer last came up. Valid only while `up`. */
   upSinceMs = 0;
+  /** Monotonic time at which a stream last continued after an outage, and began to deliver its delayed messages. */
+  resumedMs = Number.NEGATIVE_INFINITY;
   /** Start time of the peer's process by its own clock; 0 if it does not report one. */
   startedMs = 0;
   /** Monotonic time at which the peer's current process first connected. */
