@@ -16,9 +16,10 @@ import { DiskPolicy } from './disk-policy.js';
 import { PeerMethod } from './group-handle.js';
 import { Connectivity } from './leadership/connectivity.js';
 import { LeaderBalancer } from './leadership/leader-balancer.js';
-import { logLeaders, logTransfer } from './leadership/leader-log.js';
+import { logLeaders } from './leadership/leader-log.js';
 import type { SpareVoters } from './leadership/spare-voters.js';
 import { TransferDriver } from './leadership/transfer-driver.js';
+import { TransferRequests } from './leadership/transfer-requests.js';
 import { Pauses } from './pauses.js';
 import type { Liveness } from './quiescence/liveness.js';
 import { Group } from './replica/group.js';
@@ -70,6 +71,7 @@ export class MultiRaft implements GroupHost<Group> {
   /** The election timeout in Raft ticks. */
   readonly electionTicks: number;
   readonly #tickMs: number;
+  readonly #transferRequests: TransferRequests;
   readonly #options: HostOptions;
   readonly #groups = new Map<number, Group>();
   /** Groups that get ticks, which are those that are not quiescent. */
@@ -106,6 +108,7 @@ export class MultiRaft implements GroupHost<Group> {
     this.electionTicks = electionTicks(options.config);
     this.disks = new DiskPolicy(this, options.disk);
     this.#tickMs = options.config.heartbeatMs / TICKS_PER_HEARTBEAT;
+    this.#transferRequests = new TransferRequests(options.runtime, options.config);
     this.transport = new Transport(
       {
         ...options,
@@ -417,20 +420,13 @@ export class MultiRaft implements GroupHost<Group> {
     }
   }
 
-  /** Its leader may have given up and appended more entries. A campaign would then end the term, and could not win. */
-  #isDelayedTransfer({ message: { type, from } }: GroupMessage): boolean {
-    const peer = type === MessageType.timeoutNow ? this.peer(from) : undefined;
-    if (peer === undefined) return false;
-    return this.runtime.clock.monotonicMs() - peer.resumedMs < TICKS_PER_HEARTBEAT * this.#tickMs;
-  }
-
   #raft(received: GroupMessage): void {
     if (this.#closed) return;
     // The entries would pile up in memory. The leader sends them again once the disk has recovered.
     if (this.disks.stall !== undefined && received.message.type === MessageType.append) return;
-    if (this.#isDelayedTransfer(received)) return;
-    logTransfer(received.group, received.message, this.runtime.logger);
     const group = this.#groups.get(received.group);
+    const isTransfer = group !== undefined && received.message.type === MessageType.timeoutNow;
+    if (isTransfer && !this.#transferRequests.accept(received, this.peer(received.message.from))) return;
     // Outside the `try`, so that a flaw ends the peer's stream and not this node.
     group?.check(received.message);
     try {

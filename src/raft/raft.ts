@@ -149,17 +149,13 @@ export class Raft implements RaftCore {
       this.#transferee = NO_NODE;
       // Step down after an election timeout without a quorum (thesis 6.2), or if abstaining and the transfer failed.
       const isCutOff = this.#config.checkQuorum && this.#replication?.hearsQuorum(this.#conf) !== true;
-      if (isCutOff || this.#abstains) {
-        this.#becomeFollower(this.#term, NO_NODE);
-        return;
-      }
+      if (isCutOff || this.#abstains) return this.#becomeFollower(this.#term, NO_NODE);
     }
     if (this.#heartbeatElapsed >= this.#config.heartbeatTicks) {
       this.#heartbeatElapsed = 0;
       this.#replication?.heartbeat(this.#commit, this.#reads.newest);
+      if (this.#electionElapsed >= 2 * this.#config.heartbeatTicks) this.#continueTransfer();
     }
-    // The transferee's host drops a timeoutNow that arrives within a heartbeat interval after a stall.
-    if (this.#electionElapsed === 2 * this.#config.heartbeatTicks) this.#continueTransfer();
     this.#leaveIfDemoted();
   }
 
@@ -307,7 +303,7 @@ export class Raft implements RaftCore {
     return { ok: true };
   }
 
-  /** Sends timeoutNow once the transferee has the whole log (thesis 3.10). */
+  /** Sends timeoutNow once the transferee has the whole log (thesis 3.10). It may be dropped, so it is repeated. */
   #continueTransfer(): void {
     if (this.#transferee === NO_NODE || this.#replication === undefined) return;
     if (this.#replication.reached(this.#transferee) === this.#log.lastIndex) {

@@ -17,7 +17,7 @@ async function stalled(stallMs: number) {
   const group = servicesOf(leader).router.system;
   const transfer = () => void group.transferLeadership(servicesOf(target).memberId).catch(() => {});
   const leaderAndTerm = () => [cluster.leader, group.leadership.term];
-  return { world, leader, target, term: group.leadership.term, put, transfer, leaderAndTerm };
+  return { cluster, world, leader, target, term: group.leadership.term, put, transfer, leaderAndTerm };
 }
 
 it.each([1_100, 1_600, 2_400, 4_000])('a transfer that arrives after %i ms causes no election', async (stallMs) => {
@@ -28,10 +28,23 @@ it.each([1_100, 1_600, 2_400, 4_000])('a transfer that arrives after %i ms cause
   expect(leaderAndTerm()).toEqual([leader, term]);
 });
 
-it.each([-50, 0, 50, 150])('a transfer that begins %i ms after the end of a stall succeeds', async (afterMs) => {
-  const { world, target, term, transfer, leaderAndTerm } = await stalled(1_500);
-  await world.advance(1_500 + afterMs);
+it.each([-600, -300, -50, 0, 50, 150])(
+  'a transfer that begins %i ms after the end of a stall succeeds',
+  async (afterMs) => {
+    const { world, target, term, transfer, leaderAndTerm } = await stalled(1_500);
+    await world.advance(1_500 + afterMs);
+    transfer();
+    await world.advance(350 - Math.min(0, afterMs));
+    expect(leaderAndTerm()).toEqual([target, term + 1]);
+  },
+);
+
+it('the target logs a repeated request once', async () => {
+  const { cluster, world, target, transfer } = await stalled(600);
+  const messages: string[] = [];
+  cluster.onLog = (message) => void messages.push(message);
   transfer();
-  await world.advance(300);
-  expect(leaderAndTerm()).toEqual([target, term + 1]);
+  await world.advance(1_000);
+  expect(cluster.leader).toBe(target);
+  expect(messages.filter((message) => message === 'received a leadership transfer')).toHaveLength(1);
 });
