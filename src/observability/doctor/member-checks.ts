@@ -196,7 +196,7 @@ export const frequentElections: Check = ({ reports }) => {
       summary: 'The leader changes often.',
       cause: `One Raft group has changed its leader ${elections} times in the last 15 minutes.`,
       action:
-        'Unless members were restarted, look for a slow disk, a slow link or a busy member, or raise --election-timeout.',
+        'Unless members were restarted or leaders were moved, look for a slow disk, a slow link or a busy member, or raise --election-timeout.',
     },
   ];
 };
