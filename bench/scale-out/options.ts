@@ -59,11 +59,11 @@ export function parseOptions(argv: readonly string[]): Options {
       '--warm-up <n>',
       'requests for each member before the first workload and the gets; others get a fifth',
       positive,
-      25_000,
+      75_000,
     )
     .option('--settle <seconds>', 'real time under load before each run', positive, 0.7)
     .option('--seconds <n>', 'real length of a run', positive, 3)
-    .option('--runs <n>', 'runs of each row, of which the tables have the median', whole, 3)
+    .option('--runs <n>', 'runs of each row, of which the tables have the median', whole, 5)
     .addOption(new Option('--turns <n>', 'the same as --runs').argParser(whole))
     .option('--attempts <n>', 'how often to try a run for which the machine is too busy', whole, 3)
     .option('--no-peer', 'leave out etcd')

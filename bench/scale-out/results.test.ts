@@ -80,6 +80,11 @@ describe('results', () => {
     expect(merge(earlier, [{ ...later, run: { ...later.run, ...change } }]).map(({ value }) => value)).toEqual([3, 4]);
   });
 
+  it('of one version of etcd replace those of another', () => {
+    const earlier = [point('put', 3, 1), { ...point('put', 12, 2), server: 'etcd 3.6.1' }];
+    expect(merge(earlier, [{ ...point('put', 3, 3), server: 'etcd 3.6.2' }]).map(({ value }) => value)).toEqual([1, 3]);
+  });
+
   it('name the callers that their workload really had, and the build', () => {
     const { method, run } = pointOf(
       { part: 'emulated', server: HEXKEEP, members: 3 },

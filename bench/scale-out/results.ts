@@ -64,10 +64,14 @@ export const select = (points: readonly Point[], wanted: Partial<Subject>): Poin
     )
     .sort((a, b) => a.members - b.members);
 
+const productOf = ({ server }: Subject): string => server.replace(/^etcd .*/, 'etcd');
+
 /** Sizes that were measured under different conditions cannot be compared, so they must not share a line of the table. */
 const replaces = (later: Point, earlier: Point): boolean =>
-  (['part', 'server', 'row'] as const).every((key) => later[key] === earlier[key]) &&
+  (['part', 'row'] as const).every((key) => later[key] === earlier[key]) &&
+  productOf(later) === productOf(earlier) &&
   (later.members === earlier.members ||
+    later.server !== earlier.server ||
     (['build', 'node', 'cores'] as const).some((key) => later.run[key] !== earlier.run[key]));
 
 /** Later points replace earlier ones. Refused points are left out. */
