@@ -35,7 +35,7 @@ export const queueMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/client/recipes/saga/runner.ts',
-        find: 'guard: [job.guard(), isSameSaga]',
+        find: 'guard: [job.guard(), isSameSaga, isUnchanged]',
         replace: 'guard: [isSameSaga]',
       },
     ],

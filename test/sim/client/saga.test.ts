@@ -1,41 +1,12 @@
 // The client's sagas on a simulated cluster.
 
 import { expect, it } from 'vitest';
-import {
-  Code,
-  RpcError,
-  type Saga,
-  type SagaStatus,
-  type SagaStep,
-  type Session,
-  textOf,
-} from '../../../src/client/index.js';
+import { Code, RpcError, type SagaStep, textOf } from '../../../src/client/index.js';
 import { Space } from '../../../src/client/recipes/queue/space.js';
 import { readRun, tombstoneOp } from '../../../src/client/recipes/saga/runs.js';
 import { intercept } from '../../support/client-spies.js';
 import { collect, inScene } from './recipe-scene.js';
-
-/** Works until the saga `s` has ended. */
-async function finish(saga: Saga, session: Session): Promise<SagaStatus> {
-  const stop = new AbortController();
-  const worker = saga.work(session, { signal: stop.signal, onError: () => {} });
-  const status = await saga.wait('s');
-  stop.abort();
-  await worker;
-  return status;
-}
-
-/** A step that logs its calls. */
-const logged = (log: string[], name: string, more: Partial<SagaStep> = {}): SagaStep => ({
-  ...more,
-  name,
-  run: (step) => log.push(`${name} ${step.attempt}`) && more.run?.(step),
-  compensate: (step) => log.push(`undo ${name} ${step.attempt}`) && more.compensate?.(step),
-});
-
-const throws = (): never => {
-  throw new Error('declined');
-};
+import { finish, logged, throws } from './saga-steps.js';
 
 it('runs the steps once, passes results on, and keeps only the record', () =>
   inScene(async ({ client, session }) => {
@@ -165,15 +136,6 @@ it('gives the sagas of different namespaces different idempotency keys, and need
       'z%2Fb/s/a/run',
       expect.stringMatching(/^%C3%A4%2Fb\/s\/a\/run\/\d+$/),
     ]);
-  }));
-
-it('does not repeat a step whose result is not JSON', () =>
-  inScene(async ({ client, session }) => {
-    const log: string[] = [];
-    const saga = client.saga.define('b', [logged(log, 'a'), logged(log, 'b', { run: () => 1n })]);
-    await saga.start('s', null);
-    expect((await finish(saga, session)).error).toContain('the result of the step is 1n');
-    expect(log).toEqual(['a 1', 'b 1', 'undo a 1']);
   }));
 
 it('commits a step once if its saga is deleted and started again meanwhile', () =>

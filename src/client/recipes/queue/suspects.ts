@@ -16,7 +16,8 @@ const EXCLUSIVE_MS_MAX = 300_000;
 const DEFERRAL_MS_MIN = 250;
 const DEFERRAL_MS_MAX = 10_000;
 
-const wasLost = ({ error }: JobState): boolean => error === SESSION_LOST || error === SESSION_LOST_AGAIN;
+export const wasLost = ({ error }: Pick<JobState, 'error'>): boolean =>
+  error === SESSION_LOST || error === SESSION_LOST_AGAIN;
 
 /** Whether a ready job is a suspect. Most sessions end for other reasons, so the first retry is not, unless it is the last. */
 export const isSuspect = (state: JobState, attemptsMax: number): boolean =>

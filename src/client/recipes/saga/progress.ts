@@ -10,13 +10,16 @@ export const STUCK = 'stuck';
 /** Forgotten IDs (runs.ts). The key of the empty ID, which no saga has, is put with each, so its version counts them. */
 export const TOMBSTONES = 'forgotten';
 
-/** `stuck` means that a compensation has used up its attempts. The last three states do not change by themselves. */
+/**
+ * `stuck` means that a compensation has used up its attempts, or that a failed step may have taken effect. The last three
+ * states do not change by themselves.
+ */
 export type SagaState = 'running' | 'compensating' | 'completed' | 'compensated' | 'stuck';
 
 export interface SagaStatus<Input = unknown> {
   readonly id: string;
   readonly state: SagaState;
-  /** The step that runs or is compensated next. Undefined once the saga is completed or compensated. */
+  /** The step that runs or is compensated next. Undefined if there is none. */
   readonly step: string | undefined;
   readonly input: Input;
   /** The results of the completed steps, by name. */
@@ -63,6 +66,14 @@ export function afterSuccess<Input>(progress: Progress<Input>, result: unknown):
 export function afterFailure<Input>(progress: Progress<Input>, error: string, includesStep: boolean): Progress<Input> {
   if (progress.state === 'compensating') return { ...progress, state: 'stuck', compensationError: error };
   return compensateFrom({ ...progress, error }, includesStep ? progress.at : progress.at - 1);
+}
+
+/** After the last attempt of a step that may have taken effect. `retry` continues with the steps before it. */
+export function afterDoubt<Input>(progress: Progress<Input>, error: string): Progress<Input> {
+  const { state, steps, at } = progress;
+  if (state === 'compensating') return afterFailure(progress, error, false);
+  const compensationError = `the step ${JSON.stringify(steps[at])} may have taken effect: undo it if it has, and then retry the saga to compensate the earlier steps`;
+  return { ...progress, state: 'stuck', at: at - 1, error, compensationError };
 }
 
 export function statusOf<Input>(id: string, progress: Progress<Input>): SagaStatus<Input> {

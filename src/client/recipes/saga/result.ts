@@ -1,0 +1,30 @@
+// What is stored of a step's result. A step whose function has returned has happened, so no result may make it fail.
+
+import { jsonCopy } from '../../bytes.js';
+
+export interface StorableResult {
+  readonly value: unknown;
+  /** False if the result, or one of its properties, was left out. */
+  readonly isComplete: boolean;
+}
+
+function copyOf(read: () => unknown): StorableResult {
+  try {
+    const value = read();
+    return { value: typeof value === 'bigint' ? value.toString() : jsonCopy('result', value), isComplete: true };
+  } catch {
+    return { value: undefined, isComplete: false };
+  }
+}
+
+/**
+ * A copy of `result` as JSON, or else of those of its properties that JSON can hold. Each is kept or left out as a
+ * whole. So an HTTP client's response keeps its status and body, but not the request with its credentials.
+ */
+export function storable(result: unknown): StorableResult {
+  const whole = copyOf(() => result);
+  if (whole.isComplete || Object.prototype.toString.call(result) !== '[object Object]') return whole;
+  const properties = result as Readonly<Record<string, unknown>>;
+  const entries = Object.keys(properties).map((name) => [name, copyOf(() => properties[name]).value]);
+  return { value: Object.fromEntries(entries), isComplete: false };
+}

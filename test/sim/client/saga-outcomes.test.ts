@@ -1,0 +1,106 @@
+// A saga that ends as compensated has undone every step that has, or may have, taken effect.
+
+import { expect, it } from 'vitest';
+import { Code, RpcError, type SagaStep, textOf } from '../../../src/client/index.js';
+import { intercept, warnings } from '../../support/client-spies.js';
+import { inScene } from './recipe-scene.js';
+import { finish, logged, throws } from './saga-steps.js';
+
+const request: Record<string, unknown> = { authorization: 'secret' };
+request['self'] = request;
+const timeout = (): never => {
+  throw new TypeError('fetch failed', { cause: Object.assign(new Error('no response'), { code: 'ECONNRESET' }) });
+};
+
+it.each([
+  ['an HTTP response', { status: 200, data: { id: 'p1' }, request }, { status: 200, data: { id: 'p1' } }, 1],
+  ['a bigint', 7n, '7', 0],
+  ['a map', new Map([[1, 2]]), undefined, 1],
+  ['a throwing getter', Object.defineProperty({ id: 1 }, 'body', { enumerable: true, get: throws }), { id: 1 }, 1],
+  ['too much', 'x'.repeat(1_600_000), undefined, 1],
+])('completes, and later compensates, a step that returns %s', (_, result, stored, warned) =>
+  inScene(async ({ client, session }) => {
+    const [log, all]: [string[], string[]] = [[], warnings()];
+    const steps = [logged(log, 'a', { run: () => result }), logged(log, 'b', { run: throws })];
+    const saga = client.saga.define('b', steps, { attemptsMax: 1 });
+    await saga.start('s', null);
+    const { state, results } = await finish(saga, session);
+    expect([state, results['a'], log]).toEqual(['compensated', stored, ['a 1', 'b 1', 'undo a 1']]);
+    expect(all).toHaveLength(warned);
+  }),
+);
+
+it.each(['never', 'at once', 'late'])('repeats only the commit of a step if the first is applied %s', (applied) =>
+  inScene(async ({ client, session }) => {
+    const log: string[] = [];
+    let lost: (() => Promise<unknown>) | undefined;
+    const steps = [
+      logged(log, 'a'),
+      logged(log, 'b'),
+      logged(log, 'c', { run: async () => void (applied === 'late' && (await lost?.())) }),
+    ];
+    const saga = client.saga.define('b', steps, { attemptsMax: 1 });
+    await saga.start('s', null);
+    intercept(async ({ success = [] }, send) => {
+      const records = success.some(({ requestPut: put }) => put?.key && textOf(put.key) === 'b/progress/s');
+      if (lost !== undefined || !records) return send();
+      lost = send;
+      if (applied === 'at once') await send();
+      throw new RpcError(Code.deadlineExceeded, 'timed out');
+    });
+    expect([(await finish(saga, session)).state, log]).toEqual(['completed', ['a 1', 'b 1', 'c 1']]);
+    expect((await client.kv.get('b/progress/s'))?.version).toBe(4);
+  }),
+);
+
+const inDoubt: [string, SagaStep['run']][] = [
+  ['gets no response', timeout],
+  ['gets no response, and is then declined', ({ attempt }) => (attempt === 1 ? timeout() : throws())],
+  ['returns, but cannot commit', ({ tx }) => tx.put('receipt', '', { lease: 404n })],
+];
+
+it.each(inDoubt)('is stuck after a step that %s, and compensates the earlier ones on retry', (_, run) =>
+  inScene(async ({ client, session }) => {
+    const log: string[] = [];
+    const saga = client.saga.define('b', [logged(log, 'a'), logged(log, 'b', { run })], { attemptsMax: 2 });
+    await saga.start('s', null);
+    const { state, error, compensationError } = await finish(saga, session);
+    expect([state, compensationError]).toEqual(['stuck', expect.stringContaining('"b" may have taken effect')]);
+    expect(error).not.toContain('may have');
+    await saga.retry('s');
+    expect([(await finish(saga, session)).state, log]).toEqual(['compensated', ['a 1', 'b 1', 'b 2', 'undo a 1']]);
+  }),
+);
+
+it.each([
+  [undefined, 'stuck', ['a 1']],
+  [true, 'compensated', ['a 1', 'undo a 1']],
+  [false, 'compensated', ['a 1']],
+])('with compensateOnFailure %s, is %s after a crash in its last attempt', (compensateOnFailure, state, calls) =>
+  inScene(async ({ client, session, process }) => {
+    const [log, victim]: [string[], Awaited<ReturnType<typeof process>>] = [[], await process('victim')];
+    const more = {
+      run: () => victim.client.close(),
+      ...(compensateOnFailure !== undefined && { compensateOnFailure }),
+    };
+    const define = ({ saga }: typeof client) => saga.define('b', [logged(log, 'a', more)], { attemptsMax: 1 });
+    const saga = define(client);
+    await saga.start('s', null);
+    await expect(define(victim.client).work(victim.session)).rejects.toThrow('abandoned');
+    expect((await finish(saga, session)).state).toBe(state);
+    await saga.retry('s');
+    expect([(await finish(saga, session)).state, log]).toEqual(['compensated', calls]);
+  }),
+);
+
+it('does not commit the writes of a step without its record', () =>
+  inScene(async ({ client, session }) => {
+    const run: SagaStep['run'] = async ({ tx }) => {
+      tx.put('debit', '');
+      await tx.commit();
+    };
+    const saga = client.saga.define('b', [{ name: 'a', run }]);
+    await saga.start('s', null);
+    expect((await finish(saga, session)).error).toContain('must not call tx.commit()');
+    expect(await client.kv.get('debit')).toBeUndefined();
+  }));
