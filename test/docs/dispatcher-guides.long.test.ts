@@ -77,5 +77,5 @@ it('the tests pass with the guard, and one fails without it', { timeout: 60_000 
   expect(await runTests('deploy', 'guard')).toEqual([0, expect.stringContaining('# pass 2')]);
   const file = join(project, 'dispatcher.mjs');
   writeFileSync(file, readFileSync(file, 'utf8').replace('cell.guard(),', ''));
-  expect(await runTests('guard')).toEqual([1, expect.stringContaining('bob has two rides')]);
+  expect(await runTests('guard')).toEqual([1, expect.stringContaining('the old owner assigned bob')]);
 });
