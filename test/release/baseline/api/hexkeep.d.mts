@@ -1,4 +1,8 @@
 import { default as protobuf_2 } from "protobufjs/minimal.js";
+declare interface AcquiredCandidate extends Candidate {
+    readonly isOld: boolean;
+    readonly place: Place;
+}
 declare class Adder {
     #private;
     readonly connection: Connection;
@@ -157,6 +161,7 @@ export declare class Client extends Keys {
     readonly roles: Roles;
     readonly time: Times;
     constructor(options: ConnectionOptions);
+    static fromEnv(options?: Partial<ConnectionOptions>): Client;
     call<Req, ReqInit, Res, ResInit>(method: MethodDescriptor<Req, ReqInit, Res, ResInit>, request: ReqInit, kind: CallKind, options?: CallOptions): Promise<Res>;
     close(): void;
     [Symbol.dispose](): void;
@@ -382,10 +387,6 @@ export declare interface EnqueueOptions extends CallOptions {
     readonly delayMs?: number;
     readonly attemptsMax?: number;
 }
-declare interface Entry extends Candidate {
-    readonly isOld: boolean;
-    readonly place: Place;
-}
 declare interface Event_2 {
     type: EventType;
     kv: KeyValue | undefined;
@@ -496,7 +497,7 @@ export declare abstract class Held {
     #private;
     readonly key: Uint8Array;
     readonly token: number;
-    constructor(candidates: Candidates, entry: Entry, session: Session);
+    constructor(candidates: Candidates, entry: AcquiredCandidate, session: Session);
     get signal(): AbortSignal;
     get held(): boolean;
     guard(): CompareInit;
@@ -689,7 +690,7 @@ declare class Layout {
 }
 export declare class Leadership extends Held {
     #private;
-    constructor(connection: Connection, candidates: Candidates, entry: Entry, session: Session);
+    constructor(connection: Connection, candidates: Candidates, entry: AcquiredCandidate, session: Session);
     proclaim(value: Bytes, options?: CallOptions): Promise<void>;
     resign(options?: CallOptions): Promise<void>;
     [Symbol.asyncDispose](): Promise<void>;
@@ -780,6 +781,7 @@ declare interface MemberInit {
 declare interface MemberSettings extends Handling, Offer {
     readonly joinDelayMs: number;
     readonly loadEveryMs: number;
+    readonly successionMsMax?: number | undefined;
 }
 export declare class MergeableCounter implements AsyncDisposable {
     #private;
@@ -843,6 +845,7 @@ declare interface Offer extends Traits {
     readonly resourcesMax: number | undefined;
     readonly restartDelayMs: number;
     readonly prepares?: boolean;
+    readonly prepareTimeoutMs?: number | undefined;
 }
 export declare const op: {
     get: typeof getOp;
@@ -890,13 +893,14 @@ export declare interface OutboxStatus {
     readonly consumers: number;
     readonly oldest: string | undefined;
 }
-export declare class OwnedResource {
+export declare class OwnedResource<Prepared = unknown> {
     #private;
     readonly id: string;
     readonly key: Uint8Array;
     readonly token: number;
     readonly signal: AbortSignal;
-    constructor(id: string, key: Uint8Array, token: number, signal: AbortSignal, session: Session, meter?: Meter);
+    constructor(id: string, key: Uint8Array, token: number, signal: AbortSignal, session: Session, meter?: Meter, prepared?: Prepared);
+    get prepared(): Prepared;
     get held(): boolean;
     guard(): CompareInit;
     countLoad(amount?: number): void;
@@ -939,7 +943,7 @@ export declare class OwnershipGroup {
     constructor(access: GroupAccess, closed: AbortSignal);
     add(resources: readonly (string | ResourceSpec)[], options?: CallOptions): Promise<void>;
     remove(ids: readonly string[], options?: CallOptions): Promise<void>;
-    join<Prepared = undefined>(options: JoinOptions<Prepared>, run: (resource: OwnedResource, prepared: Prepared) => unknown): Promise<OwnershipWorker>;
+    join<Prepared = undefined>(options: JoinOptions<Prepared>, run: (resource: OwnedResource<Prepared>, prepared: Prepared) => unknown): Promise<OwnershipWorker<Prepared>>;
     drain(name: string, options?: CallOptions): Promise<void>;
     undrain(name: string, options?: CallOptions): Promise<void>;
     status(options?: CallOptions): Promise<GroupStatus>;
@@ -957,13 +961,13 @@ export declare class OwnershipGroup {
         lease: bigint;
     }[]>;
 }
-export declare class OwnershipWorker {
+export declare class OwnershipWorker<Prepared = unknown> {
     #private;
     private constructor();
     static start(access: GroupAccess, settings: WorkerSettings, closed: AbortSignal): Promise<OwnershipWorker>;
     get sync(): Sync;
     get owned(): string[];
-    get(id: string): OwnedResource | undefined;
+    get(id: string): OwnedResource<Prepared> | undefined;
     drain(options?: CallOptions): Promise<void>;
     leave(): Promise<void>;
     [Symbol.asyncDispose](): Promise<void>;
@@ -1142,6 +1146,7 @@ export declare class Region extends Keys {
         readonly hasFailedOver: boolean;
     });
     get hasFailedOver(): boolean;
+    get standbyProblem(): Error | undefined;
     close(): void;
 }
 export declare class RegionalClient implements Disposable {
@@ -1161,6 +1166,7 @@ export declare interface RegionalOptions {
     readonly regions: Readonly<Record<string, RegionOptions>>;
     readonly mirrored?: Readonly<Record<string, string>>;
     readonly counters?: readonly string[];
+    readonly onStandbyProblem?: (problem: Error, region: string) => void;
 }
 export declare class RegionLink implements Disposable {
     #private;

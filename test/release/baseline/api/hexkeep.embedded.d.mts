@@ -1,3 +1,9 @@
+export declare interface ClientProxy {
+    readonly endpoints: readonly string[];
+    disconnect(): void;
+    reconnect(): void;
+    loseResponse(prefix?: string): Promise<void>;
+}
 export declare class EmbeddedCluster implements AsyncDisposable {
     #private;
     private constructor();
@@ -5,6 +11,11 @@ export declare class EmbeddedCluster implements AsyncDisposable {
     get endpoints(): readonly string[];
     stop(index: number): Promise<void>;
     start(index: number): Promise<void>;
+    proxy(): Promise<ClientProxy>;
+    endSession(session: bigint | {
+        readonly lease: bigint;
+    }): Promise<void>;
+    changeLeader(): Promise<void>;
     close(): Promise<void>;
     [Symbol.asyncDispose](): Promise<void>;
 }

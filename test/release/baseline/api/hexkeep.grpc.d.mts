@@ -93,6 +93,27 @@ declare const AlarmType: {
     readonly CORRUPT: 2;
 };
 declare type AlarmType = (typeof AlarmType)[keyof typeof AlarmType];
+declare interface Answer {
+    number: number;
+    fingerprint: number;
+    kind: number;
+    revision: number;
+    response: Uint8Array;
+    copied: number;
+    responseDropped: boolean;
+    bytesInPartition?: number | undefined;
+}
+declare const Answer: Codec<Answer, AnswerInit>;
+declare interface AnswerInit {
+    number?: number | undefined;
+    fingerprint?: number | undefined;
+    kind?: number | undefined;
+    revision?: number | undefined;
+    response?: Uint8Array | undefined;
+    copied?: number | undefined;
+    responseDropped?: boolean | undefined;
+    bytesInPartition?: number | undefined;
+}
 declare interface AnyCodec {
     readonly name: string;
     readonly fields: Readonly<Record<string, Field | readonly [
@@ -580,6 +601,13 @@ export declare const Changes: ServiceClientConstructor<{
         readonly requestStream: false;
         readonly responseStream: true;
     };
+    readonly records: {
+        readonly path: "/hexkeep.changes.v1.Changes/Records";
+        readonly request: Codec<RecordsRequest, RecordsRequestInit>;
+        readonly response: Codec<RecordsResponse, RecordsResponseInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
 }>;
 declare interface ChangesFragment {
     data: Uint8Array;
@@ -595,6 +623,7 @@ declare interface ChangesRequest {
     incarnationId: bigint;
     after: number;
     skipsUnreachable: boolean;
+    skips: number;
 }
 declare const ChangesRequest: Codec<ChangesRequest, ChangesRequestInit>;
 declare interface ChangesRequestInit {
@@ -602,6 +631,7 @@ declare interface ChangesRequestInit {
     incarnationId?: bigint | undefined;
     after?: number | undefined;
     skipsUnreachable?: boolean | undefined;
+    skips?: number | undefined;
 }
 declare interface ChangesStatus {
     clusterId: bigint;
@@ -667,6 +697,21 @@ declare interface ClusterEventInit {
     text?: string | undefined;
     memberId?: bigint | undefined;
     seenBy?: readonly string[] | undefined;
+}
+declare interface ClusterRole {
+    cluster: Counterpart | undefined;
+    state: FailoverState | undefined;
+    isReadOnly: boolean;
+    revision: number;
+    clientIncarnationId: bigint;
+}
+declare const ClusterRole: Codec<ClusterRole, ClusterRoleInit>;
+declare interface ClusterRoleInit {
+    cluster?: CounterpartInit | undefined;
+    state?: FailoverStateInit | undefined;
+    isReadOnly?: boolean | undefined;
+    revision?: number | undefined;
+    clientIncarnationId?: bigint | undefined;
 }
 declare interface Codec<T, I = T> extends AnyCodec {
     empty(): T;
@@ -744,6 +789,28 @@ declare interface ConversionStatusInit {
     remainingBytes?: number | undefined;
     problem?: string | undefined;
 }
+declare interface Counterpart {
+    clusterId: bigint;
+    incarnationId: bigint;
+    urls: string[];
+    regions: string[];
+}
+declare const Counterpart: Codec<Counterpart, CounterpartInit>;
+declare interface CounterpartInit {
+    clusterId?: bigint | undefined;
+    incarnationId?: bigint | undefined;
+    urls?: readonly string[] | undefined;
+    regions?: readonly string[] | undefined;
+}
+declare interface DecidedAnswer {
+    id: WriteId | undefined;
+    answer: Answer | undefined;
+}
+declare const DecidedAnswer: Codec<DecidedAnswer, DecidedAnswerInit>;
+declare interface DecidedAnswerInit {
+    id?: WriteIdInit | undefined;
+    answer?: AnswerInit | undefined;
+}
 declare interface DefragmentRequest {
 }
 declare const DefragmentRequest: Codec<DefragmentRequest, DefragmentRequestInit>;
@@ -793,6 +860,9 @@ declare interface DescribeResponse {
     isStandby: boolean;
     sourceClusterId: bigint;
     sourceIncarnationId: bigint;
+    epoch: number;
+    followedClusterId: bigint;
+    superseded: boolean;
 }
 declare const DescribeResponse: Codec<DescribeResponse, DescribeResponseInit>;
 declare interface DescribeResponseInit {
@@ -805,6 +875,9 @@ declare interface DescribeResponseInit {
     isStandby?: boolean | undefined;
     sourceClusterId?: bigint | undefined;
     sourceIncarnationId?: bigint | undefined;
+    epoch?: number | undefined;
+    followedClusterId?: bigint | undefined;
+    superseded?: boolean | undefined;
 }
 export declare const Diagnostics: ServiceClientConstructor<{
     readonly doctor: {
@@ -1010,6 +1083,55 @@ declare const EventType: {
     readonly DELETE: 1;
 };
 declare type EventType = (typeof EventType)[keyof typeof EventType];
+declare interface ExchangeRequest {
+    sender: ClusterRole | undefined;
+    step: SwitchoverStep;
+    pauseId: number;
+    limitMs: number;
+}
+declare const ExchangeRequest: Codec<ExchangeRequest, ExchangeRequestInit>;
+declare interface ExchangeRequestInit {
+    sender?: ClusterRoleInit | undefined;
+    step?: SwitchoverStep | undefined;
+    pauseId?: number | undefined;
+    limitMs?: number | undefined;
+}
+declare interface ExchangeResponse {
+    role: ClusterRole | undefined;
+    followProblem: string;
+}
+declare const ExchangeResponse: Codec<ExchangeResponse, ExchangeResponseInit>;
+declare interface ExchangeResponseInit {
+    role?: ClusterRoleInit | undefined;
+    followProblem?: string | undefined;
+}
+declare interface FailoverState {
+    epoch: number;
+    counterpart: Counterpart | undefined;
+    standbys: Counterpart[];
+    hasServed: boolean;
+    superseded: boolean;
+    forkRevision: number;
+    lostHistories: number;
+    pause: Pause | undefined;
+    handedOver: boolean;
+    detached: boolean;
+    reloads: boolean;
+}
+declare const FailoverState: Codec<FailoverState, FailoverStateInit>;
+declare interface FailoverStateInit {
+    epoch?: number | undefined;
+    counterpart?: CounterpartInit | undefined;
+    standbys?: readonly CounterpartInit[] | undefined;
+    hasServed?: boolean | undefined;
+    superseded?: boolean | undefined;
+    forkRevision?: number | undefined;
+    lostHistories?: number | undefined;
+    pause?: PauseInit | undefined;
+    handedOver?: boolean | undefined;
+    detached?: boolean | undefined;
+    reloads?: boolean | undefined;
+}
 declare type Field = "bytes" | "string" | "bool" | "number" | "bigint" | Readonly<Record<string, number>> | (() => AnyCodec);
 declare const FilterType: {
     readonly NOPUT: 0;
@@ -1061,6 +1183,7 @@ declare interface GrowthReport {
     splitsAutomatically: boolean;
     indivisible: IndivisiblePartition[];
     crossPartitionWritesPerSecond: number;
+    spaceNeeds: SpaceNeeds[];
 }
 declare const GrowthReport: Codec<GrowthReport, GrowthReportInit>;
 declare interface GrowthReportInit {
@@ -1068,6 +1191,7 @@ declare interface GrowthReportInit {
     splitsAutomatically?: boolean | undefined;
     indivisible?: readonly IndivisiblePartitionInit[] | undefined;
     crossPartitionWritesPerSecond?: number | undefined;
+    spaceNeeds?: readonly SpaceNeedsInit[] | undefined;
 }
 export { grpc };
 declare interface HashKVRequest {
@@ -1146,6 +1270,15 @@ declare interface IndivisiblePartitionInit {
     partition?: number | undefined;
     isLarge?: boolean | undefined;
     reason?: string | undefined;
+}
+declare interface KeyCursor {
+    key: Uint8Array;
+    limit: number;
+}
+declare const KeyCursor: Codec<KeyCursor, KeyCursorInit>;
+declare interface KeyCursorInit {
+    key?: Uint8Array | undefined;
+    limit?: number | undefined;
 }
 declare interface KeyMove {
     from: number;
@@ -1720,6 +1853,17 @@ declare interface LogsResponseInit {
     lines?: readonly string[] | undefined;
     metrics?: string | undefined;
 }
+declare interface LostRevisions {
+    after: number;
+    upTo: number;
+    compactRevision: number;
+}
+declare const LostRevisions: Codec<LostRevisions, LostRevisionsInit>;
+declare interface LostRevisionsInit {
+    after?: number | undefined;
+    upTo?: number | undefined;
+    compactRevision?: number | undefined;
+}
 export declare const Maintenance: ServiceClientConstructor<{
     readonly alarm: {
         readonly path: "/etcdserverpb.Maintenance/Alarm";
@@ -1906,6 +2050,7 @@ declare interface MemberReport {
     conversionProblem: string;
     repair: RepairReport | undefined;
     typicalSyncMs: number;
+    standby: StandbyReport | undefined;
     growth: GrowthReport | undefined;
 }
 declare const MemberReport: Codec<MemberReport, MemberReportInit>;
@@ -1937,6 +2082,7 @@ declare interface MemberReportInit {
     conversionProblem?: string | undefined;
     repair?: RepairReportInit | undefined;
     typicalSyncMs?: number | undefined;
+    standby?: StandbyReportInit | undefined;
     growth?: GrowthReportInit | undefined;
 }
 declare interface MemberSamples {
@@ -2283,6 +2429,19 @@ declare const PartitionSplitResponse: Codec<PartitionSplitResponse, PartitionSpl
 declare interface PartitionSplitResponseInit {
     header?: ResponseHeaderInit | undefined;
     pending?: boolean | undefined;
+}
+declare interface Pause {
+    pauseId: number;
+    standby: Counterpart | undefined;
+    startedMs: number;
+    limitMs: number;
+}
+declare const Pause: Codec<Pause, PauseInit>;
+declare interface PauseInit {
+    pauseId?: number | undefined;
+    standby?: CounterpartInit | undefined;
+    startedMs?: number | undefined;
+    limitMs?: number | undefined;
 }
 declare interface PeerReport {
     memberId: bigint;
@@ -2647,6 +2806,44 @@ declare interface RangeStreamResponseInit {
 }
 declare const Reader: typeof protobuf_2.Reader;
 declare type Reader = protobuf_2.Reader;
+declare interface RecordPage {
+    records: DecidedAnswer[];
+    next: RecordPosition | undefined;
+    isLast: boolean;
+}
+declare const RecordPage: Codec<RecordPage, RecordPageInit>;
+declare interface RecordPageInit {
+    records?: readonly DecidedAnswerInit[] | undefined;
+    next?: RecordPositionInit | undefined;
+    isLast?: boolean | undefined;
+}
+declare interface RecordPosition {
+    group: number;
+    term: number;
+    index: number;
+}
+declare const RecordPosition: Codec<RecordPosition, RecordPositionInit>;
+declare interface RecordPositionInit {
+    group?: number | undefined;
+    term?: number | undefined;
+    index?: number | undefined;
+}
+declare interface RecordsRequest {
+    clusterId: bigint;
+    positions: RecordPosition[];
+}
+declare const RecordsRequest: Codec<RecordsRequest, RecordsRequestInit>;
+declare interface RecordsRequestInit {
+    clusterId?: bigint | undefined;
+    positions?: readonly RecordPositionInit[] | undefined;
+}
+declare interface RecordsResponse {
+    pages: RecordPage[];
+}
+declare const RecordsResponse: Codec<RecordsResponse, RecordsResponseInit>;
+declare interface RecordsResponseInit {
+    pages?: readonly RecordPageInit[] | undefined;
+}
 declare interface RecoveredPartition {
     partition: number;
     voters: bigint[];
@@ -2686,6 +2883,28 @@ declare const RecoveryPhase: {
     readonly RECOVERED: 3;
 };
 declare type RecoveryPhase = (typeof RecoveryPhase)[keyof typeof RecoveryPhase];
+declare interface RejoinRequest {
+    list: KeyCursor | undefined;
+    saved: LostRevisions | undefined;
+}
+declare const RejoinRequest: Codec<RejoinRequest, RejoinRequestInit>;
+declare interface RejoinRequestInit {
+    list?: KeyCursorInit | undefined;
+    saved?: LostRevisionsInit | undefined;
+}
+declare interface RejoinResponse {
+    lost: LostRevisions | undefined;
+    events: Event_2[];
+    next: KeyCursor | undefined;
+    isLoading: boolean;
+}
+declare const RejoinResponse: Codec<RejoinResponse, RejoinResponseInit>;
+declare interface RejoinResponseInit {
+    lost?: LostRevisionsInit | undefined;
+    events?: readonly EventInit[] | undefined;
+    next?: KeyCursorInit | undefined;
+    isLoading?: boolean | undefined;
+}
 declare interface RepairReport {
     completed: number;
     completedMs: number;
@@ -3290,6 +3509,32 @@ declare const SortTarget: {
     readonly VALUE: 4;
 };
 declare type SortTarget = (typeof SortTarget)[keyof typeof SortTarget];
+declare interface SpaceNeed {
+    partition: number;
+    bytes: number;
+    memberId: bigint;
+    lacksDisk: boolean;
+    lackingBytes: number;
+}
+declare const SpaceNeed: Codec<SpaceNeed, SpaceNeedInit>;
+declare interface SpaceNeedInit {
+    partition?: number | undefined;
+    bytes?: number | undefined;
+    memberId?: bigint | undefined;
+    lacksDisk?: boolean | undefined;
+    lackingBytes?: number | undefined;
+}
+declare interface SpaceNeeds {
+    memberIds: bigint[];
+    zone: string;
+    needs: SpaceNeed[];
+}
+declare const SpaceNeeds: Codec<SpaceNeeds, SpaceNeedsInit>;
+declare interface SpaceNeedsInit {
+    memberIds?: readonly bigint[] | undefined;
+    zone?: string | undefined;
+    needs?: readonly SpaceNeedInit[] | undefined;
+}
 declare interface Stage {
     name: string;
     durationMicros: number;
@@ -3314,6 +3559,20 @@ export declare const Standby: ServiceClientConstructor<{
         readonly requestStream: false;
         readonly responseStream: false;
     };
+    readonly exchange: {
+        readonly path: "/hexkeep.standby.v1.Standby/Exchange";
+        readonly request: Codec<ExchangeRequest, ExchangeRequestInit>;
+        readonly response: Codec<ExchangeResponse, ExchangeResponseInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
+    readonly rejoin: {
+        readonly path: "/hexkeep.standby.v1.Standby/Rejoin";
+        readonly request: Codec<RejoinRequest, RejoinRequestInit>;
+        readonly response: Codec<RejoinResponse, RejoinResponseInit>;
+        readonly requestStream: false;
+        readonly responseStream: false;
+    };
 }>;
 declare interface StandbyPromoteRequest {
     force: boolean;
@@ -3324,6 +3583,9 @@ declare interface StandbyPromoteRequest {
     fenceSource: boolean;
     bumpByClock: boolean;
     switchover: boolean;
+    requireSwap: boolean;
+    maxPauseMs: number;
+    detach: boolean;
 }
 declare const StandbyPromoteRequest: Codec<StandbyPromoteRequest, StandbyPromoteRequestInit>;
 declare interface StandbyPromoteRequestInit {
@@ -3335,17 +3597,35 @@ declare interface StandbyPromoteRequestInit {
     fenceSource?: boolean | undefined;
     bumpByClock?: boolean | undefined;
     switchover?: boolean | undefined;
+    requireSwap?: boolean | undefined;
+    maxPauseMs?: number | undefined;
+    detach?: boolean | undefined;
 }
 declare interface StandbyPromoteResponse {
     alreadyPromoted: boolean;
     revision: number;
     warning: string;
+    epoch: number;
+    swapped: boolean;
+    pauseMs: number;
 }
 declare const StandbyPromoteResponse: Codec<StandbyPromoteResponse, StandbyPromoteResponseInit>;
 declare interface StandbyPromoteResponseInit {
     alreadyPromoted?: boolean | undefined;
     revision?: number | undefined;
     warning?: string | undefined;
+    epoch?: number | undefined;
+    swapped?: boolean | undefined;
+    pauseMs?: number | undefined;
+}
+declare interface StandbyReport {
+    problem: string;
+    obstacle: string;
+}
+declare const StandbyReport: Codec<StandbyReport, StandbyReportInit>;
+declare interface StandbyReportInit {
+    problem?: string | undefined;
+    obstacle?: string | undefined;
 }
 declare interface StandbyStatus {
     state: string;
@@ -3357,6 +3637,9 @@ declare interface StandbyStatus {
     problem: string;
     canFenceSource: boolean;
     canSwitchOver: boolean;
+    epoch: number;
+    obstacle: string;
+    warning: string;
 }
 declare const StandbyStatus: Codec<StandbyStatus, StandbyStatusInit>;
 declare interface StandbyStatusInit {
@@ -3369,6 +3652,9 @@ declare interface StandbyStatusInit {
     problem?: string | undefined;
     canFenceSource?: boolean | undefined;
     canSwitchOver?: boolean | undefined;
+    epoch?: number | undefined;
+    obstacle?: string | undefined;
+    warning?: string | undefined;
 }
 declare interface StandbyStatusRequest {
 }
@@ -3539,6 +3825,16 @@ declare interface SurvivingReplicaInit {
     lastIndex?: number | undefined;
     revision?: number | undefined;
 }
+declare const SwitchoverStep: {
+    readonly NONE: 0;
+    readonly PROBE: 1;
+    readonly CHECK: 2;
+    readonly PAUSE: 3;
+    readonly HAND_OVER: 4;
+    readonly RESUME: 5;
+    readonly SKIP: 10;
+};
+declare type SwitchoverStep = (typeof SwitchoverStep)[keyof typeof SwitchoverStep];
 export declare const Time: ServiceClientConstructor<{
     readonly revisionAt: {
         readonly path: "/hexkeep.time.v1.Time/RevisionAt";
@@ -3854,6 +4150,21 @@ declare interface WatchResponseInit {
     cancelReason?: string | undefined;
     fragment?: boolean | undefined;
     events?: readonly EventInit[] | undefined;
+}
+declare interface WriteId {
+    name: string;
+    number: number;
+    settled: number;
+    user: string;
+    isolated: boolean;
+}
+declare const WriteId: Codec<WriteId, WriteIdInit>;
+declare interface WriteIdInit {
+    name?: string | undefined;
+    number?: number | undefined;
+    settled?: number | undefined;
+    user?: string | undefined;
+    isolated?: boolean | undefined;
 }
 declare const Writer: typeof protobuf_2.Writer;
 declare type Writer = protobuf_2.Writer;

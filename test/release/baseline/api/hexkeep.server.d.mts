@@ -72,6 +72,7 @@ declare interface Disk {
     readFile(path: string): Promise<Uint8Array | undefined>;
     remove(path: string): Promise<void>;
     usedBytes(path: string): Promise<number>;
+    readonly temporaryFile?: ((folder: string, label: string) => Promise<TemporaryFile>) | undefined;
 }
 declare interface DiskLock {
     release(): Promise<void>;
@@ -275,7 +276,7 @@ declare interface OrderedStore {
     getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]>;
     batch(): StoreBatch;
     iterate(range: KeyRange): StoreIterator;
-    snapshot(preload?: readonly Uint8Array[]): StoreSnapshot;
+    snapshot(preload?: readonly Uint8Array[], fence?: Uint8Array): StoreSnapshot;
     clear(gte: Uint8Array, lt: Uint8Array): Promise<void>;
     compactRange(gte: Uint8Array, lt: Uint8Array): Promise<void>;
     approximateBytes(gte: Uint8Array, lt: Uint8Array): Promise<number>;
@@ -386,6 +387,13 @@ declare interface StoreSnapshot {
     preloaded(key: Uint8Array): Uint8Array | undefined;
     get(key: Uint8Array): Promise<Uint8Array | undefined>;
     iterate(range: KeyRange): StoreIterator;
+    close(): Promise<void>;
+}
+declare interface TemporaryFile {
+    readonly path: string;
+    readonly size: number;
+    append(data: Uint8Array): Promise<void>;
+    read(position: number, bytes: number): Promise<Buffer>;
     close(): Promise<void>;
 }
 declare interface Timer {
