@@ -14,6 +14,7 @@ import type {
   ClientEnvironment,
   ClientTimer,
 } from '../../src/client/connection/environment.js';
+import { secureRandom } from '../../src/client/connection/random.js';
 import { NO_CONNECTION, statusError } from '../../src/client/connection/status-error.js';
 import type { createSecurer, Securer } from '../../src/client/connection/tls.js';
 import { Code, type RpcError } from '../../src/errors.js';
@@ -209,7 +210,7 @@ class Http2Channel implements Channel {
 /** `securerOf` is needed if an endpoint uses TLS. It is a parameter so that other commands do not load the verifier. */
 export const http2Environment = (securerOf?: typeof createSecurer): ClientEnvironment => ({
   nowMs,
-  random: () => Math.random(),
+  random: secureRandom,
   after: startTimer,
   defer: (fn) => void setImmediate(fn),
   channel(address, settings, onChange) {

@@ -70,7 +70,15 @@ const PURE_NAMES: Readonly<Record<string, ReadonlySet<string>>> = {
 };
 const LAYER_MODULES: Readonly<Record<string, ReadonlySet<string>>> = {
   proto: new Set(['long', 'protobufjs/minimal.js']),
-  client: new Set(['@grpc/grpc-js', 'node:events', 'node:module', 'node:net', 'node:tls']),
+  client: new Set([
+    '@grpc/grpc-js',
+    'node:async_hooks',
+    'node:crypto',
+    'node:events',
+    'node:module',
+    'node:net',
+    'node:tls',
+  ]),
   [X509]: new Set(['node:crypto', 'node:fs', 'node:net', 'node:path', 'node:tls']),
   server: new Set(['protobufjs', 'protobufjs/ext/descriptor.js']),
   observability: new Set(['prom-client']),

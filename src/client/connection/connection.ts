@@ -170,7 +170,7 @@ export class EndpointsConnection implements OwnConnection {
     this.#pipelining = options.pipelining ?? true;
     this.#onAttempt = options.onAttempt;
     this.#tracer = options.tracer;
-    this.#writes = new WriteNames(() => environment.random());
+    this.#writes = new WriteNames(environment);
   }
 
   get closed(): boolean {

@@ -54,7 +54,7 @@ export interface ClientEnvironment {
   nowMs(): number;
   /** Returns milliseconds since 1970, for due times that processes share. Default: the system's clock. */
   wallMs?(): number;
-  /** Returns a uniformly distributed number in [0, 1). */
+  /** Returns a uniformly distributed number in [0, 1). Identities are drawn from it, so no two processes may get the same ones. */
   random(): number;
   after(delayMs: number, fn: () => void): ClientTimer;
   /** Runs `fn` after the work that is already queued in this tick of the event loop. */

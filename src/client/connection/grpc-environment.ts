@@ -17,12 +17,13 @@ import type {
 } from './environment.js';
 import { createCredentials } from './grpc-credentials.js';
 import { grpc } from './grpc-js.js';
+import { secureRandom } from './random.js';
 import { PUSHBACK_TRAILER, statusError } from './status-error.js';
 
 export const grpcEnvironment: Required<ClientEnvironment> = {
   nowMs: () => performance.now(),
   wallMs: () => Date.now(),
-  random: () => Math.random(),
+  random: secureRandom,
   after: startTimer,
   defer: (fn) => void setImmediate(fn),
   channel: (address, settings, onChange) => new GrpcChannel(address, settings, onChange),

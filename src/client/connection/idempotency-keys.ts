@@ -1,9 +1,11 @@
 // Generates idempotency keys, by which a server tells a retry from a new write (docs/reference/library-details.md).
 
 import { IDEMPOTENCY_KEY, IDEMPOTENCY_SETTLED } from '../../../proto/metadata.js';
-import type { CallMetadata } from './environment.js';
+import type { CallMetadata, ClientEnvironment } from './environment.js';
 
 const NAME_LENGTH = 12;
+/** A process that has not written for this long may have been cloned from a memory snapshot meanwhile. */
+const IDLE_MS_MAX = 1_000;
 
 /** A write that is in flight until `end` is called. */
 export interface NamedWrite {
@@ -12,36 +14,24 @@ export interface NamedWrite {
   end(): void;
 }
 
-export class WriteNames {
-  readonly #random: () => number;
-  #name: string | undefined;
+/** The keys `NAME.1`, `NAME.2` and so on. Two processes with the same name would get each other's responses. */
+class Series {
+  readonly #name: string;
   #next = 1;
   /** The sequence numbers of the writes in flight. They are in ascending order, because a Set keeps insertion order. */
   readonly #inFlight = new Set<number>();
 
-  /**
-   * `random` is uniform in [0, 1). It generates the client ID; two clients with the same ID would get each other's
-   * responses.
-   */
-  constructor(random: () => number) {
-    this.#random = random;
+  constructor(name: string) {
+    this.#name = name;
   }
 
-  get #clientId(): string {
-    const letter = (): string => Math.floor(this.#random() * 36).toString(36);
-    this.#name ??= Array.from({ length: NAME_LENGTH }, letter).join('');
-    return this.#name;
-  }
-
-  /** `key` is the caller's own idempotency key, which also lets another process retry the write. */
-  begin(key: string | undefined): NamedWrite {
-    if (key !== undefined) return { metadata: { [IDEMPOTENCY_KEY]: key }, end: () => {} };
+  begin(): NamedWrite {
     const number = this.#next++;
     this.#inFlight.add(number);
-    const names = this;
+    const series = this;
     return {
       get metadata() {
-        return { [IDEMPOTENCY_KEY]: `${names.#clientId}.${number}`, [IDEMPOTENCY_SETTLED]: String(names.#settled) };
+        return { [IDEMPOTENCY_KEY]: `${series.#name}.${number}`, [IDEMPOTENCY_SETTLED]: String(series.#settled) };
       },
       end: () => void this.#inFlight.delete(number),
     };
@@ -51,5 +41,35 @@ export class WriteNames {
   get #settled(): number {
     const [oldest = this.#next] = this.#inFlight;
     return oldest - 1;
+  }
+}
+
+type Environment = Pick<ClientEnvironment, 'nowMs' | 'wallMs' | 'random'>;
+
+export class WriteNames {
+  readonly #environment: Environment;
+  #series: Series | undefined;
+  /** When the last write began. Platforms differ in which of the two clocks shows that a process was suspended. */
+  #lastMs = 0;
+  #lastWallMs = 0;
+
+  constructor(environment: Environment) {
+    this.#environment = environment;
+  }
+
+  /** `key` is the caller's own idempotency key, which also lets another process retry the write. */
+  begin(key: string | undefined): NamedWrite {
+    if (key !== undefined) return { metadata: { [IDEMPOTENCY_KEY]: key }, end: () => {} };
+    const nowMs = this.#environment.nowMs();
+    const wallMs = this.#environment.wallMs?.() ?? 0;
+    const idleMs = Math.max(Math.abs(nowMs - this.#lastMs), Math.abs(wallMs - this.#lastWallMs));
+    this.#lastMs = nowMs;
+    this.#lastWallMs = wallMs;
+    if (this.#series === undefined || idleMs > IDLE_MS_MAX) this.#series = new Series(this.#newName());
+    return this.#series.begin();
+  }
+
+  #newName(): string {
+    return Array.from({ length: NAME_LENGTH }, () => Math.floor(this.#environment.random() * 36).toString(36)).join('');
   }
 }
