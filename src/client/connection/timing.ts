@@ -106,6 +106,10 @@ const REFUSALS: ReadonlySet<Code> = new Set([
  */
 export const isRefused = (error: unknown): boolean => error instanceof RpcError && REFUSALS.has(error.code);
 
+/** Whether the error of a write shows that it was not applied, and never will be. */
+export const hadNoEffect = (error: unknown): boolean =>
+  error instanceof RpcError && (error.retryable || isRefused(error));
+
 /** Sends a request until it gets a response or `signal` aborts. The request must be safe to apply more than once. */
 export async function persistently<T>(
   environment: ClientEnvironment,

@@ -2,10 +2,11 @@
 
 import { createHash } from 'node:crypto';
 import { KVService, LeaseService, type PutRequestInit, type PutResponse } from '../../../proto/gen/rpc.js';
-import { Code, errors, RpcError } from '../../errors.js';
+import { Code, errors, type RpcError } from '../../errors.js';
 import type { Connection } from '../connection/connection.js';
 import type { CallOptions } from '../connection/options.js';
 import { sharingTimeout } from '../connection/serial.js';
+import { hadNoEffect, isRefused } from '../connection/timing.js';
 
 const SALT_MAX = 2 ** 31 - 1;
 
@@ -19,17 +20,26 @@ function newLease(key: Uint8Array, random: number): bigint {
   return (BigInt(salt) << 32n) | keyHash(key, salt);
 }
 
-/** Whether `putExpiring`, in any client, created this lease for this key. If so, no other key is attached to it. */
+/** Whether `putExpiring`, in any client, created this lease for this key. */
 const isLeaseOfKey = (lease: bigint, key: Uint8Array): boolean =>
   lease > 0n && (lease & 0xffff_ffffn) === keyHash(key, Number(lease >> 32n));
 
-/** Whether the server rejected the request, which shows that the server is reachable. */
-const isRefused = ({ code }: RpcError): boolean =>
-  code !== Code.deadlineExceeded && code !== Code.canceled && code !== Code.unavailable;
+/** Revokes a lease that has no keys. A program may have attached other keys to the lease of one that it has read. */
+async function revokeIfUnused(connection: Connection, ID: bigint): Promise<void> {
+  try {
+    const { TTL, keys } = await connection.unary(LeaseService.leaseTimeToLive, { ID, keys: true }, 'read');
+    // Revocation is idempotent, so it is retried like a read.
+    if (TTL >= 0 && keys.length === 0) await connection.unary(LeaseService.leaseRevoke, { ID }, 'read');
+  } catch {
+    // The lease expires anyway.
+  }
+}
 
 /**
- * Writes `put.key` with a new lease of `ttlSeconds`, and revokes the lease of an earlier such put of the key. If the
- * put fails, the new lease is revoked, which also deletes the key if it was written.
+ * Writes `put.key` with a new lease of `ttlSeconds`, and revokes the lease of an earlier such put of the key.
+ *
+ * Invariant: the new lease is not revoked while the put may have been applied, or may still be, because that would delete
+ * the key.
  */
 export async function putExpiring(
   connection: Connection,
@@ -38,29 +48,29 @@ export async function putExpiring(
   options: CallOptions,
 ): Promise<PutResponse> {
   const { environment } = connection;
-  const { key } = put;
+  // The caller may reuse its buffers while the lease is granted.
+  const [key, value] = [Buffer.from(put.key), put.value && Buffer.from(put.value)];
   const lease = newLease(key, environment.random());
-  // Revoking a lease and granting one with a chosen ID are both idempotent, so they are retried like reads.
-  const revoke = (ID: bigint): Promise<void> =>
-    connection.unary(LeaseService.leaseRevoke, { ID }, 'read').then(
-      () => {},
-      () => {}, // The lease expires anyway.
-    );
   const remainingOptions = sharingTimeout(environment, options);
+  let isSent = false;
   try {
+    // Granting a lease with a chosen ID is idempotent, so it is retried like a read.
     await connection
       .unary(LeaseService.leaseGrant, { TTL: ttlSeconds, ID: lease }, 'read', options)
       .catch((error: RpcError) => {
         if (!errors.leaseExists.is(error)) throw error;
       });
-    const success = [{ requestRange: { key, keysOnly: true } }, { requestPut: { ...put, lease } }];
+    const success = [{ requestRange: { key, keysOnly: true } }, { requestPut: { ...put, key, value, lease } }];
+    isSent = true;
     const { header, responses } = await connection.unary(KVService.txn, { success }, 'once', remainingOptions());
     const previousLease = responses[0]?.responseRange?.kvs[0]?.lease ?? 0n;
-    if (previousLease !== lease && isLeaseOfKey(previousLease, key)) void revoke(previousLease);
+    if (previousLease !== lease && isLeaseOfKey(previousLease, key)) void revokeIfUnused(connection, previousLease);
     return { header, prevKv: responses[1]?.responsePut?.prevKv };
   } catch (error) {
-    const revoked = revoke(lease);
-    if (error instanceof RpcError && isRefused(error)) await revoked;
+    // After a response, the put is no longer in flight, and the keys of the lease show whether it was applied.
+    const hasResponse = isRefused(error) || (error as RpcError).code === Code.resourceExhausted;
+    if (hasResponse) await revokeIfUnused(connection, lease);
+    else if (!isSent || hadNoEffect(error)) void revokeIfUnused(connection, lease);
     throw error;
   }
 }
