@@ -51,6 +51,7 @@ const TAKES = {
   staleness: ['zero', 'whole'],
   id: ['bigint'],
   text: texts,
+  name: ['text'],
   texts: ['array'],
   callback: ['function'],
   nothing: [],
@@ -61,7 +62,7 @@ type Takes = keyof typeof TAKES;
 
 type Options = Readonly<Record<string, Takes>>;
 const call: Options = { timeoutMs: 'ms', signal: 'nothing' };
-const write: Options = { ...call, idempotencyKey: 'text' };
+const write: Options = { ...call, idempotencyKey: 'name' };
 const get: Options = {
   ...call,
   maxStalenessMs: 'staleness',

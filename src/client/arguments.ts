@@ -3,6 +3,7 @@
 
 import { inspect, types } from 'node:util';
 import type { AnyCodec, Field } from '../../proto/wire.js';
+import { warnUnprotected } from './warnings.js';
 
 /** A type of argument. `takes` describes the accepted values in error messages. */
 export interface Kind {
@@ -10,7 +11,18 @@ export interface Kind {
   readonly accepts: (value: unknown) => boolean;
   /** Error messages do not show the value of a secret argument. */
   readonly isSecret?: boolean;
+  /** Set for an option that protects a write or bounds its life: whether this value is the same as leaving it out. */
+  readonly isVoid?: (value: unknown) => boolean;
 }
+
+/**
+ * Marks an option that protects a write or bounds its life. `checkOptions` warns if it is present but undefined, as in
+ * `guard: lock?.guard()`, or empty. It cannot refuse that, because a correct program may pass an optional value on.
+ */
+export const protective = (kind: Kind, isEmpty?: (value: unknown) => boolean): Kind => ({
+  ...kind,
+  isVoid: (value) => value === undefined || isEmpty?.(value) === true,
+});
 
 /** Maps each option of an interface to its kind. The compiler reports options that are missing. */
 export type Fields<T> = { readonly [Name in keyof T]-?: Kind };
@@ -68,6 +80,8 @@ export const id: Kind = {
   takes: 'a bigint of 64 bits, such as 7n',
   accepts: (value) => typeof value === 'bigint' && value >= ID_MIN && value <= ID_MAX,
 };
+/** The lease to which a key is attached. The server takes 0 for no lease. */
+export const keyLease: Kind = protective(id, (value) => value === 0n);
 export const bytes: Kind = { takes: 'bytes (a Uint8Array)', accepts: types.isUint8Array };
 export const pem: Kind = {
   takes: 'a string or bytes in PEM',
@@ -93,7 +107,9 @@ export const method: Kind = {
 /** Accepts a held lock or leadership, or any object with its key and fencing token. */
 export const tokenHolder: Kind = {
   takes: 'a held lock or leadership, or an object with its key and token',
-  accepts: (value) => typeof value === 'object' && value !== null && 'key' in value && 'token' in value,
+  // A comparison with the token 0 would hold while nobody has the lock.
+  accepts: (value) =>
+    typeof value === 'object' && value !== null && 'key' in value && 'token' in value && value.token !== 0,
 };
 
 export const oneOf = (...values: readonly string[]): Kind => ({
@@ -131,7 +147,9 @@ export function checkOptions<T>(options: unknown, fields: Fields<T>, name = 'opt
   check(name, options, record);
   for (const [option, value] of Object.entries(options as object)) {
     if (!Object.hasOwn(fields, option)) throw unknown(name, option, Object.keys(fields));
-    checkOption(`${name}.${option}`, value, fields[option as keyof T]);
+    const kind = fields[option as keyof T];
+    checkOption(`${name}.${option}`, value, kind);
+    if (kind.isVoid?.(value) === true) warnUnprotected(`${name}.${option} is ${describeValue(value)}`);
   }
 }
 

@@ -1,6 +1,7 @@
 // What a client, a namespace and a region have in common: keys, watches and recipes.
 
 import { checkOptions, refuseOptions, signal } from './arguments.js';
+import { atomically } from './atomically.js';
 import type { Bytes } from './bytes.js';
 import type { Connection } from './connection/connection.js';
 import { Kv } from './kv.js';
@@ -14,7 +15,7 @@ import { Ownership } from './recipes/ownership/ownership.js';
 import { Queues } from './recipes/queue/queue.js';
 import { Registry } from './recipes/registry/registry.js';
 import { Sagas } from './recipes/saga/saga.js';
-import { atomically, type StmAttempt, type StmOptions } from './stm.js';
+import type { StmAttempt, StmOptions } from './stm.js';
 import { type CacheOptions, cacheOptions, type Followed, NearCache, snapshotThenWatch } from './watch/near-cache.js';
 import { Watches } from './watch/watch.js';
 

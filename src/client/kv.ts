@@ -3,7 +3,17 @@
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { KVService, type RangeRequestInit, type RangeResponse } from '../../proto/gen/rpc.js';
 import { clientErrors, errors } from '../errors.js';
-import { check, checkOptions, type Fields, flag, id, refuseOptions, ttl, wholeNumber } from './arguments.js';
+import {
+  check,
+  checkOptions,
+  type Fields,
+  flag,
+  keyLease,
+  protective,
+  refuseOptions,
+  ttl,
+  wholeNumber,
+} from './arguments.js';
 import { type Bytes, FROM_KEY, jsonOf, jsonText, prefixRange, textOf, toBytes } from './bytes.js';
 import type { Connection } from './connection/connection.js';
 import {
@@ -49,8 +59,8 @@ const scanOptions = { ...getOptions, pageKeys: wholeNumber };
 const rangeOptions: Fields<RangeOptions> = { ...readOptions, ...rangeSelection };
 const putOptions: Fields<PutOptions> = {
   ...writeOptions,
-  ttlSeconds: ttl,
-  lease: id,
+  ttlSeconds: protective(ttl),
+  lease: keyLease,
   keepLease: flag,
   keepValue: flag,
   prevKv: flag,
@@ -195,7 +205,7 @@ export class Kv {
   async add(key: Bytes, delta: number | bigint, options: AddOptions = {}): Promise<{ revision: number; sum: bigint }> {
     checkOptions(options, addOptions);
     const { min, max, ...write } = options;
-    const success = [op.add(key, delta, { min, max } as SumBounds)];
+    const success = [op.add(key, delta, { ...(min !== undefined && { min }), ...(max !== undefined && { max }) })];
     const { header, responses } = await this.#connection
       .unary(KVService.txn, { success }, 'once', write)
       .catch((error: unknown) => {

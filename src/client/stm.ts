@@ -1,30 +1,18 @@
-// Software transactional memory: a function reads and writes keys, the commit verifies that nothing it read has changed, and a
-// conflict runs the function again.
+// Software transactional memory: an attempt reads and writes keys, and its commit verifies that nothing it read has changed.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
-import { Compare, type CompareInit, type RequestOpInit } from '../../proto/gen/rpc.js';
+import type { CompareInit, RequestOpInit } from '../../proto/gen/rpc.js';
 import { Code, clientErrors, errors, RpcError } from '../errors.js';
-import {
-  callback,
-  check,
-  checkMessage,
-  checkOptions,
-  type Fields,
-  flag,
-  id,
-  type Kind,
-  record,
-  trailingOptions,
-  wholeNumber,
-} from './arguments.js';
+import { callback, check, checkOptions, flag, type Kind, keyLease, trailingOptions } from './arguments.js';
 import { type Bytes, nameOf, toBytes } from './bytes.js';
-import { withCallerStack } from './caller-stack.js';
+import { callSafely } from './callbacks.js';
 import type { Connection } from './connection/connection.js';
 import { type CallOptions, callOptions } from './connection/options.js';
-import { pause, withEither } from './connection/timing.js';
+import { hadNoEffect, withEither } from './connection/timing.js';
 import { resolveGuard } from './guard.js';
 import type { Kv } from './kv.js';
 import { op, when } from './txn.js';
+import { warnOnce } from './warnings.js';
 
 /** `timeoutMs` applies to each request of an attempt. Use `signal` to limit the whole transaction. */
 export interface StmOptions extends CallOptions {
@@ -37,15 +25,19 @@ export interface StmOptions extends CallOptions {
   readonly guard?: CompareInit | readonly CompareInit[];
 }
 
-const comparisons: Kind = {
-  takes: 'a comparison such as lock.guard(), or an array of comparisons',
-  accepts: (value) => [value].flat().every((one) => record.accepts(one) && !('token' in (one as object))),
-};
-const stmOptions: Fields<StmOptions> = { ...callOptions, attemptsMax: wholeNumber, guard: comparisons };
-
-const PAUSE_MS_MIN = 2;
-const PAUSE_MS_MAX = 200;
 const LATE_WRITE = 'a put or delete is not part of the commit, which has begun: await all work inside atomically';
+const NOT_AWAITED =
+  'the function of atomically wrote after it had returned, so its writes are not committed: is an await missing?';
+const ENDED = 'the attempt has ended: use it only inside the function of atomically';
+
+type Read = Pick<KeyValue, 'value' | 'modRevision' | 'lease'>;
+
+/** What one commit sends. It may take several requests, and none of them may include a later write. */
+interface Batch {
+  readonly writes: ReadonlyMap<string, Write>;
+  readonly parts: readonly StmPart[];
+  readonly guards: readonly CompareInit[];
+}
 
 interface Write {
   readonly key: Uint8Array;
@@ -73,24 +65,50 @@ export const stmAttempt: Kind = {
 };
 
 /**
+ * Throws TypeError unless `attempt` commits to the keys that `connection` reaches. Otherwise a recipe's job or message
+ * would be written where no worker looks for it.
+ */
+export function checkAttempt(attempt: StmAttempt, connection: Connection): void {
+  check('attempt', attempt, stmAttempt);
+  const own = attempt.connection;
+  if (own === undefined || own === connection) return;
+  const [ours, theirs] = [own, connection].map(({ namespace }) => nameOf(namespace?.prefix ?? Buffer.of()));
+  if (ours !== theirs)
+    throw new TypeError('the attempt belongs to another namespace: call atomically in that of the recipe');
+  if ((own.namespace?.root ?? own) === (connection.namespace?.root ?? connection)) return;
+  const [cluster, other] = [own.binding?.clusterId, connection.binding?.clusterId];
+  if (cluster === undefined || other === undefined)
+    warnOnce('HEXKEEP_OTHER_CLIENT', 'the attempt belongs to another client: both must use the same cluster');
+  else if (cluster !== other)
+    throw new TypeError('the attempt belongs to another cluster: call atomically with the client of the recipe');
+}
+
+/**
  * The reads and writes of one attempt. Reads may overlap. All of them see the revision of the first response, plus the
  * writes that the attempt made before the read was called.
  *
- * Await all work inside the action. A `put` or `delete` after the commit has begun is not committed, and emits the
- * process warning HEXKEEP_LATE_WRITE.
+ * Await all work inside the action. If it returns during a read, and a write follows that read, nothing is committed and
+ * `atomically` rejects with TypeError. An even later write is not committed, and emits the process warning
+ * HEXKEEP_LATE_WRITE.
  */
 export class StmAttempt {
   readonly #kv: Kv;
   readonly #options: CallOptions;
-  readonly #guards: CompareInit[];
-  /** Invariant: each entry is the state of its key at `#revision`. */
-  readonly #reads = new Map<string, KeyValue | undefined>();
+  readonly #guards: readonly CompareInit[];
+  /** Invariant: each entry is the state of its key at `#revision`, or after this attempt's own commit of the key. */
+  readonly #reads = new Map<string, Read | undefined>();
+  readonly #reading = new Set<Promise<void>>();
   readonly #writes = new Map<string, Write>();
+  /** Invariant: these writes, and `#included`, have not taken effect, unless `#unknownOutcome` is set. */
+  readonly #uncommitted = new Map<string, Write>();
   readonly #included: ((options: CallOptions) => StmPart | Promise<StmPart>)[] = [];
-  #parts: readonly StmPart[] = [];
-  #hasEnded = false;
-  /** What `commit` sends. It may take several requests, and none of them may include a later write. */
-  #committed: ReadonlyMap<string, Write> = new Map();
+  #changes = 0;
+  /** `standalone` is an attempt that a program has constructed itself. */
+  #phase: 'standalone' | 'running' | 'ended' = 'standalone';
+  #connection: Connection | undefined;
+  #lastCommit: Promise<boolean> | undefined;
+  #hasCommitted = false;
+  #unknownOutcome: RpcError | undefined;
   #warnsOfWrite = false;
   /** 0 until the first response, and constant afterwards. */
   #revision = 0;
@@ -99,6 +117,49 @@ export class StmAttempt {
     this.#kv = kv;
     this.#options = options;
     this.#guards = guards.map(resolveGuard);
+  }
+
+  /** @internal */
+  get connection(): Connection | undefined {
+    return this.#connection;
+  }
+
+  /** @internal */
+  get mayHaveWritten(): boolean {
+    return this.#hasCommitted || this.#unknownOutcome !== undefined;
+  }
+
+  /** Runs `action` and commits. Resolves to undefined after a conflict. No commit is in flight afterwards. @internal */
+  async run<T>(
+    connection: Connection,
+    action: (attempt: StmAttempt) => Promise<T> | T,
+  ): Promise<{ readonly result: T } | undefined> {
+    this.#connection = connection;
+    this.#phase = 'running';
+    let result: T;
+    try {
+      result = await action(this);
+      if (this.#reading.size > 0) await this.#refuseLateWrites(connection);
+    } catch (error) {
+      this.#phase = 'ended';
+      await this.#lastCommit?.catch(() => {});
+      throw error;
+    }
+    this.#phase = 'ended';
+    // The action's own commit decides, even if the action has ignored its outcome.
+    if (this.#lastCommit !== undefined && !(await this.#lastCommit)) return undefined;
+    this.#lastCommit = this.#commit();
+    return (await this.#lastCommit) ? { result } : undefined;
+  }
+
+  /** A read in flight may belong to a function that was not awaited. To commit without its writes would not be atomic. */
+  async #refuseLateWrites({ environment }: Connection): Promise<void> {
+    const changes = this.#changes;
+    while (this.#reading.size > 0) {
+      await Promise.allSettled(this.#reading);
+      await new Promise<void>((resolve) => environment.defer(resolve));
+      if (this.#changes !== changes) throw new TypeError(NOT_AWAITED);
+    }
   }
 
   /** The value of a key, or undefined if the key does not exist. */
@@ -110,7 +171,11 @@ export class StmAttempt {
     const name = nameOf(bytes);
     const written = this.#writes.get(name);
     if (written !== undefined) return written.value;
-    if (!this.#reads.has(name)) await this.#read(bytes, name, options);
+    if (!this.#reads.has(name)) {
+      const reading = this.#read(bytes, name, options);
+      this.#reading.add(reading);
+      await reading.finally(() => this.#reading.delete(reading));
+    }
     return this.#reads.get(name)?.value;
   }
 
@@ -143,19 +208,20 @@ export class StmAttempt {
    */
   put(key: Bytes, value: Bytes, options: { readonly lease?: bigint; readonly keepLease?: boolean } = {}): void {
     const bytes = toBytes(key);
-    checkOptions(options, { lease: id, keepLease: flag });
+    checkOptions(options, { lease: keyLease, keepLease: flag });
     if (options.lease !== undefined && options.keepLease === true)
       throw new TypeError('options.lease and options.keepLease are mutually exclusive');
     const name = nameOf(bytes);
     const lease = options.lease ?? (options.keepLease === false ? 0n : this.#writes.get(name)?.lease);
-    this.#write(name, { key: bytes, value: toBytes(value, 'value'), lease });
+    // The caller may reuse its buffers before the commit.
+    this.#write(name, { key: Buffer.from(bytes), value: Buffer.from(toBytes(value, 'value')), lease });
   }
 
   delete(key: Bytes): void;
   delete(key: Bytes, ...rest: unknown[]): void {
     const bytes = toBytes(key);
     trailingOptions(rest, {});
-    this.#write(nameOf(bytes), { key: bytes, value: undefined, lease: 0n });
+    this.#write(nameOf(bytes), { key: Buffer.from(bytes), value: undefined, lease: 0n });
   }
 
   #write(name: string, write: Write): void {
@@ -163,6 +229,8 @@ export class StmAttempt {
     if (this.#warnsOfWrite) process.emitWarning(LATE_WRITE, { code: 'HEXKEEP_LATE_WRITE' });
     this.#warnsOfWrite = false;
     this.#writes.set(name, write);
+    this.#uncommitted.set(name, write);
+    this.#changes++;
   }
 
   /**
@@ -171,24 +239,36 @@ export class StmAttempt {
    */
   include(part: (options: CallOptions) => StmPart | Promise<StmPart>): void {
     check('part', part, callback);
-    if (this.#hasEnded) throw new TypeError('the attempt has ended: use it only inside the function of atomically');
+    if (this.#phase === 'ended' || (this.#phase === 'standalone' && this.#lastCommit !== undefined))
+      throw new TypeError(ENDED);
     this.#included.push(part);
+    this.#changes++;
   }
 
-  /** Resolves to false if a key that was read has changed. Rejects with FAILED_PRECONDITION if a guard does not hold. */
+  /**
+   * Commits the writes so far, each of which takes effect once. Resolves to false if a key that was read has changed.
+   * Rejects with FAILED_PRECONDITION if a guard does not hold.
+   *
+   * @deprecated `atomically` commits when its function returns. Writes after this call are not atomic with earlier ones.
+   */
   async commit(): Promise<boolean> {
-    this.#hasEnded = true;
-    if (this.#included.length > 0) this.#parts = await Promise.all(this.#included.map((part) => part(this.#options)));
-    this.#committed = new Map(this.#writes);
-    this.#warnsOfWrite = true;
-    this.#guards.push(...this.#parts.flatMap(({ guard = [] }) => guard));
+    if (this.#phase === 'ended') return this.#lastCommit ?? Promise.reject(new TypeError(ENDED));
+    const commit = (): Promise<boolean> => this.#commit();
+    this.#lastCommit = this.#lastCommit?.then(commit, commit) ?? commit();
+    return this.#lastCommit;
+  }
+
+  async #commit(): Promise<boolean> {
+    if (this.#unknownOutcome !== undefined) throw this.#unknownOutcome;
+    const parts =
+      this.#included.length === 0 ? [] : await Promise.all(this.#included.map((part) => part(this.#options)));
+    const writes = new Map(this.#uncommitted);
+    const guards = [...this.#guards, ...parts.flatMap(({ guard = [] }) => guard)];
+    this.#warnsOfWrite = this.#phase !== 'running';
     // An attempt without writes cannot conflict, because all its reads saw one revision.
-    const isReadOnly = this.#writes.size === 0 && this.#parts.length === 0;
-    if (!isReadOnly && (await this.#commitWrites())) {
-      for (const { onCommit } of this.#parts) onCommit?.();
-      return true;
-    }
-    await this.#checkGuards();
+    const isReadOnly = writes.size === 0 && parts.length === 0;
+    if (isReadOnly ? this.#hasCommitted : await this.#commitWrites({ writes, parts, guards })) return true;
+    await this.#checkGuards(guards);
     return isReadOnly;
   }
 
@@ -197,23 +277,23 @@ export class StmAttempt {
    * about keys that it has not read. The commit assumes that those have no lease and verifies that, so the usual case
    * needs no additional request.
    */
-  async #commitWrites(): Promise<boolean> {
-    const unread = [...this.#committed].flatMap(([name, write]) =>
+  async #commitWrites(batch: Batch): Promise<boolean> {
+    const unread = [...batch.writes].flatMap(([name, write]) =>
       write.lease === undefined && !this.#reads.has(name) ? [write] : [],
     );
     try {
-      const first = await this.#send(new Map(unread.map((write) => [write, 0n])), true);
+      const first = await this.#send(batch, new Map(unread.map((write) => [write, 0n])), true);
       if (first.succeeded || [...first.leases.values()].every((lease) => lease === 0n)) return first.succeeded;
-      return (await this.#send(first.leases, true)).succeeded;
+      return (await this.#send(batch, first.leases, true)).succeeded;
     } catch (error) {
       // The comparisons of leases can exceed the server's limit on operations, and they need permission to read.
       if (unread.length === 0 || !(errors.tooManyOps.is(error) || isDenied(error))) throw error;
-      return this.#commitUnverified(unread);
+      return this.#commitUnverified(batch, unread);
     }
   }
 
   /** Reads the leases of `unread` in separate requests before the commit. A key that the user may not read loses its lease. */
-  async #commitUnverified(unread: readonly Write[]): Promise<boolean> {
+  async #commitUnverified(batch: Batch, unread: readonly Write[]): Promise<boolean> {
     const leaseOf = async (write: Write): Promise<[Write, bigint]> => {
       try {
         return [write, (await this.#kv.get(write.key, { ...this.#options, keysOnly: true }))?.lease ?? 0n];
@@ -223,7 +303,7 @@ export class StmAttempt {
       }
     };
     try {
-      return (await this.#send(new Map(await Promise.all(unread.map(leaseOf))), false)).succeeded;
+      return (await this.#send(batch, new Map(await Promise.all(unread.map(leaseOf))), false)).succeeded;
     } catch (error) {
       // A key whose lease was to be kept has been deleted since it was read.
       if (errors.keyNotFound.is(error)) return false;
@@ -232,30 +312,52 @@ export class StmAttempt {
   }
 
   /** With `verify`, the transaction fails unless the keys have the `assumed` leases, and then returns their actual leases. */
-  async #send(assumed: LeasesByWrite, verify: boolean): Promise<{ succeeded: boolean; leases: LeasesByWrite }> {
+  async #send(
+    batch: Batch,
+    assumed: LeasesByWrite,
+    verify: boolean,
+  ): Promise<{ succeeded: boolean; leases: LeasesByWrite }> {
     const verified = verify ? [...assumed] : [];
-    const unchanged = [...this.#reads].map(([name, kv]) =>
-      when.modRevision(Buffer.from(name, 'latin1'), '=', kv?.modRevision ?? 0),
-    );
-    const ops = [...this.#committed].map(([name, write]) =>
+    const comparisons = [
+      ...[...this.#reads].map(([name, kv]) => when.modRevision(Buffer.from(name, 'latin1'), '=', kv?.modRevision ?? 0)),
+      ...verified.map(([{ key }, lease]) => when.lease(key, '=', lease)),
+      ...batch.guards,
+    ];
+    const ops = [...batch.writes].map(([name, write]) =>
       operationOf(write, assumed.get(write) ?? this.#reads.get(name)?.lease ?? 0n),
     );
-    const { succeeded, responses } = await this.#kv
+    const txn = this.#kv
       .txn()
-      .if(...unchanged, ...verified.map(([{ key }, lease]) => when.lease(key, '=', lease)), ...this.#guards)
-      .do(...ops, ...this.#parts.map((part) => part.op))
-      .else(...verified.map(([{ key }]) => op.get(key, { keysOnly: true })))
-      .commit(this.#options);
+      .do(...ops, ...batch.parts.map((part) => part.op))
+      .else(...verified.map(([{ key }]) => op.get(key, { keysOnly: true })));
+    if (comparisons.length > 0) txn.if(...comparisons);
+    const { succeeded, responses, header } = await txn.commit(this.#options).catch((error: RpcError) => {
+      if (!hadNoEffect(error)) this.#unknownOutcome = error;
+      throw error;
+    });
+    if (succeeded) this.#committed(batch, header?.revision ?? 0);
     const leases = new Map(verified.map(([write], i) => [write, responses[i]?.responseRange?.kvs[0]?.lease ?? 0n]));
     return { succeeded, leases };
   }
 
-  async #checkGuards(): Promise<void> {
-    const [first] = this.#guards;
+  /** Ensures that another commit neither repeats the batch nor conflicts with it. */
+  #committed({ writes, parts }: Batch, modRevision: number): void {
+    this.#hasCommitted = true;
+    this.#included.splice(0, parts.length);
+    for (const [name, write] of writes) {
+      if (this.#uncommitted.get(name) === write) this.#uncommitted.delete(name);
+      const { value, lease = this.#reads.get(name)?.lease ?? 0n } = write;
+      if (this.#reads.has(name)) this.#reads.set(name, value && { value, lease, modRevision });
+    }
+    for (const { onCommit } of parts) if (onCommit !== undefined) callSafely('onCommit', onCommit);
+  }
+
+  async #checkGuards(guards: readonly CompareInit[]): Promise<void> {
+    const [first] = guards;
     if (first === undefined) return;
     // etcd evaluates a transaction without operations on a member's local state. The read makes it linearizable.
     const read = { requestRange: { key: first.key, countOnly: true } };
-    const txn = this.#kv.txn().if(...this.#guards);
+    const txn = this.#kv.txn().if(...guards);
     if ((await txn.do(read).commit(this.#options)).succeeded) return;
     throw clientErrors.guardFailed();
   }
@@ -263,42 +365,7 @@ export class StmAttempt {
 
 function operationOf({ key, value, lease }: Write, currentLease: bigint): RequestOpInit {
   if (value === undefined) return op.delete(key);
-  return op.put(key, value, lease === undefined ? { keepLease: currentLease !== 0n } : { lease });
+  return op.put(key, value, lease ? { lease } : { keepLease: lease === undefined && currentLease !== 0n });
 }
 
 const isDenied = (error: unknown): boolean => error instanceof RpcError && error.code === Code.permissionDenied;
-/** The revision of the first read has been compacted, or the member that served a later read does not have it. */
-const isRevisionMissing = (error: unknown): boolean => errors.compacted.is(error) || errors.futureRevision.is(error);
-
-/** See `Client.atomically`. */
-export async function atomically<T>(
-  connection: Connection,
-  kv: Kv,
-  action: (attempt: StmAttempt) => Promise<T> | T,
-  stm: StmOptions = {},
-): Promise<T> {
-  check('action', action, callback);
-  checkOptions(stm, stmOptions);
-  const { attemptsMax = 100, guard = [], ...options } = stm;
-  const guards = [guard].flat();
-  for (const one of guards) checkMessage('options.guard', one, Compare);
-  const { environment } = connection;
-  for (let attempts = 1; ; attempts++) {
-    const attempt = new StmAttempt(kv, options, guards);
-    try {
-      const result = await action(attempt);
-      if (await attempt.commit()) return result;
-    } catch (error) {
-      if (!isRevisionMissing(error)) throw error;
-    }
-    if (attempts >= attemptsMax) {
-      throw clientErrors.tooManyConflicts(attempts);
-    }
-    const pauseMsMax = Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** Math.min(attempts, 8));
-    try {
-      await pause(environment, environment.random() * pauseMsMax, options.signal);
-    } catch (error) {
-      throw withCallerStack(error);
-    }
-  }
-}

@@ -24,7 +24,9 @@ import {
   flag,
   id,
   type Kind,
+  keyLease,
   oneOf,
+  protective,
   record,
   refuseOptions,
   tokenHolder,
@@ -42,6 +44,7 @@ import {
 } from './connection/options.js';
 import { resolveGuards } from './guard.js';
 import { type RangeSelection, rangeRequest, rangeSelection } from './range-options.js';
+import { warnOnce, warnUnprotected } from './warnings.js';
 
 export type Operator = '=' | '!=' | '<' | '>';
 
@@ -102,7 +105,9 @@ export const when = {
   /** Extends a comparison to the range [key, end): it must hold for every key in it. */
   all: (compare: CompareInit, end: Bytes): CompareInit => {
     checkMessage('compare', compare, Compare);
-    return { ...compare, rangeEnd: toBytes(end, 'end') };
+    const rangeEnd = toBytes(end, 'end');
+    if (rangeEnd.length === 0) warnUnprotected('the end of when.all is empty');
+    return { ...compare, rangeEnd };
   },
   exists: (key: Bytes): CompareInit => when.version(key, '>', 0),
   missing: (key: Bytes): CompareInit => when.version(key, '=', 0),
@@ -133,7 +138,7 @@ const integer: Kind = {
     typeof value === 'bigint' ? value >= INT64_MIN && value <= INT64_MAX : Number.isSafeInteger(value),
 };
 
-export const sumBounds: Fields<SumBounds> = { min: integer, max: integer };
+export const sumBounds: Fields<SumBounds> = { min: protective(integer), max: protective(integer) };
 
 function rangeOp(range: RangeRequestInit, options: RangeSelection): RequestOpInit {
   checkOptions(options, rangeSelection);
@@ -165,7 +170,7 @@ export const op = {
     rangeOp({ key: toBytes(key), rangeEnd: toBytes(rangeEnd, 'rangeEnd') }, options),
   prefix: (prefix: Bytes, options: RangeSelection = {}): RequestOpInit => rangeOp(prefixRange(prefix), options),
   put: (key: Bytes, value: Bytes, options: PutOpOptions = {}): RequestOpInit => {
-    checkOptions(options, { lease: id, keepLease: flag, keepValue: flag, prevKv: flag });
+    checkOptions(options, { lease: keyLease, keepLease: flag, keepValue: flag, prevKv: flag });
     const { lease, keepLease, keepValue, prevKv } = options;
     const put: PutRequestInit = { key: toBytes(key), value: undefined, lease, prevKv };
     if (keepValue === true) put.ignoreValue = true;
@@ -206,7 +211,9 @@ export class Txn {
     this.#connection = connection;
   }
 
+  /** Adds comparisons, all of which must hold. */
   if(...compare: CompareInit[]): this {
+    if (compare.length === 0) warnUnprotected('the list of comparisons of Txn.if is empty');
     for (const [i, one] of compare.entries()) checkMessage(`comparison ${i + 1}`, one, Compare);
     this.#compare.push(...compare);
     return this;
@@ -243,6 +250,11 @@ export class Txn {
     return this.#connection.unary(KVService.txn, resolveGuards(this.request), kind, { ...options, metadata });
   }
 }
+
+// `await` looks for this property, so reading it shows that the caller may take the transaction for sent.
+Object.defineProperty(Txn.prototype, 'then', {
+  get: () => warnOnce('HEXKEEP_NOT_COMMITTED', 'a transaction is awaited, which does not send it: call its commit()'),
+});
 
 function checkOperations(ops: readonly RequestOpInit[]): void {
   for (const [i, one] of ops.entries()) checkMessage(`operation ${i + 1}`, one, RequestOp);

@@ -117,6 +117,15 @@ export const clientErrors = {
   tooManyConflicts: (attempts: number): RpcError =>
     new RpcError(Code.aborted, `the transaction conflicted with other writers ${attempts} times`, true),
 
+  /** The function of `atomically` has called `commit` itself, and `cause` came afterwards. */
+  failedAfterCommit: (cause: RpcError): RpcError =>
+    new RpcError(
+      Code.aborted,
+      `the writes before the function's own commit() may have taken effect, but no later ones: ${cause.message}`,
+      false,
+      { cause },
+    ),
+
   // Counters and the service registry
   addUnknown: fixed(Code.unimplemented, 'this server has no atomic add: it is etcd or an earlier release of Hexkeep'),
   /** A key of a recipe holds something that the recipe did not write. */

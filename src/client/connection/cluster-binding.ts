@@ -31,6 +31,11 @@ export class ClusterBinding {
     return this.#name;
   }
 
+  /** Undefined until a member has responded. */
+  get clusterId(): bigint | undefined {
+    return this.#identity.clusterId || undefined;
+  }
+
   /** Whether a restore that keeps the cluster ID would be noticed. */
   get hasId(): boolean {
     return this.#identity.incarnationId !== 0n;

@@ -9,8 +9,9 @@ import {
   type Fields,
   flag,
   milliseconds,
+  nonEmptyText,
+  protective,
   record,
-  text,
   texts,
   wholeNumber,
 } from '../arguments.js';
@@ -135,7 +136,7 @@ export interface WriteOptions extends CallOptions {
   readonly idempotencyKey?: string;
 }
 
-export const writeOptions: Fields<WriteOptions> = { ...callOptions, idempotencyKey: text };
+export const writeOptions: Fields<WriteOptions> = { ...callOptions, idempotencyKey: protective(nonEmptyText) };
 
 /** Adds options that only the library itself uses. */
 export interface UnaryOptions extends WriteOptions {

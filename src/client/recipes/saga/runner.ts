@@ -2,9 +2,10 @@
 
 import { ClaimLostError, queueErrors } from '../../../errors/queue-errors.js';
 import { errors, RpcError } from '../../../errors.js';
+import { atomically } from '../../atomically.js';
 import { nameOf } from '../../bytes.js';
 import { isTransient, persistently } from '../../connection/timing.js';
-import { atomically, type StmAttempt } from '../../stm.js';
+import type { StmAttempt } from '../../stm.js';
 import { op, when } from '../../txn.js';
 import type { Job } from '../queue/job.js';
 import { describeError } from '../queue/layout.js';

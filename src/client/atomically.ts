@@ -1,0 +1,69 @@
+// Runs a function on attempts of a transaction until one commits.
+
+import { Compare } from '../../proto/gen/rpc.js';
+import { clientErrors, errors, RpcError } from '../errors.js';
+import {
+  callback,
+  check,
+  checkMessage,
+  checkOptions,
+  type Fields,
+  protective,
+  record,
+  wholeNumber,
+} from './arguments.js';
+import { withCallerStack } from './caller-stack.js';
+import type { Connection } from './connection/connection.js';
+import { callOptions } from './connection/options.js';
+import { hadNoEffect, pause } from './connection/timing.js';
+import type { Kv } from './kv.js';
+import { StmAttempt, type StmOptions } from './stm.js';
+
+const comparisons = protective(
+  {
+    takes: 'a comparison such as lock.guard(), or an array of comparisons',
+    accepts: (value) => [value].flat().every((one) => record.accepts(one) && !('token' in (one as object))),
+  },
+  (value) => Array.isArray(value) && value.length === 0,
+);
+const stmOptions: Fields<StmOptions> = { ...callOptions, attemptsMax: wholeNumber, guard: comparisons };
+
+const PAUSE_MS_MIN = 2;
+const PAUSE_MS_MAX = 200;
+
+/** The revision of the first read has been compacted, or the member that served a later read does not have it. */
+const isRevisionMissing = (error: unknown): boolean => errors.compacted.is(error) || errors.futureRevision.is(error);
+
+/** See `Client.atomically`. Invariant: `action` never runs again once a commit may have taken effect. */
+export async function atomically<T>(
+  connection: Connection,
+  kv: Kv,
+  action: (attempt: StmAttempt) => Promise<T> | T,
+  stm: StmOptions = {},
+): Promise<T> {
+  check('action', action, callback);
+  checkOptions(stm, stmOptions);
+  const { attemptsMax = 100, guard = [], ...options } = stm;
+  const guards = [guard].flat();
+  for (const one of guards) checkMessage('options.guard', one, Compare);
+  const { environment } = connection;
+  for (let attempts = 1; ; attempts++) {
+    const attempt = new StmAttempt(kv, options, guards);
+    try {
+      const committed = await attempt.run(connection, action);
+      if (committed !== undefined) return committed.result;
+    } catch (error) {
+      if (attempt.mayHaveWritten && error instanceof RpcError && hadNoEffect(error))
+        throw clientErrors.failedAfterCommit(error);
+      if (!isRevisionMissing(error)) throw error;
+    }
+    if (attempt.mayHaveWritten) throw clientErrors.failedAfterCommit(clientErrors.tooManyConflicts(1));
+    if (attempts >= attemptsMax) throw clientErrors.tooManyConflicts(attempts);
+    const pauseMsMax = Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** Math.min(attempts, 8));
+    try {
+      await pause(environment, environment.random() * pauseMsMax, options.signal);
+    } catch (error) {
+      throw withCallerStack(error);
+    }
+  }
+}

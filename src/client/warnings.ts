@@ -1,0 +1,28 @@
+// Warns of calls that are probably mistakes, but that a correct program may also make.
+
+/** A frame of a stack trace, and the folder of its file. */
+const FRAME = /^\s+at (?:async )?(?:.*?\()?((.*[/\\])[^/\\]*:\d+:\d+)\)?$/gm;
+
+/** Bounded by the number of calls in the program's source. */
+const emitted = new Set<string>();
+
+/** The innermost frame outside the library. In a bundle, all frames are in one file, so all are returned. */
+function callerLocation(): string {
+  const frames = [...String(new Error().stack).matchAll(FRAME)].filter(([, place]) => !place?.startsWith('node:'));
+  const library = frames[0]?.[2] ?? '';
+  const caller = frames.find(([, , folder]) => !folder?.startsWith(library));
+  return caller?.[1] ?? frames.map(([, place]) => place).join(' < ');
+}
+
+/** Emits a process warning, once for each calling line. Call it before the first `await`, which would lose that line. */
+export function warnOnce(code: string, message: string): void {
+  const location = callerLocation();
+  const warning = location === '' ? message : `${message} (at ${location})`;
+  if (emitted.has(warning)) return;
+  emitted.add(warning);
+  process.emitWarning(warning, { code });
+}
+
+/** Warns that a protection is given but has no effect. `what` names it, as in "options.guard is undefined". */
+export const warnUnprotected = (what: string): void =>
+  warnOnce('HEXKEEP_NO_PROTECTION', `${what}, so it has no effect: leave it out if that is intended`);
