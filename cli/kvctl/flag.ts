@@ -6,7 +6,8 @@ export type FlagKind = 'string' | 'bool' | 'count' | 'count or auto' | 'int' | '
 
 function parseCount(text: string): number {
   const value = Number(text);
-  if (!Number.isInteger(value) || value < 0) throw new SyntaxProblem('write a whole number');
+  // An unset shell variable would otherwise become 0, which often turns a check or a limit off.
+  if (text.trim() === '' || !Number.isInteger(value) || value < 0) throw new SyntaxProblem('write a whole number');
   return value;
 }
 

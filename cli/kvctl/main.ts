@@ -4,13 +4,14 @@ import { RpcError } from '../../src/errors.js';
 import { checkArguments } from './arguments.js';
 import { optionsOf, type ParsedFlags, parseFlags, UsageError } from './cobra.js';
 import { Context } from './context.js';
+import { warnOfEmptyFlags } from './empty-flags.js';
 import { EnvironmentConflict, withEnvironment } from './environment-flags.js';
 import { Exit, ExitError, refuseFormat, SilentExit } from './exit.js';
 import { type Found, findCommand, UnknownCommand } from './find-command.js';
 import { type Flag, GLOBAL_FLAGS } from './flag.js';
 import { commandHelp, groupHelp, rootHelp } from './help.js';
 import { errorText } from './rpc-error.js';
-import { fromUtf8, rawArguments, write, writeError } from './text.js';
+import { fromUtf8, rawArguments, warn, write, writeError } from './text.js';
 
 function helpOf({ spec, group }: Found): string {
   if (spec !== undefined) return commandHelp(spec, group);
@@ -53,6 +54,7 @@ async function run(found: Found, env: NodeJS.ProcessEnv): Promise<void> {
   if (context.global.debug) writeError(settings(complete));
   if (spec.refusesProtobuf === true && context.global.writeOut === 'protobuf') refuseFormat('protobuf');
   checkArguments(spec.path, parsed.positionals, spec.args);
+  warnOfEmptyFlags(parsed.given, warn);
   try {
     const command = await spec.load();
     await command(context, parsed.positionals);

@@ -10,6 +10,7 @@ import {
 } from '../../proto/gen/rpc.js';
 import { argify } from './argify.js';
 import { optionsOf, parseFlags, UsageError } from './cobra.js';
+import { warnOfEmptyFlags } from './empty-flags.js';
 import { Exit, ExitError } from './exit.js';
 import { parseInt64, quote, unquote } from './go-format.js';
 import type { LineReader } from './input.js';
@@ -112,6 +113,7 @@ export function parseOperation(line: string, warn: Warn = () => undefined): Requ
   const flags = { get: GET_FLAGS, put: PUT_FLAGS, add: ADD_FLAGS, del: DEL_FLAGS }[name];
   try {
     const { given, positionals } = parseFlags(flags, rest);
+    warnOfEmptyFlags(given, warn);
     const options: unknown = optionsOf(flags, given);
     if (name === 'get') return { requestRange: getInTxn(positionals, options as GetOptions, warn) };
     if (name === 'add') return { requestAdd: addRequest(positionals, options as AddOptions) };

@@ -1,14 +1,17 @@
 // Tests get --at, history and undo against a real member, and undo against etcd.
 // Needs: etcd
 
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Client, textOf } from '../../src/client/index.js';
 import { Cluster } from '../support/harness/cluster.js';
+import { cleanEnvironment } from '../support/harness/programs.js';
 import { sleep } from '../support/harness/wait.js';
-import { type Outcome, ResidentKvctl, requireKvctl, run } from './run.js';
+import { KVCTL, type Outcome, ResidentKvctl, requireKvctl, run } from './run.js';
 
 describe.each(['hexkeep', 'etcd'] as const)('undo on %s', { timeout: 30_000 }, (kind) => {
   let cluster: Cluster;
@@ -57,6 +60,26 @@ describe.each(['hexkeep', 'etcd'] as const)('undo on %s', { timeout: 30_000 }, (
     expect(await state('a/')).toEqual(['a/0=old', 'a/1=old', 'a/2=old', 'a/3=old']);
     expect(JSON.parse((await kvctl(`${undo} --yes -w json`)).stdout)).toMatchObject({ transactions: 0 });
   });
+
+  if (kind === 'hexkeep') {
+    test('refuses an empty revision, and warns of an empty file name', async () => {
+      const to = await put('e/0', 'old');
+      await put('e/0', 'new');
+      const undo = `undo --prefix=e/ --to=${to} --yes`;
+      expect((await kvctl(`${undo} --unchanged-since=`)).stderr).toContain('write a whole number');
+      expect(await state('e/')).toEqual(['e/0=new']);
+      expect((await kvctl(`${undo} --from-snapshot=`)).stderr).toContain('Warning: --from-snapshot is empty');
+    });
+
+    test('fails if its output is closed before it has applied the changes', async () => {
+      const to = await put('p/0', 'old');
+      await put('p/0', 'new');
+      const args = ['undo', '--prefix=p/', `--to=${to}`, '--yes', `--endpoints=${cluster.endpoints[0]}`];
+      const child = spawn(process.execPath, [KVCTL, ...args], { env: cleanEnvironment() });
+      child.stdout.destroy();
+      expect([(await once(child, 'exit'))[0], await state('p/')]).toEqual([1, ['p/0=new']]);
+    });
+  }
 
   test('fills transactions up to the default limit', async () => {
     const to = Math.max(...(await Promise.all(Array.from({ length: 130 }, (_, i) => put(`m/${i}`, 'v')))));

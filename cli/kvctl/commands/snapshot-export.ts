@@ -1,7 +1,6 @@
 // `snapshot export`: converts a snapshot to etcd's format.
 
 import { existsSync } from 'node:fs';
-import { open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { SnapshotBlock, SnapshotHead } from '../../../proto/gen/snapshot.js';
 import type { UserTable } from '../../../proto/gen/users.js';
@@ -18,6 +17,7 @@ import { readUserFile } from '../../../src/runtime/user-file.js';
 import { escapeControlCharacters } from '../../../src/terminal-text.js';
 import type { Run } from '../command-spec.js';
 import { Exit, ExitError, refuseFormat } from '../exit.js';
+import { PartFile } from '../part-file.js';
 import { withProgress } from '../progress.js';
 import { untilInterrupted } from '../signals.js';
 import { asExit, type KeyFlag, openSnapshot } from '../snapshot-file.js';
@@ -103,23 +103,15 @@ function usersOf({ users }: SnapshotHead, rootHash: string | undefined, flags: E
 const spoolIn = async (folder: string): Promise<ExportSpool> =>
   fileSpool(await RandomAccessFile.temporary(folder, 'the temporary file of the export'));
 
-/** The file appears under its name only when it is complete and durable. */
 async function writeWhole(path: string, pieces: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
-  const part = `${path}.part`;
-  const file = await open(part, 'w', 0o600);
+  const file = await PartFile.create(path);
   try {
     for await (const piece of pieces) {
       signal.throwIfAborted();
-      await file.writeFile(piece);
+      await file.append(piece);
     }
-    await file.sync();
-    await rename(part, path);
-  } catch (error) {
-    await rm(part, { force: true });
-    throw error;
+    await file.complete();
   } finally {
     await file.close();
   }
-  const folder = await open(dirname(path), 'r');
-  await folder.sync().finally(() => folder.close());
 }

@@ -1,14 +1,13 @@
 import { createHash } from 'node:crypto';
-import { closeSync, fsyncSync, openSync, renameSync, statSync, unlinkSync, writeSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { statSync } from 'node:fs';
 import type { SnapshotHead } from '../../../proto/gen/snapshot.js';
 import { sealFile } from '../../../src/disk/encryption/sealed-file.js';
-import { syncFolder } from '../../../src/disk/os/sync.js';
 import { realRandom } from '../../../src/runtime/real.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, refuse } from '../exit.js';
 import { warnOfMissing } from '../missing-partitions.js';
+import { PartFile } from '../part-file.js';
 import { withProgress } from '../progress.js';
 import { untilInterrupted } from '../signals.js';
 import { asExit, type KeyFlag, keysOf, openSnapshot } from '../snapshot-file.js';
@@ -77,14 +76,9 @@ export const save: Run = async (context, [name = '']) => {
   if (isDirectory(path))
     throw new ExitError(Exit.interrupted, `${name} is a directory: name the snapshot file to write`);
   const signal = untilInterrupted();
-  const part = `${path}.part`;
-  let file: number;
-  try {
-    file = openSync(part, 'w', 0o600);
-  } catch (error) {
-    const reason = goReason(error as NodeJS.ErrnoException);
-    throw new ExitError(Exit.interrupted, `could not open ${part} (open ${part}: ${reason})`);
-  }
+  const file = await PartFile.create(path).catch((error: NodeJS.ErrnoException) => {
+    throw new ExitError(Exit.interrupted, `could not open ${path}.part (open ${path}.part: ${goReason(error)})`);
+  });
   const checksum = new ChecksumVerifier();
   try {
     const pieces = checksum.watch(
@@ -95,22 +89,20 @@ export const save: Run = async (context, [name = '']) => {
       const status = process.stderr.isTTY ? await client.maintenance.status().catch(() => undefined) : undefined;
       let saved = 0;
       for await (const piece of key === undefined ? pieces : sealFile(pieces, key, realRandom)) {
-        for (let at = 0; at < piece.length; ) at += writeSync(file, piece, at);
+        await file.append(piece);
         saved += piece.length;
         progress.update(saved, status?.dbSize);
       }
     });
     if (!checksum.isWhole()) throw new Error('the snapshot is incomplete: its checksum does not match; save it again');
-    fsyncSync(file);
-    closeSync(file);
-    renameSync(part, path);
-    await syncFolder(dirname(path));
+    await file.complete();
   } catch (error) {
-    if (statSync(part, { throwIfNoEntry: false }) !== undefined) unlinkSync(part);
     if (signal.aborted) throw new ExitError(Exit.interrupted, 'the save was interrupted, and its file was removed');
     const failure = error as NodeJS.ErrnoException;
     if (failure.syscall === undefined) throw new ExitError(Exit.interrupted, await context.reason(error));
     throw new ExitError(Exit.interrupted, `could not write ${name}: ${fromUtf8(goReason(failure))}`);
+  } finally {
+    await file.close();
   }
   write(`Snapshot saved at ${fromUtf8(path)}\n`);
   const head = await headOf(name, flag);

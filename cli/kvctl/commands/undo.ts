@@ -40,8 +40,14 @@ interface UndoOptions {
 const VALUE_BYTES_SHOWN = 40;
 const LEASES_CACHED_MAX = 100_000;
 
+/** Other commands end with success when a reader such as `head` closes the pipe. Here the changes come after the output. */
+function onClosedOutput(): never {
+  writeError('Error: standard output was closed, so the undo may be incomplete; run the command again\n');
+  process.exit(Exit.error);
+}
+
 export const undo: Run = async (context) => {
-  const { fromBackup, fromSnapshot, maxTxnOps, to } = context.options<UndoOptions>();
+  const { fromBackup, fromSnapshot, maxTxnOps, to, yes } = context.options<UndoOptions>();
   if (![...context.commandLine.given.keys()].some(({ title }) => title === 'prefix'))
     refuse('undo needs --prefix; --prefix="" selects all keys');
   if (fromBackup !== '' && fromSnapshot !== '')
@@ -50,6 +56,7 @@ export const undo: Run = async (context) => {
   if (maxTxnOps < 2) refuse('--max-txn-ops must be at least 2');
   const point = to === '' ? undefined : pointFlag('--to', to);
   const spool = new Spool();
+  if (yes) process.stdout.prependListener('error', onClosedOutput);
   try {
     await previewAndApply(context, point, spool);
   } catch (error) {
@@ -57,6 +64,7 @@ export const undo: Run = async (context) => {
     const remedy = 'read the earlier state with --from-backup or --from-snapshot, or preview again';
     throw new ExitError(Exit.error, `${(error as Error).message}; nothing was undone: ${remedy}`);
   } finally {
+    process.stdout.off('error', onClosedOutput);
     await spool.close();
   }
 };

@@ -9,7 +9,8 @@ import {
   type TxnRequestInit,
 } from '../../../proto/gen/rpc.js';
 import { readPages } from '../../../src/client/paged-range.js';
-import { Code, isBeyondMemoryBudget } from '../../../src/errors.js';
+import { mayHaveBeenApplied } from '../../../src/client/recipes/outcome.js';
+import { isBeyondMemoryBudget } from '../../../src/errors.js';
 import type { KeyRange } from '../../../src/lock-queue/candidate.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError } from '../exit.js';
@@ -23,7 +24,6 @@ type Cluster = Pick<Context, 'ask'>;
 /** Small enough that a page of the largest values fits in memory. */
 const PAGE_KEYS = 256;
 const KEYS_ONLY_PAGE_KEYS = 65_536;
-const UNKNOWN_OUTCOMES: readonly Code[] = [Code.deadlineExceeded, Code.unavailable, Code.unknown, Code.canceled];
 
 const shown = (key: Uint8Array): string => `"${escapeBytes(fromBytes(key))}"`;
 
@@ -115,7 +115,7 @@ export async function applyPlan(
     if (signal.aborted) throw stopped('interrupted', Exit.interrupted);
     const response = await cluster.ask(KVService.txn, txnOf(step, previewed), 'once').catch((error: unknown) => {
       if (!(error instanceof ExitError)) throw error;
-      const isUnknown = UNKNOWN_OUTCOMES.includes(rpcCause(error)?.code ?? Code.unknown);
+      const isUnknown = mayHaveBeenApplied(rpcCause(error));
       throw stopped(
         `${error.message}${isUnknown ? `; the next ${step.writes.length} changes may have been applied` : ''}`,
       );
