@@ -1,6 +1,7 @@
 // A PN-counter: each process counts locally and stores its own cumulative tally, and the value is the sum of all tallies.
 
 import { KVService, type TxnRequestInit } from '../../../../proto/gen/rpc.js';
+import { afterEffect } from '../../../errors/queue-errors.js';
 import { clientErrors } from '../../../errors.js';
 import { check, refuseOptions, wholeNumber } from '../../arguments.js';
 import { reporterOf } from '../../callbacks.js';
@@ -8,6 +9,7 @@ import type { Connection } from '../../connection/connection.js';
 import { pause } from '../../connection/timing.js';
 import { quoted, type Sync, SyncTracker } from '../../sync.js';
 import { op, when } from '../../txn.js';
+import { mayHaveBeenApplied } from '../outcome.js';
 import {
   encodeTally,
   isZero,
@@ -52,8 +54,10 @@ export class MergeableCounter implements AsyncDisposable {
   readonly #closing = new AbortController();
   readonly #onClosed: () => void;
   readonly #state = new SyncTracker(() => `the mergeable counter ${quoted(this.#prefix)}`);
-  /** This process's key as of the last read. Only this process writes it, but any process may fold it into the base. */
+  /** This process's key as of the last read. Any process may fold it into the base. */
   #entry: StoredTally | undefined;
+  /** Whether a write of this process may have changed the key since `#entry` was read, or still may. */
+  #mayHaveWritten = false;
   /** All additions that belong in `#entry`, whether they are stored or not. */
   #local: Tally = ZERO;
   /** The stored sum as of the same read as `#entry`. */
@@ -89,7 +93,7 @@ export class MergeableCounter implements AsyncDisposable {
   /** Adds `delta`, which may be negative, without a request. Throws CANCELLED after `close`. */
   add(delta: number): void {
     check('delta', delta, wholeNumber);
-    if (this.#closing.signal.aborted) throw clientErrors.counterClosed();
+    if (this.#closing.signal.aborted || this.#connection.closed) throw clientErrors.counterClosed();
     this.#local = plus(this.#local, delta < 0 ? { up: 0n, down: BigInt(-delta) } : { up: BigInt(delta), down: 0n });
   }
 
@@ -98,14 +102,14 @@ export class MergeableCounter implements AsyncDisposable {
    * additions are kept and stored later.
    */
   async flush(): Promise<number> {
-    await this.#sync();
+    await this.#store();
     return this.value;
   }
 
   /** Stores all additions and removes this process's key. If it rejects, calling it again tries again. */
   async close(): Promise<void> {
     this.abandon();
-    const tallies = await this.#sync();
+    const tallies = await this.#store();
     // If this fails, the additions are stored nonetheless, and another process folds the key later.
     if (this.#entry !== undefined) await this.#send(tallies.fold([this.#entry], false)).catch(() => {});
   }
@@ -137,6 +141,12 @@ export class MergeableCounter implements AsyncDisposable {
     }
   }
 
+  #store(): Promise<Tallies> {
+    return this.#sync().catch((error: unknown) => {
+      throw this.#mayHaveWritten ? afterEffect(error, 'the additions may have been stored') : error;
+    });
+  }
+
   #sync(): Promise<Tallies> {
     if (this.#waiting !== undefined) return this.#waiting;
     const next = this.#running.then(() => {
@@ -157,7 +167,11 @@ export class MergeableCounter implements AsyncDisposable {
       // A key is created empty. A delayed request can create it again after it was folded, and must then add nothing.
       const write = op.put(key, encodeTally(entry === undefined ? ZERO : this.#local));
       const compare = [when.modRevision(key, '=', entry?.modRevision ?? 0)];
-      const { succeeded, tallies } = await this.#send({ compare, success: [write, read], failure: [read] });
+      const onWrite = (): void => {
+        this.#mayHaveWritten = entry !== undefined;
+      };
+      const { succeeded, tallies } = await this.#send({ compare, success: [write, read], failure: [read] }, onWrite);
+      if (succeeded) onWrite();
       if (entry === undefined) this.#entry = tallies.entries.get(id);
       this.#merge(tallies);
       if (succeeded && entry !== undefined) return tallies;
@@ -168,8 +182,13 @@ export class MergeableCounter implements AsyncDisposable {
   }
 
   /** Every write is conditional on a mod revision and so idempotent. It is retried like a read, on etcd too. */
-  async #send(request: TxnRequestInit): Promise<{ succeeded: boolean; tallies: Tallies }> {
-    const { succeeded, responses } = await this.#connection.unary(KVService.txn, request, 'read');
+  async #send(request: TxnRequestInit, onUncertain?: () => void): Promise<{ succeeded: boolean; tallies: Tallies }> {
+    const { succeeded, responses } = await this.#connection
+      .unary(KVService.txn, request, 'read', {}, onUncertain)
+      .catch((error: unknown) => {
+        if (mayHaveBeenApplied(error)) onUncertain?.();
+        throw error;
+      });
     return { succeeded, tallies: new Tallies(this.#prefix, responses.at(-1)?.responseRange?.kvs ?? []) };
   }
 
@@ -178,9 +197,16 @@ export class MergeableCounter implements AsyncDisposable {
     const known = this.#entry;
     if (known === undefined) return;
     const found = tallies.entries.get(known.id);
-    this.#entry = found?.createRevision === known.createRevision ? found : undefined;
-    // The key was folded, perhaps after a write whose response was lost. The base says how much it took.
-    if (this.#entry === undefined) this.#local = minus(this.#local, tallies.folded.get(known.id) ?? known.tally);
+    if (found?.modRevision === known.modRevision && found.createRevision === known.createRevision) return;
+    const mayBeOwn = this.#mayHaveWritten;
+    this.#mayHaveWritten = false;
+    // Clones of one memory snapshot have the same key. The first to write keeps it, and the others create new ones.
+    const isKept =
+      found?.createRevision === known.createRevision && (mayBeOwn || found.modRevision < known.modRevision);
+    this.#entry = isKept ? found : undefined;
+    if (isKept) return;
+    // If the key was folded after a write whose response was lost, the base says how much it took.
+    this.#local = minus(this.#local, mayBeOwn ? (tallies.folded.get(known.id) ?? known.tally) : known.tally);
   }
 
   /** Removes the keys of processes that have crashed. A process that is merely idle or cut off creates a new key. */

@@ -1,5 +1,6 @@
 // Balanced ownership: the workers of a group share a changing set of resources. See docs/design/recipes.md.
 
+import { afterEffect } from '../../../errors/queue-errors.js';
 import {
   atLeast,
   callback,
@@ -199,7 +200,9 @@ export class OwnershipGroup {
   async #write(ops: readonly ReturnType<typeof op.put>[], perTxn: number, options: CallOptions): Promise<void> {
     for (let at = 0; at < ops.length; at += perTxn) {
       const txn = this.#access.kv.txn().do(...ops.slice(at, at + perTxn));
-      await txn.commit(options);
+      await txn.commit(options).catch((error: unknown) => {
+        throw at === 0 ? error : afterEffect(error, `the first ${at} resources were changed: repeat the call`);
+      });
     }
   }
 

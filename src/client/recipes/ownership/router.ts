@@ -119,7 +119,8 @@ export class OwnerRouter implements Disposable {
           return await this.#attempt(id, current, deliver, pending, signal);
         } catch (error) {
           signal.throwIfAborted();
-          if (!shouldRepeat(error)) throw error;
+          // A promise would count as true, and repeat a request that must not be repeated.
+          if (!(await unlessAborted(Promise.resolve(shouldRepeat(error)), signal))) throw error;
           lastError = error;
         }
         if (this.directory.lookup(id)?.token !== current.token || signal.aborted) continue;

@@ -8,6 +8,7 @@ import { persistently } from '../../connection/timing.js';
 import { bindKey } from '../../guard.js';
 import type { Session } from '../../lease/session.js';
 import { op, when } from '../../txn.js';
+import { mayHaveBeenApplied } from '../outcome.js';
 import { describeError, offerOp, retryOp } from './layout.js';
 import type { Space } from './space.js';
 import { ACTIVE, CLAIM, DATA, DEAD, encodeState, type JobState } from './stored.js';
@@ -22,14 +23,20 @@ interface Claimed {
   readonly data: Uint8Array | undefined;
 }
 
+type Outcome = 'acknowledged' | 'returned';
+
 export class Claim {
   readonly session: Session;
   readonly job: Claimed;
   /** How this process ended the claim, if it is known to have done so. */
-  outcome: 'acknowledged' | 'returned' | undefined;
+  outcome: Outcome | undefined;
+  /** Repeats the latest call that was to end the claim, without its timeout and signal. */
+  endAsRequested: (() => Promise<void>) | undefined;
   readonly #space: Space;
   /** Of overlapping calls that end the claim, the first decides. */
   readonly #endings: Serial;
+  /** The outcomes of the requests that have failed, but may have been applied. */
+  readonly #uncertain = new Set<Outcome>();
 
   constructor(space: Space, session: Session, job: Claimed) {
     this.#space = space;
@@ -83,22 +90,31 @@ export class Claim {
     return this.#end('returned', offerOp(this.#space, id, { ...state, attempts: state.attempts - 1 }), options);
   }
 
-  async #end(outcome: 'acknowledged' | 'returned', last: RequestOpInit, options: CallOptions): Promise<void> {
+  /** How a claim that no longer exists was ended by an earlier request, of this call or of one that gave up. */
+  #earlierOutcome(isJobGone: boolean): Outcome | undefined {
+    if (isJobGone && this.#uncertain.has('acknowledged')) return 'acknowledged';
+    return this.#uncertain.has('returned') ? 'returned' : undefined;
+  }
+
+  async #end(outcome: Outcome, last: RequestOpInit, options: CallOptions): Promise<void> {
     if (this.outcome === outcome) return;
+    this.endAsRequested = () => this.#end(outcome, last, {});
     const { environment, kv } = this.#space;
     const txn = kv
       .txn()
       .if(this.guard())
       .do(...this.#endOps(last))
       .else(op.get(this.#key(DATA), { countOnly: true }));
-    const send = async (call: CallOptions, isRetry: boolean): Promise<boolean> => {
-      const { succeeded, responses } = await txn.commit(call);
-      // An earlier request may have been applied. The job is then in the state that the caller wanted.
-      return succeeded || (isRetry && (outcome === 'returned' || responses[0]?.responseRange?.count === 0));
+    const send = async (call: CallOptions): Promise<void> => {
+      const { succeeded, responses } = await txn.commit(call).catch((error: unknown) => {
+        if (mayHaveBeenApplied(error)) this.#uncertain.add(outcome);
+        throw error;
+      });
+      this.outcome ??= succeeded ? outcome : this.#earlierOutcome(responses[0]?.responseRange?.count === 0);
     };
     await within(environment, this.session.signal, options, (signal) =>
       this.#endings.run({ signal }, async () => {
-        if (this.outcome === undefined && (await persistently(environment, signal, send))) this.outcome ??= outcome;
+        if (this.outcome === undefined) await persistently(environment, signal, send);
         if (this.outcome !== outcome) throw queueErrors.claimLost(this.job.id);
       }),
     );

@@ -166,8 +166,8 @@ export class Queue<T = unknown> {
   }
 
   /**
-   * Runs `handler` for one job after another. Unless the handler has ended the claim itself, the job is acknowledged when
-   * it returns, and fails when it throws. Resolves after `signal` aborts, and rejects when the session ends or the
+   * Runs `handler` for one job after another. Unless the handler has called `ack`, `fail` or `release`, the job is
+   * acknowledged when it returns, and fails when it throws. Resolves after `signal` aborts, and rejects when the session ends or the
    * server refuses a request. To handle several jobs at once, call it several times.
    */
   async work(session: Session, handler: (job: Job<T>) => unknown, options: WorkOptions<T> = {}): Promise<void> {
@@ -196,7 +196,9 @@ export class Queue<T = unknown> {
       }
       try {
         if (claim.outcome !== undefined) continue;
-        if (failure === undefined) await claim.ack({});
+        // A call that the handler has not awaited, or that has timed out, still says what became of the job.
+        if (claim.endAsRequested !== undefined) await claim.endAsRequested();
+        else if (failure === undefined) await claim.ack({});
         else await claim.fail(failure.error, retryDelayOf(this.#space, job.attempt, retryDelayMs), {});
       } catch (error) {
         // The handler's own transaction has acknowledged the job, or the session is about to report its loss.

@@ -1,5 +1,6 @@
 // Keeps one instance's key in the store: after a lost session, and after the key was deleted.
 
+import { afterEffect } from '../../../errors/queue-errors.js';
 import { clientErrors, errors } from '../../../errors.js';
 import { cleanupOptions, refuseOptions } from '../../arguments.js';
 import { jsonText } from '../../bytes.js';
@@ -101,6 +102,8 @@ export class Registration<T = unknown> implements AsyncDisposable {
     try {
       await this.#write(false);
       return this.registered;
+    } catch (error) {
+      throw afterEffect(error, 'the update is retried in the background');
     } finally {
       this.#wake.abort();
     }
