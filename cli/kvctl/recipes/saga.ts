@@ -51,5 +51,10 @@ export const discard = onRecipe((target) => {
   const state = stateFlag(target.context, ENDED);
   const selection = ['--state', state && inState(sagas, state)] as const;
   const expected = 'a completed, compensated or stuck saga';
-  return changeEach(target, { done: 'discarded', expected, selection, apply: (id) => sagas.forget(id, { state }) });
+  return changeEach(target, {
+    done: 'discarded',
+    expected,
+    selection,
+    apply: (id) => sagas.forget(id, state && { state }),
+  });
 });

@@ -8,8 +8,8 @@ import {
   type RangeResponse,
   type TxnRequestInit,
 } from '../../../proto/gen/rpc.js';
+import { hadNoEffect } from '../../../src/client/connection/timing.js';
 import { readPages } from '../../../src/client/paged-range.js';
-import { mayHaveBeenApplied } from '../../../src/client/recipes/outcome.js';
 import { isBeyondMemoryBudget } from '../../../src/errors.js';
 import type { KeyRange } from '../../../src/lock-queue/candidate.js';
 import type { Context } from '../context.js';
@@ -115,7 +115,7 @@ export async function applyPlan(
     if (signal.aborted) throw stopped('interrupted', Exit.interrupted);
     const response = await cluster.ask(KVService.txn, txnOf(step, previewed), 'once').catch((error: unknown) => {
       if (!(error instanceof ExitError)) throw error;
-      const isUnknown = mayHaveBeenApplied(rpcCause(error));
+      const isUnknown = !hadNoEffect(rpcCause(error));
       throw stopped(
         `${error.message}${isUnknown ? `; the next ${step.writes.length} changes may have been applied` : ''}`,
       );

@@ -2,7 +2,7 @@
 
 import { decodeInteger } from '../../../../proto/integers.js';
 import { errors } from '../../../errors.js';
-import { check, checkOptions, type Fields, refuseOptions, wholeNumber } from '../../arguments.js';
+import { check, checkOptions, type Fields, protective, refuseOptions, wholeNumber } from '../../arguments.js';
 import { type ReadOptions, readOptions, type WriteOptions, writeOptions } from '../../connection/options.js';
 import type { Adder } from './adder.js';
 
@@ -13,13 +13,21 @@ export interface CounterAddOptions extends WriteOptions {
   readonly max?: number;
 }
 
-const addOptions: Fields<CounterAddOptions> = { ...writeOptions, min: wholeNumber, max: wholeNumber };
+const addOptions: Fields<CounterAddOptions> = {
+  ...writeOptions,
+  min: protective(wholeNumber),
+  max: protective(wholeNumber),
+};
 
 /** A linearizable counter in one key. Its values are safe integers; `Kv.add` covers all 64 bits. */
 export class Counter {
   readonly #adder: Adder;
   readonly #key: Uint8Array;
 
+  /**
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   constructor(adder: Adder, key: Uint8Array) {
     this.#adder = adder;
     this.#key = key;
@@ -61,6 +69,10 @@ export class Sequence {
   #last = 0;
   #reserving: Promise<void> | undefined;
 
+  /**
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   constructor(counter: Counter, blockSize: number) {
     this.#counter = counter;
     this.#blockSize = blockSize;

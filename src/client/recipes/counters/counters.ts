@@ -30,6 +30,10 @@ export class Counters {
   readonly #adder: Adder;
   readonly #mergeable = new Set<MergeableCounter>();
 
+  /**
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   constructor(connection: Connection) {
     this.#adder = new Adder(connection);
   }
@@ -65,7 +69,12 @@ export class Counters {
     return counter;
   }
 
-  /** Abandons all mergeable counters. */
+  /**
+   * Abandons all mergeable counters.
+   *
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   close(): void {
     for (const counter of [...this.#mergeable]) counter.abandon();
     for (const wake of this.#adder.waiting) wake();

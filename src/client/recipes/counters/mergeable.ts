@@ -6,10 +6,9 @@ import { clientErrors } from '../../../errors.js';
 import { check, refuseOptions, wholeNumber } from '../../arguments.js';
 import { reporterOf } from '../../callbacks.js';
 import type { Connection } from '../../connection/connection.js';
-import { pause } from '../../connection/timing.js';
+import { hadNoEffect, pause } from '../../connection/timing.js';
 import { quoted, type Sync, SyncTracker } from '../../sync.js';
 import { op, when } from '../../txn.js';
-import { mayHaveBeenApplied } from '../outcome.js';
 import {
   encodeTally,
   isZero,
@@ -68,6 +67,10 @@ export class MergeableCounter implements AsyncDisposable {
   #running: Promise<unknown> = Promise.resolve();
   #waiting: Promise<Tallies> | undefined;
 
+  /**
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   constructor(connection: Connection, prefix: Uint8Array, options: MergeableCounterOptions, onClosed: () => void) {
     this.#connection = connection;
     this.#prefix = prefix;
@@ -186,7 +189,7 @@ export class MergeableCounter implements AsyncDisposable {
     const { succeeded, responses } = await this.#connection
       .unary(KVService.txn, request, 'read', {}, onUncertain)
       .catch((error: unknown) => {
-        if (mayHaveBeenApplied(error)) onUncertain?.();
+        if (!hadNoEffect(error)) onUncertain?.();
         throw error;
       });
     return { succeeded, tallies: new Tallies(this.#prefix, responses.at(-1)?.responseRange?.kvs ?? []) };

@@ -51,6 +51,10 @@ export class RateLimiter {
   /** After a refusal, a read comes before the next add, so that refusals cost no writes. */
   #wasRefused = false;
 
+  /**
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   constructor(adder: Adder, key: Uint8Array, { limit, windowSeconds }: RateLimiterOptions) {
     this.#adder = adder;
     this.#key = key;

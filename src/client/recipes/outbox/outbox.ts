@@ -20,7 +20,7 @@ import { sharingTimeout } from '../../connection/serial.js';
 import { persistently } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import type { HeldLock, Locks } from '../../locks/lock.js';
-import { type StmAttempt, stmAttempt } from '../../stm.js';
+import type { StmAttempt } from '../../stm.js';
 import { quoted, type SyncOptions, withSync } from '../../sync.js';
 import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
@@ -55,6 +55,10 @@ export class Outboxes {
   readonly #watch: Watches;
   readonly #locks: Locks;
 
+  /**
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   constructor(connection: Connection, watch: Watches, locks: Locks) {
     this.#connection = connection;
     this.#watch = watch;
@@ -73,6 +77,10 @@ export class Outbox<T = unknown> {
   readonly #space: Space;
   readonly #locks: Locks;
 
+  /**
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   constructor(space: Space, locks: Locks) {
     this.#space = space;
     this.#locks = locks;
@@ -90,7 +98,7 @@ export class Outbox<T = unknown> {
 
   /** Adds a message in the commit of `atomically`. */
   addIn(attempt: StmAttempt, value: T): void {
-    check('attempt', attempt, stmAttempt);
+    this.#space.checkAttempt(attempt);
     const json = jsonText('value', value);
     attempt.include(async (options) => ({ op: await this.#putOp(json, options) }));
   }
@@ -198,7 +206,7 @@ export class Outbox<T = unknown> {
       isAcknowledged = true;
     };
     const ackIn = (attempt: StmAttempt): void => {
-      check('attempt', attempt, stmAttempt);
+      this.#space.checkAttempt(attempt);
       attempt.include(() => ({ guard: guards(), op: ackOp(), onCommit }));
     };
     const { token, signal: lifetime } = lock;

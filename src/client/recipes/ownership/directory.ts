@@ -42,7 +42,12 @@ export class OwnerDirectory implements Disposable {
     this.#legacy = new LegacyTokens(access, this.#closing.signal, report, (id) => this.#review([id]));
   }
 
-  /** Resolves once the owners are loaded. The directory closes when `closed` aborts. */
+  /**
+   * Resolves once the owners are loaded. The directory closes when `closed` aborts.
+   *
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   static async open(access: GroupAccess, options: CacheOptions, closed: AbortSignal): Promise<OwnerDirectory> {
     const { connection, kv, watches, layout } = access;
     if (closed.aborted) throw clientErrors.closed();

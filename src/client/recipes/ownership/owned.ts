@@ -30,6 +30,10 @@ export class OwnedResource<Prepared = unknown> {
   readonly #meter: Meter;
   readonly #prepared: Prepared;
 
+  /**
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   constructor(
     id: string,
     key: Uint8Array,

@@ -11,6 +11,7 @@ import {
   keySegment,
   nonEmptyText,
   prefixName,
+  protective,
   refuseOptions,
   text,
 } from '../../arguments.js';
@@ -127,7 +128,7 @@ const joinOptions: Fields<JoinOptions> = {
   weight,
   zone: text,
   address: text,
-  resourcesMax: atLeast(1),
+  resourcesMax: protective(atLeast(1)),
   restartDelayMs: delay,
   joinDelayMs: delay,
   loadEveryMs: period,
@@ -141,6 +142,10 @@ export class Ownership {
   readonly #access: Omit<GroupAccess, 'layout'>;
   readonly #closing = new AbortController();
 
+  /**
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   constructor(connection: Connection, kv: Kv, watches: Watches) {
     this.#access = { connection, kv, watches };
   }
@@ -151,7 +156,12 @@ export class Ownership {
     return new OwnershipGroup({ ...this.#access, layout: new Layout(name) }, this.#closing.signal);
   }
 
-  /** Closes the directories, and stops all workers without a handover, so their resources move when their leases expire. */
+  /**
+   * Closes the directories, and stops all workers without a handover, so their resources move when their leases expire.
+   *
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   close(): void {
     this.#closing.abort();
   }
@@ -162,6 +172,10 @@ export class OwnershipGroup {
   readonly #access: GroupAccess;
   readonly #closed: AbortSignal;
 
+  /**
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   constructor(access: GroupAccess, closed: AbortSignal) {
     this.#access = access;
     this.#closed = closed;

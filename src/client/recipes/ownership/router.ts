@@ -3,7 +3,7 @@
 
 import { ownershipErrors } from '../../../errors/ownership.js';
 import { clientErrors } from '../../../errors.js';
-import { atLeast, callback, check, checkOptions, type Fields, text } from '../../arguments.js';
+import { atLeast, callback, check, checkOptions, type Fields, protective, text } from '../../arguments.js';
 import type { ClientEnvironment } from '../../connection/environment.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { backoffMs, unlessAborted, untilWoken, whenAborted, withCancellation } from '../../connection/timing.js';
@@ -34,7 +34,7 @@ export interface SendOptions extends CallOptions {
 export type Deliver<T> = (owner: Owner, signal: AbortSignal) => T | Promise<T>;
 
 export const routerOptions: Fields<RouterOptions> = { ...cacheOptions, requestsMax: atLeast(1) };
-const sendOptions: Fields<SendOptions> = { ...callOptions, shouldRepeat: callback };
+const sendOptions: Fields<SendOptions> = { ...callOptions, shouldRepeat: protective(callback) };
 
 const REQUESTS_MAX_DEFAULT = 10_000;
 /** The pause before the same owner is tried again. */
@@ -71,7 +71,12 @@ export class OwnerRouter implements Disposable {
     });
   }
 
-  /** Resolves once the owners are loaded. The router closes when `closed` aborts. @internal */
+  /**
+   * Resolves once the owners are loaded. The router closes when `closed` aborts.
+   *
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   static async open(access: GroupAccess, options: RouterOptions, closed: AbortSignal): Promise<OwnerRouter> {
     const { requestsMax = REQUESTS_MAX_DEFAULT, ...others } = options;
     const directory = await OwnerDirectory.open(access, others, closed);

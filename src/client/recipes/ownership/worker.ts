@@ -48,7 +48,12 @@ export class OwnershipWorker<Prepared = unknown> {
     this.#report = reporterOf(this.#sync.resource, settings.onError);
   }
 
-  /** Resolves when the worker is registered. It stops without a handover when `closed` aborts. */
+  /**
+   * Resolves when the worker is registered. It stops without a handover when `closed` aborts.
+   *
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   static async start(access: GroupAccess, settings: WorkerSettings, closed: AbortSignal): Promise<OwnershipWorker> {
     if (closed.aborted) throw clientErrors.closed();
     const worker = new OwnershipWorker(access, settings);

@@ -4,11 +4,10 @@ import type { CompareInit, RequestOpInit } from '../../../../proto/gen/rpc.js';
 import { queueErrors } from '../../../errors/queue-errors.js';
 import type { CallOptions } from '../../connection/options.js';
 import { Serial } from '../../connection/serial.js';
-import { persistently } from '../../connection/timing.js';
+import { hadNoEffect, persistently } from '../../connection/timing.js';
 import { bindKey } from '../../guard.js';
 import type { Session } from '../../lease/session.js';
 import { op, when } from '../../txn.js';
-import { mayHaveBeenApplied } from '../outcome.js';
 import { describeError, offerOp, retryOp } from './layout.js';
 import type { Space } from './space.js';
 import { ACTIVE, CLAIM, DATA, DEAD, encodeState, type JobState } from './stored.js';
@@ -26,27 +25,27 @@ interface Claimed {
 type Outcome = 'acknowledged' | 'returned';
 
 export class Claim {
+  readonly space: Space;
   readonly session: Session;
   readonly job: Claimed;
   /** How this process ended the claim, if it is known to have done so. */
   outcome: Outcome | undefined;
   /** Repeats the latest call that was to end the claim, without its timeout and signal. */
   endAsRequested: (() => Promise<void>) | undefined;
-  readonly #space: Space;
   /** Of overlapping calls that end the claim, the first decides. */
   readonly #endings: Serial;
   /** The outcomes of the requests that have failed, but may have been applied. */
   readonly #uncertain = new Set<Outcome>();
 
   constructor(space: Space, session: Session, job: Claimed) {
-    this.#space = space;
+    this.space = space;
     this.#endings = new Serial(space.environment);
     this.session = session;
     this.job = job;
   }
 
   #key(kind: string): Uint8Array {
-    return this.#space.key(kind, this.job.id);
+    return this.space.key(kind, this.job.id);
   }
 
   guard(): CompareInit {
@@ -56,7 +55,7 @@ export class Claim {
   /** Asks the store, because the caller's own transaction may have acknowledged the job. */
   async isHeld(): Promise<boolean> {
     if (this.outcome !== undefined || !this.session.alive) return false;
-    const { environment, kv } = this.#space;
+    const { environment, kv } = this.space;
     const claim = await persistently(environment, this.session.signal, (call) => kv.get(this.#key(CLAIM), call));
     return claim?.createRevision === this.job.token;
   }
@@ -76,7 +75,7 @@ export class Claim {
 
   fail(error: unknown, delayMs: number, options: CallOptions): Promise<void> {
     const { id, state } = this.job;
-    return this.#end('returned', retryOp(this.#space, id, { ...state, error: describeError(error) }, delayMs), options);
+    return this.#end('returned', retryOp(this.space, id, { ...state, error: describeError(error) }, delayMs), options);
   }
 
   /** Makes the job a dead letter, whatever attempts it has left. */
@@ -87,7 +86,7 @@ export class Claim {
 
   release(options: CallOptions): Promise<void> {
     const { id, state } = this.job;
-    return this.#end('returned', offerOp(this.#space, id, { ...state, attempts: state.attempts - 1 }), options);
+    return this.#end('returned', offerOp(this.space, id, { ...state, attempts: state.attempts - 1 }), options);
   }
 
   /** How a claim that no longer exists was ended by an earlier request, of this call or of one that gave up. */
@@ -99,7 +98,7 @@ export class Claim {
   async #end(outcome: Outcome, last: RequestOpInit, options: CallOptions): Promise<void> {
     if (this.outcome === outcome) return;
     this.endAsRequested = () => this.#end(outcome, last, {});
-    const { environment, kv } = this.#space;
+    const { environment, kv } = this.space;
     const txn = kv
       .txn()
       .if(this.guard())
@@ -107,7 +106,7 @@ export class Claim {
       .else(op.get(this.#key(DATA), { countOnly: true }));
     const send = async (call: CallOptions): Promise<void> => {
       const { succeeded, responses } = await txn.commit(call).catch((error: unknown) => {
-        if (mayHaveBeenApplied(error)) this.#uncertain.add(outcome);
+        if (!hadNoEffect(error)) this.#uncertain.add(outcome);
         throw error;
       });
       this.outcome ??= succeeded ? outcome : this.#earlierOutcome(responses[0]?.responseRange?.count === 0);

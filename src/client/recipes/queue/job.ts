@@ -1,9 +1,9 @@
 // A claimed job, as its worker sees it.
 
 import type { CompareInit, RequestOpInit } from '../../../../proto/gen/rpc.js';
-import { check, checkOptions, type Fields, flag, refuseOptions } from '../../arguments.js';
+import { checkOptions, type Fields, flag, refuseOptions } from '../../arguments.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
-import { type StmAttempt, stmAttempt } from '../../stm.js';
+import type { StmAttempt } from '../../stm.js';
 import type { Claim } from './claim.js';
 import { delay } from './layout.js';
 
@@ -35,6 +35,10 @@ export class Job<T = unknown> {
   readonly signal: AbortSignal;
   readonly #claim: Claim;
 
+  /**
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   constructor(claim: Claim, value: T) {
     this.#claim = claim;
     this.id = claim.job.id;
@@ -63,7 +67,7 @@ export class Job<T = unknown> {
 
   /** Acknowledges the job in the commit of `atomically`, which fails with FAILED_PRECONDITION if the claim has ended. */
   ackIn(attempt: StmAttempt): void {
-    check('attempt', attempt, stmAttempt);
+    this.#claim.space.checkAttempt(attempt);
     const onCommit = (): void => {
       this.#claim.outcome = 'acknowledged';
     };

@@ -19,7 +19,7 @@ import { type CallOptions, callOptions } from '../../connection/options.js';
 import { sharingTimeout } from '../../connection/serial.js';
 import { backoffMs } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
-import { type StmAttempt, stmAttempt } from '../../stm.js';
+import type { StmAttempt } from '../../stm.js';
 import { quoted, type SyncOptions, withSync } from '../../sync.js';
 import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
@@ -76,6 +76,10 @@ export class Queues {
   readonly #connection: Connection;
   readonly #watch: Watches;
 
+  /**
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   constructor(connection: Connection, watch: Watches) {
     this.#connection = connection;
     this.#watch = watch;
@@ -93,7 +97,12 @@ export class Queue<T = unknown> {
   readonly #space: Space;
   readonly #line: Line;
 
-  /** `attemptsMax` is a limit that the caller enforces itself, as a saga does for each step. */
+  /**
+   * `attemptsMax` is a limit that the caller enforces itself, as a saga does for each step.
+   *
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   constructor(space: Space, attemptsMax = Number.POSITIVE_INFINITY) {
     this.#space = space;
     this.#line = new Line(space, attemptsMax);
@@ -129,7 +138,7 @@ export class Queue<T = unknown> {
 
   /** Adds a job in the commit of `atomically`. */
   enqueueIn(attempt: StmAttempt, value: T, options: Omit<EnqueueOptions, keyof CallOptions> = {}): void {
-    check('attempt', attempt, stmAttempt);
+    this.#space.checkAttempt(attempt);
     checkOptions(options, { delayMs: delay, attemptsMax: attemptLimit });
     const copy = JSON.parse(jsonText('value', value)) as T;
     attempt.include(async (call) => ({ op: await this.enqueueOp(copy, { ...options, ...call }) }));

@@ -61,7 +61,12 @@ export class Registration<T = unknown> implements AsyncDisposable {
     this.#value = Buffer.from(jsonText('info', info));
   }
 
-  /** Resolves once the instance is listed. After a rejection, nothing renews its key. */
+  /**
+   * Resolves once the instance is listed. After a rejection, nothing renews its key.
+   *
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   static async open<T>(
     context: RegistryContext,
     key: Uint8Array,

@@ -30,6 +30,10 @@ export class Registry {
   readonly #context: RegistryContext;
   readonly #openCache: OpenCache;
 
+  /**
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   constructor(connection: Connection, kv: Kv, watches: Watches, openCache: OpenCache) {
     this.#context = { connection, kv, watches, leases: new Leases(connection), open: new Set() };
     this.#openCache = openCache;
@@ -64,7 +68,12 @@ export class Registry {
     return new InstanceList<T>(prefix, await this.#openCache(prefix, options));
   }
 
-  /** Abandons all registrations, whose instances are removed after their TTL. */
+  /**
+   * Abandons all registrations, whose instances are removed after their TTL.
+   *
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   close(): void {
     for (const registration of [...this.#context.open]) registration.abandon();
     this.#context.leases.close();

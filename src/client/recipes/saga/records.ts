@@ -2,7 +2,7 @@
 
 import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
 import { queueErrors } from '../../../errors/queue-errors.js';
-import { check, checkOptions, nonEmptyText, oneOf } from '../../arguments.js';
+import { check, checkOptions, nonEmptyText, oneOf, protective } from '../../arguments.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { persistently } from '../../connection/timing.js';
 import { op, when } from '../../txn.js';
@@ -36,6 +36,10 @@ export async function runOps<Input>(
 export class SagaRecords<Input = unknown> {
   readonly #space: Space;
 
+  /**
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   constructor(space: Space) {
     this.#space = space;
   }
@@ -100,7 +104,7 @@ export class SagaRecords<Input = unknown> {
    * that number, a worker of 0.1.0 derives other keys for every new saga.
    */
   async forget(id: string, options: CallOptions & { readonly state?: SagaState | undefined } = {}): Promise<boolean> {
-    checkOptions(options, { ...callOptions, state: oneOf('completed', 'compensated', 'stuck') });
+    checkOptions(options, { ...callOptions, state: protective(oneOf('completed', 'compensated', 'stuck')) });
     const { state, ...call } = options;
     return this.#change(id, call, async (progress, key) => {
       if (isActive(progress) || (state !== undefined && progress.state !== state)) return undefined;

@@ -11,6 +11,7 @@ import {
   type Fields,
   flag,
   nonEmptyText,
+  protective,
   refuseOptions,
   signal,
 } from '../../arguments.js';
@@ -20,7 +21,7 @@ import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { sharingTimeout } from '../../connection/serial.js';
 import type { Session } from '../../lease/session.js';
-import { type StmAttempt, stmAttempt } from '../../stm.js';
+import type { StmAttempt } from '../../stm.js';
 import type { SyncOptions } from '../../sync.js';
 import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
@@ -49,7 +50,7 @@ export interface SagaWorkOptions extends SyncOptions {
 const stepFields: Fields<SagaStep> = {
   name: nonEmptyText,
   run: callback,
-  compensate: callback,
+  compensate: protective(callback),
   compensateOnFailure: flag,
 };
 
@@ -57,6 +58,10 @@ export class Sagas {
   readonly #connection: Connection;
   readonly #watch: Watches;
 
+  /**
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   constructor(connection: Connection, watch: Watches) {
     this.#connection = connection;
     this.#watch = watch;
@@ -92,6 +97,10 @@ export class Saga<Input = unknown> extends SagaRecords<Input> {
   readonly #definition: Definition<Input>;
   readonly #queue: Queue<string>;
 
+  /**
+   * @internal
+   * @deprecated Not part of the public API.
+   */
   constructor(space: Space, definition: Definition<Input>) {
     super(space);
     this.#space = space;
@@ -133,7 +142,7 @@ export class Saga<Input = unknown> extends SagaRecords<Input> {
 
   /** Like `start`, in the commit of `atomically`. */
   startIn(attempt: StmAttempt, id: string, input: Input): void {
-    check('attempt', attempt, stmAttempt);
+    this.#space.checkAttempt(attempt);
     const startOp = this.#prepare(id, input);
     attempt.include(async (options) => ({ op: await startOp(options) }));
   }

@@ -1,0 +1,45 @@
+// A protection that a recipe is given must not be dropped in silence.
+
+import { expect, it } from 'vitest';
+import type { StmAttempt } from '../../../src/client/index.js';
+import { warnings } from '../../support/client-spies.js';
+import { inScene } from './recipe-scene.js';
+
+/** What a program passes if its variable is not set. */
+const unset = undefined as never;
+
+it('warns of bounds, conditions and compensations that are undefined', () =>
+  inScene(async ({ client }) => {
+    const all = warnings();
+    await client.counter.open('c').add(1, { min: unset, max: unset });
+    await client.saga.define('b', [{ name: 'a', run() {}, compensate: unset }]).forget('s', { state: undefined });
+    const group = client.ownership.group('g');
+    await group.add(['r']);
+    await group.join({ name: 'a', session: () => client.lease.session(5), resourcesMax: unset }, () => {});
+    await (await group.router()).send('r', () => {}, { shouldRepeat: unset });
+    expect(all.map((warning) => /^(\S+) is undefined.*recipe-protections/.exec(warning)?.[1])).toEqual([
+      'options.min',
+      'options.max',
+      'steps[0].compensate',
+      'options.state',
+      'options.resourcesMax',
+      'options.shouldRepeat',
+    ]);
+  }));
+
+it('refuses to join the transaction of another cluster', () =>
+  inScene(async ({ cluster }) => {
+    const client = cluster.client('a', { detectRestores: true });
+    const session = await client.lease.session(5);
+    const [queue, outbox] = [client.queue.open('q'), client.outbox.open('o')];
+    const saga = client.saga.define('b', [{ name: 'a', run() {} }]);
+    await queue.enqueue('a');
+    await outbox.add('a');
+    const job = await queue.claim(session);
+    const foreign = { include() {}, connection: { binding: { clusterId: 404n } } } as unknown as StmAttempt;
+    expect(() => queue.enqueueIn(foreign, 'b')).toThrow('another cluster');
+    expect(() => job.ackIn(foreign)).toThrow('another cluster');
+    expect(() => outbox.addIn(foreign, 'b')).toThrow('another cluster');
+    expect(() => saga.startIn(foreign, 's', null)).toThrow('another cluster');
+    await expect(outbox.consume(session, (message) => message.ackIn(foreign))).rejects.toThrow('another cluster');
+  }));
