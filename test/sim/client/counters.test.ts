@@ -5,7 +5,7 @@ import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { type Client, Code } from '../../../src/client/index.js';
 import { clientErrors, errors } from '../../../src/errors.js';
 import { sleep } from '../../../src/runtime/sleep.js';
-import { intercept } from '../../support/client-spies.js';
+import { intercept, warnings } from '../../support/client-spies.js';
 
 interface Scene {
   readonly a: Client;
@@ -47,6 +47,7 @@ describe('a counter', () => {
     'uses compare-and-set during an upgrade, and the add again after it',
     scene(async ({ a, sleep }) => {
       let adds = 0;
+      const warned = warnings();
       intercept((request, send) =>
         request.success?.[0]?.requestAdd !== undefined && ++adds <= 2
           ? Promise.reject(errors.addUnsupported())
@@ -57,7 +58,7 @@ describe('a counter', () => {
       await counter.add();
       expect([sorted(await Promise.all(times(4, () => counter.add()))), adds]).toEqual([[2, 3, 4, 5], 2]);
       await sleep(61_000);
-      expect([await counter.add(), adds]).toEqual([6, 3]);
+      expect([await counter.add(), adds, warned]).toEqual([6, 3, []]);
     }),
   );
 

@@ -128,7 +128,7 @@ export class Adder {
       const sum = current + BigInt(delta);
       if (sum < min || sum > max) throw errors.sumOutOfBounds();
       const compare = [when.modRevision(key, '=', found?.modRevision ?? 0)];
-      const success = [op.put(key, encodeInteger(sum), { lease: found?.lease ?? 0n })];
+      const success = [op.put(key, encodeInteger(sum), found?.lease ? { lease: found.lease } : {})];
       if ((await this.#commit({ compare, success }, deadline.options)).succeeded) return Number(sum);
       await deadline.backOff(attempts);
     }
