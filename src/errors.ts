@@ -6,7 +6,15 @@ import { Code, RpcError } from './errors/rpc-error.js';
 
 export { clientErrors } from './errors/client.js';
 export { decodePeerError, peerErrorName } from './errors/compat/peer-names.js';
-export { CODE_NAMES, copyError, decodeError, type ErrorKind, recognise, retryAfterMs } from './errors/rpc-error.js';
+export {
+  afterEffect,
+  CODE_NAMES,
+  copyError,
+  decodeError,
+  type ErrorKind,
+  recognise,
+  retryAfterMs,
+} from './errors/rpc-error.js';
 export { errors, isOverloaded } from './errors/server.js';
 export { Code, RpcError };
 

@@ -57,6 +57,15 @@ export function withRetryDelay(error: RpcError, afterMs: number | undefined): Rp
   return error;
 }
 
+/** The error of a call that has had an effect, or will have one, although its last request has had none. */
+export const afterEffect = (error: unknown, effect: string): unknown =>
+  error instanceof RpcError && error.retryable
+    ? withRetryDelay(
+        new RpcError(error.code, `${error.message}; ${effect}`, false, { cause: error }),
+        error.retryAfterMs,
+      )
+    : error;
+
 /** Parses the retry delay from an error message. This is the fallback for older members, which send the delay only as text. */
 export function retryAfterMs(text: string): number | undefined {
   const [, ms] = /^hexkeep: the limit .*: try again in (\d+) ms$/.exec(text) ?? [];

@@ -106,8 +106,8 @@ export const clientsMutants: readonly Mutant[] = [
       },
       {
         file: 'src/client/lease/session.ts',
-        find: 'return !this.#abort.signal.aborted && this.#connection.environment.nowMs() < this.#endsAtMs;',
-        replace: 'return !this.#abort.signal.aborted;',
+        find: 'this.#wasSeenExpired ||= this.#connection.environment.nowMs() >= this.#endsAtMs;',
+        replace: 'this.#wasSeenExpired ||= false;',
       },
     ],
     hint: { workloads: ['lock', 'election'], faults: ['clientsCut'] },

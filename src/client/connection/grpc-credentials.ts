@@ -5,14 +5,18 @@ import type { TlsOptions } from './environment.js';
 import { grpc } from './grpc-js.js';
 import { createSecurer, type Securer } from './tls.js';
 
+type OnConnected = (socket: Socket) => void;
+
 /** The credentials of grpc-js cannot accept a chain that OpenSSL rejects, so these use its connector interface instead. */
 class ConnectorCredentials extends grpc.ChannelCredentials {
   /** Undefined if connections are not encrypted. */
   readonly #secure: Securer | undefined;
+  readonly #onConnected: OnConnected | undefined;
 
-  constructor(secure: Securer | undefined) {
+  constructor(secure: Securer | undefined, onConnected: OnConnected | undefined) {
     super();
     this.#secure = secure;
+    this.#onConnected = onConnected;
   }
 
   _isSecure(): boolean {
@@ -44,6 +48,7 @@ class ConnectorCredentials extends grpc.ChannelCredentials {
         latest = { socket: tcp, bytesBefore: Number.POSITIVE_INFINITY };
         const socket = (await this.#secure?.(tcp)) ?? tcp;
         latest = { socket, bytesBefore: socket.bytesRead };
+        this.#onConnected?.(socket);
         return { socket, secure: this._isSecure() };
       },
       // grpc-js calls this before each attempt. It repeats a failed attempt even if the channel was closed during the backoff.
@@ -59,5 +64,8 @@ class ConnectorCredentials extends grpc.ChannelCredentials {
 }
 
 /** Undefined options: not encrypted. `name`: the server's certificate must be for it. Throws TypeError for unusable certificates and keys. */
-export const createCredentials = (tls: TlsOptions | undefined, name: string): grpc.ChannelCredentials =>
-  new ConnectorCredentials(tls && createSecurer(tls, name, ['h2']));
+export const createCredentials = (
+  tls: TlsOptions | undefined,
+  name: string,
+  onConnected?: OnConnected,
+): grpc.ChannelCredentials => new ConnectorCredentials(tls && createSecurer(tls, name, ['h2']), onConnected);

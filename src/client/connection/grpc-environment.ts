@@ -18,6 +18,7 @@ import type {
 import { createCredentials } from './grpc-credentials.js';
 import { grpc } from './grpc-js.js';
 import { secureRandom } from './random.js';
+import { closeWhenSilent } from './silence.js';
 import { PUSHBACK_TRAILER, statusError } from './status-error.js';
 
 export const grpcEnvironment: Required<ClientEnvironment> = {
@@ -59,11 +60,14 @@ function toRpcError(error: grpc.ServiceError): RpcError {
 /** The SNI name that is sent for an IP address, because SNI only allows host names. */
 const PLACEHOLDER_SNI = 'address.invalid';
 
+const PING_BACKSTOP_MS = 60_000;
+
 const channelOptions = (settings: ChannelSettings): grpc.ChannelOptions => ({
   'grpc.max_receive_message_length': -1,
   'grpc.max_send_message_length': -1,
   'grpc.keepalive_time_ms': Math.min(settings.keepaliveTimeMs, NODE_TIMER_MS_MAX),
-  'grpc.keepalive_timeout_ms': Math.min(settings.keepaliveTimeoutMs, NODE_TIMER_MS_MAX),
+  // `closeWhenSilent` applies the timeout. This one is for a runtime whose sockets do not count what HTTP/2 reads.
+  'grpc.keepalive_timeout_ms': Math.min(settings.keepaliveTimeoutMs + PING_BACKSTOP_MS, NODE_TIMER_MS_MAX),
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.min_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 1_000,
@@ -87,6 +91,7 @@ class GrpcChannel implements Channel {
   readonly #serverName: string;
   readonly #onChange: () => void;
   #instance: grpc.Client | undefined;
+  #openCalls = 0;
   /** The timer that abandons the current connection attempt. */
   #abandonTimer: { cancel(): void } | undefined;
 
@@ -94,7 +99,9 @@ class GrpcChannel implements Channel {
     this.#address = address;
     this.#settings = settings;
     this.#serverName = settings.tls?.serverName ?? hostOf(address);
-    this.#credentials = createCredentials(settings.tls, this.#serverName);
+    this.#credentials = createCredentials(settings.tls, this.#serverName, (socket) =>
+      closeWhenSilent(socket, settings, () => this.#openCalls > 0),
+    );
     this.#onChange = onChange;
   }
 
@@ -161,7 +168,7 @@ class GrpcChannel implements Channel {
   ): CancellableCall {
     const leftMs = deadlineMs - performance.now();
     const deadline = leftMs < TIMEOUT_MS_MAX ? Date.now() + leftMs : Number.POSITIVE_INFINITY;
-    return this.#client.makeUnaryRequest(
+    const call = this.#client.makeUnaryRequest(
       path,
       view,
       asBuffer,
@@ -169,10 +176,13 @@ class GrpcChannel implements Channel {
       metadata === undefined ? emptyMetadata : toGrpc(metadata),
       { deadline },
       (error, response) => {
+        this.#openCalls--;
         if (error === null) done(undefined, response);
         else done(toRpcError(error), undefined);
       },
     );
+    this.#openCalls++;
+    return call;
   }
 
   stream(
@@ -193,6 +203,8 @@ class GrpcChannel implements Channel {
       ended = true;
       handlers.onEnd(error);
     };
+    this.#openCalls++;
+    call.once('status', () => this.#openCalls--);
     call.on('data', handlers.onMessage);
     call.on('error', (error: grpc.ServiceError) => end(toRpcError(error)));
     call.on('end', () => end(undefined));

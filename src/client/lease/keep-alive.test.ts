@@ -84,14 +84,25 @@ class Bench {
 
   async advance(ms: number): Promise<void> {
     for (const endMs = this.nowMs + ms; this.nowMs < endMs; this.nowMs++) {
-      for (const timer of [...this.#timers]) {
-        if (timer.dueMs > this.nowMs || !this.#timers.delete(timer)) continue;
-        timer.fn();
-      }
+      this.#fireTimers();
       this.read();
       await Promise.resolve();
       await Promise.resolve();
     }
+  }
+
+  #fireTimers(): void {
+    for (const timer of [...this.#timers]) if (timer.dueMs <= this.nowMs && this.#timers.delete(timer)) timer.fn();
+  }
+
+  /** One tick in which the program works for `ms` ahead of the deferred callbacks, as after `await setImmediate()`. */
+  async busyTick(ms: number): Promise<void> {
+    this.#fireTimers();
+    for (let i = 0; i < 3; i++) await Promise.resolve();
+    this.deferred.unshift(() => {
+      this.nowMs += ms;
+    });
+    this.read();
   }
 
   /** Delivers the pending responses and then runs the deferred callbacks, in the order of Node's event loop. */
@@ -118,6 +129,35 @@ describe('keep-alives', () => {
       for (const stream of bench.streams) stream.respond();
     }
     expect(bench.streams.map(({ renewals }) => renewals)).toEqual([12]);
+  });
+
+  // A session relies on 95% of the TTL, counted from when the last successful renewal was sent.
+  it.each([10, 20, 24, 30, 32, 40, 47])(
+    'stay in time if each event-loop tick takes %i%% of the TTL',
+    async (percent) => {
+      const renewals: { sentAtMs: number; atMs: number }[] = [];
+      bench.keepAlives.add({
+        ...bench.named(''),
+        renewed: (sentAtMs) => renewals.push({ sentAtMs, atMs: bench.nowMs }),
+      });
+      for (let tick = 0, responses = 0; tick < 30; tick++) {
+        await bench.busyTick((TTL_MS * percent) / 100);
+        for (; responses < (bench.streams[0]?.renewals ?? 0); responses++)
+          bench.arriving.push(() => bench.stream(1).respond());
+      }
+      const gapsMs = renewals.slice(1).map(({ atMs }, i) => atMs - (renewals[i]?.sentAtMs ?? 0));
+      expect([bench.streams.length, gapsMs.length > 5]).toEqual([1, true]);
+      expect(Math.max(...gapsMs)).toBeLessThan(0.95 * TTL_MS);
+    },
+  );
+
+  it('know whether a renewal that was sent in time is in flight', async () => {
+    const lease = bench.hold(100);
+    await bench.advance(10);
+    const inFlight = (): boolean[] => [0, 10].map((ms) => bench.keepAlives.hasRenewalInFlight(lease, ms));
+    expect(inFlight()).toEqual([false, true]);
+    bench.stream(1).respond();
+    expect(inFlight()).toEqual([false, false]);
   });
 
   it('report no disconnection if the member shuts down, because it starts no grace period', async () => {

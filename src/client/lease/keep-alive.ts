@@ -13,6 +13,8 @@ import { backoffMs } from '../connection/timing.js';
 const RENEWAL_INTERVAL_OF_TTL = 1 / 3;
 /** The timeout of a renewal, as a fraction of the TTL. It leaves enough time to try another endpoint. */
 const RENEWAL_TIMEOUT_OF_TTL = 1 / 4;
+/** After a response that took this fraction of the TTL, the next renewal is sent at once. */
+const SLOW_RESPONSE_OF_TTL = 1 / 6;
 const REOPEN_MS_MIN = 20;
 const REOPEN_MS_MAX = 500;
 const DELIBERATE_ENDS = [errors.stopped, errors.switchingOver, errors.standbyKeepAlive, errors.userEmpty];
@@ -148,18 +150,30 @@ export class KeepAlives {
   }
 
   /**
-   * Schedules the next check after `fractionOfTtl` of the TTL. The check is deferred, so that responses that arrived while this
-   * process was paused are read before the server is considered unresponsive.
+   * Schedules the next check after `fractionOfTtl` of the TTL. If a response is missing, the check is deferred, so that one that
+   * arrived while this process was busy is read before the server is considered unresponsive. A renewal is not deferred,
+   * because the next tick may be seconds away.
    */
   #schedule(kept: Kept, fractionOfTtl: number): void {
     this.#unschedule(kept);
     const { environment } = this.#connection;
+    const check = (): void => {
+      if (kept.timer === timer) this.#check(kept);
+    };
     const timer = environment.after(kept.lease.ttlSeconds * 1_000 * fractionOfTtl, () =>
-      environment.defer(() => {
-        if (kept.timer === timer) this.#check(kept);
-      }),
+      this.#awaitsResponse(kept) ? environment.defer(check) : check(),
     );
     kept.timer = timer;
+  }
+
+  /** Whether a renewal that was sent before `beforeMs` has no response yet. */
+  hasRenewalInFlight(lease: KeptLease, beforeMs: number): boolean {
+    const kept = this.#kept.get(lease);
+    return kept !== undefined && kept.sentAtMs < beforeMs && this.#awaitsResponse(kept);
+  }
+
+  #awaitsResponse(kept: Kept): boolean {
+    return this.#current?.sent.get(kept.lease.lease)?.some((sent) => sent.kept === kept) === true;
   }
 
   #unschedule(kept: Kept | undefined): void {
@@ -170,8 +184,7 @@ export class KeepAlives {
   /** Renews the lease if that is due. If the previous renewal has no response yet, it switches to a new stream. */
   #check(kept: Kept): void {
     const state = this.#current;
-    const hasResponse = state?.sent.get(kept.lease.lease)?.some((sent) => sent.kept === kept) !== true;
-    if (state?.stream !== undefined && hasResponse) {
+    if (state?.stream !== undefined && !this.#awaitsResponse(kept)) {
       const sinceMs = this.#connection.environment.nowMs() - kept.sentAtMs;
       const left = RENEWAL_INTERVAL_OF_TTL - sinceMs / (kept.lease.ttlSeconds * 1_000);
       if (left > 0) this.#schedule(kept, left);
@@ -249,6 +262,11 @@ export class KeepAlives {
     kept.renewedByStream = Math.max(kept.renewedByStream, state.number);
     if (ttlSeconds > 0) kept.lease.renewed(atMs, ttlSeconds);
     else kept.lease.gone();
+    // The next response may take as long, so waiting for the timer could make it too late.
+    const isSlow =
+      ttlSeconds > 0 && this.#connection.environment.nowMs() - atMs >= ttlSeconds * 1_000 * SLOW_RESPONSE_OF_TTL;
+    if (isSlow && state === this.#current && state.stream !== undefined && this.#kept.has(kept.lease))
+      this.#send(state, state.stream, kept);
   }
 
   /** `error` is undefined if the server ended the stream normally, as it does after a half-close. */

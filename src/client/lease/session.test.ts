@@ -9,7 +9,9 @@ function setup(ttlSeconds = 2, isAdopted = false, isGuarded = false, failures = 
   let revoked = 0;
   let nowMs = 1_000;
   let due: (() => void) | undefined;
+  const busy = { isRenewing: false, deferred: [] as (() => void)[] };
   const environment = {
+    defer: (fn: () => void) => busy.deferred.push(fn),
     nowMs: () => nowMs,
     random: () => 0,
     after: (_: number, fn: () => void) => {
@@ -21,7 +23,11 @@ function setup(ttlSeconds = 2, isAdopted = false, isGuarded = false, failures = 
     if (revoked++ < failures) throw clientErrors.streamEnded();
   };
   const connection = { environment, unary } as unknown as Connection;
-  const keepAlives = { add: () => {}, remove: () => {} } as unknown as KeepAlives;
+  const keepAlives = {
+    add: () => {},
+    remove: () => {},
+    hasRenewalInFlight: () => busy.isRenewing,
+  } as unknown as KeepAlives;
   const session = new Session(
     connection,
     keepAlives,
@@ -31,6 +37,7 @@ function setup(ttlSeconds = 2, isAdopted = false, isGuarded = false, failures = 
   );
   return {
     session,
+    busy,
     at: (ms: number) => {
       nowMs = ms;
     },
@@ -57,6 +64,16 @@ describe('a session', () => {
     session.renewed(2_900, 2);
     expect(session.alive).toBe(false);
     expect(session.signal.aborted).toBe(true);
+  });
+
+  it.each([true, false])('reads its input once before a late timer ends it; a response is there: %s', (hasResponse) => {
+    const { session, at, fire, busy } = setup();
+    busy.isRenewing = true;
+    at(3_200);
+    fire();
+    if (hasResponse) session.renewed(2_700, 2);
+    for (const fn of busy.deferred) fn();
+    expect([session.signal.aborted, session.alive]).toEqual([!hasResponse, hasResponse]);
   });
 
   it('aborts its signal when the expiry timer fires', () => {

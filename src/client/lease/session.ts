@@ -1,8 +1,9 @@
 // A session keeps a lease alive and detects when the lease is lost.
 
+import { AsyncResource } from 'node:async_hooks';
 import { setMaxListeners } from 'node:events';
 import { LeaseService } from '../../../proto/gen/rpc.js';
-import { Code, clientErrors, errors, type RpcError } from '../../errors.js';
+import { afterEffect, Code, clientErrors, errors, type RpcError } from '../../errors.js';
 import { cleanupOptions } from '../arguments.js';
 import type { ClusterBinding } from '../connection/cluster-binding.js';
 import type { Connection } from '../connection/connection.js';
@@ -58,6 +59,8 @@ export class Session {
   readonly #keepAlives: KeepAlives;
   readonly #onEnded: (session: Session) => void;
   readonly #abort = new AbortController();
+  /** All sessions share one stream, whose callbacks have the `AsyncLocalStorage` context of the first. */
+  readonly #abortInOwnContext = AsyncResource.bind((reason: RpcError) => this.#abort.abort(reason));
   readonly #sync = new SyncTracker(() => `the session of lease ${this.lease.toString(16)}`);
   readonly #isAdopted: boolean;
   readonly #isGuarded: boolean;
@@ -68,8 +71,10 @@ export class Session {
   /** When the newest successful renewal was sent. */
   #renewedAtMs = Number.NEGATIVE_INFINITY;
   #expiry: ClientTimer | undefined;
-  /** Set while the first call of `close` is in progress. */
-  #isClosing = false;
+  /** Invariant: once `alive` has been false, it stays false. */
+  #wasSeenExpired = false;
+  /** The state of the revocation that `close` has requested, until it is confirmed. */
+  #revocation: 'pending' | 'failed' | undefined;
 
   /** `sentAtMs` is when the grant request was sent. The lease cannot have started earlier. */
   constructor(
@@ -123,16 +128,16 @@ export class Session {
 
   /** Checks the clock, so the result is correct even if the event loop was blocked until after the lease expired. */
   get alive(): boolean {
-    return !this.#abort.signal.aborted && this.#connection.environment.nowMs() < this.#endsAtMs;
+    this.#wasSeenExpired ||= this.#connection.environment.nowMs() >= this.#endsAtMs;
+    return !this.#abort.signal.aborted && !this.#wasSeenExpired;
   }
 
   /** Called by the keep-alive loop: the lease now lasts for its TTL from `sentAtMs`. */
   renewed(sentAtMs: number, ttlSeconds: number): void {
     // Ignores the response if a newer renewal has already succeeded.
     if (this.#abort.signal.aborted || sentAtMs < this.#renewedAtMs) return;
-    // Expiry is final even if this response arrives before the expiry timer fires, because a caller may already have
-    // seen that `alive` is false.
-    if (this.#connection.environment.nowMs() >= this.#endsAtMs) {
+    // Unless a caller has seen the expiry, even a late response counts: it proves that the server has kept the lease.
+    if (this.#wasSeenExpired) {
       this.#expire();
       return;
     }
@@ -149,7 +154,13 @@ export class Session {
     this.#expiry?.cancel();
     const leftMs = this.#endsAtMs - this.#connection.environment.nowMs();
     if (leftMs <= 0) this.#expire();
-    else this.#expiry = this.#connection.environment.after(leftMs + 1, () => this.#arm());
+    else this.#expiry = this.#connection.environment.after(leftMs + 1, () => this.#onExpiry());
+  }
+
+  /** Timers fire before input is read, so a busy process may have an unread response to a renewal that it sent in time. */
+  #onExpiry(): void {
+    if (!this.#keepAlives.hasRenewalInFlight(this, this.#endsAtMs)) this.#arm();
+    else this.#connection.environment.defer(() => this.signal.aborted || this.#arm());
   }
 
   /** Called by the keep-alive loop: the server's grace period may be running until another stream renews the lease. */
@@ -200,23 +211,23 @@ export class Session {
     this.#keepAlives.remove(this);
     this.#onEnded(this);
     this.#sync.set('closed', reason.code === Code.canceled ? undefined : reason);
-    this.#abort.abort(reason);
+    this.#abortInOwnContext(reason);
   }
 
   /**
-   * Revokes the lease, which releases its keys and locks. Does nothing if the session has already ended. Rejects with
-   * RpcError if the revocation is not confirmed.
+   * Revokes the lease, which releases its keys and locks. Does nothing if the session was lost or abandoned. Rejects with
+   * RpcError if the revocation is not confirmed: the lease then expires after its TTL, unless another call succeeds.
    */
   async close(options?: CallOptions): Promise<void> {
-    // An overlapping call must not resolve before the lease is revoked.
-    if (this.#isClosing) return this.#revoke(cleanupOptions(options, callOptions));
-    if (this.#abort.signal.aborted) return;
-    this.#isClosing = true;
+    if (this.#abort.signal.aborted && this.#revocation === undefined) return;
+    this.#revocation = 'pending';
+    this.#end(clientErrors.sessionClosed());
     try {
-      this.#end(clientErrors.sessionClosed());
       await this.#revoke(cleanupOptions(options, callOptions));
-    } finally {
-      this.#isClosing = false;
+      this.#revocation = undefined;
+    } catch (error) {
+      this.#revocation &&= 'failed';
+      throw afterEffect(error, 'the session has ended, and its lease will expire');
     }
   }
 
@@ -235,7 +246,8 @@ export class Session {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.close();
+    // The program already knows of that failure.
+    if (this.#revocation !== 'failed') await this.close();
   }
 }
 

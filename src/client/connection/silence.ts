@@ -1,0 +1,38 @@
+// Closes a connection whose server does not respond to a keepalive ping.
+//
+// grpc-js sends the pings, but its own timeout fires before the event loop has read the response. A process that was busy for
+// longer than that timeout would lose a healthy connection, and with it its sessions.
+
+import { startTimer } from '../../timer.js';
+import type { ChannelSettings } from './environment.js';
+
+/** The timeout is counted in this many checks. The event loop reads the socket between any two, however late they are. */
+const CHECKS = 4;
+const CHECK_MS_MIN = 10;
+
+interface Connected {
+  readonly bytesRead: number;
+  readonly destroyed: boolean;
+  destroy(): unknown;
+}
+
+/** A ping is outstanding whenever `hasCalls` is true and nothing has arrived for `keepaliveTimeMs`. */
+export function closeWhenSilent(
+  socket: Connected,
+  { keepaliveTimeMs, keepaliveTimeoutMs }: ChannelSettings,
+  hasCalls: () => boolean,
+): void {
+  if (keepaliveTimeMs <= 0) return;
+  let { bytesRead } = socket;
+  // Until the server's first frame, no ping is sent.
+  let heardMs = Number.POSITIVE_INFINITY;
+  let silentChecks = 0;
+  const check = (): void => {
+    if (socket.destroyed) return;
+    if (socket.bytesRead !== bytesRead) [bytesRead, heardMs, silentChecks] = [socket.bytesRead, performance.now(), 0];
+    else if (hasCalls() && performance.now() - heardMs >= keepaliveTimeMs) silentChecks++;
+    if (silentChecks > CHECKS) socket.destroy();
+    else startTimer(Math.max(CHECK_MS_MIN, keepaliveTimeoutMs / CHECKS), check).unref();
+  };
+  check();
+}
