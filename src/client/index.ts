@@ -7,6 +7,7 @@ import { Cluster } from './cluster.js';
 import { EndpointsConnection } from './connection/connection.js';
 import { optionsFromEnv } from './connection/from-env.js';
 import { type CallKind, type CallOptions, type ConnectionOptions, callOptions } from './connection/options.js';
+import { DEDUPLICATED } from './connection/requests.js';
 import { type ClosableConnection, detectingRestores } from './connection/restore-detection.js';
 import { resolveGuards } from './guard.js';
 import { Keys } from './keys.js';
@@ -145,7 +146,7 @@ export class Client extends Keys {
   /**
    * Calls any unary method of the generated services, with the client's endpoint selection and retries. A `read` is
    * always retried, and a `write` only if it certainly had no effect. `once` is for puts, deletes and transactions: it
-   * adds an idempotency key, so that they can be retried safely.
+   * adds an idempotency key, so that they can be retried safely. For other methods it means `write`.
    */
   async call<Req, ReqInit, Res, ResInit>(
     method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
@@ -158,7 +159,12 @@ export class Client extends Keys {
     check('kind', kind, callKind);
     checkOptions(options, callOptions);
     const sent = method.path === KVService.txn.path ? (resolveGuards(request as TxnRequestInit) as ReqInit) : request;
-    return this.#connection.unary(method, sent, kind, options);
+    return this.#connection.unary(
+      method,
+      sent,
+      kind === 'once' && !DEDUPLICATED.has(method.path) ? 'write' : kind,
+      options,
+    );
   }
 
   /**

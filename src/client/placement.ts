@@ -1,7 +1,7 @@
 // Manages the placement rules, which keep the keys under a prefix in named regions.
 
 import { type PlacementRule, PlacementService, PlacementState } from '../../proto/gen/hexkeep.js';
-import { clientErrors, errors } from '../errors.js';
+import { afterEffect, clientErrors, errors } from '../errors.js';
 import { check, checkOptions, type Fields, text, texts } from './arguments.js';
 import { type Bytes, nameOf, toBytes } from './bytes.js';
 import type { Connection } from './connection/connection.js';
@@ -139,7 +139,11 @@ export class Placements {
       return { ...rest, timeoutMs: Math.min(REQUEST_MS, endMs - environment.nowMs()) };
     };
     await begin(next());
-    while (!isDone((await this.#connection.unary(PlacementService.list, {}, 'read', next())).rules))
-      await pause(environment, POLL_MS, rest.signal);
+    try {
+      while (!isDone((await this.#connection.unary(PlacementService.list, {}, 'read', next())).rules))
+        await pause(environment, POLL_MS, rest.signal);
+    } catch (error) {
+      throw afterEffect(error, 'the change of the placement continues');
+    }
   }
 }

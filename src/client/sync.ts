@@ -1,5 +1,6 @@
 // How long-lived objects say whether they are current.
 
+import { AsyncResource } from 'node:async_hooks';
 import { clientErrors, type RpcError } from '../errors.js';
 import { callback, check } from './arguments.js';
 import { callSafely } from './callbacks.js';
@@ -78,11 +79,12 @@ export class SyncTracker implements Sync {
   onChange(fn: (status: SyncStatus) => void): () => void {
     check('fn', fn, callback);
     let isSubscribed = true;
+    const listener = AsyncResource.bind(fn);
     const stop = this.#listen(() => {
       const status = { resource: this.resource, state: this.#state, error: this.error };
       Object.defineProperty(status, 'toJSON', { value: () => jsonOfStatus(status) });
       // The listener may close the object, so it must not run in the middle of one of the object's steps.
-      queueMicrotask(() => callSafely(`a listener of ${status.resource}`, () => isSubscribed && fn(status)));
+      queueMicrotask(() => callSafely(`a listener of ${status.resource}`, () => isSubscribed && listener(status)));
     });
     return () => {
       isSubscribed = false;

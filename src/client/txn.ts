@@ -42,6 +42,7 @@ import {
   type WriteOptions,
   writeOptions,
 } from './connection/options.js';
+import { onlyReads } from './connection/requests.js';
 import { resolveGuards } from './guard.js';
 import { type RangeSelection, rangeRequest, rangeSelection } from './range-options.js';
 import { warnOnce, warnUnprotected } from './warnings.js';
@@ -258,11 +259,4 @@ Object.defineProperty(Txn.prototype, 'then', {
 
 function checkOperations(ops: readonly RequestOpInit[]): void {
   for (const [i, one] of ops.entries()) checkMessage(`operation ${i + 1}`, one, RequestOp);
-}
-
-function onlyReads(request: TxnRequestInit): boolean {
-  const ops = [...(request.success ?? []), ...(request.failure ?? [])];
-  return ops.every(
-    ({ requestRange, requestTxn }) => requestRange !== undefined || (requestTxn !== undefined && onlyReads(requestTxn)),
-  );
 }

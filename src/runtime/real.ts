@@ -13,10 +13,14 @@ export const realClock: Clock = {
   wallMs: () => Date.now(),
 };
 
+const uint64 = (): bigint => randomBytes(8).readBigUInt64LE(0);
+const float = (): number => Number(uint64() >> 11n) / 2 ** 53;
+
+/** The IDs of proposals and connections are drawn from this, and a program that embeds a member may have seeded `Math.random`. */
 export const realRandom: Random = {
-  float: () => Math.random(),
-  below: (bound) => Math.floor(Math.random() * bound),
-  uint64: () => randomBytes(8).readBigUInt64LE(0),
+  float,
+  below: (bound) => Math.floor(float() * bound),
+  uint64,
 };
 
 let scryptThreads: ScryptThreads | undefined;

@@ -9,10 +9,12 @@ import {
   ROUTES_CAPABILITY,
 } from '../../../proto/metadata.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
-import { Code, clientErrors, errors, RpcError, recognise } from '../../errors.js';
+import { afterEffect, Code, clientErrors, errors, RpcError, recognise } from '../../errors.js';
 import { check, checkOptions, texts } from '../arguments.js';
+import { callSafely } from '../callbacks.js';
 import { withCallerStack } from '../caller-stack.js';
 import { messageWithToJson } from '../json.js';
+import { warnOnce } from '../warnings.js';
 import type { ClusterBinding } from './cluster-binding.js';
 import { checkCredentials } from './credentials.js';
 import { type Endpoint, Endpoints, parseEndpoint } from './endpoints.js';
@@ -30,6 +32,7 @@ import {
   type StreamOptions,
   type UnaryOptions,
 } from './options.js';
+import { mayWrite } from './requests.js';
 import { waitForShared } from './serial.js';
 import { Spreading } from './spreading.js';
 import { type ClientStream, openStream, type StreamHandlers } from './stream.js';
@@ -66,6 +69,7 @@ const DESCRIBE_TIMEOUT_MS_MIN = 1_000;
 const DESCRIBE_TIMEOUT_MS_MAX = 8_000;
 const RETRY_PAUSE_MS_MIN = 20;
 const RETRY_PAUSE_MS_MAX = 500;
+const UNKNOWN_ATTEMPT = 'an earlier attempt may have taken effect';
 
 /** Sends requests to a cluster. The rest of the library is built on this interface. */
 export interface Connection {
@@ -207,12 +211,19 @@ export class EndpointsConnection implements OwnConnection {
         options,
         uncertain,
       );
+      if (idempotencyKey !== undefined && this.#capabilities?.includes(IDEMPOTENCY_CAPABILITY) === false)
+        warnOnce(
+          'HEXKEEP_NO_PROTECTION',
+          'this server ignores options.idempotencyKey, so a repeated write takes effect twice',
+        );
       return messageWithToJson(method.response, method.response.decode(response));
     } catch (error) {
       // After an attempt with an unknown outcome, the failure of a later attempt does not prove that nothing was
       // written.
-      const isCertain = write === undefined || first === undefined || first === error;
-      throw withCallerStack(isCertain ? error : clientErrors.unknownOutcome(error as RpcError));
+      if (first === undefined || first === error) throw withCallerStack(error);
+      if (write !== undefined) throw withCallerStack(clientErrors.unknownOutcome(error as RpcError));
+      // Idempotent writes are sent as reads, and their callers understand the response to a retry.
+      throw withCallerStack(mayWrite(method.path, request) ? afterEffect(error, UNKNOWN_ATTEMPT) : error);
     } finally {
       write?.end();
     }
@@ -423,8 +434,9 @@ export class EndpointsConnection implements OwnConnection {
       const ended = this.#onAttempt?.({ method: path, endpoint: endpoint.address });
       const span = this.#tracer && startAttemptSpan(this.#tracer, path, endpoint.address);
       const done = (error: RpcError | undefined, response: Uint8Array | undefined): void => {
-        ended?.(error);
-        span?.end(error);
+        // The outcome must reach the caller whatever the application's hooks do.
+        if (typeof ended === 'function') callSafely('the result of onAttempt', () => ended(error));
+        if (span !== undefined) callSafely('the end of a span', () => span.end(error));
         this.#calls.delete(call);
         stopListening();
         if (error === undefined) resolve(response as Uint8Array);

@@ -9,7 +9,7 @@ import {
   SortTarget,
   type TxnRequestInit,
 } from '../../../proto/gen/rpc.js';
-import { clientErrors, RpcError } from '../../errors.js';
+import { afterEffect, clientErrors, RpcError } from '../../errors.js';
 import { type Admission, candidateKey, candidatePrefix, candidatesUnder } from '../../lock-queue/candidate.js';
 import { createdAt, enter, foundBy, leave, write } from '../../lock-queue/place.js';
 import { type QueueStore, takeTurn, type View } from '../../lock-queue/turn.js';
@@ -85,10 +85,15 @@ const aheadRequest = (admission: Admission, prefix: Uint8Array): RangeRequestIni
   limit: admission.beside + 2,
 });
 
-type PlacesBySession = WeakMap<Session, Map<string, Place>>;
+/**
+ * The queue entries of each session, by the lock's absolute name. A session has only one key per name. Two holders in one
+ * session would share it, and either could delete it under the other, so a second request is refused, also through another
+ * namespace or client.
+ */
+const placesBySession = new WeakMap<Session, Map<string, Place>>();
 
-/** All namespaces of a client share this state, because they can reach the same lock under different names. */
-const stateByClient = new WeakMap<Connection, { readonly places: PlacesBySession; readonly lateWrites: LateWrites }>();
+/** All namespaces of a client share one, because they can reach the same lock under different names. */
+const lateWritesByClient = new WeakMap<Connection, LateWrites>();
 
 /** @internal */
 export class Candidates {
@@ -96,26 +101,19 @@ export class Candidates {
   readonly #watches: Watches;
   /** Takes absolute keys. It uses the client's own watches, which outlast those of a namespace. */
   readonly #lateWrites: LateWrites;
-  /**
-   * The queue entries of each session, by the lock's absolute name. A session has only one key per name. Two holders in
-   * one session would share it, and either could delete it under the other, so a second request is refused.
-   */
-  readonly #places: PlacesBySession;
 
   constructor(connection: Connection, watches: Watches) {
     this.#connection = connection;
     this.#watches = watches;
     const root = connection.namespace?.root ?? connection;
-    const state = stateByClient.get(root) ?? { places: new WeakMap(), lateWrites: this.#newLateWrites() };
-    stateByClient.set(root, state);
-    this.#places = state.places;
-    this.#lateWrites = state.lateWrites;
+    this.#lateWrites = lateWritesByClient.get(root) ?? this.#newLateWrites();
+    lateWritesByClient.set(root, this.#lateWrites);
   }
 
   #newLateWrites(): LateWrites {
     return new LateWrites(this.#watches, {
       isClaimed: (session, key) => {
-        const places = [...(this.#places.get(session)?.values() ?? [])];
+        const places = [...(placesBySession.get(session)?.values() ?? [])];
         return places.some((place) => nameOf(absoluteKeyOf(place.key)) === nameOf(key));
       },
       read: async (key, { signal }) => {
@@ -139,8 +137,8 @@ export class Candidates {
   /** Throws FAILED_PRECONDITION if the session already holds or waits for the name. */
   #claim(candidacy: Wish): Place {
     const { session, name, admission } = candidacy;
-    const places = this.#places.get(session) ?? new Map<string, Place>();
-    this.#places.set(session, places);
+    const places = placesBySession.get(session) ?? new Map<string, Place>();
+    placesBySession.set(session, places);
     if (places.has(this.#absoluteName(name))) {
       throw clientErrors.alreadyQueued(Buffer.from(name).toString());
     }
@@ -227,7 +225,8 @@ export class Candidates {
     } catch (error) {
       // Otherwise the abandoned key would block the other candidates until the lease expires.
       if (session.alive) await this.#withdraw(place, token, { timeoutMs: WITHDRAW_MS }).catch(() => undefined);
-      if (!signal.aborted) throw error;
+      const mayBeQueued = !place.left && (token > 0 || place.uncertain);
+      if (!signal.aborted) throw mayBeQueued ? afterEffect(error, 'the session is still leaving the queue') : error;
       const reason = asCanceled(signal.reason);
       if (blocking.explanation === undefined || session.signal.aborted) throw reason;
       throw clientErrors.blocked(reason, blocking.explanation);
@@ -385,7 +384,7 @@ export class Candidates {
     const { session, name } = place;
     const key = absoluteKeyOf(place.key);
     this.#lateWrites.left(session, key, revision);
-    this.#places.get(session)?.delete(this.#absoluteName(name));
+    placesBySession.get(session)?.delete(this.#absoluteName(name));
     if (place.uncertain) this.#lateWrites.expect(session, key, revision + 1);
   }
 

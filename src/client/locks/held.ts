@@ -1,8 +1,9 @@
 // The common base of locks and leaderships that a session holds.
 
+import { AsyncResource } from 'node:async_hooks';
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import type { CompareInit } from '../../../proto/gen/rpc.js';
-import { clientErrors } from '../../errors.js';
+import { afterEffect, clientErrors } from '../../errors.js';
 import {
   callback,
   check,
@@ -33,7 +34,7 @@ export abstract class Held {
   readonly #entry: AcquiredCandidate;
   readonly #session: Session;
   readonly #abort = new AbortController();
-  readonly #onSessionEnd = (): void => this.#end(this.#session.signal.reason);
+  readonly #onSessionEnd = AsyncResource.bind(() => this.#end(this.#session.signal.reason));
 
   constructor(candidates: Candidates, entry: AcquiredCandidate, session: Session) {
     this.key = bindKey(entry.key, session);
@@ -82,7 +83,9 @@ export abstract class Held {
   protected async giveUp(options?: CallOptions): Promise<void> {
     // The signal aborts first, so that its listeners stop before the next holder starts.
     this.#end(clientErrors.released());
-    await this.#candidates.withdraw(this.#entry, cleanupOptions(options, callOptions));
+    await this.#candidates.withdraw(this.#entry, cleanupOptions(options, callOptions)).catch((error: unknown) => {
+      throw afterEffect(error, 'the release continues in the background');
+    });
   }
 }
 

@@ -1,5 +1,6 @@
 // An in-memory copy of all keys under a prefix, which a watch keeps up to date.
 
+import { AsyncResource } from 'node:async_hooks';
 import { EventType, type KeyValue } from '../../../proto/gen/kv.js';
 import { Code, clientErrors, RpcError } from '../../errors.js';
 import {
@@ -101,7 +102,8 @@ export class NearCache implements Disposable {
   readonly #watches: Watches;
   readonly #prefix: Bytes;
   readonly #kvs = new Map<string, KeyValue>();
-  readonly #listeners = new Set<(changes: readonly CacheChange[]) => void>();
+  /** Each listener, and a function that calls it in the `AsyncLocalStorage` context in which it was added. */
+  readonly #listeners = new Map<unknown, (changes: readonly CacheChange[]) => void>();
   readonly #closing = new AbortController();
   /** Callbacks that run when the next watch response has been applied. */
   readonly #waiting = new Set<() => void>();
@@ -245,7 +247,7 @@ export class NearCache implements Disposable {
    */
   onChange(fn: (changes: readonly CacheChange[]) => void): () => void {
     check('fn', fn, callback);
-    this.#listeners.add(fn);
+    this.#listeners.set(fn, AsyncResource.bind(fn));
     return () => void this.#listeners.delete(fn);
   }
 
@@ -326,7 +328,7 @@ export class NearCache implements Disposable {
     this.#revision = Math.max(this.#revision, revision);
     for (const wake of this.#waiting) wake();
     if (changes.length === 0) return;
-    for (const listener of [...this.#listeners]) callSafely('a listener of a cache', () => listener(changes));
+    for (const listener of [...this.#listeners.values()]) callSafely('a listener of a cache', () => listener(changes));
   }
 
   close(): void {
