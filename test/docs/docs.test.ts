@@ -6,18 +6,12 @@ import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { LAYERS } from '../architecture/rules.js';
 import { ROOT } from '../support/harness/paths.js';
+import { anchor } from './blocks.js';
 
 const site = await import(new URL('../../site/pages.mjs', import.meta.url).href);
 const pages: readonly string[] = site.PAGES;
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> };
-
-/** The anchor that GitHub generates for a heading. */
-const anchor = (heading: string): string =>
-  heading
-    .toLowerCase()
-    .replace(/[^\p{L}\p{N}\s_-]/gu, '')
-    .replaceAll(' ', '-');
 
 const anchorsOf = (path: string): string[] =>
   [...read(path).matchAll(/^#+ (.*)$|<a id="([^"]+)">/gm)].map(([, heading, id]) => id ?? anchor(heading as string));

@@ -1,36 +1,15 @@
 // Compiles and runs every example of the guides and the reference, in a separate project that depends on this package.
 
 import { spawn, spawnSync } from 'node:child_process';
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
 import { Cluster } from '../support/harness/cluster.js';
 import { ROOT } from '../support/harness/paths.js';
+import { BLOCKS, type Block } from './blocks.js';
 
-interface Example {
-  /** Page and line. */
-  readonly place: string;
-  readonly code: string;
-  /** What the page says that the example prints. */
-  readonly output: string | undefined;
-}
-
-/** A code block, which may be indented as a step of a list, and the output that follows it. */
-const EXAMPLE = /^( *)```ts\n(.*?)^\1```$(?:\s+It prints:\s+```text\n(.*?)^\1```$)?/gms;
-
-function examplesOf(page: string): Example[] {
-  const text = readFileSync(join(ROOT, page), 'utf8');
-  return [...text.matchAll(EXAMPLE)].map(({ index, 1: indent, 2: code = '', 3: output }) => {
-    const margin = new RegExp(`^${indent}`, 'gm');
-    const place = `${page}:${text.slice(0, index).split('\n').length}`;
-    return { place, code: code.replace(margin, ''), output: output?.replace(margin, '') };
-  });
-}
-
-const { PAGES }: { PAGES: readonly string[] } = await import(new URL('../../site/pages.mjs', import.meta.url).href);
-const examples = PAGES.filter((page) => /^(README|docs\/guide|docs\/reference|examples)\b/.test(page))
-  .flatMap(examplesOf)
+const examples = BLOCKS.filter(({ language }) => language === 'ts')
   // dispatcher-guides.long.test.ts runs the examples that begin with the name of their file.
   .filter(({ code }) => !/^\/\/ \S+\.mts\n/.test(code));
 
@@ -87,7 +66,7 @@ process.exit(failed ? 1 : 0);
 `;
 
 /** Wraps an example in a function, hoists its imports, and substitutes the test cluster's endpoints. */
-function moduleOf({ code }: Example): string {
+function moduleOf({ code }: Block): string {
   const lines = code.split('\n');
   const isImport = (line: string): boolean => line.startsWith('import ');
   const own = lines.filter(isImport);

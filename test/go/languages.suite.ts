@@ -1,96 +1,39 @@
 // Runs the examples of examples/languages: a TypeScript, a Python and a Go worker in one group, and a Python queue worker.
 
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { rmSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
-import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { checkOwnership, type GroupState, problemsOf } from '../../jepsen-lite/checkers/ownership.js';
 import { Recorder } from '../../jepsen-lite/history/recorder.js';
 import type { Json } from '../../jepsen-lite/history/types.js';
 import { Client, textOf } from '../../src/client/index.js';
 import { KVCTL, run } from '../kvctl/run.js';
 import { TestAuthority } from '../support/fakes/certificates.js';
-import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
+import { track } from '../support/harness/cleanup.js';
 import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
-import { ROOT } from '../support/harness/paths.js';
-import { cleanEnvironment } from '../support/harness/programs.js';
 import { until } from '../support/harness/wait.js';
+import { COMMANDS, CONSUMER, Example, type Language, PYTHON, started } from './examples.js';
 
-const EXAMPLES = join(ROOT, 'examples', 'languages');
-/** The interpreter that finds Debian's packages. */
-const PYTHON = '/usr/bin/python3';
 const CELLS = Array.from({ length: 6 }, (_, i) => `c${i}`);
 const WAIT_MS = 30_000;
-
-const folder = temporaryFolder('languages');
-const COMMANDS = {
-  typescript: [process.execPath, join(ROOT, 'dist', 'examples', 'languages', 'worker.js')],
-  python: [PYTHON, '-B', join(EXAMPLES, 'worker.py')],
-  go: [join(folder, 'worker')],
-} as const;
-const CONSUMER = [PYTHON, '-B', join(EXAMPLES, 'consumer.py')];
-type Language = keyof typeof COMMANDS;
 
 let cluster: Cluster;
 let client: Client;
 let endpoint: string;
-const started: Example[] = [];
-
-/** A running example, and what it has printed. */
-class Example {
-  /** The cells whose handlers run, as "CELL TOKEN". */
-  readonly running = new Set<string>();
-  readonly lines: string[] = [];
-  readonly child: ChildProcess;
-  readonly #pidFile = join(folder, `agent-${started.length}.pid`);
-
-  constructor([file = '', ...args]: readonly string[]) {
-    const env = { ...cleanEnvironment(), PATH: folder + delimiter + process.env['PATH'], PID_FILE: this.#pidFile };
-    const child = spawn(file, args, { env, stdio: ['ignore', 'pipe', 'inherit'], detached: true });
-    this.child = child;
-    track(child);
-    started.push(this);
-    createInterface({ input: child.stdout }).on('line', (line) => {
-      const [word, ...task] = line.split(' ');
-      if (word === 'acquired') this.running.add(task.join(' '));
-      if (word === 'released') this.running.delete(task.join(' '));
-      this.lines.push(line);
-    });
-  }
-
-  signalAgent(signal: NodeJS.Signals): void {
-    process.kill(Number(readFileSync(this.#pidFile, 'utf8')), signal);
-  }
-
-  /** Kills the program and its agent. */
-  async kill(): Promise<void> {
-    if (this.child.exitCode !== null || this.child.signalCode !== null) return;
-    process.kill(-(this.child.pid as number), 'SIGKILL');
-    await once(this.child, 'exit');
-  }
-}
 
 beforeAll(async () => {
-  const kvctl = `#!/bin/sh\necho $$ > "$PID_FILE"\nexec '${process.execPath}' '${KVCTL}' "$@"\n`;
-  writeFileSync(join(folder, 'kvctl'), kvctl, { mode: 0o755 });
-  // Debian's Go packages are not modules.
-  const env = { ...process.env, GO111MODULE: 'off', GOPATH: '/usr/share/gocode' };
-  await promisify(execFile)('go', ['build', '-o', COMMANDS.go[0], join(EXAMPLES, 'worker.go')], { env });
   cluster = await Cluster.start({ kind: 'hexkeep', size: 1 });
   endpoint = cluster.endpoints[0] as string;
   client = new Client({ endpoints: cluster.endpoints });
 });
 
-afterEach(() => Promise.all(started.map((example) => example.kill())));
-
 afterAll(async () => {
   client.close();
   await cluster.close();
-  removeFolder(folder);
 });
 
 it('passes the ownership checker with a worker in each language, under kills and pauses', async () => {

@@ -1,0 +1,164 @@
+// The checks of the guides to counters, queues, the outbox, sagas, the registry and regions.
+
+import { expect } from 'vitest';
+import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { Code, type QueueCounts, RpcError, textOf } from '../../../src/client/index.js';
+import { finishesAgain, inRounds, type Round, writesOnce } from './rounds.js';
+import type { Scenario } from './scene.js';
+
+const RECIPES = 'docs/guide/recipes';
+
+const jobsIn = ({ ready, delayed, active, dead }: QueueCounts): number => ready + delayed + active + dead;
+
+/** The lines of a round, as they would be printed. */
+const printed = ({ lines }: Round): string[] => lines.map((line) => line.join(' '));
+
+async function checkSaga(round: Round): Promise<void> {
+  const { history, keys, finished } = round;
+  const charges = new Set(printed(round).filter((line) => line.startsWith('charging')));
+  const isRefunded = printed(round).some((line) => line.startsWith('refunding'));
+  const state = (await keys.saga.open('billing').status('t7'))?.state;
+  expect(charges.size, 'the idempotency keys of the charge').toBeLessThanOrEqual(1);
+  for (const { lines } of finished) expect(lines.flat()).toContain(state);
+  expect(history.of('invoices/t7').map(({ value }) => value)).toEqual(state === 'completed' ? ['1250'] : []);
+  if (state === 'completed') expect([charges.size, isRefunded]).toEqual([1, false]);
+  if (state === 'compensated' && charges.size > 0) expect(isRefunded, 'the charge is refunded').toBe(true);
+}
+
+const COUNTERS: readonly Scenario[] = [
+  inRounds(`${RECIPES}/counters.md#counter`, {
+    check({ history, finished, lines }) {
+      const values = history.of('shuttle/seats').map(({ value }) => value);
+      expect(values).toEqual(['3', '1'].slice(0, finished.length > 0 ? 2 : values.length));
+      expect(lines).toEqual(finished.map(() => [1, 'seat left']));
+    },
+  }),
+  inRounds(`${RECIPES}/counters.md#atomic-add`, {
+    size: 3,
+    check: writesOnce({ 'fares/t1': 'paid', 'credit/ada': '-12', revenue: '12' }),
+  }),
+  inRounds(`${RECIPES}/counters.md#sequence`, {
+    size: Number.POSITIVE_INFINITY,
+    check({ history, lines }) {
+      expect(lines.flat()).toEqual([...new Set(lines.flat())]);
+      expect(Math.max(...lines.flat())).toBeLessThanOrEqual(Number(history.at().get('trips/last-number')?.value));
+    },
+  }),
+  inRounds(`${RECIPES}/counters.md#rate-limiter`, {
+    size: Number.POSITIVE_INFINITY,
+    machines: 3,
+    check({ history, lines, finished }, scene) {
+      const changes = history.of('limits/sms');
+      const windows = changes.filter((_, i) => changes[i + 1]?.value === undefined).flatMap(({ value }) => value ?? []);
+      expect(windows.length).toBeLessThanOrEqual(scene.nowMs / 10_000);
+      expect(Math.max(...windows.map(Number))).toBeLessThanOrEqual(100);
+      expect(lines.length + 5 * finished.length).toBeLessThanOrEqual(
+        windows.reduce((sum, used) => sum + Number(used), 0),
+      );
+    },
+  }),
+  inRounds(`${RECIPES}/counters.md#mergeable-counter`, {
+    size: 4,
+    async check({ keys, finished, processes }) {
+      await using counter = keys.counter.mergeable('drivers/available');
+      expect(await counter.flush()).toBeGreaterThanOrEqual(finished.length);
+      expect(counter.value).toBeLessThanOrEqual(processes.length);
+    },
+  }),
+];
+
+const QUEUES: readonly Scenario[] = [
+  inRounds(`${RECIPES}/queue.md#work-queue`, {
+    async check(round) {
+      const sent = new Set(printed(round).map((line) => line.split(',')[0]));
+      const left = jobsIn(await round.keys.queue.open('receipts').counts());
+      expect(left).toBeLessThanOrEqual(2);
+      if (sent.size > 0) expect(sent.size + left, 'no job is lost').toBeGreaterThanOrEqual(2);
+    },
+  }),
+  {
+    program: `${RECIPES}/queue.md#restarting-a-worker`,
+    async run(scene) {
+      const queue = scene.client.queue.open<number>('reminders');
+      const enqueued: number[] = [];
+      scene.supervise({ given: (process) => ({ client: process.client() }), next: () => {} });
+      scene.drive(1_000, (number) => queue.enqueue(number).then(() => enqueued.push(number)));
+      await scene.recovery();
+      const handled = scene.processes.flatMap(({ lines }) => lines.flat());
+      for await (const { value } of queue.deadLetters()) handled.push(value);
+      expect(enqueued.filter((number) => !handled.includes(number))).toEqual([]);
+      expect(await queue.counts()).toMatchObject({ ready: 0, delayed: 0, active: 0 });
+      expect(scene.processes.flatMap(({ error }) => error ?? [])).toEqual([]);
+    },
+  },
+  inRounds(`${RECIPES}/queue.md#acknowledging-in-your-transaction`, {
+    size: 4,
+    async check({ history, keys, finished }) {
+      const paid = Number(history.at().get('balances/ada')?.value ?? 0) / 12;
+      expect(paid + jobsIn(await keys.queue.open('payouts').counts())).toBe(history.of('trips/t1').length);
+      expect(paid).toBeGreaterThanOrEqual(finished.length);
+    },
+  }),
+  inRounds(`${RECIPES}/outbox.md#outbox`, {
+    size: 4,
+    next: ({ variables }) => variables['session'].close(),
+    async check({ history, keys, lines }) {
+      const published = new Set(lines.map(([, id]) => id));
+      const { messages, oldest } = await keys.outbox.open('trip-events').status();
+      // The oldest message may have been published without being acknowledged.
+      expect(published.size + messages - Number(published.has(oldest))).toBe(history.of('trips/t7').length);
+    },
+  }),
+  inRounds(`${RECIPES}/outbox.md#sagas`, {
+    size: 2,
+    // The payment service charges the rider, and its response gets lost.
+    async given(_, process, { faults }) {
+      process.onLine = () => {
+        const isCharge = String(process.lines.at(-1)).startsWith('charging');
+        if (isCharge && faults.losesResponse()) throw new RpcError(Code.deadlineExceeded, 'no response');
+      };
+      return {};
+    },
+    check: checkSaga,
+  }),
+];
+
+export const RECIPE_GUIDES: readonly Scenario[] = [
+  ...COUNTERS,
+  ...QUEUES,
+  inRounds(`${RECIPES}/registry.md#service-registry`, {
+    check({ history, finished }) {
+      expect(history.at().size, 'no instance stays listed').toBe(0);
+      if (finished.length > 0) expect(history.of('pricing/pod-7').at(-2)?.value).toContain('"draining":true');
+    },
+  }),
+  inRounds(`${RECIPES}/ownership.md#balancing-by-load`, {
+    async check({ keys, finished }) {
+      const { workers, resources } = await keys.ownership.group('shards').status();
+      expect(workers).toEqual([]);
+      if (finished.length > 0) expect(resources).toMatchObject([{ id: 'centre', weight: 5, owner: undefined }]);
+    },
+  }),
+  inRounds('docs/guide/regions.md#data-residency-in-one-cluster', {
+    check({ history, finished }) {
+      const values = history.of('cells/vienna/dispatcher').map(({ value }) => value);
+      if (finished.length > 0 || values.length > 0) expect(values).toEqual(['north', undefined]);
+    },
+  }),
+  {
+    program: 'docs/guide/regions.md#one-cluster-per-region',
+    async run(scene) {
+      const us = new SimCluster(scene.cluster, 1);
+      await us.start('s1');
+      scene.regions.set('us', ['s1:2379']);
+      scene.supervise({ next: () => {} });
+      await finishesAgain(scene);
+      const { kvs } = await us.client('test').kv.prefix('');
+      expect(kvs.map(({ key }) => textOf(key))).toEqual(['boston/rides/7']);
+      expect(kvs[0]?.version).toBeGreaterThanOrEqual(scene.processes.filter(({ hasFinished }) => hasFinished).length);
+      expect(scene.history.under('boston/').changes).toEqual([]);
+      const { resources } = await scene.client.ownership.group('vienna/cells').status();
+      expect(resources.map(({ id }) => id)).toEqual(['c1', 'c2']);
+    },
+  },
+];
