@@ -17,7 +17,9 @@ const SECTIONS = {
     'Kv Bytes KeyValue GetOptions RangeOptions PutOptions AddOptions DeleteOptions',
     'textOf jsonOf FROM_KEY prefixRange prefixEnd',
   ],
-  Transactions: ['Txn when Operator op SumBounds StmAttempt StmOptions StmPart'],
+  Transactions: [
+    'Txn when Operator op RangeSelection PutOpOptions DeleteOpOptions SumBounds StmAttempt StmOptions StmPart',
+  ],
   Regions: [
     'RegionalClient RegionalOptions RegionOptions Region RegionLink LinkOptions LinkedKeys',
     'Placements PlacementOptions PlacementStatus SequencerStatus',
@@ -25,7 +27,7 @@ const SECTIONS = {
   Watches: [
     'Watches WatchOptions Watcher WatchBatch Event EventType WatchCompactedError WatchRestoredError Followed NearCache CacheChange CacheOptions',
   ],
-  'Leases and sessions': ['Leases Session'],
+  'Leases and sessions': ['Leases GrantOptions SessionOptions Session'],
   'Locks and elections': ['Locks LockOptions WaitOptions HeldLock Semaphores Elections Leadership Held Fence'],
   'Ownership of resources': [
     'Ownership OwnershipGroup ResourceSpec JoinOptions OwnershipWorker OwnedResource',
@@ -44,12 +46,20 @@ const SECTIONS = {
   'Service registry': ['Registry RegisterOptions Registration Instance InstanceList'],
   'Members and maintenance': ['Cluster Maintenance Times'],
   'Users and roles': ['Users Roles PermissionKind KeysOfPermission Permission'],
+  'Messages of the protocol': [
+    'ResponseHeader RangeResponse PutResponse DeleteRangeResponse TxnResponse ResponseOp',
+    'TxnRequestInit CompareInit RequestOpInit LeaseKeepAliveResponse',
+    'Member AlarmMember StatusResponse HashKVResponse',
+  ],
   Errors: ['RpcError Code'],
   'Custom transports and timers': [
     'ClientEnvironment ClientTimer Channel ChannelSettings',
     'ChannelStream ChannelStreamHandlers CancellableCall CallMetadata',
   ],
 };
+
+/** Types that public declarations mention, but that a program never has to name. */
+const UNEXPORTED = new Set(['MethodDescriptor', 'Administration']);
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 
@@ -100,14 +110,11 @@ function commentOf({ docComment = '' }) {
     : `${text.replace(/^\/\*\*\n \* ([^\n]*)\n \*\/$/, '/** $1 */')}\n`;
 }
 
-/** Classes whose constructor has a comment but takes types that are not exported. */
-const INTERNAL_CONSTRUCTORS = new Set(['Session']);
-
-function memberLines(member, owner) {
+function memberLines(member) {
   const comment = commentOf(member);
-  // Omit protected members and the constructors of classes that only the library instantiates.
-  if (member.isProtected) return [];
-  if (member.kind === 'Constructor' && (comment === '' || INTERNAL_CONSTRUCTORS.has(nameOf(owner)))) return [];
+  // Released members that only the library needs keep working, but are not documented.
+  if (member.isProtected || /@deprecated[\s*]+Not part of the public API/.test(comment)) return [];
+  if (member.kind === 'Constructor' && comment === '') return [];
   // Dedent continuation lines; the caller indents the whole member.
   return [`${comment}${declared(member).replace(/^ {2}/gm, '')}`];
 }
@@ -116,7 +123,7 @@ function itemLines(item) {
   const comment = commentOf(item);
   if (item.kind === 'Variable') return `${comment}const ${declared(item)};`;
   if (item.members === undefined) return `${comment}${declared(item)}`;
-  const members = item.members.flatMap((member) => memberLines(member, item));
+  const members = item.members.flatMap((member) => memberLines(member));
   return `${comment}${declared(item)} {\n${indent(members.join('\n'))}\n}`;
 }
 
@@ -125,15 +132,29 @@ const names = new Set(Object.values(SECTIONS).flatMap((lines) => lines.join(' ')
 const missing = model.map(nameOf).filter((name) => !names.has(name));
 if (missing.length > 0) throw new Error(`add ${missing.join(', ')} to SECTIONS in scripts/generate-api.mjs`);
 
-function describe(name) {
+function itemsOf(name) {
   const items = model.filter((item) => nameOf(item) === name);
   if (items.length === 0) throw new Error(`scripts/generate-api.mjs names ${name}, which is not exported`);
   // A protobuf message has a type and a codec of the same name. Only the type is part of the public API.
-  const shown = items.some(({ kind }) => kind === 'Interface')
-    ? items.filter(({ kind }) => kind !== 'Variable')
-    : items;
-  return `### ${name}\n\n\`\`\`typescript\n${shown.map(itemLines).join('\n')}\n\`\`\`\n`;
+  return items.some(({ kind }) => kind === 'Interface') ? items.filter(({ kind }) => kind !== 'Variable') : items;
 }
+
+/** The types of the library that a declaration mentions. Those of TypeScript and of the protocol are documented elsewhere. */
+function typesIn(item) {
+  if (item.members === undefined && memberLines(item).length === 0) return [];
+  const own = item.excerptTokens.filter(({ canonicalReference }) => canonicalReference?.startsWith('hexkeep!'));
+  return [...own.map(({ text }) => nameOf({ name: text })), ...(item.members ?? []).flatMap(typesIn)];
+}
+
+const protocol = ['rpc', 'kv', 'permission']
+  .map((name) => readFileSync(join(root, 'proto', 'gen', `${name}.ts`), 'utf8'))
+  .join();
+const isDocumented = (name) =>
+  names.has(name) || UNEXPORTED.has(name) || new RegExp(`export (interface|type) ${name}\\b`).test(protocol);
+const undocumented = new Set([...names].flatMap(itemsOf).flatMap(typesIn).filter((name) => !isDocumented(name)));
+if (undocumented.size > 0) throw new Error(`export ${[...undocumented].join(', ')}, which public declarations mention`);
+
+const describe = (name) => `### ${name}\n\n\`\`\`typescript\n${itemsOf(name).map(itemLines).join('\n')}\n\`\`\`\n`;
 
 const sections = Object.entries(SECTIONS).map(
   ([title, lines]) => `## ${title}\n\n${lines.join(' ').split(' ').map(describe).join('\n')}`,

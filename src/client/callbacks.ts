@@ -9,17 +9,26 @@ export function messageOf(error: unknown): string {
   return typeof error === 'string' ? error : inspect(error, { breakLength: Number.POSITIVE_INFINITY });
 }
 
-/** Calls `fn`. If it throws or rejects, that becomes a process warning. `name` says which callback it is. */
-export function callSafely(name: string, fn: () => unknown): void {
-  const warn = (error: unknown): void =>
-    process.emitWarning(`${name} failed: ${messageOf(error)}`, {
-      code: 'HEXKEEP_CALLBACK_FAILED',
-      detail: error instanceof Error ? error.stack : undefined,
-    });
+const warnOfFailure = (name: string, error: unknown): void =>
+  process.emitWarning(`${name} failed: ${messageOf(error)}`, {
+    code: 'HEXKEEP_CALLBACK_FAILED',
+    detail: error instanceof Error ? error.stack : undefined,
+  });
+
+/** Takes the result of a callback that is not awaited. If it is a promise that rejects, that becomes a process warning. */
+export function warnIfRejected(name: string, result: unknown): void {
+  if (result !== undefined) Promise.resolve(result).catch((error: unknown) => warnOfFailure(name, error));
+}
+
+/** Calls `fn` and returns its result. If it throws or rejects, that becomes a process warning. `name` says which callback it is. */
+export function callSafely<T>(name: string, fn: () => T): T | undefined {
   try {
-    Promise.resolve(fn()).catch(warn);
+    const result = fn();
+    warnIfRejected(name, result);
+    return result;
   } catch (error) {
-    warn(error);
+    warnOfFailure(name, error);
+    return undefined;
   }
 }
 

@@ -19,6 +19,22 @@ import { Roles, Users } from './users.js';
 
 export { type Event, EventType, type KeyValue } from '../../proto/gen/kv.js';
 export type { Permission } from '../../proto/gen/permission.js';
+export type {
+  AlarmMember,
+  CompareInit,
+  DeleteRangeResponse,
+  HashKVResponse,
+  LeaseKeepAliveResponse,
+  Member,
+  PutResponse,
+  RangeResponse,
+  RequestOpInit,
+  ResponseHeader,
+  ResponseOp,
+  StatusResponse,
+  TxnRequestInit,
+  TxnResponse,
+} from '../../proto/gen/rpc.js';
 export { Code, RpcError } from '../errors.js';
 export { type Bytes, FROM_KEY, jsonOf, prefixEnd, prefixRange, textOf } from './bytes.js';
 export { Cluster } from './cluster.js';
@@ -46,7 +62,7 @@ export type {
 export type { ClientSpan, ClientTracer } from './connection/tracing.js';
 export { Keys } from './keys.js';
 export { type AddOptions, type DeleteOptions, type GetOptions, Kv, type PutOptions, type RangeOptions } from './kv.js';
-export { Leases } from './lease/lease.js';
+export { type GrantOptions, Leases, type SessionOptions } from './lease/lease.js';
 export { Session } from './lease/session.js';
 export { Elections, Leadership } from './locks/election.js';
 export { Fence } from './locks/fence.js';
@@ -54,6 +70,7 @@ export { Held, type WaitOptions } from './locks/held.js';
 export { HeldLock, type LockOptions, Locks, Semaphores } from './locks/lock.js';
 export { Maintenance } from './maintenance.js';
 export { type PlacementOptions, type PlacementStatus, Placements, type SequencerStatus } from './placement.js';
+export type { RangeSelection } from './range-options.js';
 export { Counter, type CounterAddOptions, Sequence } from './recipes/counters/counter.js';
 export { Counters, type SequenceOptions } from './recipes/counters/counters.js';
 export { MergeableCounter, type MergeableCounterOptions } from './recipes/counters/mergeable.js';
@@ -95,7 +112,7 @@ export { Region, RegionalClient } from './regions/regional-client.js';
 export { StmAttempt, type StmOptions, type StmPart } from './stm.js';
 export type { Sync, SyncOptions, SyncState, SyncStatus } from './sync.js';
 export { Times } from './time.js';
-export { type Operator, op, type SumBounds, Txn, when } from './txn.js';
+export { type DeleteOpOptions, type Operator, op, type PutOpOptions, type SumBounds, Txn, when } from './txn.js';
 export { type KeysOfPermission, type PermissionKind, Roles, Users } from './users.js';
 export { type CacheChange, type CacheOptions, type Followed, NearCache } from './watch/near-cache.js';
 export { Watches, type WatchOptions } from './watch/watch.js';

@@ -37,6 +37,7 @@ export class Keys {
   /** Set in a namespace. */
   #parent: Keys | undefined;
 
+  /** @deprecated Not part of the public API. */
   constructor(connection: Connection) {
     this.#connection = connection;
     this.kv = new Kv(connection);

@@ -16,7 +16,7 @@ export interface RangeOptions extends GetOptions {
   /** The maximum number of keys to return. `more` in the response says whether the range has others. */
   readonly limit?: number;
   readonly countOnly?: boolean;
-  readonly sortBy?: keyof typeof SortTarget;
+  readonly sortBy?: 'KEY' | 'VERSION' | 'CREATE' | 'MOD' | 'VALUE';
   readonly order?: 'ascend' | 'descend';
   readonly minModRevision?: number;
   readonly maxModRevision?: number;

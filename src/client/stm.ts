@@ -113,6 +113,7 @@ export class StmAttempt {
   /** 0 until the first response, and constant afterwards. */
   #revision = 0;
 
+  /** @deprecated Not part of the public API. */
   constructor(kv: Kv, options: CallOptions, guards: readonly CompareInit[] = []) {
     this.#kv = kv;
     this.#options = options;

@@ -116,14 +116,14 @@ export const when = {
 
 refuseOptions(when, Object.keys(when) as (keyof typeof when)[]);
 
-interface PutOpOptions {
+export interface PutOpOptions {
   readonly lease?: bigint;
   readonly keepLease?: boolean;
   readonly keepValue?: boolean;
   readonly prevKv?: boolean;
 }
 
-interface DeleteOpOptions {
+export interface DeleteOpOptions {
   readonly prevKv?: boolean;
 }
 
@@ -153,9 +153,6 @@ function deleteOp(range: DeleteRangeRequestInit, options: DeleteOpOptions): Requ
   return { requestDeleteRange: options.prevKv === undefined ? range : { ...range, prevKv: options.prevKv } };
 }
 
-// The second signature lets `keys.map(op.get)` compile.
-function getOp(key: Bytes, options?: RangeSelection): RequestOpInit;
-function getOp(key: Bytes): RequestOpInit;
 function getOp(key: Bytes, ...rest: unknown[]): RequestOpInit {
   const range = { key: toBytes(key) };
   return rest.length === 0 ? { requestRange: range } : rangeOp(range, trailingOptions(rest, rangeSelection));
@@ -166,7 +163,8 @@ function getOp(key: Bytes, ...rest: unknown[]): RequestOpInit {
  * those that concern the whole request, which belong to `Txn.commit`.
  */
 export const op = {
-  get: getOp,
+  // The second signature lets `keys.map(op.get)` compile.
+  get: getOp as { (key: Bytes, options?: RangeSelection): RequestOpInit; (key: Bytes): RequestOpInit },
   range: (key: Bytes, rangeEnd: Bytes, options: RangeSelection = {}): RequestOpInit =>
     rangeOp({ key: toBytes(key), rangeEnd: toBytes(rangeEnd, 'rangeEnd') }, options),
   prefix: (prefix: Bytes, options: RangeSelection = {}): RequestOpInit => rangeOp(prefixRange(prefix), options),
@@ -208,6 +206,7 @@ export class Txn {
   #success: RequestOpInit[] = [];
   #failure: RequestOpInit[] = [];
 
+  /** @deprecated Not part of the public API. */
   constructor(connection: Connection) {
     this.#connection = connection;
   }
@@ -237,7 +236,7 @@ export class Txn {
 
   /** The transaction as a request, which `op.txn` can nest in another transaction. */
   get request(): TxnRequestInit {
-    return { compare: this.#compare, success: this.#success, failure: this.#failure };
+    return { compare: [...this.#compare], success: [...this.#success], failure: [...this.#failure] };
   }
 
   /**
@@ -246,9 +245,10 @@ export class Txn {
    */
   async commit(options: ReadOptions & WriteOptions = {}): Promise<TxnResponse> {
     checkOptions(options, { ...readOptions, ...writeOptions });
-    const kind = onlyReads(this.request) ? 'read' : 'once';
+    const { request } = this;
+    const kind = onlyReads(request) ? 'read' : 'once';
     const metadata = stalenessMetadata(options);
-    return this.#connection.unary(KVService.txn, resolveGuards(this.request), kind, { ...options, metadata });
+    return this.#connection.unary(KVService.txn, resolveGuards(request), kind, { ...options, metadata });
   }
 }
 

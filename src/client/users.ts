@@ -12,7 +12,7 @@ import { type CallOptions, callOptions } from './connection/options.js';
 export type KeysOfPermission = { readonly key: Bytes; readonly rangeEnd?: Bytes } | { readonly prefix: Bytes };
 
 const TYPES = { read: PermissionType.READ, write: PermissionType.WRITE, readwrite: PermissionType.READWRITE } as const;
-export type PermissionKind = keyof typeof TYPES;
+export type PermissionKind = 'read' | 'write' | 'readwrite';
 
 const anything = { takes: 'a string or bytes', accepts: () => true };
 
@@ -29,6 +29,7 @@ function rangeOf(keys: KeysOfPermission): { key: Uint8Array; rangeEnd?: Uint8Arr
 class Administration {
   readonly #connection: Connection;
 
+  /** @deprecated Not part of the public API. */
   constructor(connection: Connection) {
     this.#connection = connection;
   }

@@ -431,12 +431,13 @@ export class EndpointsConnection implements OwnConnection {
         reject(clientErrors.canceled());
         return;
       }
-      const ended = this.#onAttempt?.({ method: path, endpoint: endpoint.address });
-      const span = this.#tracer && startAttemptSpan(this.#tracer, path, endpoint.address);
+      // The application's hooks only observe. The outcome must reach the caller whatever they do.
+      const [onAttempt, tracer] = [this.#onAttempt, this.#tracer];
+      const ended = onAttempt && callSafely('onAttempt', () => onAttempt({ method: path, endpoint: endpoint.address }));
+      const span = tracer && callSafely('the tracer', () => startAttemptSpan(tracer, path, endpoint.address));
       const done = (error: RpcError | undefined, response: Uint8Array | undefined): void => {
-        // The outcome must reach the caller whatever the application's hooks do.
         if (typeof ended === 'function') callSafely('the result of onAttempt', () => ended(error));
-        if (span !== undefined) callSafely('the end of a span', () => span.end(error));
+        span?.end(error);
         this.#calls.delete(call);
         stopListening();
         if (error === undefined) resolve(response as Uint8Array);

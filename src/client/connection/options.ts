@@ -81,7 +81,8 @@ export interface ConnectionOptions {
    */
   readonly detectRestores?: boolean;
   /**
-   * A hook that is called when an attempt of a unary request starts. The function it returns is called at the end.
+   * A hook that is called when an attempt of a unary request starts. The function it returns is called at the end. An
+   * exception in either becomes a process warning.
    */
   readonly onAttempt?: (attempt: Attempt) => ((error: RpcError | undefined) => void) | undefined;
   /**

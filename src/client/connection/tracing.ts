@@ -3,6 +3,7 @@
 
 import type { RpcError } from '../../errors.js';
 import { callback, check } from '../arguments.js';
+import { callSafely, warnIfRejected } from '../callbacks.js';
 import type { CallMetadata } from './environment.js';
 
 /** The part of OpenTelemetry's `Span` that the client uses. */
@@ -43,15 +44,17 @@ export function startAttemptSpan(
   const [, service = '', method = ''] = path.split('/');
   const attributes = { 'rpc.system': 'grpc', 'rpc.service': service, 'rpc.method': method, 'server.address': endpoint };
   const span = tracer.startSpan(path.slice(1), { kind: KIND_CLIENT, attributes });
+  warnIfRejected('the tracer', span);
   const { traceId, spanId, traceFlags, traceState } = span.spanContext();
   const traceparent = `00-${traceId}-${spanId}-0${traceFlags & 1}`;
   const tracestate = traceState?.serialize() ?? '';
   return {
     metadata: traceId === INVALID_TRACE_ID ? {} : { traceparent, ...(tracestate !== '' && { tracestate }) },
     end(error) {
-      span.setAttribute('rpc.grpc.status_code', error?.code ?? 0);
-      if (error !== undefined) span.setStatus({ code: STATUS_ERROR, message: error.message });
-      span.end();
+      callSafely('a span', () => span.setAttribute('rpc.grpc.status_code', error?.code ?? 0));
+      if (error !== undefined)
+        callSafely('a span', () => span.setStatus({ code: STATUS_ERROR, message: error.message }));
+      callSafely('a span', () => span.end());
     },
   };
 }

@@ -40,7 +40,7 @@ export const SESSION_TTL_SECONDS_DEFAULT = 10;
 /** The minimum TTL of etcd with its default election timeout. */
 const ETCD_TTL_SECONDS_MIN = 2;
 
-interface GrantOptions extends CallOptions {
+export interface GrantOptions extends CallOptions {
   /**
    * A key or prefix, without regard to namespaces. If a placement rule covers it, the lease is kept in the rule's
    * regions, so that renewals from there need no other region. Otherwise, and with etcd, it has no effect.
@@ -57,6 +57,7 @@ function withHome({ home, ...options }: GrantOptions): UnaryOptions {
 }
 
 export interface SessionOptions extends GrantOptions {
+  /** Adopts this lease and its TTL, instead of granting a new one. */
   readonly lease?: bigint;
   /** How long the server keeps the lease after the connection is lost. Requires Hexkeep. */
   readonly graceMs?: number;
@@ -91,6 +92,7 @@ export class Leases {
   /** Counts the calls of `close`, which also apply to the sessions that are being opened. */
   #closings = 0;
 
+  /** @deprecated Not part of the public API. */
   constructor(connection: Connection) {
     this.#connection = connection;
     this.#keepAlives = new KeepAlives(connection, etcdLine);

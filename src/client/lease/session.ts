@@ -76,7 +76,11 @@ export class Session {
   /** The state of the revocation that `close` has requested, until it is confirmed. */
   #revocation: 'pending' | 'failed' | undefined;
 
-  /** `sentAtMs` is when the grant request was sent. The lease cannot have started earlier. */
+  /**
+   * `sentAtMs` is when the grant request was sent. The lease cannot have started earlier.
+   *
+   * @deprecated Not part of the public API.
+   */
   constructor(
     connection: Connection,
     keepAlives: KeepAlives,
@@ -132,7 +136,11 @@ export class Session {
     return !this.#abort.signal.aborted && !this.#wasSeenExpired;
   }
 
-  /** Called by the keep-alive loop: the lease now lasts for its TTL from `sentAtMs`. */
+  /**
+   * Called by the keep-alive loop: the lease now lasts for its TTL from `sentAtMs`.
+   *
+   * @deprecated Not part of the public API.
+   */
   renewed(sentAtMs: number, ttlSeconds: number): void {
     // Ignores the response if a newer renewal has already succeeded.
     if (this.#abort.signal.aborted || sentAtMs < this.#renewedAtMs) return;
@@ -163,7 +171,11 @@ export class Session {
     else this.#connection.environment.defer(() => this.signal.aborted || this.#arm());
   }
 
-  /** Called by the keep-alive loop: the server's grace period may be running until another stream renews the lease. */
+  /**
+   * Called by the keep-alive loop: the server's grace period may be running until another stream renews the lease.
+   *
+   * @deprecated Not part of the public API.
+   */
   disconnected(): void {
     if (this.#isGuarded || this.#abort.signal.aborted) return;
     if (this.graceMs === undefined || this.graceMs >= this.#ttlSeconds * 1_000) return;
@@ -173,7 +185,11 @@ export class Session {
     this.#arm();
   }
 
-  /** Called by the keep-alive loop when the server reports that the lease does not exist. */
+  /**
+   * Called by the keep-alive loop when the server reports that the lease does not exist.
+   *
+   * @deprecated Not part of the public API.
+   */
   gone(): void {
     this.#end(errors.leaseNotFound());
   }

@@ -3,6 +3,7 @@
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { explainForeignKey, isForeignKey } from '../../lock-queue/foreign-key.js';
 import { nameOf } from '../bytes.js';
+import { warnIfRejected } from '../callbacks.js';
 
 export type OnBlocked = (kv: KeyValue, explanation: string) => void;
 
@@ -48,6 +49,6 @@ export class BlockingKeys {
     this.explanation = explainForeignKey(this.#prefix, foreign.key);
     if (this.#reported === nameOf(foreign.key)) return;
     this.#reported = nameOf(foreign.key);
-    this.#onBlocked(foreign, this.explanation);
+    warnIfRejected('onBlocked', this.#onBlocked(foreign, this.explanation));
   }
 }

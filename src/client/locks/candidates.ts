@@ -14,6 +14,7 @@ import { type Admission, candidateKey, candidatePrefix, candidatesUnder } from '
 import { createdAt, enter, foundBy, leave, write } from '../../lock-queue/place.js';
 import { type QueueStore, takeTurn, type View } from '../../lock-queue/turn.js';
 import { nameOf } from '../bytes.js';
+import { warnIfRejected } from '../callbacks.js';
 import type { Connection } from '../connection/connection.js';
 import type { ClientEnvironment } from '../connection/environment.js';
 import type { CallOptions } from '../connection/options.js';
@@ -206,7 +207,7 @@ export class Candidates {
     try {
       const taken = await this.#enqueue(place, mayWait, signal);
       token = taken.token;
-      onQueued?.();
+      warnIfRejected('onQueued', onQueued?.());
       if (!taken.isAdmitted) {
         const turn = await takeTurn(
           this.#storeFor(place, token, mayWait, signal, blocking),

@@ -36,6 +36,7 @@ export abstract class Held {
   readonly #abort = new AbortController();
   readonly #onSessionEnd = AsyncResource.bind(() => this.#end(this.#session.signal.reason));
 
+  /** @deprecated Not part of the public API. */
   constructor(candidates: Candidates, entry: AcquiredCandidate, session: Session) {
     this.key = bindKey(entry.key, session);
     this.token = entry.token;

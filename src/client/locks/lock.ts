@@ -23,6 +23,7 @@ const permitsKind: Kind = {
 export class Locks {
   readonly #candidates: Candidates;
 
+  /** @deprecated Not part of the public API. */
   constructor(candidates: Candidates) {
     this.#candidates = candidates;
   }
@@ -57,6 +58,7 @@ export class Locks {
 export class Semaphores {
   readonly #candidates: Candidates;
 
+  /** @deprecated Not part of the public API. */
   constructor(candidates: Candidates) {
     this.#candidates = candidates;
   }

@@ -125,7 +125,11 @@ export class NearCache implements Disposable {
     this.#prefix = prefix;
   }
 
-  /** Resolves once all keys are loaded. Rejects with RpcError if they cannot be read. */
+  /**
+   * Resolves once all keys are loaded. Rejects with RpcError if they cannot be read.
+   *
+   * @deprecated Not part of the public API.
+   */
   static async open(
     connection: Connection,
     kv: Kv,

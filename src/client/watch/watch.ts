@@ -76,6 +76,7 @@ export class Watches {
   #progressRequests = 0;
   #closed = false;
 
+  /** @deprecated Not part of the public API. */
   constructor(connection: Connection) {
     this.#connection = connection;
     this.#owner = {

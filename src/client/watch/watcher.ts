@@ -74,7 +74,11 @@ export interface WatchOwner {
  */
 export class Watcher implements AsyncIterable<WatchBatch> {
   readonly #owner: WatchOwner;
-  /** The original create request. A resumed watch uses `nextRevision` instead of its `startRevision`. */
+  /**
+   * The original create request. A resumed watch uses `nextRevision` instead of its `startRevision`.
+   *
+   * @deprecated Not part of the public API.
+   */
   readonly request: WatchCreateRequestInit;
   /** The revision after the last one that was delivered. */
   #nextRevision: number;
@@ -94,6 +98,7 @@ export class Watcher implements AsyncIterable<WatchBatch> {
   /** Resolves when the server has confirmed the watch, so that it sees all later changes, or when the watch ends. */
   readonly ready: Promise<void>;
 
+  /** @deprecated Not part of the public API. */
   constructor(owner: WatchOwner, request: WatchCreateRequestInit) {
     this.#owner = owner;
     this.request = request;
@@ -123,11 +128,16 @@ export class Watcher implements AsyncIterable<WatchBatch> {
     this.#sync.set(reason === undefined ? 'current' : 'stale', reason);
   }
 
+  /** @deprecated Not part of the public API. */
   get isSuspended(): boolean {
     return this.#suspended;
   }
 
-  /** Called by Watches with a response for this watch. Returns true if the watch has ended. */
+  /**
+   * Called by Watches with a response for this watch. Returns true if the watch has ended.
+   *
+   * @deprecated Not part of the public API.
+   */
   receive(response: WatchResponse): boolean {
     const revision = response.header?.revision ?? 0;
     if (response.created && !response.canceled) {
@@ -171,6 +181,8 @@ export class Watcher implements AsyncIterable<WatchBatch> {
   /**
    * Delivers a progress notification. Its revision never goes backwards, even if this member lags behind the previous
    * one. Watches also calls this for notifications that apply to the whole stream.
+   *
+   * @deprecated Not part of the public API.
    */
   progressed(header: ResponseHeader | undefined): void {
     // The watch does not resume from this revision yet: see progress.ts.
@@ -207,17 +219,29 @@ export class Watcher implements AsyncIterable<WatchBatch> {
     return batch;
   }
 
-  /** Called by Watches when the stream is lost. It discards a partial response, which the server will send again. */
+  /**
+   * Called by Watches when the stream is lost. It discards a partial response, which the server will send again.
+   *
+   * @deprecated Not part of the public API.
+   */
   interrupted(): void {
     this.#pieces = [];
   }
 
-  /** Lets Watches register a callback that runs when the watch ends. */
+  /**
+   * Lets Watches register a callback that runs when the watch ends.
+   *
+   * @deprecated Not part of the public API.
+   */
   onFinish(fn: () => void): void {
     this.#finished = fn;
   }
 
-  /** Called by Watches when no more responses will arrive. Buffered events are still delivered unless it was closed or they were undone. */
+  /**
+   * Called by Watches when no more responses will arrive. Buffered events are still delivered unless it was closed or they were undone.
+   *
+   * @deprecated Not part of the public API.
+   */
   finish(reason: RpcError | 'closed'): void {
     this.#end ??= reason;
     this.#sync.set('closed', reason === 'closed' ? undefined : reason);

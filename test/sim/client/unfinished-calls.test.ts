@@ -83,5 +83,6 @@ it('a hook that fails does not hide the response', () =>
     const warned = warnings();
     for (const ended of [7 as never, () => JSON.parse('')])
       expect(await cluster.client('other', { onAttempt: () => ended }).kv.put('a', '')).toHaveProperty('revision');
+    await cluster.client('other', { onAttempt: () => JSON.parse('') }).kv.put('a', '');
     expect(warned).toContainEqual(expect.stringContaining('the result of onAttempt failed'));
   }));
