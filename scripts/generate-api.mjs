@@ -151,7 +151,12 @@ const protocol = ['rpc', 'kv', 'permission']
   .join();
 const isDocumented = (name) =>
   names.has(name) || UNEXPORTED.has(name) || new RegExp(`export (interface|type) ${name}\\b`).test(protocol);
-const undocumented = new Set([...names].flatMap(itemsOf).flatMap(typesIn).filter((name) => !isDocumented(name)));
+const undocumented = new Set(
+  [...names]
+    .flatMap(itemsOf)
+    .flatMap(typesIn)
+    .filter((name) => !isDocumented(name)),
+);
 if (undocumented.size > 0) throw new Error(`export ${[...undocumented].join(', ')}, which public declarations mention`);
 
 const describe = (name) => `### ${name}\n\n\`\`\`typescript\n${itemsOf(name).map(itemLines).join('\n')}\n\`\`\`\n`;
