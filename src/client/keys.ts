@@ -36,6 +36,7 @@ export class Keys {
   readonly #children = new Set<{ close(): void }>();
   /** Set in a namespace. */
   #parent: Keys | undefined;
+  #isClosed = false;
 
   /** @deprecated Not part of the public API. */
   constructor(connection: Connection) {
@@ -66,6 +67,8 @@ export class Keys {
     const keys = new Keys(new NamespacedConnection(this.#connection, prefix));
     keys.#parent = this;
     this.#children.add(keys);
+    // A closed namespace has left its parent, so nothing would close the new one later.
+    if (this.#isClosed) keys.close();
     return keys;
   }
 
@@ -102,6 +105,7 @@ export class Keys {
 
   /** Closes all watches, caches and namespaces, and stops the workers of ownership groups. */
   close(): void {
+    this.#isClosed = true;
     for (const child of this.#children) child.close();
     this.watch.close();
     if (this.#parent !== undefined) this.#parent.#children.delete(this);

@@ -14,6 +14,7 @@ import {
   WatchCompactedError,
   when,
 } from '../../src/client/index.js';
+import { warnings } from '../support/client-spies.js';
 import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
 import { requireProgram } from '../support/harness/programs.js';
@@ -74,6 +75,7 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
 
     test('a write with an idempotency key takes effect once', async () => {
       const options = { idempotencyKey: 'order 12', prevKv: true };
+      const warned = warnings();
       const first = await client.kv.put('once/a', '1', options);
       await client.kv.put('once/a', '2');
       const again = await client.kv.put('once/a', '1', options);
@@ -81,6 +83,7 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
       // etcd ignores idempotency keys and applies the write again, which is why the library does not retry there.
       if (kind === 'hexkeep') expect([again.revision, text(kv?.value)]).toEqual([first.revision, '2']);
       else expect([text(again.prevKv?.value), text(kv?.value)]).toEqual(['2', '1']);
+      expect(warned.some((warning) => warning.includes('ignores options.idempotencyKey'))).toBe(kind === 'etcd');
       const other = client.kv.put('once/a', '3', options);
       if (kind === 'hexkeep') expect((await rejection(other)).message).toContain('already used for a different write');
       else await other;

@@ -122,13 +122,13 @@ beforeEach(() => {
 });
 
 describe('keep-alives', () => {
-  it('renew three times per TTL over one stream', async () => {
+  it('renew at once, and then three times per TTL over one stream', async () => {
     bench.hold();
     for (let ms = 0; ms <= 4 * TTL_MS; ms += 10) {
       await bench.advance(10);
       for (const stream of bench.streams) stream.respond();
     }
-    expect(bench.streams.map(({ renewals }) => renewals)).toEqual([12]);
+    expect(bench.streams.map(({ renewals }) => renewals)).toEqual([13]);
   });
 
   // A session relies on 95% of the TTL, counted from when the last successful renewal was sent.
@@ -222,7 +222,7 @@ describe('keep-alives', () => {
 
   it('renew a shared lease for each session, and give each the responses to its own renewals', async () => {
     const first = bench.hold();
-    await bench.advance(TTL_MS / 3 + 10);
+    await bench.advance(10);
     // While a "lease not found" response is in flight, the same ID is granted again to another session.
     bench.keepAlives.add(bench.named('second'));
     bench.stream(1).respond(0);

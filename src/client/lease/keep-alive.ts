@@ -138,8 +138,9 @@ export class KeepAlives {
     const kept: Kept = { lease, timer: undefined, sentAtMs: Number.NEGATIVE_INFINITY, renewedByStream: 0 };
     this.#kept.set(lease, kept);
     // The lease was just granted, so its first renewal is due after a third of the TTL. A lease with a grace period is
-    // renewed immediately, because that binds it to the stream on the server.
-    if (lease.graceMs === undefined) this.#schedule(kept, RENEWAL_INTERVAL_OF_TTL);
+    // renewed immediately, because that binds it to the stream on the server. So is one that needs a new stream: that
+    // may take a login and several event-loop ticks, which a busy process would not finish in time later.
+    if (lease.graceMs === undefined && this.#current !== undefined) this.#schedule(kept, RENEWAL_INTERVAL_OF_TTL);
     else this.#check(kept);
   }
 

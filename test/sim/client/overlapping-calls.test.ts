@@ -108,6 +108,15 @@ it('all loops over one watch end when it is closed', () =>
     expect(await loops).toEqual([[], []]);
   }));
 
+it('a namespace of a closed namespace is closed', () =>
+  inScene(async ({ client }) => {
+    const outer = client.namespace('outer/');
+    outer.close();
+    const outcomes = [outer, outer.namespace('inner/')].map((keys) => collect(keys.watch.prefix('')).catch(String));
+    const [expected, actual] = await Promise.all(outcomes);
+    expect(actual).toEqual(expected);
+  }));
+
 it('a scan notices a signal that aborts before its stream is open', () =>
   inScene(async ({ client }) => {
     for (const key of ['k1', 'k2']) await client.kv.put(key, '');
