@@ -1,11 +1,12 @@
 // Software transactional memory: an attempt reads and writes keys, and its commit verifies that nothing it read has changed.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
-import type { CompareInit, RequestOpInit } from '../../proto/gen/rpc.js';
+import { type CompareInit, MaintenanceService, type RequestOpInit } from '../../proto/gen/rpc.js';
 import { Code, clientErrors, errors, RpcError } from '../errors.js';
 import { callback, check, checkOptions, flag, type Kind, keyLease, trailingOptions } from './arguments.js';
 import { type Bytes, nameOf, toBytes } from './bytes.js';
 import { callSafely } from './callbacks.js';
+import { withCallerStack } from './caller-stack.js';
 import type { Connection } from './connection/connection.js';
 import { type CallOptions, callOptions } from './connection/options.js';
 import { hadNoEffect, withEither } from './connection/timing.js';
@@ -79,8 +80,11 @@ export function checkAttempt(attempt: StmAttempt, connection: Connection): void 
   const [cluster, other] = [own.binding?.clusterId, connection.binding?.clusterId];
   if (cluster === undefined || other === undefined)
     warnOnce('HEXKEEP_OTHER_CLIENT', 'the attempt belongs to another client: both must use the same cluster');
-  else if (cluster !== other)
+  else if (cluster !== other) {
+    // An idle client may not have noticed yet that its cluster was replaced. Any response tells it.
+    for (const one of [own, connection]) one.unary(MaintenanceService.status, {}, 'read').catch(() => {});
     throw new TypeError('the attempt belongs to another cluster: call atomically with the client of the recipe');
+  }
 }
 
 /**
@@ -150,7 +154,11 @@ export class StmAttempt {
     // The action's own commit decides, even if the action has ignored its outcome.
     if (this.#lastCommit !== undefined && !(await this.#lastCommit)) return undefined;
     this.#lastCommit = this.#commit();
-    return (await this.#lastCommit) ? { result } : undefined;
+    try {
+      return (await this.#lastCommit) ? { result } : undefined;
+    } catch (error) {
+      throw withCallerStack(error);
+    }
   }
 
   /** A read in flight may belong to a function that was not awaited. To commit without its writes would not be atomic. */

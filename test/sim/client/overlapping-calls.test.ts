@@ -112,9 +112,7 @@ it('a namespace of a closed namespace is closed', () =>
   inScene(async ({ client }) => {
     const outer = client.namespace('outer/');
     outer.close();
-    const outcomes = [outer, outer.namespace('inner/')].map((keys) => collect(keys.watch.prefix('')).catch(String));
-    const [expected, actual] = await Promise.all(outcomes);
-    expect(actual).toEqual(expected);
+    expect(() => outer.namespace('inner/').watch.prefix('')).toThrow('the client is closed');
   }));
 
 it('a scan notices a signal that aborts before its stream is open', () =>

@@ -185,7 +185,7 @@ it('ends sessions and revokes their leases, so that released locks and claims do
   expect(await branchOf(other, when.held({ key: `app/${textOf(leader.key)}`, token: leader.token }))).toBe('do');
   for (const guard of [leader.guard(), when.held(leader), job.guard()])
     expect(await branchOf(other, guard)).toBe('else');
-  await expect(wait(other.atomically((tx) => job.ackIn(tx)))).rejects.toThrow('the guard of the transaction does not');
+  await expect(wait(other.atomically((tx) => job.ackIn(tx)))).rejects.toThrow('belongs to another cluster');
   cluster.machine('app').thaw();
   await until(() => session.signal.aborted);
   expect(session.signal.reason.message).toBe(RESTORED);
