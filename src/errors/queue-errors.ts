@@ -1,6 +1,6 @@
-// The errors of the client library's work queues, outboxes, sagas and other recipes. No member sends them.
+// The errors of the client library's work queues, outboxes and sagas. No member sends them.
 
-import { Code, RpcError, withRetryDelay } from './rpc-error.js';
+import { Code, RpcError } from './rpc-error.js';
 
 /** Tells the loss of a claim from the server's other refusals with the same code. */
 export class ClaimLostError extends RpcError {}
@@ -26,12 +26,3 @@ export const queueErrors = {
       `this process has no definition of the step ${JSON.stringify(step)}: define the saga with the same steps in every process`,
     ),
 } as const;
-
-/** The error of a call that has had an effect, or will have one, although its last request has had none. */
-export const afterEffect = (error: unknown, effect: string): unknown =>
-  error instanceof RpcError && error.retryable
-    ? withRetryDelay(
-        new RpcError(error.code, `${error.message}; ${effect}`, false, { cause: error }),
-        error.retryAfterMs,
-      )
-    : error;

@@ -2,8 +2,9 @@
 // end of the process.
 
 import { messageOf } from '../../../src/client/callbacks.js';
-import { unlessAborted, whenAborted } from '../../../src/client/connection/timing.js';
-import type { Region, Session, Sync, SyncStatus } from '../../../src/client/index.js';
+import { grpcEnvironment } from '../../../src/client/connection/grpc-environment.js';
+import { persistently, unlessAborted, whenAborted } from '../../../src/client/connection/timing.js';
+import type { CallOptions, Region, Session, Sync, SyncStatus } from '../../../src/client/index.js';
 import { Code, RpcError } from '../../../src/errors.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, refuse } from '../exit.js';
@@ -100,7 +101,10 @@ export class Agent {
    */
   async #moved(isForced: boolean): Promise<void> {
     const session = this.#session;
-    if (isForced && session !== undefined) await this.client.lease.revoke(session.lease).catch(() => {});
+    if (isForced && session !== undefined) {
+      const revoke = (options: CallOptions) => this.client.lease.revoke(session.lease, options);
+      await persistently(grpcEnvironment, this.program.ended, revoke).catch(() => {});
+    }
     this.announce();
   }
 

@@ -1,8 +1,7 @@
 // A PN-counter: each process counts locally and stores its own cumulative tally, and the value is the sum of all tallies.
 
 import { KVService, type TxnRequestInit } from '../../../../proto/gen/rpc.js';
-import { afterEffect } from '../../../errors/queue-errors.js';
-import { clientErrors } from '../../../errors.js';
+import { afterEffect, clientErrors } from '../../../errors.js';
 import { check, refuseOptions, wholeNumber } from '../../arguments.js';
 import { reporterOf } from '../../callbacks.js';
 import type { Connection } from '../../connection/connection.js';

@@ -1,6 +1,6 @@
 // Balanced ownership: the workers of a group share a changing set of resources. See docs/design/recipes.md.
 
-import { afterEffect } from '../../../errors/queue-errors.js';
+import { afterEffect } from '../../../errors.js';
 import {
   atLeast,
   callback,

@@ -1,7 +1,6 @@
 // Keeps one instance's key in the store: after a lost session, and after the key was deleted.
 
-import { afterEffect } from '../../../errors/queue-errors.js';
-import { clientErrors, errors } from '../../../errors.js';
+import { afterEffect, clientErrors, errors } from '../../../errors.js';
 import { cleanupOptions, refuseOptions } from '../../arguments.js';
 import { jsonText } from '../../bytes.js';
 import { reporterOf } from '../../callbacks.js';
