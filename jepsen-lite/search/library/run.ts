@@ -9,6 +9,7 @@ import { surviveLastingFault } from '../../sim/lasting-fault.js';
 import { drawLimits, restoreCatchUpSpeed, withDrawnLimits } from '../../sim/tight-limits.js';
 import type { SeedResult } from '../types.js';
 import { type Activity, Application } from './application.js';
+import { runCarelessSeed } from './careless/run.js';
 import { counter, mergeableCounter, rateLimiter, sequence } from './counters.js';
 import { deploys } from './deploys.js';
 import { injectFault } from './faults.js';
@@ -190,7 +191,13 @@ class Run {
   }
 }
 
-export function runSeed(seed: number, trace?: (line: string) => void, plan = planOf(seed)): Promise<SeedResult> {
+/** Two seeds in three run careless programs, which cost far less than a plan. */
+export function runSeed(seed: number, trace?: (line: string) => void, plan?: Plan): Promise<SeedResult> {
+  if (plan === undefined && seed % 3 !== 1) return runCarelessSeed(seed, trace);
+  return runPlan(seed, trace, plan ?? planOf(seed));
+}
+
+function runPlan(seed: number, trace: ((line: string) => void) | undefined, plan: Plan): Promise<SeedResult> {
   trace?.(JSON.stringify(plan));
   const run = async (): Promise<SeedResult> => {
     const cluster = new SimCluster(seed, plan.members, { partitions: plan.partitions });

@@ -1,0 +1,134 @@
+// Writes the public types of the client library as data, from which the `library` search world draws its careless
+// programs. Run by `npm run generate`; `--check` only compares.
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+// The project's own compiler has no stable API, but API Extractor brings one that does.
+const ts = createRequire(import.meta.resolve('@microsoft/api-extractor'))('typescript');
+
+const root = join(dirname(fileURLToPath(import.meta.url)), '..');
+const entry = join(root, 'src', 'client', 'index.ts');
+const { compilerOptions } = JSON.parse(readFileSync(join(root, 'tsconfig.json'), 'utf8'));
+const program = ts.createProgram([entry], ts.convertCompilerOptionsFromJson(compilerOptions, root).options);
+const checker = program.getTypeChecker();
+
+const PRIMITIVES = ['String', 'Number', 'BigInt', 'Boolean'];
+const WRAPPERS = { Promise: 'promise', AsyncGenerator: 'yields', Array: 'list', ReadonlyArray: 'list' };
+const HIDDEN = ts.ModifierFlags.Private | ts.ModifierFlags.Protected;
+
+/** The members of each class and interface of the library that its exports lead to. */
+const types = new Map();
+
+const isOwn = (symbol) => symbol.declarations?.[0].getSourceFile().fileName.startsWith(join(root, 'src')) === true;
+
+const isInternalTag = ({ name, text }) =>
+  name === 'internal' || (name === 'deprecated' && ts.displayPartsToString(text).startsWith('Not part of'));
+
+function isPublic(symbol) {
+  const declaration = symbol.declarations?.[0];
+  if (symbol.name.startsWith('#') || (declaration && ts.getCombinedModifierFlags(declaration) & HIDDEN)) return false;
+  return !symbol.getJsDocTags(checker).some(isInternalTag);
+}
+
+function membersOf(type) {
+  const members = checker.getPropertiesOfType(type).filter(isPublic);
+  const nameOf = ({ name, flags }) =>
+    name.replace(/^__@(\w+)@\d+$/, '@$1') + (flags & ts.SymbolFlags.Optional ? '?' : '');
+  return Object.fromEntries(members.map((member) => [nameOf(member), shapeOf(checker.getTypeOfSymbol(member))]));
+}
+
+function functionOf(signature) {
+  const parameters = signature.parameters.map((parameter) => {
+    const { valueDeclaration: declaration, name } = parameter;
+    const suffix = checker.isOptionalParameter(declaration) ? '?' : '';
+    return [declaration.dotDotDotToken ? `...${name}` : name + suffix, shapeOf(checker.getTypeOfSymbol(parameter))];
+  });
+  return { takes: Object.fromEntries(parameters), returns: shapeOf(signature.getReturnType()) };
+}
+
+function unionOf(type) {
+  const shapes = type.types.filter(({ flags }) => !(flags & ts.TypeFlags.Undefined)).map(shapeOf);
+  const distinct = [...new Map(shapes.map((shape) => [JSON.stringify(shape), shape])).values()];
+  return distinct.length === 1 ? distinct[0] : { oneOf: distinct };
+}
+
+/** Only named types have methods that programs call. */
+function classOf(name, members) {
+  types.set(name, { kind: 'class', members });
+  return name;
+}
+
+/** See `Shape` in shapes.ts. */
+function shapeOf(type) {
+  const { flags, symbol } = type;
+  if (flags & (ts.TypeFlags.Any | ts.TypeFlags.Unknown | ts.TypeFlags.TypeParameter)) {
+    return type.isThisType ? symbol.name : 'unknown';
+  }
+  if (flags & (ts.TypeFlags.VoidLike | ts.TypeFlags.Never | ts.TypeFlags.Null)) return 'void';
+  if (flags & ts.TypeFlags.BooleanLiteral) return 'boolean';
+  const primitive = PRIMITIVES.find((name) => flags & ts.TypeFlags[name]);
+  if (primitive !== undefined) return primitive.toLowerCase();
+  if (type.isLiteral()) return { is: type.value };
+  if (type.isUnion()) return unionOf(type);
+  // Of several overloads, the first has the most parameters.
+  const [signature] = type.getCallSignatures();
+  if (signature !== undefined) return functionOf(signature);
+  const [whole] = type.aliasSymbol?.name === 'Pick' ? type.aliasTypeArguments : [];
+  if (whole?.isClass()) return classOf(`Picked${whole.symbol.name}`, membersOf(type));
+  if (!(symbol?.flags & (ts.SymbolFlags.Class | ts.SymbolFlags.Interface))) return { fields: membersOf(type) };
+  const { name } = symbol;
+  if (name in WRAPPERS) return { [WRAPPERS[name]]: shapeOf(checker.getTypeArguments(type)[0]) };
+  if (isOwn(symbol) && !types.has(name) && !type.getProperty('stack')) {
+    // The entry ends the recursion of a type that refers to itself.
+    types.set(name, {});
+    const kind = symbol.flags & ts.SymbolFlags.Class ? 'class' : 'interface';
+    types.set(name, { kind, members: membersOf(checker.getDeclaredTypeOfSymbol(symbol)) });
+  }
+  return name;
+}
+
+/** The functions, the constants and the documented constructors. */
+function exportsOf(module) {
+  return checker.getExportsOfModule(module).flatMap((alias) => {
+    const symbol = alias.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(alias) : alias;
+    if (!(symbol.flags & ts.SymbolFlags.Value) || !isOwn(symbol) || !isPublic(symbol)) return [];
+    const type = checker.getTypeOfSymbol(symbol);
+    if (symbol.flags & ts.SymbolFlags.Class) {
+      const exported = new Set(checker.getExportsOfModule(module).map(({ name }) => name));
+      const isUsable = ({ parameters, declaration }) =>
+        declaration?.jsDoc !== undefined &&
+        parameters.every((one) => {
+          const { symbol: named } = checker.getTypeOfSymbol(one);
+          return named === undefined || !isOwn(named) || exported.has(named.name);
+        });
+      const usable = type
+        .getConstructSignatures()
+        .filter((one) => isUsable(one) && !one.getJsDocTags().some(isInternalTag));
+      return usable.map((signature) => [`new ${alias.name}`, functionOf(signature)]);
+    }
+    const shape = shapeOf(type);
+    return [[alias.name, shape.fields === undefined ? shape : classOf(alias.name, shape.fields)]];
+  });
+}
+
+classOf('library', Object.fromEntries(exportsOf(checker.getSymbolAtLocation(program.getSourceFile(entry)))));
+
+const lines = [...types.keys()].sort().map((name) => `  ${name}: ${JSON.stringify(types.get(name))},`);
+const text = `// Written by scripts/generate-surface.mjs from the declarations of src/client. Do not edit it.
+
+import type { NamedType } from './shapes.js';
+
+// biome-ignore format: one line for each type
+export const SURFACE: Readonly<Record<string, NamedType>> = {
+${lines.join('\n').replace(/"(\w+)":/g, '$1:')}
+};
+`;
+
+const file = join(root, 'jepsen-lite', 'search', 'library', 'careless', 'surface.ts');
+if (!process.argv.includes('--check')) writeFileSync(file, text);
+else if (!existsSync(file) || readFileSync(file, 'utf8') !== text) {
+  process.stderr.write(`${file} is out of date: run "npm run generate"\n`);
+  process.exitCode = 1;
+}
