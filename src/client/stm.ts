@@ -60,23 +60,19 @@ export interface StmPart {
   readonly onCommit?: () => void;
 }
 
-export const stmAttempt: Kind = {
+const stmAttempt: Kind = {
   takes: 'the attempt that atomically passes to its function',
   accepts: (value) => typeof (value as { include?: unknown } | null)?.include === 'function',
 };
 
 /**
- * Throws TypeError unless `attempt` commits to the keys that `connection` reaches. Otherwise a recipe's job or message
- * would be written where no worker looks for it.
+ * Throws TypeError if `attempt` commits to another cluster than that of a recipe, where no worker would look for its job or
+ * message. Any namespace will do, because recipes use absolute keys.
  */
 export function checkAttempt(attempt: StmAttempt, connection: Connection): void {
   check('attempt', attempt, stmAttempt);
   const own = attempt.connection;
-  if (own === undefined || own === connection) return;
-  const [ours, theirs] = [own, connection].map(({ namespace }) => nameOf(namespace?.prefix ?? Buffer.of()));
-  if (ours !== theirs)
-    throw new TypeError('the attempt belongs to another namespace: call atomically in that of the recipe');
-  if ((own.namespace?.root ?? own) === (connection.namespace?.root ?? connection)) return;
+  if (own === undefined || (own.namespace?.root ?? own) === (connection.namespace?.root ?? connection)) return;
   const [cluster, other] = [own.binding?.clusterId, connection.binding?.clusterId];
   if (cluster === undefined || other === undefined)
     warnOnce('HEXKEEP_OTHER_CLIENT', 'the attempt belongs to another client: both must use the same cluster');

@@ -40,10 +40,7 @@ export class RegionLink implements Disposable {
   readonly #local: Connection;
   readonly #options: LinkOptions;
 
-  /**
-   * @internal
-   * @deprecated Not part of the public API.
-   */
+  /** @deprecated Not part of the public API. */
   constructor(layout: RegionalOptions, connectionOf: (region: string) => Connection, options: LinkOptions) {
     checkOptions(options, linkOptions);
     const { signal } = this.#closing;

@@ -23,10 +23,7 @@ export class Region extends Keys {
   readonly lease: Leases;
   readonly #failover: { readonly hasFailedOver: boolean; readonly standbyProblem?: Error | undefined };
 
-  /**
-   * @internal
-   * @deprecated Not part of the public API.
-   */
+  /** @deprecated Not part of the public API. */
   constructor(name: string, connection: Connection, failover: { readonly hasFailedOver: boolean }) {
     super(connection);
     this.name = name;

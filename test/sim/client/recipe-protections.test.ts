@@ -36,7 +36,8 @@ it('refuses to join the transaction of another cluster', () =>
     await queue.enqueue('a');
     await outbox.add('a');
     const job = await queue.claim(session);
-    const foreign = { include() {}, connection: { binding: { clusterId: 404n } } } as unknown as StmAttempt;
+    const connection = { binding: { clusterId: 404n }, unary: async () => ({}) };
+    const foreign = { include() {}, connection } as unknown as StmAttempt;
     expect(() => queue.enqueueIn(foreign, 'b')).toThrow('another cluster');
     expect(() => job.ackIn(foreign)).toThrow('another cluster');
     expect(() => outbox.addIn(foreign, 'b')).toThrow('another cluster');

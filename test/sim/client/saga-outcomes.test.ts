@@ -72,6 +72,17 @@ it.each(inDoubt)('is stuck after a step that %s, and compensates the earlier one
   }),
 );
 
+it('is stuck after a step that has returned, and fails when a conflict runs it again', () =>
+  inScene(async ({ client, session }) => {
+    const run: SagaStep['run'] = async ({ tx }) => {
+      if ((await tx.get('charged')) !== undefined) throws();
+      await client.kv.put('charged', '');
+    };
+    const saga = client.saga.define('b', [logged([], 'a', { run })], { attemptsMax: 1 });
+    await saga.start('s', null);
+    expect((await finish(saga, session)).state).toBe('stuck');
+  }));
+
 it.each([
   [undefined, 'stuck', ['a 1']],
   [true, 'compensated', ['a 1', 'undo a 1']],

@@ -24,10 +24,7 @@ export class Counter {
   readonly #adder: Adder;
   readonly #key: Uint8Array;
 
-  /**
-   * @internal
-   * @deprecated Not part of the public API.
-   */
+  /** @deprecated Not part of the public API. */
   constructor(adder: Adder, key: Uint8Array) {
     this.#adder = adder;
     this.#key = key;
@@ -69,10 +66,7 @@ export class Sequence {
   #last = 0;
   #reserving: Promise<void> | undefined;
 
-  /**
-   * @internal
-   * @deprecated Not part of the public API.
-   */
+  /** @deprecated Not part of the public API. */
   constructor(counter: Counter, blockSize: number) {
     this.#counter = counter;
     this.#blockSize = blockSize;

@@ -30,10 +30,7 @@ export class Counters {
   readonly #adder: Adder;
   readonly #mergeable = new Set<MergeableCounter>();
 
-  /**
-   * @internal
-   * @deprecated Not part of the public API.
-   */
+  /** @deprecated Not part of the public API. */
   constructor(connection: Connection) {
     this.#adder = new Adder(connection);
   }
@@ -72,7 +69,6 @@ export class Counters {
   /**
    * Abandons all mergeable counters.
    *
-   * @internal
    * @deprecated Not part of the public API.
    */
   close(): void {

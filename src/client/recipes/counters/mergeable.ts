@@ -66,10 +66,7 @@ export class MergeableCounter implements AsyncDisposable {
   #running: Promise<unknown> = Promise.resolve();
   #waiting: Promise<Tallies> | undefined;
 
-  /**
-   * @internal
-   * @deprecated Not part of the public API.
-   */
+  /** @deprecated Not part of the public API. */
   constructor(connection: Connection, prefix: Uint8Array, options: MergeableCounterOptions, onClosed: () => void) {
     this.#connection = connection;
     this.#prefix = prefix;

@@ -51,10 +51,7 @@ export class RateLimiter {
   /** After a refusal, a read comes before the next add, so that refusals cost no writes. */
   #wasRefused = false;
 
-  /**
-   * @internal
-   * @deprecated Not part of the public API.
-   */
+  /** @deprecated Not part of the public API. */
   constructor(adder: Adder, key: Uint8Array, { limit, windowSeconds }: RateLimiterOptions) {
     this.#adder = adder;
     this.#key = key;

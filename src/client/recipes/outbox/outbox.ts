@@ -20,7 +20,7 @@ import { sharingTimeout } from '../../connection/serial.js';
 import { persistently } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import type { HeldLock, Locks } from '../../locks/lock.js';
-import type { StmAttempt } from '../../stm.js';
+import { checkAttempt, type StmAttempt } from '../../stm.js';
 import { quoted, type SyncOptions, withSync } from '../../sync.js';
 import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
@@ -55,10 +55,7 @@ export class Outboxes {
   readonly #watch: Watches;
   readonly #locks: Locks;
 
-  /**
-   * @internal
-   * @deprecated Not part of the public API.
-   */
+  /** @deprecated Not part of the public API. */
   constructor(connection: Connection, watch: Watches, locks: Locks) {
     this.#connection = connection;
     this.#watch = watch;
@@ -77,10 +74,7 @@ export class Outbox<T = unknown> {
   readonly #space: Space;
   readonly #locks: Locks;
 
-  /**
-   * @internal
-   * @deprecated Not part of the public API.
-   */
+  /** @deprecated Not part of the public API. */
   constructor(space: Space, locks: Locks) {
     this.#space = space;
     this.#locks = locks;
@@ -98,7 +92,7 @@ export class Outbox<T = unknown> {
 
   /** Adds a message in the commit of `atomically`. */
   addIn(attempt: StmAttempt, value: T): void {
-    this.#space.checkAttempt(attempt);
+    checkAttempt(attempt, this.#space.connection);
     const json = jsonText('value', value);
     attempt.include(async (options) => ({ op: await this.#putOp(json, options) }));
   }
@@ -206,7 +200,7 @@ export class Outbox<T = unknown> {
       isAcknowledged = true;
     };
     const ackIn = (attempt: StmAttempt): void => {
-      this.#space.checkAttempt(attempt);
+      checkAttempt(attempt, this.#space.connection);
       attempt.include(() => ({ guard: guards(), op: ackOp(), onCommit }));
     };
     const { token, signal: lifetime } = lock;

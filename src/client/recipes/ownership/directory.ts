@@ -45,7 +45,6 @@ export class OwnerDirectory implements Disposable {
   /**
    * Resolves once the owners are loaded. The directory closes when `closed` aborts.
    *
-   * @internal
    * @deprecated Not part of the public API.
    */
   static async open(access: GroupAccess, options: CacheOptions, closed: AbortSignal): Promise<OwnerDirectory> {

@@ -30,10 +30,7 @@ export class OwnedResource<Prepared = unknown> {
   readonly #meter: Meter;
   readonly #prepared: Prepared;
 
-  /**
-   * @internal
-   * @deprecated Not part of the public API.
-   */
+  /** @deprecated Not part of the public API. */
   constructor(
     id: string,
     key: Uint8Array,

@@ -142,10 +142,7 @@ export class Ownership {
   readonly #access: Omit<GroupAccess, 'layout'>;
   readonly #closing = new AbortController();
 
-  /**
-   * @internal
-   * @deprecated Not part of the public API.
-   */
+  /** @deprecated Not part of the public API. */
   constructor(connection: Connection, kv: Kv, watches: Watches) {
     this.#access = { connection, kv, watches };
   }
@@ -159,7 +156,6 @@ export class Ownership {
   /**
    * Closes the directories, and stops all workers without a handover, so their resources move when their leases expire.
    *
-   * @internal
    * @deprecated Not part of the public API.
    */
   close(): void {
@@ -172,10 +168,7 @@ export class OwnershipGroup {
   readonly #access: GroupAccess;
   readonly #closed: AbortSignal;
 
-  /**
-   * @internal
-   * @deprecated Not part of the public API.
-   */
+  /** @deprecated Not part of the public API. */
   constructor(access: GroupAccess, closed: AbortSignal) {
     this.#access = access;
     this.#closed = closed;

@@ -75,7 +75,6 @@ export class OwnerRouter implements Disposable {
    * Resolves once the owners are loaded. The router closes when `closed` aborts.
    *
    * @internal
-   * @deprecated Not part of the public API.
    */
   static async open(access: GroupAccess, options: RouterOptions, closed: AbortSignal): Promise<OwnerRouter> {
     const { requestsMax = REQUESTS_MAX_DEFAULT, ...others } = options;

@@ -51,7 +51,6 @@ export class OwnershipWorker<Prepared = unknown> {
   /**
    * Resolves when the worker is registered. It stops without a handover when `closed` aborts.
    *
-   * @internal
    * @deprecated Not part of the public API.
    */
   static async start(access: GroupAccess, settings: WorkerSettings, closed: AbortSignal): Promise<OwnershipWorker> {

@@ -3,7 +3,7 @@
 import type { CompareInit, RequestOpInit } from '../../../../proto/gen/rpc.js';
 import { checkOptions, type Fields, flag, refuseOptions } from '../../arguments.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
-import type { StmAttempt } from '../../stm.js';
+import { checkAttempt, type StmAttempt } from '../../stm.js';
 import type { Claim } from './claim.js';
 import { delay } from './layout.js';
 
@@ -35,10 +35,7 @@ export class Job<T = unknown> {
   readonly signal: AbortSignal;
   readonly #claim: Claim;
 
-  /**
-   * @internal
-   * @deprecated Not part of the public API.
-   */
+  /** @deprecated Not part of the public API. */
   constructor(claim: Claim, value: T) {
     this.#claim = claim;
     this.id = claim.job.id;
@@ -67,7 +64,7 @@ export class Job<T = unknown> {
 
   /** Acknowledges the job in the commit of `atomically`, which fails with FAILED_PRECONDITION if the claim has ended. */
   ackIn(attempt: StmAttempt): void {
-    this.#claim.space.checkAttempt(attempt);
+    checkAttempt(attempt, this.#claim.space.connection);
     const onCommit = (): void => {
       this.#claim.outcome = 'acknowledged';
     };

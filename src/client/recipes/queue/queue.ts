@@ -13,13 +13,13 @@ import {
   signal,
 } from '../../arguments.js';
 import { jsonText } from '../../bytes.js';
-import { reporterOf } from '../../callbacks.js';
+import { reporterOf, warnIfRejected } from '../../callbacks.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { sharingTimeout } from '../../connection/serial.js';
 import { backoffMs } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
-import type { StmAttempt } from '../../stm.js';
+import { checkAttempt, type StmAttempt } from '../../stm.js';
 import { quoted, type SyncOptions, withSync } from '../../sync.js';
 import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
@@ -76,10 +76,7 @@ export class Queues {
   readonly #connection: Connection;
   readonly #watch: Watches;
 
-  /**
-   * @internal
-   * @deprecated Not part of the public API.
-   */
+  /** @deprecated Not part of the public API. */
   constructor(connection: Connection, watch: Watches) {
     this.#connection = connection;
     this.#watch = watch;
@@ -100,7 +97,6 @@ export class Queue<T = unknown> {
   /**
    * `attemptsMax` is a limit that the caller enforces itself, as a saga does for each step.
    *
-   * @internal
    * @deprecated Not part of the public API.
    */
   constructor(space: Space, attemptsMax = Number.POSITIVE_INFINITY) {
@@ -138,7 +134,7 @@ export class Queue<T = unknown> {
 
   /** Adds a job in the commit of `atomically`. */
   enqueueIn(attempt: StmAttempt, value: T, options: Omit<EnqueueOptions, keyof CallOptions> = {}): void {
-    this.#space.checkAttempt(attempt);
+    checkAttempt(attempt, this.#space.connection);
     checkOptions(options, { delayMs: delay, attemptsMax: attemptLimit });
     const copy = JSON.parse(jsonText('value', value)) as T;
     attempt.include(async (call) => ({ op: await this.enqueueOp(copy, { ...options, ...call }) }));
@@ -213,7 +209,7 @@ export class Queue<T = unknown> {
         // The handler's own transaction has acknowledged the job, or the session is about to report its loss.
         if (!(error instanceof ClaimLostError)) throw error;
       } finally {
-        if (failure !== undefined) onError(failure.error, job);
+        if (failure !== undefined) warnIfRejected('onError', onError(failure.error, job));
       }
     }
   }

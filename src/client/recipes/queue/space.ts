@@ -10,7 +10,6 @@ import type { CallOptions } from '../../connection/options.js';
 import { absoluteKeyOf, anchorKey } from '../../guard.js';
 import { Kv } from '../../kv.js';
 import { readPages } from '../../paged-range.js';
-import { checkAttempt, type StmAttempt, stmAttempt } from '../../stm.js';
 import type { Watches } from '../../watch/watch.js';
 import { sortable } from './stored.js';
 
@@ -34,8 +33,6 @@ export function recordOf<T>(kv: KeyValue): T {
   }
 }
 
-const rootOf = (connection: Connection): Connection => connection.namespace?.root ?? connection;
-
 /** The number of IDs that each client has created. Its namespaces share the count. */
 const idCounts = new WeakMap<Connection, number>();
 
@@ -54,13 +51,6 @@ export class Space {
     this.environment = connection.environment;
     this.kv = new Kv(connection);
     this.watch = watch;
-  }
-
-  /** Throws TypeError for an attempt of another cluster. Any namespace will do, because `key` is valid in all. */
-  checkAttempt(attempt: StmAttempt): void {
-    check('attempt', attempt, stmAttempt);
-    const { include, connection } = attempt;
-    checkAttempt({ include, connection: connection && rootOf(connection) } as StmAttempt, rootOf(this.connection));
   }
 
   /** The prefix of one kind of key, relative to the namespace. */
@@ -85,7 +75,7 @@ export class Space {
 
   /** A unique text. Those of one client sort in the order of their creation. */
   unique(): string {
-    const client = rootOf(this.connection);
+    const client = this.connection.namespace?.root ?? this.connection;
     const count = (idCounts.get(client) ?? 0) + 1;
     idCounts.set(client, count);
     const digits = count.toString(36);

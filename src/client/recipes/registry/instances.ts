@@ -35,10 +35,7 @@ export class InstanceList<T = unknown> implements Disposable {
   /** Undefined after a change, until the list is needed again. */
   #instances: readonly Instance<T>[] | undefined;
 
-  /**
-   * @internal
-   * @deprecated Not part of the public API.
-   */
+  /** @deprecated Not part of the public API. */
   constructor(prefix: Uint8Array, cache: NearCache) {
     this.#prefix = prefix;
     this.#cache = cache;

@@ -63,7 +63,6 @@ export class Registration<T = unknown> implements AsyncDisposable {
   /**
    * Resolves once the instance is listed. After a rejection, nothing renews its key.
    *
-   * @internal
    * @deprecated Not part of the public API.
    */
   static async open<T>(

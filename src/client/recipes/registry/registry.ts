@@ -30,10 +30,7 @@ export class Registry {
   readonly #context: RegistryContext;
   readonly #openCache: OpenCache;
 
-  /**
-   * @internal
-   * @deprecated Not part of the public API.
-   */
+  /** @deprecated Not part of the public API. */
   constructor(connection: Connection, kv: Kv, watches: Watches, openCache: OpenCache) {
     this.#context = { connection, kv, watches, leases: new Leases(connection), open: new Set() };
     this.#openCache = openCache;
@@ -71,7 +68,6 @@ export class Registry {
   /**
    * Abandons all registrations, whose instances are removed after their TTL.
    *
-   * @internal
    * @deprecated Not part of the public API.
    */
   close(): void {

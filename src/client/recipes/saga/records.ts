@@ -36,10 +36,7 @@ export async function runOps<Input>(
 export class SagaRecords<Input = unknown> {
   readonly #space: Space;
 
-  /**
-   * @internal
-   * @deprecated Not part of the public API.
-   */
+  /** @deprecated Not part of the public API. */
   constructor(space: Space) {
     this.#space = space;
   }

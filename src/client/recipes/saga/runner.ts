@@ -4,6 +4,7 @@ import { ClaimLostError, queueErrors } from '../../../errors/queue-errors.js';
 import { errors, RpcError } from '../../../errors.js';
 import { atomically } from '../../atomically.js';
 import { nameOf } from '../../bytes.js';
+import { warnIfRejected } from '../../callbacks.js';
 import { isTransient, persistently } from '../../connection/timing.js';
 import type { StmAttempt } from '../../stm.js';
 import { op, when } from '../../txn.js';
@@ -67,6 +68,8 @@ const abort = (reason: string): never => {
 interface Call {
   /** Set once the function has returned. */
   returned?: StorableResult;
+  /** Stays set if a conflict of `tx` runs the function again. */
+  hasReturned?: boolean;
   usesTx: boolean;
 }
 
@@ -122,14 +125,14 @@ export class Runner<Input> {
       try {
         progress = await this.#advance(progress, attempt, wasInDoubt, call);
       } catch (error) {
-        const isInDoubt = wasInDoubt || call.returned !== undefined || hasUnknownOutcome(error);
+        const isInDoubt = wasInDoubt || call.hasReturned === true || hasUnknownOutcome(error);
         const prefix = isInDoubt && progress.state === 'running' ? doubtPrefix(progress.at) : '';
         // A commit that timed out may still be applied. Ending the claim fences it, and the next claim reads the record.
         const delayMs = attempt === attemptsMax ? 0 : retryDelayOf(space, attempt, retryDelayMs);
         await job.fail(prefix + describeError(error), { delayMs }).catch((failure) => {
           if (!(failure instanceof ClaimLostError)) throw failure;
         });
-        return onError(error, job.value);
+        return warnIfRejected('onError', onError(error, job.value));
       }
     }
   }
@@ -157,6 +160,7 @@ export class Runner<Input> {
           call.usesTx = true;
           return tx;
         });
+        call.hasReturned = true;
         return afterSuccess(progress, call.returned.value);
       });
     } catch (error) {

@@ -21,7 +21,7 @@ import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { sharingTimeout } from '../../connection/serial.js';
 import type { Session } from '../../lease/session.js';
-import type { StmAttempt } from '../../stm.js';
+import { checkAttempt, type StmAttempt } from '../../stm.js';
 import type { SyncOptions } from '../../sync.js';
 import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
@@ -58,10 +58,7 @@ export class Sagas {
   readonly #connection: Connection;
   readonly #watch: Watches;
 
-  /**
-   * @internal
-   * @deprecated Not part of the public API.
-   */
+  /** @deprecated Not part of the public API. */
   constructor(connection: Connection, watch: Watches) {
     this.#connection = connection;
     this.#watch = watch;
@@ -97,10 +94,7 @@ export class Saga<Input = unknown> extends SagaRecords<Input> {
   readonly #definition: Definition<Input>;
   readonly #queue: Queue<string>;
 
-  /**
-   * @internal
-   * @deprecated Not part of the public API.
-   */
+  /** @deprecated Not part of the public API. */
   constructor(space: Space, definition: Definition<Input>) {
     super(space);
     this.#space = space;
@@ -142,7 +136,7 @@ export class Saga<Input = unknown> extends SagaRecords<Input> {
 
   /** Like `start`, in the commit of `atomically`. */
   startIn(attempt: StmAttempt, id: string, input: Input): void {
-    this.#space.checkAttempt(attempt);
+    checkAttempt(attempt, this.#space.connection);
     const startOp = this.#prepare(id, input);
     attempt.include(async (options) => ({ op: await startOp(options) }));
   }
