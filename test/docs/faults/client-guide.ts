@@ -42,7 +42,10 @@ function sessionScenario(program: string): Scenario {
       await process.client().kv.put(key, '', { lease: session.lease });
       for (let i = 0; i < 30 && session.alive; i++) {
         const deletion = scene.history.of(key).find(({ value }) => value === undefined);
-        if (deletion !== undefined && !isGuarded) scene.report(`${key} is gone, but its session is alive`);
+        // Unlike a real member, a simulated one closes the connection of a paused process, which starts the grace period.
+        const isPausedInGrace = program.endsWith('takeover') && process.machine.interruptedMs > process.startedMs;
+        if (deletion !== undefined && !isGuarded && !isPausedInGrace)
+          scene.report(`${key} is gone, but its session is alive`);
         await process.sleep(500);
       }
     },
