@@ -3,7 +3,7 @@
 import type { Change as Stored } from '../history.js';
 import type { Scene } from '../scene.js';
 import { type Call, fieldOf, marksIn, optionOf, titleOf } from './calls.js';
-import type { Effect, Ledger } from './ledger.js';
+import { type Change, changesOf, type Effect, type Ledger } from './ledger.js';
 import { PREFIXES } from './values.js';
 
 /** A change of the store, and when the observer saw it. */
@@ -12,8 +12,8 @@ export interface Observed extends Stored {
   readonly previous: Stored | undefined;
 }
 
-/** The longest time from a write to its event. */
-const LAG_MS = 300;
+/** The longest time from the sending of a write to its event. These seeds delay no request. */
+const LAG_MS = 100;
 
 const localKey = (key: string): string => key.replace(new RegExp(`^(${PREFIXES.namespace})+`), '');
 const isUnder = (prefix: string, { key }: Stored): boolean => localKey(key).startsWith(prefix);
@@ -22,6 +22,16 @@ function groupBy<K, T>(items: readonly T[], keysOf: (item: T) => readonly K[]): 
   const groups = new Map<K, T[]>();
   for (const item of items) for (const key of keysOf(item)) groups.set(key, [...(groups.get(key) ?? []), item]);
   return groups;
+}
+
+/** Whether the result of a call that has made `change` fits the values that its revision has. */
+function describes(result: unknown, change: Change, values: readonly (string | undefined)[]): boolean {
+  if ('mark' in change) return values.some((value) => marksIn(value).includes(change.mark));
+  if ('delta' in change) return values.includes(String(fieldOf(result, 'sum')));
+  // A call that deletes nothing gets the revision of an earlier write.
+  return [undefined, 0, values.filter((value) => value === undefined).length].includes(
+    fieldOf(result, 'deleted') as number,
+  );
 }
 
 export class Agreement {
@@ -96,9 +106,8 @@ export class Agreement {
     const applied = [...this.#writes].flatMap(([mark, effects]) =>
       this.#stored.has(mark) && effects.length === 1 ? effects : [],
     );
-    for (const effects of groupBy(applied, ({ attempt }) =>
-      attempt === undefined ? [] : [attempt.transaction],
-    ).values()) {
+    const transactions = groupBy(applied, ({ attempt }) => (attempt === undefined ? [] : [attempt.transaction]));
+    for (const effects of transactions.values()) {
       const calls = effects.map(({ call }) => titleOf(call)).join(', ');
       const attempts = new Set(effects.map(({ attempt }) => attempt?.object));
       this.#scene.expect(attempts.size === 1, `${attempts.size} attempts of one transaction were committed: ${calls}`);
@@ -146,14 +155,11 @@ export class Agreement {
 
   /** When a lease that the library has granted for a put may end. */
   #expiryMs(lease: bigint): number {
-    const [mark = ''] = marksIn(this.#observed.find((change) => change.lease === lease)?.value);
+    const first = this.#observed.find((change) => change.lease === lease);
+    const [mark = ''] = marksIn(first?.value);
     const call = this.#writes.get(mark)?.[0]?.call;
-    // The value of the put has no mark of its own.
-    if (
-      call === undefined ||
-      this.#effects.some(({ change, call }) => 'keeps' in change && optionOf(call, 'ttlSeconds') !== undefined)
-    )
-      return 0;
+    // The put is not known if its value has no mark, or if it has kept the value.
+    if (call === undefined || first?.value === first?.previous?.value) return 0;
     return call.startMs + 1_000 * Number(optionOf(call, 'ttlSeconds') ?? 0);
   }
 
@@ -161,13 +167,10 @@ export class Agreement {
   #checkMessages(): void {
     const { calls } = this.#ledger;
     const accepted = calls.filter(({ outcome }) => outcome !== 'refused');
+    const runs = calls.flatMap(({ invocations }) => invocations);
     const acknowledged = [
       ...accepted.filter(({ method }) => method.name.startsWith('ack')).map(({ receiver }) => receiver),
-      ...calls
-        .flatMap(({ invocations }) =>
-          invocations.filter(({ name, outcome }) => name === 'handler' && outcome === 'returned'),
-        )
-        .map(({ args }) => args[0]),
+      ...runs.filter(({ name, outcome }) => name === 'handler' && outcome === 'returned').map(({ args }) => args[0]),
     ];
     const handled = new Set(acknowledged.flatMap((message) => marksIn(JSON.stringify(fieldOf(message, 'value')))));
     const discarded = accepted.filter(({ method, result }) => method.name === 'discard' && result !== false).length;
@@ -180,30 +183,15 @@ export class Agreement {
   }
 
   #checkResult(call: Call): void {
-    const revision = fieldOf(call.result, 'revision');
     const [change] = this.#ledger.changesIn(call);
+    const revision = fieldOf(call.result, 'revision');
     if (change === undefined) return;
     if (call.method.gives.has('RequestOpInit') && 'mark' in change) {
-      const text = JSON.stringify(call.result, (_, value) =>
-        typeof value === 'bigint'
-          ? ''
-          : value?.type === 'Buffer'
-            ? Buffer.from(value.data).toString()
-            : value instanceof Uint8Array
-              ? Buffer.from(value).toString()
-              : value,
-      );
-      this.#scene.expect(text.includes(change.mark), `the operation of ${titleOf(call)} lacks its value`);
+      const hasMark = changesOf([call.result]).some((one) => fieldOf(one.change, 'mark') === change.mark);
+      this.#scene.expect(hasMark, `the operation of ${titleOf(call)} lacks its value`);
+    } else if (typeof revision === 'number') {
+      const values = this.#observed.filter((one) => one.revision === revision).map(({ value }) => value);
+      this.#scene.expect(describes(call.result, change, values), `${titleOf(call)} misreports revision ${revision}`);
     }
-    if (typeof revision !== 'number') return;
-    const changes = this.#observed.filter((one) => one.revision === revision);
-    const [deleted, sum] = [fieldOf(call.result, 'deleted'), fieldOf(call.result, 'sum')];
-    const agrees =
-      'mark' in change
-        ? changes.some(({ value }) => marksIn(value).includes(change.mark))
-        : 'delta' in change
-          ? changes.some(({ value }) => value === String(sum))
-          : !deleted || changes.filter(({ value }) => value === undefined).length === deleted;
-    this.#scene.expect(agrees, `the result of ${titleOf(call)} does not describe revision ${revision}`);
   }
 }

@@ -37,6 +37,9 @@ export interface Supplies {
 /** With any of these, most requests of a client would fail. */
 const RARE_OPTIONS = ['credentials', 'tls', 'tracer', 'onAttempt'];
 
+/** The default timeout and retries would outlast most programs and lost responses, and the default delta is not unique. */
+const COMMON_OPTIONS = ['options', 'delta', 'callTimeoutMs', 'attemptsMax', 'retryDelayMs'];
+
 /** Values of the types that are declared outside the library, and that no method returns. */
 export const FOREIGN: Readonly<Record<string, () => unknown>> = {
   MethodDescriptor: () => KVService.range,
@@ -64,22 +67,21 @@ export class Arguments {
   /** Draws parameters or fields. Throws Missing. */
   members(members: Members): Record<string, unknown> {
     const scene = this.#scene;
-    const { optionShare, connection } = this.#supplies;
+    const { connection } = this.#supplies;
     const drawn: Record<string, unknown> = {};
     for (const [member, shape] of Object.entries(members)) {
       const name = plainName(member);
       if (name === 'endpoints' || name === 'environment') drawn[name] = connection()[name];
       else if (!member.endsWith('?')) drawn[name] = this.#careless(shape, name, drawn);
-      else if (scene.chance(RARE_OPTIONS.includes(name) ? 0.03 : this.#shareOf(shape, name, optionShare)))
-        drawn[name] = this.#optional(shape, name, drawn);
+      else if (scene.chance(this.#shareOf(shape, name))) drawn[name] = this.#optional(shape, name, drawn);
       else if (scene.chance(0.1)) drawn[name] = undefined;
     }
     return drawn;
   }
 
-  #shareOf(shape: Shape, name: string, optionShare: number): number {
-    if (name === 'options' || name === 'delta' || isSignature(shape)) return 0.75;
-    return optionShare;
+  #shareOf(shape: Shape, name: string): number {
+    if (RARE_OPTIONS.includes(name)) return 0.02;
+    return COMMON_OPTIONS.includes(name) || isSignature(shape) ? 0.75 : this.#supplies.optionShare;
   }
 
   #optional(shape: Shape, name: string, holder: Record<string, unknown>): unknown {
@@ -110,7 +112,7 @@ export class Arguments {
     if ('promise' in shape) return promiseOf(this.value(shape.promise, name));
     if ('yields' in shape) throw new Error(`${supplies.method.label} takes an iterator, which cannot be drawn`);
     if ('list' in shape)
-      return Array.from({ length: scene.pick([0, 1, 1, 2, 2, 3]) }, () => this.#careless(shape.list, name));
+      return Array.from({ length: scene.pick([0, 1, 1, 2, 2, 2, 3, 3]) }, () => this.#careless(shape.list, name));
     if (name === 'regions') return { here: { ...supplies.connection(), prefixes: Object.values(PREFIXES) } };
     return this.members(shape.fields);
   }

@@ -1,6 +1,7 @@
 // Draws the functions that a program passes to the library. They make calls of their own, and return or throw anything.
 
 import type { Scene } from '../scene.js';
+import { Missing } from './arguments.js';
 import type { Call, Invocation } from './calls.js';
 import { isPromise, partsOf, plainName, type Shape, type Signature } from './shapes.js';
 import type { Thing, Things } from './things.js';
@@ -47,8 +48,16 @@ export function drawCallback(host: Host, { takes, returns }: Signature, place: P
   const { scene, things } = host;
   const { name, holder } = place;
   const isAsync = mayBeAsync(returns) && scene.chance(returns === 'void' ? 0.3 : 0.8);
-  const throwShare = scene.chance(host.throwShare) ? scene.pick([0.3, 1]) : 0;
+  const throwShare = scene.chance(host.throwShare) ? scene.pick([0.3, 1, 1]) : 0;
   const firstResult = place.drawResult([]);
+  const nextResult = (inHand: readonly Thing[]): unknown => {
+    try {
+      return place.drawResult(inHand);
+    } catch (error) {
+      if (error instanceof Missing) return firstResult;
+      throw error;
+    }
+  };
   let runs = 0;
 
   return (...args) => {
@@ -72,14 +81,15 @@ export function drawCallback(host: Host, { takes, returns }: Signature, place: P
       throw result;
     };
     const finish = (): unknown => {
-      if (!scene.chance(throwShare)) return end('returned', isFirst ? firstResult : place.drawResult(inHand));
+      if (!scene.chance(throwShare)) return end('returned', isFirst ? firstResult : nextResult(inHand));
       return end('threw', scene.chance(0.5) ? new Error(`${title} has failed`) : host.values.any());
     };
     const awaitSteps = async (): Promise<unknown> => {
       for (let i = 0; i < steps; i++) {
         const call = await mayAwait(scene, host.step(inHand));
         // Few programs catch the errors of the calls in a callback.
-        if (call !== undefined && call.outcome !== 'done' && scene.chance(0.3)) return end('threw', call.result);
+        if (call !== undefined && call.outcome !== 'done' && (call.method.name === 'abort' || scene.chance(0.3)))
+          return end('threw', call.result);
       }
       return finish();
     };

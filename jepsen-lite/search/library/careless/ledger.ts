@@ -1,7 +1,7 @@
 // Works out from a program's calls, and from what it was told, which writes must, may and must not have been applied.
 // It goes by the names and types of parameters, so it also covers a method that nothing here names.
 
-import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
+import type { RequestOpInit, TxnRequestInit } from '../../../../proto/gen/rpc.js';
 import { prefixEnd, RpcError, type Txn } from '../../../../src/client/index.js';
 import { type Call, contentOf, fieldOf, type Invocation, marksIn, optionOf } from './calls.js';
 import { STORED } from './methods.js';
@@ -19,7 +19,7 @@ export interface Effect {
   readonly change: Change;
   readonly call: Call;
   readonly fate: Fate;
-  /** It is not applied after this time. */
+  /** It is not sent after this time. */
   readonly endMs: number;
   /** Of the attempts of one transaction, at most one is applied. */
   readonly attempt?: { readonly object: unknown; readonly transaction: Call | string };
@@ -39,7 +39,7 @@ const FATES = { pending: 'maybe', unknown: 'maybe', done: 'once', refused: 'neve
 const atMost = (fate: Fate): Fate => (fate === 'once' ? 'maybe' : fate);
 
 /** The changes of operations. Those in a nested transaction with conditions are not certain. */
-function changesOf(ops: unknown, isCertain = true): { change: Change; isCertain: boolean }[] {
+export function changesOf(ops: unknown, isCertain = true): { change: Change; isCertain: boolean }[] {
   return (Array.isArray(ops) ? (ops as (RequestOpInit | undefined)[]) : []).flatMap((op) => {
     const { requestPut: put, requestAdd: add, requestDeleteRange: range, requestTxn: txn } = op ?? {};
     if (txn !== undefined)
@@ -60,13 +60,11 @@ export class Ledger {
   readonly marks = new Map<unknown, string>();
   readonly calls: Call[] = [];
   /** What each commit of a `Txn` has sent. The program may add operations later. */
-  readonly #requests = new Map<Call, { readonly success: unknown; readonly failure: unknown }>();
+  readonly #requests = new Map<Call, TxnRequestInit>();
 
   add(call: Call): void {
     this.calls.push(call);
-    if (call.method.label !== 'Txn.commit') return;
-    const { success = [], failure = [] } = (call.receiver as Txn).request;
-    this.#requests.set(call, { success: [...success], failure: [...failure] });
+    if (call.method.label === 'Txn.commit') this.#requests.set(call, (call.receiver as Txn).request);
   }
 
   /** Call it once the programs have ended. */
@@ -107,7 +105,7 @@ export class Ledger {
         (other) => other.id < call.id && other.outcome !== 'refused' && optionOf(other, 'idempotencyKey') === key,
       );
     const actual = isUncertain ? 'maybe' : call.result === false || isRepetition ? 'never' : fate;
-    return { change, call, fate: actual, endMs: call.outcome === 'done' ? call.endMs : Number.POSITIVE_INFINITY };
+    return { change, call, fate: actual, endMs: call.endMs };
   }
 
   #ofCommit(call: Call): Effect[] {
@@ -132,7 +130,7 @@ export class Ledger {
     const transaction = context === undefined ? owner : `${fieldOf(context, 'idempotencyKey')}`;
     const fate =
       call.outcome === 'done' ? this.#fateInAttempt(call, run, context === undefined ? owner : undefined) : 'never';
-    const common = { call, endMs: Number.POSITIVE_INFINITY };
+    const common = { call, endMs: context === undefined ? owner.endMs : Number.POSITIVE_INFINITY };
     // The function of `include` may return an operation that is also used elsewhere.
     const included = call.invocations.flatMap(({ result }) => changesOf([fieldOf(contentOf(result), 'op')]));
     return [

@@ -18,10 +18,9 @@ export interface Method extends Signature {
 export const STORED = ['value', 'info', 'input'];
 
 /** More can go wrong in a write, a callback or a session than in a read. */
-export const isRisky = ({ takes }: Method): boolean =>
-  Object.entries(takes).some(
-    ([name, shape]) => STORED.includes(name) || name.startsWith('delta') || isSignature(shape) || shape === 'Session',
-  );
+export const isRisky = ({ name: method, takes }: Method): boolean =>
+  method === 'add' ||
+  Object.entries(takes).some(([name, shape]) => STORED.includes(name) || isSignature(shape) || shape === 'Session');
 
 /** Adds the types in a value of this shape to `types`, and its functions to `functions`. */
 function collect(shape: Shape, types: Set<string>, functions: Signature[] = [], entersClasses = true): Set<string> {

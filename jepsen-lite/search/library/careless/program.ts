@@ -29,6 +29,8 @@ const HANG_MS = 45_000;
 const DEPTH_MAX = 5;
 
 const NEW_CLIENT = METHODS.find(({ name }) => name === 'new Client') as Method;
+/** Every program reads and writes keys. */
+const KV_METHODS = METHODS.filter(({ owner }) => owner === 'Kv');
 /** Each area occurs once, and once more for each of its risky methods. */
 const WEIGHTED_AREAS = AREAS.flatMap((area) => [area, ...area.filter(isRisky).map(() => area)]);
 
@@ -53,7 +55,7 @@ export class Program implements Host {
     this.scene = scene;
     this.values = new Values(scene, ledger.marks);
     this.things = new Things(scene);
-    this.throwShare = scene.pick([0.1, 0.4]);
+    this.throwShare = scene.pick([0.15, 0.4]);
     this.#ledger = ledger;
     this.#focus = Array.from({ length: scene.pick([1, 1, 1, 2]) }, () => scene.pick(WEIGHTED_AREAS)).flat();
     this.#shares = {
@@ -115,7 +117,12 @@ export class Program implements Host {
   step(inHand: readonly Thing[]): Promise<Call | undefined> {
     const { scene } = this;
     const related = inHand.flatMap(({ type }) => usersOf(type));
-    const choices = related.length > 0 && scene.chance(0.75) ? related : scene.chance(0.93) ? this.#focus : METHODS;
+    const isRelated = related.length > 0 && scene.chance(0.75);
+    const choices = isRelated
+      ? related
+      : scene.chance(0.8)
+        ? this.#focus
+        : scene.pick([METHODS, KV_METHODS, KV_METHODS]);
     for (;;) {
       const method = scene.pick(choices);
       if (scene.chance(this.#weightOf(method))) return this.#attempt(method, inHand);

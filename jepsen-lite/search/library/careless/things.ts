@@ -55,12 +55,13 @@ export class Things {
     return this.#byType.has(type);
   }
 
-  /** Prefers what the running callback was given, and then the newest. */
+  /** Prefers what the running callback was given, and then the newest object that has not ended. */
   pick(type: string, inHand: readonly Thing[]): unknown {
     const scene = this.#scene;
     const own = inHand.find((thing) => thing.type === type);
     if (own !== undefined && scene.chance(0.95)) return own.value;
-    const known = this.all(type);
+    const mayHaveEnded = scene.chance(0.2);
+    const known = this.all(type).filter((one) => mayHaveEnded || fieldOf(fieldOf(one, 'signal'), 'aborted') !== true);
     return known.length === 0 || scene.chance(0.6) ? known.at(-1) : scene.pick(known);
   }
 

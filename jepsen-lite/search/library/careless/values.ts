@@ -48,7 +48,7 @@ export class Values {
     this.#scene = scene;
     this.#marks = marks;
     this.#recipes = `${PREFIXES.recipes}${scene.nextId()}-`;
-    this.#oddShare = scene.pick([0, 0.1, 0.4]);
+    this.#oddShare = scene.pick([0, 0.15, 0.5]);
   }
 
   /** A value of any type, for an argument, a result or an exception. */
@@ -70,7 +70,7 @@ export class Values {
     if (scene.chance(this.#oddShare / 10)) return scene.pick([0, -1, 0.5, Number.NaN]);
     if (name === 'timeoutMs') return scene.pick([1, 3, 10, 50, 200, 2_000]);
     if (name.startsWith('keepalive')) return 6_000;
-    if (name.endsWith('Ms')) return scene.pick([100, 300, 1_000]);
+    if (name.endsWith('Ms')) return scene.pick([100, 200, 300, 1_000]);
     if (name.endsWith('Seconds')) return scene.pick([2, 5, 10]);
     return name === 'max' ? scene.pick([1, 1e9, 1e9]) : 1 + scene.random.below(3);
   }
