@@ -3,7 +3,17 @@
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { type CompareInit, MaintenanceService, type RequestOpInit } from '../../proto/gen/rpc.js';
 import { Code, clientErrors, errors, RpcError } from '../errors.js';
-import { callback, check, checkOptions, flag, type Kind, keyLease, trailingOptions } from './arguments.js';
+import {
+  callback,
+  check,
+  checkOption,
+  checkOptions,
+  flag,
+  type Kind,
+  keyLease,
+  record,
+  trailingOptions,
+} from './arguments.js';
 import { type Bytes, nameOf, toBytes } from './bytes.js';
 import { callSafely } from './callbacks.js';
 import { withCallerStack } from './caller-stack.js';
@@ -31,6 +41,7 @@ const NOT_AWAITED =
   'the function of atomically wrote after it had returned, so its writes are not committed: is an await missing?';
 const ENDED = 'the attempt has ended: use it only inside the function of atomically';
 
+type Included = (options: CallOptions) => StmPart | Promise<StmPart>;
 type Read = Pick<KeyValue, 'value' | 'modRevision' | 'lease'>;
 
 /** What one commit sends. It may take several requests, and none of them may include a later write. */
@@ -101,7 +112,7 @@ export class StmAttempt {
   readonly #writes = new Map<string, Write>();
   /** Invariant: these writes, and `#included`, have not taken effect, unless `#unknownOutcome` is set. */
   readonly #uncommitted = new Map<string, Write>();
-  readonly #included: ((options: CallOptions) => StmPart | Promise<StmPart>)[] = [];
+  readonly #included: Included[] = [];
   #changes = 0;
   /** `standalone` is an attempt that a program has constructed itself. */
   #phase: 'standalone' | 'running' | 'ended' = 'standalone';
@@ -263,10 +274,17 @@ export class StmAttempt {
     return this.#lastCommit;
   }
 
+  async #prepare(include: Included): Promise<StmPart> {
+    const part = await include(this.#options);
+    check('the part', part, record);
+    checkOption('the onCommit of the part', part.onCommit, callback);
+    return part;
+  }
+
   async #commit(): Promise<boolean> {
     if (this.#unknownOutcome !== undefined) throw this.#unknownOutcome;
     const parts =
-      this.#included.length === 0 ? [] : await Promise.all(this.#included.map((part) => part(this.#options)));
+      this.#included.length === 0 ? [] : await Promise.all(this.#included.map((part) => this.#prepare(part)));
     const writes = new Map(this.#uncommitted);
     const guards = [...this.#guards, ...parts.flatMap(({ guard = [] }) => guard)];
     this.#warnsOfWrite = this.#phase !== 'running';
