@@ -122,8 +122,7 @@ async function measure(cluster: Cluster, rounds: number, read: (shared: Connecti
   const [puts, gets, shared] = clients as [Connection, Connection, Connection];
   const key = Buffer.from('small/key');
   const put = () => puts.unary(KVService.put, { key, value: Buffer.from('value') });
-  const termOf = async (): Promise<number> => (await put()).header?.raftTerm ?? 0;
-  const term = await termOf();
+  const before = await cluster.status(leader);
   const callers = new Callers({
     put,
     get: () => gets.unary(KVService.range, { key }),
@@ -142,7 +141,9 @@ async function measure(cluster: Cluster, rounds: number, read: (shared: Connecti
   const latencies = callers.stop();
   await running;
   clearInterval(memory);
-  const elections = (await termOf()) - term;
+  const after = await cluster.status(leader);
+  // The reported term does not rise with the election of a partition's leader.
+  const elections = Math.max(after.raftTerm - before.raftTerm, after.leader === before.leader ? 0 : 1);
   for (const client of clients) client.close();
   return { rangeMs, bytes, latencies, failed: callers.failed, elections, peakBytes };
 }

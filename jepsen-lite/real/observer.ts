@@ -23,6 +23,7 @@ export interface Observed {
 interface View {
   readonly role: NodeRole;
   readonly term: number;
+  readonly commit?: number;
   readonly id: bigint;
 }
 
@@ -65,11 +66,11 @@ export class Observer {
     return client;
   }
 
-  /** The node that reports itself as leader; the one with the highest term if several do. */
+  /** The node that reports itself as leader; the one with the highest commit index if several do. */
   get leader(): string | undefined {
-    let found: { readonly name: string; readonly term: number } | undefined;
-    for (const [name, { role, term }] of this.#views) {
-      if (role === 'leader' && term >= (found?.term ?? 0)) found = { name, term };
+    let found: { readonly name: string; readonly commit: number } | undefined;
+    for (const [name, { role, commit = 0 }] of this.#views) {
+      if (role === 'leader' && commit >= (found?.commit ?? 0)) found = { name, commit };
     }
     return found?.name;
   }
@@ -92,10 +93,12 @@ export class Observer {
     if (!this.#cluster.isRunning(name)) return { ...last, role: 'down' };
     if (this.#cluster.isPaused(name)) return { ...last, role: 'frozen' };
     try {
-      const { leader, raftTerm, header } = await this.client(name).maintenance.status({ timeoutMs: STATUS_TIMEOUT_MS });
+      const { leader, raftTerm, raftIndex, header } = await this.client(name).maintenance.status({
+        timeoutMs: STATUS_TIMEOUT_MS,
+      });
       const id = header?.memberId ?? 0n;
       const role = leader === 0n ? 'candidate' : leader === id ? 'leader' : 'follower';
-      return { role, term: Number(raftTerm), id };
+      return { role, term: Number(raftTerm), commit: raftIndex, id };
     } catch {
       // The node is starting or busy, so keep its last known state.
       if (!this.#cluster.isRunning(name)) return { ...last, role: 'down' };

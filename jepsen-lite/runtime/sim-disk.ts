@@ -16,6 +16,7 @@ import {
 import type { SimDiskBehaviour, WriteOutcome } from './disk-behaviour.js';
 import { DiskHoldups, type DiskPart } from './disk-holdups.js';
 import type { SimRandom } from './random.js';
+import { ReportedTerms } from './reported-terms.js';
 import { SimLogFolder, type SimSegmentData } from './sim-log-files.js';
 import { SimStore } from './sim-store.js';
 import type { SimWorld } from './sim-world.js';
@@ -78,6 +79,8 @@ const copyOf = ({ files, stores, logs }: DiskSnapshot) => ({
 });
 
 export class SimDisk implements Disk, SimDiskBehaviour {
+  /** What the member on this disk has told its clients. */
+  readonly reportedTerms = new ReportedTerms();
   readonly #world: SimWorld;
   readonly #random: SimRandom;
   /** A separate generator, so that the number of reads does not change other random choices of a seed. */
@@ -189,6 +192,7 @@ export class SimDisk implements Disk, SimDiskBehaviour {
   }
 
   clear(path: string): Promise<void> {
+    this.reportedTerms.forget();
     for (const store of [path, `${path}/${REPAIR_FOLDER}`, `${path}/${DAMAGED_FOLDER}`]) this.#stores.delete(store);
     this.#logs.delete(path);
     this.#files.delete(`${path}/${STAMP_FILE}`);
@@ -373,6 +377,7 @@ export class SimDisk implements Disk, SimDiskBehaviour {
 
   /** Replaces the contents of the disk. No process may be using it. */
   restore(snapshot: DiskSnapshot): void {
+    this.reportedTerms.forget();
     ({ files: this.#files, stores: this.#stores, logs: this.#logs } = copyOf(snapshot));
   }
 

@@ -1,7 +1,7 @@
 // A simulated machine: its runtime, clock, crashes and freezes.
 
 import { createHash } from 'node:crypto';
-import type { Disk, Link, Logger, Network, Runtime, Scrypt, Timer, Timers } from '../../src/runtime/ports.js';
+import type { Clock, Disk, Link, Logger, Network, Runtime, Scrypt, Timer, Timers } from '../../src/runtime/ports.js';
 import { checkDelay } from '../../src/timer.js';
 import { SimClock } from './clock.js';
 import { enterMember } from './member-limits.js';
@@ -28,6 +28,11 @@ const STEP_MS_MIN = 1e-6;
 /** The link that a crashed process gets when it dials. It does nothing. */
 const DEAD: Link = { send: () => true, onFrame: () => {}, onDrain: () => {}, onClose: () => {}, close: () => {} };
 
+const machines = new WeakMap<Clock, SimNode>();
+
+/** The machine of a simulated runtime. It is found by its clock, because tests wrap the other parts. */
+export const machineOf = ({ clock }: Runtime): SimNode | undefined => machines.get(clock);
+
 export class SimNode {
   readonly name: string;
   readonly disk: SimDisk;
@@ -53,6 +58,7 @@ export class SimNode {
     this.#random = world.randomOf(name);
     this.clock = new SimClock(world);
     this.disk = new SimDisk(world, (fn) => this.run(fn), name);
+    machines.set(this.clock, this);
     network.attach(this);
   }
 

@@ -1,6 +1,7 @@
 // The client listener of a simulated node: serves its RPC methods over simulated streams. It charges calls to the
 // member's memory budget as src/net/listener/grpc-call.ts does, except that a message is sent and received in one step.
 
+import type { ResponseHeader } from '../../proto/gen/rpc.js';
 import { Code, errors, RpcError, statusOfError } from '../../src/errors.js';
 import { limits } from '../../src/limits.js';
 import { CallRecord } from '../../src/rpc/call-record.js';
@@ -16,9 +17,12 @@ import {
 import { defaultBudgetBytes, isMemoryRefusal, MemoryBudget, type MemoryHold } from '../../src/rpc/memory-budget.js';
 import type { Link, Listener, Runtime, Timer } from '../../src/runtime/ports.js';
 import { sleep } from '../../src/runtime/sleep.js';
+import type { TermCheck } from '../runtime/reported-terms.js';
+import { machineOf } from '../runtime/sim-node.js';
 import { decodeFrame, encodeFrame, Kind, type RpcFrame, splitMetadata } from './rpc-frames.js';
 
 const CLOSE_POLL_MS = 5;
+const FIRST_FIELD_TAG = 0x0a;
 
 export interface SimListener extends RpcListener {
   readonly budget: MemoryBudget;
@@ -134,6 +138,13 @@ class Connection {
   }
 }
 
+/** Decodes only the first field of a response. Responses that have a header begin with it. */
+function headerOf({ response }: RpcMethod, bytes: Uint8Array): ResponseHeader | undefined {
+  const [tag, length = 0] = bytes;
+  if (tag !== FIRST_FIELD_TAG || length >= 0x80) return undefined;
+  return (response.decode(bytes.subarray(0, 2 + length)) as { header?: ResponseHeader }).header;
+}
+
 class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unknown> {
   readonly raw: Uint8Array;
   readonly peer: string;
@@ -148,6 +159,7 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
   readonly #runtime: Runtime;
   readonly #send: (bytes: Uint8Array) => boolean;
   readonly #onEnd: () => void;
+  readonly #checkTerm: TermCheck | undefined;
   #ended = false;
   /** Undefined unless the call was cancelled. */
   #isCancelledByCaller: boolean | undefined;
@@ -174,6 +186,7 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
     this.#runtime = runtime;
     this.#send = send;
     this.#onEnd = onEnd;
+    this.#checkTerm = machineOf(runtime)?.disk.reportedTerms.begin(method.path);
     this.raw = frame.body;
     this.peer = peer;
     const needsLeader = frame.kind === Kind.stream && frame.number === 1;
@@ -263,6 +276,7 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
       // Encoding releases a long message, even if nobody waits for it.
       const bytes = encodeRpcResponse(method, result);
       if (this.#ended) return;
+      this.#checkHeader(bytes);
       this.#finish(Code.ok, bytes.length);
       this.#send(encodeFrame(Kind.end, this.#frame.call, '', 0, bytes));
     };
@@ -321,7 +335,17 @@ class ServedCall implements CallContext, ServerStream<unknown>, ClientStream<unk
   send(response: unknown): boolean {
     if (this.#ended) return true;
     const bytes = encodeRpcResponse(this.#method, response);
+    this.#checkHeader(bytes);
     return this.#send(encodeFrame(Kind.message, this.#frame.call, '', 0, bytes)) && !this.#held;
+  }
+
+  /** Fails the whole simulation, because an error here would only end the call. */
+  #checkHeader(response: Uint8Array): void {
+    const anomaly = this.#checkTerm?.(headerOf(this.#method, response));
+    if (anomaly === undefined) return;
+    this.#runtime.timers.defer(() => {
+      throw new Error(anomaly);
+    });
   }
 
   onDrain(fn: () => void): void {

@@ -36,8 +36,10 @@ async function encode(
   response: RangeResponse,
   caller = context(),
 ): Promise<Uint8Array | LongMessage> {
-  const responses = new ResponseEncoder({ clusterId: 5n, memberId: 0n, runtime } as NodeServices);
-  return responses.range(response, { leadership: { term: 0 } } as GroupHandle, 7, caller);
+  const system = { storedTerm: 0 } as GroupHandle;
+  const router = { system, groups: [system] as readonly GroupHandle[] };
+  const responses = new ResponseEncoder({ clusterId: 5n, memberId: 0n, runtime, router } as NodeServices);
+  return responses.range(response, 7, caller);
 }
 
 describe('a range response', () => {

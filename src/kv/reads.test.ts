@@ -60,7 +60,7 @@ function setup(revisions: readonly number[], atFirst: KeyRoutes) {
     revisions: { hasSequencer: true, known: NEWEST, current: newest },
   };
   const answers = {
-    range: (_: unknown, __: unknown, revision: number) => revision,
+    range: (_: unknown, revision: number) => revision,
     txn: (...given: unknown[]) => given.at(-1),
   };
   const reads = new Reads(services as unknown as NodeServices, answers as unknown as ResponseEncoder);

@@ -276,22 +276,21 @@ export class Reads {
   /** Charges a single large value to the memory budget. Ranges of several are charged in slices, as they are encoded. */
   #charge(read: ReadRequest, source: ReadSource, fetched: Fetched): Encoded {
     const bytes = valueBytesOf(fetched);
-    if (bytes <= limits.largeMessageBytes || bytes <= read.grantedBytes) return this.#encode(read, source, fetched);
+    if (bytes <= limits.largeMessageBytes || bytes <= read.grantedBytes) return this.#encode(read, fetched);
     if (source.isGet) this.#admission.countValue(read.context, bytes);
     const granted = read.context.memory?.grow(bytes - read.grantedBytes);
-    if (granted === undefined) return this.#encode(read, source, fetched);
-    if (!source.isGet) return granted.then(() => this.#encode(read, source, fetched));
+    if (granted === undefined) return this.#encode(read, fetched);
+    if (!source.isGet) return granted.then(() => this.#encode(read, fetched));
     // Gets are not limited in number, so each drops its value while it waits, and with it the rest of its batch.
     read.grantedBytes = bytes;
     read.pause = granted;
     return startOver(read, source);
   }
 
-  #encode({ context }: ReadRequest, { route }: ReadSource, { kind, response, revision }: Fetched): Encoded {
-    const group = route.groups[0];
-    if (kind === 'range') return this.#responses.range(response, group, revision, context);
-    if (kind === 'txn') return this.#responses.txn(response, group, revision);
-    return Buffer.concat([this.#responses.message(group, revision), response]);
+  #encode({ context }: ReadRequest, { kind, response, revision }: Fetched): Encoded {
+    if (kind === 'range') return this.#responses.range(response, revision, context);
+    if (kind === 'txn') return this.#responses.txn(response, revision);
+    return Buffer.concat([this.#responses.message(revision), response]);
   }
 }
 

@@ -3,7 +3,6 @@
 import { DeleteRangeResponse, RangeResponse, ResponseHeader, TxnResponse } from '../../proto/gen/rpc.js';
 import { type Codec, encodeMessage } from '../../proto/wire.js';
 import { limits } from '../limits.js';
-import type { GroupHandle } from '../multiraft/group-handle.js';
 import { writeVarint } from '../mvcc/format/encode-kv.js';
 import {
   bytesOfPieces,
@@ -29,7 +28,11 @@ const HEADER_BYTES_MAX = 2 * 11 + 2 * 9;
 /** The transport returns the memory of a response as it sends it. */
 const releaseNothing = (): void => {};
 
-const termOf = (group: GroupHandle): number => group.knownTerm ?? group.leadership.term;
+/**
+ * Releases up to 0.4.0 reported the terms of partitions, which rise by a million when one is created or recovered.
+ * Clients remember those across an upgrade, so the reported term starts above them. [compat:data]
+ */
+export const TERM_ABOVE_PARTITIONS = 1_000_000_000;
 
 function messageOf(pieces: readonly Uint8Array[], hasWholeFields = true): Message {
   const bytes = bytesOfPieces(pieces);
@@ -65,15 +68,24 @@ export class ResponseEncoder {
     return revisions === undefined ? router.system.store.revision : Math.max(1, revisions.known);
   }
 
-  header(group: GroupHandle, revision: number): ResponseHeader {
+  /**
+   * C6: the term in every response. Clients compare it between members, and only the system group has a replica on each.
+   * A term that is not on disk yet could be lower after a crash.
+   */
+  get term(): number {
+    const { system, groups } = this.#services.router;
+    return (system.storedTerm ?? system.leadership.term) + (groups[0] === system ? 0 : TERM_ABOVE_PARTITIONS);
+  }
+
+  header(revision: number): ResponseHeader {
     this.#learn(revision);
     const { clusterId, memberId } = this.#services;
-    return { clusterId, memberId, revision, raftTerm: termOf(group) };
+    return { clusterId, memberId, revision, raftTerm: this.term };
   }
 
   /** The header for a response that does not involve any key. */
   headerNow(): ResponseHeader {
-    return this.header(this.#services.router.main, this.revision);
+    return this.header(this.revision);
   }
 
   /**
@@ -94,7 +106,7 @@ export class ResponseEncoder {
   }
 
   /** Encodes a complete message that contains only the header (field 1). */
-  message(group: GroupHandle, revision: number): Buffer {
+  message(revision: number): Buffer {
     this.#learn(revision);
     const out = Buffer.allocUnsafe(2 + HEADER_BYTES_MAX);
     out.set(this.#identity, 2);
@@ -103,7 +115,7 @@ export class ResponseEncoder {
       out[at++] = 0x18;
       at = writeVarint(out, at, revision);
     }
-    const term = termOf(group);
+    const { term } = this;
     if (term > 0) {
       out[at++] = 0x20;
       at = writeVarint(out, at, term);
@@ -114,29 +126,28 @@ export class ResponseEncoder {
   }
 
   /** Encodes `response` with a new header. `response.header` is ignored. */
-  encode<T extends WithHeader>(codec: Codec<T, T>, response: T, group: GroupHandle, revision: number): Uint8Array {
-    const header = this.message(group, revision);
+  encode<T extends WithHeader>(codec: Codec<T, T>, response: T, revision: number): Uint8Array {
+    const header = this.message(revision);
     const body = response.header === undefined ? response : { ...response, header: undefined };
     return encodeMessage(body, (fields, writer) =>
       codec.encodeTo(fields, writer.uint32(0x0a).bytes(header.subarray(2))),
     );
   }
 
-  range(response: LongRange, group: GroupHandle, revision: number, context: CallContext): Encoded {
-    if (response.encoded !== undefined)
-      return messageOf(piecesOfRange({ ...response, header: this.header(group, revision) }));
-    if (isShort(response)) return this.encode(RangeResponse, response, group, revision);
+  range(response: LongRange, revision: number, context: CallContext): Encoded {
+    if (response.encoded !== undefined) return messageOf(piecesOfRange({ ...response, header: this.header(revision) }));
+    if (isShort(response)) return this.encode(RangeResponse, response, revision);
     const encoding = new RangeEncoder(this.#timers, context).encode(async () => response);
-    return encoding.then((encoded) => this.range(encoded, group, revision, context));
+    return encoding.then((encoded) => this.range(encoded, revision, context));
   }
 
-  deletion(response: LongDeletion, group: GroupHandle, revision: number): Message {
-    if (response.encoded === undefined) return this.encode(DeleteRangeResponse, response, group, revision);
-    return messageOf(piecesOfDeletion({ ...response, header: this.header(group, revision) }));
+  deletion(response: LongDeletion, revision: number): Message {
+    if (response.encoded === undefined) return this.encode(DeleteRangeResponse, response, revision);
+    return messageOf(piecesOfDeletion({ ...response, header: this.header(revision) }));
   }
 
-  txn(response: TxnResponse, group: GroupHandle, revision: number): Message {
-    if (!isLongTxn(response)) return this.encode(TxnResponse, response, group, revision);
-    return messageOf(piecesOfTxn({ ...response, header: this.header(group, revision) }), false);
+  txn(response: TxnResponse, revision: number): Message {
+    if (!isLongTxn(response)) return this.encode(TxnResponse, response, revision);
+    return messageOf(piecesOfTxn({ ...response, header: this.header(revision) }), false);
   }
 }

@@ -92,8 +92,8 @@ export class Writes {
       if (result.error !== undefined) return this.#failed(group, result.error);
       const { response } = result;
       invariant(response.kind === 'put', 'a put returned a response of the wrong kind');
-      if (response.put.prevKv === undefined) return this.#responses.message(group, result.revision);
-      return this.#responses.encode(PutResponse, response.put, group, result.revision);
+      if (response.put.prevKv === undefined) return this.#responses.message(result.revision);
+      return this.#responses.encode(PutResponse, response.put, result.revision);
     });
   }
 
@@ -159,7 +159,7 @@ export class Writes {
     return written.then(({ response, revision }) => {
       const deleted = response.responses[0]?.responseDeleteRange;
       invariant(deleted !== undefined, 'a delete returned a response of the wrong kind');
-      return this.#responses.deletion(deleted, group, revision);
+      return this.#responses.deletion(deleted, revision);
     });
   }
 
@@ -188,7 +188,7 @@ export class Writes {
         : this.#txnIn(group, request, context, leftMs);
     return this.#writeReads
       .run(group, request, context, write)
-      .then(({ response, revision }) => this.#responses.txn(response, group, revision));
+      .then(({ response, revision }) => this.#responses.txn(response, revision));
   }
 
   #txnIn(group: GroupHandle, request: TxnRequest, context: CallContext, leftMs: number): Promise<Written> {

@@ -242,8 +242,8 @@ export interface GroupHandle {
    */
   setLeaderHandler(method: PeerMethod, handler: LeaderHandler, keeps?: (body: Uint8Array) => boolean): void;
   readonly leadership: Leadership;
-  /** For response headers. Without a replica, it is the highest term that other members' responses have named. */
-  readonly knownTerm?: number;
+  /** The local replica's term on disk, which may trail that of `leadership`. */
+  readonly storedTerm?: number;
   /** Registers a listener for changes of `leadership`. */
   onLeadership(fn: (l: Leadership) => void): void;
   /** Resolves when `to` leads; rejects with notLeader, badLeaderTransferee or timeout. */

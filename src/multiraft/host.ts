@@ -452,8 +452,7 @@ export class MultiRaft implements GroupHost<Group> {
     const peer = this.peer(from);
     if (peer === undefined) return;
     const group = this.#groups.get(call.group);
-    const term = group?.leadership.term ?? 0;
-    const reply = this.#traced(call, peer.replier(call.id, call.group, call.method, term > call.term ? term : 0));
+    const reply = this.#traced(call, peer.replier(call.id, call.group, call.method));
     if (group === undefined) return reply(errors.unknownGroup(call.group));
     try {
       if (call.method === PeerMethod.notice) this.#broadcast.serve(from, call.body, reply);

@@ -136,7 +136,7 @@ export async function runRow(row: Row): Promise<string> {
 export async function runBurst(): Promise<void> {
   await using cluster = await Cluster.start({ kind: 'hexkeep' });
   const leader = await cluster.leader();
-  const { raftTerm } = await cluster.status(leader);
+  const { raftTerm, leader: leaderId } = await cluster.status(leader);
   const request = PutRequest.encode({ key: Buffer.from('a/k'), value: Buffer.alloc(VALUE_BYTES) });
   const options = { path: KVService.put.path, request, token: undefined, count: CALLS, isStream: false, reads: true };
   const flood = new Flood(leader.endpoint, options);
@@ -151,5 +151,5 @@ export async function runBurst(): Promise<void> {
   }
   expect(flood.outcomes.filter(({ code }) => code !== Code.ok).slice(0, 3)).toEqual([]);
   for (const member of cluster.members)
-    expect((await cluster.status(member, 5_000)).raftTerm, cluster.logs()).toBe(raftTerm);
+    expect(await cluster.status(member, 5_000), cluster.logs()).toMatchObject({ raftTerm, leader: leaderId });
 }

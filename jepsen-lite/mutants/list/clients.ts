@@ -160,4 +160,17 @@ export const clientsMutants: readonly Mutant[] = [
     ],
     hint: { workloads: ['append'], faults: ['isolate', 'delay', 'slowDisk'] },
   },
+  {
+    name: 'term-of-a-partition-in-headers',
+    layer: 'api',
+    what: "Some headers have a partition's term and others the system group's (C6): a member's term falls, and Patroni rejects it as stale.",
+    patches: [
+      {
+        file: 'src/kv/responses.ts',
+        find: 'revision, raftTerm: this.term }',
+        replace: 'revision, raftTerm: this.#services.router.main.leadership.term }',
+      },
+    ],
+    hint: { search: 'cluster' },
+  },
 ];

@@ -69,7 +69,13 @@ export class Endpoint {
       this.#host.post(() => {
         if (!this.#open.has(reject)) return;
         const served = isKv(request) ? this.#serveKv(request, metadata) : this.#serveOther(request);
-        served.then(resolve, reject).then(() => this.#open.delete(reject));
+        const checkTerm = this.#host.disk.reportedTerms.begin(request.method);
+        const respond = (response: Response): void => {
+          const anomaly = checkTerm(response.header);
+          if (anomaly !== undefined) throw new Error(anomaly);
+          resolve(response);
+        };
+        served.then(respond, reject).then(() => this.#open.delete(reject));
       });
     });
   }

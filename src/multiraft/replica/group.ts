@@ -207,8 +207,8 @@ export class Group implements GroupHandle {
     await this.reads.add(this.#now() + limits.requestTimeoutMs);
   }
 
-  get knownTerm(): number {
-    return this.#leader.knownTerm;
+  get storedTerm(): number {
+    return this.#ready.storedTerm;
   }
 
   get isStagingSnapshot(): boolean {

@@ -269,7 +269,7 @@ it.each([
   const host = {
     raft: { role: 'follower', term: 2 },
     proposals,
-    leader: { followed: peer, peer, heard: () => {} },
+    leader: { followed: peer, peer },
     store: { routing: { numbersItself: true } },
     isHere: () => isHere,
     now: () => 0,
@@ -306,7 +306,7 @@ it.each([
   const host = {
     raft: { role: 'follower', term: 2 },
     proposals,
-    leader: { followed: peer, peer, heard: () => {} },
+    leader: { followed: peer, peer },
     assigner: {},
     store: { routing: { numbersItself }, standby: { isReadOnly: false } },
     rounds: { admits },

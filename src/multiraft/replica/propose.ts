@@ -179,8 +179,7 @@ export class Proposer {
       const why = (): RpcError => (errors.connectionLost.is(error) ? errors.timeoutConnectionLost() : error);
       proposals.failed([pending], ELSEWHERE, why);
     };
-    peer.call(group, method, 0, body, (error, response, term) => {
-      leader.heard(term);
+    peer.call(group, method, 0, body, (error, response) => {
       if (errors.notLeaderOfTerm.is(error)) {
         leader.refused(response);
         return this.#requeue(batch, ELSEWHERE);

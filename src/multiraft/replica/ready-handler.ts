@@ -78,6 +78,10 @@ export class ReadyHandler {
     return this.#appender.isIdle && this.installer.isIdle;
   }
 
+  get storedTerm(): number {
+    return this.#appender.storedTerm;
+  }
+
   /** Registers a listener for when the applied state may have advanced. */
   onVisible(fn: () => void): void {
     this.#visibleListeners.push(fn);

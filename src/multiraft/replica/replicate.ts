@@ -26,6 +26,8 @@ export interface AppenderHost {
 }
 
 export class Appender {
+  /** See GroupHandle.storedTerm. */
+  storedTerm: number;
   readonly #parts: GroupParts;
   readonly #host: AppenderHost;
   #writesInFlight = 0;
@@ -39,6 +41,7 @@ export class Appender {
     this.#parts = parts;
     this.#host = host;
     this.#cutAt = parts.log.firstIndex - 1;
+    this.storedTerm = parts.log.hardState.term;
   }
 
   /** Whether no log write is in flight. */
@@ -103,6 +106,7 @@ export class Appender {
     return () => {
       this.#writesInFlight--;
       if (this.#isClosed) return;
+      if (rd.hardState !== undefined) this.storedTerm = rd.hardState.term;
       for (const message of messages) this.#host.send(message);
       raft.persisted(term, index);
       this.#host.timing.synced(index);

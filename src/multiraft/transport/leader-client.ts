@@ -64,7 +64,6 @@ export class LeaderClient {
   /** The peer to try next: the latest leader hint, or the next peer in rotation. */
   #guess: NodeId = NO_NODE;
   #rotation = 0;
-  #heardTerm = 0;
   readonly #inFlight = new Set<InFlight>();
   #closed = false;
 
@@ -113,16 +112,6 @@ export class LeaderClient {
     const next = choice[this.#rotation++ % choice.length];
     this.#guess = next?.id ?? NO_NODE;
     return next;
-  }
-
-  /** See GroupHandle.knownTerm. */
-  get knownTerm(): number {
-    return this.#elsewhere === undefined ? this.#raft.term : Math.max(this.#raft.term, this.#heardTerm);
-  }
-
-  /** Takes the term from a response. */
-  heard(term = 0): void {
-    this.#heardTerm = Math.max(this.#heardTerm, term);
   }
 
   /** Takes the leader hint from the refusal of a node that is not the leader. */
@@ -209,8 +198,7 @@ export class LeaderClient {
       };
       timer = timers.after(Math.max(0, deadlineMs - clock.monotonicMs()), () => end(() => reject(errors.timeout())));
       this.#inFlight.add(request);
-      const onResponse: PeerResponseFn = (error, response, term) => {
-        this.heard(term);
+      const onResponse: PeerResponseFn = (error, response) => {
         if (error === undefined) return end(() => resolve(response));
         if (errors.notLeaderOfTerm.is(error)) this.refused(response);
         end(() => reject(error));

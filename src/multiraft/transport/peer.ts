@@ -22,7 +22,7 @@ import { appendFlow, CONTROL, failsAt, Outage, requestFlow, responseFlow } from 
 import { fromWire, type GroupMessage, heartbeatAcksOf, heartbeatsOf, payloadBytes, toWire } from './wire.js';
 
 /** Receives the response to a request, or its error. Called once, and again with connectionLost if it throws. */
-export type PeerResponseFn = (error: RpcError | undefined, body: Uint8Array, term?: number) => void;
+export type PeerResponseFn = (error: RpcError | undefined, body: Uint8Array) => void;
 /** Responds to a peer's request. With `isPatient` the response is not urgent and may wait for the next frame. */
 export type ReplyFn = (error: unknown, body?: Uint8Array, isPatient?: boolean) => void;
 
@@ -225,13 +225,13 @@ export class Peer {
    * Returns the function that responds to a request that has just arrived. It responds only on the same stream: a later
    * stream may lead to a restarted peer that reuses request IDs and would match the response to the wrong request.
    */
-  replier(id: number, group = 0, method = 0, term = 0): ReplyFn {
+  replier(id: number, group = 0, method = 0): ReplyFn {
     const stream = this.#stream;
     return (error, body = NOTHING, isPatient = false) => {
       if (stream === undefined || this.#stream !== stream) return;
       const { code, message, retryAfterMs = 0 } = error === undefined ? OK : statusOfError(error);
       const batch = this.#stream.queue.batchFor(responseFlow(group, method), body.length);
-      batch.replies.push({ id, code, error: peerErrorName(message), body, retryAfterMs, term });
+      batch.replies.push({ id, code, error: peerErrorName(message), body, retryAfterMs });
       if (!isPatient) this.#markUrgent();
     };
   }
@@ -273,12 +273,12 @@ export class Peer {
     for (const beat of heartbeatsOf(frame, this.id, this.#self)) this.#events.raft(beat);
     for (const beat of heartbeatAcksOf(frame, this.id, this.#self)) this.#events.raft(beat);
     for (const call of frame.calls) this.#events.call(this.id, call);
-    for (const { id, code, error, body, retryAfterMs, term } of frame.replies) {
+    for (const { id, code, error, body, retryAfterMs } of frame.replies) {
       const onResponse = this.#pending.get(id)?.onResponse;
       if (onResponse === undefined) continue;
       this.#pending.delete(id);
       try {
-        onResponse(code === 0 ? undefined : decodePeerError(code, error, retryAfterMs), body, term);
+        onResponse(code === 0 ? undefined : decodePeerError(code, error, retryAfterMs), body);
       } catch (malformed) {
         onResponse(errors.connectionLost(), NOTHING);
         throw malformed;

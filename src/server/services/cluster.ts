@@ -52,7 +52,7 @@ export function createClusterMethods(api: Api): RpcMethod[] {
   const { auth, membership, router } = services;
   const { system } = router;
   // etcd returns no revision in these responses.
-  const now = () => ({ header: answers.header(system, 0), members: listMembers(services) });
+  const now = () => ({ header: answers.header(0), members: listMembers(services) });
   return [
     interceptor.unary(ClusterService.memberList, async (request) => {
       if (request.linearizable) await system.readIndex();

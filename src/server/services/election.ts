@@ -1,6 +1,6 @@
 // v3electionpb.Election.
 
-import { ElectionService, type LeaderKey } from '../../../proto/gen/v3election.js';
+import { ElectionService } from '../../../proto/gen/v3election.js';
 import { createElectionService } from '../../coordination/election.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
@@ -8,10 +8,8 @@ import { callSignal, pacedSend } from '../streams.js';
 
 export function createElectionMethods(api: Api): RpcMethod[] {
   const { interceptor, answers, writes, services } = api;
-  const { auth, router } = services;
+  const { auth } = services;
   const elections = createElectionService({ ...services, admit: (bytes) => writes.admit(bytes) });
-  const headerFor = (leader: LeaderKey | undefined, revision: number) =>
-    answers.header(leader === undefined ? router.system : router.forKey(leader.key), revision);
 
   return [
     interceptor.unary(ElectionService.campaign, async (request, context) => {
@@ -23,24 +21,20 @@ export function createElectionMethods(api: Api): RpcMethod[] {
         callSignal(context),
         auth.requesterOf(context),
       );
-      return { header: headerFor(leader, revision), leader };
+      return { header: answers.header(revision), leader };
     }),
     interceptor.unary(ElectionService.proclaim, async (request, context) => {
       const { revision } = await elections.proclaim(request.leader, request.value, auth.requesterOf(context));
-      return { header: headerFor(request.leader, revision) };
+      return { header: answers.header(revision) };
     }),
     interceptor.unary(ElectionService.leader, async (request) => {
       const { kv, revision } = await elections.leader(request.name);
-      return { header: answers.header(router.forKey(kv.key), revision), kv };
+      return { header: answers.header(revision), kv };
     }),
     interceptor.serverStream(ElectionService.observe, (request, out, context) => {
       const send = pacedSend(out, context);
       elections
-        .observe(
-          request.name,
-          (kv, revision) => send({ header: answers.header(router.forKey(kv.key), revision), kv }),
-          callSignal(context),
-        )
+        .observe(request.name, (kv, revision) => send({ header: answers.header(revision), kv }), callSignal(context))
         .then(
           () => out.end(),
           (error: unknown) => out.fail(error),
@@ -48,7 +42,7 @@ export function createElectionMethods(api: Api): RpcMethod[] {
     }),
     interceptor.unary(ElectionService.resign, async (request, context) => {
       const { revision } = await elections.resign(request.leader, auth.requesterOf(context));
-      return { header: headerFor(request.leader, revision) };
+      return { header: answers.header(revision) };
     }),
   ];
 }

@@ -41,7 +41,7 @@ it('gives the same bytes as the codec', async () => {
       fragment: random.below(10) === 0,
       events: Array.from({ length: random.below(3) }, event),
     };
-    const expected = WatchResponse.encode({ ...message, header: api.answers.header(system, revision) });
+    const expected = WatchResponse.encode({ ...message, header: api.answers.header(revision) });
     expect(hex(encoder.encode(message))).toBe(hex(expected));
   }
 });

@@ -44,7 +44,7 @@ export class EventEncoder {
     const { events, watchId } = response;
     const revision = response.header?.revision ?? 0;
     if (events.length === 0 || response.fragment || watchId < 0 || watchId > Number.MAX_SAFE_INTEGER)
-      return this.#api.answers.encode(WatchResponse, response, this.#api.services.router.system, revision);
+      return this.#api.answers.encode(WatchResponse, response, revision);
     const { header, body } = this.#encoding(events, revision);
     const bodyAt = header.length + (watchId === 0 ? 0 : 1 + varintBytes(watchId));
     const message = Buffer.allocUnsafe(bodyAt + body.length);
@@ -58,11 +58,10 @@ export class EventEncoder {
   }
 
   #encoding(events: Event[], revision: number): Encoding {
-    const { system } = this.#api.services.router;
-    const { term } = system.leadership;
+    const { term } = this.#api.answers;
     for (const known of this.#recent)
       if (known.revision === revision && known.term === term && areSame(known.events, events)) return known;
-    const header = this.#api.answers.message(system, revision);
+    const header = this.#api.answers.message(revision);
     const encoding = { revision, term, events, header, body: WatchResponse.encode({ events }) };
     this.#recent[this.#next] = encoding;
     this.#next = (this.#next + 1) % limits.watchEncodingsCachedMax;

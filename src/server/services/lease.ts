@@ -15,8 +15,7 @@ const wholeTtl = (seconds: number): number => (seconds > 0 ? Math.max(1, Math.fl
 
 export function createLeaseMethods(api: Api): RpcMethod[] {
   const { interceptor, answers, writes } = api;
-  const { auth, lessor, router } = api.services;
-  const home = router.system;
+  const { auth, lessor } = api.services;
 
   return [
     interceptor.unary(LeaseService.leaseGrant, async (request, context) => {
@@ -25,18 +24,20 @@ export function createLeaseMethods(api: Api): RpcMethod[] {
       );
       await writes.admit(LEASE_COST_BYTES);
       const lease = await grant();
-      return { header: answers.header(home, answers.newest(lease.revision)), ID: lease.id, TTL: lease.ttlSeconds };
+      return { header: answers.header(answers.newest(lease.revision)), ID: lease.id, TTL: lease.ttlSeconds };
     }),
     interceptor.unary(LeaseService.leaseRevoke, async (request, context) => {
       const { revision } = await lessor.revoke(request.ID, auth.requesterOf(context));
-      return { header: answers.header(home, revision) };
+      return { header: answers.header(revision) };
     }),
     interceptor.bidi(LeaseService.leaseKeepAlive, (input, out) => {
       const unanswered = new PendingResponses(input, out);
       input.onMessage(({ ID }) => {
-        // Take the header first, so that the response's revision is not newer than the renewal.
-        const before = answers.headerNow();
-        unanswered.add(lessor.keepAlive(ID), (ttl) => out.send({ header: before, ID, TTL: wholeTtl(ttl) }));
+        // Take the revision first, so that it is not newer than the renewal.
+        const { revision } = answers;
+        unanswered.add(lessor.keepAlive(ID), (ttl) =>
+          out.send({ header: answers.header(revision), ID, TTL: wholeTtl(ttl) }),
+        );
       });
       input.onEnd(() => unanswered.end());
     }),

@@ -15,7 +15,7 @@ function admissionOf(kind: LockKind, count: number): Admission {
 
 export function createLockMethods(api: Api): RpcMethod[] {
   const { interceptor, answers, writes, services } = api;
-  const { auth, router } = services;
+  const { auth } = services;
   const locks = new Locks({ ...services, admit: (bytes) => writes.admit(bytes) });
   const service = createLockService(locks);
   return [
@@ -26,22 +26,22 @@ export function createLockMethods(api: Api): RpcMethod[] {
         callSignal(context),
         auth.requesterOf(context),
       );
-      return answers.encode<LockResponse>(LockResponse, { header: undefined, key }, router.forKey(key), revision);
+      return answers.encode<LockResponse>(LockResponse, { header: undefined, key }, revision);
     }),
     interceptor.unary(LockService.unlock, async (request, context) => {
       const { revision } = await service.unlock(request.key, auth.requesterOf(context));
-      return answers.message(router.forKey(request.key), revision);
+      return answers.message(revision);
     }),
     interceptor.unary(LocksService.acquire, async ({ name, lease, kind, permits: count, onlyTry }, context) => {
       const lockRequest = { name, lease, admission: admissionOf(kind, count), onlyTry };
       const held = await locks.acquire(lockRequest, callSignal(context), auth.requesterOf(context));
       if (held === undefined) return { header: answers.headerNow(), acquired: false };
       const { key, token, revision } = held;
-      return { header: answers.header(router.forKey(key), revision), acquired: true, key, token, lease: held.lease };
+      return { header: answers.header(revision), acquired: true, key, token, lease: held.lease };
     }),
     interceptor.unary(LocksService.release, async ({ key, token }, context) => {
       const { revision } = await locks.release(key, token, auth.requesterOf(context));
-      return { header: answers.header(router.forKey(key), revision) };
+      return { header: answers.header(revision) };
     }),
   ];
 }

@@ -100,7 +100,7 @@ function alarmText(alarm: AlarmMember): string {
   return `memberID:${alarm.memberID} alarm:${ALARM_NAMES.get(alarm.alarm) ?? alarm.alarm} `;
 }
 
-type RaftFields = Pick<StatusResponse, 'leader' | 'raftTerm' | 'raftIndex' | 'raftAppliedIndex'>;
+type RaftFields = Pick<StatusResponse, 'leader' | 'raftIndex' | 'raftAppliedIndex'>;
 
 /**
  * All members must report the same group, or tools see two leaders. A member without a replica does not follow the
@@ -108,14 +108,14 @@ type RaftFields = Pick<StatusResponse, 'leader' | 'raftTerm' | 'raftIndex' | 'ra
  */
 async function raftStatusOf(group: GroupHandle): Promise<RaftFields> {
   if (group.isHere) {
-    const { leader, term, commit } = group.status();
-    return { leader, raftTerm: term, raftIndex: commit, raftAppliedIndex: group.store.appliedIndex };
+    const { leader, commit } = group.status();
+    return { leader, raftIndex: commit, raftAppliedIndex: group.store.appliedIndex };
   }
   const standing = await queryStanding(group, limits.partitionStatusTimeoutMs, { unconfirmed: true }).catch(
     () => undefined,
   );
-  const { leaderMemberId = 0n, term = 0, appliedIndex = 0 } = standing ?? {};
-  return { leader: leaderMemberId, raftTerm: term, raftIndex: appliedIndex, raftAppliedIndex: appliedIndex };
+  const { leaderMemberId = 0n, appliedIndex = 0 } = standing ?? {};
+  return { leader: leaderMemberId, raftIndex: appliedIndex, raftAppliedIndex: appliedIndex };
 }
 
 export function createMaintenanceMethods(api: Api): RpcMethod[] {
@@ -174,6 +174,7 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
         // The difference is what a defragmentation would free. `dbSize` is logical, and shrinks with a compaction.
         dbSizeInUse: dbSize,
         ...raft,
+        raftTerm: answers.term,
         errors: raft.leader === 0n ? [errors.noLeader().message, ...problems] : problems,
         isLearner: interceptor.isLearner,
         storageVersion: clusterVersionOf(reportedVersion),
@@ -196,14 +197,14 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
     interceptor.unary(MaintenanceService.hash, async () => {
       const { hash, hashRevision } = await hashKv(services, 0, true);
       // As in etcd, the header names the hashed revision: clients compare the hashes of members whose headers agree.
-      return { header: answers.header(router.main, hashRevision), hash };
+      return { header: answers.header(hashRevision), hash };
     }),
     interceptor.unary(MaintenanceService.hashKV, async (request) => {
       // etcd repeats a hash after a compaction at its revision, because every compaction reads all data. Here the hash
       // leaves out the history instead, once no member runs a release that includes it.
       const withHistory = request.withHistory === true || !isEnabled(system.store, features.keyHashes);
       const { hash, compactRevision, hashRevision } = await hashKv(services, request.revision, withHistory);
-      const header = request.revision > 0 ? answers.headerNow() : answers.header(router.main, hashRevision);
+      const header = request.revision > 0 ? answers.headerNow() : answers.header(hashRevision);
       return { header, hash, compactRevision, hashRevision };
     }),
     interceptor.serverStream(MaintenanceService.snapshot, (_request, out, context) => {

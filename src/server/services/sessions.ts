@@ -24,7 +24,7 @@ interface Held {
 
 export function createSessionMethods(api: Api): RpcMethod[] {
   const { interceptor, answers, writes } = api;
-  const { auth, lessor, router, runtime } = api.services;
+  const { auth, lessor, runtime } = api.services;
   const abandon = (leases: Iterable<Held>, context: CallContext): void => {
     const nowMs = runtime.clock.monotonicMs();
     const toAbandoned = ({ id, renewal, graceMs, count, firstAtMs }: Held): Abandoned => {
@@ -52,7 +52,7 @@ export function createSessionMethods(api: Api): RpcMethod[] {
       const grant = carried(() => lessor.grantExactly(lease, ttlMs, auth.requesterOf(context), leaseHomeOf(context)));
       await writes.admit(LEASE_COST_BYTES);
       const granted = await grant();
-      return { header: answers.header(router.system, answers.newest(granted.revision)), lease: granted.id, ttlMs };
+      return { header: answers.header(answers.newest(granted.revision)), lease: granted.id, ttlMs };
     }),
     interceptor.bidi(SessionsService.keep, (input, out, context) => {
       /** The leases bound to this stream. */

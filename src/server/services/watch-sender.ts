@@ -73,8 +73,7 @@ export class WatchSender {
     if (bytes > 0) this.#handlers.sending(response.events, bytes);
     if (bytes <= limits.largeMessageBytes) return this.#out.send(this.#encoder.encode(response));
     // A large response is encoded when the memory budget has granted it.
-    const { answers, services } = this.#api;
-    const header = answers.header(services.router.system, response.header?.revision ?? 0);
+    const header = this.#api.answers.header(response.header?.revision ?? 0);
     return this.#out.send({ ...response, header });
   }
 

@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { TERM_ABOVE_PARTITIONS } from '../../../src/kv/responses.js';
 import type { Node } from '../../../src/node/reopening-node.js';
 
 const WAIT_MS = 60_000;
@@ -21,7 +22,7 @@ it('a member without a replica of the only partition reports the leader of that 
 
   const leader = names.find((name) => servicesOf(name).router.main.leadership.isLeader) as string;
   const { memberId, router } = servicesOf(leader);
-  const expected = { leader: memberId, raftTerm: router.main.leadership.term, errors: [] };
+  const expected = { leader: memberId, raftTerm: TERM_ABOVE_PARTITIONS + router.system.leadership.term, errors: [] };
   for (const name of names) expect(await statusOf(name)).toMatchObject(expected);
 
   for (const name of names) if (name !== spare) cluster.crash(name);

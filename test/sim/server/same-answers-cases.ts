@@ -122,8 +122,7 @@ export const CASES: { readonly [N in Name]: Case<N> } = {
   'KV.range': async (t) => {
     const revision = await fill(t);
     await t.ask({ ...ALL, revision });
-    const terms = t.scene.cluster.names.map((one) => t.scene.services(one).router.forKey(key).leadership.term);
-    expect((await t.ask({ key })).header?.raftTerm).toBeGreaterThanOrEqual(Math.max(...terms));
+    await t.ask({ key });
     await t.elsewhere('KV.compact', { revision });
     await t.refused({ key, revision: revision - 1 }, 'compacted');
     await t.refused({ key, revision: 2 ** 40 }, 'future revision');
