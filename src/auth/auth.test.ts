@@ -222,9 +222,3 @@ describe('passwords', () => {
     for (const odd of ['p', hashed.slice(1), hashed.replace(':14:', ':40:')]) expect(passwords.isHash(odd)).toBe(false);
   });
 });
-
-it('never accepts a token with a fixed expiry, such as a JWT, after that time', () => {
-  const claims = { name: 'anna', expiresMs: 1_000, slides: false };
-  const known = new KnownTokens({ issue: () => '', open: () => claims }, 1_000, () => 1_000);
-  expect(() => known.openEvenIfExpired('token')).toThrow('invalid auth token');
-});

@@ -154,8 +154,9 @@ export class Auth {
    * Returns the caller. Throws invalidAuthToken, authRevisionOld, userEmpty, or permissionDenied if the certificate
    * names an unknown user.
    */
-  identify({ metadata, commonName }: Identity, acceptsExpired = false): Principal {
-    const token = metadata.get('token') ?? metadata.get('authorization');
+  identify(caller: Identity): Principal {
+    const { commonName } = caller;
+    const token = tokenOf(caller);
     if (token === undefined) {
       const trustsCertificates = this.#options.config.clientTls?.clientCertAuth === true;
       if (!trustsCertificates || commonName === undefined || commonName === '') throw errors.userEmpty();
@@ -163,13 +164,18 @@ export class Auth {
       if (principal === undefined) throw errors.permissionDenied();
       return principal;
     }
-    const bare = token.startsWith(BEARER) ? token.slice(BEARER.length) : token;
-    const { name, since, revision } = acceptsExpired ? this.#tokens.openEvenIfExpired(bare) : this.#tokens.open(bare);
+    const { name, since, revision } = this.#tokens.open(token);
     if (revision !== undefined && revision < this.#table.revision) throw errors.authRevisionOld();
     const principal = this.#principal(name);
     if (principal === undefined || (since !== undefined && since !== principal.user.since))
       throw errors.invalidAuthToken();
     return principal;
+  }
+
+  /** Counts a use of the token of a caller that was identified earlier. Throws invalidAuthToken if it has expired since. */
+  useToken(caller: Identity): void {
+    const token = tokenOf(caller);
+    if (token !== undefined) this.#tokens.open(token);
   }
 
   /**
@@ -280,6 +286,11 @@ export class Auth {
   close(): void {
     this.#permits.close();
   }
+}
+
+function tokenOf({ metadata }: Identity): string | undefined {
+  const token = metadata.get('token') ?? metadata.get('authorization');
+  return token?.startsWith(BEARER) ? token.slice(BEARER.length) : token;
 }
 
 function callerOf(requester: Requester): Caller {

@@ -136,17 +136,6 @@ export class KnownTokens {
     return known;
   }
 
-  /** Like `open`, but accepts a simple token that has expired. That does not make it valid for other requests. */
-  openEvenIfExpired(token: string): TokenClaims {
-    try {
-      return this.open(token);
-    } catch (error) {
-      const claims = this.#tokens.open(token);
-      if (!claims.slides) throw error;
-      return claims;
-    }
-  }
-
   clear(): void {
     this.#known.clear();
   }

@@ -20,8 +20,6 @@ export interface Inspection {
   /** Whether all attached keys are within the permitted intervals. True for a lease that does not exist. */
   readonly isPermitted: boolean;
   readonly owner: LeaseOwner | undefined;
-  /** True if the lease does not exist. */
-  readonly isMissing?: boolean;
 }
 
 /** The owner record for a lease that this user grants now. */
@@ -39,7 +37,6 @@ export function isUnrestrictedOwner(who: Permissions, owner: LeaseOwner | undefi
 const inspectionOf = (parts: readonly LeaseAttachments[], permitted: readonly Interval[]): Inspection => ({
   isPermitted: parts.every(({ keys }) => keys.every((key) => isKeyWithin(permitted, toName(key)))),
   owner: parts[0]?.owner,
-  isMissing: parts[0]?.grantIndex === undefined,
 });
 
 export interface LeasePermissionsParts {

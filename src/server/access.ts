@@ -63,26 +63,26 @@ export class Access implements OpenCalls {
   }
 
   /** Returns the caller; undefined if authentication is disabled, or its credentials are missing or invalid. */
-  identify(caller: Caller, acceptsExpired = false): Principal | undefined {
+  identify(caller: Caller): Principal | undefined {
     if (!this.#auth.enabled) return undefined;
     // Check for credentials first, because throwing an exception costs more than the rest of a rejection.
     const { metadata, commonName } = caller;
     if (!metadata.has('token') && !metadata.has('authorization') && commonName === undefined) return undefined;
     try {
-      return this.#identify(caller, acceptsExpired);
+      return this.#identify(caller);
     } catch {
       return undefined;
     }
   }
 
-  #identify(caller: Caller, acceptsExpired: boolean): Principal {
+  #identify(caller: Caller): Principal {
     const { record } = caller;
-    if (record === undefined) return this.#auth.identify(caller, acceptsExpired);
+    if (record === undefined) return this.#auth.identify(caller);
     const known = record.principal as Principal | undefined;
     // Principals are replaced whenever the user table changes.
     const isCurrent = known !== undefined && this.#auth.now(known) === known;
     if (isCurrent && this.#runtime.clock.monotonicMs() - record.receivedMs < limits.identityReusedMsMax) return known;
-    record.principal = this.#auth.identify(caller, acceptsExpired);
+    record.principal = this.#auth.identify(caller);
     return record.principal as Principal;
   }
 
@@ -94,8 +94,10 @@ export class Access implements OpenCalls {
     const auth = this.#auth;
     if (!auth.enabled || method.callersOf(request, this.#protectsStatus) === 'everybody') return undefined;
     auth.checkPermit();
-    const who = known === undefined ? this.#identify(caller, method.acceptsExpiredToken) : auth.now(known);
+    const who = known === undefined ? this.#identify(caller) : auth.now(known);
     if (who === undefined) throw errors.invalidAuthToken();
+    // As in etcd, every renewal needs a valid token, and extends a simple one. Other open streams outlast their token.
+    if (known !== undefined && method.verb === 'renew') auth.useToken(caller);
     if (!allows(who, method, request)) throw errors.permissionDenied();
     return who;
   }
@@ -121,8 +123,8 @@ export class Access implements OpenCalls {
   // ---- leases: renewing a lease, revoking it or attaching a key requires permission for all its keys ----
 
   /**
-   * Checks that the caller may use the leases in a stream's message. Another user's lease is checked every time,
-   * because its owner may attach keys after the first renewal. Other leases are checked once, because the stream ends
+   * Checks that the caller may use the leases in a stream's message. A lease of another user or of none is checked every
+   * time, because others may attach keys after the first renewal. The caller's own are checked once, because the stream ends
    * when its caller loses a permission.
    */
   checkLeases<Req>(method: MethodInfo<Req>, request: Req, stream: AuthorizedStream): Promise<void> | undefined {
@@ -134,13 +136,13 @@ export class Access implements OpenCalls {
       .leases(request)
       .filter(({ lease }) => !stream.leases.has(lease) || isForeign(this.#lessor.ownerHere(lease)));
     if (unknown.length === 0) return undefined;
-    const leaseCheck = this.#mayUse(who, unknown, (lease, { owner, isMissing }) => {
+    const leaseCheck = this.#mayUse(who, unknown, (lease, { owner }) => {
       // Bounds the cache. Most of the cached leases have long expired.
       if (stream.leases.size >= limits.leasesCheckedMax) {
         this.#auth.evictedLeaseChecks += stream.leases.size;
         stream.leases.clear();
       }
-      if (isMissing !== true && !isForeign(owner)) stream.leases.add(lease);
+      if (owner?.name === who.user.name) stream.leases.add(lease);
     });
     const checkOpen = (): void => {
       // The stream ended during the check: its caller lost a permission or disconnected.

@@ -66,24 +66,22 @@ it('rejects a call whose user lost the permission while it waited', async () => 
   await expect(serve()).rejects.toThrow(errors.permissionDenied().message);
 });
 
-it('accepts an expired simple token only for a keep-alive, and only until the password changes', async () => {
-  const { auth } = node.services;
-  const metadata = { token: await auth.authenticate('anna', 'secret') };
-  await node.scheduler.advance(1_000 * TTL_SECONDS + 1);
-  node.leases.set(5n, 10);
-  const renew = async (path = '/etcdserverpb.Lease/LeaseKeepAlive'): Promise<object> => {
-    const stream = call.stream(path, {}, metadata);
-    stream.write({ ID: 5n, lease: 5n });
-    await node.scheduler.settle();
-    return { sent: stream.sent, code: stream.status?.code };
-  };
-  const refused = { sent: [], code: errors.invalidAuthToken().code };
-  expect(await renew()).toMatchObject({ sent: [{ ID: 5n, TTL: 10 }] });
-  expect(records.map((record) => JSON.parse(record))).toMatchObject([{ user: 'anna', code: 'OK' }]);
-  // The end of this stream can revoke the lease.
-  expect(await renew('/hexkeep.v1.Sessions/Keep')).toEqual(refused);
-  expect(await call.refusal('/etcdserverpb.Lease/LeaseRevoke', { ID: 5n }, metadata)).toMatch(/invalid auth token/);
-  const password = await auth.hashOf({ password: 'other', hashedPassword: '' });
-  await auth.change(UserAction.changePassword, { user: 'anna', password });
-  expect(await renew()).toEqual(refused);
-});
+it.each(['/etcdserverpb.Lease/LeaseKeepAlive', '/hexkeep.v1.Sessions/Keep'])(
+  'each renewal on %s needs a valid token, and extends it',
+  async (path) => {
+    const metadata = { token: await node.services.auth.authenticate('anna', 'secret') };
+    node.leases.set(5n, 10);
+    const renew = async (stream: ReturnType<FakeCaller['stream']>, afterMs: number): Promise<unknown[]> => {
+      await node.scheduler.advance(afterMs);
+      stream.write({ ID: 5n, lease: 5n });
+      await node.scheduler.settle();
+      return [stream.sent.length, stream.status?.code];
+    };
+    const open = call.stream(path, {}, metadata);
+    for (const count of [1, 2, 3]) expect(await renew(open, 1_000 * TTL_SECONDS - 1)).toEqual([count, undefined]);
+    expect(await renew(call.stream(path, {}, metadata), 0)).toEqual([1, undefined]);
+    const { code } = errors.invalidAuthToken();
+    expect(await renew(open, 1_000 * TTL_SECONDS + 1)).toEqual([3, code]);
+    expect(await renew(call.stream(path, {}, metadata), 0)).toEqual([0, code]);
+  },
+);

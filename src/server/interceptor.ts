@@ -399,8 +399,7 @@ export class Interceptor {
   /** Runs `serve` under the audit log, with the caller if it is identified: the request may delete that user. */
   #audited<Req, Res>(method: MethodInfo<Req>, request: Req, caller: Caller, serve: Serve<Res>, known?: Principal): Res {
     if (this.#audit === undefined) return serve(known);
-    const who =
-      known ?? (method.callers === 'everybody' ? undefined : this.#access.identify(caller, method.acceptsExpiredToken));
+    const who = known ?? (method.callers === 'everybody' ? undefined : this.#access.identify(caller));
     return this.#audit.run(method, request, caller, () => serve(who), who);
   }
 

@@ -21,8 +21,6 @@ export interface Traits<Req> {
   readonly isOpenTo: (user: User, request: Req) => boolean;
   /** The user name that a login claims. */
   readonly loginOf: (request: Req) => string | undefined;
-  /** A simple token suffices after its expiry. Patroni does not log in again for a keep-alive. */
-  readonly acceptsExpiredToken: boolean;
   readonly learnerServes: (request: Req) => boolean;
   /** A member with a CORRUPT alarm serves it, as does a standby during its first load. It returns no keys or leases. */
   readonly isServedInQuarantine: boolean;
@@ -75,7 +73,7 @@ const isSerializable = ({ serializable }: { readonly serializable: boolean }): b
 
 // biome-ignore format: one line for each group of traits
 const PLAIN: Traits<unknown> = {
-  isPublicStatus: never, isOpenTo: never, loginOf: nothing, acceptsExpiredToken: false,
+  isPublicStatus: never, isOpenTo: never, loginOf: nothing,
   learnerServes: never, isServedInQuarantine: false, standby: 'serves',
   verb: undefined, waits: false, isBulk: false, memory: 'response', adds: nothing, opensWatch: never,
   effects: nothing, releases: nothing, mayDelete: false,
@@ -120,7 +118,7 @@ export const ROWS: { readonly [Name in keyof Rpcs]: Row<ReturnType<Rpcs[Name]['r
   'Lease.leaseRevoke': ['users', 'write', none, ({ ID }) => uses(ID), ['lease/revoke', 'kv/lease/revoke'],
     { ...COMMON, releases: ({ ID }) => ID }],
   'Lease.leaseKeepAlive': ['users', 'write', none, ({ ID }) => renews(ID), 'lease/keepalive',
-    { ...COMMON, verb: 'renew', acceptsExpiredToken: true }],
+    { ...COMMON, verb: 'renew' }],
   'Lease.leaseTimeToLive': ['users', 'read', none, ({ ID, keys }) => (keys ? uses(ID, 'read') : none()),
     ['lease/timetolive', 'kv/lease/timetolive'], PLAIN],
   'Lease.leaseLeases': ['users', 'read', none, none, ['lease/leases', 'kv/lease/leases'], PLAIN],

@@ -97,12 +97,14 @@ it.each([
     const splitting = await SplittingCluster.start(4);
     await split(splitting, 2);
     await splitting.place(1, voters);
-    const [id, revoked] = (await grant(splitting, 30)).filter((one) => homeOf(splitting, one) === 2) as [
+    const [id, revoked, keyed] = (await grant(splitting, 30)).filter((one) => homeOf(splitting, one) === 2) as [
+      bigint,
       bigint,
       bigint,
     ];
     const { kv } = splitting.cluster.client('c', { endpoints: ['n4:2379'] });
     const [stays, leaves] = [false, true].map((is) => KEYS.find((key) => leavesInSplit(key) === is) as string);
+    await splitting.wait(kv.put('keyed', 'v', { lease: keyed }));
     const { router, lessor } = splitting.services('n4');
     // For half a second, n4 looks for every lease in the first partition.
     const { forLease } = router;
@@ -112,7 +114,7 @@ it.each([
       Promise.all([
         lessor.keepAlive(id),
         lessor.timeToLive(id, false).then(({ grantedTtlSeconds }) => grantedTtlSeconds),
-        lessor.inspect(id, []).then(({ isMissing }) => isMissing),
+        lessor.inspect(keyed, []).then(({ isPermitted }) => isPermitted),
         lessor.grant(id, TTL).catch((error) => errors.leaseExists.is(error)),
         lessor.revoke(revoked).then(() => lessor.keepAlive(revoked)),
         kv.put(stays as string, 'v', { lease: id }).then(() => 'stored'),
