@@ -10,7 +10,7 @@ const RETRY_MS = 100;
 export class PasswordChanges {
   readonly #cluster: SimCluster;
   #changes = 0;
-  /** A request has failed, and may still take effect. Later changes keep its password, which also ends all tokens. */
+  /** A request has failed, and may still take effect. Later changes keep its password, so that it cannot undo them. */
   #isUncertain = false;
   /** How many of the two sides do not have the latest password yet. */
   #behind = 0;

@@ -10,13 +10,13 @@ import type { GroupHandle } from '../multiraft/group-handle.js';
 import { type Requester, SERVER } from '../multiraft/requester.js';
 import { withCaller } from '../mvcc/apply/authorization.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
-import { encodeUserChange, UserAction, type UserTableView } from '../mvcc/tables/user-table.js';
+import { encodeUserChange, holdsAlready, UserAction, type UserTableView } from '../mvcc/tables/user-table.js';
 import type { NodeId } from '../raft/raft-types.js';
 import type { CallContext } from '../rpc/handlers.js';
 import type { Runtime } from '../runtime/ports.js';
 import { followFences, type Partitions } from './fences.js';
 import { JwtTokens } from './jwt.js';
-import { Passwords, randomBytes } from './passwords.js';
+import { type HashAlgorithm, Passwords, randomBytes } from './passwords.js';
 import { Principal } from './permissions.js';
 import { Permits } from './permits.js';
 import { KnownTokens, SimpleTokens } from './tokens.js';
@@ -249,10 +249,21 @@ export class Auth {
 
   /** Returns the hash to store: `hashedPassword` if it is given and well formed, otherwise the hash of `password`. */
   async hashOf({ password, hashedPassword }: { password: string; hashedPassword: string }): Promise<string> {
-    const isForEtcd = this.#options.config.snapshotFormat === 'etcd';
-    if (hashedPassword === '') return this.#passwords.hash(password, isForEtcd ? 'bcrypt' : 'scrypt');
+    if (hashedPassword === '') return this.#passwords.hash(password, this.#algorithm);
     if (!this.#passwords.isHash(hashedPassword)) throw errors.badPasswordHash();
     return hashedPassword;
+  }
+
+  /** Like `hashOf`, but returns the user's stored hash if the password is the same, because a new one has another salt. */
+  async hashFor(request: { name: string; password: string; hashedPassword: string }): Promise<string> {
+    const { name, password, hashedPassword } = request;
+    const stored = this.#table.users.get(name)?.password ?? '';
+    const isSame = hashedPassword === '' && (await this.#passwords.mayKeep(stored, password, this.#algorithm));
+    return isSame ? stored : this.hashOf(request);
+  }
+
+  get #algorithm(): HashAlgorithm {
+    return this.#options.config.snapshotFormat === 'etcd' ? 'bcrypt' : 'scrypt';
   }
 
   /**
@@ -268,14 +279,18 @@ export class Auth {
     const { system } = this.#options;
     const wasEnabled = this.enabled;
     const fenceBefore = this.#table.fence;
-    const payload = withCaller(encodeUserChange(action, change), callerOf(requester));
-    const { error } = await system.propose(CommandKind.changeUsers, payload);
-    if (error !== undefined) throw error;
+    // Applying it would end tokens and streams. Every release must apply an entry alike, so none is logged.
+    const isRepeated = holdsAlready(this.#table, action, change) && holdsAlready(await this.read(), action, change);
+    const caller = callerOf(requester);
+    if (!isRepeated) {
+      const { error } = await system.propose(CommandKind.changeUsers, withCaller(encodeUserChange(action, change), caller));
+      if (error !== undefined) throw error;
+    }
     applied?.();
     if (wasEnabled || this.enabled) await this.#permits.settle(this.#table.revision);
-    // Make every partition reject writes that were authorized before this change. A retried AuthEnable changes nothing,
-    // but its first attempt may have timed out before this step.
-    if (this.#table.fence > fenceBefore || action === UserAction.enable) await this.#raiseFences?.();
+    // Make every partition reject writes that were authorized before this change. A retry changes nothing, but its
+    // first attempt may have timed out before this step.
+    if (this.#table.fence > fenceBefore || isRepeated || action === UserAction.enable) await this.#raiseFences?.();
   }
 
   /** Resolves when every partition rejects the commands that carry an older fence than this member's. */

@@ -19,6 +19,8 @@ const COST_MAX: ScryptCost = { log2N: 17, r: 8, p: 4 };
 const SALT_BYTES = 16;
 const HASH_BYTES = 32;
 
+export type HashAlgorithm = 'scrypt' | 'bcrypt';
+
 interface Hashed {
   readonly cost: ScryptCost;
   readonly salt: Buffer;
@@ -71,7 +73,7 @@ export class Passwords {
    * Hashes a password with a new salt. One that is too long for bcrypt always gets scrypt. Rejects with tooManyRequests
    * if too many hashes are queued.
    */
-  async hash(password: string, algorithm: 'scrypt' | 'bcrypt' = 'scrypt'): Promise<string> {
+  async hash(password: string, algorithm: HashAlgorithm = 'scrypt'): Promise<string> {
     const { hashBcrypt } = this.#runtime;
     if (
       algorithm === 'bcrypt' &&
@@ -84,6 +86,17 @@ export class Passwords {
     const hash = await this.#compute(password, salt, COST);
     const { log2N, r, p } = COST;
     return `scrypt:${log2N}:${r}:${p}:${salt.toString('base64url')}:${hash.toString('base64url')}`;
+  }
+
+  /** Whether `hashed` is of `password`, and a new hash with `algorithm` would not be more useful. */
+  async mayKeep(hashed: string, password: string, algorithm: HashAlgorithm): Promise<boolean> {
+    const bytes = Buffer.byteLength(password);
+    // A bcrypt hash cannot tell long passwords apart, and etcd cannot verify any other hash.
+    const isUsable =
+      bcryptCostOf(hashed) === undefined
+        ? this.isHash(hashed) && (algorithm === 'scrypt' || bytes > BCRYPT_PASSWORD_BYTES_MAX)
+        : bytes < BCRYPT_PASSWORD_BYTES_MAX;
+    return isUsable && this.isRight(hashed, password);
   }
 
   /** Whether `text` is a hash in this server's format, with an acceptable cost. */

@@ -345,6 +345,18 @@ export class UserTable extends Followed implements UserTableView {
   }
 }
 
+/** Whether `change` sets a password or a permission to what it is. Other actions detect that when they are applied. */
+export function holdsAlready(table: UserTableView, action: UserAction, change: Omit<UserChangeInit, 'action'>): boolean {
+  const { user, role, password, permission } = UserChange.decode(encodeUserChange(action, change));
+  if (action === UserAction.changePassword) {
+    const stored = table.users.get(user)?.password;
+    return stored === password || stored === '';
+  }
+  if (action !== UserAction.grantPermission || permission === undefined) return false;
+  const granted = table.roles.get(role)?.permissions ?? [];
+  return granted.some((known) => sameRange(known, permission) && known.permType === permission.permType);
+}
+
 /**
  * The user table for a cluster snapshot. The secret is omitted so that the file cannot be used to forge tokens; a
  * restored cluster gets a new one.

@@ -81,7 +81,7 @@ export function createAuthMethods({ interceptor, answers, services }: Api): RpcM
     change(AuthService.userDelete, UserAction.deleteUser, ({ name }) => ({ user: name })),
     change(AuthService.userChangePassword, UserAction.changePassword, async (request) => ({
       user: request.name,
-      password: await auth.hashOf(request),
+      password: await auth.hashFor(request),
     })),
     change(AuthService.userGrantRole, UserAction.grantRole, ({ user, role }) => ({ user, role })),
     change(AuthService.userRevokeRole, UserAction.revokeRole, ({ name, role }) => ({ user: name, role })),
