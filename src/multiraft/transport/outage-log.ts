@@ -1,4 +1,4 @@
-// Logs lost connections and unreachable peers, with the address and the reason of the last attempt.
+// Logs new and lost connections, and unreachable peers, with the address and the reason of the last attempt.
 
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Runtime, Timer } from '../../runtime/ports.js';
@@ -7,12 +7,14 @@ import type { Runtime, Timer } from '../../runtime/ports.js';
 const FIRST_WARNING_MS = 3_000;
 const REPEATED_WARNING_MS = 60_000;
 
+/** The text is etcd's. The entry script of Bitnami's image waits for it before it starts a member that has data. */
+const CONNECTED = 'established TCP streaming connection with remote peer';
+
 interface Outage {
   readonly sinceMs: number;
   /** The outcome of the latest attempt at each address. */
   readonly reasons: Map<string, string>;
   timer: Timer;
-  isLogged: boolean;
 }
 
 export class OutageLog {
@@ -31,7 +33,7 @@ export class OutageLog {
   track(id: NodeId, addresses: readonly string[]): void {
     const isNew = !this.#addresses.has(id);
     this.#addresses.set(id, addresses);
-    if (isNew) this.#begin(id, false);
+    if (isNew) this.#begin(id);
   }
 
   /** Call when a stream has lost its connection. */
@@ -45,14 +47,14 @@ export class OutageLog {
   down(id: NodeId, reason: string): void {
     if (!this.#addresses.has(id)) return;
     this.#runtime.logger.info({ peer: id.toString(16), reason }, 'lost the stream to a peer');
-    this.#begin(id, true);
+    this.#begin(id);
   }
 
-  #begin(id: NodeId, isLogged: boolean): void {
+  #begin(id: NodeId): void {
     if (this.#outages.has(id)) return;
     const { clock, timers } = this.#runtime;
     const timer = timers.after(FIRST_WARNING_MS, () => this.#warn(id, outage));
-    const outage: Outage = { sinceMs: clock.monotonicMs(), reasons: new Map(), timer, isLogged };
+    const outage: Outage = { sinceMs: clock.monotonicMs(), reasons: new Map(), timer };
     this.#outages.set(id, outage);
   }
 
@@ -62,7 +64,7 @@ export class OutageLog {
   }
 
   up(id: NodeId): void {
-    if (this.#outages.get(id)?.isLogged) this.#runtime.logger.info({ peer: id.toString(16) }, 'connected to a peer');
+    if (this.#outages.has(id)) this.#runtime.logger.info({ peer: id.toString(16) }, CONNECTED);
     this.#end(id);
   }
 
@@ -89,7 +91,6 @@ export class OutageLog {
       const reason = outage.reasons.get(address) ?? 'no response';
       logger.warn({ ...fields, address, reason }, 'cannot connect to a peer');
     }
-    outage.isLogged = true;
     outage.timer = timers.after(REPEATED_WARNING_MS, () => this.#warn(id, outage));
   }
 }

@@ -27,7 +27,7 @@ async function start(logged: RegExp) {
     return lines.splice(0).sort();
   };
   await cluster.startAll();
-  expect(await during(6_000)).toEqual([]);
+  expect((await during(6_000)).filter((line) => !line.includes('established'))).toEqual([]);
   const services = (name: string) => (cluster.node(name) ?? expect.unreachable()).services;
   return { cluster, network: cluster.network, during, services };
 }
@@ -53,12 +53,12 @@ it('members notice a new peer URL that leads to another member', async () => {
 });
 
 it('members log the first of several resets, and the end of a short stall', async () => {
-  const { network, during } = await start(/to a peer/);
+  const { network, during } = await start(/to a peer|with remote peer/);
   for (const expected of [both('reconnecting to a peer'), []]) {
     network.reset('n1', 'n2');
     expect(await during(2_000)).toEqual(expected);
   }
   network.stall('n1', 'n2', 2_000);
   expect(await during(1_900)).toEqual(both('lost the stream to a peer'));
-  expect(await during(1_000)).toEqual(both('connected to a peer'));
+  expect(await during(1_000)).toEqual(both('established TCP streaming connection with remote peer'));
 });

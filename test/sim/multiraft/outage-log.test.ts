@@ -9,7 +9,7 @@ it('every member logs a peer that it cannot reach once a minute, and logs its re
     {},
     {
       log(node, level, message, { address = '', reason = '' }) {
-        if (/connect to a peer|not connected|connected to a peer/.test(message))
+        if (/connect to a peer|not connected|established TCP streaming connection with remote peer/.test(message))
           lines.push(`${node} ${level} ${message} ${address} ${reason}`.trim());
       },
     },
@@ -21,7 +21,8 @@ it('every member logs a peer that it cannot reach once a minute, and logs its re
     return taken;
   };
   await cluster.startAll();
-  expect(await during(5_000)).toEqual([]);
+  const connected = cluster.names.map((name) => `${name} info established TCP streaming connection with remote peer`);
+  expect(await during(5_000)).toEqual([...connected, ...connected].sort());
 
   // The member with the smaller ID sends the first Hello, so the middle member has peers in both roles.
   const idOf = (name: string): bigint => cluster.node(name)?.services.memberId ?? 0n;
@@ -34,5 +35,9 @@ it('every member logs a peer that it cannot reach once a minute, and logs its re
   expect(await during(40_000)).toEqual(warnings);
 
   await cluster.startAll();
-  expect(await during(5_000)).toEqual([smaller, larger].map((name) => `${name} info connected to a peer`).sort());
+  expect(await during(5_000)).toEqual(
+    [smaller, larger, victim, victim]
+      .map((name) => `${name} info established TCP streaming connection with remote peer`)
+      .sort(),
+  );
 });
