@@ -209,6 +209,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
     description: [
       'Run it for every member, with the same file and the same flags except --name, --data-dir and',
       '--initial-advertise-peer-urls. Then start kvd on each directory with these flags.',
+      'Each member may also use its own snapshot, if nothing changed in the cluster while they were saved.',
       'The new cluster may differ from the old one in its members and its number of partitions.',
       'By default, revisions and fencing tokens that were issued after the snapshot are issued again, and watches that',
       'saw them miss changes. Unless all clients are restarted, add --continue-at=auto. It continues above every earlier',

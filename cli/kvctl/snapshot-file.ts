@@ -90,9 +90,6 @@ function sourceOf(file: OpenedSnapshot, options: EtcdSnapshotOptions): SnapshotS
         await file.close();
       }
     },
-    get digest() {
-      return snapshot.digest;
-    },
   };
 }
 

@@ -283,7 +283,10 @@ export class Auth {
     const isRepeated = holdsAlready(this.#table, action, change) && holdsAlready(await this.read(), action, change);
     const caller = callerOf(requester);
     if (!isRepeated) {
-      const { error } = await system.propose(CommandKind.changeUsers, withCaller(encodeUserChange(action, change), caller));
+      const { error } = await system.propose(
+        CommandKind.changeUsers,
+        withCaller(encodeUserChange(action, change), caller),
+      );
       if (error !== undefined) throw error;
     }
     applied?.();

@@ -21,7 +21,10 @@ it('keeps the hash of an unchanged password, unless a new one would be more usef
     passwords.mayKeep(HASH, 'x'.repeat(72), 'bcrypt'),
     passwords.mayKeep('', '', 'scrypt'),
   ];
-  expect([await Promise.all(kept), await Promise.all(replaced)]).toEqual([kept.map(() => true), replaced.map(() => false)]);
+  expect([await Promise.all(kept), await Promise.all(replaced)]).toEqual([
+    kept.map(() => true),
+    replaced.map(() => false),
+  ]);
 });
 
 describe('a bcrypt hash of etcd', () => {

@@ -1,6 +1,6 @@
 // Creates the data directory of a member of a new cluster from a snapshot (docs/design/backup.md).
 //
-// Each member is restored independently from the same file, and writes only its own partitions. A group's replicas then
+// Each member is restored independently from a snapshot with the same contents, and writes only its own partitions. A group's replicas then
 // have the same state at the same log index, so the cluster needs no seed member and is consistent from the start.
 
 import { createHash } from 'node:crypto';
@@ -29,6 +29,7 @@ import type { LogStore } from '../storage/shared-log.js';
 import { Stamps } from '../storage/stamps.js';
 import { openStores, type Stores } from '../storage/stores.js';
 import { failingWithLog } from './offline/stopped-members.js';
+import { ContentDigest } from './restoring/content-digest.js';
 import { type Beginning, endOf, type RevisionOptions, SnapshotLoader } from './restoring/loader.js';
 import { type DataSizes, measure } from './restoring/measure.js';
 import { fullestOf, type MemberOptions, type RestorePlan, RestorePlanner } from './restoring/plan.js';
@@ -91,20 +92,23 @@ export async function restore(file: SnapshotSource, given: RestoreOptions, on: R
     const options = resolved(given, head);
     const { compactRevision } = endOf(head, options).end;
     const planner = new RestorePlanner(head, options);
-    const firstPass = watched(blocks, head, options, [0, file.again ? 0.5 : 1]);
+    const digest = new ContentDigest();
+    digest.add({ head, leases: [], events: [] });
+    const firstPass = watched(digested(blocks, digest), head, options, [0, file.again ? 0.5 : 1]);
     const isEncrypted = given.encryption !== undefined;
     const sizes = file.again && (await measure(firstPass, planner.preferred, compactRevision, isEncrypted));
     const plan = planner.plan(sizes);
     checkQuota(fullestOf(plan), planner.quotaBytes, Boolean(given.quotaBytes), options);
-    const rest = sizes ? watched(readAgain(file), head, options, [0.5, 1]) : firstPass;
-    return restorePlanned({ file, head, blocks: rest, planner, plan, sizes }, options, on);
+    const rest = sizes ? watched(readAgain(file, digest), head, options, [0.5, 1]) : firstPass;
+    return restorePlanned({ digest, head, blocks: rest, planner, plan, sizes }, options, on);
   });
 }
 
 type Blocks = AsyncIterable<SnapshotBlock>;
 
 interface PlannedSource {
-  readonly file: SnapshotSource;
+  /** Complete once `blocks` have been read. */
+  readonly digest: ContentDigest;
   readonly head: SnapshotHead;
   readonly blocks: Blocks;
   readonly planner: RestorePlanner;
@@ -138,12 +142,19 @@ async function* watched(
   }
 }
 
-async function* readAgain(file: SnapshotSource): Blocks {
+async function* digested(blocks: Blocks, digest: ContentDigest): Blocks {
+  for await (const block of blocks) {
+    digest.add(block);
+    yield block;
+  }
+}
+
+async function* readAgain(file: SnapshotSource, first: ContentDigest): Blocks {
   const second = await file.again?.();
   invariant(second !== undefined, 'the source cannot be read twice');
-  yield* second.blocks();
-  if (!second.digest.equals(file.digest))
-    throw new ConfigError('the snapshot changed while it was read: restore again');
+  const digest = new ContentDigest();
+  yield* digested(second.blocks(), digest);
+  if (!digest.value.equals(first.value)) throw new ConfigError('the snapshot changed while it was read: restore again');
 }
 
 async function refuseMember(given: RestoreOptions, disk: Disk): Promise<void> {
@@ -238,13 +249,13 @@ async function writeGroups(
   { log, state }: Stores,
   on: Runtime,
 ): Promise<Restored> {
-  const { file, head, planner, plan } = source;
+  const { digest, head, planner, plan } = source;
   const { layout, holders } = plan;
   const { name, rootPassword, continueAt } = options;
   const held = layout.groups.filter((partition) => holders.get(partition)?.includes(name));
   const loader = new SnapshotLoader({ ...options, head, layout, held }, state);
   await loader.load(source.blocks);
-  const rootHash = rootPassword === undefined ? undefined : await hashForRestore(rootPassword, file.digest, on);
+  const rootHash = rootPassword === undefined ? undefined : await hashForRestore(rootPassword, digest.value, on);
   const users = head.users && rootHash !== undefined ? withRootHash(head.users, rootHash) : head.users;
   const origin = originOf(source, options, rootHash);
   const continued = continueAt === undefined ? {} : { continuedAt: continueAt };
@@ -311,12 +322,12 @@ async function withStores<T>(folder: string, runtime: Runtime, use: (stores: Sto
 }
 
 /**
- * A hash of the snapshot, the options and the plan, from which the new IDs are derived. It separates the new cluster from
- * the original one, and from members restored from another file or with other options, which would have different state
+ * A hash of the snapshot's contents, the options and the plan, from which the new IDs are derived. It separates the new cluster from
+ * the original one, and from members restored from other contents or with other options, which would have different state
  * at the same log index.
  */
 function originOf(source: PlannedSource, options: RestoreOptions, rootHash: string | undefined): string {
-  const { file, head, plan } = source;
+  const { digest, head, plan } = source;
   const { partitions, grows, bumpRevision, markCompacted, continueAt = head.revision } = options;
   const { placement, members } = tablesOf(source, options, '');
   const tables = [
@@ -325,7 +336,7 @@ function originOf(source: PlannedSource, options: RestoreOptions, rootHash: stri
     MemberRecords.encode({ records: members }),
   ].map((table) => Buffer.from(table).toString('hex'));
   const how = JSON.stringify([partitions, grows, bumpRevision, markCompacted, continueAt, rootHash, tables]);
-  return createHash('sha256').update(file.digest).update(how).digest('hex').slice(0, 32);
+  return createHash('sha256').update(digest.value).update(how).digest('hex').slice(0, 32);
 }
 
 async function beginLog(store: LogStore, group: number, first: Beginning, confState: ConfState): Promise<void> {

@@ -63,10 +63,8 @@ describe('a snapshot file', () => {
     const file = await fileOf(BLOCKS);
     expect(file.length % 512).toBe(32);
     const found = reader(file, size);
-    expect(() => found.digest).toThrow('not read to its end');
     expect(await read(found)).toEqual(BLOCKS);
     expect(found.size).toBe(file.length - 32);
-    expect(found.digest.equals(file.subarray(-32))).toBe(true);
   });
 
   it('keeps its exact encoding, so that files of earlier releases stay readable', async () => {
@@ -82,7 +80,6 @@ describe('a snapshot file', () => {
     const files = [await fileOf(BLOCKS), await fileOf([other, leases, joined])].map((file) => reader(file));
     for (const file of files) await read(file);
     expect(files[0]?.contentCrc).toBe(files[1]?.contentCrc);
-    expect(files[0]?.digest.equals(files[1]?.digest as Buffer)).toBe(false);
   });
 
   it('is rejected if any byte has a flipped bit, if it is truncated anywhere, or if data follows its end', async () => {

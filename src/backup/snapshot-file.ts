@@ -81,7 +81,6 @@ export class SnapshotReader {
   /** Bytes consumed so far. */
   #at = 0;
   #contentCrc = 0;
-  #digest: Buffer | undefined;
 
   /** `path` is used only in error messages. */
   constructor(path: string, pieces: AsyncIterable<Uint8Array>) {
@@ -100,12 +99,6 @@ export class SnapshotReader {
   /** Bytes before the checksum. */
   get size(): number {
     return this.#at - SHA256_BYTES;
-  }
-
-  /** The file's verified checksum. Throws until the whole file has been read. */
-  get digest(): Buffer {
-    if (this.#digest === undefined) throw new Error('the snapshot was not read to its end');
-    return this.#digest;
   }
 
   /**
@@ -178,7 +171,6 @@ export class SnapshotReader {
     const stored = await this.#take(SHA256_BYTES);
     if (!stored.equals(digest)) throw this.#damaged('the SHA-256 checksum does not match');
     if ((await this.#peek(1)).length > 0) throw this.#damaged('unexpected data follows the end of the snapshot');
-    this.#digest = digest;
   }
 
   /** Returns up to `bytes` upcoming bytes without consuming them. */

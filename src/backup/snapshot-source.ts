@@ -9,11 +9,6 @@ export interface SnapshotSource {
    * are provisional until the generator finishes, because a checksum at the end may still reject them.
    */
   blocks(): AsyncGenerator<SnapshotBlock, void, void>;
-  /**
-   * Identifies the contents: members restored from sources with different digests reject each other. Throws until all
-   * blocks have been read.
-   */
-  readonly digest: Buffer;
   /** Opens the same contents once more. Undefined if they can be read only once, as from a pipe. */
   readonly again?: (() => Promise<SnapshotSource>) | undefined;
 }
@@ -21,9 +16,6 @@ export interface SnapshotSource {
 /** Adds the way to open `source` once more, if there is one. */
 export const repeatable = (source: SnapshotSource, again: SnapshotSource['again']): SnapshotSource => ({
   blocks: () => source.blocks(),
-  get digest() {
-    return source.digest;
-  },
   again,
 });
 

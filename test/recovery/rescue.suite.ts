@@ -218,7 +218,7 @@ it.each<Kind>([
             done,
           ).toEqual([]);
         const options = { ...founding, dataDir: `${dataDir}/restored`, bumpRevision: 0, markCompacted: false };
-        const { keys } = await restore({ blocks: () => rescue.blocks(), digest: Buffer.alloc(32) }, options, runtime());
+        const { keys } = await restore({ blocks: () => rescue.blocks() }, options, runtime());
         expect(keys, done).toBe(saved.size);
       },
     );

@@ -112,9 +112,6 @@ export const restore: Run = async (context, [location = '']) => {
           yield block;
         }
       },
-      get digest() {
-        return opened.source.digest;
-      },
       again: opened.source.again,
     };
     return { source, continueAt };

@@ -199,9 +199,6 @@ function resumed(
         await rest.return();
       }
     },
-    get digest() {
-      return source.digest;
-    },
     again: source.again,
   };
 }

@@ -88,7 +88,7 @@ export async function rescue(scene: Scene): Promise<void> {
     yield* saved;
   }
   cluster.reconfigure({ initialCluster: names.map((name) => ({ name, peerUrls: [peerUrlOf(name)] })) });
-  await restoreInPlace(cluster, () => ({ blocks, digest: Buffer.alloc(32) }));
+  await restoreInPlace(cluster, () => ({ blocks }));
   await scene.until('the members are ready after the rescue', () => names.every((name) => cluster.isReady(name)));
   const client = scene.client();
   const restored = await scene.read(client);

@@ -9,6 +9,7 @@ import {
   SnapshotRouting,
 } from '../../../proto/gen/snapshot.js';
 import { UserTable } from '../../../proto/gen/users.js';
+import { ContentDigest } from '../restoring/content-digest.js';
 import { type ReplayTarget, replay } from './replay.js';
 
 const put = (modRevision: number, lease = 0n): SnapshotChange => ({
@@ -32,7 +33,6 @@ const batch = (after: number, revision: number, rest: Partial<ChangeBatch> = {})
 /** Replays onto a base at revision 3 with lease 1. */
 async function run(log: readonly ChangeBatch[], target: ReplayTarget, secondLog = log) {
   const base = {
-    digest: Buffer.from('base'),
     async *blocks(): AsyncGenerator<SnapshotBlock, void, void> {
       yield { head: { ...SnapshotHead.empty(), revision: 3, timeMs: 3_000 }, leases: [], events: [] };
       yield { head: undefined, leases: [lease(1n)], events: [] };
@@ -46,11 +46,13 @@ async function run(log: readonly ChangeBatch[], target: ReplayTarget, secondLog 
   const source = replay(base, batches, target);
   const blocks: SnapshotBlock[] = [];
   for await (const block of source.blocks()) blocks.push(block);
+  const digest = new ContentDigest();
+  for (const block of blocks) digest.add(block);
   return {
     head: blocks[0]?.head,
     leases: blocks.flatMap(({ leases }) => leases.map(({ ID, ttl }) => `${ID}:${ttl}`)),
     revisions: blocks.flatMap(({ events }) => events.map(({ kv }) => kv?.modRevision)),
-    digest: source.digest.toString('hex'),
+    digest: digest.value.toString('hex'),
   };
 }
 

@@ -1,9 +1,7 @@
 // Turns a base snapshot and the changes after it into a snapshot at a later revision (docs/design/backup.md).
 
-import { createHash } from 'node:crypto';
 import type { ChangeBatch } from '../../../proto/gen/changes.js';
-import { SnapshotBlock, SnapshotChange, SnapshotHead, SnapshotLease } from '../../../proto/gen/snapshot.js';
-import { invariant } from '../../errors.js';
+import { SnapshotBlock, SnapshotChange, type SnapshotHead, type SnapshotLease } from '../../../proto/gen/snapshot.js';
 import { limits } from '../../limits.js';
 import { unlessEmpty } from '../head-tables.js';
 import type { SnapshotSource } from '../snapshot-source.js';
@@ -18,7 +16,6 @@ export class ReplayError extends Error {
   override readonly name = 'ReplayError';
 }
 
-type Hash = ReturnType<typeof createHash>;
 type Batches = () => AsyncIterable<ChangeBatch>;
 
 /**
@@ -27,25 +24,13 @@ type Batches = () => AsyncIterable<ChangeBatch>;
  * result's `blocks` throws ReplayError; a gap is reported before the first block.
  */
 export function replay(base: SnapshotSource, batches: Batches, target: ReplayTarget): SnapshotSource {
-  let digest: Buffer | undefined;
-  return {
-    async *blocks() {
-      const hash = createHash('sha256');
-      yield* replayed(base, batches, target, hash);
-      digest = hash.update(base.digest).digest();
-    },
-    get digest() {
-      invariant(digest !== undefined, 'the digest of a replay was requested before its last block');
-      return digest;
-    },
-  };
+  return { blocks: () => replayed(base, batches, target) };
 }
 
 async function* replayed(
   base: SnapshotSource,
   batches: Batches,
   target: ReplayTarget,
-  hash: Hash,
 ): AsyncGenerator<SnapshotBlock, void, void> {
   const blocks = base.blocks();
   try {
@@ -58,18 +43,15 @@ async function* replayed(
       if (next.value.events.length > 0) break;
     }
     const head = await headAt(first, leases, batches, target);
-    // The time is left out, because it advances while an idle cluster's log grows.
-    hash.update(SnapshotHead.encode({ ...head, timeMs: 0 }));
     yield { ...SnapshotBlock.empty(), head };
     const sorted = [...leases.values()].sort((a, b) => (BigInt.asUintN(64, a.ID) < BigInt.asUintN(64, b.ID) ? -1 : 1));
-    for (const lease of sorted) hash.update(SnapshotLease.encode(lease));
     for (let at = 0; at < sorted.length; at += limits.snapshotBlockRecords) {
       yield { head: undefined, leases: sorted.slice(at, at + limits.snapshotBlockRecords), events: [] };
     }
     for (; next.done !== true; next = await blocks.next()) {
       yield { head: undefined, leases: [], events: next.value.events };
     }
-    yield* changesUpTo(head.revision, first.revision, batches, hash);
+    yield* changesUpTo(head.revision, first.revision, batches);
   } finally {
     await blocks.return();
   }
@@ -158,18 +140,16 @@ function headAfter(head: SnapshotHead, batch: ChangeBatch): SnapshotHead {
   };
 }
 
-/** The second pass: yields the changes in (`from`, `to`]. The hash does not depend on how they are batched. */
-async function* changesUpTo(to: number, from: number, batches: Batches, hash: Hash): AsyncGenerator<SnapshotBlock> {
+/** The second pass: yields the changes in (`from`, `to`]. */
+async function* changesUpTo(to: number, from: number, batches: Batches): AsyncGenerator<SnapshotBlock> {
   if (to === from) return;
   let events: SnapshotChange[] = [];
   let bytes = 0;
   for await (const batch of contiguous(batches, from)) {
     for (const event of batch.events) {
       if (revisionOf(event) <= batch.done || revisionOf(event) > to) continue;
-      const encoded = SnapshotChange.encode(event);
-      hash.update(`${encoded.length}:`).update(encoded);
       events.push(event);
-      bytes += encoded.length;
+      bytes += SnapshotChange.encode(event).length;
       if (events.length < limits.snapshotBlockRecords && bytes < limits.snapshotChunkBytes) continue;
       yield { head: undefined, leases: [], events };
       events = [];

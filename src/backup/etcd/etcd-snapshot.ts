@@ -23,8 +23,8 @@ export interface EtcdSnapshotOptions {
   readonly warn?: (message: string) => void;
 }
 
-/** Returns the SHA-256 of the database, after comparing it with the one that follows a snapshot. */
-export async function verifyChecksum(file: ReadableFile, isRequired: boolean): Promise<Buffer> {
+/** Compares the SHA-256 of the database with the one that follows a snapshot. */
+async function verifyChecksum(file: ReadableFile, isRequired: boolean): Promise<void> {
   // etcd's rule: a database is a multiple of 512 bytes.
   const hasChecksum = file.size % 512 === SHA256_BYTES;
   if (!hasChecksum && file.size % 512 !== 0) throw damaged(file, file.size, 'the file is truncated');
@@ -33,14 +33,13 @@ export async function verifyChecksum(file: ReadableFile, isRequired: boolean): P
       `${file.path}: snapshot missing hash but --skip-hash-check=false; add the flag if it is the member/snap/db of a stopped etcd`,
     );
   }
-  const size = file.size - (hasChecksum ? SHA256_BYTES : 0);
+  if (!hasChecksum) return;
+  const size = file.size - SHA256_BYTES;
   const sha = createHash('sha256');
   for (let at = 0; at < size; at += READ_BYTES) sha.update(await file.read(at, Math.min(READ_BYTES, size - at)));
-  const digest = sha.digest();
-  if (hasChecksum && !digest.equals(await file.read(size, SHA256_BYTES))) {
+  if (!sha.digest().equals(await file.read(size, SHA256_BYTES))) {
     throw damaged(file, size, 'the SHA-256 checksum does not match');
   }
-  return digest;
 }
 
 /** What must be known about the whole history before its first change is yielded. */
@@ -55,22 +54,16 @@ interface Survey {
 export class EtcdSnapshot implements SnapshotSource {
   readonly #file: ReadableFile;
   readonly #options: EtcdSnapshotOptions;
-  #digest: Buffer | undefined;
 
   constructor(file: ReadableFile, options: EtcdSnapshotOptions = {}) {
     this.#file = file;
     this.#options = options;
   }
 
-  get digest(): Buffer {
-    if (this.#digest === undefined) throw new Error('the snapshot was not read to its end');
-    return this.#digest;
-  }
-
   /** Checks the whole file before it yields the head. Throws CorruptionError or ConfigError. */
   async *blocks(): AsyncGenerator<SnapshotBlock, void, void> {
     const db = await BoltReader.open(this.#file);
-    const digest = await verifyChecksum(this.#file, this.#options.skipHashCheck !== true);
+    await verifyChecksum(this.#file, this.#options.skipHashCheck !== true);
     const compactions = await this.#compactions(db);
     const own = await this.#ownRecords(db);
     // An export may tell etcd a later compaction than the one that has removed history.
@@ -95,7 +88,6 @@ export class EtcdSnapshot implements SnapshotSource {
       yield { head: undefined, leases: all.slice(at, at + limits.snapshotBlockRecords), events: [] };
     }
     yield* this.#history(db, survey, compacted);
-    this.#digest = digest;
   }
 
   /** Reads only the users and roles that etcd itself uses; undefined if there have never been any. */

@@ -96,9 +96,6 @@ export class Repository {
           yield block;
         }
       },
-      get digest() {
-        return reader.digest;
-      },
     };
   }
 

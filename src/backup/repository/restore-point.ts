@@ -23,7 +23,6 @@ export interface BackupTarget {
 }
 
 export interface OpenedBackup {
-  /** Its digest depends on the full snapshot, so all members must be restored from the same `range.full`. */
   readonly source: SnapshotSource;
   readonly history: string;
   readonly range: Range;

@@ -346,7 +346,11 @@ export class UserTable extends Followed implements UserTableView {
 }
 
 /** Whether `change` sets a password or a permission to what it is. Other actions detect that when they are applied. */
-export function holdsAlready(table: UserTableView, action: UserAction, change: Omit<UserChangeInit, 'action'>): boolean {
+export function holdsAlready(
+  table: UserTableView,
+  action: UserAction,
+  change: Omit<UserChangeInit, 'action'>,
+): boolean {
   const { user, role, password, permission } = UserChange.decode(encodeUserChange(action, change));
   if (action === UserAction.changePassword) {
     const stored = table.users.get(user)?.password;

@@ -91,7 +91,7 @@ it('a request that differs from the stored state takes effect', async () => {
     ['Auth.userChangePassword', { ...JOB, password: 'other' }],
     ['Auth.userChangePassword', JOB],
     ['Auth.roleGrantPermission', { ...GRANT, perm: { permType: PermissionType.READ, key } }],
-    ['Auth.roleGrantPermission', { ...GRANT, perm: { key, rangeEnd: Buffer.from('b') } }],
+    ['Auth.roleGrantPermission', { ...GRANT, perm: { key, rangeEnd: Buffer.from('k') } }],
     // This read waits for n1 to apply the changes.
     ['Auth.authStatus', {}],
   ]);

@@ -97,7 +97,7 @@ describe('a base and its replayed changes equal a later snapshot', () => {
     const batches = async function* (): AsyncGenerator<ChangeBatch> {
       yield* seen.batches;
     };
-    const replayed = await all(replay({ blocks, digest: Buffer.of() }, batches, 'latest').blocks());
+    const replayed = await all(replay({ blocks }, batches, 'latest').blocks());
     const later = await wait(all(source.base(signal)));
     expect(seen.error).toBeUndefined();
     expect(router.inUse.length > 1).toBe(name !== 'one partition');
@@ -235,6 +235,6 @@ it('a replay from a base inside a round has the leases of its keys', async () =>
   const batches = async function* (): AsyncGenerator<ChangeBatch> {
     yield* seen.batches;
   };
-  const replayed = await all(replay({ blocks, digest: Buffer.of() }, batches, { revision }).blocks());
+  const replayed = await all(replay({ blocks }, batches, { revision }).blocks());
   expect(leasesOf(replayed)).toMatchObject([{ ID: 7n }]);
 });

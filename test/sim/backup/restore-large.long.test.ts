@@ -36,7 +36,6 @@ async function* each<T>(items: readonly T[]): AsyncGenerator<T, void, void> {
 const all = <T>(items: AsyncIterable<T>): Promise<T[]> => Readable.from(items).toArray();
 const pipeOf = (blocks: readonly SnapshotBlock[]): SnapshotSource => ({
   blocks: () => each(blocks),
-  digest: Buffer.of(),
 });
 const fileOf = (blocks: readonly SnapshotBlock[]): SnapshotSource =>
   repeatable(pipeOf(blocks), async () => pipeOf(blocks));

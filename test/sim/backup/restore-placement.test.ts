@@ -112,9 +112,7 @@ it('the change stream has a rule that is set after the snapshot, and a forced cl
   await source.close();
 
   const scene = new RegionsScene(['eu'], {}, 4);
-  await restoreAll(scene, () =>
-    replay({ blocks: () => each(blocks), digest: Buffer.of() }, () => each(batches), 'latest'),
-  );
+  await restoreAll(scene, () => replay({ blocks: () => each(blocks) }, () => each(batches), 'latest'));
   expect(await rulesOf(scene)).toEqual(['vienna/ in effect n1']);
   scene.cluster.crash('n1');
   scene.config.forceNewCluster = true;

@@ -26,7 +26,7 @@ async function outcomeOf(data: SurvivingData, runtime: Runtime) {
   const initialCluster = [{ name: 'new', peerUrls: ['http://new:2380'] }];
   const member = { name: 'new', dataDir: '/new', initialCluster, clusterToken: 'new' };
   const options = { ...member, partitions: 1, bumpRevision: 0, markCompacted: false };
-  const { keys } = await restore({ blocks: () => data.blocks(), digest: Buffer.alloc(32) }, options, runtime);
+  const { keys } = await restore({ blocks: () => data.blocks() }, options, runtime);
   const report = data.report();
   const flagged = report.filter((one) => one.mayBreakTransactions).map(({ group }) => group);
   return { keys, values, report, flagged, missing: data.missing };

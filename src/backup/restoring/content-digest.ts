@@ -1,0 +1,32 @@
+// Identifies what a snapshot restores, whichever member saved it and however it is divided into blocks. Members whose
+// digests differ get different IDs, and reject each other.
+
+import { createHash } from 'node:crypto';
+import { SnapshotBlock, type SnapshotHead } from '../../../proto/gen/snapshot.js';
+
+/**
+ * The fields of a head that describe the saving and are not restored. The sizes and the quota only guide the plan, which
+ * is part of the IDs too. Every other field counts, also one that is added later.
+ */
+const OF_THE_SAVING: Partial<SnapshotHead> = {
+  memberId: 0n,
+  serverVersion: '',
+  timeMs: 0,
+  unconfirmed: false,
+  sizes: [],
+  quotaBytes: 0,
+};
+
+export class ContentDigest {
+  readonly #hash = createHash('sha256');
+
+  /** Encoded records are delimited, so their concatenation does not show where a block ends. */
+  add(block: SnapshotBlock): void {
+    this.#hash.update(SnapshotBlock.encode({ ...block, head: block.head && { ...block.head, ...OF_THE_SAVING } }));
+  }
+
+  /** The digest of the blocks so far. */
+  get value(): Buffer {
+    return this.#hash.copy().digest();
+  }
+}
