@@ -5,7 +5,6 @@ import type { SnapshotBlock, SnapshotHead } from '../../proto/gen/snapshot.js';
 import { spoolIn } from '../data-directory/spool-folder.js';
 import { errors, invariant } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
-import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { areClosedRevisionsUsable, withGroupsInUse } from '../placement/routing/router.js';
 import { closedIn, newestRevision } from '../txn/read-snapshots.js';
@@ -37,26 +36,17 @@ export interface SnapshotCall {
 export class SnapshotService {
   readonly #services: Services;
   readonly #readPart: ReadPart;
-  #serving = 0;
 
   constructor(services: Services, readPart: ReadPart = partsOf(services)) {
     this.#services = services;
     this.#readPart = readPart;
   }
 
-  /** Resolves when the snapshot has been sent or the call is cancelled. Rejects with RpcError. */
-  async serve(call: SnapshotCall): Promise<void> {
-    if (this.#serving >= limits.snapshotsForClientsMax) throw errors.tooManyRequests();
-    this.#serving++;
-    try {
-      await this.#send(call);
-    } finally {
-      this.#serving--;
-    }
-  }
-
-  /** `remainingBytes` is an estimate, but it is 0 in the last message and only there. */
-  async #send({ header, send, cancelled }: SnapshotCall): Promise<void> {
+  /**
+   * Resolves when the snapshot has been sent or the call is cancelled. Rejects with RpcError. `remainingBytes` is an
+   * estimate, but it is 0 in the last message and only there.
+   */
+  async serve({ header, send, cancelled }: SnapshotCall): Promise<void> {
     const version = clusterVersionOf(reportedBy(this.#services.config));
     const estimate = this.#services.router.groups.reduce((sum, { store }) => sum + store.sizeBytes, 0);
     let sent = 0;

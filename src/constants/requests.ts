@@ -27,6 +27,11 @@ export const requestLimits = {
   memoryStallMs: fixed(2_000, TIMEOUT),
   /** Replaces `memoryStallMs` while the requests wait for another caller's response to be sent. */
   memoryTurnStallMs: fixed(30_000, TIMEOUT),
+  /**
+   * A call whose client has moved no data between two checks at this interval gives up its memory or its slot when another
+   * call needs it. Two intervals are shorter than `memoryTurnStallMs`.
+   */
+  transferStallMs: fixed(10_000, TIMEOUT),
   /** The retry delay for a request that the memory budget rejected. */
   memoryRetryMs: fixed(500, NO_BRANCH),
   /** Memory charged for each unary request, open stream and watch, in addition to its messages. */

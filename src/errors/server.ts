@@ -78,6 +78,12 @@ export const errors = {
       Code.unavailable,
       "hexkeep: the stream was closed because this caller's share of the member's memory budget is used up",
     ),
+  /** Not retryable: the request may have taken effect. */
+  transferStalled: (): RpcError =>
+    new RpcError(
+      Code.unavailable,
+      'hexkeep: the call was ended because its client stopped reading or sending, and another call needed its memory or its slot',
+    ),
   beyondMemoryBudget: (bytesMax: number): RpcError =>
     new RpcError(
       Code.resourceExhausted,

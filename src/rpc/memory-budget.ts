@@ -3,6 +3,7 @@
 import { errors, invariant, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import type { ProcessMemory, Timer, Timers } from '../runtime/ports.js';
+import { StalledTransfers } from './stalled-transfers.js';
 
 /**
  * A caller may use this many times the memory that remains free (the "dynamic threshold" of shared packet buffers). A
@@ -83,6 +84,8 @@ export class MemoryBudget {
   /** Requests that were refused, and requests that had to wait, since the start. */
   refused = 0;
   delayed = 0;
+  /** The transports register the large messages that wait for their clients. */
+  readonly transfers: StalledTransfers;
   readonly #timers: Pick<Timers, 'after' | 'defer'>;
   readonly #users = new Map<string, Account>();
   readonly #addresses = new Map<string, Account>();
@@ -103,6 +106,7 @@ export class MemoryBudget {
   constructor(bytesMax: number, timers: Pick<Timers, 'after' | 'defer'>) {
     this.bytesMax = bytesMax;
     this.#timers = timers;
+    this.transfers = new StalledTransfers(timers);
   }
 
   forUser(name: string): MemoryHold {
@@ -251,7 +255,8 @@ export class MemoryBudget {
 
   /**
    * Starts the stall timer, which rejects the account's waiting requests if it makes no progress for `memoryStallMs`.
-   * The memory is then in long-term use, so waiting would not help. `stalledMs` have passed without progress already.
+   * Stalled transfers are ended first. Other memory is in long-term use, so waiting would not help.
+   * `stalledMs` have passed without progress already.
    */
   #watch(account: Account, stalledMs = 0): void {
     const { progress } = account;
@@ -262,6 +267,12 @@ export class MemoryBudget {
       // itself waiting for memory.
       if (account.progress !== progress || (account.writing > 0 && account.growing.size === 0))
         return this.#watch(account);
+      const { stallTimer } = account;
+      let hasFreed = false;
+      while (account.stallTimer === stallTimer && this.transfers.endOne()) hasFreed = true;
+      // The memory that was freed has served all of the account's requests, which ended this timer.
+      if (account.stallTimer !== stallTimer) return;
+      if (hasFreed) return this.#watch(account);
       // A caller is not refused because another one has the overdraft and receives its response slowly.
       if (this.#overdrawn !== undefined && this.#overdrawn.account !== account) {
         const hasMoved = this.#overdrawn.account !== ahead || ahead.progress !== progressAhead;

@@ -35,7 +35,7 @@ export const untilCancelled = <T>(work: Promise<T>, context: CallContext): Promi
 /** Returns a send function. On backpressure, that function returns a promise to await before the next message. */
 export function pacedSend<Res>(
   out: ServerStream<Res>,
-  context: CallContext,
+  context: Pick<CallContext, 'onCancel'>,
 ): (message: Res | Uint8Array) => Promise<void> | undefined {
   let wake: (() => void) | undefined;
   let gone = false;

@@ -289,6 +289,18 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
     this.#runCancels('server');
   }
 
+  /** Unlike a reset, UNAVAILABLE makes clients resume their watches. The call may have ended with its response queued. */
+  protected override endUnread(): void {
+    const { code, message } = errors.transferStalled();
+    this.refuse(code, message);
+    if (this.isSending) {
+      this.dropQueue();
+      this.#finish((blocks, withHead) => blocks.error(code, message, withHead));
+    }
+    // The trailers may wait for a socket that never drains.
+    this.memory.close();
+  }
+
   cancel(): void {
     this.dropQueue();
     this.#releaseLong?.();

@@ -66,10 +66,12 @@ class HttpAcceptor implements Acceptor {
   readonly #server: Server;
   /** Open connections. A node:http server does not track them unless it listens itself. */
   readonly #connections = new Map<Socket, Connection>();
+  readonly #budget: MemoryBudget;
   #isClosing = false;
 
   constructor(routes: HttpRoutes, bodyBytesMax: number, budget: MemoryBudget) {
     this.#handleRequest = httpHandlerFor(routes);
+    this.#budget = budget;
     this.#server = createServer({ noDelay: true, keepAliveTimeout: 0 }, (request, response) => {
       void this.#serve(request, request.method, createCarrier(request, response));
     });
@@ -88,7 +90,12 @@ class HttpAcceptor implements Acceptor {
   accept(socket: Socket, head: Buffer): void {
     const connection: Connection = { exchanges: new Set(), lastDone: Promise.resolve() };
     this.#connections.set(socket, connection);
+    const stallCheck = this.#budget.transfers.watch({
+      position: () => (socket.writableLength > 0 ? socket.bytesWritten - socket.writableLength : Number.NaN),
+      end: () => socket.destroy(),
+    });
     socket.once('close', () => {
+      stallCheck.cancel();
       this.#connections.delete(socket);
       // Pipelined requests that have not started get no close event of their own.
       for (const exchange of connection.exchanges) exchange.close(false);

@@ -2,8 +2,10 @@
 // streams.
 
 import type { Code } from '../../errors.js';
+import { limits } from '../../limits.js';
 import type { CallObserver } from '../../rpc/handlers.js';
 import type { MemoryBudget, MemoryHold } from '../../rpc/memory-budget.js';
+import type { Timer } from '../../runtime/ports.js';
 import { FRAME_BYTES_MAX, WINDOW_DEFAULT } from '../http2/frames.js';
 import type { Output } from '../http2/output.js';
 import type { Backlog } from './backlog.js';
@@ -79,6 +81,9 @@ export abstract class Stream {
   #queue: Uint8Array[] = [];
   #queuedBytes = 0;
   #queueAt = 0;
+  #sentBytes = 0;
+  /** Set from the time that the queue is large until it is empty. */
+  #stallCheck: Timer | undefined;
 
   constructor(connection: StreamConnection, id: number, head: RequestHead) {
     this.connection = connection;
@@ -156,10 +161,26 @@ export abstract class Stream {
     this.#queue.push(bytes);
     this.#queuedBytes += bytes.length;
     this.memory.add(bytes.length);
+    if (this.#queuedBytes <= limits.smallCallBytes) return;
+    this.#stallCheck ??= this.memory.budget.transfers.watch({
+      position: () => this.#sentBytes,
+      end: () => this.endUnread(),
+    });
+  }
+
+  /** Ends a stream whose client does not read, and frees its queue. */
+  protected endUnread(): void {
+    this.connection.abortStream(this);
+  }
+
+  #stopStallCheck(): void {
+    this.#stallCheck?.cancel();
+    this.#stallCheck = undefined;
   }
 
   /** Discards queued data. This never truncates a frame, because frames are written to the output whole. */
   protected dropQueue(): void {
+    this.#stopStallCheck();
     this.memory.add(-this.#queuedBytes - this.#queueAt);
     this.#queue = [];
     this.#queueAt = 0;
@@ -193,6 +214,8 @@ export abstract class Stream {
     const { output } = this.connection;
     this.connection.startData(this, bytes, false);
     this.#queuedBytes -= bytes;
+    this.#sentBytes += bytes;
+    if (this.#queuedBytes === 0) this.#stopStallCheck();
     if (this.isComplete) this.memory.progressed();
     for (let left = bytes; left > 0; ) {
       const part = this.#queue[0] as Uint8Array;

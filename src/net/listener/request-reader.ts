@@ -1,6 +1,8 @@
 // Assembles the messages of a call from its DATA frames, within the memory budget.
 
+import { errors } from '../../errors.js';
 import type { MemoryHold } from '../../rpc/memory-budget.js';
+import type { Timer } from '../../runtime/ports.js';
 import { WINDOW_DEFAULT } from '../http2/frames.js';
 import { MESSAGE_HEADER_BYTES } from '../http2/messages.js';
 
@@ -35,6 +37,8 @@ export class RequestReader {
   /** Data that arrived while the reader was waiting for memory; undefined if it is not waiting. */
   #early: Buffer[] | undefined;
   #isStopped = false;
+  /** Set while a large message arrives. */
+  #stallCheck: Timer | undefined;
 
   constructor(sink: RequestSink) {
     this.#sink = sink;
@@ -118,13 +122,22 @@ export class RequestReader {
 
   #allocate(length: number): void {
     this.#setMessage(Buffer.allocUnsafeSlow(length));
-    this.#messageSize = 0;
   }
 
   #setMessage(message: Buffer | undefined): void {
     if (isLarge(this.#message)) this.#sink.memory.account.receiving--;
-    if (isLarge(message)) this.#sink.memory.account.receiving++;
+    this.#stallCheck?.cancel();
+    this.#stallCheck = undefined;
     this.#message = message;
+    this.#messageSize = 0;
+    if (!isLarge(message)) return;
+    const { memory } = this.#sink;
+    memory.account.receiving++;
+    const end = (): void => {
+      this.#sink.refused(errors.transferStalled());
+      memory.close();
+    };
+    this.#stallCheck = memory.budget.transfers.watch({ position: () => this.#messageSize, end });
   }
 
   #resume(length: number): void {

@@ -9,7 +9,7 @@ import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
-import { pacedSend } from '../streams.js';
+import { StreamSlots } from '../stream-slots.js';
 
 export function createChangeMethods({ interceptor, services }: Api): RpcMethod[] {
   const { router, clusterId } = services;
@@ -29,18 +29,14 @@ export function createChangeMethods({ interceptor, services }: Api): RpcMethod[]
     encode: (message: T) => Uint8Array,
     messages: (request: ChangesRequest, signal: AbortSignal) => AsyncIterable<T>,
   ): RpcMethod {
-    let streams = 0;
-    return interceptor.serverStream(method, (request, out, context) => {
-      if (streams >= streamsMax) throw errors.tooManyRequests();
-      const cancelled = new AbortController();
-      context.onCancel(() => cancelled.abort());
-      const send = pacedSend(out, context);
-      const serve = async (): Promise<void> => {
+    const slots = new StreamSlots(streamsMax, services.runtime.timers);
+    return interceptor.serverStream(method, (request, out, context) =>
+      slots.serve(out, context, async (send, signal) => {
         // Respond before waiting for a quorum, because clients time out on a silent server.
         await send({});
         await router.system.readIndex();
         checkIdentity(request);
-        for await (const message of messages(request, cancelled.signal)) {
+        for await (const message of messages(request, signal)) {
           // A partition can be recovered while the stream is open.
           checkIdentity(request);
           const bytes = encode(message);
@@ -49,15 +45,8 @@ export function createChangeMethods({ interceptor, services }: Api): RpcMethod[]
             await send({ data: bytes.subarray(at, at + limits.snapshotChunkBytes), last });
           }
         }
-      };
-      streams++;
-      serve()
-        .then(
-          () => out.end(),
-          (error: unknown) => out.fail(error),
-        )
-        .finally(() => streams--);
-    });
+      }),
+    );
   }
 
   const source = memberSource(services);

@@ -32,7 +32,8 @@ import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import { coalesced } from '../../runtime/serial.js';
 import { clusterVersionOf, reportedBy, VERSION } from '../../version.js';
 import type { Api } from '../api.js';
-import { callSignal, pacedSend, untilCancelled } from '../streams.js';
+import { StreamSlots } from '../stream-slots.js';
+import { untilCancelled } from '../streams.js';
 
 type Services = Pick<NodeServices, 'rerouting' | 'revisions' | 'router'>;
 
@@ -124,6 +125,7 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
   const { router, memberId } = services;
   const { system } = router;
   const snapshots = new SnapshotService(services);
+  const snapshotSlots = new StreamSlots(limits.snapshotsForClientsMax, services.runtime.timers);
 
   async function alarm(request: AlarmRequest, context: CallContext): Promise<readonly AlarmMember[]> {
     if (request.action === AlarmAction.GET) {
@@ -207,15 +209,11 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
       const header = request.revision > 0 ? answers.headerNow() : answers.header(hashRevision);
       return { header, hash, compactRevision, hashRevision };
     }),
-    interceptor.serverStream(MaintenanceService.snapshot, (_request, out, context) => {
-      const caller = callSignal(context);
-      snapshots
-        .serve({ header: () => answers.headerNow(), send: pacedSend(out, context), cancelled: () => caller.aborted })
-        .then(
-          () => out.end(),
-          (error: unknown) => out.fail(error),
-        );
-    }),
+    interceptor.serverStream(MaintenanceService.snapshot, (_request, out, context) =>
+      snapshotSlots.serve(out, context, (send, signal) =>
+        snapshots.serve({ header: () => answers.headerNow(), send, cancelled: () => signal.aborted }),
+      ),
+    ),
     interceptor.unary(MaintenanceService.downgrade, ({ action, version }) => {
       if (action === DowngradeAction.CANCEL) throw errors.noDowngrade();
       if (!RELEASE.test(version)) throw errors.downgradeVersionFormat();
