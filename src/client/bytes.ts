@@ -63,12 +63,13 @@ const isUnrepresentable = (value: unknown): boolean =>
  * Serializes a value as JSON, omitting undefined properties. Throws a TypeError or RangeError that names any part that
  * JSON cannot represent.
  */
-export function jsonText(name: string, value: unknown): string {
+export function jsonText(name: string, value: unknown, bigints: 'refused' | 'as text' = 'refused'): string {
   if (value === undefined) throw refusal(name, value, { takes: JSON_TAKES });
   return JSON.stringify(value, function (this: Record<string, unknown>, key, converted: unknown) {
     // Checks the original property, because `toJSON` has already converted buffers and dates in the replacer's
     // argument.
     const original = this[key];
+    if (typeof original === 'bigint' && bigints === 'as text') return String(original);
     if (isUnrepresentable(original))
       throw refusal(key === '' ? name : `${name}: ${key}`, original, { takes: JSON_TAKES });
     return converted;

@@ -61,7 +61,7 @@ const putOptions: Fields<PutOptions> = {
   ...writeOptions,
   ttlSeconds: protective(ttl),
   lease: keyLease,
-  keepLease: flag,
+  keepLease: protective(flag),
   keepValue: flag,
   prevKv: flag,
 };

@@ -9,8 +9,9 @@ import {
   checkOption,
   checkOptions,
   flag,
+  id,
   type Kind,
-  keyLease,
+  protective,
   record,
   trailingOptions,
 } from './arguments.js';
@@ -109,6 +110,8 @@ export class StmAttempt {
   /** Invariant: each entry is the state of its key at `#revision`, or after this attempt's own commit of the key. */
   readonly #reads = new Map<string, Read | undefined>();
   readonly #reading = new Set<Promise<void>>();
+  /** A read has needed no request, so `#reading` does not show whether its caller has finished. */
+  #hasReadLocally = false;
   readonly #writes = new Map<string, Write>();
   /** Invariant: these writes, and `#included`, have not taken effect, unless `#unknownOutcome` is set. */
   readonly #uncommitted = new Map<string, Write>();
@@ -151,7 +154,7 @@ export class StmAttempt {
     let result: T;
     try {
       result = await action(this);
-      if (this.#reading.size > 0) await this.#refuseLateWrites(connection);
+      if (this.#reading.size > 0 || this.#hasReadLocally) await this.#refuseLateWrites(connection);
     } catch (error) {
       this.#phase = 'ended';
       await this.#lastCommit?.catch(() => {});
@@ -171,11 +174,11 @@ export class StmAttempt {
   /** A read in flight may belong to a function that was not awaited. To commit without its writes would not be atomic. */
   async #refuseLateWrites({ environment }: Connection): Promise<void> {
     const changes = this.#changes;
-    while (this.#reading.size > 0) {
+    do {
       await Promise.allSettled(this.#reading);
       await new Promise<void>((resolve) => environment.defer(resolve));
       if (this.#changes !== changes) throw new TypeError(NOT_AWAITED);
-    }
+    } while (this.#reading.size > 0);
   }
 
   /** The value of a key, or undefined if the key does not exist. */
@@ -186,6 +189,7 @@ export class StmAttempt {
     const options = trailingOptions<CallOptions>(rest, callOptions);
     const name = nameOf(bytes);
     const written = this.#writes.get(name);
+    this.#hasReadLocally ||= written !== undefined || this.#reads.has(name);
     if (written !== undefined) return written.value;
     if (!this.#reads.has(name)) {
       const reading = this.#read(bytes, name, options);
@@ -224,7 +228,7 @@ export class StmAttempt {
    */
   put(key: Bytes, value: Bytes, options: { readonly lease?: bigint; readonly keepLease?: boolean } = {}): void {
     const bytes = toBytes(key);
-    checkOptions(options, { lease: keyLease, keepLease: flag });
+    checkOptions(options, { lease: protective(id), keepLease: flag });
     if (options.lease !== undefined && options.keepLease === true)
       throw new TypeError('options.lease and options.keepLease are mutually exclusive');
     const name = nameOf(bytes);

@@ -169,7 +169,7 @@ export const op = {
     rangeOp({ key: toBytes(key), rangeEnd: toBytes(rangeEnd, 'rangeEnd') }, options),
   prefix: (prefix: Bytes, options: RangeSelection = {}): RequestOpInit => rangeOp(prefixRange(prefix), options),
   put: (key: Bytes, value: Bytes, options: PutOpOptions = {}): RequestOpInit => {
-    checkOptions(options, { lease: keyLease, keepLease: flag, keepValue: flag, prevKv: flag });
+    checkOptions(options, { lease: keyLease, keepLease: protective(flag), keepValue: flag, prevKv: flag });
     const { lease, keepLease, keepValue, prevKv } = options;
     const put: PutRequestInit = { key: toBytes(key), value: undefined, lease, prevKv };
     if (keepValue === true) put.ignoreValue = true;
@@ -203,6 +203,7 @@ refuseOptions(op, ['txn']);
 export class Txn {
   readonly #connection: Connection;
   #compare: CompareInit[] = [];
+  #isConditional = false;
   #success: RequestOpInit[] = [];
   #failure: RequestOpInit[] = [];
 
@@ -213,7 +214,7 @@ export class Txn {
 
   /** Adds comparisons, all of which must hold. */
   if(...compare: CompareInit[]): this {
-    if (compare.length === 0) warnUnprotected('the list of comparisons of Txn.if is empty');
+    this.#isConditional = true;
     for (const [i, one] of compare.entries()) checkMessage(`comparison ${i + 1}`, one, Compare);
     this.#compare.push(...compare);
     return this;
@@ -236,6 +237,8 @@ export class Txn {
 
   /** The transaction as a request, which `op.txn` can nest in another transaction. */
   get request(): TxnRequestInit {
+    if (this.#isConditional && this.#compare.length === 0)
+      warnUnprotected('the list of comparisons of Txn.if is empty');
     return { compare: [...this.#compare], success: [...this.#success], failure: [...this.#failure] };
   }
 
@@ -254,7 +257,8 @@ export class Txn {
 
 // `await` looks for this property, so reading it shows that the caller may take the transaction for sent.
 Object.defineProperty(Txn.prototype, 'then', {
-  get: () => warnOnce('HEXKEEP_NOT_COMMITTED', 'a transaction is awaited, which does not send it: call its commit()'),
+  get: () =>
+    warnOnce('HEXKEEP_NOT_COMMITTED', 'a transaction is awaited or returned as a promise: only its commit() sends it'),
 });
 
 function checkOperations(ops: readonly RequestOpInit[]): void {

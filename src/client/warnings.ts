@@ -6,6 +6,10 @@ const FRAME = /^\s+at (?:async )?(?:.*?\()?((.*[/\\])[^/\\]*:\d+:\d+)\)?$/gm;
 /** Bounded by the number of calls in the program's source. */
 const emitted = new Set<string>();
 
+/** How often each message has come up. A stack trace costs as much as a request, so a frequent one is only sampled. */
+const counts = new Map<string, number>();
+const SAMPLE_EVERY = 101;
+
 /** The innermost frame outside the library. In a bundle, all frames are in one file, so all are returned. */
 function callerLocation(): string {
   const frames = [...String(new Error().stack).matchAll(FRAME)].filter(([, place]) => !place?.startsWith('node:'));
@@ -16,6 +20,9 @@ function callerLocation(): string {
 
 /** Emits a process warning, once for each calling line. Call it before the first `await`, which would lose that line. */
 export function warnOnce(code: string, message: string): void {
+  const count = counts.get(message) ?? 0;
+  counts.set(message, count + 1);
+  if (count > SAMPLE_EVERY && count % SAMPLE_EVERY !== 0) return;
   const location = callerLocation();
   const warning = location === '' ? message : `${message} (at ${location})`;
   if (emitted.has(warning)) return;

@@ -32,7 +32,7 @@ it.each(['nowMs', 'wallMs'] as const)('get a new name when %s shows that the pro
   const first = after(0);
   const [name] = partsOf(first);
   first.end();
-  const [second, third, cloned] = [after(900), after(900), after(1_100)];
+  const [second, third, cloned] = [after(4_900), after(4_900), after(5_100)];
   // A write in flight keeps its key, because its retry must be recognised.
   expect([second, third].map(partsOf)).toEqual([
     [name, '2', '1'],

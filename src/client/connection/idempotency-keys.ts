@@ -4,8 +4,11 @@ import { IDEMPOTENCY_KEY, IDEMPOTENCY_SETTLED } from '../../../proto/metadata.js
 import type { CallMetadata, ClientEnvironment } from './environment.js';
 
 const NAME_LENGTH = 12;
-/** A process that has not written for this long may have been cloned from a memory snapshot meanwhile. */
-const IDLE_MS_MAX = 1_000;
+/**
+ * A process that has not written for this long may have been cloned from a memory snapshot meanwhile. A shorter time would
+ * cost the servers memory, because they keep the last response of each name for a minute.
+ */
+const IDLE_MS_MAX = 5_000;
 
 /** A write that is in flight until `end` is called. */
 export interface NamedWrite {

@@ -2,10 +2,11 @@ import { once } from 'node:events';
 import http2 from 'node:http2';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { setImmediate as nextTick } from 'node:timers/promises';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { Code, type RpcError } from '../../errors.js';
 import { pause } from '../../timer.js';
 import { grpcEnvironment } from './grpc-environment.js';
+import { closeWhenSilent } from './silence.js';
 
 const SETTINGS = { connectTimeoutMs: 20_000, keepaliveTimeMs: 40, keepaliveTimeoutMs: 40 };
 
@@ -51,6 +52,19 @@ it('a process that is busy for longer than the timeout keeps its connection', as
     await nextTick();
   }
   expect(ends).toEqual([]);
+});
+
+it('the first call on an unused connection has the whole time until a ping', () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const socket = { bytesRead: 0, destroyed: false, destroy: () => Object.assign(socket, { destroyed: true }) };
+  let hasCalls = false;
+  closeWhenSilent(socket, { ...SETTINGS, keepaliveTimeMs: 6_000, keepaliveTimeoutMs: 2_000 }, () => hasCalls);
+  const isClosedAfter = (ms: number): boolean => vi.advanceTimersByTime(ms) && socket.destroyed;
+  socket.bytesRead = 9;
+  expect(isClosedAfter(60_000)).toBe(false);
+  hasCalls = true;
+  expect([isClosedAfter(8_000), isClosedAfter(1_000)]).toEqual([false, true]);
 });
 
 it('a connection without calls may be silent, because it gets no pings', async () => {

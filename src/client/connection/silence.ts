@@ -16,21 +16,25 @@ interface Connected {
   destroy(): unknown;
 }
 
-/** A ping is outstanding whenever `hasCalls` is true and nothing has arrived for `keepaliveTimeMs`. */
+/** grpc-js sends a ping at the latest `keepaliveTimeMs` after it has had both a call and the last response. */
 export function closeWhenSilent(
   socket: Connected,
   { keepaliveTimeMs, keepaliveTimeoutMs }: ChannelSettings,
   hasCalls: () => boolean,
 ): void {
   if (keepaliveTimeMs <= 0) return;
-  let { bytesRead } = socket;
-  // Until the server's first frame, no ping is sent.
-  let heardMs = Number.POSITIVE_INFINITY;
+  const bytesAtStart = socket.bytesRead;
+  let bytesRead = bytesAtStart;
+  let pingDueMs: number | undefined;
   let silentChecks = 0;
   const check = (): void => {
     if (socket.destroyed) return;
-    if (socket.bytesRead !== bytesRead) [bytesRead, heardMs, silentChecks] = [socket.bytesRead, performance.now(), 0];
-    else if (hasCalls() && performance.now() - heardMs >= keepaliveTimeMs) silentChecks++;
+    if (socket.bytesRead !== bytesRead) [bytesRead, pingDueMs, silentChecks] = [socket.bytesRead, undefined, 0];
+    // No ping is sent before the server's first frame.
+    if (bytesRead !== bytesAtStart && hasCalls()) {
+      pingDueMs ??= performance.now() + keepaliveTimeMs;
+      if (performance.now() >= pingDueMs) silentChecks++;
+    }
     if (silentChecks > CHECKS) socket.destroy();
     else startTimer(Math.max(CHECK_MS_MIN, keepaliveTimeoutMs / CHECKS), check).unref();
   };

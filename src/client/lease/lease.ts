@@ -14,6 +14,7 @@ import {
   id as identifier,
   type Kind,
   milliseconds,
+  protective,
   seconds,
 } from '../arguments.js';
 import { type Bytes, toBytes } from '../bytes.js';
@@ -73,7 +74,7 @@ const sessionOptions: Fields<SessionOptions> = {
   ...callOptions,
   lease: identifier,
   home: key,
-  graceMs: milliseconds,
+  graceMs: protective(milliseconds),
   guarded: flag,
 };
 

@@ -113,6 +113,17 @@ it('half of a transfer is not committed if an await is missing', () =>
     expect((await client.kv.prefix('')).count).toBe(0);
   }));
 
+it('nor is it if the function that was not awaited reads only what has been read', () =>
+  inScene(async ({ client }) => {
+    const transfer = async (tx: StmAttempt): Promise<void> => {
+      await tx.get('balance');
+      tx.put('credit', '1');
+      void tx.get('balance').then(() => debit(tx));
+    };
+    await expect(client.atomically(transfer)).rejects.toThrow('is an await missing?');
+    expect((await client.kv.prefix('')).count).toBe(0);
+  }));
+
 it('a read that nobody needs does not prevent the commit', () =>
   inScene(async ({ client }) => {
     await client.atomically((tx) => {

@@ -17,6 +17,9 @@ const CALLS: [what: string, call: (client: Client) => unknown][] = [
   ['options.lease is undefined', (client) => client.atomically((tx) => tx.put('a', '', { lease: unset }))],
   ['options.ttlSeconds is undefined', (client) => client.kv.put('a', '', { ttlSeconds: unset })],
   ['options.idempotencyKey is undefined', (client) => client.kv.delete('a', { idempotencyKey: unset })],
+  ['options.graceMs is undefined', (client) => client.lease.session(5, { graceMs: unset })],
+  ['options.attemptsMax is undefined', (client) => client.queue.open('q').enqueue(1, { attemptsMax: unset })],
+  ['options.keepLease is undefined', (client) => client.kv.put('a', '', { keepLease: unset })],
   ['options.min is undefined', (client) => client.kv.add('a', -1, { min: unset })],
   ['the list of comparisons of Txn.if is empty', (client) => client.kv.txn().if().commit()],
   ['the end of when.all is empty', () => when.all(when.missing('a'), '')],
@@ -36,6 +39,8 @@ it('does not warn of protections that are left out', () =>
   inScene(async ({ client }) => {
     const warned = warnings();
     await client.kv.add('a', 1);
+    await client.kv.txn().if().if(when.exists('a')).commit();
+    await client.atomically((tx) => tx.put('a', '', { lease: 0n }));
     await client.atomically((tx) => tx.delete('a'));
     await client.atomically((tx) => tx.put('a', '', { keepLease: false }));
     expect(warned).toEqual([]);

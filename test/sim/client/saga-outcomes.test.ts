@@ -15,6 +15,7 @@ const timeout = (): never => {
 it.each([
   ['an HTTP response', { status: 200, data: { id: 'p1' }, request }, { status: 200, data: { id: 'p1' } }, 1],
   ['a bigint', 7n, '7', 0],
+  ['a nested bigint', { data: { id: 'p1', cents: 7n } }, { data: { id: 'p1', cents: '7' } }, 0],
   ['a map', new Map([[1, 2]]), undefined, 1],
   ['a throwing getter', Object.defineProperty({ id: 1 }, 'body', { enumerable: true, get: throws }), { id: 1 }, 1],
   ['too much', 'x'.repeat(1_600_000), undefined, 1],
@@ -56,6 +57,8 @@ it.each(['never', 'at once', 'late'])('repeats only the commit of a step if the 
 const inDoubt: [string, SagaStep['run']][] = [
   ['gets no response', timeout],
   ['gets no response, and is then declined', ({ attempt }) => (attempt === 1 ? timeout() : throws())],
+  ['cancels a write', () => Promise.reject(new RpcError(Code.canceled, 'the call was cancelled'))],
+  ['commits by itself', ({ tx }) => tx.commit()],
   ['returns, but cannot commit', ({ tx }) => tx.put('receipt', '', { lease: 404n })],
 ];
 
@@ -71,6 +74,14 @@ it.each(inDoubt)('is stuck after a step that %s, and compensates the earlier one
     expect([(await finish(saga, session)).state, log]).toEqual(['compensated', ['a 1', 'b 1', 'b 2', 'undo a 1']]);
   }),
 );
+
+it('is stuck after a last step in doubt, which has no compensation', () =>
+  inScene(async ({ client, session }) => {
+    const log: string[] = [];
+    const saga = client.saga.define('b', [logged(log, 'a'), { name: 'b', run: timeout }], { attemptsMax: 1 });
+    await saga.start('s', null);
+    expect([(await finish(saga, session)).state, log]).toEqual(['stuck', ['a 1']]);
+  }));
 
 it('is stuck after a step that has returned, and fails when a conflict runs it again', () =>
   inScene(async ({ client, session }) => {

@@ -8,6 +8,7 @@ import {
   checkOptions,
   type Fields,
   nonEmptyText,
+  protective,
   refuseOptions,
   session as sessionKind,
   signal,
@@ -63,7 +64,8 @@ export interface WorkOptions<T = unknown> extends SyncOptions {
   readonly onError?: (error: unknown, job: Job<T>) => void;
 }
 
-const enqueueOptions: Fields<EnqueueOptions> = { ...callOptions, delayMs: delay, attemptsMax: attemptLimit };
+const jobOptions = { delayMs: delay, attemptsMax: protective(attemptLimit) };
+const enqueueOptions: Fields<EnqueueOptions> = { ...callOptions, ...jobOptions };
 const workOptions: Fields<WorkOptions> = { signal, retryDelayMs: delay, onError: callback, onSync: callback };
 
 export const RETRY_DELAY_MS_DEFAULT = 1_000;
@@ -135,7 +137,7 @@ export class Queue<T = unknown> {
   /** Adds a job in the commit of `atomically`. */
   enqueueIn(attempt: StmAttempt, value: T, options: Omit<EnqueueOptions, keyof CallOptions> = {}): void {
     checkAttempt(attempt, this.#space.connection);
-    checkOptions(options, { delayMs: delay, attemptsMax: attemptLimit });
+    checkOptions(options, jobOptions);
     const copy = JSON.parse(jsonText('value', value)) as T;
     attempt.include(async (call) => ({ op: await this.enqueueOp(copy, { ...options, ...call }) }));
   }

@@ -3,7 +3,7 @@
 // The job's error carries the doubt from one attempt to the next, because workers of every release keep that field.
 
 import { RpcError } from '../../../errors.js';
-import { isTransient } from '../../connection/timing.js';
+import { hadNoEffect } from '../../connection/timing.js';
 import { wasLost } from '../queue/suspects.js';
 
 /** The names and codes with which Node.js, fetch and HTTP clients report a request that got no response. */
@@ -22,7 +22,7 @@ const CAUSES_MAX = 4;
 
 /** Whether a thrown value, or one of its causes, says that a request may have been executed. */
 export function hasUnknownOutcome(error: unknown, causesLeft = CAUSES_MAX): boolean {
-  if (error instanceof RpcError) return isTransient(error) && !error.retryable;
+  if (error instanceof RpcError) return !hadNoEffect(error);
   if (typeof error !== 'object' || error === null) return false;
   const { name, code, cause } = error as { name?: unknown; code?: unknown; cause?: unknown };
   return NO_RESPONSE.has(name) || NO_RESPONSE.has(code) || (causesLeft > 0 && hasUnknownOutcome(cause, causesLeft - 1));

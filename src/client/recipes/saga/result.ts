@@ -1,6 +1,6 @@
 // What is stored of a step's result. A step whose function has returned has happened, so no result may make it fail.
 
-import { jsonCopy } from '../../bytes.js';
+import { jsonText } from '../../bytes.js';
 
 export interface StorableResult {
   readonly value: unknown;
@@ -11,7 +11,7 @@ export interface StorableResult {
 function copyOf(read: () => unknown): StorableResult {
   try {
     const value = read();
-    return { value: typeof value === 'bigint' ? value.toString() : jsonCopy('result', value), isComplete: true };
+    return { value: value === undefined ? value : JSON.parse(jsonText('result', value, 'as text')), isComplete: true };
   } catch {
     return { value: undefined, isComplete: false };
   }

@@ -59,6 +59,8 @@ export interface Definition<Input> {
 }
 
 class Aborted extends Error {}
+/** The step has done its work, and only its record is missing. */
+class EarlyCommit extends TypeError {}
 
 const abort = (reason: string): never => {
   throw new Aborted(reason);
@@ -125,7 +127,8 @@ export class Runner<Input> {
       try {
         progress = await this.#advance(progress, attempt, wasInDoubt, call);
       } catch (error) {
-        const isInDoubt = wasInDoubt || call.hasReturned === true || hasUnknownOutcome(error);
+        const isInDoubt =
+          wasInDoubt || call.hasReturned === true || error instanceof EarlyCommit || hasUnknownOutcome(error);
         const prefix = isInDoubt && progress.state === 'running' ? doubtPrefix(progress.at) : '';
         // A commit that timed out may still be applied. Ending the claim fences it, and the next claim reads the record.
         const delayMs = attempt === attemptsMax ? 0 : retryDelayOf(space, attempt, retryDelayMs);
@@ -148,8 +151,8 @@ export class Runner<Input> {
     const { attemptsMax } = this.#definition;
     if (attempt > attemptsMax + (repeatsLastAttempt(job.lastError, attemptsMax) ? 1 : 0)) {
       const error = job.lastError?.replace(doubtPrefix(progress.at), '') ?? 'no attempts are left';
-      // Its compensation could undo what has not happened, such as writes to `tx`, and skipping it could keep an effect.
-      const needsDecision = isInDoubt && step?.compensate !== undefined && step.compensateOnFailure === undefined;
+      // Its compensation could undo what has not happened, and the others could undo what its effect depends on.
+      const needsDecision = isInDoubt && step !== undefined && step.compensateOnFailure === undefined;
       return this.#record(needsDecision ? afterDoubt(progress, error) : afterFailure(progress, error, includesStep));
     }
     if (step === undefined) throw queueErrors.unknownStep(name);
@@ -233,7 +236,8 @@ export class Runner<Input> {
       let progress: Progress<Input> | undefined;
       // Included before the step runs, so that its writes cannot commit without the record.
       tx.include(() => {
-        if (progress === undefined) throw new TypeError('a step must not call tx.commit(): it commits when it returns');
+        if (progress === undefined)
+          throw new EarlyCommit('a step must not call tx.commit(): it commits when it returns');
         return { guard: [job.guard(), isSameSaga, isUnchanged], op: op.put(key, JSON.stringify(progress)) };
       });
       progress = { ...(await next(tx)), spent: job.attempt - 1 };
