@@ -36,7 +36,8 @@ export type { GetOptions, RangeOptions };
 export interface PutOptions extends WriteOptions {
   /**
    * Deletes the key after this many seconds. A later put replaces or removes the TTL. The server may raise it to its
-   * minimum TTL. For a key that should live as long as this process, use a session's `lease` instead.
+   * minimum TTL. For a key that should live as long as this process, use a session's `lease` instead. It
+   * cannot be combined with `lease`, `keepLease` or `idempotencyKey`.
    */
   readonly ttlSeconds?: number;
   /** Attaches the key to this lease, so that it is deleted when the lease expires or is revoked. */

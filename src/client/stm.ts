@@ -2,6 +2,7 @@
 
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { type CompareInit, MaintenanceService, type RequestOpInit } from '../../proto/gen/rpc.js';
+import { getOrAdd } from '../collections.js';
 import { Code, clientErrors, errors, RpcError } from '../errors.js';
 import {
   callback,
@@ -38,8 +39,9 @@ export interface StmOptions extends CallOptions {
 }
 
 const LATE_WRITE = 'a put or delete is not part of the commit, which has begun: await all work inside atomically';
+const LOST_UPDATE = 'two tasks of one attempt seem to have read a key and then written it, which loses the first write';
 const NOT_AWAITED =
-  'the function of atomically wrote after it had returned, so its writes are not committed: is an await missing?';
+  'the function of atomically returned before its reads and writes had finished, so its writes are not committed: is an await missing?';
 const ENDED = 'the attempt has ended: use it only inside the function of atomically';
 
 type Included = (options: CallOptions) => StmPart | Promise<StmPart>;
@@ -109,7 +111,12 @@ export class StmAttempt {
   readonly #guards: readonly CompareInit[];
   /** Invariant: each entry is the state of its key at `#revision`, or after this attempt's own commit of the key. */
   readonly #reads = new Map<string, Read | undefined>();
-  readonly #reading = new Set<Promise<void>>();
+  /** The reads in flight, and their keys. */
+  readonly #reading = new Map<Promise<void>, string>();
+  /** The errors of the keys that could not be read. */
+  readonly #failedReads = new Map<string, unknown>();
+  /** For each key that was read, the calls of `get` since its last write, and the number that that write followed. */
+  readonly #uses = new Map<string, { reads: number; readsBeforeWrite: number }>();
   /** A read has needed no request, so `#reading` does not show whether its caller has finished. */
   #hasReadLocally = false;
   readonly #writes = new Map<string, Write>();
@@ -174,10 +181,12 @@ export class StmAttempt {
   /** A read in flight may belong to a function that was not awaited. To commit without its writes would not be atomic. */
   async #refuseLateWrites({ environment }: Connection): Promise<void> {
     const changes = this.#changes;
+    // The value that was written cannot be based on that read, as in `put(key, String(Number(get(key)) + 1))`.
+    const isPremature = [...this.#reading.values()].some((name) => this.#uncommitted.has(name));
     do {
-      await Promise.allSettled(this.#reading);
+      await Promise.allSettled(this.#reading.keys());
       await new Promise<void>((resolve) => environment.defer(resolve));
-      if (this.#changes !== changes) throw new TypeError(NOT_AWAITED);
+      if (isPremature || this.#changes !== changes) throw new TypeError(NOT_AWAITED);
     } while (this.#reading.size > 0);
   }
 
@@ -190,11 +199,20 @@ export class StmAttempt {
     const name = nameOf(bytes);
     const written = this.#writes.get(name);
     this.#hasReadLocally ||= written !== undefined || this.#reads.has(name);
-    if (written !== undefined) return written.value;
+    getOrAdd(this.#uses, name, () => ({ reads: 0, readsBeforeWrite: 0 })).reads++;
+    if (written !== undefined) return written.value && Buffer.from(written.value);
     if (!this.#reads.has(name)) {
       const reading = this.#read(bytes, name, options);
-      this.#reading.add(reading);
-      await reading.finally(() => this.#reading.delete(reading));
+      this.#reading.set(reading, name);
+      try {
+        await reading;
+      } catch (error) {
+        // A user may be allowed to write a key that it cannot read.
+        if (!isDenied(error)) this.#failedReads.set(name, error);
+        throw error;
+      } finally {
+        this.#reading.delete(reading);
+      }
     }
     return this.#reads.get(name)?.value;
   }
@@ -246,8 +264,13 @@ export class StmAttempt {
 
   #write(name: string, write: Write): void {
     // Nothing awaits the code that writes so late, so an error would end the process.
-    if (this.#warnsOfWrite) process.emitWarning(LATE_WRITE, { code: 'HEXKEEP_LATE_WRITE' });
+    if (this.#warnsOfWrite) warnOnce('HEXKEEP_LATE_WRITE', LATE_WRITE);
     this.#warnsOfWrite = false;
+    const uses = this.#uses.get(name);
+    if (uses !== undefined) {
+      if (uses.reads === 0 && uses.readsBeforeWrite > 1) warnOnce('HEXKEEP_LOST_UPDATE', LOST_UPDATE);
+      [uses.reads, uses.readsBeforeWrite] = [0, uses.reads];
+    }
     this.#writes.set(name, write);
     this.#uncommitted.set(name, write);
     this.#changes++;
@@ -290,6 +313,8 @@ export class StmAttempt {
     const parts =
       this.#included.length === 0 ? [] : await Promise.all(this.#included.map((part) => this.#prepare(part)));
     const writes = new Map(this.#uncommitted);
+    // An action that has caught the error may have taken the key for missing, and no comparison would protect it.
+    for (const [name, error] of this.#failedReads) if (writes.has(name) && !this.#reads.has(name)) throw error;
     const guards = [...this.#guards, ...parts.flatMap(({ guard = [] }) => guard)];
     this.#warnsOfWrite = this.#phase !== 'running';
     // An attempt without writes cannot conflict, because all its reads saw one revision.

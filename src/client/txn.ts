@@ -173,7 +173,8 @@ export const op = {
     const { lease, keepLease, keepValue, prevKv } = options;
     const put: PutRequestInit = { key: toBytes(key), value: undefined, lease, prevKv };
     if (keepValue === true) put.ignoreValue = true;
-    else put.value = toBytes(value, 'value');
+    // The caller may reuse its buffer before the commit.
+    else put.value = typeof value === 'string' ? toBytes(value, 'value') : Buffer.from(toBytes(value, 'value'));
     if (keepLease === true) put.ignoreLease = true;
     return { requestPut: put };
   },

@@ -54,7 +54,7 @@ export const work: Run = async (context, [given = '']) => {
     const queue = agent.client.queue.open(name);
     // The library checks the arguments.
     agent.program.onRequest('enqueue', ({ value, delayMs, attemptsMax }) =>
-      queue.enqueue(value, { delayMs, attemptsMax } as EnqueueOptions),
+      queue.enqueue(value, { delayMs, ...(attemptsMax !== undefined && { attemptsMax }) } as EnqueueOptions),
     );
     return async () => {
       if (options.concurrency === 0) await anyAbort(agent.leaving);

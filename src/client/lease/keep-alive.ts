@@ -1,4 +1,4 @@
-// Renews all leases of a client over one stream. A stream that does not respond in time is replaced by one to another
+// Renews several leases over one stream. A stream that does not respond in time is replaced by one to another
 // endpoint. Its late responses still count, so that a slow server does not make sessions expire.
 
 import { type SessionKeepRequestInit, type SessionKeepResponse, SessionsService } from '../../../proto/gen/hexkeep.js';
@@ -15,6 +15,7 @@ const RENEWAL_INTERVAL_OF_TTL = 1 / 3;
 const RENEWAL_TIMEOUT_OF_TTL = 1 / 4;
 /** After a response that took this fraction of the TTL, the next renewal is sent at once. */
 const SLOW_RESPONSE_OF_TTL = 1 / 6;
+const LATE_OF_TTL = 1 / 50;
 const REOPEN_MS_MIN = 20;
 const REOPEN_MS_MAX = 500;
 const DELIBERATE_ENDS = [errors.stopped, errors.switchingOver, errors.standbyKeepAlive, errors.userEmpty];
@@ -134,6 +135,10 @@ export class KeepAlives {
     this.#openStream = openStream;
   }
 
+  get size(): number {
+    return this.#kept.size;
+  }
+
   add(lease: KeptLease): void {
     const kept: Kept = { lease, timer: undefined, sentAtMs: Number.NEGATIVE_INFINITY, renewedByStream: 0 };
     this.#kept.set(lease, kept);
@@ -189,7 +194,8 @@ export class KeepAlives {
       const sinceMs = this.#connection.environment.nowMs() - kept.sentAtMs;
       const left = RENEWAL_INTERVAL_OF_TTL - sinceMs / (kept.lease.ttlSeconds * 1_000);
       if (left > 0) this.#schedule(kept, left);
-      else if (state.stream.isFar?.() === true) this.#moveNearer(state.stream, kept);
+      // A late timer shows a busy process, in which a new stream would take too long, and all measurements are unreliable.
+      else if (left > -LATE_OF_TTL && state.stream.isFar?.() === true) this.#moveNearer(state.stream, kept);
       else this.#send(state, state.stream, kept);
       return;
     }

@@ -3,6 +3,7 @@
 import { SessionsService } from '../../../proto/gen/hexkeep.js';
 import { type LeaseKeepAliveResponse, LeaseService } from '../../../proto/gen/rpc.js';
 import { LEASE_HOME } from '../../../proto/metadata.js';
+import { getOrAdd } from '../../collections.js';
 import { Code, clientErrors, errors, RpcError } from '../../errors.js';
 import {
   bytes,
@@ -25,12 +26,14 @@ import { type CallOptions, callOptions, type UnaryOptions } from '../connection/
 import { sharingTimeout } from '../connection/serial.js';
 import { pause, whenAborted } from '../connection/timing.js';
 import { withToJson } from '../json.js';
-import { etcdLine, KeepAlives, sessionLine } from './keep-alive.js';
+import { etcdLine, KeepAlives, type RenewalLine, sessionLine } from './keep-alive.js';
 import { Session } from './session.js';
 
 /** The default timeout of a single renewal. */
 const RENEW_MS = 5_000;
 const RETRY_PAUSE_MS = 50;
+/** grpc-js sends one message of a stream in each event-loop tick, so sessions that share one delay each other in a busy process. */
+const STREAMS_MAX = 32;
 
 /**
  * With default timeouts, a session of this TTL survives the loss of any one member. At worst that happens when a renewal is
@@ -87,8 +90,7 @@ type Renewal<T> = (
 
 export class Leases {
   readonly #connection: Connection;
-  readonly #keepAlives: KeepAlives;
-  readonly #sessionKeepAlives: KeepAlives;
+  readonly #keepAlives = new Map<RenewalLine, KeepAlives[]>();
   readonly #sessions = new Set<Session>();
   /** Counts the calls of `close`, which also apply to the sessions that are being opened. */
   #closings = 0;
@@ -96,8 +98,6 @@ export class Leases {
   /** @deprecated Not part of the public API. */
   constructor(connection: Connection) {
     this.#connection = connection;
-    this.#keepAlives = new KeepAlives(connection, etcdLine);
-    this.#sessionKeepAlives = new KeepAlives(connection, sessionLine);
   }
 
   /**
@@ -253,13 +253,19 @@ export class Leases {
     // Connecting, a login or an election can leave too little of the TTL for the first renewal. An unused lease expires.
     const isLate = this.#connection.environment.nowMs() - sentAtMs > (granted.ttlSeconds * 1_000) / 2;
     if (isLate && guarded !== true && again !== undefined) return again();
-    const keepAlives = graceMs === undefined ? this.#keepAlives : this.#sessionKeepAlives;
+    const keepAlives = this.#leastLoaded(graceMs === undefined ? etcdLine : sessionLine);
     // The renewal of an adopted lease is retried until it succeeds in the current binding.
     const binding = lease === undefined ? before : this.#connection.binding;
     const held = { ...granted, graceMs, isAdopted: lease !== undefined, isGuarded: guarded, binding };
     const session = new Session(this.#connection, keepAlives, held, sentAtMs, (over) => this.#sessions.delete(over));
     if (session.alive) this.#sessions.add(session);
     return session;
+  }
+
+  #leastLoaded(line: RenewalLine): KeepAlives {
+    const all = getOrAdd(this.#keepAlives, line, () => []);
+    if (all.length < STREAMS_MAX && all.every(({ size }) => size > 0)) all.push(new KeepAlives(this.#connection, line));
+    return all.reduce((least, other) => (other.size < least.size ? other : least));
   }
 
   async #grantFractional(ttlSeconds: number, options: GrantOptions): Promise<{ id: bigint; ttlSeconds: number }> {
@@ -288,7 +294,6 @@ export class Leases {
   close(): void {
     this.#closings++;
     for (const session of [...this.#sessions]) session.abandon();
-    this.#keepAlives.close();
-    this.#sessionKeepAlives.close();
+    for (const keepAlives of [...this.#keepAlives.values()].flat()) keepAlives.close();
   }
 }

@@ -59,7 +59,7 @@ export class Session {
   readonly #keepAlives: KeepAlives;
   readonly #onEnded: (session: Session) => void;
   readonly #abort = new AbortController();
-  /** All sessions share one stream, whose callbacks have the `AsyncLocalStorage` context of the first. */
+  /** Sessions share connections and streams, whose callbacks have the `AsyncLocalStorage` context of the first. */
   readonly #abortInOwnContext = AsyncResource.bind((reason: RpcError) => this.#abort.abort(reason));
   readonly #sync = new SyncTracker(() => `the session of lease ${this.lease.toString(16)}`);
   readonly #isAdopted: boolean;

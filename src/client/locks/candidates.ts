@@ -126,6 +126,10 @@ export class Candidates {
     });
   }
 
+  get isClosed(): boolean {
+    return this.#connection.closed;
+  }
+
   get environment(): ClientEnvironment {
     return this.#connection.environment;
   }

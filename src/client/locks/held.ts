@@ -82,9 +82,12 @@ export abstract class Held {
 
   /** Deletes the key, which admits the next candidate. */
   protected async giveUp(options?: CallOptions): Promise<void> {
+    const wasLost = this.#session.signal.aborted;
     // The signal aborts first, so that its listeners stop before the next holder starts.
     this.#end(clientErrors.released());
     await this.#candidates.withdraw(this.#entry, cleanupOptions(options, callOptions)).catch((error: unknown) => {
+      // Closing the client has abandoned the session, so there is nothing left to do.
+      if (wasLost && this.#candidates.isClosed) return;
       throw afterEffect(error, 'the release continues in the background');
     });
   }

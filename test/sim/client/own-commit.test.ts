@@ -124,6 +124,33 @@ it('nor is it if the function that was not awaited reads only what has been read
     expect((await client.kv.prefix('')).count).toBe(0);
   }));
 
+it('nor is a value that was computed from a promise', () =>
+  inScene(async ({ client }) => {
+    const increment = client.atomically((tx) => tx.put('a', String(Number(tx.get('a')) + 1)));
+    await expect(increment).rejects.toThrow('is an await missing?');
+    expect(await client.kv.get('a')).toBeUndefined();
+  }));
+
+it('a key whose read has failed is not overwritten', () =>
+  inScene(async ({ client }) => {
+    await client.kv.put('a', '100');
+    const increment = client.atomically(async (tx) => {
+      const value = await tx.get('a', { timeoutMs: 0.01 }).catch(() => undefined);
+      tx.put('a', String(Number(textOf(value ?? Buffer.of())) + 1));
+    });
+    await expect(increment).rejects.toMatchObject({ code: Code.deadlineExceeded });
+    expect(await client.kv.getText('a')).toBe('100');
+  }));
+
+it('overlapping updates of one key in one attempt cause a warning, and consecutive ones do not', () =>
+  inScene(async ({ client }) => {
+    const warned = warnings();
+    await client.atomically((tx) => debit(tx).then(() => debit(tx)));
+    expect(warned).toEqual([]);
+    await client.atomically((tx) => Promise.all([debit(tx), debit(tx)]));
+    expect(warned).toEqual([expect.stringContaining('loses the first write')]);
+  }));
+
 it('a read that nobody needs does not prevent the commit', () =>
   inScene(async ({ client }) => {
     await client.atomically((tx) => {
@@ -139,5 +166,15 @@ it('a buffer may be reused before the commit', () =>
     await client.atomically((tx) => {
       for (const letter of 'ab') tx.put(buffer.fill(letter), buffer);
     });
-    expect((await client.kv.prefix('')).kvs.map(({ key, value }) => `${key}=${value}`)).toEqual(['a=a', 'b=b']);
+    const puts = ['c', 'd'].map((letter) => op.put(letter, buffer.fill(letter)));
+    await client.kv
+      .txn()
+      .do(...puts)
+      .commit();
+    expect((await client.kv.prefix('')).kvs.map(({ key, value }) => `${key}=${value}`)).toEqual([
+      'a=a',
+      'b=b',
+      'c=c',
+      'd=d',
+    ]);
   }));

@@ -49,7 +49,7 @@ it.each([2, 5])('buries only the job that crashes its process, with %i attempts 
   }),
 );
 
-it('compensates only the saga that crashes its process', () =>
+it('stops only the saga that crashes its process', () =>
   inScene(async (scene) => {
     const define = (client: Client) => {
       const run = async ({ id }: { id: string }): Promise<void> => {
@@ -63,7 +63,7 @@ it('compensates only the saga that crashes its process', () =>
     const stop = supervise(scene, (client, session) => define(client).work(session, quietly));
     const ended = await Promise.all(ids.map((id) => saga.wait(id)));
     await stop();
-    expect(ended.map(({ state }) => state)).toEqual(['completed', 'compensated', 'completed']);
+    expect(ended.map(({ state }) => state)).toEqual(['completed', 'stuck', 'completed']);
   }));
 
 it('repeats a last attempt once if it is the first that was lost', () =>

@@ -14,6 +14,7 @@ const timeout = (): never => {
 
 it.each([
   ['an HTTP response', { status: 200, data: { id: 'p1' }, request }, { status: 200, data: { id: 'p1' } }, 1],
+  ['a response of fetch', new Response('{}'), {}, 1],
   ['a bigint', 7n, '7', 0],
   ['a nested bigint', { data: { id: 'p1', cents: 7n } }, { data: { id: 'p1', cents: '7' } }, 0],
   ['a map', new Map([[1, 2]]), undefined, 1],

@@ -70,6 +70,40 @@ it('a release that continues in the background is not retryable', () =>
     expect(await client.kv.get(lock.key)).toBeUndefined();
   }));
 
+it('a lock that was lost with its client needs no release', () =>
+  inScene(async ({ client, session }) => {
+    const lock = await client.lock.acquire('job', session);
+    client.close();
+    await expect(lock.release()).resolves.toBeUndefined();
+  }));
+
+it('a worker that stops during a claim leaves the job with all its attempts', () =>
+  inScene(async ({ client, sleep }) => {
+    for (let round = 0; round < 20; round++) {
+      const [queue, session, stop] = [
+        client.queue.open(`q${round}`),
+        await client.lease.session(),
+        new AbortController(),
+      ];
+      await queue.enqueue('job', { attemptsMax: 1 });
+      const worker = queue.work(session, () => {}, { signal: stop.signal }).finally(() => session.close());
+      await sleep(round / 2);
+      stop.abort();
+      await worker;
+      const { ready, active, dead } = await queue.counts();
+      expect([active, dead, ready <= 1]).toEqual([0, 0, true]);
+    }
+  }));
+
+it('sessions have streams of their own, up to a limit', () =>
+  inScene(async ({ client }) => {
+    const spy = vi.spyOn(EndpointsConnection.prototype, 'stream');
+    onTestFinished(() => spy.mockRestore());
+    for (let i = 0; i < 40; i++) await client.lease.session();
+    // The scene's own session has the first.
+    expect(spy).toHaveBeenCalledTimes(31);
+  }));
+
 it('a placement rule that was accepted is not retryable', () =>
   inScene(async ({ client }) => {
     const spy = vi.spyOn(EndpointsConnection.prototype, 'unary');

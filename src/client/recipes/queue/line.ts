@@ -6,6 +6,7 @@
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import type { RangeResponse, RequestOpInit } from '../../../../proto/gen/rpc.js';
 import { textOf } from '../../bytes.js';
+import { waitForShared } from '../../connection/serial.js';
 import { persistently, unlessAborted, whenAborted } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import { op, when } from '../../txn.js';
@@ -41,6 +42,7 @@ interface Waiter {
 
 export class Line {
   readonly #space: Space;
+  readonly #releases = new Set<Promise<void>>();
   readonly #attemptsMax: number;
   readonly #counts: readonly RequestOpInit[];
   /** How many ready jobs to read. It follows the length of the line. */
@@ -183,9 +185,17 @@ export class Line {
     try {
       return await unlessAborted(sent, waiter.signal);
     } catch (error) {
-      sent.then((claim) => claim?.release({})).catch(() => {});
+      const release = sent.then((claim) => claim?.release({})).catch(() => {});
+      this.#releases.add(release);
+      void release.then(() => this.#releases.delete(release));
       throw error;
     }
+  }
+
+  /** Waits a moment for those releases. Closing the session first would count an attempt for a job that never began. */
+  async released(): Promise<void> {
+    const all = Promise.all(this.#releases);
+    await waitForShared(this.#space.environment, all, { timeoutMs: LEAVE_TIMEOUT_MS }, 'not released').catch(() => {});
   }
 
   /** Delays a job without counting an attempt. As in a claim, the worker leaves the line with it. */

@@ -193,7 +193,7 @@ export class Queue<T = unknown> {
       const next = await this.#next(session, stop === undefined ? {} : { signal: stop }, true).catch((error) => {
         if (stop?.aborted !== true) throw error;
       });
-      if (next === undefined) return;
+      if (next === undefined) return this.#line.released();
       const { job, claim } = next;
       let failure: { readonly error: unknown } | undefined;
       try {

@@ -2,30 +2,33 @@
 //
 // The job's error carries the doubt from one attempt to the next, because workers of every release keep that field.
 
-import { RpcError } from '../../../errors.js';
+import { Code, RpcError } from '../../../errors.js';
+import { messageOf } from '../../callbacks.js';
 import { hadNoEffect } from '../../connection/timing.js';
 import { wasLost } from '../queue/suspects.js';
 
-/** The names and codes with which Node.js, fetch and HTTP clients report a request that got no response. */
-const NO_RESPONSE: ReadonlySet<unknown> = new Set([
-  'AbortError',
-  'TimeoutError',
-  'ECONNABORTED',
-  'ECONNRESET',
-  'EPIPE',
-  'ETIMEDOUT',
-  'UND_ERR_BODY_TIMEOUT',
-  'UND_ERR_HEADERS_TIMEOUT',
-  'UND_ERR_SOCKET',
-]);
+/** How the names, codes and messages of errors say that a request has got no response. */
+const NO_RESPONSE =
+  /time(d[ _]?)?out|deadline|AbortError|ERR_CANCELED|ECONN(ABORTED|RESET)|EPIPE|UND_ERR_SOCKET|socket hang up|ConnectionError|fetch failed/i;
+/** The connection was never established. */
+const NOT_SENT = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN/;
+/** The codes of gRPC, and the statuses with which an HTTP gateway says that its upstream server did not respond. */
+const NO_RESPONSE_CODES: ReadonlySet<unknown> = new Set([Code.canceled, Code.deadlineExceeded, Code.unavailable]);
+const NO_RESPONSE_STATUSES: ReadonlySet<unknown> = new Set([502, 504]);
 const CAUSES_MAX = 4;
 
 /** Whether a thrown value, or one of its causes, says that a request may have been executed. */
 export function hasUnknownOutcome(error: unknown, causesLeft = CAUSES_MAX): boolean {
   if (error instanceof RpcError) return !hadNoEffect(error);
-  if (typeof error !== 'object' || error === null) return false;
-  const { name, code, cause } = error as { name?: unknown; code?: unknown; cause?: unknown };
-  return NO_RESPONSE.has(name) || NO_RESPONSE.has(code) || (causesLeft > 0 && hasUnknownOutcome(cause, causesLeft - 1));
+  if (typeof error !== 'object' || error === null) return typeof error === 'string' && NO_RESPONSE.test(error);
+  const { name, type, code, message, status, statusCode, details, cause } = error as Readonly<Record<string, unknown>>;
+  if (NOT_SENT.test(`${messageOf(code)} ${messageOf((cause as { code?: unknown } | null)?.code)}`)) return false;
+  return (
+    [name, type, code, message].some((text) => typeof text === 'string' && NO_RESPONSE.test(text)) ||
+    (typeof details === 'string' && NO_RESPONSE_CODES.has(code)) ||
+    NO_RESPONSE_STATUSES.has(status ?? statusCode) ||
+    (causesLeft > 0 && hasUnknownOutcome(cause, causesLeft - 1))
+  );
 }
 
 /** Begins the error of each attempt from the one that has left the step in doubt. */

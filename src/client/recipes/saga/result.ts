@@ -11,7 +11,12 @@ export interface StorableResult {
 function copyOf(read: () => unknown): StorableResult {
   try {
     const value = read();
-    return { value: value === undefined ? value : JSON.parse(jsonText('result', value, 'as text')), isComplete: true };
+    let isComplete = true;
+    const onEmptied = (): void => {
+      isComplete = false;
+    };
+    const copy = value === undefined ? value : JSON.parse(jsonText('result', value, { onEmptied, hasBigints: true }));
+    return { value: copy, isComplete };
   } catch {
     return { value: undefined, isComplete: false };
   }
