@@ -27,7 +27,7 @@ export const keyStoreLimits = {
   massDeletionKeys: local(2_000, [0, 1]),
   massDeletionBytes: local(32 * MiB, [1, 2_000]),
   massDeletionSliceKeys: local(500, [1, 2]),
-  /** A revision with more events than this is read from history in pages. Large events count as several. */
+  /** A revision with this many events is read from history in pages of this size. Large events count as several. */
   historyRevisionEventsMax: local(2_000, [1, 3], 'slows'),
   /** Keys that are read per batch: of a range, of a lease, or for the sample of a split. */
   rangeBatchKeys: local(1_000, [1, 10]),
@@ -132,8 +132,6 @@ export const keyStoreLimits = {
   pagedListsMax: local(256, [1, 3]),
   /** Longer bounds are not remembered. */
   pagedListBoundsBytesMax: local(4_096, [4, 30]),
-  /** A page of a large revision ends once the previous values of its events have this size. */
-  revisionPagePreviousBytes: local(1 * MiB, [1, 500], 'slows'),
   /**
    * Up to this many keys of a lease are stored as strings, and their permissions are checked one by one. More are sorted
    * and compressed, to a fifth of the memory.

@@ -14,7 +14,7 @@ import type { StateBatch } from '../storage/storage-types.js';
 import { encodeCommand, stamp, takesRevision } from './format/command.js';
 import { getDeferredDeletions } from './format/deferred-deletions.js';
 import { attachmentRange } from './format/state-records.js';
-import { pagesOf } from './read/revision-page.js';
+import { pagesOf } from './read/history.js';
 import { WatchedKeys } from './read/watched-history.js';
 import { WriteBehind } from './state/write-behind.js';
 import { type MvccStore, openMvcc } from './state-machine.js';
@@ -203,8 +203,8 @@ describe('a mass deletion', () => {
     await run(store, CommandKind.deleteRange, DeleteRangeRequest.encode(ALL));
     expect(await store.history(3, 3, 5, true, true)).toEqual([{ revision: 3, events: [], isOmitted: true }]);
     const events: MvccEvent[] = [];
-    for await (const page of pagesOf((sub) => store.revisionPage(3, sub, true))) {
-      expect(page.length).toBeLessThanOrEqual(7);
+    for await (const page of pagesOf((sub) => store.revisionPage(3, sub, WatchedKeys.everything(true)))) {
+      expect(page.length).toBeLessThanOrEqual(20);
       events.push(...page);
     }
     expect(events).toHaveLength(50);

@@ -285,7 +285,8 @@ export class CatchUp {
   async #serveLarge(revision: number): Promise<void> {
     const { logger, timers } = this.#runtime;
     const isWaiting = (watcher: Watcher): boolean => this.#queue.has(watcher) && watcher.nextRevision === revision;
-    const waiting = [...this.#queue].filter(isWaiting);
+    const isSwept = ({ interval }: Watcher): boolean => this.#feed.source.sweepAt?.(revision, interval) === undefined;
+    const waiting = [...this.#queue].filter(isWaiting).filter(isSwept);
     // Without buffer space, a watcher needs a turn only to learn whether it has events in the revision.
     const withRoom = waiting.filter(({ receiver }) => receiver.hasRoom);
     const ready = withRoom.length > 0 ? withRoom : waiting.filter(({ canAdvance }) => canAdvance);
@@ -338,9 +339,7 @@ export class CatchUp {
     // responses.
     while (takers.some(({ state, receiver }) => state !== 'closed' && receiver.isEncoding))
       await sleep(timers, ENCODING_CHECK_MS);
-    const prevKv = watchers.some((watcher) => watcher.prevKv);
-    const pages = this.#feed.source.pages(revision, prevKv);
-    this.#turn = await collectTurn(revision, pages, watchers, largeResultBytesMax(memory), timers);
+    this.#turn = await collectTurn(revision, this.#feed.source, watchers, largeResultBytesMax(memory), timers);
   }
 
   #endTurn(): void {

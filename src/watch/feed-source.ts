@@ -39,8 +39,8 @@ export interface FeedSource {
   history(from: number, to: number, eventsMax: number, keys: WatchedKeys): Promise<Stretch>;
   /** See MvccStore.sweepAt. Only the sweeps of local replicas are known. */
   sweepAt?(revision: number, keys: Interval): Promise<void> | undefined;
-  /** Reads an omitted revision in pages. The events of different partitions are not in order. */
-  pages(revision: number, prevKv: boolean): AsyncIterable<readonly MvccEvent[]>;
+  /** Reads an omitted revision in pages, each like `history` for the `keys` of that moment. Partitions are not merged. */
+  pages(revision: number, keys: () => WatchedKeys): AsyncIterable<readonly MvccEvent[]>;
   /** Sets the listener. Call it once, before any event can occur. */
   listen(listener: SourceListener): void;
   /** Called when the first watcher is added. From then on the source keeps the history that the listener needs. */

@@ -137,8 +137,8 @@ export class MergedSource implements FeedSource {
     return undefined;
   }
 
-  async *pages(revision: number, prevKv: boolean): AsyncIterable<readonly MvccEvent[]> {
-    for (const { source, until } of this.#parts) if (until >= revision) yield* source.pages(revision, prevKv);
+  async *pages(revision: number, keys: () => WatchedKeys): AsyncIterable<readonly MvccEvent[]> {
+    for (const { source, until } of this.#parts) if (until >= revision) yield* source.pages(revision, keys);
   }
 
   listen(listener: SourceListener): void {

@@ -6,8 +6,7 @@
 
 import { errors } from '../errors.js';
 import { eventsOf, pageAtLeader, watchedHistoryAtLeader } from '../multiraft/remote/replica-reader.js';
-import type { Stretch } from '../mvcc/read/history.js';
-import { pagesOf } from '../mvcc/read/revision-page.js';
+import { pagesOf, type Stretch } from '../mvcc/read/history.js';
 import type { WatchedKeys } from '../mvcc/read/watched-history.js';
 import type { MvccEvent } from '../mvcc/state-machine-types.js';
 import type { Random, Timers } from '../runtime/ports.js';
@@ -68,8 +67,8 @@ export class RemoteSource implements FeedSource {
     return watchedHistoryAtLeader(this.#options.group, from, to, eventsMax, keys);
   }
 
-  pages(revision: number, prevKv: boolean): AsyncIterable<readonly MvccEvent[]> {
-    return pagesOf((sub) => pageAtLeader(this.#options.group, revision, sub, prevKv));
+  pages(revision: number, keys: () => WatchedKeys): AsyncIterable<readonly MvccEvent[]> {
+    return pagesOf((sub) => pageAtLeader(this.#options.group, revision, sub, keys()));
   }
 
   listen(listener: SourceListener): void {

@@ -6,8 +6,7 @@ import { KeptHistory } from '../multiraft/remote/kept-history.js';
 import { pageAtLeader } from '../multiraft/remote/replica-reader.js';
 import { ReplicaView } from '../multiraft/remote/replica-view.js';
 import type { Interval } from '../mvcc/format/key-range.js';
-import type { Stretch } from '../mvcc/read/history.js';
-import { pagesOf } from '../mvcc/read/revision-page.js';
+import { pagesOf, type Stretch } from '../mvcc/read/history.js';
 import type { WatchedKeys } from '../mvcc/read/watched-history.js';
 import type { MvccEvent } from '../mvcc/state-machine-types.js';
 import type { Timer, Timers } from '../runtime/ports.js';
@@ -63,8 +62,8 @@ export class GroupSource implements FeedSource {
     return this.#group.store.sweepAt(revision, keys);
   }
 
-  pages(revision: number, prevKv: boolean): AsyncIterable<readonly MvccEvent[]> {
-    return pagesOf((sub) => this.#group.store.revisionPage(revision, sub, prevKv, this.kept.pinFor(revision)));
+  pages(revision: number, keys: () => WatchedKeys): AsyncIterable<readonly MvccEvent[]> {
+    return pagesOf((sub) => this.#group.store.revisionPage(revision, sub, keys(), this.kept.pinFor(revision)));
   }
 
   listen(listener: SourceListener): void {
@@ -177,13 +176,13 @@ export class PlacedSource implements FeedSource {
     return this.#active.sweepAt?.(revision, keys);
   }
 
-  pages(revision: number, prevKv: boolean): AsyncIterable<readonly MvccEvent[]> {
+  pages(revision: number, keys: () => WatchedKeys): AsyncIterable<readonly MvccEvent[]> {
     const group = this.#group;
     // The local replica may be removed between two pages, or while one is read.
     return pagesOf(async (sub) => {
       const replica = this.#local.revision < revision ? undefined : ReplicaView.of(group);
-      if (replica === undefined) return pageAtLeader(group, revision, sub, prevKv);
-      return replica.read((store) => store.revisionPage(revision, sub, prevKv, this.#local.kept.pinFor(revision)));
+      if (replica === undefined) return pageAtLeader(group, revision, sub, keys());
+      return replica.read((store) => store.revisionPage(revision, sub, keys(), this.#local.kept.pinFor(revision)));
     });
   }
 

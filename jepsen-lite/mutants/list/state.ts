@@ -154,6 +154,19 @@ export const stateMutants: readonly Mutant[] = [
     hint: { workloads: ['watch'], faults: ['clientsCut', 'freezeClient', 'crash'] },
   },
   {
+    name: 'watch-pays-for-neighbour',
+    layer: 'watch',
+    what: "A watch is charged for the previous values that another watch asks for: one client's `prev_kv` cancels the watches of others.",
+    patches: [
+      {
+        file: 'src/watch/large-revision.ts',
+        find: 'first.eventBytes += bytesOf(entry);\n    bytes += bytesOf(entry);',
+        replace: 'first.eventBytes += bytesOf(event);\n    bytes += bytesOf(event);',
+      },
+    ],
+    hint: { search: 'machine' },
+  },
+  {
     name: 'watch-joins-one-too-early',
     layer: 'watch',
     what: 'A watch that still needs the newest revision switches from catch-up to live events: it never gets that revision.',

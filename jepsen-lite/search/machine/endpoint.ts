@@ -11,10 +11,11 @@ import { ResponseEncoder } from '../../../src/kv/responses.js';
 import { Writes } from '../../../src/kv/writes.js';
 import { createLessor } from '../../../src/lease/lessor.js';
 import { Jobs } from '../../../src/multiraft/jobs.js';
+import { largeResultBytesMax } from '../../../src/mvcc/read/large-result.js';
 import { createRouter, Rerouting } from '../../../src/placement/routing/router.js';
 import { ClusterSpace } from '../../../src/placement/space/cluster-space.js';
 import { type CallContext, LongMessage } from '../../../src/rpc/handlers.js';
-import type { Runtime } from '../../../src/runtime/ports.js';
+import type { Logger, Runtime } from '../../../src/runtime/ports.js';
 import { createWatchHub } from '../../../src/watch/hub.js';
 import {
   isKv,
@@ -33,6 +34,8 @@ import type { LogGroup, ReplicaParts } from './log-group.js';
 export class Endpoint {
   readonly services: NodeServices;
   readonly #host: Host;
+  /** See WatchConnection. */
+  readonly #revisionBytesMax: number;
   readonly #responses: ResponseEncoder;
   readonly #reads: Reads;
   readonly #writes: Writes;
@@ -42,6 +45,13 @@ export class Endpoint {
   constructor({ self, host, dice, failed }: ReplicaParts, group: LogGroup, runtime: Runtime) {
     const router = createRouter([group]);
     const jobs = new Jobs(group, runtime, failed);
+    // The revisions here are small, so watches often get very little memory. The leader's must see all events.
+    const heapBytes = !group.leadership.isLeader && dice.chance(0.7) ? dice.scale(4_000, 100_000) : 2 ** 30;
+    const memory = { heapBytes, totalBytes: heapBytes };
+    this.#revisionBytesMax = largeResultBytesMax(memory);
+    // The model checks whether a watch had to be cancelled for lack of memory.
+    const warn: Logger['warn'] = (fields, message) =>
+      void ('cancelled' in fields || runtime.logger.warn(fields, message));
     // The read and write paths of one partition use nothing else.
     this.services = {
       clusterId: 1n,
@@ -54,7 +64,11 @@ export class Endpoint {
       space: new ClusterSpace({ router, self, runtime }),
       rerouting: new Rerouting(router, runtime) as NodeServices['rerouting'],
       lessor: createLessor({ router, runtime, jobs, minTtlSeconds: 1 }),
-      watch: createWatchHub({ router, runtime, progressIntervalMs: dice.scale(100, 10_000) }),
+      watch: createWatchHub({
+        router,
+        runtime: { ...runtime, memory, logger: { ...runtime.logger, warn } },
+        progressIntervalMs: dice.scale(100, 10_000),
+      }),
     } as NodeServices;
     startIdempotencyExpiry(router, runtime.clock, jobs);
     this.#host = host;
@@ -139,6 +153,7 @@ export class Endpoint {
     });
     this.#open.add(fail);
     return {
+      revisionBytesMax: this.#revisionBytesMax,
       send: (request) => this.#host.post(() => stream.request(request)),
       resume: () => this.#host.post(() => stream.drained()),
       close: () => this.#host.post(close),

@@ -11,7 +11,14 @@ import {
   withDrawnLimits,
 } from '../../sim/tight-limits.js';
 import { show } from '../model/difference.js';
-import { Dice, drawBusyProfile, drawContendedProfile, drawProfile, type Profile } from '../model/profile.js';
+import {
+  Dice,
+  drawBusyProfile,
+  drawContendedProfile,
+  drawProfile,
+  drawWatchedProfile,
+  type Profile,
+} from '../model/profile.js';
 import { Workload } from '../model/workload.js';
 import type { SeedResult } from '../types.js';
 import { ACTION_RATES, type Action, ReplicaPair } from './replica-pair.js';
@@ -42,7 +49,7 @@ interface SeedKind {
   limits(seed: number, dice: Dice): DrawnLimits;
 }
 
-const SHARES = { varied: 4, contended: 5, busy: 1 };
+const SHARES = { varied: 4, contended: 5, busy: 1, watched: 1 };
 const KINDS: Record<keyof typeof SHARES, SeedKind> = {
   varied: {
     steps: 15_000,
@@ -63,6 +70,11 @@ const KINDS: Record<keyof typeof SHARES, SeedKind> = {
       return { shared: {}, members: [1, 2].map(() => tightValues(SIZE_LIMITS.filter(isTight), dice)) };
     },
   },
+  watched: {
+    steps: 8_000,
+    profile: drawWatchedProfile,
+    limits: (seed) => drawLimits(seed, { members: 2, always: ['historyRevisionEventsMax', 'massDeletionKeys'] }),
+  },
   busy: {
     steps: 100_000,
     profile: drawBusyProfile,
@@ -74,7 +86,7 @@ const KINDS: Record<keyof typeof SHARES, SeedKind> = {
 const STUCK_MS = 1_000_000;
 
 export interface MachineOptions {
-  /** The length of a short run, which never has a busy profile. */
+  /** The length of a short run, which has only a varied or a contended profile. */
   readonly steps?: number;
   /** Replaces these parts of the seed's profile. */
   readonly profile?: Partial<Profile>;
@@ -84,7 +96,7 @@ export interface MachineOptions {
 
 export function runSeed(seed: number, trace?: Trace, options: MachineOptions = {}): Promise<SeedResult> {
   const dice = new Dice(seed);
-  const kind = KINDS[dice.weighted(options.steps === undefined ? SHARES : { ...SHARES, busy: 0 })];
+  const kind = KINDS[dice.weighted(options.steps === undefined ? SHARES : { ...SHARES, busy: 0, watched: 0 })];
   const { steps = kind.steps, tightLimits } = options;
   const profile = { ...kind.profile(dice), ...options.profile };
   const drawn = tightLimits ? drawLimits(seed, { members: 2, always: tightLimits }) : kind.limits(seed, dice);

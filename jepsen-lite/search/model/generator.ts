@@ -126,10 +126,12 @@ export class Generator {
     const startRevision = this.#profile.omitsNegativeStarts === true ? Math.max(0, drawn) : drawn;
     // Watches with the same range and options share their events.
     if (this.#recentWatch && dice.chance(0.4)) return { ...this.#recentWatch, startRevision };
+    // Other clients often watch the same keys with other options.
+    const { key, rangeEnd } = (dice.chance(0.3) && this.#recentWatch) || this.#watchedKeys();
     this.#recentWatch = {
       ...WatchCreateRequest.empty(),
-      ...(dice.chance(0.2) ? EVERYTHING : this.#bounds(dice.chance(0.7))),
-      ...(dice.chance(0.02) && { key: EMPTY }),
+      key: dice.chance(0.02) ? EMPTY : key,
+      rangeEnd,
       startRevision,
       filters: [FilterType.NOPUT, FilterType.NODELETE].filter(() => dice.chance(0.15)),
       prevKv: dice.chance(0.4),
@@ -138,6 +140,10 @@ export class Generator {
       watchId: dice.chance(0.2) ? dice.below(8) : 0,
     };
     return this.#recentWatch;
+  }
+
+  #watchedKeys(): Bounds {
+    return this.#dice.chance(0.2) ? EVERYTHING : this.#bounds(this.#dice.chance(0.7));
   }
 
   readonly #requests: Record<RequestKind, () => Request> = {

@@ -194,3 +194,21 @@ export function drawContendedProfile(dice: Dice): Profile {
     chances: { ...profile.chances, contendedKey: 0.9, fillLease: 1 },
   };
 }
+
+/** Many clients watch the same few keys with different options, while large values are put and deleted in bulk. */
+export function drawWatchedProfile(dice: Dice): Profile {
+  const profile = drawProfile(dice);
+  return {
+    ...profile,
+    callers: dice.scale(2, 4),
+    keys: dice.scale(10, 60),
+    folders: dice.scale(1, 2),
+    valueBytesMax: 100,
+    valuePrefix: '.'.repeat(dice.scale(300, 3_000)),
+    watchStreams: 4,
+    watchesPerStream: dice.scale(4, 10),
+    watchActionChance: 0.3,
+    weights: { ...profile.weights, putMany: 30, deleteMany: 30 },
+    chances: { ...profile.chances, wide: 0.5 },
+  };
+}

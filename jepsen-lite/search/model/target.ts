@@ -29,6 +29,8 @@ export type Metadata = Readonly<Record<string, string>>;
 export interface WatchConnection {
   /** Whether the member applies every revision itself. After a snapshot, it cannot know which watches have missed events. */
   readonly skipsNoRevision?: boolean;
+  /** The member's memory for the events of one revision, if it is known. A watch that needs more is cancelled. */
+  readonly revisionBytesMax?: number;
   send(request: rpc.WatchRequest): void;
   /** Reads again after the listener has returned false. */
   resume(): void;

@@ -4,9 +4,14 @@ import { type Event, EventType } from '../../../proto/gen/kv.js';
 import { FilterType, type WatchCreateRequest, type WatchRequest, type WatchResponse } from '../../../proto/gen/rpc.js';
 import { difference, show } from './difference.js';
 import { type Change, contains, EVERYTHING, type History, type Span, spanOf } from './history.js';
+import type { WatchConnection } from './target.js';
 import type { Timeline } from './timeline.js';
 
 const NO_WATCH = -1;
+/** An upper bound for the memory that a member needs for a version in an event, besides two copies of its key and value. */
+const VERSION_BYTES_MAX = 600;
+
+type Member = Pick<WatchConnection, 'skipsNoRevision' | 'revisionBytesMax'>;
 
 interface Watch {
   readonly request: WatchCreateRequest;
@@ -23,17 +28,16 @@ export class WatchChecker {
   /** The number of requests whose response has been checked. */
   operations = 0;
   readonly #history: History;
-  readonly #skipsNoRevision: boolean;
+  readonly #member: Member;
   /** Create requests without a checked response. Responses come in the same order. */
   readonly #creates: WatchCreateRequest[] = [];
   readonly #cancelled = new Set<number>();
   readonly #unchecked: { readonly response: WatchResponse; readonly end: number }[] = [];
   readonly #watches = new Map<number, Watch>();
 
-  /** See WatchConnection for `skipsNoRevision`. */
-  constructor(history: History, skipsNoRevision = false) {
+  constructor(history: History, member: Member = {}) {
     this.#history = history;
-    this.#skipsNoRevision = skipsNoRevision;
+    this.#member = member;
   }
 
   sent({ createRequest, cancelRequest }: WatchRequest): void {
@@ -75,6 +79,18 @@ export class WatchChecker {
     return due;
   }
 
+  /** This depends only on the watch's own keys and options, whatever other watches ask for. */
+  #fits(watch: Watch, revision: number): boolean {
+    const { revisionBytesMax } = this.#member;
+    if (revisionBytesMax === undefined || this.#history.hasGap(revision)) return false;
+    let bytes = 0;
+    for (const { kv, prevKv } of this.#due({ ...watch, next: revision }, revision)) {
+      const versions = watch.request.prevKv && prevKv ? [kv, prevKv] : [kv];
+      for (const { key, value } of versions) bytes += VERSION_BYTES_MAX + 2 * (key.length + value.length);
+    }
+    return bytes <= revisionBytesMax;
+  }
+
   #check(response: WatchResponse, mayBeCompactedAt: (revision: number) => boolean): string | undefined {
     const { watchId, events, compactRevision } = response;
     const revision = response.header?.revision ?? 0;
@@ -88,9 +104,12 @@ export class WatchChecker {
       this.#watches.delete(watchId);
       if (watch.pending.length > 0) return 'it is cancelled between two fragments';
       if (compactRevision === 0) return this.#cancelled.has(watchId) ? undefined : 'nobody has cancelled it';
-      if (this.#skipsNoRevision && watch.isQuiet && this.#due(watch, compactRevision).length === 0)
+      if (this.#member.skipsNoRevision && watch.isQuiet && this.#due(watch, compactRevision).length === 0)
         return 'it is cancelled as compacted, but has missed nothing';
-      const isLost = mayBeCompactedAt(compactRevision) || response.cancelReason.includes('too many events');
+      const isTooLarge = response.cancelReason.includes('too many events');
+      if (isTooLarge && this.#fits(watch, compactRevision - 1))
+        return 'it is cancelled, but its own events fit in memory';
+      const isLost = isTooLarge || mayBeCompactedAt(compactRevision);
       return isLost && watch.next <= compactRevision ? undefined : `revision ${watch.next} is not compacted`;
     }
     if (events.length === 0) return watch.request.progressNotify ? this.#progress(watch, revision) : 'it has no events';

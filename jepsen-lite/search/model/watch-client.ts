@@ -39,7 +39,7 @@ export class WatchClient implements WatchListener {
     this.pauseChance = generator.uses('slowWatch') ? dice.pick([0.02, 0.3, 1]) : 0;
     this.#pauseMsMax = dice.scale(1, 1_000);
     this.#connection = target.watch(this);
-    this.checker = new WatchChecker(history, this.#connection.skipsNoRevision);
+    this.checker = new WatchChecker(history, this.#connection);
   }
 
   act(): void {

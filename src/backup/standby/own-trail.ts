@@ -5,8 +5,8 @@ import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { historyAtLeader, pageAtLeader } from '../../multiraft/remote/replica-reader.js';
-import { weightOfAll } from '../../mvcc/read/history.js';
-import { pagesOf } from '../../mvcc/read/revision-page.js';
+import { pagesOf, weightOfAll } from '../../mvcc/read/history.js';
+import { WatchedKeys } from '../../mvcc/read/watched-history.js';
 import type { MvccEvent, RevisionEvents } from '../../mvcc/state-machine-types.js';
 import type { Router } from '../../placement/routing/router-types.js';
 import { Trail } from '../changes/trail.js';
@@ -69,7 +69,9 @@ async function fill(trail: Trail, upTo: number, groups: readonly GroupHandle[]):
     const parts = await history(groups, trail.revision, upTo, limits.watchCatchUpEvents);
     if (parts.length === 0) trail.add({ revision: upTo, events: [] });
     for (const { revision, events, isOmitted, group } of parts) {
-      const pages = isOmitted ? pagesOf((sub) => pageAtLeader(group, revision, sub, false)) : [events];
+      const pages = isOmitted
+        ? pagesOf((sub) => pageAtLeader(group, revision, sub, WatchedKeys.everything(false)))
+        : [events];
       for await (const page of pages) trail.add({ revision, events: page.map(changeOf) });
     }
   }

@@ -21,7 +21,7 @@ export async function stretchOf(
   return { batches, covered: coveredBy(batches, to, eventsMax) };
 }
 
-/** Like `stretchOf`, for the requested ranges and as many revisions as fit in one message. */
+/** Like `stretchOf`, for the requested ranges and as many revisions as fit in one message, or for one page. */
 export async function historyOf(
   group: GroupHandle,
   read: ReadHistory,
@@ -31,20 +31,15 @@ export async function historyOf(
     const span = watchSpan(key, rangeEnd);
     return span === undefined ? [] : { ...intervalOf(span), prevKv };
   });
+  const keys = intervals.length === 0 ? WatchedKeys.everything(read.prevKv) : new WatchedKeys(intervals);
+  if (read.isPage) {
+    const { events, nextSub } = await group.store.revisionPage(read.from, read.fromSub, keys, pin);
+    return { revisions: [wireOf({ revision: read.from, events })], nextSub };
+  }
   const { batches, covered } = await (intervals.length === 0
     ? stretchOf(group, read, pin)
-    : group.store.watchedHistory(read.from, read.to, read.eventsMax, new WatchedKeys(intervals), pin));
+    : group.store.watchedHistory(read.from, read.to, read.eventsMax, keys, pin));
   return wireHistory(batches, covered);
-}
-
-/** Reads one page of a large revision. Throws compacted. */
-export async function pageOf(
-  { store }: GroupHandle,
-  { from, fromSub, prevKv }: ReadHistory,
-  pin: HistoryPin | undefined,
-): Promise<HistoryInit> {
-  const { events, nextSub } = await store.revisionPage(from, fromSub, prevKv, pin);
-  return { revisions: [wireOf({ revision: from, events })], nextSub };
 }
 
 /** Encodes as much of `all` as fits in one message. `all` is complete up to revision `covered`. */

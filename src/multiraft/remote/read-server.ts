@@ -32,7 +32,7 @@ import { hasSwitchedOver, isDemoted, mayHaveSwitchedOver } from '../switched-ove
 import { packNumbers, unpackNumbers } from '../transport/wire.js';
 import { FollowServer } from './follow-server.js';
 import { serveGets } from './get-server.js';
-import { historyOf, pageOf, sizeOf } from './history-response.js';
+import { historyOf, sizeOf } from './history-response.js';
 import { readSharing } from './read-sharing.js';
 import { attachmentsIn, leaseIdsIn, type ReadAnswer, readNow } from './replica-reader.js';
 import { atLeader, fromOneReplica, ReplicaView } from './replica-view.js';
@@ -98,8 +98,7 @@ export class ReadServer {
     serve(PeerMethod.readHistory, async (body) => {
       const request = ReadHistory.decode(body);
       await this.#reach(request.to);
-      const read = request.isPage ? pageOf : historyOf;
-      return History.encode(await read(group, request, kept.pinFor(request.from)));
+      return History.encode(await historyOf(group, request, kept.pinFor(request.from)));
     });
     for (const method of [PeerMethod.hashKv, PeerMethod.hashKeys]) {
       serve(method, async (body) => {

@@ -6,6 +6,7 @@ import {
   LeaseKeys,
   RangePart,
   ReadHistory,
+  type ReadHistoryInit,
   ReadRange,
   type WatchedRangeInit,
   type RevisionEvents as WireEvents,
@@ -257,32 +258,40 @@ export async function historyAtLeader(
   return found;
 }
 
-/** Like MvccStore.watchedHistory, but reads from the leader. The result may also have the events of other keys. */
+/** The response may also have the events of other keys, and previous versions that `keys` does not ask for. */
+async function readAtLeader(
+  group: GroupHandle,
+  read: ReadHistoryInit,
+  { all, withPrevious }: WatchedKeys,
+): Promise<History> {
+  const wireOf = (intervals: readonly Interval[], prevKv: boolean): WatchedRangeInit[] =>
+    intervals.map(({ start, end }) => ({ ...rangeOf({ key: start, end }), prevKv }));
+  const bytes = [...all, ...withPrevious].reduce((sum, interval) => sum + rangeBytes(interval), 0);
+  const ranges = bytes > limits.watchCatchUpRangeBytesMax ? [] : [...wireOf(all, false), ...wireOf(withPrevious, true)];
+  const body = ReadHistory.encode({ ...read, prevKv: withPrevious.length > 0, omitsLarge: true, ranges });
+  return History.decode(await group.callLeader(PeerMethod.readHistory, body));
+}
+
+/** Like MvccStore.watchedHistory, but reads from the leader. */
 export async function watchedHistoryAtLeader(
   group: GroupHandle,
   from: number,
   to: number,
   eventsMax: number,
-  { all, withPrevious }: WatchedKeys,
+  keys: WatchedKeys,
 ): Promise<Stretch> {
-  const wireOf = (intervals: readonly Interval[], prevKv: boolean): WatchedRangeInit[] =>
-    intervals.map(({ start, end }) => ({ ...rangeOf({ key: start, end }), prevKv }));
-  const bytes = [...all, ...withPrevious].reduce((sum, interval) => sum + rangeBytes(interval), 0);
-  const ranges = bytes > limits.watchCatchUpRangeBytesMax ? [] : [...wireOf(all, false), ...wireOf(withPrevious, true)];
-  const body = ReadHistory.encode({ from, to, eventsMax, prevKv: withPrevious.length > 0, omitsLarge: true, ranges });
-  const { revisions, covered } = History.decode(await group.callLeader(PeerMethod.readHistory, body));
+  const { revisions, covered } = await readAtLeader(group, { from, to, eventsMax }, keys);
   return { batches: revisions.map(eventsOf), covered };
 }
 
 /** Like MvccStore.revisionPage, but reads from the leader. */
 export async function pageAtLeader(
   group: GroupHandle,
-  revision: number,
+  from: number,
   fromSub: number,
-  prevKv: boolean,
+  keys: WatchedKeys,
 ): Promise<RevisionPage> {
-  const body = ReadHistory.encode({ from: revision, to: revision, eventsMax: 1, prevKv, isPage: true, fromSub });
-  const { revisions, nextSub } = History.decode(await group.callLeader(PeerMethod.readHistory, body));
+  const { revisions, nextSub } = await readAtLeader(group, { from, to: from, isPage: true, fromSub }, keys);
   return { events: revisions.flatMap((one) => eventsOf(one).events), nextSub };
 }
 

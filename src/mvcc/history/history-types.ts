@@ -41,9 +41,9 @@ export interface Rewound {
 /** Selects the changes of a scan before they are decoded. It also sees their neighbours outside the scanned revisions. */
 export interface ChangeFilter {
   /** Called in order. `name` is the change's key, and `bytes` its uncompressed size. */
-  accepts(revision: number, name: string, bytes: number): boolean;
-  /** Whether to read blocks that begin at `revision` and whose keys all start with one of `prefixes`. */
-  mayAccept(revision: number, prefixes: readonly string[]): boolean;
+  accepts(at: Position, name: string, bytes: number): boolean;
+  /** Whether to read blocks that begin at `first` and whose keys all start with one of `prefixes`. */
+  mayAccept(first: Position, prefixes: readonly string[]): boolean;
   /** Whether it accepts no further change. */
   readonly hasEnded: boolean;
 }

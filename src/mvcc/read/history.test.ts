@@ -7,6 +7,7 @@ import { Block } from '../history/segments/block.js';
 import { CommandKind } from '../state-machine-types.js';
 import { stateAt } from '../state-transfer.js';
 import { weightOfAll } from './history.js';
+import { WatchedKeys } from './watched-history.js';
 
 const VALUE_BYTES = 100_000;
 
@@ -105,11 +106,13 @@ it('a pin keeps history readable below later compactions, and delays only their 
     '3 4',
     '4 5',
   ]);
-  expect(String((await store.revisionPage(3, 0, true, older)).events[0]?.prev?.value)).toBe('2');
+  expect(String((await store.revisionPage(3, 0, WatchedKeys.everything(true), older)).events[0]?.prev?.value)).toBe(
+    '2',
+  );
   await expect(store.history(3, 5, 99, true)).rejects.toThrow('compacted');
   await expect(store.history(3, 5, 99, true, true, newer)).rejects.toThrow('compacted');
   older.release();
-  await expect(store.revisionPage(3, 0, true, older)).rejects.toThrow('compacted');
+  await expect(store.revisionPage(3, 0, WatchedKeys.everything(true), older)).rejects.toThrow('compacted');
   // A replica with watches always has a pin at its compaction revision. The removal must not wait for that one.
   await (response.kind === 'compact' ? response.physical : expect.unreachable());
   expect(newer.isValid).toBe(true);

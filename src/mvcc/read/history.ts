@@ -3,10 +3,10 @@
 import { crc32 } from '../../checksum.js';
 import { limits } from '../../limits.js';
 import { encodeChange } from '../format/state-records.js';
-import type { ChangeFilter, HistoryReader, StoredChange } from '../history/history-types.js';
+import type { ChangeFilter, HistoryReader, Position, StoredChange } from '../history/history-types.js';
 import { resolve } from '../history/resolve.js';
 import type { StateView } from '../state/state-view.js';
-import type { MvccEvent, RevisionEvents } from '../state-machine-types.js';
+import type { MvccEvent, RevisionEvents, RevisionPage } from '../state-machine-types.js';
 import { scanAt } from './scan.js';
 
 /** Whether events include their previous versions: all, none, or those of the keys that a function accepts. */
@@ -16,6 +16,28 @@ type WithPrevious = boolean | ((key: Uint8Array) => boolean);
 export interface Stretch {
   readonly batches: readonly RevisionEvents[];
   readonly covered: number;
+}
+
+/** Events of one revision. `nextSub` is set if the read has ended inside it. */
+type ReadEvents = RevisionEvents & Partial<RevisionPage>;
+
+/** A stretch whose last revision may be incomplete. */
+export interface CutStretch extends Stretch {
+  readonly batches: readonly ReadEvents[];
+}
+
+/** For a caller that needs whole revisions. */
+export const omitIfCut = (batch: ReadEvents): RevisionEvents =>
+  batch.nextSub === undefined ? batch : { revision: batch.revision, events: [], isOmitted: true };
+
+/** Yields the events of all pages that `read` returns, given the sub-revision at which each starts. */
+export async function* pagesOf(read: (sub: number) => Promise<RevisionPage>): AsyncGenerator<readonly MvccEvent[]> {
+  let sub = 0;
+  do {
+    const page = await read(sub);
+    yield page.events;
+    sub = page.nextSub;
+  } while (sub > 0);
 }
 
 /** How much an event counts toward `eventsMax`. Large events count as several. */
@@ -42,11 +64,11 @@ export const coveredBy = (all: readonly RevisionEvents[], to: number, eventsMax:
  * Yields the events of consecutive changes, in batches of bounded size. Moved keys have none. An event includes its
  * previous version if the revision before the event is at least `prevFrom`, and `prevKv` asks for it.
  */
-export async function* eventsOf(
+async function* eventsOf(
   history: HistoryReader,
   changes: readonly StoredChange[],
   prevKv: WithPrevious,
-  prevFrom = 0,
+  prevFrom: number,
 ): AsyncGenerator<MvccEvent[]> {
   const searches = changes.flatMap((change) => {
     const revision = change.revision - 1;
@@ -59,23 +81,23 @@ export async function* eventsOf(
 }
 
 /**
- * Reads whole revisions of [from, to], up to about `eventsMax` events; large events count as several. `prevFrom` is the
- * compaction revision, as in `eventsOf`. See MvccReads.history for `omitsLarge`.
+ * Reads from `from` to the end of revision `to`, up to about `eventsMax` events; large events count as several. `prevFrom` is
+ * the compaction revision, as in `eventsOf`. Only with `cutsLarge` may the read end inside a revision.
  */
 export async function readHistory(
   history: HistoryReader,
-  from: number,
+  from: Position,
   to: number,
   eventsMax: number,
   prevKv: WithPrevious,
   prevFrom: number,
-  omitsLarge = false,
+  cutsLarge: boolean,
   filter?: ChangeFilter,
-): Promise<RevisionEvents[]> {
+): Promise<ReadEvents[]> {
   const out: { revision: number; events: MvccEvent[] }[] = [];
   let [total, totalBefore] = [0, 0];
   const countMax = Math.min(limits.rangeBatchKeys, eventsMax + 1);
-  for await (const changes of history.scan({ revision: from, sub: 0 }, to, countMax, filter)) {
+  for await (const changes of history.scan(from, to, countMax, filter)) {
     for await (const events of eventsOf(history, changes, prevKv, prevFrom)) {
       for (const event of events) {
         const revision = event.kv.modRevision;
@@ -86,12 +108,12 @@ export async function readHistory(
           last = { revision, events: [] };
           out.push(last);
         }
-        if (omitsLarge && total - totalBefore >= limits.historyRevisionEventsMax) {
-          // Rare branch: a large revision is left out of a history read
-          return [...out.slice(0, -1), { revision, events: [], isOmitted: true }];
-        }
         last.events.push(event);
         total += weightOf(event);
+        if (cutsLarge && total - totalBefore >= limits.historyRevisionEventsMax && last.events.length > 1) {
+          // Rare branch: a large revision is left out of a history read
+          return [...out.slice(0, -1), { ...last, nextSub: event.sub + 1 }];
+        }
       }
     }
   }

@@ -7,6 +7,7 @@ import type { AlarmMember, AlarmType, RangeRequest, RangeResponse } from '../../
 import { EMPTY } from '../../../proto/wire.js';
 import { toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
+import { limits } from '../../limits.js';
 import type { ConfState } from '../../raft/raft-types.js';
 import type { GroupState } from '../../storage/storage-types.js';
 import { hasFilters, shapeRange, valuesRead, versionsRead, withRevision } from '../eval/range-response.js';
@@ -14,7 +15,7 @@ import type { Scan } from '../eval/scan.js';
 import type { Interval } from '../format/key-range.js';
 import { isEmptyRange, isKeyWithin, isSingle, mergeIntervals } from '../format/key-range.js';
 import type { Current } from '../format/state-records.js';
-import type { HistoryReader } from '../history/history-types.js';
+import type { HistoryReader, Position } from '../history/history-types.js';
 import type { MvccOptions } from '../options.js';
 import { Memory } from '../state/memory.js';
 import type { SharedRanges } from '../state/shared-ranges.js';
@@ -39,10 +40,9 @@ import type { TimeTableView } from '../tables/time-table.js';
 import type { TxnTableView } from '../tables/txn-table.js';
 import type { UserTableView } from '../tables/user-table.js';
 import { keyValuesOf, readNewest, readPast } from './command-reads.js';
-import { hashState, readHistory, type Stretch } from './history.js';
+import { type CutStretch, hashState, omitIfCut, readHistory, type Stretch } from './history.js';
 import { PageCounts } from './page-counts.js';
 import { HistoryPin, rangeIn, rangeUndone } from './pinned-history.js';
-import { readRevisionPage } from './revision-page.js';
 import { readWatchedHistory, type WatchedKeys } from './watched-history.js';
 
 export class MvccReads {
@@ -422,9 +422,10 @@ export class MvccReads {
     pin?: HistoryPin,
   ): Promise<RevisionEvents[]> {
     const last = Math.min(to, this.revision);
-    return this.#readHistory(from, last, pin, (history, compactRevision) =>
-      readHistory(history, from, last, eventsMax, prevKv, compactRevision, omitsLarge),
+    const found = await this.#readHistory(from, last, pin, (history, compactRevision) =>
+      readHistory(history, { revision: from, sub: 0 }, last, eventsMax, prevKv, compactRevision, omitsLarge),
     );
+    return found.map(omitIfCut);
   }
 
   /**
@@ -432,24 +433,28 @@ export class MvccReads {
    * ends before an unfinished mass deletion of such keys. The read waits only for one at `from`.
    */
   watchedHistory(from: number, to: number, eventsMax: number, keys: WatchedKeys, pin?: HistoryPin): Promise<Stretch> {
-    const read = (history: HistoryReader, compactRevision: number): Promise<Stretch> => {
-      const unswept = this.memory.deletions.firstIn(from, to, keys.all);
+    const read = this.#watched({ revision: from, sub: 0 }, to, eventsMax, keys, pin);
+    return read.then(({ batches, covered }) => ({ batches: batches.map(omitIfCut), covered }));
+  }
+
+  /** Like `watchedHistory`, for the next events of an omitted revision, starting at sub-revision `sub`. */
+  async revisionPage(revision: number, sub: number, keys: WatchedKeys, pin?: HistoryPin): Promise<RevisionPage> {
+    const { batches } = await this.#watched({ revision, sub }, revision, limits.rangeBatchKeys, keys, pin);
+    return { events: [], nextSub: 0, ...batches[0] };
+  }
+
+  #watched(from: Position, to: number, eventsMax: number, keys: WatchedKeys, pin?: HistoryPin): Promise<CutStretch> {
+    const read = (history: HistoryReader, compactRevision: number): Promise<CutStretch> => {
+      const unswept = this.memory.deletions.firstIn(from.revision, to, keys.all);
       const last = unswept === undefined ? to : unswept.record.revision - 1;
       return readWatchedHistory(history, from, last, eventsMax, keys, compactRevision, this);
     };
-    return this.#readHistory(from, from, pin, read, keys.all);
+    return this.#readHistory(from.revision, from.revision, pin, read, keys.all);
   }
 
   /** The sweep for which `watchedHistory` would wait, if it read these keys from `revision` on. */
   sweepAt(revision: number, keys: Interval): Promise<void> | undefined {
     return this.memory.deletions.firstIn(revision, revision, [keys])?.swept;
-  }
-
-  /** Returns the next events of one revision, starting at sub-revision `fromSub`. Throws `compacted`, like `history`. */
-  revisionPage(revision: number, fromSub: number, prevKv: boolean, pin?: HistoryPin): Promise<RevisionPage> {
-    return this.#readHistory(revision, revision, pin, (history, compactRevision) =>
-      readRevisionPage(history, revision, fromSub, prevKv && revision > compactRevision),
-    );
   }
 
   /** Runs `read` on a history that has all changes of [from, to], or at least those of `keys`. */

@@ -5,6 +5,7 @@ import { seeded } from '../../../test/support/fakes/scheduler.js';
 import { limits } from '../../limits.js';
 import { Block } from '../history/segments/block.js';
 import { CommandKind, type MvccEvent } from '../state-machine-types.js';
+import { pagesOf } from './history.js';
 import { type WatchedInterval, WatchedKeys } from './watched-history.js';
 
 const KEYS = ['a', 'aa', 'ab', 'b', 'ba', 'baa', 'c', 'd'];
@@ -96,5 +97,10 @@ it.each([1, 2, 3, 4, 5])('equals the filtered history, wherever a read ends (see
     expect(batches.flatMap(({ events }) => events.map(shown))).toEqual(
       all.flatMap(({ events }) => selected(events, intervals)),
     );
+    const paged: MvccEvent[] = [];
+    for await (const page of pagesOf((sub) => store.revisionPage(from, sub, new WatchedKeys(intervals))))
+      paged.push(...page);
+    const [whole] = await store.history(from, from, 1e9, true);
+    expect(paged.map(shown)).toEqual(selected(whole?.events ?? [], intervals));
   }
 });

@@ -6,7 +6,8 @@ import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { ReplicaView } from '../../multiraft/remote/replica-view.js';
 import { changeBytes } from '../../mvcc/format/state-records.js';
-import { pagesOf } from '../../mvcc/read/revision-page.js';
+import { pagesOf } from '../../mvcc/read/history.js';
+import { WatchedKeys } from '../../mvcc/read/watched-history.js';
 import type { RevisionEvents } from '../../mvcc/state-machine-types.js';
 
 /**
@@ -100,7 +101,8 @@ export class HistoryUsage {
         };
         for (const whole of page) {
           const { revision, isOmitted } = whole;
-          const read = (sub: number) => replica.read((store) => store.revisionPage(revision, sub, false));
+          const read = (sub: number) =>
+            replica.read((store) => store.revisionPage(revision, sub, WatchedKeys.everything(false)));
           if (isOmitted) for await (const events of pagesOf(read)) count({ revision, events });
           else count(whole);
         }

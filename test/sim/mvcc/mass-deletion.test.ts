@@ -190,6 +190,26 @@ describe.each([
     expect(new Set(eventsIn(distinct).map(({ events }) => events[0]?.kv)).size).toBe(3);
   });
 
+  it("charges a watch for its own events, and not for a neighbour's previous values", async () => {
+    const { cluster, world, wait, client } = await scene(size, partitions);
+    const value = Buffer.alloc(2_000, 'v');
+    for (const key of KEYS) await wait(client.call(KVService.put, { key: Buffer.from(key), value }, 'once'));
+    Object.assign(limits, { memoryBudgetBytesDefaultMax: 40_000 });
+    const { watch } = cluster.node('n1')?.services ?? expect.unreachable();
+    const [wide, narrow, plain] = [new WatchClient(watch), new WatchClient(watch), new WatchClient(watch)];
+    const { header } = await wait(client.call(KVService.deleteRange, JOBS, 'once'));
+    const startRevision = header?.revision ?? 0;
+    narrow.create('jobs/07', { startRevision, prevKv: true });
+    plain.create('jobs/', { end: 'jobs0', startRevision });
+    wide.create('jobs/', { end: 'jobs0', startRevision, prevKv: true });
+    await world.until('the watches end', WAIT_MS, () => [wide, narrow, plain].every((one) => one.received.length > 1));
+    expect(wide.received[1]?.cancelReason).toContain('too many events');
+    expect(narrow.received[1]?.events.map(({ prevKv }) => prevKv?.value.length)).toEqual([2_000]);
+    expect(plain.received[1]?.events.map(({ kv, prevKv }) => [String(kv?.key), prevKv])).toEqual(
+      KEYS.map((key) => [key, undefined]),
+    );
+  });
+
   it('refuses previous keys and watchers that need more memory than there is, and serves the others', async () => {
     const { wait, client, watch, finish } = await scene(size, partitions);
     Object.assign(limits, { memoryBudgetBytesDefaultMax: 5_000 });

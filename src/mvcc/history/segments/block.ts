@@ -106,7 +106,7 @@ export class Block {
     const changes: StoredChange[] = [];
     for (let at = 0, size = 0; at < bytes.length; at += size) {
       size = bytes.readUInt32LE(at);
-      if (filter?.accepts(bytes.readDoubleLE(at + 4), nameOfChange(bytes, at + HEAD_BYTES), size) !== false)
+      if (filter?.accepts(this.#positionAt(at), nameOfChange(bytes, at + HEAD_BYTES), size) !== false)
         changes.push(this.#decode(at));
     }
     return changes;
@@ -120,6 +120,10 @@ export class Block {
       if (previous !== undefined && previous.revision <= revision && revision < bytes.readDoubleLE(at + 4))
         visit(nameOfChange(bytes, at + HEAD_BYTES), previous);
     }
+  }
+
+  #positionAt(at: number): Position {
+    return { revision: this.#bytes.readDoubleLE(at + 4), sub: this.#bytes.readUInt32LE(at + 12) };
   }
 
   #decode(at: number): StoredChange {

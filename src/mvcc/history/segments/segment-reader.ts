@@ -54,7 +54,7 @@ export async function* scanSegment(
   const read = blockReader(segment, disk, unused);
   for (let number = segment.blockOf(from); number < segment.blocks; ) {
     const span = filter && segment.summary.spanOf(number);
-    if (span !== undefined && !filter?.mayAccept(segment.firstOfBlock(number).revision, span.prefixes)) {
+    if (span !== undefined && !filter?.mayAccept(segment.firstOfBlock(number), span.prefixes)) {
       number = span.end;
       continue;
     }
