@@ -12,7 +12,7 @@ import { encodeCommand } from './format/command.js';
 import { Tag } from './format/state-records.js';
 import { KeyIndex } from './state/key-index.js';
 import { openMvcc } from './state-machine.js';
-import { CommandKind, type MvccEvent, previousOf, prevValueBytes } from './state-machine-types.js';
+import { CommandKind, type MvccEvent, previousOf, replacedValueBytes } from './state-machine-types.js';
 
 (limits as { mvccCacheBytesMax: number }).mvccCacheBytesMax = 64 * 1024;
 
@@ -105,7 +105,7 @@ it('a plain put reads the record of its key, and the old value only if a listene
   replica.store.onEvents((all) => events.push(...all.events));
   await replica.run(CommandKind.put, PutRequest.encode({ key, value }));
   const [event] = events as [MvccEvent];
-  expect([reads(), replica.state.files.blocksRead, prevValueBytes(event)]).toEqual([1, 0, OLD.length]);
+  expect([reads(), replica.state.files.blocksRead, replacedValueBytes(event)]).toEqual([1, 0, OLD.length]);
   expect(previousOf(event)).toMatchObject(was);
   expect(replica.state.files.blocksRead).toBe(1);
 });

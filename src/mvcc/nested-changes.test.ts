@@ -1,7 +1,6 @@
-// Tests a key that is put and deleted in one transaction, by sibling nested transactions. request-checks.ts rejects
-// such requests, but etcd 3.4 accepts them, and so did earlier releases, whose logs must still apply.
+// Tests a key that is put and deleted in one transaction, by sibling nested transactions.
 
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import {
   CompactionRequest,
   LeaseGrantRequest,
@@ -10,6 +9,7 @@ import {
   TxnRequest,
 } from '../../proto/gen/rpc.js';
 import { Replica } from '../../test/support/fakes/replica.js';
+import { limits } from '../limits.js';
 import { CommandKind, type MvccEvent } from './state-machine-types.js';
 
 const KEY = Buffer.from('k');
@@ -50,6 +50,23 @@ describe('a key that is put and deleted in one transaction', () => {
     }
   });
 
+  it('does not make a large deletion hold its other keys in memory', async () => {
+    const { massDeletionKeys } = limits;
+    onTestFinished(() => void Object.assign(limits, { massDeletionKeys }));
+    Object.assign(limits, { massDeletionKeys: 1 });
+    const replica = await open();
+    const { store } = replica;
+    const success = [...'ijlm'].map((name) => ({ requestPut: { key: Buffer.from(name) } }));
+    await replica.run(CommandKind.txn, TxnRequest.encode({ success }));
+    const listed: string[] = [];
+    store.onEvents(({ events }) => listed.push(events.map(({ kv }) => kv.key).join('')));
+    const all = { key: Buffer.from('a'), rangeEnd: Buffer.from('z') };
+    await replica.run(CommandKind.txn, nested({ requestPut: { key: KEY } }, { requestDeleteRange: all }));
+    const [{ events = [] } = {}] = await store.history(3, 3, 99, false);
+    expect(events.map(({ type, kv }) => `${type === 'put' ? '+' : '-'}${kv.key}`).join('')).toBe('+k-i-j-k-l-m');
+    expect(listed).toEqual(['kk', 'ij', 'lm']);
+  });
+
   it('has the same events in history as listeners received, and leaves no history after a compaction', async () => {
     const replica = await open();
     const { store } = replica;
@@ -59,14 +76,15 @@ describe('a key that is put and deleted in one transaction', () => {
     await replica.run(CommandKind.txn, COMES_AND_GOES);
     const at = store.revision;
     const told = async (): Promise<unknown> => (await store.history(at, at, 10, true))[0]?.events;
-    expect(await told()).toEqual(announced[1]);
+    expect(await told()).toEqual(announced[1]?.map((event) => ({ ...event, replaced: undefined })));
+    expect(announced[1]?.map(({ replaced }) => replaced?.value.toString())).toEqual([undefined, 'new']);
     expect(announced[1]?.map(({ prev }) => prev?.value.toString())).toEqual(['old', 'old']);
     const compact = async (revision: number): Promise<void> => {
       const { response } = await replica.run(CommandKind.compact, CompactionRequest.encode({ revision }));
       if (response.kind === 'compact') await response.physical;
     };
     await compact(at);
-    expect(await told()).toEqual(announced[1]?.map((event) => ({ ...event, prev: undefined })));
+    expect(await told()).toEqual(announced[1]?.map((event) => ({ ...event, prev: undefined, replaced: undefined })));
     await replica.run(CommandKind.put, put('next'));
     await compact(at + 1);
     const { sizeBytes } = store;

@@ -242,7 +242,7 @@ interface Placed {
   readonly kv: Pick<KeyValue, 'key'>;
 }
 
-/** One change; `prev` is the version before it, if there was one and it is not compacted away. */
+/** One change. As in etcd, `prev` is the version before its revision, unless the change creates the key or that is compacted. */
 export interface MvccEvent {
   readonly type: 'put' | 'delete';
   /** Sub-revision: the change's position within its revision, counting changes in other partitions. */
@@ -250,7 +250,9 @@ export interface MvccEvent {
   /** For a delete: key and modRevision only. */
   readonly kv: KeyValue;
   readonly prev: KeyValue | undefined;
-  /** Set if `prev` comes without its value, which was not in memory. Use `prevValueBytes` and `previousOf`. */
+  /** Only for `onEvents` listeners: set if the event deletes a version that its own revision has put. */
+  readonly replaced?: KeyValue;
+  /** Set if `prev` comes without its value, which was not in memory. Use `replacedValueBytes` and `previousOf`. */
   readonly prevBytes?: number;
   /** Set with `prevBytes`, except in a part of a mass deletion. */
   readonly readPrev?: () => KeyValue | undefined;
@@ -268,7 +270,8 @@ export const previousOf = ({ prev, readPrev }: MvccEvent): KeyValue | undefined 
 export const hasLostPrevious = ({ events }: RevisionEvents): boolean => events.some(({ isPrevLost }) => isPrevLost?.());
 
 /** The length of the value that an event replaced; 0 if there was none. */
-export const prevValueBytes = ({ prev, prevBytes }: MvccEvent): number => prevBytes ?? prev?.value.length ?? 0;
+export const replacedValueBytes = ({ prev, replaced = prev, prevBytes }: MvccEvent): number =>
+  prevBytes ?? replaced?.value.length ?? 0;
 
 /** All events of one revision, in order of their sub-revisions. */
 export interface RevisionEvents {

@@ -9,9 +9,9 @@ import { fromName, toName } from '../bytes.js';
 import { errors, RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import { ChangedKeys } from '../mvcc/eval/changed-keys.js';
-import { evaluateTxn, finish } from '../mvcc/eval/evaluate.js';
+import { finish } from '../mvcc/eval/evaluate.js';
 import { CappedRanges } from '../mvcc/eval/range-collector.js';
-import { hasOverlappingWrites, spansOf } from '../mvcc/eval/request-checks.js';
+import { spansOf } from '../mvcc/eval/request-checks.js';
 import { ResponseReads } from '../mvcc/eval/response-reads.js';
 import { type Changed, Overlay, type Scan, type Visit } from '../mvcc/eval/scan.js';
 import { type BaseState, WriteTxn } from '../mvcc/eval/write-txn.js';
@@ -108,7 +108,7 @@ export class Evaluation {
     // Keys are listed while they are few, because a transaction with ranges needs a batch of its own.
     return this.#run(request, revision, limits.massDeletionKeys).catch((error: unknown) => {
       if (!errors.txnTooLarge.is(error)) throw error;
-      return this.#run(request, revision, Number.POSITIVE_INFINITY, !hasOverlappingWrites(request));
+      return this.#run(request, revision, Number.POSITIVE_INFINITY, true);
     });
   }
 
@@ -121,7 +121,7 @@ export class Evaluation {
     // left to the member that responds, and the response then needs space for the reads that are never deferred.
     const readBytesMax = limits.txnResponseBytesMax / (withRanges ? 2 : 1);
     txn.reads = new ResponseReads(new CappedRanges(readBytesMax, 4 * limits.txnResponseBytesMax));
-    const evaluation = evaluateTxn(txn, request);
+    const evaluation = txn.evaluate(request);
     const response = await finish(evaluation, evaluation.next(), (scan) => this.#scan(scan, listedKeysMax));
     if (txn.reads.hasDeferred && txn.deferred.length === 0) throw errors.txnTooLarge();
     const changes = changesOf(txn, blocks, this.#partitions);

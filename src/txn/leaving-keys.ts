@@ -12,7 +12,7 @@ import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { spansOf } from '../mvcc/eval/request-checks.js';
 import { rangeContains } from '../mvcc/format/key-range.js';
-import { CommandKind, type MvccEvent, prevValueBytes, type RevisionEvents } from '../mvcc/state-machine-types.js';
+import { CommandKind, type MvccEvent, type RevisionEvents, replacedValueBytes } from '../mvcc/state-machine-types.js';
 import type { IdempotencyRecordPage } from '../mvcc/tables/idempotency-table.js';
 import { checkStamp, stampOf } from '../mvcc/tables/routing-stamp.js';
 import { nameIn } from '../mvcc/tables/txn-table.js';
@@ -117,10 +117,10 @@ export class LeavingKeys {
   }
 
   #weigh({ view, ranges }: Move, event: MvccEvent): void {
-    const { type, kv, prev } = event;
+    const { type, kv, prev, replaced = prev } = event;
     if (!isAmong(ranges, kv.key)) return;
     const growth = (cost: (kv: KeyValue, valueBytes?: number) => number): number =>
-      (type === 'put' ? cost(kv) : 0) - (prev === undefined ? 0 : cost(prev, prevValueBytes(event)));
+      (type === 'put' ? cost(kv) : 0) - (replaced === undefined ? 0 : cost(replaced, replacedValueBytes(event)));
     if (view.next.partitionOf(kv.key) === this.#group.id) this.#scanExtra += Math.max(0, growth(scanCostOf));
     else this.#grownBytes += growth(weightOf);
   }

@@ -204,6 +204,9 @@ const txns: readonly Step[] = [
   txn('duplicates in two nested ones', {
     success: [nested({ success: [putOp('dup')] }), nested({ failure: [putOp('dup')] })],
   }),
+  txn('nested put, nested delete', { success: [nested({ success: [putOp('x')] }), nested({ success: [del('x')] })] }),
+  txn('nested delete, nested put', { success: [nested({ success: [del('x')] }), nested({ success: [putOp('x')] })] }),
+  txn('a put between deletes up to the last key', { success: [del('zz', '\0'), putOp('zz/1'), del('zz', '\0')] }),
   txn('reads see earlier writes', { success: [putOp('seen'), { requestRange: { key: b('seen') } }, del('seen')] }),
   txn('nested compares are evaluated first', {
     success: [

@@ -68,8 +68,8 @@ export const segmentsMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/mvcc/history/segments/segment-history.ts',
-        find: 'if (isAnchor(change)) putAnchor(',
-        replace: 'if (kv.version > 0 && isAnchor(change)) putAnchor(',
+        find: 'if (isAnchor(change) && !mayLackLink) putAnchor(',
+        replace: 'if (kv.version > 0 && isAnchor(change) && !mayLackLink) putAnchor(',
       },
     ],
     hint: { workloads: ['restore'], faults: ['delay'] },

@@ -130,7 +130,7 @@ export class Checker {
     const seesCompactions = isLinearizable && this.#isOnePartition && model.oldestRead < revision;
     if (seesCompactions && this.#timeline.mustBeCompactedAt(model.oldestRead + 1, call)) return 'expected compacted';
     const events = this.#history.between(base + 1, revision)[0]?.changes ?? [];
-    return difference({ response, events }, { response: model.response, events: [...model.changes.values()] });
+    return difference({ response, events }, { response: model.response, events: model.changes });
   }
 
   /** C1: without the sequencer, the header of a read may precede writes to other partitions. Its data may not. */
@@ -276,11 +276,7 @@ export class Checker {
       if (write.floor >= revision || tried.has(write) || !write.writes.some(({ span }) => contains(span, name)))
         continue;
       const model = new Evaluation(this.#history, revision - 1, write.op);
-      if (
-        model.refusals.length > 0 ||
-        model.changes.size !== changes.length ||
-        difference(changes, [...model.changes.values()])
-      )
+      if (model.refusals.length > 0 || model.changes.length !== changes.length || difference(changes, model.changes))
         continue;
       tried.add(write);
       if (write.explains !== undefined && !this.#assign(write.explains, tried)) continue;

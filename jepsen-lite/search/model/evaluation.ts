@@ -75,14 +75,16 @@ function rangeResponse(r: RangeRequest, all: readonly KeyValue[]): object {
 export class Evaluation {
   /** The expected fields of the ResponseOp. */
   readonly response: object;
-  /** In order, at revision `base + 1`. A valid request changes a key at most once. */
-  readonly changes = new Map<string, Change>();
+  /** In order, at revision `base + 1`. */
+  readonly changes: Change[] = [];
   /** If there are any, the request must fail. */
   readonly refusals: Refusal[] = [];
   /** The leases that must exist for the request to succeed. */
   readonly leases = new Set<bigint>();
   /** The oldest revision that the request names, which must not be compacted. */
   oldestRead = Number.POSITIVE_INFINITY;
+  /** The last change of each key. */
+  readonly #latest = new Map<string, Change>();
   readonly #history: History;
   readonly #base: number;
   readonly #hasHeaders: boolean;
@@ -96,7 +98,7 @@ export class Evaluation {
   }
 
   get #revision(): number {
-    return this.#base + Math.sign(this.changes.size);
+    return this.#base + Math.sign(this.changes.length);
   }
 
   #run(op: RequestOp): object {
@@ -126,11 +128,21 @@ export class Evaluation {
   /** The keys of a span after the operations so far. */
   #current(span: Span): KeyValue[] {
     const before = this.#history.range(span, this.#base);
-    const changes = [...this.changes.values()].filter(({ name }) => contains(span, name));
+    const changes = [...this.#latest.values()].filter(({ name }) => contains(span, name));
     if (changes.length === 0) return before;
-    const replaced = new Set(changes.map(({ prevKv }) => prevKv));
     const puts = changes.filter(({ type }) => type === EventType.PUT).map(({ kv }) => kv);
-    return [...before.filter((kv) => !replaced.has(kv)), ...puts].sort((a, b) => order(a.key, b.key));
+    return [...before.filter(({ key }) => !this.#latest.has(toName(key))), ...puts].sort((a, b) => order(a.key, b.key));
+  }
+
+  #get(name: string): KeyValue | undefined {
+    const change = this.#latest.get(name);
+    if (change === undefined) return this.#history.get(name, this.#base);
+    return change.type === EventType.PUT ? change.kv : undefined;
+  }
+
+  #change(change: Change): void {
+    this.changes.push(change);
+    this.#latest.set(change.name, change);
   }
 
   #range(r: RangeRequest): object {
@@ -142,7 +154,7 @@ export class Evaluation {
 
   #put(r: PutRequest): object {
     const name = toName(r.key);
-    const prevKv = this.#history.get(name, this.#base);
+    const prevKv = this.#get(name);
     if (prevKv === undefined && (r.ignoreValue || r.ignoreLease)) this.refusals.push('keyNotFound');
     const old = prevKv ?? MISSING;
     const kv = {
@@ -154,21 +166,19 @@ export class Evaluation {
       lease: r.ignoreLease ? old.lease : r.lease,
     };
     if (kv.lease !== 0n) this.leases.add(kv.lease);
-    this.changes.set(name, { name, type: EventType.PUT, kv, prevKv });
+    this.#change({ name, type: EventType.PUT, kv, prevKv });
     return { prevKv: r.prevKv ? prevKv : undefined };
   }
 
   #delete(r: DeleteRangeRequest): object {
     const kvs = this.#current(spanOf(r));
-    for (const prevKv of kvs) {
-      const change = deletionOf(prevKv, this.#base + 1);
-      this.changes.set(change.name, change);
-    }
+    for (const kv of kvs)
+      this.#change({ ...deletionOf(kv, this.#base + 1), prevKv: this.#history.get(toName(kv.key), this.#base) });
     return { deleted: kvs.length, prevKvs: r.prevKv ? kvs : [] };
   }
 
   #add({ key, delta, sumMin, sumMax }: AddRequest): object {
-    const old = this.#history.get(toName(key), this.#base);
+    const old = this.#get(toName(key));
     const text = old === undefined ? '0' : toName(old.value);
     const integer = /^-?\d+$/.test(text) ? BigInt(text) : 0n;
     const sum = integer + delta;

@@ -21,7 +21,7 @@ import { COMPARED_FIELDS } from './evaluation.js';
 import { type Bounds, countWhile, EVERYTHING, type History, spanOf } from './history.js';
 import type { Dice, Option, Profile, RequestKind } from './profile.js';
 import type { Call, Request } from './target.js';
-import { operation, TXN_OPS_MAX, withoutConflicts } from './validation.js';
+import { hasDeletedPut, operation, TXN_OPS_MAX, withoutConflicts } from './validation.js';
 
 const UNUSUAL_KEYS = ['\0', '\0\0', 'a', 'a\0', 'a/', 'a0', 'a/0\0', 'a/0/x', '\x80', '\xff', '\xff\xff'];
 const UNUSUAL_INTEGERS = ['-0', '01', '+1', '9223372036854775807', '-9223372036854775808', '9223372036854775808'];
@@ -97,6 +97,7 @@ export class Generator {
       return this.#putMany(1 + this.#dice.below(this.#profile.keysPerPutMax), last.response.ID);
     if (this.#ended.size > 0 && this.#dice.chance(0.2)) return this.#grant(this.#dice.pick([...this.#ended]));
     const next = this.#requests[this.#dice.weighted(this.#profile.weights)]();
+    if (next.method === 'txn' && this.#profile.omitsDeletedPuts && hasDeletedPut(next.request)) return this.next(last);
     if (this.#dice.chance(0.03)) this.#contended = [];
     if (next.method === 'leaseRevoke') this.#contended = this.#history.keysOfLease(next.request.ID, this.revision);
     if (next.method === 'deleteRange' && next.request.rangeEnd.length > 0)
@@ -166,6 +167,7 @@ export class Generator {
     },
     txn: () => ({ method: 'txn', request: this.#txn(0, true) }),
     readTxn: () => ({ method: 'txn', request: this.#txn(0, false) }),
+    rewrite: () => this.#rewrite(),
     invalid: () => this.#invalid(),
     compact: () => {
       const wanted = Math.max(1, this.#someRevision());
@@ -297,8 +299,7 @@ export class Generator {
     return txn(puts, [], unused ? [operation({ requestPut: { ...unused, lease: NEVER_GRANTED } })] : []);
   }
 
-  #delete(isRange: boolean): DeleteRangeRequest {
-    const { key, rangeEnd } = this.#bounds(isRange);
+  #delete(isRange: boolean, { key, rangeEnd } = this.#bounds(isRange)): DeleteRangeRequest {
     const first = fromName(this.#profile.deletesFrom ?? '');
     return { key: isRange && Buffer.compare(key, first) < 0 ? first : key, rangeEnd, prevKv: this.uses('prevKv') };
   }
@@ -331,16 +332,37 @@ export class Generator {
     return { compare, success: branch(), failure: branch() };
   }
 
+  /** Puts, deletes and reads the same few keys, with each operation in a nested transaction, as Dapr sends them. */
+  #rewrite(): Request {
+    const dice = this.#dice;
+    const at = this.#keyIndex();
+    const near = (): Uint8Array => this.#keys[at + dice.below(4)] ?? this.#key();
+    const bounds = (): Bounds => ({ key: near(), rangeEnd: dice.chance(0.3) ? EMPTY : this.#bounds(true).rangeEnd });
+    const deletion = (): Partial<RequestOp> => ({ requestDeleteRange: this.#delete(true, bounds()) });
+    const write = (): Partial<RequestOp> =>
+      this.#profile.weights.add > 0 && dice.chance(0.1)
+        ? { requestAdd: { ...this.#add(), key: near() } }
+        : { requestPut: this.#put(near()) };
+    const read = (): Partial<RequestOp> => ({ requestRange: { ...this.#range(true), ...bounds() } });
+    const ops = [deletion, write, write, read, deletion, write, read, deletion, read].filter(() => dice.chance(0.6));
+    this.#txnLease = 0n;
+    return txn(withoutConflicts(ops.map((op) => operation({ requestTxn: txn([this.#withTxnLease(op())]).request }))));
+  }
+
+  #withTxnLease({ requestPut: put, ...op }: Partial<RequestOp>): RequestOp {
+    if (put === undefined) return operation(op);
+    this.#txnLease ||= put.lease;
+    const lease = put.lease !== 0n && this.#profile.omitsUnusedLeases ? this.#txnLease : put.lease;
+    return operation({ requestPut: { ...put, lease } });
+  }
+
   #operation(depth: number, mayWrite: boolean): RequestOp {
     const dice = this.#dice;
     if (depth < 3 && this.uses('nested')) return operation({ requestTxn: this.#txn(depth + 1, mayWrite) });
     if (!mayWrite || dice.chance(0.35)) return operation({ requestRange: this.#range(this.uses('rangeInTxn')) });
     if (dice.chance(0.3)) return operation({ requestDeleteRange: this.#delete(this.uses('rangeInTxn')) });
     if (this.#profile.weights.add > 0 && dice.chance(0.1)) return operation({ requestAdd: this.#add() });
-    const put = this.#put(this.#key());
-    this.#txnLease ||= put.lease;
-    const lease = put.lease !== 0n && this.#profile.omitsUnusedLeases ? this.#txnLease : put.lease;
-    return operation({ requestPut: { ...put, lease } });
+    return this.#withTxnLease({ requestPut: this.#put(this.#key()) });
   }
 
   /** A request that is invalid, or at the edge of being so. */

@@ -95,7 +95,9 @@ export class History {
         name,
       );
     }
-    const change = { name, type, kv, prevKv: this.get(name, kv.modRevision) };
+    // As in etcd, the previous version is that of the revision before, and a creation has none.
+    const isCreation = type === EventType.PUT && kv.version === 1;
+    const change = { name, type, kv, prevKv: isCreation ? undefined : this.get(name, kv.modRevision - 1) };
     this.#changes.get(name)?.push(change);
     this.size++;
     return change;

@@ -48,6 +48,7 @@ export const REQUEST_WEIGHTS = {
   compareAndSet: 10,
   txn: 8,
   readTxn: 3,
+  rewrite: 2,
   invalid: 0.5,
   compact: 0.4,
   grant: 0.5,
@@ -115,6 +116,8 @@ export interface Profile {
   readonly omitsProgressRequests?: boolean;
   /** A transaction names at most one lease, so no other can be missing in a branch that does not run. */
   readonly omitsUnusedLeases?: boolean;
+  /** No transaction has a put in a range that it deletes. */
+  readonly omitsDeletedPuts?: boolean;
   /** No watch starts at a negative revision. */
   readonly omitsNegativeStarts?: boolean;
   /** The probability that a request is followed by an action on a watch stream. */

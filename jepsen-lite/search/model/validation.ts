@@ -2,7 +2,7 @@
 
 import { RequestOp, type TxnRequest } from '../../../proto/gen/rpc.js';
 import { toName } from '../../../src/bytes.js';
-import { contains, type Span, spanOf } from './history.js';
+import { contains, EVERYTHING, type Span, spanOf } from './history.js';
 import type { KvMethod, Refusal, Request } from './target.js';
 
 /** The default of `--max-txn-ops`. */
@@ -38,19 +38,30 @@ export function writesOf({ requestPut, requestAdd, requestDeleteRange, requestTx
   return [{ span: [name, `${name}\0`], isPut: true }];
 }
 
-const conflict = (a: Write, b: Write): boolean =>
-  (a.isPut && contains(b.span, a.span[0])) || (b.isPut && contains(a.span, b.span[0]));
+/** Whether etcd rejects a write of an operation and one of a later operation. `areNested` if both are transactions. */
+function conflict(first: Write, second: Write, areNested: boolean): boolean {
+  if (first.isPut && !second.isPut && areNested) return false;
+  const [put, other] = first.isPut ? [first, second] : [second, first];
+  return put.isPut && contains(other.span, put.span[0]) && other.span[1] !== spanOf(EVERYTHING)[1];
+}
 
-/** Drops each operation that conflicts with an earlier one: a key that is put must have no other write. */
+/** Drops each operation that conflicts with an earlier one. */
 export function withoutConflicts(ops: readonly RequestOp[]): RequestOp[] {
-  const earlier: Write[] = [];
+  const earlier: { readonly write: Write; readonly isNested: boolean }[] = [];
   return ops.filter((op) => {
-    const writes = writesOf(op);
-    if (writes.some((write) => earlier.some((other) => conflict(write, other)))) return false;
-    earlier.push(...writes);
+    const [writes, isNested] = [writesOf(op), op.requestTxn !== undefined];
+    if (writes.some((write) => earlier.some((other) => conflict(other.write, write, isNested && other.isNested))))
+      return false;
+    earlier.push(...writes.map((write) => ({ write, isNested })));
     return true;
   });
 }
+
+/** Whether a key is put and deleted in one of the two branches. */
+export const hasDeletedPut = ({ success, failure }: TxnRequest): boolean =>
+  [success.flatMap(writesOf), failure.flatMap(writesOf)].some((writes) =>
+    writes.some((put) => put.isPut && writes.some(({ isPut, span }) => !isPut && contains(span, put.span[0]))),
+  );
 
 /** Every reason for which the operation is invalid. The server may report any of them. */
 export function violations(op: RequestOp, opsMax = TXN_OPS_MAX, found: Refusal[] = []): Refusal[] {

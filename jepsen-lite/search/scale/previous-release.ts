@@ -34,6 +34,7 @@ const OLDER: PreviousRelease = {
     omitsProgressRequests: true,
     omitsNegativeStarts: true,
     omitsUnusedLeases: true,
+    omitsDeletedPuts: true,
     chances: { ...profile.chances, filter: 0, past: 0 },
   }),
 };
@@ -43,7 +44,7 @@ const NEWER: PreviousRelease = {
   clusterVersion: 8,
   methods: new Set([...OLDER.methods, 46, 73, 74, 78, 108]),
   commands: new Set([...OLDER.commands, 45, 46]),
-  withoutKnownBugs: (profile) => ({ ...profile, omitsUnusedLeases: true }),
+  withoutKnownBugs: (profile) => ({ ...profile, omitsUnusedLeases: true, omitsDeletedPuts: true }),
 };
 
 /** The simulator tells by an error's class why a member has stopped, and each release has its own classes. */

@@ -1,10 +1,8 @@
 // Makes the changes of a command visible and announces them. A deletion of many keys is only recorded here; its keys are
 // removed afterwards (state/deletion-sweep.ts). Both ways store the same records, so each replica chooses for itself.
 
-import type { TxnRequest } from '../../../proto/gen/rpc.js';
 import { toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
-import { hasOverlappingWrites } from '../eval/request-checks.js';
 import { type AnnouncedChange, WriteTxn } from '../eval/write-txn.js';
 import type { DeferredDeletion } from '../format/deferred-deletions.js';
 import { NO_END } from '../format/key-range.js';
@@ -48,16 +46,6 @@ export class Commits {
     );
   };
 
-  /** Like `shouldDefer`, for the deletions of a transaction. */
-  shouldDeferIn(request: TxnRequest): Commits['shouldDefer'] {
-    let mayDefer: boolean | undefined;
-    return (keys, bytes) => {
-      if (!this.shouldDefer(keys, bytes)) return false;
-      mayDefer ??= !hasOverlappingWrites(request);
-      return mayDefer;
-    };
-  }
-
   commit({ revision, changes, deferred }: Changes): void {
     const isPart = deferred !== undefined && deferred.length > 0;
     if (changes.length === 0 && !isPart) return;
@@ -85,7 +73,9 @@ export class Commits {
   }
 
   #eventOf({ type, sub, kv, prev, old }: AnnouncedChange, revision: number): MvccEvent {
-    if (old?.separateBytes === undefined) return { type, sub, kv, prev };
+    if (old === null) return { type, sub, kv, prev: undefined };
+    if (old.kv !== prev) return { type, sub, kv, prev, replaced: old.kv };
+    if (old.separateBytes === undefined) return { type, sub, kv, prev };
     const { history } = this.#host.memory;
     const readPrev = history.later(old, { revision, sub });
     return { type, sub, kv, prev, prevBytes: old.separateBytes, readPrev, isPrevLost: history.isClosed };

@@ -16,7 +16,7 @@ import { errors, InvariantViolation, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Logger } from '../../runtime/ports.js';
-import { evaluateTxn, finish } from '../eval/evaluate.js';
+import { finish } from '../eval/evaluate.js';
 import { hasPut, type Span, spansOf } from '../eval/request-checks.js';
 import { ResponseReads } from '../eval/response-reads.js';
 import type { Evaluation, Scan } from '../eval/scan.js';
@@ -309,8 +309,8 @@ export class Executor {
     const request = this.#memory.registry.routing.admitTxn(TxnRequest.decode(payload));
     if (hasPut(request)) this.#checkAlarms();
     if (this.#shouldPrefetch) this.#prefetchUncached(spansOf(request));
-    txn.shouldDefer = this.#commits.shouldDeferIn(request);
-    return marked(txn, { kind: 'txn', txn: yield* evaluateTxn(txn, request) });
+    txn.shouldDefer = this.#commits.shouldDefer;
+    return marked(txn, { kind: 'txn', txn: yield* txn.evaluate(request) });
   }
 
   #checkAlarms(): void {

@@ -6,6 +6,7 @@ import { checkTxn } from './request-checks.js';
 const key = Buffer.from('k');
 const put: RequestOpInit = { requestPut: { key } };
 const removal: RequestOpInit = { requestDeleteRange: { key: Buffer.from('a'), rangeEnd: Buffer.from('z') } };
+const toLast: RequestOpInit = { requestDeleteRange: { key: Buffer.from('a'), rangeEnd: Buffer.of(0) } };
 const nested = (txn: TxnRequestInit): RequestOpInit => ({ requestTxn: txn });
 
 const check = (success: readonly RequestOpInit[]) => (): void =>
@@ -15,15 +16,20 @@ describe('a transaction', () => {
   it.each([
     ['two puts', [put, put]],
     ['a put and a deletion', [put, removal]],
-    ['a nested put, then a nested deletion', [nested({ success: [put] }), nested({ success: [removal] })]],
+    ['a put, then a nested deletion', [put, nested({ success: [removal] })]],
+    ['a nested put, then a deletion', [nested({ success: [put] }), removal]],
+    ['a nested deletion, then a put', [nested({ success: [removal] }), put]],
+    ['puts in different branches of two nested ones', [nested({ success: [put] }), nested({ failure: [put] })]],
     ['a nested deletion, then a nested put', [nested({ success: [removal] }), nested({ success: [put] })]],
-    ['the same in branches', [nested({ failure: [put] }), nested({ failure: [nested({ success: [removal] })] })]],
+    ['the same in branches', [nested({ failure: [nested({ success: [removal] })] }), nested({ failure: [put] })]],
   ])('is rejected if it writes a key twice: %s', (_, ops) => {
     expect(check(ops)).toThrow(errors.duplicateKey().message);
   });
 
   it.each([
     ['conflicting writes in branches that exclude each other', [nested({ success: [put], failure: [removal] })]],
+    ['a nested put, then a nested deletion', [nested({ success: [put] }), nested({ failure: [removal] })]],
+    ['a put between deletions up to the last key', [toLast, put, toLast]],
     ['deletions of the same keys', [nested({ success: [removal] }), nested({ success: [removal] })]],
     [
       'deletions of other keys',

@@ -13,7 +13,8 @@ import { EMPTY } from '../../../proto/wire.js';
 import { toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
-import { type Interval, intervalOf, watchSpan } from '../format/key-range.js';
+import { isEmptyRange, isSingle, isToLast } from '../format/key-range.js';
+import { ChangedKeys } from './changed-keys.js';
 
 export function checkRange(r: RangeRequest): void {
   if (r.key.length === 0) throw errors.emptyKey();
@@ -51,10 +52,11 @@ export const addOf = (op: RequestOp): AddRequest | undefined =>
  */
 const NESTED_MAX = 128;
 
-/** Validates operation counts and keys, and checks that operations that can run together do not write the same key. */
+/** Validates operation counts and keys, and rejects the overlapping writes that etcd rejects. */
 export function checkTxn(r: TxnRequest, opsMax: number): void {
   checkOps(r, opsMax, NESTED_MAX);
-  checkWrites(r);
+  checkWrites(r.success);
+  checkWrites(r.failure);
 }
 
 /** The limit holds for each list; a nested transaction's budget is what its parent left. */
@@ -76,93 +78,45 @@ function checkOp(op: RequestOp, opsMax: number, nestedMax: number): void {
   else throw errors.keyNotFound();
 }
 
-/** The success or failure branch of a transaction, which may be nested. Only one of the two runs. */
-class Branch {
-  readonly parent: Branch | undefined;
-  other: Branch = this;
-  /** Number of writes in this branch, nested ones included, that affect the key being checked. */
-  count = 0;
-
-  constructor(parent: Branch | undefined) {
-    this.parent = parent;
-  }
-}
-
-interface Write extends Interval {
-  readonly branch: Branch;
-}
-
 interface Writes {
-  readonly puts: Write[];
-  readonly deletes: Write[];
+  readonly puts: string[];
+  readonly deletions: DeleteRangeRequest[];
 }
 
-function collectWrites({ success, failure }: TxnRequest, parent: Branch | undefined, { puts, deletes }: Writes): void {
-  const [taken, other] = [new Branch(parent), new Branch(parent)];
-  taken.other = other;
-  other.other = taken;
-  for (const branch of [taken, other]) {
-    for (const op of branch === taken ? success : failure) {
-      const { requestDeleteRange, requestTxn } = op;
-      const put = op.requestPut ?? addOf(op);
-      if (put !== undefined) puts.push({ ...intervalOf({ key: toName(put.key), end: undefined }), branch });
-      else if (requestTxn !== undefined) collectWrites(requestTxn, branch, { puts, deletes });
-      else if (requestDeleteRange !== undefined) {
-        const span = watchSpan(requestDeleteRange.key, requestDeleteRange.rangeEnd);
-        if (span !== undefined) deletes.push({ ...intervalOf(span), branch });
-      }
+/**
+ * Checks one branch like etcd's checkIntervals, and returns its writes. That takes the branch's own deletions, then its nested
+ * transactions in order, then its own puts and adds, and throws duplicateKey for a put of a key that an earlier step writes. A
+ * nested transaction may therefore delete what an earlier one has put. A deletion up to the last key never conflicts, because
+ * etcd takes its range for an empty one.
+ */
+function checkWrites(ops: readonly RequestOp[]): Writes {
+  const all: Writes = { puts: [], deletions: [] };
+  // The steps are taken in reverse, so that a deletion needs only one search.
+  const laterPuts = new ChangedKeys<true>();
+  const isPut = (name: string): boolean => laterPuts.get(name) === true;
+  const coversPut = (r: DeleteRangeRequest): boolean =>
+    isSingle(r.rangeEnd) ? isPut(toName(r.key)) : laterPuts.within(r).length > 0;
+  const takeStep = (...branches: readonly Writes[]): void => {
+    if (branches.some(({ puts, deletions }) => puts.some(isPut) || deletions.some(coversPut)))
+      throw errors.duplicateKey();
+    for (const { puts, deletions } of branches) {
+      for (const name of puts) laterPuts.set(name, true);
+      for (const name of puts) all.puts.push(name);
+      for (const deletion of deletions) all.deletions.push(deletion);
     }
-  }
-}
-
-const by =
-  (bound: keyof Interval) =>
-  (a: Interval, b: Interval): number =>
-    a[bound] < b[bound] ? -1 : a[bound] > b[bound] ? 1 : 0;
-
-/**
- * Throws duplicateKey for two puts or adds of one key, or one inside a deleted range, unless only one of them can run. Sweeps
- * the keys in sorted order, because a request may have 100,000 of them. (etcd 3.4 checks only the deletions of earlier
- * siblings, so there the order of operations decides whether a request is accepted.)
- */
-function checkWrites(r: TxnRequest): void {
-  const writes: Writes = { puts: [], deletes: [] };
-  collectWrites(r, undefined, writes);
-  if (writes.puts.length === 0 || writes.puts.length + writes.deletes.length === 1) return;
-  const puts = writes.puts.sort(by('start'));
-  const begins = writes.deletes.sort(by('start'));
-  const ends = [...begins].sort(by('end'));
-  let all = 0;
-  const count = (write: Write | undefined, sign: 1 | -1): void => {
-    all += sign;
-    for (let branch = write?.branch; branch !== undefined; branch = branch.parent) branch.count += sign;
   };
-  let [begun, ended, former] = [0, 0, 0];
-  puts.forEach((put, at) => {
-    const { start: key } = put;
-    while (former < at && puts[former]?.start !== key) count(puts[former++], -1);
-    while (begun < begins.length && (begins[begun] as Write).start <= key) count(begins[begun++], 1);
-    while (ended < begun && (ends[ended] as Write).end <= key) count(ends[ended++], -1);
-    let excluded = 0;
-    for (let branch: Branch | undefined = put.branch; branch !== undefined; branch = branch.parent)
-      excluded += branch.other.count;
-    if (all > excluded) throw errors.duplicateKey();
-    count(put, 1);
-  });
-}
-
-/**
- * Whether a transaction changes a key twice. Such requests are rejected now, but logs of releases before 0.1.0 have
- * them. [compat:data]
- */
-export function hasOverlappingWrites(r: TxnRequest): boolean {
-  try {
-    checkWrites(r);
-    return false;
-  } catch (error) {
-    if (errors.duplicateKey.is(error)) return true;
-    throw error;
+  const [nested, deletions]: [TxnRequest[], DeleteRangeRequest[]] = [[], []];
+  for (const op of ops) {
+    const { requestRange, requestTxn, requestDeleteRange: deletion } = op;
+    const put = op.requestPut ?? addOf(op);
+    if (requestRange !== undefined) continue;
+    if (put !== undefined) takeStep({ puts: [toName(put.key)], deletions: [] });
+    else if (deletion === undefined) nested.push(requestTxn as TxnRequest);
+    else if (!isToLast(deletion.rangeEnd) && !isEmptyRange(deletion.key, deletion.rangeEnd)) deletions.push(deletion);
   }
+  for (const { success, failure } of nested.reverse()) takeStep(checkWrites(success), checkWrites(failure));
+  if (deletions.length > 0) takeStep({ puts: [], deletions });
+  return all;
 }
 
 /** Estimated storage overhead per key (etcd's figure). */

@@ -6,8 +6,6 @@ import { type RequestOpInit, TxnRequest } from '../../../proto/gen/rpc.js';
 import { seeded } from '../../../test/support/fakes/scheduler.js';
 import { rangeContains } from '../format/key-range.js';
 import type { Current } from '../format/state-records.js';
-import { evaluateTxn } from './evaluate.js';
-import { hasOverlappingWrites } from './request-checks.js';
 import { ResponseReads } from './response-reads.js';
 import type { Scan } from './scan.js';
 import { WriteTxn } from './write-txn.js';
@@ -26,7 +24,7 @@ function outcomeOf(request: TxnRequest, shouldDefer: () => boolean): unknown {
   const txn = new WriteTxn({ revision: 1, compactRevision: 0, current, acceptsLease: () => true });
   txn.reads = new ResponseReads();
   txn.shouldDefer = shouldDefer;
-  const evaluation = evaluateTxn(txn, request);
+  const evaluation = txn.evaluate(request);
   let step = evaluation.next();
   for (; step.done !== true; step = evaluation.next()) serve(step.value);
   return { response: step.value, kvs: KEYS.map((key) => txn.get(String(key))) };
@@ -45,7 +43,6 @@ it.each([
       return kind === 1 ? { requestRange: { key, rangeEnd } } : { requestDeleteRange: { key, rangeEnd, prevKv: true } };
     });
     const request = TxnRequest.decode(TxnRequest.encode({ success }));
-    if (hasOverlappingWrites(request)) continue;
     const at = random.below(6);
     let calls = 0;
     const outcome = outcomeOf(request, () => isLarge(calls++, at));

@@ -12,19 +12,31 @@ import type {
   PutResponse,
   RangeRequest,
   RangeResponse,
+  TxnRequest,
+  TxnResponse,
 } from '../../../proto/gen/rpc.js';
 import type { TxnCame, TxnChange } from '../../../proto/gen/txn.js';
 import { decodeInteger, encodeInteger, INT64_MAX, INT64_MIN } from '../../../proto/integers.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { fromName, toName } from '../../bytes.js';
+import { firstIndex } from '../../collections.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { DeferredDeletion } from '../format/deferred-deletions.js';
-import { type Interval, isEmptyRange, isSingle, isToLast, NO_END, rangeContains } from '../format/key-range.js';
+import {
+  type Interval,
+  isEmptyRange,
+  isSingle,
+  isToLast,
+  NO_END,
+  rangeContains,
+  rangeOf,
+} from '../format/key-range.js';
 import type { Current } from '../format/state-records.js';
 import { nextVersion, own } from '../state-machine-types.js';
 import { ChangedKeys } from './changed-keys.js';
-import { keepIfDeciding, type TxnSource } from './evaluate.js';
+import { evaluateTxn, keepIfDeciding, type TxnSource } from './evaluate.js';
+import { spansOf } from './request-checks.js';
 import type { ResponseReads, VisibleKeys } from './response-reads.js';
 import { type Bounds, type Changed, type Evaluation, Overlay, type Scan, type Visit } from './scan.js';
 
@@ -102,12 +114,15 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
   /** Undefined if this replica does not need the response, so that nothing is read for it. */
   reads: ResponseReads | undefined;
   /**
-   * Decides whether a range deletion that brings the transaction to this many changes and `replacedBytes` is deferred. It
-   * must not be if the transaction puts a key in a range that it deletes. If undefined, none is.
+   * Decides whether a range deletion that brings the transaction to this many changes and `replacedBytes` is deferred. If
+   * undefined, none is.
    */
   shouldDefer: ((changes: number, bytes: number) => boolean) | undefined;
   /** Range deletions whose keys are not in `changes`. Their sub-revisions are reserved. */
   deferred = NO_DELETIONS;
+  #request: TxnRequest | undefined;
+  /** The keys that `#request` may put, in order. Undefined until the first range deletion. */
+  #putNames: readonly string[] | undefined;
 
   /**
    * `revision` comes from the sequencer; 0 means the next revision of `base`. `firstSub` is the sub-revision of the
@@ -122,6 +137,12 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
   /** Revision that a reader inside the transaction sees. */
   get readRevision(): number {
     return this.changes.length + this.deferred.length > 0 ? this.revision : this.#base.revision;
+  }
+
+  /** Runs a request. Call it at most once. */
+  evaluate(request: TxnRequest): Evaluation<TxnResponse> {
+    this.#request = request;
+    return evaluateTxn(this, request);
   }
 
   get(name: string, isReplaced = false): KeyValue | undefined {
@@ -244,43 +265,54 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
   *delete(r: DeleteRangeRequest): Evaluation<DeleteRangeResponse> {
     const previous = r.prevKv && this.reads !== undefined ? yield* this.reads.previous(this, r) : { prevKvs: [] };
     const firstSub = this.#nextSub;
-    if (isSingle(r.rangeEnd)) {
-      this.deleteKey(toName(r.key));
-    } else if (!isEmptyRange(r.key, r.rangeEnd)) {
-      const count = this.shouldDefer === undefined ? 0 : yield* this.count(r, 0);
-      const total = this.changes.length + count;
-      const isLarge = (): boolean => count > 0 && this.shouldDefer?.(total, this.replacedBytes) === true;
-      if (isLarge() || !(yield* this.#deleteEach(r, isLarge))) this.#defer(r, count);
-    }
+    if (isSingle(r.rangeEnd)) this.deleteKey(toName(r.key));
+    else yield* this.#deleteRange(boundsOf(r.key, r.rangeEnd));
     return { header: undefined, deleted: this.#nextSub - firstSub, ...previous };
   }
 
-  #defer({ key, rangeEnd }: Bounds, count: number): void {
-    const deletion = {
-      revision: this.revision,
-      id: this.#nextSub,
-      sub: this.#nextSub,
-      ...boundsOf(key, rangeEnd),
-      leases: [],
-    };
-    this.deferred = [...this.deferred, deletion];
+  /**
+   * A deferred deletion cannot order its keys against puts of the same revision. The range is therefore divided at the keys that
+   * the request may put, and those are deleted one by one. The changes and their order stay the same.
+   */
+  *#deleteRange({ start, end }: Interval): Evaluation<void> {
+    if (start >= end) return;
+    const bounds = rangeOf({ key: start, end });
+    const put = this.#middlePutIn({ start, end });
+    if (put !== undefined) {
+      if ((yield* this.count(bounds, 0)) === 0) return;
+      yield* this.#deleteRange({ start, end: put });
+      this.deleteKey(put);
+      return yield* this.#deleteRange({ start: `${put}\0`, end });
+    }
+    const count = this.shouldDefer === undefined ? 0 : yield* this.count(bounds, 0);
+    const total = this.changes.length + count;
+    const isLarge = (): boolean => count > 0 && this.shouldDefer?.(total, this.replacedBytes) === true;
+    if (!isLarge() && (yield* this.#deleteEach(bounds, isLarge))) return;
+    const sub = this.#nextSub;
+    this.deferred = [...this.deferred, { revision: this.revision, id: sub, sub, start, end, leases: [] }];
     this.#nextSub += count;
+  }
+
+  #middlePutIn({ start, end }: Interval): string | undefined {
+    if (this.#request === undefined) return undefined;
+    this.#putNames ??= spansOf(this.#request)
+      .flatMap(({ key, isPut }) => (isPut ? toName(key) : []))
+      .sort();
+    const names = this.#putNames;
+    const rank = (bound: string): number => firstIndex(0, names.length, (at) => (names[at] as string) >= bound);
+    const [from, to] = [rank(start), rank(end)];
+    return from < to ? names[(from + to) >> 1] : undefined;
   }
 
   /**
    * Deletes a range in key order while it is read. Collecting it first would read each version twice. Returns false,
-   * without any change, if its values make it large.
+   * without any change, if its values make it large. The transaction must not have put any of its keys.
    */
   *#deleteEach(bounds: Bounds, isLarge: () => boolean): Evaluation<boolean> {
     const [changes, nextSub] = [this.changes.length, this.#nextSub];
-    // Only logs of releases before 0.1.0 have transactions that delete a key after they have put it. The lowest is
-    // last. [compat:data]
-    const puts = this.#changesIn(bounds).flatMap(({ type, name }) => (type === 'put' ? [name] : []));
-    puts.reverse();
     // Remembered, because a sweep may change the result of `isLarge` while the stopped scan closes.
     let isStopped = false;
     const consume = (name: string, current: Current): boolean => {
-      while (puts.length > 0 && (puts.at(-1) as string) < name) this.deleteKey(puts.pop() as string);
       this.#lastReadName = name;
       this.#lastRead = current;
       this.deleteKey(name);
@@ -294,7 +326,6 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
       this.#latest = changes > 1 ? byName(this.changes) : undefined;
       return false;
     }
-    for (const name of puts.reverse()) this.deleteKey(name);
     return true;
   }
 

@@ -1,34 +1,51 @@
 // Serves the reads that a write has deferred (eval/response-reads.ts), from its request, its response and history.
 //
-// A transaction at revision R changes each key at most once. An operation therefore sees a key as it is at R if an earlier
-// operation has changed it, and otherwise as it was at R - 1. Nothing else is needed, so any member can do this, also for a
-// retry.
+// An operation of a transaction at revision R sees a key as it is at R if an earlier operation has changed it, and otherwise as
+// it was at R - 1. The exception is a put that a later operation deletes. Its version follows from the request and from R - 1.
+// Nothing else is needed, so any member can do this, also for a retry.
 
+import type { KeyValue } from '../../../proto/gen/kv.js';
 import {
   type DeleteRangeRequest,
+  PutRequest,
   type PutResponse,
   type RangeRequest,
   RangeResponse,
   RequestOp,
+  type ResponseOp,
   type TxnRequest,
   type TxnResponse,
 } from '../../../proto/gen/rpc.js';
+import { encodeInteger } from '../../../proto/integers.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { toName } from '../../bytes.js';
 import { invariant } from '../../errors.js';
+import { ChangedKeys } from '../eval/changed-keys.js';
+import { shapeRange } from '../eval/range-response.js';
 import { isDeferredRange, lacksPreviousKeys, lacksPreviousValue, previousKeysOf } from '../eval/response-reads.js';
 import type { Bounds } from '../eval/scan.js';
 import { KvsTag } from '../format/encode-kv.js';
 import { type Interval, intervalOf, isSingle, rangeOf, watchSpan } from '../format/key-range.js';
 import { type LongDeletion, type LongRange, piecesOfRange } from '../format/long-responses.js';
-import type { TakeKeys } from '../state-machine-types.js';
+import { nextVersion, type TakeKeys } from '../state-machine-types.js';
 import { LimitedKeys, type RangeSource } from './range-streams.js';
 
 /** Reads a range from `source`, and encodes its key-values, if at all, as fields with `tag`. */
 export type ReadRange = (request: RangeRequest, source: RangeSource, tag: number) => Promise<LongRange>;
 
 interface Written extends Interval {
-  readonly isDeletion: boolean;
+  /** Undefined for a deletion. */
+  readonly put?: PutRequest;
+  /** The number of writes before it. */
+  readonly position: number;
+  /** For a put: the position of the deletion that removes it again. */
+  deletedAt?: number;
+}
+
+/** Keys that are read at one revision, or the key of a put that no revision shows. */
+interface Part extends Interval {
+  readonly revision: number;
+  readonly deletedPut?: Written | undefined;
 }
 
 interface Deferred {
@@ -71,10 +88,19 @@ function intervalIn({ key, rangeEnd }: Bounds): Interval {
   return span === undefined ? NO_KEYS : intervalOf(span);
 }
 
+function putOfAdd({ requestAdd }: RequestOp, { responseAdd }: ResponseOp): PutRequest {
+  invariant(
+    requestAdd !== undefined && responseAdd !== undefined,
+    'the response of a transaction does not match its request',
+  );
+  return { ...PutRequest.empty(), key: requestAdd.key, value: encodeInteger(responseAdd.sum), ignoreLease: true };
+}
+
 export class DeferredReads {
   readonly #revision: number;
   /** The operations that changed keys, in the order in which they ran. */
   readonly #writes: Written[] = [];
+  readonly #puts = new ChangedKeys<Written>();
   readonly #reads: Deferred[] = [];
 
   /** `revision` is that of the response's header. */
@@ -97,10 +123,11 @@ export class DeferredReads {
         this.#findInDeletion(op.requestDeleteRange, responseDeleteRange);
       else if (op.requestTxn && responseTxn) this.#find(op.requestTxn, responseTxn);
       else {
-        const put = op.requestPut ?? op.requestAdd;
-        invariant(put !== undefined, 'the response of a transaction does not match its request');
+        const put = op.requestPut ?? putOfAdd(op, response);
         if (response.responsePut !== undefined) this.#findInPut(put.key, response.responsePut);
-        this.#writes.push({ ...intervalOf({ key: toName(put.key), end: undefined }), isDeletion: false });
+        const written = { ...intervalOf({ key: toName(put.key), end: undefined }), put, position: this.#writes.length };
+        this.#writes.push(written);
+        this.#puts.set(written.start, written);
       }
     }
   }
@@ -123,13 +150,15 @@ export class DeferredReads {
   }
 
   #findInDeletion(request: DeleteRangeRequest, response: LongDeletion): void {
+    const position = this.#writes.length;
     if (lacksPreviousKeys(request, response)) {
       const complete = ({ kvs, encoded }: LongRange): void =>
         void Object.assign(response, { prevKvs: kvs }, encoded && { encoded });
-      const position = this.#writes.length;
       this.#reads.push({ request: previousKeysOf(request), past: 0, position, tag: KvsTag.deletion, complete });
     }
-    if (response.deleted > 0) this.#writes.push({ ...intervalIn(request), isDeletion: true });
+    if (response.deleted === 0) return;
+    this.#writes.push({ ...intervalIn(request), position });
+    for (const put of this.#puts.within(request)) put.deletedAt ??= position;
   }
 
   /** Completes the response in place. `history` must serve each request at the revision that it names. */
@@ -143,35 +172,55 @@ export class DeferredReads {
 
   async #readParts(history: RangeSource, request: RangeRequest, position: number, take: TakeKeys): Promise<LongRange> {
     const keys = new LimitedKeys(request, take);
-    for (const { start, end, revision } of this.#partsOf(intervalIn(request), position)) {
+    for (const { start, end, revision, deletedPut } of this.#partsOf(intervalIn(request), position)) {
       const bounds = rangeOf({ key: start, end: end === `${start}\0` ? undefined : end });
       const countOnly = request.countOnly || keys.more;
-      const { kvs, count } = await history(
-        { ...request, ...bounds, revision, limit: keys.partLimit, countOnly },
-        keys.take,
-      );
+      const part = { ...request, ...bounds, revision, limit: keys.partLimit, countOnly };
+      const { kvs, count } =
+        deletedPut === undefined
+          ? await history(part, keys.take)
+          : shapeRange(part, [await this.#versionOf(deletedPut, history)], 1);
       await keys.take(kvs);
       keys.count += count;
     }
     return keys.response;
   }
 
+  async #versionOf({ start, put, position }: Written, history: RangeSource): Promise<KeyValue> {
+    const { key, value, lease, ignoreValue, ignoreLease } = put as PutRequest;
+    let before: KeyValue | undefined;
+    const take = (kvs: readonly KeyValue[]): undefined => {
+      before ??= kvs[0];
+    };
+    if (!this.#writes.slice(0, position).some((write) => write.start <= start && start < write.end))
+      take((await history({ ...previousKeysOf({ key, rangeEnd: EMPTY }), revision: this.#revision - 1 }, take)).kvs);
+    return nextVersion(before, this.#revision, {
+      key,
+      value: ignoreValue ? (before?.value ?? value) : value,
+      lease: ignoreLease ? (before?.lease ?? lease) : lease,
+    });
+  }
+
   /**
    * Divides a range by the revision at which its keys are read. Keys that the transaction has deleted are left out instead
    * of being read at its revision, because a mass deletion may not be stored completely yet.
    */
-  *#partsOf(range: Interval, position: number): Generator<Interval & { readonly revision: number }> {
+  *#partsOf(range: Interval, position: number): Generator<Part> {
+    if (range.start >= range.end) return;
     const overlaps = ({ start, end }: Interval): boolean => start < range.end && range.start < end;
     const isChangedLater = this.#writes.slice(position).some(overlaps);
     const revision = isChangedLater ? this.#revision - 1 : this.#revision;
     const earlier = this.#writes
       .slice(0, position)
-      .filter((write) => overlaps(write) && (write.isDeletion || isChangedLater))
+      .filter((write) => overlaps(write) && (write.deletedAt ?? position) >= position)
       .sort((a, b) => (a.start < b.start ? -1 : 1));
+    if (!isChangedLater && earlier.every(({ put }) => put !== undefined)) return yield { ...range, revision };
     let from = range.start;
-    for (const { start, end, isDeletion } of earlier) {
+    for (const write of earlier) {
+      const { start, end, put, deletedAt } = write;
       if (from < start) yield { start: from, end: start, revision };
-      if (!isDeletion) yield { start, end, revision: this.#revision };
+      if (put !== undefined)
+        yield { start, end, revision: this.#revision, deletedPut: deletedAt === undefined ? undefined : write };
       if (from < end) from = end;
     }
     if (from < range.end) yield { start: from, end: range.end, revision };

@@ -34,7 +34,7 @@ it('history returns only as many large events as fit in a watch buffer, and indi
   expect(rounds).toBe(Math.floor((60 * VALUE_BYTES) / (eventsMax * watchCatchUpEventBytes)));
 });
 
-it('a key that is deleted and put again in one revision has its earlier version as `prev`', async () => {
+it('a key that is deleted and put again in one revision has its earlier version as `prev` only in the deletion, as in etcd', async () => {
   const replica = await Replica.on();
   const key = Buffer.from('k');
   await replica.run(CommandKind.put, PutRequest.encode({ key, value: Buffer.from('old') }));
@@ -42,7 +42,7 @@ it('a key that is deleted and put again in one revision has its earlier version 
   await replica.run(CommandKind.txn, TxnRequest.encode({ success }));
   const [changes] = await replica.store.history(3, 3, 99, true);
   const shown = changes?.events.map(({ type, kv, prev }) => `${type} ${kv.version} after ${prev?.value}`);
-  expect(shown).toEqual(['delete 0 after old', 'put 1 after old']);
+  expect(shown).toEqual(['delete 0 after old', 'put 1 after undefined']);
 });
 
 it('the history of a frequently changed key costs no more than that of other keys', async () => {

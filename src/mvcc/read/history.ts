@@ -73,7 +73,7 @@ async function* eventsOf(
   const searches = changes.flatMap((change) => {
     const revision = change.revision - 1;
     const isWanted = typeof prevKv === 'boolean' ? prevKv : prevKv(change.kv.key);
-    const next = isWanted && revision >= prevFrom ? change.previous : undefined;
+    const next = isWanted && revision >= prevFrom && change.kv.version !== 1 ? change.previous : undefined;
     return change.moved ? [] : { revision, next, kv: undefined as MvccEvent['prev'], change };
   });
   for await (const ended of resolve(history, searches))

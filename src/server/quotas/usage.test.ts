@@ -145,4 +145,12 @@ it('counts the late parts of a mass deletion once, without their values, whether
     [1, 3, 0],
     [1, 3, 0],
   ]);
+  // One transaction overwrites the key and deletes it.
+  const replaced = kvOf('kb', 'longer');
+  const overwritten: MvccEvent = { type: 'put', sub: 0, kv: replaced, prev: again };
+  announce({
+    revision: revision + 2,
+    events: [overwritten, { type: 'delete', sub: 1, kv: again, prev: again, replaced }],
+  });
+  expect(await counts('k')).toEqual([0, 0, 0]);
 });

@@ -11,7 +11,7 @@ import { fromOneReplica, localOrRemote, ReplicaView } from '../../multiraft/remo
 import { packNumbers } from '../../multiraft/transport/wire.js';
 import { quotaBytesLeft } from '../../mvcc/eval/request-checks.js';
 import { encodeLeaseIds } from '../../mvcc/format/command.js';
-import { prevValueBytes, type RevisionEvents } from '../../mvcc/state-machine-types.js';
+import { type RevisionEvents, replacedValueBytes } from '../../mvcc/state-machine-types.js';
 import { HistoryUsage } from './history-usage.js';
 import { RemoteUsage } from './remote-usage.js';
 
@@ -121,11 +121,11 @@ class Counted {
 
   follow({ revision, events, isPart }: RevisionEvents): void {
     for (const event of events) {
-      const { type, kv, prev } = event;
+      const { type, kv, prev, replaced = prev } = event;
       if (Buffer.compare(kv.key.subarray(0, this.prefix.length), this.prefix) !== 0) continue;
       for (const tally of this.#counting === undefined ? [this.shown] : [this.shown, this.#counting]) {
         if (isPart && revision <= tally.scannedRevision) continue;
-        if (prev !== undefined) tally.add(prev, prevValueBytes(event), -1);
+        if (replaced !== undefined) tally.add(replaced, replacedValueBytes(event), -1);
         if (type === 'put') tally.add(kv, kv.value.length, 1);
       }
     }

@@ -29,7 +29,7 @@ import { indexOfSegment, type Segment } from './segment.js';
 import { SegmentList } from './segment-list.js';
 import { readChangeSync, SegmentReader } from './segment-reader.js';
 
-/** A conversion or a restore adds mass deletions key by key. Beyond this many, a put of a deleted key has no previous value. */
+/** A conversion or a restore adds mass deletions key by key. Beyond this many, a put of a deleted key has no link to the deletion. */
 const DELETED_KEYS_MAX = 100_000;
 
 /** A state in the layout of release 0.1.0 has an empty history until it is converted. */
@@ -68,7 +68,9 @@ export class SegmentHistory implements History {
     if (old === null && this.#deleted.has(name))
       previous = { revision, sub: this.#deleted.get(name) as number, bytes: 0 };
     if (type === 'delete' && this.#deleted.size < DELETED_KEYS_MAX) this.#deleted.set(name, sub);
-    if (isAnchor(change)) putAnchor(batch, kv.key, revision, type === 'delete', previous);
+    // Without that link, the anchor of a second deletion must not replace that of the first, which leads to the older versions.
+    const mayLackLink = this.#deleted.size >= DELETED_KEYS_MAX && old?.kv.createRevision === revision;
+    if (isAnchor(change) && !mayLackLink) putAnchor(batch, kv.key, revision, type === 'delete', previous);
     this.#tail = this.#addTo(this.#tail, change, previous);
   }
 
