@@ -1,4 +1,4 @@
-// Estimates the cost of a read for the admission queue, without reading any value.
+// Estimates the cost of a read for the admission queue.
 
 import type { RangeRequest } from '../../proto/gen/rpc.js';
 import { limits } from '../limits.js';
@@ -8,7 +8,7 @@ import type { ReadEstimate } from '../rpc/admission-queue.js';
 import type { GroupHandle } from './group-handle.js';
 
 /** What bounds the size of a response. */
-export interface DataSize {
+interface DataSize {
   readonly storedBytes: number;
   readonly valueBytesMax: number;
 }
@@ -20,20 +20,51 @@ export function dataSizeOf(groups: readonly GroupHandle[], valueBytesMax: number
   return { storedBytes, valueBytesMax };
 }
 
-interface Span {
-  readonly rangeEnd?: Uint8Array | undefined;
-  readonly limit?: number;
-  readonly countOnly?: boolean;
+/** The most bytes that a read of the range can return. */
+function rangeBytesMax({ storedBytes, valueBytesMax }: DataSize, { rangeEnd, limit, countOnly }: RangeRequest): number {
+  if (countOnly) return 0;
+  const keys = isSingle(rangeEnd) ? 1 : limit;
+  return keys > 0 ? Math.min(storedBytes, keys * valueBytesMax) : storedBytes;
 }
 
-/** The most bytes that a read of the span can return. */
-export function rangeBytesMax(
-  { storedBytes, valueBytesMax }: DataSize,
-  { rangeEnd, limit = 0, countOnly }: Span,
-): number {
-  if (countOnly === true) return 0;
-  const keys = rangeEnd === undefined || isSingle(rangeEnd) ? 1 : limit;
-  return keys > 0 ? Math.min(storedBytes, keys * valueBytesMax) : storedBytes;
+interface Routes {
+  forRange(key: Uint8Array, rangeEnd: Uint8Array): readonly GroupHandle[];
+}
+
+/**
+ * Estimates the ranges that one write reads for its response. Like a single key, each counts as at least one value, because
+ * earlier writes may still change it. Beyond that, only its own keys count.
+ */
+export class WriteReadEstimate {
+  readonly #routes: Routes;
+  readonly #size: DataSize;
+  /** The keys whose sizes may still be looked up. Apply would read them anyway. */
+  #keysLeft: number = limits.applyReadKeysMax;
+
+  constructor(routes: Routes, size: DataSize) {
+    this.#routes = routes;
+    this.#size = size;
+  }
+
+  bytesOf(range: RangeRequest): number {
+    const most = rangeBytesMax(this.#size, range);
+    const { valueBytesMax } = this.#size;
+    // The key index does not know the keys of an old revision.
+    if (most <= valueBytesMax || range.revision > 0) return most;
+    let bytes = 0;
+    for (const group of this.#routes.forRange(range.key, range.rangeEnd))
+      bytes += group.isHere ? this.#bytesIn(group, range) : valueBytesMax;
+    return Math.min(most, Math.max(valueBytesMax, bytes));
+  }
+
+  #bytesIn({ store }: GroupHandle, range: RangeRequest): number {
+    const { valueBytesMax } = this.#size;
+    const keys = Math.min(store.countMax(range.key, range.rangeEnd), versionsRead(range));
+    const most = Math.min(store.sizeInUseBytes, keys * valueBytesMax);
+    if (most <= valueBytesMax || keys > this.#keysLeft) return most;
+    this.#keysLeft -= keys;
+    return store.rangeFast(range)?.kvs.reduce((sum, { key, value }) => sum + key.length + value.length, 0) ?? most;
+  }
 }
 
 /** The most keys that one of a request's `rangeCount` ranges reads from local replicas. */

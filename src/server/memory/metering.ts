@@ -2,10 +2,12 @@
 // for memory, and costly writes, logins and hashes pass the admission queue. Reads pass it in kv/reads.ts.
 
 import type { PutRequest, RequestOp, TxnRequest } from '../../../proto/gen/rpc.js';
+import { EMPTY } from '../../../proto/wire.js';
 import { isReadOnly } from '../../kv/evaluate-read-txn.js';
 import { groupsOfTxn, lacksLeader } from '../../kv/request-helpers.js';
 import { limits } from '../../limits.js';
-import { type DataSize, dataSizeOf, rangeBytesMax } from '../../multiraft/read-estimate.js';
+import { dataSizeOf, WriteReadEstimate } from '../../multiraft/read-estimate.js';
+import { previousKeysOf } from '../../mvcc/eval/response-reads.js';
 import { type AdmissionQueue, admissionQueueOf } from '../../rpc/admission-queue.js';
 import { type CallContext, LongMessage, type RpcMethod, type ServerStream } from '../../rpc/handlers.js';
 import type { MemoryBudget, MemoryHold } from '../../rpc/memory-budget.js';
@@ -65,11 +67,11 @@ export class Metering {
   #admittingWrites(info: MethodInfo<never>, handler: Handler): Handler {
     return (request, context) => {
       const { raw, memory } = context;
+      if (memory === undefined || (info.memory === 'txn' && isReadOnly(request))) return handler(request, context);
       const responseBytes = info.isBulk ? this.#responseBytesMax(info, request) : 0;
       const isLarge = raw.length > limits.largeMessageBytes;
       const reads = responseBytes > limits.largeMessageBytes;
-      if ((!isLarge && !reads) || memory === undefined) return handler(request, context);
-      if (info.memory === 'txn' ? isReadOnly(request) : !info.isWrite(request)) return handler(request, context);
+      if ((!isLarge && !reads) || (info.memory !== 'txn' && !info.isWrite(request))) return handler(request, context);
       const write = (): unknown => {
         // Requesting one byte makes the write wait while the caller's unsent responses fill its share of the memory
         // budget. A large put skips this, because the puts queued behind it already fill that share and the one allowed
@@ -91,8 +93,8 @@ export class Metering {
   #responseBytesMax(info: MethodInfo<never>, request: TxnRequest & Previous): number {
     if (info.memory !== 'txn' && !request.prevKv) return 0;
     const { router, config } = this.#api.services;
-    const size = dataSizeOf(router.inUse, config.maxRequestBytes);
-    return info.memory === 'txn' ? txnBytesMax(size, request) : previousBytesMax(size, request);
+    const reads = new WriteReadEstimate(router.routes, dataSizeOf(router.inUse, config.maxRequestBytes));
+    return info.memory === 'txn' ? txnBytesMax(reads, request) : previousBytesMax(reads, request);
   }
 
   /** Whether a write goes to a partition without a leader, while other partitions could be served. */
@@ -112,17 +114,18 @@ export class Metering {
 /** A put or a deletion. */
 interface Previous {
   readonly prevKv: boolean;
+  readonly key: Uint8Array;
   readonly rangeEnd?: Uint8Array;
 }
 
-const previousBytesMax = (size: DataSize, { prevKv, rangeEnd }: Previous): number =>
-  prevKv ? rangeBytesMax(size, { rangeEnd }) : 0;
+const previousBytesMax = (reads: WriteReadEstimate, { prevKv, key, rangeEnd = EMPTY }: Previous): number =>
+  prevKv ? reads.bytesOf(previousKeysOf({ key, rangeEnd })) : 0;
 
-function txnBytesMax(size: DataSize, { success, failure }: TxnRequest): number {
+function txnBytesMax(reads: WriteReadEstimate, { success, failure }: TxnRequest): number {
   const add = (sum: number, { requestRange, requestPut, requestDeleteRange, requestTxn }: RequestOp): number => {
     const write = requestPut ?? requestDeleteRange;
-    if (requestTxn !== undefined) return sum + txnBytesMax(size, requestTxn);
-    return sum + (requestRange ? rangeBytesMax(size, requestRange) : write ? previousBytesMax(size, write) : 0);
+    if (requestTxn !== undefined) return sum + txnBytesMax(reads, requestTxn);
+    return sum + (requestRange ? reads.bytesOf(requestRange) : write ? previousBytesMax(reads, write) : 0);
   };
   return Math.max(success.reduce(add, 0), failure.reduce(add, 0));
 }
