@@ -1,5 +1,6 @@
 import type { Mutant } from '../types.js';
 import { backupsMutants } from './backups.js';
+import { carelessMutants } from './careless.js';
 import { clientsMutants } from './clients.js';
 import { consensusMutants } from './consensus.js';
 import { countersMutants } from './counters.js';
@@ -35,6 +36,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...usersMutants,
   ...backupsMutants,
   ...clientsMutants,
+  ...carelessMutants,
   ...queueMutants,
   ...countersMutants,
   ...ownershipMutants,

@@ -1,6 +1,8 @@
 // Short runs of the `library` search world, with and without faults for each part of the library.
 
 import { expect, it } from 'vitest';
+import { METHODS } from '../../../jepsen-lite/search/library/careless/methods.js';
+import { runCarelessSeed } from '../../../jepsen-lite/search/library/careless/run.js';
 import { runSeed, THEMES, type Theme } from '../../../jepsen-lite/search/library/run.js';
 
 const STEPS = 100;
@@ -38,5 +40,24 @@ it('a seed repeats exactly', async () => {
   const plan = { themes: Object.keys(THEMES) as Theme[], members: 1, partitions: 1, hasFaults: true, steps: 30 };
   const traces: string[][] = [[], []];
   for (const lines of traces) await runSeed(1, (line) => lines.push(line), plan);
+  expect(traces[1]).toEqual(traces[0]);
+});
+
+it('careless programs call nine methods in ten within 60 seeds, and find no anomaly', {
+  timeout: 300_000,
+}, async () => {
+  const uncalled = new Set(METHODS);
+  for (let seed = 1; seed <= 60; seed++) {
+    const { anomalies, calls } = await runCarelessSeed(seed);
+    expect(anomalies, `seed ${seed}`).toEqual([]);
+    for (const { method } of calls) uncalled.delete(method);
+  }
+  expect(uncalled.size, [...uncalled].map(({ label }) => label).join(', ')).toBeLessThan(METHODS.length / 10);
+});
+
+it('a careless seed repeats exactly', async () => {
+  const traces: string[][] = [[], []];
+  // The library emits some warnings only once in a process.
+  for (const lines of traces) await runSeed(2, (line) => line.includes(' warning: ') || lines.push(line));
   expect(traces[1]).toEqual(traces[0]);
 });

@@ -19,6 +19,8 @@ import { Values } from './values.js';
 
 /** After one of these, most calls would fail or start from nothing. */
 const ENDINGS = /^(close|abandon|leave|@dispose|@asyncDispose|new .*Client)$/;
+/** The end of one of these affects the whole program. */
+const VITAL = ['library', 'Client', 'Leases', 'Watches', 'Session'];
 /** These ignore invalid options, because a refusal would keep what they release. */
 const CLEANUPS = /^(close|release|resign)$/;
 /** Unless they have a timeout or a signal, these may wait for as long as their client is open. */
@@ -131,11 +133,11 @@ export class Program implements Host {
 
   #weightOf(method: Method): number {
     const { name, owner, returns } = method;
-    if (ENDINGS.test(name)) return this.#shares.ending;
+    if (ENDINGS.test(name)) return this.#shares.ending + (VITAL.includes(owner) ? 0 : 0.1);
     // Few calls would share an object if each of them made a new one.
     const isOpening = typeof returns === 'string' && returns !== owner && SURFACE[returns] !== undefined;
     if (isOpening && this.things.has(returns)) return 0.08;
-    return isRisky(method) || owner === 'Txn' ? 1 : 0.25;
+    return isRisky(method) || owner === 'Txn' || name === 'commit' ? 1 : 0.25;
   }
 
   /** Calls `method`, after the calls that give the program the objects for it. */

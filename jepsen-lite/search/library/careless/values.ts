@@ -67,7 +67,8 @@ export class Values {
     // The sums that the store has had then show which additions were applied.
     if (name === 'delta') return 1_000 + scene.nextId();
     if (/revision$/i.test(name)) return Math.max(0, scene.history.revision - scene.pick([0, 0, 1, 5]));
-    if (scene.chance(this.#oddShare / 10)) return scene.pick([0, -1, 0.5, Number.NaN]);
+    // A client whose requests all time out has an outage without end, and so may wait for ever.
+    if (name !== 'callTimeoutMs' && scene.chance(this.#oddShare / 10)) return scene.pick([0, -1, 0.5, Number.NaN]);
     if (name === 'timeoutMs') return scene.pick([1, 3, 10, 50, 200, 2_000]);
     if (name.startsWith('keepalive')) return 6_000;
     if (name.endsWith('Ms')) return scene.pick([100, 200, 300, 1_000]);
