@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { ChangeBatch } from '../../../proto/gen/changes.js';
+import { ChangeBatch, type ChangeBatchInit } from '../../../proto/gen/changes.js';
 import { EventType, KeyValue } from '../../../proto/gen/kv.js';
 import { SnapshotChange } from '../../../proto/gen/snapshot.js';
 import type { ChangeSource } from './source.js';
@@ -84,4 +84,23 @@ it('finds another timeline that differs only in the key that it deletes', async 
   trail.add(batchOf('a'));
   expect(await checkTrail(sourceOf(batchOf('a')), trail, signal)).toBe(true);
   await expect(checkTrail(sourceOf(batchOf('b')), trail, signal)).rejects.toThrow('other changes at revision 30');
+});
+
+it('accepts a first revision that lacks a key which was put and deleted in it', async () => {
+  const put = (key: string) => ({ kv: { key: Buffer.from(key), modRevision: 20, version: 1 } });
+  const deletion = (key: string) => ({ type: EventType.DELETE, kv: { key: Buffer.from(key), modRevision: 20 } });
+  const batchOf = (events: ChangeBatchInit['events']): ChangeBatch =>
+    ChangeBatch.decode(ChangeBatch.encode({ revision: END, events }));
+  const compare = (own: ChangeBatchInit['events'][], atSource: ChangeBatchInit['events']): Promise<boolean> => {
+    const trail = new Trail(19);
+    for (const events of own) trail.add(batchOf(events));
+    return checkTrail(sourceOf(batchOf(atSource)), trail, signal);
+  };
+  const whole = [put('a'), put('b'), deletion('a')];
+  // A reload copies only the keys that exist at its revision.
+  expect(await compare([[put('b')]], whole)).toBe(true);
+  expect(await compare([], [put('a'), deletion('a')])).toBe(false);
+  expect(await compare([whole.slice(0, 2), whole.slice(2)], [put('b')])).toBe(true);
+  await expect(compare([[put('a'), put('b')]], whole)).rejects.toThrow('other changes at revision 20');
+  await expect(compare([[put('b')]], [deletion('a'), put('a'), put('b')])).rejects.toThrow('other changes');
 });

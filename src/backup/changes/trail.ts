@@ -3,8 +3,8 @@
 import type { ChangeBatch } from '../../../proto/gen/changes.js';
 import { EventType, type KeyValue } from '../../../proto/gen/kv.js';
 import type { SnapshotChange } from '../../../proto/gen/snapshot.js';
+import { toName } from '../../bytes.js';
 import { crc32 } from '../../checksum.js';
-import { getOrAdd } from '../../collections.js';
 import { errors, invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { partitionsIn } from './missing.js';
@@ -48,13 +48,33 @@ const emptyMark = (revision: number, without = ''): Mark => ({
 });
 const bytesOf = ({ key, value }: KeyValue): number => key.length + value.length;
 
-function addTo(mark: Mark, type: SnapshotChange['type'], kv: KeyValue): void {
-  if (type === EventType.DELETE) mark.deletions = (mark.deletions + crc32(kv.key, 1)) >>> 0;
-  else {
-    mark.puts = (mark.puts + checksumOfPut(kv)) >>> 0;
-    mark.putCount++;
+/**
+ * Adds changes to `marks`, in revision order. A put does not count if its own revision deletes the key again, because a
+ * standby's reload and etcd's compaction leave such a put out.
+ */
+class Marker {
+  /** The checksums of the puts that count in the last mark, by key. */
+  readonly #puts = new Map<string, number>();
+
+  add(marks: Mark[], type: SnapshotChange['type'], kv: KeyValue, without: string): void {
+    if (marks.at(-1)?.revision !== kv.modRevision) {
+      marks.push(emptyMark(kv.modRevision, without));
+      this.#puts.clear();
+    }
+    const mark = marks.at(-1) as Mark;
+    const name = toName(kv.key);
+    mark.puts = (mark.puts - (this.#puts.get(name) ?? 0)) >>> 0;
+    if (type === EventType.DELETE) {
+      mark.deletions = (mark.deletions + crc32(kv.key, 1)) >>> 0;
+      this.#puts.delete(name);
+    } else {
+      const checksum = checksumOfPut(kv);
+      mark.puts = (mark.puts + checksum) >>> 0;
+      this.#puts.set(name, checksum);
+    }
+    mark.putCount = this.#puts.size;
+    mark.bytes += bytesOf(kv);
   }
-  mark.bytes += bytesOf(kv);
 }
 
 /** The checksums of the newest revisions of a timeline. */
@@ -63,6 +83,7 @@ export class Trail {
   after: number;
   revision: number;
   #marks: Mark[] = [];
+  readonly #marker = new Marker();
   #bytes = 0;
   /** Whether older revisions have been dropped for lack of space. */
   isFull = false;
@@ -85,11 +106,10 @@ export class Trail {
   /** Appends the changes up to `revision`. The last revision may continue in the next call. */
   add({ revision, events, missing = [] }: Changes): void {
     if (missing.length > 0) this.partialUpTo = revision;
+    const without = partitionsIn(missing);
     for (const { type, kv } of events) {
       if (kv === undefined || kv.modRevision <= this.after) continue;
-      if (this.#marks.at(-1)?.revision !== kv.modRevision)
-        this.#marks.push(emptyMark(kv.modRevision, partitionsIn(missing)));
-      addTo(this.#marks.at(-1) as Mark, type, kv);
+      this.#marker.add(this.#marks, type, kv, without);
       this.#bytes += bytesOf(kv);
     }
     this.revision = Math.max(this.revision, revision);
@@ -180,16 +200,11 @@ async function compare(
   };
   for await (const batch of batches) {
     const without = partitionsIn(batch.missing);
-    const found = new Map<number, Mark>();
-    for (const { type, kv } of batch.events) {
-      if (kv === undefined || kv.modRevision > upTo) continue;
-      addTo(
-        getOrAdd(found, kv.modRevision, () => emptyMark(kv.modRevision, without)),
-        type,
-        kv,
-      );
-    }
-    for (const mark of found.values()) checkSame(mark);
+    const found: Mark[] = [];
+    const marker = new Marker();
+    for (const { type, kv } of batch.events)
+      if (kv !== undefined && kv.modRevision <= upTo) marker.add(found, type, kv, without);
+    for (const mark of found) checkSame(mark);
     for (const revision of expected.keys()) {
       if (revision > batch.revision) break;
       checkSame(emptyMark(revision, without));
