@@ -61,6 +61,22 @@ const WAITING_MAX = 100;
 /** A disconnect goes unnoticed while the socket is not read, so the connection is closed after this much inactivity. */
 const UNREAD_TIMEOUT_MS = 60_000;
 
+interface SocketHandle {
+  /** The handle of the plain socket below a TLS socket. */
+  readonly _parent?: SocketHandle;
+  readonly writeQueueSize?: number;
+}
+
+/**
+ * See Transfer.position. The public counters move only when a whole write has ended, and one response may take minutes. Node's
+ * own socket timeout reads the handle for the same reason.
+ */
+function writePositionOf(socket: Socket & { readonly _handle?: SocketHandle | null }): number {
+  if (socket.writableLength === 0) return Number.NaN;
+  const { writeQueueSize = 0 } = socket._handle?._parent ?? socket._handle ?? {};
+  return socket.bytesWritten - socket.writableLength - writeQueueSize;
+}
+
 class HttpAcceptor implements Acceptor {
   readonly #handleRequest: HttpHandler;
   readonly #server: Server;
@@ -91,7 +107,7 @@ class HttpAcceptor implements Acceptor {
     const connection: Connection = { exchanges: new Set(), lastDone: Promise.resolve() };
     this.#connections.set(socket, connection);
     const stallCheck = this.#budget.transfers.watch({
-      position: () => (socket.writableLength > 0 ? socket.bytesWritten - socket.writableLength : Number.NaN),
+      position: () => writePositionOf(socket),
       end: () => socket.destroy(),
     });
     socket.once('close', () => {

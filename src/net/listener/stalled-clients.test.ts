@@ -1,6 +1,8 @@
 // A client that stops in the middle of a large message keeps its memory only until another caller needs it.
 
-import { expect, it } from 'vitest';
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer } from 'node:net';
+import { expect, it, onTestFinished } from 'vitest';
 import { KeyValue } from '../../../proto/gen/kv.js';
 import { block, H2Caller } from '../../../test/support/fakes/h2-caller.js';
 import { Scheduler } from '../../../test/support/fakes/scheduler.js';
@@ -9,6 +11,7 @@ import { limits } from '../../limits.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
 import { MemoryBudget } from '../../rpc/memory-budget.js';
 import { Flag, FrameType, frame, uint32 } from '../http2/frames.js';
+import { createHttpAcceptor } from './http1.js';
 
 const BUDGET_BYTES = 2_000_000;
 const LARGE_BYTES = 800_000;
@@ -73,4 +76,30 @@ it.each([
   await scheduler.advance(limits.memoryStallMs);
   expect([isGranted, await isEnded()]).toEqual([true, true]);
   caller.leave();
+});
+
+it('an HTTP/1.1 client counts as stopped only when it no longer reads one long write', async () => {
+  // A step is larger than the kernel's buffers, so the server must have sent more after each.
+  const stepBytes = 24 * 2 ** 20;
+  const scheduler = new Scheduler();
+  const budget = new MemoryBudget(BUDGET_BYTES, scheduler.host().runtime.timers);
+  const response = { status: 200, headers: {}, body: Buffer.alloc(5 * stepBytes) };
+  const acceptor = createHttpAcceptor(new Map([['/', async () => response]]), 1, budget);
+  const request = Buffer.from('GET / HTTP/1.1\r\nhost: x\r\n\r\n');
+  const server = createServer((socket) => acceptor.accept(socket, request)).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  onTestFinished(() => {
+    client.destroy();
+    server.close();
+  });
+  for (let step = 1; step <= 3; step++) {
+    while (client.bytesRead < step * stepBytes) if (client.read() === null) await once(client, 'readable');
+    await scheduler.advance(limits.transferStallMs);
+    expect(budget.transfers.endOne()).toBe(false);
+  }
+  // The kernel's buffers fill first.
+  while (!budget.transfers.endOne()) await scheduler.advance(limits.transferStallMs);
+  await once(client.resume(), 'close');
+  expect(client.bytesRead).toBeLessThan(response.body.length);
 });
