@@ -14,7 +14,8 @@ const { repairObstacles } = await load('repair-errors');
 const ADVICE = {
   keyNotFound: 'A put that keeps the value or lease needs an existing key.',
   tooManyOps: 'Split the transaction, or raise `--max-txn-ops` on all members.',
-  duplicateKey: 'A transaction may put each key only once, and delete it too only in a later nested transaction or with a range up to the last key.',
+  duplicateKey:
+    'A transaction may put each key only once, and delete it too only in a later nested transaction or with a range up to the last key.',
   requestTooLarge: 'Write less at a time, or raise `--max-request-bytes` on all members.',
   compacted:
     'Read the current keys, and continue from that revision. `--auto-compaction-retention` sets how much history is kept.',

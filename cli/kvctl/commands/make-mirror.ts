@@ -2,6 +2,7 @@
 
 import { type Event, EventType } from '../../../proto/gen/kv.js';
 import { KVService, type RequestOpInit } from '../../../proto/gen/rpc.js';
+import { nameOf } from '../../../src/client/bytes.js';
 import { PAGE_KEYS_DEFAULT, readPages } from '../../../src/client/paged-range.js';
 import { isBeyondMemoryBudget } from '../../../src/errors.js';
 import type { Run } from '../command-spec.js';
@@ -26,10 +27,16 @@ interface MirrorOptions {
 
 const REPORT_INTERVAL_MS = 30_000;
 
-/** Splits events into transactions: one per revision, and more where a revision has over `opsMax` events. */
+/**
+ * Splits events into transactions: one per revision, and more where a revision has over `opsMax` events. A transaction
+ * cannot name a key twice, so only a key's last event in its revision is kept.
+ */
 export function groupByRevision(events: readonly Event[], opsMax: number): Event[][] {
   const groups: Event[][] = [];
-  for (const event of events) {
+  const lasts = new Map(
+    events.map((event) => [`${event.kv?.modRevision}/${nameOf(event.kv?.key ?? Buffer.of())}`, event]),
+  );
+  for (const event of lasts.values()) {
     const last = groups.at(-1);
     const fits = last !== undefined && last.length < opsMax && last[0]?.kv?.modRevision === event.kv?.modRevision;
     if (fits) last.push(event);

@@ -4,6 +4,7 @@
 
 import { EventType } from '../../../proto/gen/kv.js';
 import {
+  FilterType,
   KVService,
   type PutRequestInit,
   type RangeRequestInit,
@@ -16,6 +17,7 @@ import {
   WatchService,
 } from '../../../proto/gen/rpc.js';
 import { Code, errors, type RpcError } from '../../errors.js';
+import { FROM_KEY } from '../bytes.js';
 import type { ClusterBinding } from './cluster-binding.js';
 import type { Connection } from './connection.js';
 import type { Endpoint } from './endpoints.js';
@@ -29,6 +31,8 @@ interface Probe {
   readonly key: Uint8Array;
   readonly revision: number;
   readonly isPut: boolean;
+  /** The same revision may have deleted the key without the client's knowledge. */
+  readonly mayBeDeleted?: boolean;
 }
 
 /** The key that a request reads or puts. For a transaction, it is the first put of each branch. */
@@ -38,8 +42,22 @@ interface RequestKeys {
 }
 
 const copyOf = (key: Uint8Array | undefined): Uint8Array | undefined => key && Buffer.from(key);
-const firstPutOf = (ops: readonly RequestOpInit[] | undefined): Uint8Array | undefined =>
-  copyOf(ops?.find(({ requestPut }) => requestPut !== undefined)?.requestPut?.key);
+
+function deletes(ops: readonly RequestOpInit[] = [], key: Uint8Array): boolean {
+  return ops.some(({ requestDeleteRange: range, requestTxn: txn }) => {
+    if (txn !== undefined) return deletes(txn.success, key) || deletes(txn.failure, key);
+    if (range?.key === undefined || Buffer.compare(range.key, key) > 0) return false;
+    const { rangeEnd: end = Buffer.of() } = range;
+    if (end.length === 0) return Buffer.compare(range.key, key) === 0;
+    return Buffer.compare(end, FROM_KEY) === 0 || Buffer.compare(key, end) < 0;
+  });
+}
+
+/** A put that its own transaction may delete again leaves nothing to look for. */
+function firstPutOf(ops: readonly RequestOpInit[] | undefined): Uint8Array | undefined {
+  const key = ops?.find(({ requestPut }) => requestPut !== undefined)?.requestPut?.key;
+  return key === undefined || deletes(ops, key) ? undefined : copyOf(key);
+}
 
 /** Belongs to one binding, and works only while that has sessions or watches. */
 export class RollbackCheck {
@@ -56,6 +74,8 @@ export class RollbackCheck {
   /** What the client had seen before the earliest new connection whose check has not begun. */
   #due: readonly Probe[] | undefined;
   #isChecking = false;
+  /** Set once a watch has left out deletions. */
+  #missesDeletions = false;
 
   /** `onLoss` is called with the endpoint that lacks something. */
   constructor(
@@ -77,7 +97,8 @@ export class RollbackCheck {
 
   /** Call for each message that is sent on a stream. */
   sent(message: unknown): void {
-    const key = (message as WatchRequestInit).createRequest?.key;
+    const { key, filters } = (message as WatchRequestInit).createRequest ?? {};
+    this.#missesDeletions ||= filters?.includes(FilterType.NODELETE) === true;
     if (key !== undefined) this.#readable = Buffer.from(key);
   }
 
@@ -104,8 +125,7 @@ export class RollbackCheck {
     if (isNew) this.#schedule();
     const revision = (response as { header?: ResponseHeader }).header?.revision ?? 0;
     if (path === WatchService.watch.path) {
-      const kv = (response as WatchResponse).events.findLast(({ type }) => type === EventType.PUT)?.kv;
-      this.#sawPut(copyOf(kv?.key), kv?.modRevision ?? 0);
+      this.#sawEvents(response as WatchResponse);
     } else if (path === KVService.put.path) {
       this.#sawPut(keys?.key, revision);
     } else if (path === KVService.txn.path) {
@@ -116,8 +136,19 @@ export class RollbackCheck {
     this.#revision = Math.max(this.#revision, revision);
   }
 
-  #sawPut(key: Uint8Array | undefined, revision: number): void {
-    if (key !== undefined && revision > (this.#put?.revision ?? 0)) this.#put = { key, revision, isPut: true };
+  #sawEvents({ events, fragment }: WatchResponse): void {
+    const at = events.findLastIndex(({ type }) => type === EventType.PUT);
+    const put = events[at]?.kv;
+    if (put === undefined) return;
+    const isDeleted = events
+      .slice(at + 1)
+      .some(({ kv }) => kv?.modRevision === put.modRevision && Buffer.compare(kv.key, put.key) === 0);
+    this.#sawPut(copyOf(put.key), put.modRevision, isDeleted || fragment || this.#missesDeletions);
+  }
+
+  #sawPut(key: Uint8Array | undefined, revision: number, mayBeDeleted = false): void {
+    if (key !== undefined && revision > (this.#put?.revision ?? 0))
+      this.#put = { key, revision, isPut: true, mayBeDeleted };
   }
 
   #schedule(): void {
@@ -139,14 +170,14 @@ export class RollbackCheck {
   }
 
   /** A read that is refused, or whose revision is compacted, proves nothing. */
-  async #check({ key, revision, isPut }: Probe): Promise<void> {
+  async #check({ key, revision, isPut, mayBeDeleted }: Probe): Promise<void> {
     const signal = this.#closing;
     while (this.#binding.hasDependents && !signal.aborted) {
       const route: { endpoint?: Endpoint } = {};
       try {
         const request = { key, revision, keysOnly: true };
         const { kvs } = await this.#connection.unary(KVService.range, request, 'read', { signal, route });
-        if (!isPut || kvs[0]?.modRevision === revision) return;
+        if (!isPut || kvs[0]?.modRevision === revision || (mayBeDeleted && kvs.length === 0)) return;
       } catch (error) {
         if (TRANSIENT.has((error as RpcError).code)) {
           await pause(this.#connection.environment, RETRY_MS, signal).catch(() => {});

@@ -2,6 +2,8 @@
 
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { FROM_KEY, op } from '../../../src/client/index.js';
+import { inScene } from './recipe-scene.js';
 
 it.each([0, 20])('a lock ends if a rollback keeps its lease but not its key (%i later writes)', async (writes) => {
   const cluster = new SimCluster(1, 1, { partitions: 1 });
@@ -25,3 +27,23 @@ it.each([0, 20])('a lock ends if a rollback keeps its lease but not its key (%i 
   expect(String(session.signal.reason)).toMatch(/restored/);
   cluster.closeClients();
 });
+
+it.each(['a watch', 'a watch of puts', 'a transaction'])(
+  'a put that its own revision has deleted is no sign of a rollback, if seen in %s',
+  (source) =>
+    inScene(async ({ cluster, client: other, sleep }) => {
+      const client = cluster.client('holder', { detectRestores: true });
+      const session = await client.lease.session(120);
+      const isWatched = source.startsWith('a watch');
+      await client.watch.key(isWatched ? 'z' : 'other', { ignoreDeletes: source === 'a watch of puts' }).ready;
+      const ops = [op.put('z', ''), op.txn({ success: [op.delete('y', FROM_KEY)] })];
+      await (isWatched ? other : client).kv
+        .txn()
+        .do(...ops)
+        .commit();
+      await sleep(100);
+      cluster.network.reset('holder', 'n1');
+      await sleep(5_000);
+      expect(session.signal.reason).toBeUndefined();
+    }),
+);
