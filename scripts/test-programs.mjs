@@ -21,8 +21,16 @@ const PACKAGES = {
 const GO_CLIENT = '/usr/share/gocode/src/go.etcd.io/etcd/clientv3';
 /** Debian's etcd client for Python. */
 const PYTHON_CLIENT = '/usr/lib/python3/dist-packages/etcd3';
-/** Patroni needs this library for etcd, but its package also accepts that of another store. */
-const PATRONI_CLIENT = '/usr/lib/python3/dist-packages/etcd';
+/** The suite unpacks Patroni itself. It needs the keys that sign Debian's packages, and Patroni's libraries. */
+const PATRONI_PACKAGES = {
+  '/usr/share/keyrings/debian-archive-keyring.gpg': 'debian-archive-keyring',
+  ...Object.fromEntries(
+    ['dateutil', 'etcd', 'psutil', 'psycopg2', 'urllib3', 'yaml'].map((name) => [
+      `/usr/lib/python3/dist-packages/${name}`,
+      `python3-${name}`,
+    ]),
+  ),
+};
 /** Programs and folders that only suites need. */
 const SUITE_PACKAGES = {
   ip: 'iproute2',
@@ -32,8 +40,7 @@ const SUITE_PACKAGES = {
   go: 'golang-go',
   mmdebstrap: 'mmdebstrap',
   zsh: 'zsh',
-  patroni: 'patroni',
-  [PATRONI_CLIENT]: 'python3-etcd',
+  ...PATRONI_PACKAGES,
   [GO_CLIENT]: 'golang-etcd-server-dev',
   [PYTHON_CLIENT]: 'python3-etcd3',
 };
@@ -51,7 +58,7 @@ export const SUITES = {
   recovery: ['etcd', 'etcdctl'],
   observability: ['prometheus', 'promtool', 'cc'],
   kubernetes: ['etcd', 'etcdctl', 'ip', 'curl', 'openssl'],
-  programs: ['ip', 'patroni', PATRONI_CLIENT],
+  programs: ['ip', ...Object.keys(PATRONI_PACKAGES)],
   dispatch: ['etcd'],
   memory: [],
 };

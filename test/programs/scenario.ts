@@ -35,15 +35,22 @@ async function compact(host: Host): Promise<void> {
   await expect(host.caller.unary(KVService.range, { ...ALL_KEYS, revision: earlier })).rejects.toThrow('compacted');
 }
 
+/** Starts a cluster that ends with the current test. */
+export async function startHost(flags: readonly string[]): Promise<Host> {
+  const host = new Host(await Cluster.start({ kind: 'hexkeep', flags }));
+  onTestFinished(() => host.close());
+  onTestFailed(() => void process.stderr.write(`${host.logs()}\n`));
+  return host;
+}
+
 /** Declares the tests of a program. `rule` is a routing rule that spreads its keys over partitions. */
 export function testProgram(name: string, rule: string, start: (host: Host) => Promise<Job>): void {
   it.each([1, 4])(`${name} works through a leader's death and a compaction, with --partitions=%i`, async (count) => {
     const flags = [`--partitions=${count}`, ...(count > 1 ? [`--routing-rules=${rule}`] : [])];
-    const cluster = await Cluster.start({ kind: 'hexkeep', flags });
-    const host = new Host(cluster);
+    const host = await startHost(flags);
+    const { cluster } = host;
     let round = 0;
-    onTestFinished(() => host.close());
-    onTestFailed(() => void process.stderr.write(`${name} failed in or after round ${round}\n${host.logs()}\n`));
+    onTestFailed(() => void process.stderr.write(`${name} failed in or after round ${round}\n`));
 
     const job = await start(host);
     await job.work(++round);
