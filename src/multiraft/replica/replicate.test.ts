@@ -74,7 +74,7 @@ describe('a burst of committed entries', () => {
 
 it.each([false, true])('a log write is acknowledged when it ends, unless the replica is closed (%s)', (isClosed) => {
   const [submit, send, persisted] = [vi.fn(), vi.fn(), vi.fn()];
-  const parts = { log: { firstIndex: 1, submit }, raft: { persisted } };
+  const parts = { log: { firstIndex: 1, hardState: { term: 0 }, submit }, raft: { persisted } };
   const host = { send, stepped() {}, timing: { appended() {}, committed() {}, synced() {} } };
   const appender = new Appender(parts as unknown as GroupParts, host as unknown as AppenderHost);
   appender.append({ entries: [entry(4, EntryType.normal)], messagesAfterPersist: ['first'] } as unknown as Ready);
