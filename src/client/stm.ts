@@ -128,6 +128,7 @@ export class StmAttempt {
   #phase: 'standalone' | 'running' | 'ended' = 'standalone';
   #connection: Connection | undefined;
   #lastCommit: Promise<boolean> | undefined;
+  #isCallingParts = false;
   #hasCommitted = false;
   #unknownOutcome: RpcError | undefined;
   #warnsOfWrite = false;
@@ -295,6 +296,8 @@ export class StmAttempt {
    * @deprecated `atomically` commits when its function returns. Writes after this call are not atomic with earlier ones.
    */
   async commit(): Promise<boolean> {
+    // The commit that has called the part is not in `#lastCommit` yet, so both would send the same writes.
+    if (this.#isCallingParts) throw new TypeError('a part must not call commit(): it is a part of one');
     if (this.#phase === 'ended') return this.#lastCommit ?? Promise.reject(new TypeError(ENDED));
     const commit = (): Promise<boolean> => this.#commit();
     this.#lastCommit = this.#lastCommit?.then(commit, commit) ?? commit();
@@ -310,8 +313,10 @@ export class StmAttempt {
 
   async #commit(): Promise<boolean> {
     if (this.#unknownOutcome !== undefined) throw this.#unknownOutcome;
-    const parts =
-      this.#included.length === 0 ? [] : await Promise.all(this.#included.map((part) => this.#prepare(part)));
+    this.#isCallingParts = true;
+    const prepared = this.#included.map((part) => this.#prepare(part));
+    this.#isCallingParts = false;
+    const parts = prepared.length === 0 ? [] : await Promise.all(prepared);
     const writes = new Map(this.#uncommitted);
     // An action that has caught the error may have taken the key for missing, and no comparison would protect it.
     for (const [name, error] of this.#failedReads) if (writes.has(name) && !this.#reads.has(name)) throw error;

@@ -96,6 +96,20 @@ it('an attempt whose function has thrown cannot be committed', () =>
     expect(await client.kv.get('a')).toBeUndefined();
   }));
 
+it('a part cannot begin a second commit of the same writes', () =>
+  inScene(async ({ client }) => {
+    let calls = 0;
+    let nested: unknown;
+    await client.atomically(async (tx) => {
+      tx.include(() => {
+        if (calls++ === 0) nested = tx.commit().catch(String);
+        return { op: op.add('count', 1) };
+      });
+      await tx.commit();
+    });
+    expect([await nested, await client.kv.getText('count')]).toEqual([expect.stringContaining('must not call'), '1']);
+  }));
+
 it('a failing onCommit does not hide the commit', () =>
   inScene(async ({ client }) => {
     const warned = warnings();
