@@ -1,6 +1,7 @@
 // Runs the availability check on a simulated cluster. It sends nothing and draws no random number, so a seed runs as it
 // would without it.
 
+import { AuthService } from '../../../proto/gen/auth.js';
 import { AlarmAction, AlarmRequest, MaintenanceService } from '../../../proto/gen/rpc.js';
 import { Code, errors, type RpcError } from '../../../src/errors.js';
 import { MvccStore } from '../../../src/mvcc/state-machine.js';
@@ -13,11 +14,15 @@ import type { FailedCall } from './failed-calls.js';
 import { PresentFaults } from './present-faults.js';
 
 const SAMPLE_MS = 100;
+const TIMED_OUT = errors.timeout().message;
+/** A change of a password reaches every healthy member within this time. */
+const CHANGE_MS = 100;
 const NO_SPACE = errors.noSpace().message;
 
 /** Create it when the cluster has started. Its anomalies become failures of the cluster. */
 export class ClusterAvailability {
   readonly cluster: SimCluster;
+  #passwordChangeMs = Number.NEGATIVE_INFINITY;
   readonly #availability: Availability;
   readonly #faults: PresentFaults;
 
@@ -38,6 +43,7 @@ export class ClusterAvailability {
     if (call.error.message === NO_SPACE && isLarge(this.cluster))
       this.cluster.failures.push(`${call.member} responds with NOSPACE although the data fits`);
     if (this.#availability.explains(call) || this.#isBeyondLimit(call) || this.#runsEarlierRelease(call.member)) return;
+    if (this.#hasLostItsToken(call)) return;
     this.#faults.sample();
     this.#availability.checkCall(call);
   }
@@ -53,11 +59,18 @@ export class ClusterAvailability {
   readonly #observe: CallObserver = (call) => {
     const { world } = this.cluster;
     const startMs = world.nowMs;
+    if (call.path === AuthService.userChangePassword.path) this.#passwordChangeMs = startMs;
     const alarm = call.path === MaintenanceService.alarm.path && call.request && AlarmRequest.decode(call.request);
     if (alarm && alarm.action === AlarmAction.ACTIVATE)
       this.#availability.noteFault(EVERYWHERE, "an operator's alarm", startMs);
     return (error: RpcError) => this.checkCall({ ...call, error, startMs, endMs: world.nowMs });
   };
+
+  /** A write that is in progress while its user's password changes reports an unknown outcome, which is a timeout. */
+  #hasLostItsToken({ error, startMs, endMs }: FailedCall): boolean {
+    const changeMs = this.#passwordChangeMs;
+    return error.message === TIMED_OUT && startMs >= changeMs - CHANGE_MS && endMs <= changeMs + CHANGE_MS;
+  }
 
   /** Its known bugs cannot be fixed any more. */
   #runsEarlierRelease(name: string): boolean {
