@@ -6,9 +6,18 @@ const FRAME = /^\s+at (?:async )?(?:.*?\()?((.*[/\\])[^/\\]*:\d+:\d+)\)?$/gm;
 /** Bounded by the number of calls in the program's source. */
 const emitted = new Set<string>();
 
-/** How often each message has come up. A stack trace costs as much as a request, so a frequent one is only sampled. */
-const counts = new Map<string, number>();
-const SAMPLE_EVERY = 101;
+/** A stack trace costs as much as a request, so each message gets only a few of them in each window. */
+const windows = new Map<string, { readonly endMs: number; traces: number }>();
+const WINDOW_MS = 100;
+const TRACES_PER_WINDOW_MAX = 20;
+
+function mayTrace(message: string): boolean {
+  const nowMs = performance.now();
+  const known = windows.get(message);
+  const window = known !== undefined && nowMs < known.endMs ? known : { endMs: nowMs + WINDOW_MS, traces: 0 };
+  windows.set(message, window);
+  return window.traces++ < TRACES_PER_WINDOW_MAX;
+}
 
 /** The innermost frame outside the library. In a bundle, all frames are in one file, so all are returned. */
 function callerLocation(): string {
@@ -20,9 +29,7 @@ function callerLocation(): string {
 
 /** Emits a process warning, once for each calling line. Call it before the first `await`, which would lose that line. */
 export function warnOnce(code: string, message: string): void {
-  const count = counts.get(message) ?? 0;
-  counts.set(message, count + 1);
-  if (count > SAMPLE_EVERY && count % SAMPLE_EVERY !== 0) return;
+  if (!mayTrace(message)) return;
   const location = callerLocation();
   const warning = location === '' ? message : `${message} (at ${location})`;
   if (emitted.has(warning)) return;

@@ -110,6 +110,13 @@ it('a part cannot begin a second commit of the same writes', () =>
     expect([await nested, await client.kv.getText('count')]).toEqual([expect.stringContaining('must not call'), '1']);
   }));
 
+it('a part whose onCommit is no function is refused before the commit', () =>
+  inScene(async ({ client }) => {
+    const call = client.atomically((tx) => tx.include(() => ({ op: op.put('a', ''), onCommit: 7 as never })));
+    await expect(call).rejects.toThrow(TypeError);
+    expect(await client.kv.get('a')).toBeUndefined();
+  }));
+
 it('a failing onCommit does not hide the commit', () =>
   inScene(async ({ client }) => {
     const warned = warnings();
