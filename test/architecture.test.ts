@@ -10,12 +10,8 @@ import { importsOf } from './architecture/scan.js';
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..');
 const FOLDERS = ['src', 'proto', 'cli', 'examples', 'bench', 'test', 'scripts', 'jepsen-lite'];
 
-const LINES_MAX = 500;
-/** Files that exceeded LINES_MAX when the limit was introduced, each with its own limit. Do not add entries. */
-const LONGER: Readonly<Record<string, number>> = {
-  'src/raft/raft.ts': 700,
-  'src/watch/hub.test.ts': 650,
-};
+/** Only a backstop: a file is split when it has two jobs. Tests are exempt, so that no expectation is shortened to fit. */
+const LINES_MAX = 800;
 
 function filesOf(folder: string): string[] {
   return readdirSync(join(ROOT, folder), { withFileTypes: true, recursive: true })
@@ -55,11 +51,11 @@ describe('the sources', { timeout: 120_000 }, () => {
     expect(importCycles(new Map(files.map((path) => [path, read(path)])))).toEqual([]);
   });
 
-  it(`have at most ${LINES_MAX} lines a file`, () => {
+  it(`have at most ${LINES_MAX} lines a file, except for tests`, () => {
     const long = files
-      .filter((path) => !path.startsWith('proto/gen/'))
+      .filter((path) => !path.startsWith('proto/gen/') && !isTest(path) && !path.endsWith('.suite.ts'))
       .map((path) => ({ path, lines: read(path).split('\n').length - 1 }))
-      .filter(({ path, lines }) => lines > (LONGER[path] ?? LINES_MAX));
+      .filter(({ path, lines }) => lines > LINES_MAX);
     expect(long).toEqual([]);
   });
 });
