@@ -10,7 +10,6 @@ import { createApi } from './api.js';
 import { Audit } from './audit/audit.js';
 import { clientVersionOf } from './client-version.js';
 import type { DiagnosticsSource } from './diagnostics-source.js';
-import { boundedRoutes } from './gateway/bounded-routes.js';
 import { heldRoutes } from './gateway/held-routes.js';
 import { createGatewayRoutes } from './gateway/routes.js';
 import { Health } from './health.js';
@@ -81,8 +80,14 @@ export async function startServer(
   observer.memory?.(budget);
   const methods = createMethods(api, observer, budget);
   const plain = new Map([...createHttpRoutes(api, metrics), ...createOptionsRoute(health)]);
-  const gateway = createGatewayRoutes(methods, { runtime, receiveBytesMax, observer, budget });
-  const served = jsonGateway ? heldRoutes(boundedRoutes(gateway, callsPerConnectionMax), health) : [];
+  const gateway = createGatewayRoutes(methods, {
+    runtime,
+    receiveBytesMax,
+    observer,
+    budget,
+    callsMax: callsPerConnectionMax,
+  });
+  const served = jsonGateway ? heldRoutes(gateway, health) : [];
   const http = withOriginPolicy(new Map([...plain, ...served, ...createPageRoutes(api, pages)]), config);
 
   const fronts: RpcListener[] = [];

@@ -4,6 +4,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { createWebSocketStream, type WebSocket, WebSocketServer } from 'ws';
+import { limits } from '../../limits.js';
 import type { HttpResponse } from '../../rpc/handlers.js';
 import type { MemoryBudget, MemoryHold } from '../../rpc/memory-budget.js';
 import type { Carrier } from './exchange.js';
@@ -63,7 +64,14 @@ function chargeFrames(webSocket: WebSocket, socket: Duplex, memory: MemoryHold):
   // Control frames are not buffered. A control frame between the fragments of a message releases only its own bytes.
   const onControl = ({ length }: Buffer): void => memory.add(-Math.min(memory.bytes, length + CONTROL_HEADER_BYTES));
   webSocket.on('ping', onControl).on('pong', onControl);
-  socket.once('close', () => memory.close());
+  const stallCheck = memory.budget.transfers.watch({
+    position: () => (memory.bytes > limits.smallCallBytes && !webSocket.isPaused ? memory.bytes : Number.NaN),
+    end: () => webSocket.terminate(),
+  });
+  socket.once('close', () => {
+    stallCheck.cancel();
+    memory.close();
+  });
 }
 
 /** Header size of a client's control frame: two bytes plus the four-byte mask. */

@@ -20,6 +20,7 @@ import {
 } from '../../rpc/handlers.js';
 import type { MemoryBudget, MemoryHold } from '../../rpc/memory-budget.js';
 import type { Runtime, Timer } from '../../runtime/ports.js';
+import type { CallSlots } from './call-slots.js';
 import { readJson } from './json.js';
 import { JsonSplitter } from './json-pieces.js';
 import { encodeJson } from './message-reader.js';
@@ -34,6 +35,7 @@ export interface GatewayShared {
   readonly receiveBytesMax: number;
   readonly observer: CallObserver | undefined;
   readonly budget: MemoryBudget;
+  readonly slots: CallSlots | undefined;
 }
 
 /** Estimated memory for parsing: bytes per JSON object, array or element, and the number of copies of the text. */
@@ -79,6 +81,10 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
   #onEnd: (() => void) | undefined;
   /** Bytes charged to the memory budget for the most recently read message. */
   #messageBytes = 0;
+  /** The incomplete message. */
+  readonly #pieces = new JsonSplitter();
+  /** Set while the server waits for more of a large message. */
+  #stallCheck: Timer | undefined;
   #isPaused = false;
   #wake: (() => void) | undefined;
 
@@ -140,6 +146,8 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
     if (!this.memory.take(limits.streamOverheadBytes)) throw this.memory.budget.refusal();
     this.#enforceDeadline();
     const first = await messages.next();
+    // As in etcd, a client that is still sending its request has no slot.
+    if (!this.#isOver) await this.#shared.slots?.take(this);
     if (this.#isOver) return;
     const { method } = this.#served;
     if (method.kind === 'bidi') {
@@ -167,11 +175,13 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
   /** Yields the messages of the request body in their protobuf encoding. */
   async *#messages(): AsyncGenerator<Uint8Array, undefined> {
     const shared = this.#shared;
-    const pieces = new JsonSplitter();
+    const pieces = this.#pieces;
     const { memory } = this;
     const max = shared.receiveBytesMax * limits.jsonBytesPerByte;
     let held = 0;
     for await (const chunk of this.#request.body) {
+      if (this.#isOver) return;
+      this.#stallCheck?.cancel();
       if (held + chunk.length > limits.largeMessageBytes && held <= limits.largeMessageBytes) {
         // The length of the message is not known yet, only that it is large.
         this.#served.method.gate?.announce(this, limits.largeMessageBytes + 1);
@@ -181,12 +191,20 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
       for (const text of texts) yield await this.#encoded(text, pieces.takeItems());
       memory.add(pieces.bytes - held - chunk.length);
       held = pieces.bytes;
-      if (held > max) {
-        throw errors.jsonTooLarge(max);
-      }
+      if (held > max) throw errors.jsonTooLarge(max);
+      if (held > limits.smallCallBytes && !this.#isOver)
+        this.#stallCheck = shared.budget.transfers.watch({ position: () => held, end: () => this.#endStalled() });
     }
+    this.#stallCheck?.cancel();
     const rest = pieces.rest();
     if (rest !== undefined) yield await this.#encoded(rest, pieces.takeItems());
+  }
+
+  /** Frees the incomplete message here, because the wait for the body lasts until the client disconnects. */
+  #endStalled(): void {
+    this.memory.add(-this.#pieces.bytes);
+    this.#pieces.discard();
+    this.#abort(errors.transferStalled());
   }
 
   /** Converts a JSON message to protobuf, and charges the memory budget for it and its decoded form. */
@@ -252,6 +270,7 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
    * Sends the response of a unary call. A large response is sent in chunks, yielding to the event loop between them.
    */
   #succeed(response: unknown): void {
+    this.#shared.slots?.release(this);
     if (response instanceof LongMessage) this.#long = response;
     if (this.#isOver) {
       this.#long?.release();
@@ -366,6 +385,8 @@ export class GatewayCall implements CallContext, ServerStream<unknown>, ClientSt
 
   #finish(code: Code): void {
     this.#isOver = true;
+    this.#shared.slots?.release(this);
+    this.#stallCheck?.cancel();
     this.#long?.release();
     // The response stays in the transport's buffers until the client reads it, so its memory stays charged until then.
     const { over } = this.#request;

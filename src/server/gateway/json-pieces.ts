@@ -67,6 +67,15 @@ export class JsonSplitter {
     return this.#hasBegun ? this.#take() : undefined;
   }
 
+  /** Forgets the incomplete value. */
+  discard(): void {
+    this.#pieces = [];
+    this.#bytes = 0;
+    this.#depth = 0;
+    this.#inString = false;
+    this.#hasBegun = false;
+  }
+
   /** Returns the index of the string's closing quote, or the length of `chunk` if the string continues. */
   #endOfString(chunk: Buffer, from: number): number {
     let at = from;
@@ -99,11 +108,7 @@ export class JsonSplitter {
   #take(): string {
     const [only] = this.#pieces;
     const whole = this.#pieces.length === 1 && only !== undefined ? only : Buffer.concat(this.#pieces);
-    this.#pieces = [];
-    this.#bytes = 0;
-    this.#depth = 0;
-    this.#inString = false;
-    this.#hasBegun = false;
+    this.discard();
     return whole.toString();
   }
 }

@@ -6,6 +6,7 @@ import { defaultBudgetBytes, MemoryBudget } from '../../rpc/memory-budget.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { methodNotAllowed } from '../http.js';
 import { METHODS } from '../method-info.js';
+import { CallSlots } from './call-slots.js';
 import { GatewayCall, type GatewayMethod, type GatewayShared } from './json-call.js';
 import { messagesOf } from './message-types.js';
 
@@ -18,13 +19,16 @@ export interface GatewayOptions {
   readonly observer?: CallObserver;
   /** Defaults to a separate budget for the gateway. */
   readonly budget?: MemoryBudget;
+  /** Maximum number of concurrent calls. Default: no limit. */
+  readonly callsMax?: number | undefined;
 }
 
 /** Creates routes for those of `methods` that have a gateway path. */
 export function createGatewayRoutes(methods: readonly RpcMethod[], options: GatewayOptions): HttpRoutes {
-  const { runtime, receiveBytesMax, observer } = options;
+  const { runtime, receiveBytesMax, observer, callsMax } = options;
   const budget = options.budget ?? new MemoryBudget(defaultBudgetBytes(undefined), runtime.timers);
-  const shared: GatewayShared = { runtime, receiveBytesMax, observer, budget };
+  const slots = callsMax === undefined ? undefined : new CallSlots(callsMax);
+  const shared: GatewayShared = { runtime, receiveBytesMax, observer, budget, slots };
   const routes = new Map<string, (request: HttpRequest) => Promise<HttpResponse>>();
   for (const method of methods) {
     let served: GatewayMethod | undefined;
