@@ -29,7 +29,7 @@ import { type AdmissionQueue, admissionQueueOf, GET, type ReadEstimate } from '.
 import { onBehalfOf } from '../rpc/call-record.js';
 import type { CallContext } from '../rpc/handlers.js';
 import { ReadRetries } from '../txn/read-retries.js';
-import { atNewest, LINEARIZABLE, type ReadSnapshot, ReadSnapshots } from '../txn/read-snapshots.js';
+import { atNewest, closedIn, LINEARIZABLE, type ReadSnapshot, ReadSnapshots } from '../txn/read-snapshots.js';
 import { isSerializable } from './evaluate-read-txn.js';
 import { ForwardedGets } from './forwarded-gets.js';
 import type { NodeServices } from './node-services.js';
@@ -155,7 +155,7 @@ export class Reads {
   // ---- 1. fix the revision ----
 
   #fixRevision(read: ReadRequest): ReadSource | Promise<ReadSource> {
-    const { request, ageMsMax } = read;
+    const { request } = read;
     if (isTxn(request)) return this.#txnSnapshot(read, request);
     const { routes } = this.#services.router;
     const route = routeOf(routes, routes.forRange(request.key, request.rangeEnd, request.revision));
@@ -165,7 +165,7 @@ export class Reads {
     const group = groups[0];
     const replica = group.isHere && !read.goesToLeader ? ReplicaView.of(group) : undefined;
     if (replica === undefined) return this.#forward(read, request, route);
-    if (!this.#snapshots.isWithin(groups, ageMsMax))
+    if (!this.#mayBeLocal(read, groups))
       return this.#readIndex(read, group).then((closed) => new LocalSource(route, request, replica, closed, false));
     // Before revision `pastUntil`, the keys may have been in other partitions, so an older local state cannot be read
     // from this partition alone (H6).
@@ -173,6 +173,21 @@ export class Reads {
     return revision >= routes.view.pastUntil
       ? new LocalSource(route, request, replica, revision, true)
       : this.#snapshot(read, route);
+  }
+
+  #mayBeLocal(read: ReadRequest, groups: readonly GroupHandle[]): boolean {
+    return this.#snapshots.isWithin(groups, read.ageMsMax) && closedIn(groups) >= this.#expectedRevision(read, groups);
+  }
+
+  /**
+   * C7: the revision that clients expect of a stale read, because a member of a single Raft group would have applied it.
+   * It is 0 without a leader, because such a read must not need a quorum.
+   */
+  #expectedRevision({ request }: ReadRequest, groups: readonly GroupHandle[]): number {
+    const { revisions } = this.#services;
+    if (revisions === undefined || groups.some(lacksLeader)) return 0;
+    const bound = isTxn(request) || request.maxModRevision > revisions.known ? 0 : request.maxModRevision;
+    return groups.reduce((highest, { store }) => Math.max(highest, store.compactRevision), bound);
   }
 
   /**
@@ -212,8 +227,7 @@ export class Reads {
     const route = routeNow();
     const { groups } = route;
     const mayCatchUp = read.ageMsMax !== LINEARIZABLE && revisions !== undefined && groups.length === 1;
-    if (!mayCatchUp || !groups[0].isHere || this.#snapshots.isWithin(groups, read.ageMsMax))
-      return this.#snapshot(read, route);
+    if (!mayCatchUp || !groups[0].isHere || this.#mayBeLocal(read, groups)) return this.#snapshot(read, route);
     return groups[0]
       .readIndex()
       .catch((error: unknown) => {
@@ -227,7 +241,11 @@ export class Reads {
     const { ageMsMax, namedRevision } = read;
     let groups = routed;
     while (ageMsMax !== LINEARIZABLE && areClosedRevisionsUsable(routes, groups)) {
-      const local = this.#snapshots.local(groups, ageMsMax, namedRevision);
+      const local = this.#snapshots.local(
+        groups,
+        ageMsMax,
+        Math.max(namedRevision, this.#expectedRevision(read, groups)),
+      );
       if (local === undefined || this.#shown.goesBack(routes, groups, local.revision, (by) => read.groupsBy(by))) break;
       // H6: the local snapshot may predate a routing change, so also read the partitions that held the keys then.
       const holders = local.revision >= routes.view.pastUntil ? [] : routes.holdersSince(local.revision);

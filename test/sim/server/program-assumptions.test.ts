@@ -11,8 +11,6 @@ import type { Connection } from '../../../src/client/connection/connection.js';
 
 const WAIT_MS = 60_000;
 const PAGE_KEYS = 3;
-/** The age of a serializable read that docs/guide/partitions.md gives for a healthy cluster. */
-const STALE_MS = 200;
 
 type Keys = Pick<RangeRequestInit, 'key' | 'rangeEnd'>;
 /** The modification revision of each key. */
@@ -60,11 +58,6 @@ class Scene {
       revision = revisionOf(await this.member(i).unary(RPCS['KV.txn'], { success: [op] }, 'write', {}));
     }
     return revision;
-  }
-
-  /** Waits until a read of this kind must reflect what has been acknowledged. */
-  async settle(serializable: boolean): Promise<void> {
-    if (serializable) await this.cluster.world.advance(STALE_MS);
   }
 
   range(member: number, request: RangeRequestInit): Promise<RangeResponse> {
@@ -137,7 +130,6 @@ describe.each([
     for (const member of scene.members.keys()) {
       const revision = await put(Buffer.from('x'));
       await scene.wait(scene.member(member).unary(RPCS['KV.compact'], { revision }, 'write', {}));
-      await scene.settle(serializable);
       const startRevision = revisionOf(await scene.wait(scene.range(member, { ...keys, serializable })));
       expect(startRevision).toBeGreaterThanOrEqual(revision);
       const written = await put(keyOf(0));
@@ -155,12 +147,24 @@ it.each([false, true])(
       const read = (request: RangeRequestInit): Promise<RangeResponse> => scene.wait(scene.range(member, request));
       await scene.wait(scene.write(5));
       const maxModRevision = revisionOf(await read({ key: Buffer.from(`missing${member}`) }));
-      await scene.settle(serializable);
       const bounded = await read({ ...ALL_FOLDERS, maxModRevision, serializable });
       expect(cacheOf(bounded.kvs)).toEqual(cacheOf((await read(ALL_FOLDERS)).kvs));
     }
   },
 );
+
+it('a serializable read with such a bound needs no quorum', async () => {
+  const cluster = new SimCluster(1, 3, { partitions: 4 });
+  const { world } = cluster;
+  await cluster.startAll();
+  const member = cluster.connection('app', { endpoints: ['n1:2379'] });
+  const put = await world.wait(member.unary(RPCS['KV.put'], { key: keyOf(0) }, 'write', {}), WAIT_MS);
+  for (const name of ['n2', 'n3']) cluster.crash(name);
+  await world.advance(5_000);
+  const request = { ...ALL_FOLDERS, serializable: true, maxModRevision: revisionOf(put) };
+  const stale = await world.wait(member.unary(RPCS['KV.range'], request, 'read', {}), WAIT_MS);
+  expect(revisionOf(stale)).toBeLessThan(revisionOf(put));
+});
 
 // Milvus exits if, after a broken keep-alive stream, its lease is unknown or has no time left.
 it('a live lease has time left at every member, whichever member has just crashed', async () => {
