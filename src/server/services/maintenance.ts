@@ -22,7 +22,7 @@ import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { moveLeader } from '../../multiraft/leadership/move-leader.js';
 import { withCaller } from '../../mvcc/apply/authorization.js';
-import { raisesFence } from '../../mvcc/apply/corrupt-alarm.js';
+import { hasCorruptAlarm, raisesFence } from '../../mvcc/apply/corrupt-alarm.js';
 import { countedBytes } from '../../mvcc/eval/request-checks.js';
 import { withOrigin } from '../../mvcc/format/alarm-origin.js';
 import { CommandKind, type HashResult } from '../../mvcc/state-machine-types.js';
@@ -132,11 +132,25 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
       await system.readIndex();
       return activeAlarms(services).filter((a) => request.alarm === AlarmType.NONE || a.alarm === request.alarm);
     }
+    const alarms = (await repeatedFenceAlarm(request)) ?? (await logAlarm(request, context));
+    // A repetition does this too, because the first request may have timed out before this step.
+    if (raisesFence(system.store, request)) await services.auth.raiseFences();
+    return alarms;
+  }
+
+  /** The active alarm that `request` repeats, if logging it again would raise the fence and so invalidate every JWT. */
+  async function repeatedFenceAlarm(request: AlarmRequest): Promise<AlarmMember[] | undefined> {
+    if (!raisesFence(system.store, request)) return undefined;
+    await system.readIndex();
+    const { memberID, alarm } = request;
+    return hasCorruptAlarm(system.store.alarms, memberID) ? [{ memberID, alarm }] : undefined;
+  }
+
+  async function logAlarm(request: AlarmRequest, context: CallContext): Promise<readonly AlarmMember[]> {
     const command = withOrigin(AlarmRequest.encode(request), AlarmOrigin.BY_OPERATOR);
     const payload = withCaller(command, services.auth.callerOf(context));
     const result = await system.propose(CommandKind.alarm, payload);
     if (result.error !== undefined) throw result.error;
-    if (raisesFence(system.store, request)) await services.auth.raiseFences();
     return result.response.kind === 'alarm' ? result.response.alarms : [];
   }
 

@@ -82,6 +82,17 @@ it('repeated requests end no stream or token, and cause no election or change of
   expect(cluster.failures).toEqual([]);
 });
 
+it('a repeated alarm that stops all writes invalidates no token', async () => {
+  const { services, send } = await start();
+  const { store } = services.router.system;
+  const alarm = { memberID: 0n, alarm: AlarmType.CORRUPT };
+  const activate: Request = ['Maintenance.alarm', { ...alarm, action: AlarmAction.ACTIVATE }];
+  const { revision } = store.users;
+  await send([activate, activate, ['Auth.authStatus', {}]]);
+  expect([store.users.revision, store.alarms]).toEqual([revision + 1, [alarm]]);
+  await expect(send([['KV.put', { key }]])).rejects.toThrow('corrupt cluster');
+});
+
 it('a request that differs from the stored state takes effect', async () => {
   const { services, send } = await start();
   const { users } = services.router.system.store;
