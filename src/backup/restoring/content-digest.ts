@@ -5,13 +5,15 @@ import { createHash } from 'node:crypto';
 import { SnapshotBlock, type SnapshotHead } from '../../../proto/gen/snapshot.js';
 
 /**
- * The fields of a head that describe the saving and are not restored. The sizes and the quota only guide the plan, which
- * is part of the IDs too. Every other field counts, also one that is added later.
+ * The fields of a head that describe the saving. The sizes and the quota only guide the plan, which
+ * is part of the IDs too. Replicas with equal changes may name different revisions up to which they have removed history.
+ * Every other field counts, also one that is added later.
  */
 const OF_THE_SAVING: Partial<SnapshotHead> = {
   memberId: 0n,
   serverVersion: '',
   timeMs: 0,
+  removedRevision: 0,
   unconfirmed: false,
   sizes: [],
   quotaBytes: 0,

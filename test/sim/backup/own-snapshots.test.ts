@@ -19,6 +19,12 @@ const open = (file: Buffer): SnapshotReader => new SnapshotReader('file', pieces
 const save = (cluster: SimCluster, name: string): Promise<Buffer> =>
   cluster.world.wait(buffer(cluster.client('c', { endpoints: [`${name}:2379`] }).maintenance.snapshot()), WAIT_MS);
 
+async function digestOf(file: Buffer): Promise<string> {
+  const digest = new ContentDigest();
+  for await (const block of open(file).blocks()) digest.add(block);
+  return digest.value.toString('hex');
+}
+
 it('members that are restored from their own snapshots of one revision form a cluster', async () => {
   const cluster = new SimCluster(1, 4, { partitions: 0, grows: true, replicationFactor: 3 });
   const { world, names } = cluster;
@@ -51,6 +57,26 @@ it('members that are restored from their own snapshots of one revision form a cl
   expect(cluster.failures).toEqual([]);
 });
 
+it('snapshots are alike although one member has restarted since a compaction', async () => {
+  const cluster = new SimCluster(1, 3, { partitions: 2 });
+  const { world, names } = cluster;
+  await cluster.startAll();
+  const { kv } = cluster.client('c');
+  const writeAll = (): Promise<unknown> => Promise.all(Array.from({ length: 8 }, (_, i) => kv.put(`${i}/key`, 'v')));
+  await world.wait(writeAll(), WAIT_MS);
+  // The other partition has no write at this revision, so it removes its history only up to an earlier one.
+  const { revision } = await world.wait(kv.put('0/key', 'v'), WAIT_MS);
+  await world.wait(kv.compact(revision), WAIT_MS);
+  await world.advance(5_000);
+  await world.wait(writeAll(), WAIT_MS);
+  cluster.crash('n1');
+  await cluster.startAll();
+  await world.advance(5_000);
+  const digests = new Set<string>();
+  for (const name of names) digests.add(await digestOf(await save(cluster, name)));
+  expect(digests.size).toBe(1);
+});
+
 it('snapshots of one revision differ after any change that takes no revision', async () => {
   const cluster = new SimCluster(1, 1);
   await cluster.startAll();
@@ -65,9 +91,7 @@ it('snapshots of one revision differ after any change that takes no revision', a
   const digests = new Set<string>();
   for (const change of changes) {
     await cluster.world.wait<unknown>(change(), WAIT_MS);
-    const digest = new ContentDigest();
-    for await (const block of open(await save(cluster, 'n1')).blocks()) digest.add(block);
-    digests.add(digest.value.toString('hex'));
+    digests.add(await digestOf(await save(cluster, 'n1')));
   }
   expect(digests.size).toBe(changes.length);
 });
