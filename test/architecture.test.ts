@@ -55,7 +55,7 @@ describe('the sources', { timeout: 120_000 }, () => {
     const long = files
       .filter((path) => !path.startsWith('proto/gen/') && !isTest(path) && !path.endsWith('.suite.ts'))
       .map((path) => ({ path, lines: read(path).split('\n').length - 1 }))
-      .filter(({ path, lines }) => lines > LINES_MAX);
+      .filter(({ lines }) => lines > LINES_MAX);
     expect(long).toEqual([]);
   });
 });

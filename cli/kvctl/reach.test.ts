@@ -44,7 +44,7 @@ it.each([
   [WAITING_FOR_SPACE, 'its disk is full'],
 ])('explains a server that has only probes, because %s', async (reason, expected) => {
   const endpoint = await serve(({ url }, response) => {
-    if (url === '/health') response.writeHead(503).end(JSON.stringify({ health: 'false', reason }));
+    if (url === '/health?exclude=SWITCHOVER') response.writeHead(503).end(JSON.stringify({ health: 'false', reason }));
     else response.writeHead(404).end();
   });
   expect(await diagnoseEndpoint(endpoint, undefined)).toContain(expected);
@@ -65,7 +65,8 @@ it("does not blame the quorum for a standby's first load", async () => {
 
 it('does not blame the quorum for an alarm', async () => {
   const endpoint = await serve(({ url }, response) => {
-    if (url === '/health') response.writeHead(503).end('{"health":"false","reason":"ALARM NOSPACE"}');
+    if (url === '/health?exclude=SWITCHOVER')
+      response.writeHead(503).end('{"health":"false","reason":"ALARM NOSPACE"}');
     else response.end('{"etcdserver":"3.6.14"}');
   });
   expect(await diagnoseEndpoint(endpoint, undefined)).toContain('an alarm is active');

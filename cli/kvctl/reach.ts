@@ -110,7 +110,13 @@ export async function diagnoseEndpoint(endpoint: string, tls: TlsOptions | undef
     if (version.status === FORBIDDEN) return version.body.trim();
     const hasVersion = version.body.includes('"etcdserver"');
     if (!hasVersion && version.status !== NOT_FOUND) return NO_SERVER;
-    const { body } = await httpGetter(address, used, RESPONSE_BYTES_MAX, LEADERS_TIMEOUT_MS)('/health');
+    // A cluster that has switched over responds at once, and its own error explains that.
+    const { body } = await httpGetter(
+      address,
+      used,
+      RESPONSE_BYTES_MAX,
+      LEADERS_TIMEOUT_MS,
+    )('/health?exclude=SWITCHOVER');
     const isUnhealthy = /"health":\s*"false"/.test(body);
     if (!isUnhealthy) return hasVersion ? undefined : NO_SERVER;
     const reason = /"reason":\s*"([^"]+)"/.exec(body)?.[1];

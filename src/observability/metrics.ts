@@ -8,13 +8,14 @@ import type { KeysInUse } from '../disk/encryption/open-disk.js';
 import type { CheckCounters } from '../divergence/checker.js';
 import { activeAlarms } from '../kv/alarms.js';
 import type { NodeServices } from '../kv/node-services.js';
-import { isSwitchedOver, withoutSwitchover } from '../mvcc/apply/corrupt-alarm.js';
+import { withoutSwitchover } from '../mvcc/apply/corrupt-alarm.js';
 import { countedBytes } from '../mvcc/eval/request-checks.js';
 import { isSettled } from '../placement/replicas/planner.js';
 import type { CallObserver } from '../rpc/handlers.js';
 import type { RecordFile } from '../runtime/ports.js';
 import { Health } from '../server/health.js';
 import { hidesTenantNames } from '../server/quotas/visibility.js';
+import { isCorrupt } from '../server/serving.js';
 import { minorOf, reportedBy, VERSION } from '../version.js';
 import { addBackupMetrics } from './backup-metrics.js';
 import { CallMetrics } from './call-metrics.js';
@@ -287,7 +288,7 @@ export function createMetrics(services: Services, options: MetricsOptions = {}):
   addAlarms(sources, services);
   addJobs(sources, services);
   sources.gauge('hexkeep_member_corrupt', 'Whether a CORRUPT alarm affects the clients of this member.', () =>
-    Number(isSwitchedOver(services.router.system.store) ? health.isQuarantined : health.isCorrupt),
+    Number(isCorrupt(services)),
   );
   sources.counter(
     'hexkeep_state_repairs_total',

@@ -18,11 +18,19 @@
 //   2. It is a long scan, and `longScansMax` others are running.
 //   3. It reads a range or is a short read, and this event-loop tick has started enough of those (runtime/tick-budget.ts).
 //
-// Outside this queue, a request waits for load in only three places. Before it is decoded, its connection waits for the
-// tick's time for input. At any time it may wait for memory (memory-budget.ts). And a long response yields between its
-// slices (kv/range-encoder.ts). All other waits belong to consensus and routing: for a leader, for a batch or a round
-// of ReadIndex, for capacity in the leader's window of proposals, and for a change of the routes. That window alone
-// bounds the writes that other members have admitted and forwarded.
+// Outside this queue, a request waits for load in these places:
+//   - Before it is decoded, its connection waits for the tick's time for input.
+//   - At any time it may wait for memory (memory-budget.ts).
+//   - A watch that exceeds a rate limit is delayed (server/interceptor.ts).
+//   - While a leader is busy, a write waits for the next round of writes (multiraft/write-rounds.ts).
+//   - A long response yields between its slices (kv/range-encoder.ts).
+//
+// It waits for other members in these:
+//   - If the authorization lease has expired, requests and responses wait for its renewal (server/access.ts).
+//   - Before a quota or a lack of space refuses a write, the figures are confirmed (server/unconfirmed.ts, kv/writes.ts).
+//   - Consensus and routing make it wait for a leader, for a batch or a round of ReadIndex, for capacity in the leader's
+//     window of proposals, and for a change of the routes. That window alone bounds the writes that other members have
+//     admitted and forwarded.
 //
 // Members cannot deadlock, although an admitted read may wait for another member. A forwarded read is admitted only for
 // its local work, takes none of the long scans' places, and has its partition as its caller. So by reason 1 it waits at

@@ -116,7 +116,7 @@ describe('with authentication enabled', () => {
         const outcomes = Object.entries(callers).map(([name, { commonName, ...metadata }]) => {
           const context = { ...new FakeContext(raw, metadata), commonName };
           try {
-            api.interceptor.admit(method, request.decode(raw), context);
+            api.interceptor.check(method, request.decode(raw), context);
             return [name, 'ok'];
           } catch (error) {
             const { code, message } = error as { code: number; message: string };

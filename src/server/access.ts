@@ -43,7 +43,7 @@ export class Access implements OpenCalls {
   readonly #runtime: NodeServices['runtime'];
   readonly #protectsStatus: boolean;
   /** All open streams, including those opened while authentication is disabled. */
-  readonly streams = new Set<AuthorizedStream>();
+  readonly #streams: ReadonlySet<AuthorizedStream>;
   /**
    * Unary calls in flight. While authentication is disabled, only long-running calls (`MethodInfo.waits`) are tracked
    * here.
@@ -54,7 +54,11 @@ export class Access implements OpenCalls {
   #anonymousCalls = 0;
   readonly #anonymousWaiters: (() => void)[] = [];
 
-  constructor({ auth, config, lessor, runtime }: Pick<NodeServices, 'auth' | 'config' | 'lessor' | 'runtime'>) {
+  constructor(
+    { auth, config, lessor, runtime }: Pick<NodeServices, 'auth' | 'config' | 'lessor' | 'runtime'>,
+    streams: ReadonlySet<AuthorizedStream>,
+  ) {
+    this.#streams = streams;
     this.#protectsStatus = config.authProtectStatus === true;
     this.#runtime = runtime;
     this.#auth = auth;
@@ -102,7 +106,7 @@ export class Access implements OpenCalls {
     return who;
   }
 
-  /** Returns a promise to await before admission, if the request needs the authorization lease and that has just expired. */
+  /** Returns a promise to await before `authorize`, if the request needs the authorization lease and that has just expired. */
   renewalFor<Req>(method: MethodInfo<Req>, request: Req): Promise<void> | undefined {
     const renewal = this.#auth.renewal();
     if (renewal === undefined || method.loginOf(request) !== undefined) return renewal;
@@ -146,7 +150,7 @@ export class Access implements OpenCalls {
     });
     const checkOpen = (): void => {
       // The stream ended during the check: its caller lost a permission or disconnected.
-      if (!this.streams.has(stream)) throw errors.permissionsChanged();
+      if (!this.#streams.has(stream)) throw errors.permissionsChanged();
     };
     if (leaseCheck !== undefined) return leaseCheck.then(checkOpen);
     checkOpen();
@@ -292,7 +296,7 @@ export class Access implements OpenCalls {
 
   async recheck(): Promise<void> {
     if (!this.#auth.enabled) this.renewed();
-    for (const stream of [...this.streams]) {
+    for (const stream of [...this.#streams]) {
       if (stream.isPublic || !this.#auth.enabled) continue;
       const now = stream.caller && this.#auth.now(stream.caller);
       if (now !== undefined && stream.isAllowed?.(now) === true) continue;
@@ -309,12 +313,12 @@ export class Access implements OpenCalls {
   }
 
   lapsed(): void {
-    for (const stream of [...this.streams])
+    for (const stream of [...this.#streams])
       if (!stream.isPublic && !stream.outlastsLapse) stream.cut(errors.noLeader());
   }
 
   renewed(): void {
-    for (const stream of [...this.streams]) stream.release();
+    for (const stream of [...this.#streams]) stream.release();
   }
 }
 

@@ -8,12 +8,14 @@ import type { Audit } from './audit/audit.js';
 import type { DiagnosticsSource } from './diagnostics-source.js';
 import { Health } from './health.js';
 import { Interceptor } from './interceptor.js';
+import { Serving } from './serving.js';
 import type { UsageReports } from './usage-reports.js';
 
 export interface Api {
   readonly services: NodeServices;
   readonly interceptor: Interceptor;
   readonly health: Health;
+  readonly serving: Serving;
   readonly answers: ResponseEncoder;
   readonly reads: Reads;
   readonly writes: Writes;
@@ -25,5 +27,6 @@ export function createApi(services: NodeServices, audit?: Audit, health = new He
   const answers = new ResponseEncoder(services);
   const reads = new Reads(services, answers);
   const writes = new Writes(services, answers, reads);
-  return { services, interceptor: new Interceptor(services, audit, health), health, answers, reads, writes };
+  const serving = new Serving(services, health);
+  return { services, interceptor: new Interceptor(services, serving, audit), health, serving, answers, reads, writes };
 }

@@ -1,14 +1,12 @@
-// What a client would experience at this member: whether it has joined its cluster, and whether the system group and every
-// partition in use have a quorum. /health and the metrics report this, and only the metrics include the partitions that
-// placement rules keep in other regions. /readyz and gRPC health leave out what would fail at every other member too.
+// Measures whether requests would reach a quorum from this member: whether it has joined its cluster, and whether the
+// system group and every partition in use respond. serving.ts derives the probes from this. Only the metrics include the
+// partitions that placement rules keep in other regions.
 
 import { STARTING } from '../errors/waiting-reasons.js';
 import { errors } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
-import { corruptionStopsWrites, hasCorruptAlarm, hasTieAlarm } from '../mvcc/apply/corrupt-alarm.js';
-import { StandbyPhase } from '../mvcc/tables/standby-table.js';
 import { dependsOnOtherRegion } from '../placement/regions/region-dependence.js';
 import { NO_NODE } from '../raft/raft-types.js';
 import { within } from '../runtime/within.js';
@@ -70,31 +68,7 @@ export class Health {
     return () => void this.#joinListeners.delete(listener);
   }
 
-  /** The cluster is a standby, and this member does not have all of the source's keys and users yet. */
-  get isLoading(): boolean {
-    const { system, groups } = this.#services.router;
-    const { loading } = StandbyPhase;
-    const [first] = groups;
-    // A replica that has moved away during the load never learns of its end.
-    return system.store.standby.phase === loading || (first?.isHere === true && first.store.standby.phase === loading);
-  }
-
-  /** This member has a CORRUPT alarm and serves no data. */
-  get isQuarantined(): boolean {
-    const { router, memberId } = this.#services;
-    return hasCorruptAlarm(router.system.store.alarms, memberId);
-  }
-
-  /**
-   * Whether a CORRUPT alarm affects this member's clients: the member is quarantined, or the alarm stops all writes.
-   */
-  get isCorrupt(): boolean {
-    const { system, inUse } = this.#services.router;
-    const { store } = system;
-    return this.isQuarantined || corruptionStopsWrites(store) || inUse.every(({ id }) => hasTieAlarm(store.alarms, id));
-  }
-
-  /** Notifies the listeners that `isQuarantined` has become true. */
+  /** Notifies the listeners that this member has got a CORRUPT alarm. */
   quarantined(): void {
     for (const listener of this.#quarantineListeners) listener();
   }
@@ -113,7 +87,6 @@ export class Health {
     if (stall !== undefined) return { isLeaderless: false, partitions: [], message: `the disk is stalled: ${stall}` };
     if (!knowsLeader(system)) return { isLeaderless: true, partitions: [], message: errors.noLeader().message };
     if (!this.#hasJoined) return { isLeaderless: false, partitions: [], message: STARTING };
-    if (this.isLoading) return { isLeaderless: false, partitions: [], message: errors.standbyLoading().message };
     // Otherwise one region's outage would take the members of all regions out of service.
     const counted = inUse.filter(({ id }) => !dependsOnOtherRegion(id, this.#services.memberId, system.store));
     const groups = [...new Set([system, ...counted])];

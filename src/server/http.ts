@@ -1,35 +1,17 @@
 // Plain HTTP on the client port: /health, /version, /metrics, and the probes.
 
-import { AlarmType } from '../../proto/gen/rpc.js';
-import { STARTING } from '../errors/waiting-reasons.js';
-import { errors } from '../errors.js';
-import { activeAlarms } from '../kv/alarms.js';
 import { plain } from '../net/listener/exchange.js';
 import type { HttpRequest, HttpResponse, HttpRoutes } from '../rpc/handlers.js';
 import { clusterVersionOf, reportedBy } from '../version.js';
 import type { Api } from './api.js';
 import { CORS } from './gateway/over-http.js';
-import { namePartitions } from './health.js';
-import { isLearnerHere } from './interceptor.js';
+import type { ProbeCheck } from './serving.js';
 
 /** The part of observability/ that these endpoints need. */
 export interface MetricsText {
   readonly contentType: string;
   text(): Promise<string>;
   healthChecked(healthy: boolean): void;
-}
-
-/** Returns the reason why this member is unhealthy, or undefined if it is healthy. */
-async function problem({ services, health }: Api, request: HttpRequest): Promise<string | undefined> {
-  const excluded = new Set(request.query.getAll('exclude').map((name) => name.toUpperCase()));
-  const hasNoSpace = activeAlarms(services).some(({ alarm }) => alarm === AlarmType.NOSPACE);
-  if (hasNoSpace && !excluded.has('NOSPACE')) return 'ALARM NOSPACE';
-  if (health.isCorrupt && !excluded.has('CORRUPT')) return 'ALARM CORRUPT';
-  if (request.query.get('serializable') === 'true') return undefined;
-  const outage = await health.outage();
-  if (outage === undefined) return undefined;
-  if (!outage.isLeaderless) return `RANGE ERROR:${outage.message}`;
-  return outage.partitions.length === 0 ? 'RAFT NO LEADER' : `RAFT NO LEADER: ${namePartitions(outage.partitions)}`;
 }
 
 const text = (status: number, body: string): HttpResponse => ({
@@ -56,22 +38,11 @@ export function getOnly(route: Route): Route {
 // /livez and /readyz: liveness and readiness probes, as in etcd 3.5.11 and later. Each check also has its own subpath.
 // `?verbose` lists the checks that passed, and `?exclude=NAME` skips a check.
 
-/** Throws or rejects with the reason if the check fails. */
-type Check = () => unknown;
-type Checks = Readonly<Record<string, Check>>;
+type Checks = Readonly<Record<string, ProbeCheck>>;
 
 /** Runs all named checks, even after a failure, so that the response lists every problem. */
 async function runChecks(checks: Checks, names: readonly string[]): Promise<{ isWell: boolean; text: string }> {
-  const failures = await Promise.all(
-    names.map(async (name) => {
-      try {
-        await checks[name]?.();
-        return undefined;
-      } catch (error) {
-        return (error as Error).message;
-      }
-    }),
-  );
+  const failures = await Promise.all(names.map((name) => checks[name]?.()));
   const text = names.map((name, i) =>
     failures[i] === undefined ? `[+]${name} ok\n` : `[-]${name} failed: ${failures[i]}\n`,
   );
@@ -102,27 +73,8 @@ function routesOf(root: string, checks: Checks): HttpRoutes {
   ]);
 }
 
-function createProbes({ services, health }: Api): HttpRoutes {
-  // The state is in memory, so a member that can respond can also serve a serializable read.
-  const serializableRead = (): void => {};
-  const ready: Checks = {
-    data_corruption: () => {
-      if (health.isCorrupt) throw new Error('alarm activated: CORRUPT');
-    },
-    serializable_read: async () => {
-      await health.waitBrieflyForJoin();
-      if (!health.hasJoined) throw new Error(STARTING);
-    },
-    linearizable_read: async () => {
-      const reason = await health.unreadiness();
-      if (reason !== undefined) throw new Error(reason);
-    },
-    non_learner: () => {
-      if (isLearnerHere(services)) throw errors.learnerUnsupported();
-    },
-  };
-  return new Map([...routesOf('/livez', { serializable_read: serializableRead }), ...routesOf('/readyz', ready)]);
-}
+/** The state is in memory, so a member that can respond can also serve a serializable read. */
+const LIVENESS: Checks = { serializable_read: () => undefined };
 
 /** The body of /version. From etcd 3.6 on, it includes the storage version. */
 function versions(release: string): Readonly<Record<string, string>> {
@@ -132,9 +84,10 @@ function versions(release: string): Readonly<Record<string, string>> {
 }
 
 export function createHttpRoutes(api: Api, metrics: MetricsText): HttpRoutes {
-  const { services, interceptor } = api;
-  const health: Route = async (request) => {
-    const reason = await problem(api, request);
+  const { services, interceptor, serving } = api;
+  const health: Route = async ({ query }) => {
+    const excluded = new Set(query.getAll('exclude').map((name) => name.toUpperCase()));
+    const reason = await serving.healthProblem(excluded, query.get('serializable') === 'true');
     metrics.healthChecked(reason === undefined);
     // A string, not a boolean: scripts compare with "true".
     const answer = { health: String(reason === undefined), reason: reason ?? '' };
@@ -152,7 +105,8 @@ export function createHttpRoutes(api: Api, metrics: MetricsText): HttpRoutes {
   });
   const routes: [path: string, route: Route][] = [
     ['/health', health],
-    ...createProbes(api),
+    ...routesOf('/livez', LIVENESS),
+    ...routesOf('/readyz', serving.readiness),
     ['/version', version],
     ['/metrics', metricsRoute],
   ];

@@ -106,13 +106,13 @@ export class InterceptedStream extends DelegatingContext implements CallContext,
 }
 
 /**
- * A client stream whose messages are admitted one by one. Later messages may overtake one whose admission is
+ * A client stream whose messages are checked one by one. Later messages may overtake one whose check is
  * asynchronous, but not one that is delayed.
  */
-export class AdmittedInput<Req> implements ClientStream<Req> {
+export class CheckedInput<Req> implements ClientStream<Req> {
   readonly #input: ClientStream<Req>;
-  /** Throws or rejects if the message is not admitted. */
-  readonly #admit: (message: Req) => Promise<void> | undefined;
+  /** Throws or rejects if the message is refused. */
+  readonly #check: (message: Req) => Promise<void> | undefined;
   readonly #cut: (error: unknown) => void;
   /** Returns when to try a refused message again, or undefined if the refusal stands. Rejects if the stream has ended. */
   readonly #delayAfter: (error: unknown) => Promise<void> | undefined;
@@ -127,13 +127,13 @@ export class AdmittedInput<Req> implements ClientStream<Req> {
 
   constructor(
     input: ClientStream<Req>,
-    admit: (message: Req) => Promise<void> | undefined,
+    check: (message: Req) => Promise<void> | undefined,
     cut: (error: unknown) => void,
     delayAfter: (error: unknown) => Promise<void> | undefined,
   ) {
     this.#delayAfter = delayAfter;
     this.#input = input;
-    this.#admit = admit;
+    this.#check = check;
     this.#cut = cut;
   }
 
@@ -144,9 +144,9 @@ export class AdmittedInput<Req> implements ClientStream<Req> {
   #receive(message: Req, fn: (message: Req) => void): void {
     if (this.#delayed.length > 0) return void this.#delayed.push(message);
     try {
-      const admitted = this.#admit(message);
-      if (admitted === undefined) fn(message);
-      else void this.#wait(admitted, message, fn);
+      const checked = this.#check(message);
+      if (checked === undefined) fn(message);
+      else void this.#wait(checked, message, fn);
     } catch (error) {
       const delay = this.#delayAfter(error);
       if (delay === undefined) this.#refused(error, message);
@@ -176,11 +176,11 @@ export class AdmittedInput<Req> implements ClientStream<Req> {
     if (!isAboutMessage || !this.#reportRefusal(message, error)) this.#cut(error);
   }
 
-  async #wait(admitted: Promise<void>, message: Req, fn: (message: Req) => void): Promise<void> {
+  async #wait(checked: Promise<void>, message: Req, fn: (message: Req) => void): Promise<void> {
     this.#waiting++;
     this.#pace();
     try {
-      await admitted;
+      await checked;
       fn(message);
     } catch (error) {
       this.#refused(error, message);

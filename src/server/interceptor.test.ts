@@ -44,7 +44,7 @@ it.each([
   ['3.6', 9],
   ['3.10', 9],
 ])('a learner refuses a client of version %s so that it tries another endpoint', async (version, code) => {
-  vi.spyOn(api.interceptor, 'isLearner', 'get').mockReturnValue(true);
+  vi.spyOn(api.serving, 'isLearner', 'get').mockReturnValue(true);
   const metadata = version === undefined ? {} : { 'client-api-version': version };
   const call = new FakeCaller(methods);
   const message = 'etcdserver: rpc not supported for learner';
@@ -87,7 +87,7 @@ describe('the interceptor sees the caller, method and keys', () => {
     callers = new Set();
     refused = undefined;
     call = new FakeCaller(methods);
-    vi.spyOn(api.interceptor, 'admit').mockImplementation(
+    vi.spyOn(api.interceptor, 'check').mockImplementation(
       (method, request, { peer, commonName = 'nobody', metadata }) => {
         callers.add(commonName);
         seen.push([peer, metadata.get('token') ?? '', method.path, ...formatKeys(method.keys(request))].join(' '));

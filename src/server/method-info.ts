@@ -59,4 +59,7 @@ export function methodInfo<Req, Init>({ path }: { path: string; request: Codec<R
   return info as MethodInfo<Req>;
 }
 
+/** A read of keys, which the probes stand for. */
+export const RANGE = infoOf(RPCS['KV.range'].path, 'unary', ROWS['KV.range']);
+
 export const routeInfo = (path: string): MethodInfo<unknown> => infoOf(path, 'http', HTTP_ROW);

@@ -21,9 +21,10 @@ export interface Traits<Req> {
   readonly isOpenTo: (user: User, request: Req) => boolean;
   /** The user name that a login claims. */
   readonly loginOf: (request: Req) => string | undefined;
-  readonly learnerServes: (request: Req) => boolean;
-  /** A member with a CORRUPT alarm serves it, as does a standby during its first load. It returns no keys or leases. */
-  readonly isServedInQuarantine: boolean;
+  /** A learner, a member with a full disk and a former primary serve the request, although they may be behind. */
+  readonly acceptsStaleData: (request: Req) => boolean;
+  /** It returns no keys or leases, so it is served also while corrupt, loading or switched over, or with a full disk. */
+  readonly isServedWithoutData: boolean;
   /** A standby `serves` writes, which apply rejects: a member may not have applied the promotion yet. */
   readonly standby: 'serves' | 'evenLoading' | 'evenDemoted' | 'refuses';
   /** If undefined, the verb is `admin` for a root-only method, and otherwise `read` or `write`. */
@@ -74,7 +75,7 @@ const isSerializable = ({ serializable }: { readonly serializable: boolean }): b
 // biome-ignore format: one line for each group of traits
 const PLAIN: Traits<unknown> = {
   isPublicStatus: never, isOpenTo: never, loginOf: nothing,
-  learnerServes: never, isServedInQuarantine: false, standby: 'serves',
+  acceptsStaleData: never, isServedWithoutData: false, standby: 'serves',
   verb: undefined, waits: false, isBulk: false, memory: 'response', adds: nothing, opensWatch: never,
   effects: nothing, releases: nothing, mayDelete: false,
   metrics: 'rare', isFiniteStream: false, isSubscription: false, isStatus: false, asksAllMembers: false,
@@ -88,24 +89,24 @@ const REROUTING: Traits<unknown> = { ...WAITS, standby: 'refuses' };
 /** A former primary refuses the other requests of ordinary users. */
 const INSPECTION: Traits<unknown> = { ...PLAIN, standby: 'evenDemoted' };
 const AUTH: Traits<unknown> = { ...PLAIN, verb: 'auth' };
-const ON_LEARNER: Traits<unknown> = { ...PLAIN, learnerServes: always };
+const MAY_BE_STALE: Traits<unknown> = { ...PLAIN, acceptsStaleData: always };
 const ENDLESS: Traits<unknown> = { ...PLAIN, memory: 'endless' };
-const REPAIR: Traits<unknown> = { ...PLAIN, isServedInQuarantine: true };
+const REPAIR: Traits<unknown> = { ...PLAIN, isServedWithoutData: true };
 const STATUS: Traits<unknown> = { ...REPAIR, isStatus: true };
 const USAGE: Traits<unknown> = { ...PLAIN, isStatus: true, asksAllMembers: true };
-const DIAGNOSTIC: Traits<unknown> = { ...STATUS, learnerServes: always, asksAllMembers: true };
+const DIAGNOSTIC: Traits<unknown> = { ...STATUS, acceptsStaleData: always, asksAllMembers: true };
 
 /** The row of every plain HTTP endpoint. */
-export const HTTP_ROW: Row<unknown> = ['everybody', 'read', none, none, [], { ...REPAIR, learnerServes: always }];
+export const HTTP_ROW: Row<unknown> = ['everybody', 'read', none, none, [], { ...REPAIR, acceptsStaleData: always }];
 
 type Rpcs = typeof RPCS;
 
 // biome-ignore format: one row for each RPC
 export const ROWS: { readonly [Name in keyof Rpcs]: Row<ReturnType<Rpcs[Name]['request']['decode']>> } = {
   'KV.range': ['users', 'read', readOf, none, 'kv/range',
-    { ...BULK, memory: 'range', metrics: 'reads', learnerServes: isSerializable }],
+    { ...BULK, memory: 'range', metrics: 'reads', acceptsStaleData: isSerializable }],
   'KV.rangeStream': ['users', 'read', readOf, none, [],
-    { ...COMMON, isFiniteStream: true, learnerServes: isSerializable }],
+    { ...COMMON, isFiniteStream: true, acceptsStaleData: isSerializable }],
   'KV.put': ['users', 'write', writeOf, leaseOf, 'kv/put', { ...BULK, memory: 'put', adds: (put) => put }],
   'KV.deleteRange': ['users', 'write', writeOf, none, 'kv/deleterange',
     { ...DELETING, memory: 'deletion', effects: effectsOfDeletion }],
@@ -144,11 +145,11 @@ export const ROWS: { readonly [Name in keyof Rpcs]: Row<ReturnType<Rpcs[Name]['r
   'Maintenance.alarm': ['root', 'write', none, none, 'maintenance/alarm',
     { ...REPAIR, isPublicStatus: ({ action }) => action === AlarmAction.GET }],
   'Maintenance.status': ['users', 'read', none, none, 'maintenance/status',
-    { ...STATUS, isPublicStatus: always, learnerServes: always }],
+    { ...STATUS, isPublicStatus: always, acceptsStaleData: always }],
   'Maintenance.defragment': ['root', 'write', none, none, 'maintenance/defragment', WAITS],
   'Maintenance.hash': ['root', 'read', everything, none, 'maintenance/hash', { ...REPAIR, memory: 'hash' }],
   'Maintenance.hashKV': ['root', 'read', everything, none, 'maintenance/hashkv', { ...REPAIR, memory: 'hash' }],
-  'Maintenance.snapshot': ['root', 'read', everything, none, 'maintenance/snapshot', ON_LEARNER],
+  'Maintenance.snapshot': ['root', 'read', everything, none, 'maintenance/snapshot', MAY_BE_STALE],
   'Maintenance.downgrade': ['root', 'write', none, none, 'maintenance/downgrade', PLAIN],
   'Maintenance.moveLeader': ['root', 'write', none, none, 'maintenance/transfer-leadership', PLAIN],
   'Changes.status': ['root', 'read', none, none, [], PLAIN],
@@ -165,15 +166,15 @@ export const ROWS: { readonly [Name in keyof Rpcs]: Row<ReturnType<Rpcs[Name]['r
   'Diagnostics.events': ['users', 'read', none, none, 'hexkeep/diagnostics/events', DIAGNOSTIC],
   'Diagnostics.slowRequests': ['root', 'read', none, none, 'hexkeep/diagnostics/slowrequests', DIAGNOSTIC],
   'Diagnostics.logs': ['root', 'read', none, none, [], DIAGNOSTIC],
-  'Diagnostics.profile': ['root', 'read', none, none, [], { ...DIAGNOSTIC, isServedInQuarantine: false, waits: true }],
-  'Upgrade.status': ['root', 'read', none, none, [], { ...STATUS, learnerServes: always }],
+  'Diagnostics.profile': ['root', 'read', none, none, [], { ...DIAGNOSTIC, isServedWithoutData: false, waits: true }],
+  'Upgrade.status': ['root', 'read', none, none, [], { ...STATUS, acceptsStaleData: always }],
   'Upgrade.finish': ['root', 'write', none, none, [], REPAIR],
   'Standby.status': ['root', 'read', none, none, [], { ...PLAIN, standby: 'evenLoading' }],
   'Standby.exchange': ['root', 'write', none, none, [], { ...WAITS, standby: 'evenLoading' }],
   'Standby.rejoin': ['root', 'write', everything, none, [], { ...WAITS, standby: 'evenLoading' }],
   'Standby.promote': ['root', 'write', none, none, [], { ...WAITS, standby: 'evenLoading' }],
-  'Partitions.list': ['users', 'read', none, none, 'hexkeep/partitions/list', { ...ON_LEARNER, isStatus: true }],
-  'Partitions.locate': ['users', 'read', none, none, 'hexkeep/partitions/locate', ON_LEARNER],
+  'Partitions.list': ['users', 'read', none, none, 'hexkeep/partitions/list', { ...MAY_BE_STALE, isStatus: true }],
+  'Partitions.locate': ['users', 'read', none, none, 'hexkeep/partitions/locate', MAY_BE_STALE],
   'Partitions.show': ['users', 'read', none, none, 'hexkeep/partitions/show', INSPECTION],
   'Partitions.ring': ['users', 'read', none, none, 'hexkeep/partitions/ring', INSPECTION],
   'Partitions.move': ['root', 'write', none, none, 'hexkeep/partitions/move', PLAIN],
@@ -196,10 +197,10 @@ export const ROWS: { readonly [Name in keyof Rpcs]: Row<ReturnType<Rpcs[Name]['r
   'Limits.get': ['root', 'read', none, none, [], PLAIN],
   'Limits.list': ['root', 'read', none, none, [], PLAIN],
   'Limits.delete': ['root', 'write', none, none, [], PLAIN],
-  'Server.describe': ['everybody', 'read', none, none, [], { ...STATUS, learnerServes: always }],
-  'Server.routes': ['users', 'read', none, none, [], { ...ON_LEARNER, isStatus: true }],
+  'Server.describe': ['everybody', 'read', none, none, [], { ...STATUS, acceptsStaleData: always }],
+  'Server.routes': ['users', 'read', none, none, [], { ...MAY_BE_STALE, isStatus: true }],
   'Auth.authenticate': ['everybody', 'read', none, none, 'auth/authenticate',
-    { ...AUTH, isServedInQuarantine: true, memory: 'login', loginOf: ({ name }) => name }],
+    { ...AUTH, isServedWithoutData: true, memory: 'login', loginOf: ({ name }) => name }],
   'Auth.authStatus': ['users', 'read', none, none, 'auth/status', { ...AUTH, isPublicStatus: always, standby: 'evenDemoted' }],
   'Auth.authEnable': ['root', 'write', none, none, 'auth/enable', AUTH],
   'Auth.authDisable': ['root', 'write', none, none, 'auth/disable', AUTH],

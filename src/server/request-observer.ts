@@ -7,10 +7,10 @@ import type { MethodInfo } from './method-info.js';
 export interface RequestObserver {
   /** Called when a stream opens. */
   opened?(caller: Caller): void;
-  /** Called before a request is admitted. Requests that are rejected for lack of memory never start. */
+  /** Called before a request is checked. Requests that are rejected for lack of memory never start. */
   started?(call: CallRecord, method: MethodInfo<unknown>): void;
   /**
-   * Called once for each unary request (gRPC, pipelined or JSON) and each admitted RangeStream, when it has ended.
+   * Called once for each unary request (gRPC, pipelined or JSON) and each accepted RangeStream, when it has ended.
    * `method.keys(call.request)` gives its key ranges, unless `call.request` is undefined. This runs for every put and get,
    * so it must not allocate in the common case. It must not throw, and must copy any bytes that it retains.
    */

@@ -13,6 +13,7 @@ import type { Router } from '../placement/routing/router-types.js';
 import type { HttpResponse, RpcListenerOptions } from '../rpc/handlers.js';
 import { Health } from './health.js';
 import { startServer } from './server.js';
+import { isLoading } from './serving.js';
 
 let node: FakeNode;
 let health: Health;
@@ -106,5 +107,5 @@ describe('a member that has not joined', () => {
 it.each([true, false])("heeds a replica's phase of loading only while it is here: %s", (isHere) => {
   const first = { isHere, store: { standby: { phase: StandbyPhase.loading } } };
   const router = { system: node.services.router.system, groups: [first] } as unknown as Router;
-  expect(new Health({ ...node.services, router }).isLoading).toBe(isHere);
+  expect(isLoading({ router })).toBe(isHere);
 });

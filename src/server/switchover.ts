@@ -10,22 +10,27 @@ import type { Router } from '../placement/routing/router-types.js';
 import type { CallContext } from '../rpc/handlers.js';
 import type { MethodInfo } from './method-info.js';
 
-const isAlwaysServed = (method: MethodInfo<never>): boolean => method.isServedInQuarantine || method.isStatus;
+const isAlwaysServed = (method: MethodInfo<never>): boolean => method.isServedWithoutData || method.isStatus;
 
 /** A former primary is operated like any standby, and serves the reads that may be stale anyway. */
 const isServedWhenDemoted = <Req>(method: MethodInfo<Req>, request: Req): boolean =>
-  method.callers !== 'users' || method.standby === 'evenDemoted' || method.learnerServes(request);
+  method.callers !== 'users' || method.standby === 'evenDemoted' || method.acceptsStaleData(request);
 
-/** Throws RpcError. The standby's requests, status reports and the removal of the alarm are still served. */
-export function checkNotSwitchedOver<Req>({ store }: GroupHandle, method: MethodInfo<Req>, request: Req): void {
+/** The standby's requests, status reports and the removal of the alarm are still served. */
+export function switchoverRefusal<Req>(
+  { store }: GroupHandle,
+  method: MethodInfo<Req>,
+  request: Req,
+): Error | undefined {
   const isRefused = isSwitchedOver(store)
     ? method.callers === 'users' || method.isWrite(request)
     : isDemoted(store) && !isServedWhenDemoted(method, request);
-  if (isRefused && !isAlwaysServed(method)) throw method.isStream ? errors.switchingOver() : errors.switchedOver();
+  if (!isRefused || isAlwaysServed(method)) return undefined;
+  return method.isStream ? errors.switchingOver() : errors.switchedOver();
 }
 
 /**
- * Withholds the response of a read, or of a call that waits, if it was admitted before this member stopped serving. The
+ * Withholds the response of a read, or of a call that waits, if it was checked before this member stopped serving. The
  * read could miss the standby's writes. Under a mark, leases still expire here, so a waiter would get a lock whose holder
  * lives on at the standby.
  */
@@ -37,7 +42,7 @@ export function unlessSwitchedOver<Req, Res>(
   const checked = (request: Req, { metadata }: CallContext, response: Res): Res | Promise<Res> => {
     if (!mayHaveSwitchedOver(router.system, router.inUse)) return response;
     if (isServedWhenDemoted(method, request) && metadata.get(MAX_STALENESS_MS) === undefined) return response;
-    // The fence has admitted the write, so the standby has it.
+    // The write has passed the fence, so the standby has it.
     if (!method.waits && method.isWrite(request)) return response;
     return hasSwitchedOver(router.system).then(
       (has) => (has ? Promise.reject(method.waits ? errors.switchingOver() : errors.switchedOver()) : response),

@@ -70,7 +70,8 @@ export const statusEvents = new EventTarget();
 
 async function fetchProblem(): Promise<string | undefined> {
   try {
-    const response = await fetch('/health', { signal: AbortSignal.timeout(TIMEOUT_MS) });
+    // A former primary is a healthy standby.
+    const response = await fetch('/health?exclude=SWITCHOVER', { signal: AbortSignal.timeout(TIMEOUT_MS) });
     const { reason } = await response.json();
     return response.ok ? undefined : String(reason);
   } catch {

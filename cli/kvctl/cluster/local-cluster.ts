@@ -231,7 +231,7 @@ export class LocalCluster {
     const logs = members.map(({ logFile }) => newMessagesOf(logFile));
     const stall = new StallTimer();
     for (let waiting = members.filter(({ pid }) => pid !== 0); ; await pause(POLL_MS)) {
-      const states = await Promise.all(waiting.map(({ clientUrl }) => healthOf(clientUrl)));
+      const states = await Promise.all(waiting.map(({ clientUrl }) => healthOf(clientUrl, STARTED)));
       const loading = waiting.filter((_, i) => states[i] === 'not listening');
       waiting = waiting.filter((_, i) => states[i] !== 'healthy');
       const slowest = loading[0] ?? waiting[0];
@@ -282,9 +282,12 @@ export class LocalCluster {
   }
 }
 
-function healthOf(clientUrl: string): Promise<'healthy' | 'unhealthy' | 'not listening'> {
+/** A former primary has started, although it refuses its clients. */
+const STARTED = '/health?exclude=SWITCHOVER';
+
+function healthOf(clientUrl: string, path = '/health'): Promise<'healthy' | 'unhealthy' | 'not listening'> {
   return new Promise((resolve) => {
-    const request = get(`${clientUrl}/health`, { timeout: 2_000 }, (response) => {
+    const request = get(`${clientUrl}${path}`, { timeout: 2_000 }, (response) => {
       response.resume();
       resolve(response.statusCode === 200 ? 'healthy' : 'unhealthy');
     });

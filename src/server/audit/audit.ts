@@ -30,7 +30,7 @@ const REFUSAL_CODES: ReadonlySet<number> = new Set([
   Code.unauthenticated,
 ]);
 
-/** Whether a write that was admitted and then failed is known to have changed nothing. */
+/** Whether a write that passed the checks and then failed is known to have changed nothing. */
 const isRefusal = ({ mayDelete }: MethodInfo<never>, code: number): boolean =>
   REFUSAL_CODES.has(code) && !(mayDelete && code === Code.resourceExhausted);
 
@@ -82,14 +82,14 @@ export class Audit {
       const record = audited(Code.ok);
       this.#record({ ...record, effects: tracked.succeeded(response, this.#recorderOf(record)) });
     };
-    const failed = (error: unknown, wasAdmitted = true): void => {
+    const failed = (error: unknown, wasAccepted = true): void => {
       tracked?.failed();
       if (error instanceof Unconfirmed || (!isChosen && !isAccessError(error))) return;
       if (error instanceof FailedAfterWrite) return this.#record(audited(error.code, method.effects(request, error)));
       const record = audited(statusOfError(error).code);
       // Invariant: a request that may have changed something always gets its own record and is never just counted in a
       // summary. Otherwise a flood of requests could hide it.
-      if (wasAdmitted && method.isWrite(request) && !isRefusal(method, record.code)) this.#record(record);
+      if (wasAccepted && method.isWrite(request) && !isRefusal(method, record.code)) this.#record(record);
       else this.#recordRefusal(record, login !== undefined);
     };
     let result: Res;

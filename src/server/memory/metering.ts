@@ -1,4 +1,4 @@
-// Applies the memory budget to the method table. Each method gets early admission checks (a gate), large responses wait
+// Applies the memory budget to the method table. Each method gets early checks (a gate), large responses wait
 // for memory, and costly writes, logins and hashes pass the admission queue. Reads pass it in kv/reads.ts.
 
 import type { PutRequest, RequestOp, TxnRequest } from '../../../proto/gen/rpc.js';

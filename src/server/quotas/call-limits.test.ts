@@ -54,7 +54,7 @@ describe('a limit', () => {
     let count = 0;
     for (let i = 0; i < 5; i++) {
       try {
-        api.interceptor.admit(put, request, caller);
+        api.interceptor.check(put, request, caller);
         count++;
       } catch {}
     }
@@ -131,7 +131,7 @@ describe('a limit', () => {
     allowed(from('10.0.0.1:1'));
     const admit = (method: Parameters<typeof methodInfo>[0]): void => {
       const request = method.request.decode(method.request.encode({}));
-      for (let i = 0; i < 3; i++) api.interceptor.admit(methodInfo(method), request, from('10.0.0.1:1'));
+      for (let i = 0; i < 3; i++) api.interceptor.check(methodInfo(method), request, from('10.0.0.1:1'));
     };
     admit(LeaseService.leaseKeepAlive);
     admit(MaintenanceService.defragment);
@@ -146,7 +146,7 @@ describe('a limit', () => {
     async (each) => {
       await set({ name: 'guesses', user: 'anna', verb: 'auth', rate: 1, each });
       const login = (name: string, peer: string) => () =>
-        api.interceptor.admit(methodInfo(AuthService.authenticate), { name, password: '' }, from(peer));
+        api.interceptor.check(methodInfo(AuthService.authenticate), { name, password: '' }, from(peer));
       expect(login('anna', '10.0.0.1:1')).not.toThrow();
       expect(login('anna', '10.0.0.1:2')).toThrow('allows 1 requests a second');
       expect(login('anna', '10.0.0.2:1')).not.toThrow();

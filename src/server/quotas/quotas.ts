@@ -47,7 +47,7 @@ export class Quotas {
   readonly #reserved = new WeakMap<Limit, Reservations>();
   /** By call, and by the name of the limit. */
   readonly #confirmed = new WeakMap<Caller, Map<string, Confirmed>>();
-  /** Cached number of watches by prefix and of all watches. Both include the prefix's watches admitted since the count. */
+  /** Cached number of watches by prefix and of all watches. Both include the prefix's watches opened since the count. */
   readonly #watches = new Map<string, { countedMs: number; count: number; total: number }>();
 
   constructor(services: Pick<NodeServices, 'router' | 'runtime' | 'watch'>) {
@@ -89,7 +89,7 @@ export class Quotas {
     return [limit, additions, isGuess];
   }
 
-  /** The first call reads only the request's keys. That admits an overwrite even if other partitions are unavailable. */
+  /** The first call reads only the request's keys. That allows an overwrite even if other partitions are unavailable. */
   async #confirm({ name, prefix, leasesMax }: Limit, puts: Put | TxnRequest, caller: Caller): Promise<void> {
     const { router } = this.#services;
     const byLimit = this.#confirmed.get(caller) ?? new Map<string, Confirmed>();

@@ -9,11 +9,9 @@ import type { Api } from '../api.js';
 
 type Watcher = (status: ServingStatus) => void;
 
-export function createHealthMethods({ interceptor, health, services }: Api): RpcMethod[] {
-  const status = async (): Promise<ServingStatus> => {
-    const isServing = !health.isCorrupt && (await health.unreadiness()) === undefined;
-    return isServing ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
-  };
+export function createHealthMethods({ interceptor, serving, services }: Api): RpcMethod[] {
+  const status = async (): Promise<ServingStatus> =>
+    (await serving.isReady()) ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
 
   const watchers = new Set<Watcher>();
   let isPolling = false;

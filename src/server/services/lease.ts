@@ -43,7 +43,7 @@ export function createLeaseMethods(api: Api): RpcMethod[] {
     }),
     interceptor.unary(LeaseService.leaseTimeToLive, async (request, context) => {
       const lease = await lessor.timeToLive(request.ID, request.keys);
-      // Keys may have been attached since the request was admitted.
+      // Keys may have been attached since the request was authorized.
       const who = auth.reauthorize(context);
       if (who !== undefined && !lease.keys.every((key) => who.may('read', key, EMPTY))) throw errors.permissionDenied();
       if (lease.ttlSeconds < 0) return { header: answers.headerNow(), ID: request.ID, TTL: -1 };

@@ -120,7 +120,7 @@ async function raftStatusOf(group: GroupHandle): Promise<RaftFields> {
 }
 
 export function createMaintenanceMethods(api: Api): RpcMethod[] {
-  const { interceptor, answers, services } = api;
+  const { interceptor, answers, services, serving } = api;
   const reportedVersion = reportedBy(services.config);
   const { router, memberId } = services;
   const { system } = router;
@@ -192,7 +192,7 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
         ...raft,
         raftTerm: answers.term,
         errors: raft.leader === 0n ? [errors.noLeader().message, ...problems] : problems,
-        isLearner: interceptor.isLearner,
+        isLearner: serving.isLearner,
         storageVersion: clusterVersionOf(reportedVersion),
         // A negative value means no quota, as with --quota-backend-bytes.
         dbSizeQuota: system.store.quotaBytes || -1,

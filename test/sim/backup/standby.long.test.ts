@@ -13,7 +13,7 @@ import { limits } from '../../../src/limits.js';
 import { PeerMethod } from '../../../src/multiraft/group-handle.js';
 import type { Node } from '../../../src/node/node.js';
 import { formatRule, parseRule } from '../../../src/placement/routing/routing-rules.js';
-import { Health } from '../../../src/server/health.js';
+import { isLoading } from '../../../src/server/serving.js';
 import { AUTO, STANDBYS, StandbyScene } from './standby-scene.js';
 
 const SEEDS = Array.from({ length: Number(process.env['STANDBY_SEEDS'] ?? 4) }, (_, i) => i + 1);
@@ -171,7 +171,7 @@ it.each([false, true])('hides an interrupted first load, and then continues it (
   await source.world.advance(3_000);
   expect(await scene.status()).toMatchObject({ state: 'loading', revision: 4 });
   await expect(scene.keysAt(scene.standbyClient({ callTimeoutMs: 500 }))).rejects.toThrow(/not loaded/);
-  expect((await scene.wait(new Health(servicesOf(scene.nodes.get('s1'))).outage()))?.message).toMatch(/not loaded/);
+  expect(isLoading(servicesOf(scene.nodes.get('s1')))).toBe(true);
   const backup = memberSource(servicesOf(scene.nodes.get('s1'))).base(new AbortController().signal);
   await expect(scene.wait(backup.next())).rejects.toSatisfy(errors.standbyLoading.is);
   await expect(scene.promote({ force: true })).rejects.toThrow(/first load is not complete/);

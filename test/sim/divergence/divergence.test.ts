@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { AlarmType } from '../../../proto/gen/rpc.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { readRepairRecord } from '../../../src/data-directory/repair-record.js';
-import { Health } from '../../../src/server/health.js';
+import { isCorrupt } from '../../../src/server/serving.js';
 import { KEY, Scenario } from './scenario.js';
 
 const ONLY_AT_START = { corruptCheckMs: 0, compactHashCheckMs: 0 };
@@ -44,7 +44,7 @@ describe.each<[string, Partial<NodeConfig>]>([
     expect(cluster.alarmsAt(good)).toEqual([badId]);
     expect(cluster.leadsAnything(bad)).toBe(false);
     await expect(cluster.wait(cluster.via(bad).kv.get(KEY))).rejects.toThrow('corrupt cluster member');
-    expect([bad, good].map((name) => new Health(cluster.servicesOf(name)).isCorrupt)).toEqual([true, false]);
+    expect([bad, good].map((name) => isCorrupt(cluster.servicesOf(name)))).toEqual([true, false]);
 
     // Clients that have all endpoints keep working. The corrupt member still votes, but cannot win an election.
     const { kv } = cluster.via(...cluster.names);

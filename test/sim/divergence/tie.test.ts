@@ -5,7 +5,7 @@ import { AlarmAction, AlarmRequest, AlarmType } from '../../../proto/gen/rpc.js'
 import type { NodeConfig } from '../../../src/config.js';
 import { tieMarkOf, WHOLE_CLUSTER } from '../../../src/mvcc/apply/corrupt-alarm.js';
 import { CommandKind } from '../../../src/mvcc/state-machine-types.js';
-import { Health } from '../../../src/server/health.js';
+import { isCorrupt } from '../../../src/server/serving.js';
 import { KEY, Scenario } from './scenario.js';
 
 const CORRUPT = 'etcdserver: corrupt cluster';
@@ -34,7 +34,7 @@ async function expectRecovery(cluster: Scenario, via: string): Promise<void> {
 
 it('ends when the third member returns, also after restarts, and the odd member repairs itself', async () => {
   const cluster = await tied({ partitions: 0, grows: true, initialCorruptCheck: false });
-  expect(new Health(cluster.servicesOf('n1')).isCorrupt).toBe(true);
+  expect(isCorrupt(cluster.servicesOf('n1'))).toBe(true);
   for (const name of ['n1', 'n2', 'n3']) await cluster.restart(name);
   await expectRecovery(cluster, 'n2');
 });
@@ -46,7 +46,7 @@ it('leaves other partitions alone, and ends when one of two members is removed',
   const client = cluster.via('n1');
   await cluster.wait(client.kv.put(other, 'x'));
   await expect(cluster.wait(client.kv.deleteRange('a', 'z'))).rejects.toThrow(CORRUPT);
-  expect(new Health(cluster.servicesOf('n1')).isCorrupt).toBe(false);
+  expect(isCorrupt(cluster.servicesOf('n1'))).toBe(false);
   await cluster.wait(client.cluster.remove(cluster.servicesOf('n2').memberId));
   await expectRecovery(cluster, 'n1');
 });
