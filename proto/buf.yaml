@@ -1,4 +1,4 @@
-# The rules by which `npm test` compares these files with the last release. See docs/releasing.md.
+# The rules by which CI compares these files with the last release. See docs/releasing.md.
 version: v2
 breaking:
   use:

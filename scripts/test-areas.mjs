@@ -1,6 +1,6 @@
 // Assigns files to areas. An area is a folder of src/ or cli/, with the folders of the same name in test/sim and test/.
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 
 /** @returns {string} The output of git. Throws if it fails. */
 export const git = (...args) =>
@@ -24,6 +24,20 @@ export const changedFiles = (commit) => [...listed('diff', '--name-only', commit
 export const areaOf = (path) => /^(?:(?:src|cli|test\/sim|test)\/)?([^/.]*)/.exec(path)[1];
 
 export const isTest = (file) => file.endsWith('.test.ts');
+
+const TEST_FOLDERS = ['src', 'proto', 'cli', 'examples', 'bench', 'jepsen-lite', 'test'];
+
+/** @returns {string[]} Every *.test.ts file. It does not use git, because `npm test` needs only Node.js. */
+export const testFiles = () =>
+  TEST_FOLDERS.filter((folder) => existsSync(folder))
+    .flatMap((folder) =>
+      readdirSync(folder, { recursive: true }).map((name) => `${folder}/${name.replaceAll('\\', '/')}`),
+    )
+    .filter((file) => isTest(file) && !file.includes('/node_modules/'))
+    .sort();
+
+/** Whether `npm test` runs a test file. The other folders of test/ need real processes or other programs. */
+export const isQuick = (file) => !/\.long\.test\.ts$|^test\/(?!sim\/|smoke\/|architecture)/.test(file);
 
 /** Whether `file` is `path` or lies below it. */
 export const isUnder = (file, path) => `${file}/`.startsWith(path.replace(/\/*$/, '/'));

@@ -1,22 +1,10 @@
 // Manages the external programs that tests need, such as etcd and nft: installs missing ones where possible, and finds
 // the test files that cannot run without them. A test file declares its needs in a line such as `// Needs: etcd,
-// etcdctl`.
+// etcdctl`, and a suite file in test/suites.yml.
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { delimiter, isAbsolute, join } from 'node:path';
 
-const FOLDERS = ['src', 'proto', 'cli', 'examples', 'bench', 'jepsen-lite', 'test'];
-
-/** The Debian packages of each program. */
-const PACKAGES = {
-  etcd: 'etcd-server',
-  etcdctl: 'etcd-client',
-  h2load: 'nghttp2-client',
-  chromium: 'chromium',
-  openssl: 'openssl',
-  curl: 'curl',
-  cc: 'gcc libc6-dev',
-};
 /** Debian's source of etcd's Go client. */
 const GO_CLIENT = '/usr/share/gocode/src/go.etcd.io/etcd/clientv3';
 /** Debian's etcd client for Python. */
@@ -31,8 +19,15 @@ const PATRONI_PACKAGES = {
     ]),
   ),
 };
-/** Programs and folders that only suites need. */
-const SUITE_PACKAGES = {
+/** The Debian packages of each program or path. */
+const PACKAGES = {
+  etcd: 'etcd-server',
+  etcdctl: 'etcd-client',
+  h2load: 'nghttp2-client',
+  chromium: 'chromium',
+  openssl: 'openssl',
+  curl: 'curl',
+  cc: 'gcc libc6-dev',
   ip: 'iproute2',
   nft: 'nftables',
   prometheus: 'prometheus',
@@ -45,22 +40,11 @@ const SUITE_PACKAGES = {
   [PYTHON_CLIENT]: 'python3-etcd3',
 };
 
-/** The suites that `npm test` does not run, by their folder in test/, and what each needs from Debian. */
-export const SUITES = {
-  workflows: [],
-  site: ['chromium'],
-  runner: ['ip', 'nft'],
-  release: ['ip'],
-  install: ['mmdebstrap', 'zsh'],
-  crashes: ['cc', 'ip', 'nft'],
-  go: ['etcd', 'go', GO_CLIENT, PYTHON_CLIENT],
-  procedures: ['etcd', 'etcdctl', 'ip', 'nft', 'cc', 'openssl'],
-  recovery: ['etcd', 'etcdctl'],
-  observability: ['prometheus', 'promtool', 'cc'],
-  kubernetes: ['etcd', 'etcdctl', 'ip', 'curl', 'openssl'],
-  programs: ['ip', ...Object.keys(PATRONI_PACKAGES)],
-  dispatch: ['etcd'],
-  memory: [],
+/** The needs that are not programs, and the paths that show that they are installed. */
+const LIBRARIES = {
+  'go-client': [GO_CLIENT],
+  'python-client': [PYTHON_CLIENT],
+  'patroni-libraries': Object.keys(PATRONI_PACKAGES),
 };
 
 const has = (program, path) =>
@@ -75,7 +59,8 @@ function aptGet(path) {
 }
 
 /** Installs missing programs. Returns those that are still missing. */
-export function preparePrograms(path, programs = Object.keys(PACKAGES)) {
+export function preparePrograms(path, needs) {
+  const programs = needs.flatMap((name) => LIBRARIES[name] ?? name);
   const missing = () => programs.filter((program) => !has(program, path));
   const before = missing();
   if (before.length === 0) return [];
@@ -89,17 +74,7 @@ export function preparePrograms(path, programs = Object.keys(PACKAGES)) {
   return missing();
 }
 
-export const packagesOf = (programs) => [
-  ...new Set(programs.flatMap((program) => (PACKAGES[program] ?? SUITE_PACKAGES[program]).split(' '))),
-];
+export const packagesOf = (programs) => [...new Set(programs.flatMap((program) => PACKAGES[program].split(' ')))];
 
-/** Test files that need one of `programs`. */
-export function filesThatNeed(programs) {
-  if (programs.length === 0) return [];
-  const files = FOLDERS.flatMap((folder) => readdirSync(folder, { recursive: true }).map((name) => join(folder, name)));
-  return files.filter((file) => {
-    if (!file.endsWith('.test.ts')) return false;
-    const [, needs = ''] = /^\/\/ Needs: (.*)$/m.exec(readFileSync(file, 'utf8')) ?? [];
-    return needs.split(', ').some((program) => programs.includes(program));
-  });
-}
+/** @returns {string[]} The programs that a *.test.ts file declares. */
+export const needsOf = (file) => /^\/\/ Needs: (.*)$/m.exec(readFileSync(file, 'utf8'))?.[1].split(', ') ?? [];

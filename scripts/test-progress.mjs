@@ -1,4 +1,4 @@
-// Saves the results of `npm run test:all`, together with the source that they are valid for.
+// Saves the results of `npm run suite`, together with the source that they are valid for.
 import { createHash } from 'node:crypto';
 import { existsSync, lstatSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -9,7 +9,7 @@ import { git, newFiles } from './test-areas.mjs';
  * @typedef {{ source: Source | undefined, results: Record<string, import('./test-counts.mjs').Counts> }} Progress
  */
 
-const FILE = join('.verify', 'test-all.json');
+const FILE = join('.verify', 'suite.json');
 
 /** @returns {Source | undefined} Undefined outside a git checkout. */
 export function currentSource() {

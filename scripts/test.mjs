@@ -1,33 +1,32 @@
-// `npm test`: static checks, the build, then the tests. The last line is `N passed, N failed`, and the exit code is 1
-// if anything failed. Arguments are passed to vitest (a file, `-t name`). Without any, the *.long.test.ts files are left
-// to `npm run test:long`.
+// `npm test`: the build, the static checks and the tests that need only Node.js. The last line is `N passed, N failed`,
+// and the exit code is 1 if anything failed. With arguments (a file, `-t name`), it runs the tests that they select in
+// vitest instead.
 //
-// Programs that tests need are installed first. If that is not possible, the affected tests are skipped. Every skipped
-// test is listed, and the last line then ends with `, N skipped`. With CI set, a skip is a failure.
+// scripts/suite.mjs uses it for the other tests, with one of these as the first arguments:
 //
-// With the name of a suite as the first argument (--recovery), it builds and runs the suite in the folder of that name
-// in test/ instead.
+//   --long         every *.test.ts file that `npm test` leaves out. HEXKEEP_ALSO_NODE=24 adds the demo under that Node.js.
+//   --suite FILE   one suite file
 //
-// HEXKEEP_ALSO_NODE=24 also runs the demo under that version of Node.
+// These two first install the programs that they need. If that is not possible, the affected tests are skipped. Every
+// skipped test is listed, and the last line then ends with `, N skipped`. With CI set, a skip is a failure.
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
+import { isQuick, testFiles } from './test-areas.mjs';
 import { countsLine } from './test-counts.mjs';
-import { filesThatNeed, packagesOf, preparePrograms, SUITES } from './test-programs.mjs';
+import { needsOf, packagesOf, preparePrograms } from './test-programs.mjs';
 
-const suite = Object.keys(SUITES).find((name) => process.argv[2] === `--${name}`);
-const isSuite = suite !== undefined;
-const vitestArgs = isSuite
-  ? ['--config', join('test', suite, 'vitest.config.ts'), ...process.argv.slice(3)]
-  : process.argv.slice(2);
-if (vitestArgs.length === 0) vitestArgs.push('--exclude=**/*.long.test.ts');
+const vitestArgs = process.argv.slice(2);
+const isQuickRun = vitestArgs.length === 0;
+const isLong = vitestArgs[0] === '--long' && vitestArgs.shift() !== undefined;
+const [, suite] = vitestArgs[0] === '--suite' ? vitestArgs.splice(0, 2) : [];
 const patternOption = { testNamePattern: { type: 'string', short: 't' } };
 const { testNamePattern = '' } = parseArgs({ args: vitestArgs, options: patternOption, strict: false }).values;
 /** vitest also reports the tests that `-t` does not select as skipped. */
-const isSelected = ({ fullName }) => new RegExp(testNamePattern).test(fullName);
+const isSelected = ({ fullName, meta }) => new RegExp(testNamePattern).test(fullName) && !meta.isInOtherPart;
 
 const bin = (name) => join('node_modules', '.bin', name);
 if (!existsSync(bin('vitest'))) {
@@ -64,12 +63,9 @@ function check(name, command, args) {
   return record(name, status === 0 ? undefined : (error?.message ?? signal ?? `exit code ${status}`));
 }
 
-/**
- * Starts a mostly idle check in the background. The returned function waits for it, prints its output and records the
- * result.
- */
+/** Starts a check in the background. The returned function waits for it, prints its output and records the result. */
 function begin(name, command, args) {
-  const log = join(folder, 'beside.log');
+  const log = join(folder, `${name}.log`);
   const file = openSync(log, 'w');
   const child = spawn(command, args, { stdio: ['ignore', file, file], env });
   closeSync(file);
@@ -84,32 +80,19 @@ function begin(name, command, args) {
   };
 }
 
-/** Lists the selected tests in `files` without running them. */
-function testsOf(files) {
+/** Records the selected tests of `files` as skipped, without running them. */
+function skipTests(files) {
   const list = join(folder, 'tests.json');
-  spawnSync(bin('vitest'), ['list', `--json=${list}`, ...vitestArgs], { stdio: 'ignore', env });
+  spawnSync(bin('vitest'), ['list', ...files, `--json=${list}`, ...vitestArgs], { stdio: 'ignore', env });
   const tests = existsSync(list) ? JSON.parse(readFileSync(list, 'utf8')) : [];
-  return tests
-    .map(({ file, name }) => ({ file: relative('.', file), name }))
-    .filter(({ file }) => files.includes(file));
+  skipped.push(...tests.map(({ file, name }) => `${relative('.', file)}: ${name}`));
 }
 
-/** Skips the tests that need a `missing` program. Returns the files to exclude. */
-function skipTests(missing) {
-  const files = filesThatNeed(missing);
-  if (files.length === 0) return [];
-  const tests = testsOf(files);
-  if (tests.length === 0) return [];
-  skipped.push(...tests.map(({ file, name }) => `${file}: ${name}`));
-  return files;
-}
-
-function runTests(without) {
+function runTests(selection) {
   process.stdout.write('\n== tests\n');
   const results = join(folder, 'results.json');
-  const excluded = without.map((file) => `--exclude=${file}`);
   const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${results}`];
-  const { status } = spawnSync(bin('vitest'), ['run', ...reporters, ...excluded, ...vitestArgs], {
+  const { status } = spawnSync(bin('vitest'), ['run', ...selection, ...reporters, ...vitestArgs], {
     stdio: 'inherit',
     env,
   });
@@ -125,7 +108,9 @@ function runTests(without) {
         if (test.status !== 'passed' && test.status !== 'failed' && isSelected(test))
           skipped.push(`${relative('.', name)}: ${test.fullName}`);
     }
-    if (numPassedTests + numFailedTests === 0 && (isSuite || skipped.length === 0)) record('tests', 'none ran');
+    // A name pattern may match nothing in one of the files of a folder.
+    const mayBeEmpty = suite !== undefined && testNamePattern !== '';
+    if (numPassedTests + numFailedTests === 0 && !mayBeEmpty) record('tests', 'none ran');
     // If vitest fails although no test did (for example on an unhandled rejection), count that as a failure.
     else if (status !== 0 && failed === 0) record('tests', `exit code ${status}`);
   } catch (error) {
@@ -162,7 +147,7 @@ function checkLeftovers() {
   for (const { pid } of processes) process.kill(pid, 'SIGKILL');
 }
 
-function reportSkipped(missing) {
+function reportSkipped() {
   if (missing.length > 0)
     process.stdout.write(
       `\n== not found: ${missing.join(', ')}; install with: apt-get install ${packagesOf(missing).join(' ')}\n`,
@@ -172,26 +157,47 @@ function reportSkipped(missing) {
   if (process.env.CI) record('no test is skipped', 'CI is set, so the tests above must run');
 }
 
-const missing = preparePrograms(PATH, SUITES[suite]);
-if (!isSuite) {
-  check('generated code is up to date', process.execPath, ['scripts/generate-codec.mjs', '--check']);
-  check('format and lint', bin('biome'), ['check', '--error-on-warnings', '.']);
-  check('types', bin('tsc'), ['-p', 'tsconfig.json', '--noEmit']);
+/** The programs that could not be installed. */
+let missing = [];
+
+async function runQuick() {
+  const checks = [
+    begin('generated code is up to date', process.execPath, ['scripts/generate-codec.mjs', '--check']),
+    begin('format and lint', bin('biome'), ['check', '--error-on-warnings', '.']),
+    begin('types', bin('tsc'), ['-p', 'tsconfig.json', '--noEmit']),
+  ];
+  runTests(testFiles().filter(isQuick));
+  for (const ended of checks) await ended();
 }
-const built = check('build', process.execPath, ['scripts/prepare.mjs', '--if-changed']);
-if (built && isSuite) {
-  runTests([]);
-  checkLeftovers();
-} else if (built) {
+
+async function runLong() {
+  const files = testFiles().filter((file) => !isQuick(file));
+  missing = preparePrograms(PATH, [...new Set(files.flatMap(needsOf))]);
+  const impossible = files.filter((file) => needsOf(file).some((program) => missing.includes(program)));
+  if (impossible.length > 0) skipTests(impossible);
   const version = process.env.HEXKEEP_ALSO_NODE;
   const demo = ['dist/examples/dispatch/main.js', '--seconds=12', '--cells=24', '--dispatchers=3'];
   const shown = version && begin(`demo on Node ${version}`, 'npx', ['--yes', '-p', `node@${version}`, 'node', ...demo]);
-  runTests(skipTests(missing));
+  runTests(files.filter((file) => !impossible.includes(file)));
   await shown?.();
+}
+
+async function runSuite() {
+  // The table's parser is one of the packages whose absence is reported above.
+  const { readTable } = await import('./suite/table.mjs');
+  missing = preparePrograms(PATH, readTable().suites.find(({ file }) => file === suite)?.needs ?? []);
+  runTests(['--config=vitest.suites.config.ts', suite]);
+}
+
+if (check('build', process.execPath, ['scripts/prepare.mjs', '--if-changed'])) {
+  if (isQuickRun) await runQuick();
+  else if (isLong) await runLong();
+  else if (suite !== undefined) await runSuite();
+  else runTests([]);
   checkLeftovers();
 } else record('tests', 'not run: there is no build');
 rmSync(folder, { recursive: true, force: true });
 
-reportSkipped(missing);
+reportSkipped();
 process.stdout.write(`\n${countsLine({ passed, failed, skipped: skipped.length })}\n`);
 process.exit(failed === 0 ? 0 : 1);

@@ -1,9 +1,8 @@
-# Everything that `npm run test:all` runs after `npm test`. Each script has a machine of its own.
+# Everything that `npm run suite -- all` runs after `npm test`. Each script has a machine of its own.
 name: nightly
 
 on:
   schedule:
-    # The UTC date selects the seeds, so this is far enough from midnight that a delayed run keeps its date.
     - cron: '17 2 * * *'
   workflow_dispatch:
 
@@ -19,30 +18,12 @@ env:
 
 jobs:
   suite:
-    name: ${{ matrix.script }}
+    name: ${{ matrix.group }}
     strategy:
       fail-fast: false
       matrix:
-        script:
-          - test:long
-          - test:workflows
-          - test:site
-          - test:runner
-          - test:release
-          - test:install
-          - test:crashes
-          - test:go
-          - test:procedures
-          - test:recovery
-          - test:observability
-          - test:kubernetes
-          - test:programs
-          - test:dispatch
-          - test:memory
-          - test:seeds
-          - test:search
-          - test:mutants
-    timeout-minutes: 240
+        group: [faults, ecosystem, packaging, search]
+    timeout-minutes: 350
     runs-on: ubuntu-latest
     # No test may be skipped, so the tests need Debian's packages, and root with mounts and network namespaces.
     container:
@@ -58,8 +39,8 @@ jobs:
         with:
           init-shell: none
       - run: npm ci
-      - run: npm run ${{ matrix.script }}
-      - if: always() && matrix.script == 'test:search'
+      - run: npm run suite -- ${{ matrix.group }}
+      - if: always() && matrix.group == 'search'
         uses: actions/upload-artifact@v4
         with:
           name: search

@@ -1,4 +1,4 @@
-# The static checks, the build and all quick tests, as in .ci/run.
+# Every *.test.ts file, and the suite files that the commit selects.
 name: push
 
 on:
@@ -14,11 +14,10 @@ env:
   GIT_CONFIG_COUNT: '1'
   GIT_CONFIG_KEY_0: safe.directory
   GIT_CONFIG_VALUE_0: '*'
-  HEXKEEP_ALSO_NODE: '24'
 
 jobs:
   test:
-    timeout-minutes: 60
+    timeout-minutes: 90
     runs-on: ubuntu-latest
     # No test may be skipped, so the tests need Debian's packages, and root with mounts and network namespaces.
     container:
@@ -29,5 +28,8 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      - run: npm ci
-      - run: npm test
+      # The suites use it to install programs that Debian lacks, such as SeaweedFS and Kubernetes.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: bash .ci/run

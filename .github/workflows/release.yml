@@ -31,9 +31,7 @@ jobs:
           persist-credentials: false
       - run: npm ci
       - run: npm test
-      - run: npm run test:long
-      - run: npm run test:crashes
-      - run: npm run test:release
+      - run: npm run suite -- long crashes release
       - run: npm run packages
       - uses: actions/upload-artifact@v4
         with:
@@ -58,7 +56,7 @@ jobs:
           fetch-depth: 0 # A test installs the unit of an earlier release.
           persist-credentials: false
       - run: npm ci
-      - run: npm run test:install
+      - run: npm run suite -- install
       - run: npm run packages:linux
       - uses: actions/upload-artifact@v4
         with:

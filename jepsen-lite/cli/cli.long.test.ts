@@ -13,7 +13,7 @@ import type { Totals } from '../sim/summary.js';
 import { ALL_WORKLOADS } from '../workloads/index.js';
 
 const PROGRAM = 'dist/jepsen-lite/cli/program.js';
-/** Number of whole-cluster seeds. `npm run test:seeds` and the search run many more. */
+/** Number of whole-cluster seeds. `npm run suite -- search/simulations` and the search run many more. */
 const SEEDS = Number(process.env['HEXKEEP_SIM_SEEDS'] ?? 6);
 const FIRST = Number(process.env['HEXKEEP_SIM_FIRST'] ?? 1);
 

@@ -1,5 +1,4 @@
 // The counter recipes and the service registry against real servers.
-// Needs: etcd
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client, Code } from '../../src/client/index.js';

@@ -1,5 +1,4 @@
 // The demo with two cities in two regions, and on etcd.
-// Needs: etcd
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

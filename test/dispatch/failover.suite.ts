@@ -2,11 +2,10 @@
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it, onTestFailed, onTestFinished } from 'vitest';
+import { expect, it, onTestFailed } from 'vitest';
 import { outputOf } from '../kvctl/run.js';
-import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import type { Member } from '../support/harness/member.js';
-import { buildRelease, hasRelease, LAST_RELEASE, REMOVE_RELEASE_MS } from '../support/harness/release.js';
+import { cachedBuild, hasRelease, LAST_RELEASE } from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
 import { Region, startAll } from './operations/region.js';
 import { Rides, ridesIn, WAIT_MS } from './operations/rides.js';
@@ -102,9 +101,7 @@ it('accounts for every ride after ten switchovers, and a forced promotion and a 
 });
 
 it.skipIf(!hasRelease(LAST_RELEASE))('is followed by clients of 0.3.0, also in the failback of its guide', async () => {
-  const release = temporaryFolder('released');
-  onTestFinished(() => removeFolder(release), REMOVE_RELEASE_MS);
-  await buildRelease(LAST_RELEASE, release);
+  const release = await cachedBuild(LAST_RELEASE);
   await using region = await Region.create();
   onTestFailed(() => void process.stderr.write(region.logs()));
   await region.found();

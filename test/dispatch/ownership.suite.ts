@@ -1,13 +1,11 @@
 // The ownership recipe on real processes of etcd and of Hexkeep.
-// Needs: etcd
 
 import { join as joinPath } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { Client, type OwnedResource, op } from '../../src/client/index.js';
-import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { Cluster } from '../support/harness/cluster.js';
-import { buildRelease, FIRST_RELEASE, hasRelease, REMOVE_RELEASE_MS } from '../support/harness/release.js';
+import { cachedBuild, FIRST_RELEASE, hasRelease } from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
 
 /** More than fit into one transaction, so that every kind of batch reaches its largest size. */
@@ -55,14 +53,11 @@ it.each(['etcd', 'hexkeep'] as const)('balances, hands over, takes over and fenc
 });
 
 describe.runIf(hasRelease(FIRST_RELEASE))('workers of release 0.1.0', () => {
-  let folder: string;
   let Released: typeof Client;
   beforeAll(async () => {
-    folder = temporaryFolder('ownership-release');
-    await buildRelease(FIRST_RELEASE, folder);
+    const folder = await cachedBuild(FIRST_RELEASE);
     ({ Client: Released } = await import(pathToFileURL(joinPath(folder, 'dist', 'src', 'client', 'index.js')).href));
   }, BUILD_MS);
-  afterAll(() => removeFolder(folder), REMOVE_RELEASE_MS);
 
   it.each(['etcd', 'hexkeep'] as const)('share a group under either coordinator on %s', async (kind) => {
     await using cluster = await Cluster.start({ kind, size: 1 });

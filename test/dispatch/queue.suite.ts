@@ -1,5 +1,4 @@
 // The work queue, the outbox and sagas against real servers.
-// Needs: etcd
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Client, Code, type Job, textOf } from '../../src/client/index.js';

@@ -67,7 +67,8 @@ it("the site's lock file names no registry", () => {
 it('the README starts with the demo and test commands, and CI runs the same test command', () => {
   const commands = [...read('README.md').matchAll(/```sh\n([^`]*)```/g)].map(([, block]) => block?.trim());
   expect(commands.slice(0, 2)).toEqual(['npm ci && npm start', 'npm ci && npm test']);
-  expect(read('.ci/run').trimEnd().split('\n').at(-1)).toBe('npm ci && npm test');
+  // test/runner/suite.test.ts checks that this begins with `npm test`.
+  expect(read('.ci/run')).toMatch(/^npm ci\n(#.*\n)*exec node scripts\/suite\.mjs ci\n$/m);
 });
 
 /** The path and content of every source, test and documentation file in a folder. */

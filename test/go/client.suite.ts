@@ -1,5 +1,5 @@
 // Runs a program that uses etcd's Go client against etcd and Hexkeep. Its first compilation takes minutes, so it has a
-// command of its own: npm run test:go.
+// command of its own: npm run suite -- go.
 
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';

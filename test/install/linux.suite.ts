@@ -1,4 +1,4 @@
-// The archive and the Debian package, on machines that have neither Node.js nor a network: npm run test:install.
+// The archive and the Debian package, on machines that have neither Node.js nor a network: npm run suite -- install.
 
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';

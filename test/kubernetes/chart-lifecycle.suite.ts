@@ -1,8 +1,6 @@
 // Members that run from the Helm chart. helm, the API server, the controller manager and the scheduler are real. The
 // kubelet, DNS, kube-proxy and cert-manager are the stand-ins in chart/. The tests of one release run in order.
 
-// Needs: etcd
-
 import { randomBytes, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';

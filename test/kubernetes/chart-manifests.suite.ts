@@ -1,7 +1,5 @@
 // The Helm chart with helm and a real API server. No pod runs here: see chart-lifecycle.suite.ts.
 
-// Needs: etcd
-
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { ControlPlane } from '../recovery/control-plane.js';

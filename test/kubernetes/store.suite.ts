@@ -1,8 +1,6 @@
 // Kubernetes' API server, controller manager and scheduler on Hexkeep, and on etcd to show that the checks are fair. The
 // tests of one store share a cluster and run in order.
 
-// Needs: etcd
-
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';

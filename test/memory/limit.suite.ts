@@ -1,4 +1,4 @@
-// Members under the smallest documented memory limit: npm run test:memory.
+// Members under the smallest documented memory limit: npm run suite -- memory.
 
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';

@@ -1,4 +1,4 @@
-// Floods a member with every request in ROWS, which takes minutes: npm run test:memory.
+// Floods a member with every request in ROWS, which takes minutes: npm run suite -- memory.
 
 import { it } from 'vitest';
 import { ROWS } from './rows.js';

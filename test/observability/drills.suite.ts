@@ -1,6 +1,5 @@
 // Six faults in clusters of real processes. In each, Prometheus fires the right alert, and the doctor names the cause
 // and no other.
-// Needs: prometheus, cc
 
 import { randomBytes } from 'node:crypto';
 import { describe, expect, test } from 'vitest';

@@ -1,5 +1,4 @@
 // Prometheus scrapes a real cluster, and promtool checks the rules and the metrics.
-// Needs: prometheus, promtool
 
 import { execFile } from 'node:child_process';
 import { get } from 'node:https';

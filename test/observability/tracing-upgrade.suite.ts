@@ -2,26 +2,23 @@
 
 import { expect, it } from 'vitest';
 import { KVService, MaintenanceService } from '../../proto/gen/rpc.js';
-import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { Cluster } from '../support/harness/cluster.js';
 import { Collector } from '../support/harness/collector.js';
 import type { Member } from '../support/harness/member.js';
 import { KVD } from '../support/harness/paths.js';
-import { buildRelease, hasRelease, SECOND_RELEASE } from '../support/harness/release.js';
+import { hasRelease, kvdOf, SECOND_RELEASE } from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
 
 it.runIf(hasRelease(SECOND_RELEASE))(
   'traces requests in a cluster with released members',
   { timeout: 180_000 },
-  async ({ onTestFinished }) => {
-    const folder = temporaryFolder('release');
-    onTestFinished(() => removeFolder(folder));
+  async () => {
     using collector = await Collector.start();
     const flags = ['--partitions=2'];
     await using cluster = await Cluster.start({
       kind: 'hexkeep',
       flags,
-      kvd: await buildRelease(SECOND_RELEASE, folder),
+      kvd: await kvdOf(SECOND_RELEASE),
     });
     const [upgraded, released, third] = cluster.members as [Member, Member, Member];
     await upgraded.stop();

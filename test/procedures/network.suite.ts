@@ -1,12 +1,11 @@
-// Bad networks, a slow disk and a crowd of clients, on etcd and on Hexkeep: `npm run test:procedures -- network.suite`.
+// Bad networks, a slow disk and a crowd of clients, on etcd and on Hexkeep: `npm run suite -- procedures/network`.
 // It needs root, and an otherwise idle machine. HEXKEEP_ETCD selects the etcd binary.
 
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { etcdCaption } from '../../bench/clusters/etcd-version.js';
 import { namespacesAvailable } from '../../jepsen-lite/real/network/namespaces.js';
-import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { requireProgram } from '../support/harness/programs.js';
-import { buildRelease, hasRelease, REMOVE_RELEASE_MS, SECOND_RELEASE } from '../support/harness/release.js';
+import { hasRelease, kvdOf, SECOND_RELEASE } from '../support/harness/release.js';
 import { FAULTS, mixedReleases } from './network/faults.js';
 import { Hosts } from './network/hosts.js';
 import { DELAY_MS, LOSS_PERCENT, runTrial } from './network/trial.js';
@@ -37,9 +36,7 @@ describe.runIf((await namespacesAvailable()).ok)('partial failures', () => {
   }
 
   it.runIf(hasRelease(SECOND_RELEASE))(mixedReleases.name, async () => {
-    const folder = temporaryFolder('released');
-    onTestFinished(() => removeFolder(folder), REMOVE_RELEASE_MS);
-    const released = await buildRelease(SECOND_RELEASE, folder);
+    const released = await kvdOf(SECOND_RELEASE);
     await using hosts = await Hosts.create();
     const { outcome, logs } = await runTrial(mixedReleases, 'hexkeep', hosts, false, released);
     comparisons.push({ scenario: mixedReleases.name, hexkeep: outcome });

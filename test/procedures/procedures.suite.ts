@@ -1,10 +1,9 @@
-// The procedure suite: `npm run test:procedures`, or `npm run test:procedures -- -t "with learners"` for some scenarios.
+// The procedure suite: `npm run suite -- procedures/procedures`. Add `-t "with learners"` for some scenarios.
 // Each scenario runs on etcd and on Hexkeep at the same time, both with default settings.
 
 import { afterAll, beforeAll, describe, it } from 'vitest';
-import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { requireProgram } from '../support/harness/programs.js';
-import { buildRelease, hasRelease, PREVIOUS_RELEASE, REMOVE_RELEASE_MS } from '../support/harness/release.js';
+import { hasRelease, kvdOf, PREVIOUS_RELEASE } from '../support/harness/release.js';
 import { DISK_SCENARIOS } from './disks.js';
 import { MEMBERSHIP_SCENARIOS } from './membership.js';
 import { runScenario } from './run.js';
@@ -34,14 +33,11 @@ describe('Hexkeep is no worse than etcd', () => {
 });
 
 describe.skipIf(!hasRelease(PREVIOUS_RELEASE))(`from release ${PREVIOUS_RELEASE}`, () => {
-  let folder: string;
   let kvd: string;
 
   beforeAll(async () => {
-    folder = temporaryFolder('previous');
-    kvd = await buildRelease(PREVIOUS_RELEASE, folder);
+    kvd = await kvdOf(PREVIOUS_RELEASE);
   }, 120_000);
-  afterAll(() => removeFolder(folder), REMOVE_RELEASE_MS);
 
   for (const scenario of UPGRADE_SCENARIOS) {
     it.concurrent(scenario.name, async ({ expect }) => {

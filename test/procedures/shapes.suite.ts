@@ -1,4 +1,4 @@
-// The procedures of the guides on each shape of cluster: `npm run test:procedures -- shapes.suite -t "large shape"`.
+// The procedures of the guides on each shape of cluster: `npm run suite -- procedures/shapes -t "large shape"`.
 
 import { onShape } from './shapes/on-shape.js';
 import { OPERATING, rollingUpgrade } from './shapes/operating.js';

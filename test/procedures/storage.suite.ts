@@ -1,4 +1,3 @@
-// Needs: etcd
 // Compares the storage engine with etcd's. HEXKEEP_STORAGE_SEED selects other values and other random operations.
 
 import { compareSessions } from '../compat/session.js';

@@ -1,4 +1,3 @@
-// Needs: etcd, etcdctl
 // Moves a cluster from etcd to Hexkeep and back through snapshot files, and compares what clients see at each step.
 
 import { spawnSync } from 'node:child_process';

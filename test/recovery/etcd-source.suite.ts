@@ -1,4 +1,3 @@
-// Needs: etcd
 // Follows real etcd clusters as a change source.
 
 import { readdirSync } from 'node:fs';

@@ -1,5 +1,4 @@
 // Recovery from a lost quorum or a lost password, and interrupted restores, with real processes.
-// Needs: etcd, etcdctl
 
 import { execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';

@@ -1,4 +1,4 @@
-// Recoveries and migrations on each shape of cluster: `npm run test:recovery -- shapes.suite -t "large shape"`.
+// Recoveries and migrations on each shape of cluster: `npm run suite -- recovery/shapes -t "large shape"`.
 
 import { onShape } from '../procedures/shapes/on-shape.js';
 import { LARGE, MEDIUM, SMALL } from '../procedures/shapes/shape.js';

@@ -1,5 +1,4 @@
 // Snapshots of real clusters under load, and new clusters restored from them.
-// Needs: etcdctl
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,37 +1,25 @@
 // A cluster of release 0.1.0, which is too old for a rolling upgrade. It takes either of the two routes that a refused member
 // names (docs/guide/upgrading.md).
 
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { Client, op } from '../../src/client/index.js';
 import { OLDEST_CLUSTER_VERSION } from '../../src/features.js';
-import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
 import { KVD } from '../support/harness/paths.js';
-import {
-  buildRelease,
-  FIRST_RELEASE,
-  hasRelease,
-  LAST_RELEASE,
-  REMOVE_RELEASE_MS,
-} from '../support/harness/release.js';
+import { FIRST_RELEASE, hasRelease, kvdOf, LAST_RELEASE } from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
 import { expectRefused, restartWith, underLoad } from './old-cluster.js';
 import { kvctlOf, returnBySnapshot } from './return-by-snapshot.js';
 
 describe.skipIf(!hasRelease(FIRST_RELEASE))(`a default cluster of release ${FIRST_RELEASE}`, () => {
-  const folders: string[] = [];
   let released: string;
   let between: string;
 
   beforeAll(async () => {
-    folders.push(temporaryFolder('released'), temporaryFolder('between'));
-    released = await buildRelease(FIRST_RELEASE, folders[0] as string);
-    between = await buildRelease(LAST_RELEASE, folders[1] as string);
+    released = await kvdOf(FIRST_RELEASE);
+    between = await kvdOf(LAST_RELEASE);
   }, 240_000);
-  afterAll(async () => {
-    for (const folder of folders) await removeFolder(folder);
-  }, 2 * REMOVE_RELEASE_MS);
 
   it('refuses a rolling upgrade, and is upgraded after a stop of all members, of which one returns later', async () => {
     await using cluster = await Cluster.start({ kind: 'hexkeep', kvd: released });

@@ -1,6 +1,4 @@
-// The container image, built by a replay of the Dockerfile's steps: npm run test:release.
-
-// Needs: ip
+// The container image, built by a replay of the Dockerfile's steps: npm run suite -- release.
 
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';

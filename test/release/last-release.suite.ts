@@ -1,23 +1,16 @@
 // Upgrades a cluster from each of the last two releases under load, rolls it back, and upgrades it again.
 
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { UpgradeService } from '../../proto/gen/upgrade.js';
 import { Client, op } from '../../src/client/index.js';
 import { NEWEST_CLUSTER_VERSION } from '../../src/features.js';
 import { VERSION } from '../../src/version.js';
 import { expectWritesDurable } from '../faults/checks.js';
 import { Load } from '../faults/load.js';
-import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
 import { KVD } from '../support/harness/paths.js';
-import {
-  buildRelease,
-  hasRelease,
-  LAST_RELEASE,
-  REMOVE_RELEASE_MS,
-  SECOND_RELEASE,
-} from '../support/harness/release.js';
+import { hasRelease, kvdOf, LAST_RELEASE, SECOND_RELEASE } from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
 import { returnBySnapshot } from './return-by-snapshot.js';
 import { upgradeWithUsers } from './upgrade-with-users.js';
@@ -34,14 +27,11 @@ const RELEASES = [
 ];
 
 describe.skipIf(!hasRelease(SECOND_RELEASE)).each(RELEASES)('a cluster of $release', ({ release, commit, version }) => {
-  let folder: string;
   let released: string;
 
   beforeAll(async () => {
-    folder = temporaryFolder('released');
-    released = await buildRelease(commit, folder);
+    released = await kvdOf(commit);
   }, 120_000);
-  afterAll(() => removeFolder(folder), REMOVE_RELEASE_MS);
 
   it('can be rolled back until the upgrade is finished, and from a snapshot afterwards', async () => {
     await using cluster = await Cluster.start({ kind: 'hexkeep', kvd: released, flags: ['--partitions=3'] });

@@ -1,5 +1,4 @@
 // The client package works with TLS under Deno, and in an ES module bundle made by esbuild.
-// Needs: openssl
 
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

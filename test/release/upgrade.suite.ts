@@ -3,13 +3,12 @@
 
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { Client } from '../../src/client/index.js';
-import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
 import { KVD, ROOT } from '../support/harness/paths.js';
-import { buildRelease, hasRelease, REMOVE_RELEASE_MS } from '../support/harness/release.js';
+import { hasRelease, kvdOf } from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
 import { expectRefused, restartWith, underLoad } from './old-cluster.js';
 
@@ -26,14 +25,11 @@ function downgradeData({ options }: Member): void {
 
 /** Skipped in a shallow clone, which lacks that commit. */
 describe.skipIf(!hasRelease(OLDEST))(`a cluster of release ${OLDEST}`, () => {
-  let folder: string;
   let oldest: string;
 
   beforeAll(async () => {
-    folder = temporaryFolder('oldest');
-    oldest = await buildRelease(OLDEST, folder);
+    oldest = await kvdOf(OLDEST);
   }, 120_000);
-  afterAll(() => removeFolder(folder), REMOVE_RELEASE_MS);
 
   it('refuses a rolling upgrade, is upgraded after a stop of all members, and can be downgraded again', async () => {
     await using cluster = await Cluster.start({ kind: 'hexkeep', kvd: oldest, flags: ['--partitions=8'] });

@@ -1,4 +1,4 @@
-// Type-checks, builds and runs planted bugs: npm run test:runner.
+// Type-checks, builds and runs planted bugs: npm run suite -- runner.
 
 import { describe, expect, it } from 'vitest';
 import { MUTANTS } from '../../jepsen-lite/mutants/list/index.js';

@@ -20,6 +20,7 @@ describe('absent', () => {
   describe.runIf(false)('as a group', () => it('inside', () => {}));
 });
 `;
+const PARTS = join(ROOT, 'test/support/harness/suite-part.ts');
 /** The build and two checks for leftovers. */
 const CHECKS = 3;
 
@@ -28,15 +29,18 @@ beforeAll(() => {
     'package.json': { type: 'module' },
     'scripts/prepare.mjs': '',
     // This suite needs no program, so nothing is installed.
-    'test/memory/vitest.config.ts': "export default { test: { include: ['*.suite.ts'], globals: true } };",
+    'test/suites.yml': 'folders: {}',
+    'vitest.suites.config.ts': `export default { test: { include: ['*.suite.ts'], globals: true, setupFiles: '${PARTS}' } };`,
     'fake.suite.ts': SUITE,
+    'parts.suite.ts':
+      "for (const n of [1, 2, 3, 4, 5]) describe('in ' + n, () => it('test', () => expect(n).not.toBe(4)));",
   });
   mkdirSync(join(project, 'node_modules/.bin'), { recursive: true });
   symlinkSync(join(ROOT, 'node_modules/.bin/vitest'), join(project, 'node_modules/.bin/vitest'));
 });
 
 const run = (args: readonly string[], env?: NodeJS.ProcessEnv): Run =>
-  runIn(project, 'test.mjs', ['--memory', ...args], env);
+  runIn(project, 'test.mjs', ['--suite', 'fake.suite.ts', ...args], env);
 
 describe('skipped tests', () => {
   it('are listed and counted, however they were skipped', () => {
@@ -55,6 +59,12 @@ describe('skipped tests', () => {
     const { status, lastLine } = run(['--testNamePattern=quick passes'], { CI: 'true' });
     expect([status, lastLine]).toEqual([0, `${CHECKS + 1} passed, 0 failed`]);
   });
+});
+
+it('the parts of a file run each test once, and skip none', () => {
+  const part = (name: string): unknown =>
+    runIn(project, 'test.mjs', ['--suite', 'parts.suite.ts'], { CI: 'true', HEXKEEP_PART: name }).lastLine;
+  expect(['1/2', '2/2'].map(part)).toEqual([`${CHECKS + 3} passed, 0 failed`, `${CHECKS + 1} passed, 1 failed`]);
 });
 
 it('fails, and names the remedy, in a checkout without packages', () => {

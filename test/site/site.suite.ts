@@ -1,4 +1,4 @@
-// Builds the documentation site, and reads it in Chromium: npm run test:site.
+// Builds the documentation site, and reads it in Chromium: npm run suite -- site.
 
 import { readFileSync } from 'node:fs';
 import type { Server } from 'node:http';

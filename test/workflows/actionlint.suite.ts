@@ -1,4 +1,4 @@
-// Checks the GitHub workflows with actionlint: npm run test:workflows.
+// Checks the GitHub workflows with actionlint: npm run suite -- workflows.
 
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';

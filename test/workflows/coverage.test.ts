@@ -1,18 +1,15 @@
-// Checks that no suite is forgotten: each one has a script, and both the workflows and `npm run test:all` run it.
+// Checks that the workflows run every test.
 
-import { execFileSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { ROOT } from '../support/harness/paths.js';
 import { WORKFLOW_FILES } from './workflows.js';
 
-const { SUITES } = await import(new URL('../../scripts/test-programs.mjs', import.meta.url).href);
+const { readTable } = await import(new URL('../../scripts/suite/table.mjs', import.meta.url).href);
 const { firstSeedOf } = await import(new URL('../../scripts/daily-seeds.mjs', import.meta.url).href);
 
 interface Job {
-  readonly strategy?: { readonly matrix: { readonly script?: readonly string[] } };
+  readonly strategy?: { readonly matrix: { readonly group?: readonly string[] } };
   readonly steps: readonly { readonly run?: string; readonly uses?: string; readonly with?: object }[];
 }
 
@@ -22,7 +19,6 @@ interface Workflow {
   readonly jobs: Readonly<Record<string, Job>>;
 }
 
-const { scripts } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
 /** The site's workflow runs no tests. */
 const workflows = WORKFLOW_FILES.filter((file) => !file.endsWith('site.yml')).map(
   (file): Workflow => parse(readFileSync(file, 'utf8')),
@@ -34,24 +30,23 @@ const commandsOn = (event: string): string[] =>
     .filter(({ on }) => event in on)
     .flatMap(({ jobs }) => Object.values(jobs))
     .flatMap(({ strategy, steps }) =>
-      (strategy?.matrix.script ?? ['']).flatMap((script) =>
-        steps.flatMap(({ run }) => run?.replace(/\$\{\{ matrix\.script }}/, script) ?? []),
+      (strategy?.matrix.group ?? ['']).flatMap((group) =>
+        steps.flatMap(({ run }) => run?.replace(/\$\{\{ matrix\.group }}/, group) ?? []),
       ),
     )
     .filter((command) => command !== 'npm ci');
 
 describe('the workflows', () => {
-  it('run the scripts of test:all and nothing else', () => {
-    const listed = execFileSync(process.execPath, ['scripts/test-all.mjs', '--list'], { cwd: ROOT, encoding: 'utf8' });
-    const [first, ...slow] = listed.trim().split('\n');
-    expect([first, commandsOn('push')]).toEqual(['test', ['npm test']]);
-    expect(commandsOn('schedule').sort()).toEqual(slow.map((name) => `npm run ${name}`).sort());
+  it('run CI for each push, and every group of suites each night', () => {
+    const groups = new Set<string>(readTable().suites.map(({ group }: { group: string }) => group));
+    expect(commandsOn('push')).toEqual(['bash .ci/run']);
+    expect(commandsOn('schedule').sort()).toEqual([...groups].map((group) => `npm run suite -- ${group}`).sort());
   });
 
   it('pack a release only after its tests', () => {
     expect(commandsOn('release').filter((command) => command.startsWith('npm '))).toEqual([
-      ...['npm test', 'npm run test:long', 'npm run test:crashes', 'npm run test:release', 'npm run packages'],
-      ...['npm run test:install', 'npm run packages:linux'],
+      ...['npm test', 'npm run suite -- long crashes release', 'npm run packages'],
+      ...['npm run suite -- install', 'npm run packages:linux'],
     ]);
     const { attach, ...builds } = workflows.find(({ on }) => 'release' in on)?.jobs ?? {};
     expect(attach).toMatchObject({ needs: Object.keys(builds) });
@@ -69,20 +64,9 @@ describe('the workflows', () => {
   });
 });
 
-it('every suite file is in a folder that a script runs', () => {
-  const files = readdirSync(join(ROOT, 'test'), { recursive: true, encoding: 'utf8' });
-  const folders = new Set(files.filter((file) => file.endsWith('.suite.ts')).map((file) => dirname(file)));
-  expect(folders).toEqual(new Set(Object.keys(SUITES)));
-  for (const folder of folders) {
-    expect(scripts[`test:${folder}`]).toBe(`node scripts/test.mjs --${folder}`);
-    expect([folder, existsSync(join(ROOT, 'test', folder, 'vitest.config.ts'))]).toEqual([folder, true]);
-  }
-});
-
-it('each night has seeds of its own', () => {
-  const seeds = Number(/ --first=today --seeds=(\d+)$/.exec(scripts['test:seeds'])?.[1]);
+it('`npm run verify -- --first=today` gives each day seeds of its own', () => {
   const times = ['2027-01-01T00:00:00Z', '2027-01-01T23:59:59Z', '2027-01-02T00:00:00Z'];
   const [early, late, next] = times.map((time) => firstSeedOf(new Date(time)));
   expect([early, late]).toEqual([208_190_000, 208_190_000]);
-  expect(next).toBeGreaterThanOrEqual(late + seeds);
+  expect(next).toBeGreaterThanOrEqual(late + 10_000);
 });

@@ -6,7 +6,7 @@ import { waitedMs } from '../standstill.js';
 import { heldMiB } from './proc.js';
 
 const SAMPLE_MS = 20;
-/** As in `npm run test:memory`. A container also charges a member for its code and its sockets. */
+/** As in `npm run suite -- memory`. A container also charges a member for its code and its sockets. */
 const LIMIT_PERCENT = 95;
 
 export interface Second {

@@ -1,10 +1,10 @@
 // The procedures of "Operating a cluster" and "Upgrading", and the failures that a cluster repairs by itself.
 
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import type { Member } from '../../support/harness/member.js';
 import { KVD } from '../../support/harness/paths.js';
-import { buildRelease, hasRelease, LAST_RELEASE } from '../../support/harness/release.js';
+import { hasRelease, kvdOf, LAST_RELEASE } from '../../support/harness/release.js';
 import { sleep } from '../../support/harness/wait.js';
 import { peerUrlOf } from '../deployment.js';
 import { grow, namesOf, REPLACEMENTS, replace } from '../membership.js';
@@ -20,8 +20,7 @@ export const rollingUpgrade: GuideProcedure = {
   async prepare(site) {
     // Release 0.3.0 does not limit its log by the free space, so the log would fill a small volume.
     site.cluster.shape = { ...site.shape, flags: ['--snapshot-count=4', '--snapshot-catchup-entries=4'] };
-    mkdirSync(site.path('release'));
-    site.cluster.kvd = await buildRelease(LAST_RELEASE, site.path('release'));
+    site.cluster.kvd = await kvdOf(LAST_RELEASE);
   },
   async run(site) {
     for (const { addedFlags } of site.cluster.members)

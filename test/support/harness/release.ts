@@ -21,9 +21,6 @@ export const SECOND_RELEASE = '34bdfbb2';
 /** Release 0.3.0. */
 export const LAST_RELEASE = '294a4baa';
 
-/** A built release has thousands of files, whose removal takes over ten seconds on a busy disk. */
-export const REMOVE_RELEASE_MS = 60_000;
-
 const run = promisify(execFile);
 
 /** Whether the repository contains `commit`. False in a shallow clone. */
@@ -37,14 +34,13 @@ export async function compile(source: string, folder: string): Promise<void> {
   await run(join(ROOT, 'node_modules', '.bin', 'tsc'), args, { cwd: source });
 }
 
-/** Builds `commit` in the empty directory `folder`, with this checkout's dependencies. Resolves to the path of its kvd.js. */
-export async function buildRelease(commit: string, folder: string): Promise<string> {
+/** Builds `commit` in the empty directory `folder`, with this checkout's dependencies. */
+async function buildRelease(commit: string, folder: string): Promise<void> {
   const archive = join(folder, 'source.tar');
   await run('git', ['-C', ROOT, 'archive', `--output=${archive}`, commit]);
   await run('tar', ['-x', '-f', archive, '-C', folder]);
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
   await compile(folder, folder);
-  return join(folder, 'dist', 'cli', 'kvd.js');
 }
 
 /** Builds in this folder use the checkout's dependencies, because it is inside the checkout. */
@@ -70,3 +66,7 @@ export async function cachedBuild(commit: string): Promise<string> {
   }
   return folder;
 }
+
+/** Resolves to the path of the kvd.js of `commit`. */
+export const kvdOf = async (commit: string): Promise<string> =>
+  join(await cachedBuild(commit), 'dist', 'cli', 'kvd.js');

@@ -1,4 +1,4 @@
-// Settings for the Node.js processes of `npm test`, whose code mostly runs for a few seconds.
+// Settings for the Node.js processes of the *.test.ts files, whose code mostly runs for a few seconds.
 
 import { SHORT_RUN_OPTION } from '../../../cli/kvd/v8-flags.js';
 

@@ -1,4 +1,4 @@
-// Runs the files of `npm test` in stages, each with new workers. A worker becomes slower with the variety of code that it
+// Runs the *.test.ts files in stages, each with new workers. A worker becomes slower with the variety of code that it
 // has run, and its large heap makes every start of a process expensive.
 
 import { relative, sep } from 'node:path';
@@ -18,7 +18,7 @@ const STAGES: readonly (readonly string[])[] = [
   ['test/fuzz/', 'jepsen-lite/cli/', 'jepsen-lite/sim/', 'jepsen-lite/search/', 'test/sim/', 'jepsen-lite/'],
   [''],
   // Long files come early, or one would run alone at the end.
-  ['test/compat/', 'test/client/', 'test/kvctl/', 'test/demo/', 'jepsen-lite/real/'],
+  ['test/smoke/', 'test/compat/', 'test/client/', 'test/kvctl/', 'test/demo/', 'jepsen-lite/real/'],
   // Playwright uses AsyncLocalStorage, which on Node 20 slows every later promise of its process.
   ['test/browser/', 'jepsen-lite/report/browser'],
   ['test/'],

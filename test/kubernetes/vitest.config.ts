@@ -1,3 +1,0 @@
-import { suiteConfig } from '../support/harness/suite-config.js';
-
-export default suiteConfig('kubernetes');
