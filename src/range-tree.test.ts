@@ -1,11 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { seeded } from '../test/support/fakes/scheduler.js';
+import { seeds } from '../test/support/seeds.js';
 import { NO_END, watchSpan } from './mvcc/format/key-range.js';
 import { RangeTree } from './range-tree.js';
 
 describe('RangeTree', () => {
   it('finds the same ranges as a linear scan', () => {
-    for (let seed = 1; seed <= 40; seed++) {
+    for (const seed of seeds(40)) {
       const random = seeded(seed);
       const key = (): string => String.fromCharCode(97 + random.below(6), 97 + random.below(6));
       const tree = new RangeTree<number>();

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { seeds } from '../../test/support/seeds.js';
 import { afterJump, BOUND, coldStart, deploy, movingPeak, type Setup } from './ownership-scenarios.js';
 
 /** The hottest cell alone exceeds the bound. */
@@ -15,7 +16,7 @@ it('does not follow the noise of a few requests', () => {
   expect(movingPeak({ ...SETUP, skew: 0, rate: 20 }, 600_000, 1_000).steady.movesPerMinute).toBeLessThan(0.01);
 });
 
-it.each([1, 2, 3])('follows a jump of the peak within a minute at 200 requests a second (seed %i)', (seed) => {
+it.each(seeds(3))('follows a jump of the peak within a minute at 200 requests a second (seed %i)', (seed) => {
   expect(afterJump({ ...SETUP, seed, rate: 200 }, 1.3)).toBeLessThan(1.3);
 });
 

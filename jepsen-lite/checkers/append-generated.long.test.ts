@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { seeds } from '../../test/support/seeds.js';
 import { pair } from '../history/pair.js';
 import type { HistoryEvent } from '../history/types.js';
 import { SimRandom } from '../runtime/random.js';
@@ -6,7 +7,7 @@ import { checkAppend } from './append.js';
 import { BAD, GOOD, generate, type Mistake } from './testing/append.js';
 import { played, type Step } from './testing/script.js';
 
-const SEEDS = Array.from({ length: 100 }, (_, i) => i + 1);
+const SEEDS = seeds(100);
 
 /**
  * An anomaly name that each store bug must produce. For the last bug, the name depends on which transaction exposes it.

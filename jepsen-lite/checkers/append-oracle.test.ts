@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { ALL_SEEDS, seeds } from '../../test/support/seeds.js';
 import { pair } from '../history/pair.js';
 import type { History, Operation } from '../history/types.js';
 import { SimRandom } from '../runtime/random.js';
@@ -6,8 +7,6 @@ import { checkAppend } from './append.js';
 import { done, failed, type Micros, unknown } from './testing/append.js';
 import { played, type Step } from './testing/script.js';
 
-const SEEDS_PER_TEST = 500;
-const TESTS = 12;
 const KEYS = ['x', 'y'];
 
 /** Strict serializability by definition: some order consistent with real time explains all reads. */
@@ -63,15 +62,17 @@ function generate(random: SimRandom): Step[] {
 }
 
 describe('append, against a brute-force oracle', () => {
-  it.each(Array.from({ length: TESTS }, (_, i) => i + 1))('agrees, part %i', (part) => {
+  it('agrees', () => {
+    const selected = seeds(6_000, { first: 500 });
     let valid = 0;
-    for (let seed = part * SEEDS_PER_TEST; seed < (part + 1) * SEEDS_PER_TEST; seed++) {
+    for (const seed of selected) {
       const history = played(generate(new SimRandom(seed)));
       const verdict = checkAppend(history);
       expect([seed, verdict.valid]).toEqual([seed, hasOrder(history)]);
       if (verdict.valid === true) valid++;
     }
-    expect(valid).toBeGreaterThan(SEEDS_PER_TEST / 20);
-    expect(valid).toBeLessThan((SEEDS_PER_TEST * 19) / 20);
+    if (!ALL_SEEDS) return;
+    expect(valid).toBeGreaterThan(selected.length / 20);
+    expect(valid).toBeLessThan((selected.length * 19) / 20);
   });
 });

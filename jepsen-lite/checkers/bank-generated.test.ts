@@ -1,10 +1,11 @@
 import { describe, expect, it } from 'vitest';
+import { seeds } from '../../test/support/seeds.js';
 import { Recorder } from '../history/recorder.js';
 import type { History, Json } from '../history/types.js';
 import { SimRandom } from '../runtime/random.js';
 import { checkBank } from './bank.js';
 
-const SEEDS = Array.from({ length: 100 }, (_, i) => i + 1);
+const SEEDS = seeds(100);
 const WORKERS = 5;
 const STEPS = 400;
 const NAMES = ['a', 'b', 'c', 'd'];

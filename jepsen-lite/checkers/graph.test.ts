@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { seeds } from '../../test/support/seeds.js';
 import { SimRandom } from '../runtime/random.js';
 import { components } from './append-cycles.js';
 
@@ -47,7 +48,7 @@ describe('strongly connected components', () => {
     expect(found(ring)[0]).toHaveLength(size);
   });
 
-  it.each(Array.from({ length: 200 }, (_, i) => i + 1))('agrees with brute force, seed %i', (seed) => {
+  it.each(seeds(200))('agrees with brute force, seed %i', (seed) => {
     const random = new SimRandom(seed);
     const size = 2 + random.below(12);
     const edges = Array.from({ length: size }, () => Array.from({ length: random.below(3) }, () => random.below(size)));

@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { seeds } from '../../test/support/seeds.js';
 import { SimRandom } from '../runtime/random.js';
 import { checkLease } from './lease.js';
 import { fail, info, judge, ok, type Step } from './testing/script.js';
 
-const SEEDS = Array.from({ length: 60 }, (_, i) => i + 1);
+const SEEDS = seeds(60);
 const TTL_MS = 1_000;
 const LEASES = 4;
 

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { ALL_SEEDS, seeds } from '../../test/support/seeds.js';
 import { pair } from '../history/pair.js';
 import type { History, Operation } from '../history/types.js';
 import { SimRandom } from '../runtime/random.js';
@@ -67,25 +68,25 @@ describe('search for a linearization', () => {
 
   it('agrees with brute force, with and without irrelevant open operations', () => {
     const verdicts = { linearizable: 0, violation: 0 };
-    for (let seed = 1; seed <= 3_000; seed++) {
+    for (const seed of seeds(3_000)) {
       const operations = effective(smallAndWrong(new SimRandom(seed)));
       const expected = hasOrder(registerModel, operations) ? 'linearizable' : 'violation';
       verdicts[expected]++;
       expect([seed, search(registerModel, operations, STEPS).result]).toEqual([seed, expected]);
       expect([seed, search(registerModel, withoutIdle(operations), STEPS).result]).toEqual([seed, expected]);
     }
-    expect(Math.min(verdicts.linearizable, verdicts.violation)).toBeGreaterThan(400);
+    if (ALL_SEEDS) expect(Math.min(verdicts.linearizable, verdicts.violation)).toBeGreaterThan(400);
   });
 
   it('agrees with brute force for queues', () => {
     const verdicts = { linearizable: 0, violation: 0 };
-    for (let seed = 1; seed <= 1_000; seed++) {
+    for (const seed of seeds(1_000)) {
       const operations = pair(smallQueue(new SimRandom(seed)));
       const expected = hasOrder(queue, operations) ? 'linearizable' : 'violation';
       verdicts[expected]++;
       expect([seed, search(queue, operations, STEPS).result]).toEqual([seed, expected]);
     }
-    expect(Math.min(verdicts.linearizable, verdicts.violation)).toBeGreaterThan(100);
+    if (ALL_SEEDS) expect(Math.min(verdicts.linearizable, verdicts.violation)).toBeGreaterThan(100);
   });
 
   it('decides thousands of operations of one register in few steps', () => {

@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { seeds } from '../../test/support/seeds.js';
 import { SimRandom } from '../runtime/random.js';
 import { checkLock, type LockCheck } from './lock.js';
 import { fail, info, judge, ok, type Step, seen } from './testing/script.js';
 
-const SEEDS = Array.from({ length: 60 }, (_, i) => i + 1);
+const SEEDS = seeds(60);
 const HOLDERS = 20;
 const LOCKS = ['a', 'b'];
 const CHECKS: readonly LockCheck[] = ['tokens', 'exclusion', 'unfenced'];

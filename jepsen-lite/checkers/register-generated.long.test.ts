@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { ALL_SEEDS, seeds } from '../../test/support/seeds.js';
 import { pair } from '../history/pair.js';
 import type { History, HistoryEvent, Json, Operation } from '../history/types.js';
 import { SimRandom } from '../runtime/random.js';
@@ -6,7 +7,7 @@ import { search } from './linearizable.js';
 import { checkRegister, keyOf, registerChecker, registerModel, seenBy, withoutIdle, writtenBy } from './register.js';
 import { hasOrder, registerRun } from './testing/register-runs.js';
 
-const SEEDS = Array.from({ length: 100 }, (_, i) => i + 1);
+const SEEDS = seeds(100);
 
 const runOf = (seed: number): History =>
   registerRun(new SimRandom(seed), { operations: 250, clients: 5, keys: 2, failed: 0.05, unknown: 0.05 });
@@ -101,7 +102,7 @@ describe('generated histories of registers', () => {
       failed += history.filter((e) => e.type === 'fail').length;
       expect([seed, checkRegister(history)]).toMatchObject([seed, { valid: true, anomalies: [] }]);
     }
-    expect(Math.min(unknown, failed)).toBeGreaterThan(500);
+    if (ALL_SEEDS) expect(Math.min(unknown, failed)).toBeGreaterThan(500);
   });
 
   it.each(Object.entries(MISTAKES))('are rejected with %s', (_, mistake) => {
@@ -115,11 +116,11 @@ describe('generated histories of registers', () => {
       expect([seed, valid, anomalies.map((a) => a.name)]).toEqual([seed, false, ['nonlinearizable']]);
       expectToShow(wrong, anomalies[0]?.operations ?? []);
     }
-    expect(planted).toBeGreaterThanOrEqual(80);
+    if (ALL_SEEDS) expect(planted).toBeGreaterThanOrEqual(80);
   });
 
   it('get the same verdict from the search alone', () => {
-    for (const seed of SEEDS.slice(0, 30)) {
+    for (const seed of seeds(30)) {
       const right = runOf(seed);
       for (const mistake of Object.values(MISTAKES)) {
         const wrong = mistake(right, pair(right), new SimRandom(seed));
@@ -131,7 +132,7 @@ describe('generated histories of registers', () => {
 
   it('get the same verdict as from brute force, when short', () => {
     const verdicts = { true: 0, false: 0 };
-    for (let seed = 1; seed <= 1_500; seed++) {
+    for (const seed of seeds(1_500)) {
       const random = new SimRandom(seed);
       const right = registerRun(random, { operations: 7, clients: 4, keys: 1, unknown: 0.15, reads: 0.5 });
       const read = pick(random, pair(right).filter(isRead));
@@ -144,7 +145,7 @@ describe('generated histories of registers', () => {
       expect([seed, valid]).toEqual([seed, expected]);
       if (!expected) expectToShow(history, anomalies[0]?.operations ?? []);
     }
-    expect(Math.min(verdicts.true, verdicts.false)).toBeGreaterThan(300);
+    if (ALL_SEEDS) expect(Math.min(verdicts.true, verdicts.false)).toBeGreaterThan(300);
   });
 
   it('get an identical verdict each time', () => {
@@ -154,7 +155,7 @@ describe('generated histories of registers', () => {
   });
 
   it('are reported as unknown, never as valid, with a tiny budget', () => {
-    for (const seed of SEEDS.slice(0, 20)) {
+    for (const seed of seeds(20)) {
       const { valid, anomalies, stats } = registerChecker(10)(runOf(seed));
       expect([valid, anomalies.map((a) => a.name)]).toEqual(['unknown', ['unknown', 'unknown']]);
       expect(stats['steps']).toBe(20);

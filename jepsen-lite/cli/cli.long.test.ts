@@ -7,30 +7,31 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { call, sim } from '../../test/support/harness/jepsen-lite.js';
+import { ALL_SEEDS, seeds } from '../../test/support/seeds.js';
 import { FAULT_KINDS } from '../nemesis/generate.js';
 import { REAL_FAULT_KINDS } from '../real/faults.js';
 import type { Totals } from '../sim/summary.js';
 import { ALL_WORKLOADS } from '../workloads/index.js';
 
 const PROGRAM = 'dist/jepsen-lite/cli/program.js';
-/** Number of whole-cluster seeds. `npm run suite -- search/simulations` and the search run many more. */
-const SEEDS = Number(process.env['HEXKEEP_SIM_SEEDS'] ?? 6);
-const FIRST = Number(process.env['HEXKEEP_SIM_FIRST'] ?? 1);
 
 const folder = mkdtempSync(join(tmpdir(), 'jepsen-lite-cli-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('sim', () => {
-  it(`finds no anomaly in ${SEEDS} seeds and prints a summary`, { timeout: 600_000 }, () => {
-    const { code, out } = sim('--first', String(FIRST), '--seeds', String(SEEDS), '--safety', '3', '--json');
+  it('finds no anomaly, and prints a summary', { timeout: 600_000 }, () => {
+    const selected = seeds(6);
+    const [first = 1, count] = [selected[0], selected.length];
+    expect(selected, 'the command takes a range of seeds').toEqual(selected.map((_, i) => first + i));
+    const { code, out } = sim('--first', String(first), '--seeds', String(count), '--safety', '3', '--json');
     expect(out.match(/^seed \d+ failed[\s\S]*?again: .*$/gm) ?? []).toEqual([]);
     expect(code).toBe(0);
     const totals = JSON.parse(out.trim().split('\n').at(-1) ?? '') as Totals;
-    expect(totals).toMatchObject({ seeds: SEEDS, failed: 0, anomalies: [] });
+    expect(totals).toMatchObject({ seeds: count, failed: 0, anomalies: [] });
     // The runs had many operations and kinds of faults and lasted for the whole fault phase.
-    expect(Object.keys(totals.faults).length).toBeGreaterThan(20);
-    expect(Object.values(totals.operations).reduce((sum, o) => sum + o.ok, 0)).toBeGreaterThan(SEEDS * 100);
-    expect(totals.simulatedMs).toBeGreaterThan(SEEDS * 3_000);
+    if (ALL_SEEDS) expect(Object.keys(totals.faults).length).toBeGreaterThan(20);
+    expect(Object.values(totals.operations).reduce((sum, o) => sum + o.ok, 0)).toBeGreaterThan(count * 100);
+    expect(totals.simulatedMs).toBeGreaterThan(count * 3_000);
     expect(out).toMatch(/ simulated in .*: [\d.,]+ times as fast as real time/);
   });
 });

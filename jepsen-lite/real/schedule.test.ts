@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { seeds } from '../../test/support/seeds.js';
 import { partition } from '../nemesis/partitions.js';
 import { SimRandom } from '../runtime/random.js';
 import { CALM_FAULTS, REAL_FAULT_KINDS } from './faults.js';
@@ -43,7 +44,7 @@ describe.each([3, 5])('partitions of %i nodes', (count) => {
     count - cut.filter((pair) => pair.includes(node)).length;
 
   it('let every node see a majority in a ring, and one see all as a bridge', () => {
-    for (let seed = 0; seed < 20; seed++) {
+    for (const seed of seeds(20, { first: 0 })) {
       const random = new SimRandom(seed);
       const ring = partition('majorityRing', nodes, random);
       for (const node of nodes) expect(seenBy(node, ring)).toBeGreaterThan(count / 2);

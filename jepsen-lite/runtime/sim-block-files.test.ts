@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { EncryptedDisk } from '../../src/disk/encryption/encrypted-disk.js';
 import { CorruptionError } from '../../src/errors.js';
 import { placeAfter, runOf, START } from '../../test/support/compliance/block-cases.js';
+import { ALL_SEEDS, seeds } from '../../test/support/seeds.js';
 import { SimDisk } from './sim-disk.js';
 import { SimWorld } from './sim-world.js';
 
@@ -20,7 +21,7 @@ describe.each([false, true])('block files (encrypted: %s)', (isEncrypted) => {
 
   it.each([true, false])('keep acknowledged blocks in a crash (power fails: %s)', async (powerFails) => {
     const outcomes = new Set<string>();
-    for (let seed = 1; seed <= 60; seed++) {
+    for (const seed of seeds(60)) {
       const { sim, wait, open } = machine(seed);
       const before = (await open()).files;
       for (const file of ['1', '2']) await wait(before.append(file, START, BLOCKS.slice(0, 2)));
@@ -34,6 +35,7 @@ describe.each([false, true])('block files (encrypted: %s)', (isEncrypted) => {
       if (intact.length < 4) expect(() => files.readSync(runOf('1', BLOCKS))).toThrow(CorruptionError);
       outcomes.add(`${intact.length} blocks`).add(`files ${(await files.list()).sort()}`);
     }
+    if (!ALL_SEEDS) return;
     const files = powerFails ? ['files 1', 'files 1,2'] : ['files 1'];
     expect([...outcomes].sort()).toEqual(['2 blocks', '3 blocks', '4 blocks', ...files]);
   });

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { CorruptionError } from '../../src/errors.js';
 import type { DiskLog } from '../../src/runtime/ports.js';
+import { ALL_SEEDS, seeds } from '../../test/support/seeds.js';
 import { SimDisk } from './sim-disk.js';
 import { SimWorld } from './sim-world.js';
 
@@ -67,7 +68,7 @@ class Writer {
 }
 
 it('after a power failure at any point, a log holds a prefix of its batches that includes the last synced one', async () => {
-  for (let seed = 1; seed <= 40; seed++) {
+  for (const seed of seeds(40)) {
     const writer = new Writer(seed);
     await writer.open().catch((error) => {
       throw new Error(`seed ${seed}`, { cause: error });
@@ -140,7 +141,7 @@ it('a segment is not reused before its release is durable', async () => {
 
 it('a flipped bit is either detected or harmless', async () => {
   let found = 0;
-  for (let seed = 1; seed <= 40; seed++) {
+  for (const seed of seeds(40)) {
     const writer = new Writer(seed);
     await writer.open();
     await writer.write();
@@ -158,5 +159,5 @@ it('a flipped bit is either detected or harmless', async () => {
       await writer.open();
     }
   }
-  expect(found).toBeGreaterThan(12);
+  if (ALL_SEEDS) expect(found).toBeGreaterThan(12);
 });

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { ALL_SEEDS, seeds } from '../../test/support/seeds.js';
 import { SimDisk } from './sim-disk.js';
 import { SimWorld } from './sim-world.js';
 
@@ -7,7 +8,7 @@ const VALUE = Buffer.alloc(400);
 
 it('a power failure leaves a prefix of the writes that includes the last synced one', async () => {
   let [lost, switched] = [0, 0];
-  for (let seed = 1; seed <= 300; seed++) {
+  for (const seed of seeds(300)) {
     const world = new SimWorld(seed);
     const disk = new SimDisk(world);
     const store = await disk.openStore('s');
@@ -27,6 +28,7 @@ it('a power failure leaves a prefix of the writes that includes the last synced 
     if (left.length < count) lost++;
     if (count * VALUE.length > 4_000) switched++;
   }
+  if (!ALL_SEEDS) return;
   // The test is only meaningful if many runs lost writes and switched logs.
   expect(lost).toBeGreaterThan(50);
   expect(switched).toBeGreaterThan(50);

@@ -4,6 +4,7 @@ import { Coordinated, track, type Watched } from '../../test/support/fakes/coord
 import type { FakeCluster } from '../../test/support/fakes/group.js';
 import { seeded } from '../../test/support/fakes/scheduler.js';
 import type { FakeStore } from '../../test/support/fakes/store.js';
+import { seeds } from '../../test/support/seeds.js';
 import { Code, errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
@@ -256,7 +257,7 @@ describe('Lock', () => {
   });
 
   it('never has two holders under random expiries, releases and cancellations', async () => {
-    for (let seed = 1; seed <= 20; seed++) {
+    for (const seed of seeds(20)) {
       const random = seeded(seed);
       const name = b(`lock${seed}`);
       const holders = new Map<bigint, { state: Watched<{ key: Buffer }>; abort: AbortController }>();

@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { KeyValue } from '../../proto/gen/kv.js';
 import { Coordinated, track } from '../../test/support/fakes/coordination.js';
 import { seeded } from '../../test/support/fakes/scheduler.js';
+import { seeds } from '../../test/support/seeds.js';
 import { type Admission, exclusive, permits, shared } from '../lock-queue/candidate.js';
 import { positionIn } from './position.js';
 
@@ -79,7 +80,7 @@ it.each([
   ['readers and writers', [shared, shared, exclusive]],
   ['a semaphore', [permits(3)]],
 ])('with late responses, %s admit only those whose turn it is, and in the end all of them', async (_, kinds) => {
-  for (let seed = 1; seed <= 40; seed++) {
+  for (const seed of seeds(40)) {
     const random = seeded(seed);
     const late: (() => void)[] = [];
     const { node, acquire } = newQueue(() => new Promise((resolve) => late.push(resolve)));

@@ -5,6 +5,7 @@ import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import { DeleteRangeRequest, PutRequest } from '../../proto/gen/rpc.js';
 import { EMPTY } from '../../proto/wire.js';
 import { MemoryState } from '../../test/support/fakes/memory-state.js';
+import { seeds } from '../../test/support/seeds.js';
 import { encodeCommand } from '../mvcc/format/command.js';
 import { type MvccStore, openMvcc } from '../mvcc/state-machine.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
@@ -12,8 +13,6 @@ import { EntryType } from '../raft/raft-types.js';
 import { collectHashes } from './collect.js';
 import { HASH_FORMAT, hashReplica, NO_HASHES } from './state-hash.js';
 import { judge, type Verdict } from './verdict.js';
-
-const SEEDS = Number(process.env['HEXKEEP_HASH_SEEDS'] ?? 20);
 
 const put = (key: string): Uint8Array =>
   encodeCommand(CommandKind.put, 9n, 0, PutRequest.encode({ key: Buffer.from(key) }));
@@ -88,6 +87,5 @@ it.each<[number, string, Verdict]>([
   [3, 'healthy lastLost lastWrong', { kind: 'noMajority', isFinal: true }],
   [3, 'healthy lastLost damaged', { kind: 'noMajority', isFinal: true }],
 ])('the verdict of %i voters does not depend on the pace of the replicas: %s', async (voters, kinds, verdict) => {
-  for (let seed = 1; seed <= SEEDS; seed++)
-    expect(await compare(seed, voters, kinds.split(' ')), `seed ${seed}`).toEqual(verdict);
+  for (const seed of seeds(20)) expect(await compare(seed, voters, kinds.split(' ')), `seed ${seed}`).toEqual(verdict);
 });

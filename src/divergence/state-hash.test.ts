@@ -6,6 +6,7 @@ import { MemoryState } from '../../test/support/fakes/memory-state.js';
 import { RandomCommands } from '../../test/support/fakes/random-commands.js';
 import { Scheduler } from '../../test/support/fakes/scheduler.js';
 import { drawSegmentLimits } from '../../test/support/fakes/segment-limits.js';
+import { ALL_SEEDS, seeds } from '../../test/support/seeds.js';
 import { limits } from '../limits.js';
 import { encodeCommand, stamp, takesRevision } from '../mvcc/format/command.js';
 import { currentKey, leaseKey, Tag } from '../mvcc/format/state-records.js';
@@ -56,7 +57,7 @@ describe('the state hash', () => {
     'is equal or missing on a replica that keeps applying entries (sequenced: %s)',
     async (sequenced) => {
       const counts = { equal: 0, missing: 0 };
-      for (let seed = 1; seed <= 5; seed++) {
+      for (const seed of seeds(5)) {
         const random = new SimRandom(seed);
         drawSegmentLimits(seed);
         const options = { quotaBytes: 0, sequenced };
@@ -93,6 +94,7 @@ describe('the state hash', () => {
           }
         }
       }
+      if (!ALL_SEEDS) return;
       expect(counts.equal).toBeGreaterThan(70);
       expect(counts.missing).toBeGreaterThan(0);
     },

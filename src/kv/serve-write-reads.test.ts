@@ -8,6 +8,7 @@ import { IDEMPOTENCY_KEY } from '../../proto/metadata.js';
 import { FakeCaller } from '../../test/support/fakes/call.js';
 import { FakeNode, MEMBER } from '../../test/support/fakes/node.js';
 import { numberedKey, RequestShapes } from '../../test/support/fakes/request-shapes.js';
+import { seeds } from '../../test/support/seeds.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { encodeCommand } from '../mvcc/format/command.js';
@@ -55,7 +56,7 @@ describe.each([
   ['as this release logs them', false],
   ['as release 0.1.0 logged them', true],
 ])('with entries %s', (_, hasOldEntries) => {
-  it.each([1, 2])('deferred reads return what reads during apply do, also to a retry (seed %i)', async (seed) => {
+  it.each(seeds(2))('deferred reads return what reads during apply do, also to a retry (seed %i)', async (seed) => {
     const random = new SimRandom(seed);
     const shapes = new RequestShapes(random, 16, 5);
     const [inline, deferring] = [await member(16, { hasOldEntries }), await member(16, { hasOldEntries })];

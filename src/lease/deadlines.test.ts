@@ -1,12 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { seeded } from '../../test/support/fakes/scheduler.js';
+import { seeds } from '../../test/support/seeds.js';
 import { limits } from '../limits.js';
 import { DeadlineHeap, Deadlines, type HeapItem } from './deadlines.js';
 
 describe('DeadlineHeap', () => {
   it('agrees with sorting, under pushes, updates and removals', () => {
     const wrong: object[] = [];
-    for (let seed = 1; seed <= 50; seed++) {
+    for (const seed of seeds(50)) {
       const random = seeded(seed);
       const heap = new DeadlineHeap<HeapItem>();
       const items: HeapItem[] = [];

@@ -8,6 +8,7 @@ import { MemoryState } from '../../test/support/fakes/memory-state.js';
 import { FAR_LEASES, HOME_LEASES, KEYS, RandomCommands } from '../../test/support/fakes/random-commands.js';
 import { NEVER } from '../../test/support/fakes/scheduler.js';
 import { drawSegmentLimits } from '../../test/support/fakes/segment-limits.js';
+import { ALL_SEEDS, seeds } from '../../test/support/seeds.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/raft-types.js';
 import type { StateBatch } from '../storage/storage-types.js';
@@ -183,7 +184,7 @@ describe('a mass deletion', () => {
       await this.pause();
     });
     let flushes = 0;
-    for (let seed = 1; seed <= Number(process.env['HEXKEEP_MVCC_SEEDS'] ?? 32); seed++) {
+    for (const seed of seeds(32)) {
       Object.assign(limits, {
         massDeletionKeys: seed % 3,
         massDeletionSliceKeys: 1 + (seed % 4),
@@ -194,7 +195,7 @@ describe('a mass deletion', () => {
         throw new Error(`seed ${seed}: ${error.message}`, { cause: error });
       });
     }
-    expect(flushes).toBeGreaterThan(200);
+    if (ALL_SEEDS) expect(flushes).toBeGreaterThan(200);
   });
 
   it('is omitted from history on request, and its pages add up to the revision', async () => {

@@ -10,6 +10,7 @@ import { type TxnChangeInit, TxnName, TxnOutcome, TxnState } from '../../proto/g
 import { MemoryState } from '../../test/support/fakes/memory-state.js';
 import { NEVER } from '../../test/support/fakes/scheduler.js';
 import { drawSegmentLimits } from '../../test/support/fakes/segment-limits.js';
+import { seeds } from '../../test/support/seeds.js';
 import { limits } from '../limits.js';
 import { EntryType } from '../raft/raft-types.js';
 import type { KeyRange, StoreIterator } from '../runtime/ports.js';
@@ -195,27 +196,24 @@ async function restore(parts: readonly Partition[], revision: number, compactRev
 }
 
 describe('keys that move', () => {
-  it.each(Array.from({ length: 60 }, (_, seed) => seed))(
-    'are in one partition at every revision (seed %i)',
-    async (seed) => {
-      const trial = new Trial(seed);
-      await trial.run(60);
-      const { revision, compacted, parts } = trial;
-      const from = Math.max(compacted, 1);
-      for (let at = from; at <= revision; at++) {
-        expect({ at, shown: await trial.shows(at) }).toEqual({ at, shown: [...(trial.states[at] ?? [])].sort() });
-      }
-      expect(parts.reduce((sum, { store }) => sum + store.keyCount, 0)).toBe(trial.states.at(-1)?.length);
-      const live = parts.flatMap((part) => part.live).sort((a, b) => a.revision - b.revision);
-      expect(eventsShown(live)).toEqual(trial.events);
-      const histories = await Promise.all(parts.map(({ store }) => store.history(from + 1, revision, 9999, false)));
-      const told = eventsShown(histories.flat().sort((a, b) => a.revision - b.revision));
-      const later = trial.events.filter((event) => Number.parseInt(event, 10) > from);
-      expect(told).toEqual(later.map((event) => event.replace(/after .*/s, 'after undefined')));
-    },
-  );
+  it.each(seeds(60, { first: 0 }))('are in one partition at every revision (seed %i)', async (seed) => {
+    const trial = new Trial(seed);
+    await trial.run(60);
+    const { revision, compacted, parts } = trial;
+    const from = Math.max(compacted, 1);
+    for (let at = from; at <= revision; at++) {
+      expect({ at, shown: await trial.shows(at) }).toEqual({ at, shown: [...(trial.states[at] ?? [])].sort() });
+    }
+    expect(parts.reduce((sum, { store }) => sum + store.keyCount, 0)).toBe(trial.states.at(-1)?.length);
+    const live = parts.flatMap((part) => part.live).sort((a, b) => a.revision - b.revision);
+    expect(eventsShown(live)).toEqual(trial.events);
+    const histories = await Promise.all(parts.map(({ store }) => store.history(from + 1, revision, 9999, false)));
+    const told = eventsShown(histories.flat().sort((a, b) => a.revision - b.revision));
+    const later = trial.events.filter((event) => Number.parseInt(event, 10) > from);
+    expect(told).toEqual(later.map((event) => event.replace(/after .*/s, 'after undefined')));
+  });
 
-  it.each([1, 2, 3, 4, 5, 6, 7, 8])('appear exactly once in a cluster snapshot (seed %i)', async (seed) => {
+  it.each(seeds(8))('appear exactly once in a cluster snapshot (seed %i)', async (seed) => {
     const trial = new Trial(seed);
     await trial.run(60);
     const restored = await restore(trial.parts, trial.revision, trial.compacted);
@@ -256,7 +254,7 @@ describe('keys that move', () => {
     expect(now.state.looks.all).toBe(0);
   });
 
-  it.each(Array.from({ length: 30 }, (_, seed) => seed))('leave no history behind (seed %i)', async (seed) => {
+  it.each(seeds(30, { first: 0 }))('leave no history behind (seed %i)', async (seed) => {
     const trial = new Trial(seed);
     await trial.run(100);
     const last = trial.revision + 1;

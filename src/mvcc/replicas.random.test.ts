@@ -6,6 +6,7 @@ import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import { MemoryState, SlowState } from '../../test/support/fakes/memory-state.js';
 import { FAR_LEASES, HOME_LEASES, KEYS, RandomCommands } from '../../test/support/fakes/random-commands.js';
 import { drawSegmentLimits } from '../../test/support/fakes/segment-limits.js';
+import { seeds } from '../../test/support/seeds.js';
 import { limits } from '../limits.js';
 import { type Entry, EntryType } from '../raft/raft-types.js';
 import type { Timers } from '../runtime/ports.js';
@@ -13,7 +14,6 @@ import { encodeCommand, stamp, takesRevision } from './format/command.js';
 import { type MvccStore, openMvcc } from './state-machine.js';
 import { nameIn, txnId } from './tables/txn-table.js';
 
-const SEEDS = Number(process.env['HEXKEEP_MVCC_SEEDS'] ?? 12);
 const COMMANDS = 150;
 const later = (): Promise<void> => new Promise((done) => setImmediate(done));
 
@@ -145,7 +145,7 @@ describe('replicas that crash, lag or receive snapshots converge to the same sta
     ['one of several partitions', true],
   ] as const) {
     it(name, { timeout: 60_000 }, async () => {
-      for (let seed = 1; seed <= SEEDS; seed++) {
+      for (const seed of seeds(12)) {
         // For half of the seeds, every range is read from disk.
         (limits as { rangeFastPathKeysMax: number }).rangeFastPathKeysMax = seed % 2 === 0 ? 0 : 1_000;
         // For two thirds of the seeds, keys are not cached, so commands must wait for disk reads.

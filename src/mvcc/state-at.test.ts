@@ -13,6 +13,7 @@ import {
 import type { SnapshotBlock, SnapshotHead } from '../../proto/gen/snapshot.js';
 import { MemoryState } from '../../test/support/fakes/memory-state.js';
 import { drawSegmentLimits } from '../../test/support/fakes/segment-limits.js';
+import { seeds } from '../../test/support/seeds.js';
 import { EntryType } from '../raft/raft-types.js';
 import { encodeCommand } from './format/command.js';
 import { type MvccStore, openMvcc } from './state-machine.js';
@@ -77,8 +78,8 @@ async function seen(store: MvccStore, revision: number): Promise<unknown> {
 }
 
 describe('the state at a revision', () => {
-  it('is identical in a restored group, also after further commands: 25 seeds', { timeout: 120_000 }, async () => {
-    for (let seed = 1; seed <= 25; seed++) {
+  it('is identical in a restored group, also after further commands', { timeout: 120_000 }, async () => {
+    for (const seed of seeds(25)) {
       const random = new SimRandom(seed);
       drawSegmentLimits(seed);
       const store = await open(new MemoryState());

@@ -2,6 +2,7 @@ import { setImmediate as settle } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import { ManualLoop } from '../../test/support/fakes/manual-loop.js';
+import { seeds } from '../../test/support/seeds.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import type { Timers } from '../runtime/ports.js';
@@ -239,7 +240,7 @@ it('refuses the logins of a caller that has too many waiting', async () => {
   expect(names().at(-1)).toBe('b-1');
 });
 
-it.each([1, 2, 3, 4, 5])('random requests each run once or are cancelled, and none is left (seed %i)', async (seed) => {
+it.each(seeds(5))('random requests each run once or are cancelled, and none is left (seed %i)', async (seed) => {
   const usual = { ...limits };
   onTestFinished(() => void Object.assign(limits, usual));
   Object.assign(limits, { tickSlicesMax: 2, longScansMax: 2 });

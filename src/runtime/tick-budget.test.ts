@@ -1,10 +1,11 @@
 import { expect, it } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import { ManualLoop } from '../../test/support/fakes/manual-loop.js';
+import { seeds } from '../../test/support/seeds.js';
 import { limits } from '../limits.js';
 import { TickBudget } from './tick-budget.js';
 
-it.each([1, 2, 3, 4, 5])('random tasks run once, in order and within the budget (seed %i)', async (seed) => {
+it.each(seeds(5))('random tasks run once, in order and within the budget (seed %i)', async (seed) => {
   const TASK_MS_MAX = 3;
   const [random, loop] = [new SimRandom(seed), new ManualLoop()];
   const budget = new TickBudget(loop);

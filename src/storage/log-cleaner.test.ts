@@ -4,6 +4,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { SimDisk } from '../../jepsen-lite/runtime/sim-disk.js';
 import { SimLogFolder } from '../../jepsen-lite/runtime/sim-log-files.js';
 import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
+import { seeds } from '../../test/support/seeds.js';
 import { EncryptedDisk } from '../disk/encryption/encrypted-disk.js';
 import { type DataKeys, Sealer } from '../disk/encryption/sealer.js';
 import type { LogFile } from '../disk/wal/log-files.js';
@@ -99,7 +100,7 @@ class Groups {
 
 it('idle groups lose nothing while others fill the log, despite crashes, and the log stays small', async () => {
   let usedMost = 0;
-  for (let seed = 1; seed <= 2; seed++) {
+  for (const seed of seeds(2)) {
     const groups = new Groups(seed);
     const { world, disk } = groups;
     await groups.open();
@@ -167,7 +168,7 @@ describe('re-encryption of the log', () => {
     return { groups, work, rotate };
   }
 
-  it.each([1, 2, 3, 4])('loses nothing in a crash, and leaves no batch under an older key, seed %i', async (seed) => {
+  it.each(seeds(4))('loses nothing in a crash, and leaves no batch under an older key, seed %i', async (seed) => {
     const sealed = vi.spyOn(Sealer.prototype, 'seal');
     const opened = vi.spyOn(SimLogFolder.prototype, 'open');
     try {

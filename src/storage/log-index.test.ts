@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
+import { seeds } from '../../test/support/seeds.js';
 import { LogLocations } from './log-index.js';
 
 const BYTES = 10;
@@ -29,7 +30,7 @@ it('moved entries that are replayed before all other entries form one run per ba
 });
 
 it('after any moves, merges and truncations, each entry is found in its batch and the byte count is exact', () => {
-  for (let seed = 1; seed <= 100; seed++) {
+  for (const seed of seeds(100)) {
     const random = new SimRandom(seed);
     const live = { bytes: 0 };
     const places = new LogLocations(live);

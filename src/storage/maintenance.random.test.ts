@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { SimDisk } from '../../jepsen-lite/runtime/sim-disk.js';
 import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
+import { seeds } from '../../test/support/seeds.js';
 import { KeyRing } from '../disk/encryption/data-keys.js';
 import { EncryptedStore } from '../disk/encryption/encrypted-store.js';
 import { Sealer } from '../disk/encryption/sealer.js';
@@ -19,7 +20,6 @@ import { pause } from '../timer.js';
 import { StateStore } from './shared-state.js';
 import type { GroupState, StateReplacement } from './storage-types.js';
 
-const SEEDS = Number(process.env['HEXKEEP_MAINTENANCE_SEEDS'] ?? 8);
 const LIVES = 3;
 const STEPS = 60;
 /** Small, so that merges are frequent. */
@@ -295,7 +295,7 @@ describe.each([
   ['plain', false],
   ['encrypted', true],
 ])('concurrent maintenance of a state that is %s', (_, isEncrypted) => {
-  it.each(Array.from({ length: SEEDS }, (_, i) => i + 1))('loses nothing on the simulated disk, seed %i', (seed) =>
+  it.each(seeds(8))('loses nothing on the simulated disk, seed %i', (seed) =>
     new Run(simulated(seed), isEncrypted).all(),
   );
 

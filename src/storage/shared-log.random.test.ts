@@ -4,6 +4,7 @@
 import { expect, it } from 'vitest';
 import { SimDisk } from '../../jepsen-lite/runtime/sim-disk.js';
 import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
+import { seeds } from '../../test/support/seeds.js';
 import type { Entry, HardState } from '../raft/raft-types.js';
 import { type LogStore, openLogStore } from './shared-log.js';
 import type { GroupLog, LogPoint } from './storage-types.js';
@@ -105,7 +106,7 @@ class Run {
   }
 }
 
-it.each([6, 21])('the log holds what was written, seed %i', async (seed) => {
+it.each(seeds([], { regressions: [6, 21] }))('the log holds what was written, seed %i', async (seed) => {
   const run = new Run(seed);
   const { random, world, disk } = run;
   const groups = 1 + random.below(8);

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { SimDisk } from '../../jepsen-lite/runtime/sim-disk.js';
 import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
+import { seeds } from '../../test/support/seeds.js';
 import type { Entry } from '../raft/raft-types.js';
 import { type LogStore, openLogStore } from './shared-log.js';
 import type { GroupLog } from './storage-types.js';
@@ -70,11 +71,11 @@ describe('a log', () => {
   it('has no old entries after it restarts from a snapshot, even if a truncation was interrupted or in flight', async () => {
     const anew = { index: 5, term: 1, id: 0, confState: conf };
     // The seed decides how much of the removal is on the disk.
-    for (let seed = 1; seed <= 12; seed++) {
+    for (const seed of seeds(12)) {
       const m = await new Machine(seed).open();
       await m.append(entries(1, 5_000, 1));
       m.log.truncatePrefix({ ...anew, index: 4_000 });
-      await m.world.advance(seed);
+      await m.world.advance(seed % 12 || 12);
       const isKilled = seed % 2 === 0;
       if (isKilled) await m.reopen();
       expect([m.log.firstIndex, m.log.lastIndex]).toEqual([4_001, 5_000]);
@@ -248,7 +249,7 @@ describe('the write queue', () => {
   });
 
   it('loses no acknowledged write, whenever a crash happens', async () => {
-    for (let seed = 1; seed <= 60; seed++) {
+    for (const seed of seeds(60)) {
       const m = await new Machine(seed).open();
       const { random } = m.world;
       const text = (list: readonly Entry[]): string => list.map((e) => `${e.index}.${e.term}`).join(' ');

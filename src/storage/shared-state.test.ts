@@ -2,6 +2,7 @@ import { crc32 } from 'node:zlib';
 import { describe, expect, it, vi } from 'vitest';
 import { SimDisk } from '../../jepsen-lite/runtime/sim-disk.js';
 import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
+import { seeds } from '../../test/support/seeds.js';
 import { CorruptionError } from '../errors.js';
 import { openStateStore, StateStore } from './shared-state.js';
 import type { GroupState } from './storage-types.js';
@@ -53,7 +54,7 @@ class Machine {
 
 describe('the state of a group', () => {
   it('stays consistent with its applied position across crashes', async () => {
-    for (let seed = 1; seed <= 40; seed++) {
+    for (const seed of seeds(40)) {
       const m = await new Machine(seed).open();
       const commits = 1 + m.world.random.below(8);
       for (let i = 1; i <= commits; i++) await m.put({ last: `v${i}`, [`k${i}`]: 'x' }, i);
@@ -188,7 +189,7 @@ describe('the state of a group', () => {
   });
 
   it('stays replaced, even if a sync was in flight during the replacement', async () => {
-    for (let seed = 1; seed <= 20; seed++) {
+    for (const seed of seeds(20)) {
       const m = await new Machine(seed).open();
       await m.put({ old: '1' }, 3);
       const replacement = m.state.replace();
@@ -201,7 +202,7 @@ describe('the state of a group', () => {
   });
 
   it('is replaced atomically', async () => {
-    for (let seed = 1; seed <= 60; seed++) {
+    for (const seed of seeds(60)) {
       const m = await new Machine(seed).open();
       await m.put({ old: '1', both: 'old' }, 3);
       await m.run(m.state.sync());

@@ -6,6 +6,7 @@ import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import { CompareResult, CompareTarget, TxnRequest, type TxnRequestInit } from '../../proto/gen/rpc.js';
 import { TxnFrozen, TxnName, TxnOutcome, TxnState } from '../../proto/gen/txn.js';
 import { MemoryState } from '../../test/support/fakes/memory-state.js';
+import { ALL_SEEDS, seeds } from '../../test/support/seeds.js';
 import { RpcError } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
@@ -164,11 +165,11 @@ describe('a cross-partition transaction', () => {
       let ranges = 0;
       let effects = 0;
       let refusals = 0;
-      for (let seed = 1; seed <= (form === 'keys' ? 7 : 15); seed++) {
-        if (form === 'ranges') Object.assign(limits, { massDeletionKeys: seed === 1 ? 1 : 0 });
+      for (const seed of seeds(form === 'keys' ? 7 : 15)) {
+        if (form === 'ranges') Object.assign(limits, { massDeletionKeys: seed % 15 === 1 ? 1 : 0 });
         Object.assign(limits, {
           massDeletionBytes: seed % 2 === 0 ? 0 : usual.massDeletionBytes,
-          txnReadPageKeys: seed,
+          txnReadPageKeys: seed % 15 || 15,
         });
         const random = new SimRandom(seed);
         const generator = new Generator(random);
@@ -233,6 +234,7 @@ describe('a cross-partition transaction', () => {
         const shown = (events: typeof all) => (form === 'keys' ? events : events.map(({ sub: _, ...rest }) => rest));
         expect(shown(all), `seed ${seed}`).toEqual(shown(await eventsOf(whole)));
       }
+      if (!ALL_SEEDS) return;
       expect(effects).toBeGreaterThan(150);
       expect(ranges > 20).toBe(form === 'ranges');
       expect(refusals).toBeGreaterThan(20);

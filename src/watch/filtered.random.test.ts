@@ -8,6 +8,7 @@ import { type FakePartition, FakePartitions } from '../../test/support/fakes/par
 import { seeded } from '../../test/support/fakes/scheduler.js';
 import { checkProgress, checkWatch, type ExpectedWatch } from '../../test/support/fakes/watch-check.js';
 import { WatchClient } from '../../test/support/fakes/watch-client.js';
+import { ALL_SEEDS, seeds } from '../../test/support/seeds.js';
 import { errors } from '../errors.js';
 import { features } from '../features.js';
 import { limits } from '../limits.js';
@@ -125,9 +126,9 @@ class Run {
   }
 }
 
-it.each([0, 1, 2])('every watch gets the history of its range from filtering replicas (block %i)', async (block) => {
+it('every watch gets the history of its range from filtering replicas', async () => {
   let filteredResponses = 0;
-  for (let seed = block * 15 + 1; seed <= block * 15 + 15; seed++) {
+  for (const seed of seeds(45)) {
     const run = new Run(seed);
     const tight = {
       watchFilterBytesMax: 1_500,
@@ -156,7 +157,7 @@ it.each([0, 1, 2])('every watch gets the history of its range from filtering rep
     run.hub.close();
     filteredResponses += run.filteredResponses;
   }
-  expect(filteredResponses).toBeGreaterThan(200);
+  if (ALL_SEEDS) expect(filteredResponses).toBeGreaterThan(600);
 });
 
 it('a new range in every millisecond does not starve an existing watch', async () => {

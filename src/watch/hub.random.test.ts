@@ -8,6 +8,7 @@ import { seeded, turn } from '../../test/support/fakes/scheduler.js';
 import type { FakeStore } from '../../test/support/fakes/store.js';
 import { checkProgress, checkWatch, type ExpectedWatch } from '../../test/support/fakes/watch-check.js';
 import { WatchClient } from '../../test/support/fakes/watch-client.js';
+import { ALL_SEEDS, seeds } from '../../test/support/seeds.js';
 import type { Random } from '../runtime/ports.js';
 import { createWatchHub } from './hub.js';
 
@@ -92,29 +93,25 @@ class Run {
 }
 
 describe('every watch gets the history of its range', () => {
-  for (let block = 0; block < 8; block++) {
-    it(`seeds ${block * 15 + 1} to ${block * 15 + 15}`, async () => {
-      for (let seed = block * 15 + 1; seed <= block * 15 + 15; seed++) {
-        const run = new Run(seed);
-        let slow = 0;
-        for (let i = 0; i < 250; i++) {
-          await run.step();
-          slow = Math.max(slow, run.hub.slowWatchers);
-        }
-        run.store.historyDelay = () => Promise.resolve();
-        for (const { client } of run.clients) client.drain(Number.POSITIVE_INFINITY);
-        await run.cluster.scheduler.advance(500);
-        expect(run.hub.slowWatchers).toBe(0);
-        expect(slow).toBeGreaterThan(0);
-        for (const { client, watches } of run.clients) {
-          for (const w of watches) checkWatch(run.store, w, client.received);
-          checkProgress(watches, client.received);
-        }
-        run.hub.close();
-        expect(run.hub.watchers).toBe(0);
-      }
-    });
-  }
+  it.each(seeds(120))('seed %i', async (seed) => {
+    const run = new Run(seed);
+    let slow = 0;
+    for (let i = 0; i < 250; i++) {
+      await run.step();
+      slow = Math.max(slow, run.hub.slowWatchers);
+    }
+    run.store.historyDelay = () => Promise.resolve();
+    for (const { client } of run.clients) client.drain(Number.POSITIVE_INFINITY);
+    await run.cluster.scheduler.advance(500);
+    expect(run.hub.slowWatchers).toBe(0);
+    if (ALL_SEEDS) expect(slow).toBeGreaterThan(0);
+    for (const { client, watches } of run.clients) {
+      for (const w of watches) checkWatch(run.store, w, client.received);
+      checkProgress(watches, client.received);
+    }
+    run.hub.close();
+    expect(run.hub.watchers).toBe(0);
+  });
 
   it('with thousands of watches', async () => {
     const run = new Run(99);

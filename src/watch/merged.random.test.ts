@@ -7,6 +7,7 @@ import { seeded, turn } from '../../test/support/fakes/scheduler.js';
 import type { FakeChange } from '../../test/support/fakes/store.js';
 import { checkProgress, checkWatch, type ExpectedWatch } from '../../test/support/fakes/watch-check.js';
 import { WatchClient } from '../../test/support/fakes/watch-client.js';
+import { seeds } from '../../test/support/seeds.js';
 import type { MvccEvent } from '../mvcc/state-machine-types.js';
 import type { Random } from '../runtime/ports.js';
 import { createWatchHub } from './hub.js';
@@ -167,25 +168,21 @@ class Run {
 }
 
 describe('every watch over several partitions gets the history of its range', () => {
-  for (let block = 0; block < 4; block++) {
-    it(`seeds ${block * 15 + 1} to ${block * 15 + 15}`, async () => {
-      for (let seed = block * 15 + 1; seed <= block * 15 + 15; seed++) {
-        const run = new Run(seed);
-        for (let i = 0; i < 250; i++) await run.step();
-        await run.finish();
-        expect(run.hub.slowWatchers).toBe(0);
-        expect(
-          run.previous.map(({ failedReads }) => failedReads),
-          `seed ${seed}`,
-        ).toEqual([0, 0, 0]);
-        const { log } = run.cluster;
-        for (const { client, watches } of run.clients) {
-          for (const w of watches) checkWatch({ log, compactRevision: run.compactRevision }, w, client.received);
-          checkProgress(watches, client.received);
-        }
-        run.hub.close();
-        expect(run.hub.watchers).toBe(0);
-      }
-    });
-  }
+  it.each(seeds(60))('seed %i', async (seed) => {
+    const run = new Run(seed);
+    for (let i = 0; i < 250; i++) await run.step();
+    await run.finish();
+    expect(run.hub.slowWatchers).toBe(0);
+    expect(
+      run.previous.map(({ failedReads }) => failedReads),
+      `seed ${seed}`,
+    ).toEqual([0, 0, 0]);
+    const { log } = run.cluster;
+    for (const { client, watches } of run.clients) {
+      for (const w of watches) checkWatch({ log, compactRevision: run.compactRevision }, w, client.received);
+      checkProgress(watches, client.received);
+    }
+    run.hub.close();
+    expect(run.hub.watchers).toBe(0);
+  });
 });

@@ -4,6 +4,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { type FakePartition, FakePartitions } from '../../test/support/fakes/partitions.js';
 import { seeded } from '../../test/support/fakes/scheduler.js';
 import { WatchClient } from '../../test/support/fakes/watch-client.js';
+import { seeds } from '../../test/support/seeds.js';
 import { limits } from '../limits.js';
 import type { Routes } from '../placement/routing/router-types.js';
 import { createWatchHub, type WatchHub } from './hub.js';
@@ -155,7 +156,7 @@ describe('a watch whose keys move', () => {
 });
 
 it('gets every event once and in order, wherever its keys move', async () => {
-  for (let seed = 1; seed <= 60; seed++) {
+  for (const seed of seeds(60)) {
     const random = seeded(seed);
     moving = new Moving();
     const { client, cluster } = moving;

@@ -4,6 +4,7 @@ import { afterEach, expect, it } from 'vitest';
 import { FilterChange } from '../../proto/gen/remote.js';
 import { seeded } from '../../test/support/fakes/scheduler.js';
 import { FakeStore } from '../../test/support/fakes/store.js';
+import { ALL_SEEDS, seeds } from '../../test/support/seeds.js';
 import { toName } from '../bytes.js';
 import { limits } from '../limits.js';
 import { EventFilter } from '../multiraft/remote/event-filter.js';
@@ -47,7 +48,7 @@ function wantedBy(watchers: readonly Watcher[]): RevisionEvents[] {
 
 it('a copy of the current version selects exactly what the watchers need', () => {
   let compared = 0;
-  for (let seed = 1; seed <= 40; seed++) {
+  for (const seed of seeds(40)) {
     const random = seeded(seed);
     const pick = <T>(from: readonly T[]): T => from[random.below(from.length)] as T;
     Object.assign(limits, { watchFilterBytesMax: pick([3_000, 1e6]), watchReplicaFiltersBytesMax: pick([2_000, 1e6]) });
@@ -88,7 +89,7 @@ it('a copy of the current version selects exactly what the watchers need', () =>
       }
     }
   }
-  expect(compared).toBeGreaterThan(1_000);
+  if (ALL_SEEDS) expect(compared).toBeGreaterThan(1_000);
 });
 
 it('sends each range once while thousands of watchers come and go', () => {

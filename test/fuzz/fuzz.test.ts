@@ -7,6 +7,7 @@ import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
 import type { Random } from '../../src/runtime/ports.js';
 import { seeded } from '../support/fakes/scheduler.js';
+import { seeds } from '../support/seeds.js';
 import { readEtcdFile } from './etcd-file.js';
 import { converse } from './frames.js';
 import { readBlocks } from './header-blocks.js';
@@ -50,17 +51,22 @@ async function usedBytes(): Promise<number> {
   return heapUsed + external;
 }
 
-it.each(TARGETS)('%s', { timeout: 60_000 + 2 * EACH_MS }, async (_what, seeds, run) => {
+it.each(TARGETS)('%s', { timeout: 600_000 + 2 * EACH_MS }, async (_what, count, run) => {
   const end = performance.now() + EACH_MS;
-  let before = 0;
-  for (let seed = 1; seed <= seeds || performance.now() < end; seed++) {
-    // Take the baseline halfway through, when all code has been compiled.
-    if (seed === seeds / 2) before = await usedBytes();
+  const feed = async (seed: number): Promise<void> => {
     try {
       await run(seeded(seed));
     } catch (error) {
       throw new Error(`seed ${seed}: ${(error as Error).message}`, { cause: error });
     }
+  };
+  const selected = seeds(count);
+  let before = 0;
+  for (const seed of selected) {
+    // Take the baseline halfway through, when all code has been compiled.
+    if (seed === selected[Math.ceil(selected.length / 2) - 1]) before = await usedBytes();
+    await feed(seed);
   }
+  for (let seed = (selected.at(-1) ?? 0) + 1; performance.now() < end; seed++) await feed(seed);
   expect((await usedBytes()) - before).toBeLessThan(GROWTH_BYTES_MAX);
 });

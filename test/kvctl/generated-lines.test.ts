@@ -1,4 +1,4 @@
-// Runs generated command lines with etcdctl and kvctl, each against its own etcd. HEXKEEP_KVCTL_LINES sets their number.
+// Runs generated command lines with etcdctl and kvctl, each against its own etcd.
 // Needs: etcd, etcdctl
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -6,11 +6,10 @@ import { seeded } from '../../jepsen-lite/raft/cluster.js';
 import { Cluster } from '../support/harness/cluster.js';
 import { requireProgram } from '../support/harness/programs.js';
 import { type Refusing, refusing } from '../support/harness/refusing.js';
+import { seeds } from '../support/seeds.js';
 import { generateLine } from './generated-lines.js';
 import { OUTPUT_ENV, shown } from './reference.js';
 import { type Outcome, ResidentKvctl, requireKvctl, run } from './run.js';
-
-const LINES = Number(process.env['HEXKEEP_KVCTL_LINES'] ?? 200);
 
 let clusters: Cluster[] = [];
 let resident: ResidentKvctl;
@@ -34,7 +33,7 @@ afterAll(async () => {
 
 const isHelp = ({ stdout, stderr }: Outcome): boolean => /^NAME:$/m.test(stdout + stderr);
 
-test.each(Array.from({ length: LINES }, (_, i) => i + 1))('seed %i', async (seed) => {
+test.each(seeds(200))('seed %i', async (seed) => {
   const lineFor = (i: number) => generateLine(seeded(seed).float, clusters[i]?.endpoints[0] ?? closedPort.address);
   const [theirLine, { args, env, asksForHelp }] = [lineFor(0), lineFor(1)];
   const [theirs, ours] = await Promise.all([

@@ -1,8 +1,8 @@
-// Compares the storage engine with etcd's. HEXKEEP_STORAGE_SEED selects other values and other random operations.
+// Compares the storage engine with etcd's.
 
 import { compareSessions } from '../compat/session.js';
 import { storageSteps } from '../compat/storage-steps.js';
+import { seeds } from '../support/seeds.js';
 
-const seed = Number(process.env['HEXKEEP_STORAGE_SEED'] ?? 1);
-
-compareSessions(`storage, seed ${seed}`, storageSteps(seed), { size: 1, limitMs: 900_000 });
+for (const seed of seeds(1))
+  compareSessions(`storage, seed ${seed}`, storageSteps(seed), { size: 1, limitMs: 900_000 });

@@ -1,5 +1,4 @@
 // Damages the state of a real member at random, rescues it, and compares the restored keys with a model.
-// HEXKEEP_RESCUE_SEEDS sets the number of seeds for each kind of member.
 
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
@@ -31,9 +30,11 @@ import { openStores } from '../../src/storage/stores.js';
 import { writeOldDirectory } from '../support/fakes/old-directory.js';
 import { ROOT } from '../support/harness/paths.js';
 import { Caller } from '../support/harness/rpc.js';
+import { seeds } from '../support/seeds.js';
 
-const SEEDS = Number(process.env['HEXKEEP_RESCUE_SEEDS'] ?? 6);
-const TIMEOUT = { timeout: 120_000 + 5_000 * SEEDS };
+/** Seed 0 damages nothing, so it does not come first. */
+const SEEDS = seeds([1, 0, 2, 3, 4, 5]);
+const TIMEOUT = { timeout: 120_000 + 5_000 * SEEDS.length };
 const usual = { ...limits };
 afterEach(() => void Object.assign(limits, usual));
 
@@ -176,7 +177,7 @@ it.each<Kind>([
   { partitions: 1, isDeleting: true, hasCrashed: true },
 ])('every key of %j is rescued with its current value, or listed', TIMEOUT, async (kind) => {
   const { folder, model, encryption, founding } = await memberOf(kind);
-  for (let seed = 0; seed < SEEDS; seed++) {
+  for (const seed of SEEDS) {
     const [random, dataDir] = [new SimRandom(seed), `${folder}/${seed}`];
     copy(`${folder}/stopped`, dataDir);
     const targets = Array.from(

@@ -1,5 +1,6 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { NEVER, scene } from '../../../test/support/fakes/backup-scene.js';
+import { seeds } from '../../../test/support/seeds.js';
 import { limits } from '../../limits.js';
 import { StoreError } from '../../runtime/object-store.js';
 import { sleep } from '../../runtime/sleep.js';
@@ -120,7 +121,7 @@ describe('the backup runner', () => {
   });
 
   it('has no gap after writers have begun and stopped at random times', async () => {
-    for (let seed = 1; seed <= 20; seed++) {
+    for (const seed of seeds(20)) {
       const { world, runtime, cluster, store, start, catalog, restore } = scene(500, seed);
       const { random, timers } = runtime;
       cluster.baseMs = random.below(2_000);
@@ -275,33 +276,30 @@ describe('the backup runner', () => {
     expect([rotated.failures, rotated.stats.revision > first.stats.revision]).toEqual([[], true]);
   });
 
-  it.each([1, 2, 3, 4, 5, 6])(
-    'has no gap after overlapping writers and a slow, failing target (seed %i)',
-    async (seed) => {
-      const { world, runtime, cluster, start, store, repository, catalog, restore, nowMs } = scene(1_000, seed);
-      const { random, timers } = runtime;
-      const schedule = { fullIntervalMs: 2 * MINUTE, retentionMs: 10 * MINUTE };
-      cluster.baseMs = 8_000;
-      store.before = async () => {
-        await sleep(timers, random.below(50) === 0 ? random.below(20_000) : random.below(50));
-        if (random.below(100) === 0) throw new StoreError('unreachable');
-      };
-      const writers = [start(schedule)];
-      for (let i = 0; i < 30; i++) {
-        await world.advance(random.below(1.5 * MINUTE));
-        if (writers.length < 3 && random.below(3) > 0) writers.push(start(schedule));
-        if (writers.length > 1 && random.below(2) === 0) writers.splice(random.below(writers.length), 1)[0]?.stop();
-      }
-      store.before = () => {};
-      await world.advance(2 * MINUTE);
-      expect((await catalog()).gaps).toEqual([]);
-      expect(await verifyHistory(repository, await catalog(), () => {}, NEVER)).toEqual([]);
-      for (let back = 5; back < 590; back += 39) await restore({ revision: cluster.revision - back });
-      await restore({ timeMs: nowMs() - schedule.retentionMs });
-      for (const { stop } of writers) stop();
-      await world.wait(Promise.all(writers.map(({ ended }) => ended)), MINUTE);
-    },
-  );
+  it.each(seeds(6))('has no gap after overlapping writers and a slow, failing target (seed %i)', async (seed) => {
+    const { world, runtime, cluster, start, store, repository, catalog, restore, nowMs } = scene(1_000, seed);
+    const { random, timers } = runtime;
+    const schedule = { fullIntervalMs: 2 * MINUTE, retentionMs: 10 * MINUTE };
+    cluster.baseMs = 8_000;
+    store.before = async () => {
+      await sleep(timers, random.below(50) === 0 ? random.below(20_000) : random.below(50));
+      if (random.below(100) === 0) throw new StoreError('unreachable');
+    };
+    const writers = [start(schedule)];
+    for (let i = 0; i < 30; i++) {
+      await world.advance(random.below(1.5 * MINUTE));
+      if (writers.length < 3 && random.below(3) > 0) writers.push(start(schedule));
+      if (writers.length > 1 && random.below(2) === 0) writers.splice(random.below(writers.length), 1)[0]?.stop();
+    }
+    store.before = () => {};
+    await world.advance(2 * MINUTE);
+    expect((await catalog()).gaps).toEqual([]);
+    expect(await verifyHistory(repository, await catalog(), () => {}, NEVER)).toEqual([]);
+    for (let back = 5; back < 590; back += 39) await restore({ revision: cluster.revision - back });
+    await restore({ timeMs: nowMs() - schedule.retentionMs });
+    for (const { stop } of writers) stop();
+    await world.wait(Promise.all(writers.map(({ ended }) => ended)), MINUTE);
+  });
 });
 
 describe('a backup to a slow target', () => {
@@ -342,7 +340,7 @@ describe('a backup to a slow target', () => {
     expect([stats.backlogObjects, store.objects.size < 400]).toEqual([0, true]);
   });
 
-  it.each([1, 2, 3, 4, 5, 6])('never shows a gap, and keeps up or warns (seed %i)', async (seed) => {
+  it.each(seeds(6))('never shows a gap, and keeps up or warns (seed %i)', async (seed) => {
     const { world, runtime, cluster, store, repository, start, catalog, restore, nowMs } = scene(500, seed);
     const { random, timers } = runtime;
     const { backupReadAheadBytesMax, backupRetentionStepMsMax } = limits;

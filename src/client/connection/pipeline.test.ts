@@ -6,6 +6,7 @@ import {
   PipelineResponse,
 } from '../../../proto/gen/hexkeep.js';
 import { seeded } from '../../../test/support/fakes/scheduler.js';
+import { seeds } from '../../../test/support/seeds.js';
 import { Code, RpcError } from '../../errors.js';
 import type { Channel, ChannelStreamHandlers, ClientEnvironment } from './environment.js';
 import { Pipeline } from './pipeline.js';
@@ -99,7 +100,7 @@ class Bench {
 }
 
 describe('a pipeline', () => {
-  it.each([1, 2, 3])('sends each request once and in order, and gives it its own response: seed %i', (seed) => {
+  it.each(seeds(3))('sends each request once and in order, and gives it its own response: seed %i', (seed) => {
     const [bench, random] = [new Bench(), seeded(seed)];
     const nameOf = ({ metadata }: PipelinedCall): string => metadata[0]?.value ?? '';
     const expected: string[] = [];

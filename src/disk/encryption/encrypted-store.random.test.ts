@@ -4,6 +4,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { SimDisk } from '../../../jepsen-lite/runtime/sim-disk.js';
 import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
+import { seeds } from '../../../test/support/seeds.js';
 import type { KeyRange, OrderedStore, StoreSnapshot } from '../../runtime/ports.js';
 import { EncryptedStore } from './encrypted-store.js';
 import { VALUE } from './page-cache.js';
@@ -143,7 +144,7 @@ class Run {
 }
 
 describe('an encrypted store', () => {
-  it.each([1, 2])('holds what was written, seed %i', async (seed) => {
+  it.each(seeds(2))('holds what was written, seed %i', async (seed) => {
     const run = new Run(seed);
     await run.open();
     for (let step = 0; step < 120; step++) {

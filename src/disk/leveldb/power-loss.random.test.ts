@@ -6,14 +6,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
+import { seeds } from '../../../test/support/seeds.js';
 import type { OrderedStore } from '../../runtime/ports.js';
 import { RealDisk } from '../real-disk.js';
 import { readRecords, SYNC_MARK } from './log-format.js';
 import { readManifest } from './manifest.js';
 import { checkLevel } from './start-check.js';
 
-const SEEDS = Number(process.env['HEXKEEP_LEVEL_SEEDS'] ?? 8);
-const FIRST_SEED = Number(process.env['HEXKEEP_LEVEL_SEED'] ?? 1);
 const LIVES = 3;
 const WAVES = 40;
 const BLOCK_BYTES = 32_768;
@@ -184,7 +183,7 @@ async function beginToStart(folder: string, random: SimRandom): Promise<void> {
   }
 }
 
-it.each(Array.from({ length: SEEDS }, (_, i) => FIRST_SEED + i))(
+it.each(seeds(8))(
   'a power failure leaves a prefix of the writes that includes all synced ones, seed %i',
   async (seed) => {
     const random = new SimRandom(seed);

@@ -5,6 +5,7 @@ import { basename, join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
+import { seeds } from '../../../test/support/seeds.js';
 import { CorruptionError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { KeyRange, OrderedStore } from '../../runtime/ports.js';
@@ -65,7 +66,8 @@ const READS: Record<string, (store: OrderedStore, key: Buffer) => Promise<unknow
 
 it.each(Object.keys(READS))('%s never reports a hidden key as missing', async (kind) => {
   const read = READS[kind] as (typeof READS)[string];
-  for (let seed = 1; seed <= 6; seed++) {
+  // The first seed hides a key, which is the main case.
+  for (const seed of seeds([2, 1, 3, 4, 5, 6])) {
     const random = new SimRandom(seed);
     const { folder, model, table } = await filled(random);
     const store = await openLevel(folder, { cacheBytes: 0, onDamage: () => {} }, false);
@@ -74,7 +76,7 @@ it.each(Object.keys(READS))('%s never reports a hidden key as missing', async (k
         expect((await read(store, Buffer.from(name)))?.toString()).toBe(model.get(name));
       const newer = NAMES.filter((name) => model.get(name)?.startsWith('new'));
       const name = newer[random.below(newer.length)] as string;
-      if (seed === 1) truncateSync(table, 0);
+      if (seed % 6 === 1) truncateSync(table, 0);
       else hide(table, name);
       await expect(read(store, Buffer.from(name)), `seed ${seed}`).rejects.toThrow(CorruptionError);
     } finally {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { BEATS_PER_ELECTION, HEALTHY_BEATS, Nodes, type TestGroup } from '../../../test/support/fakes/leading-nodes.js';
+import { seeds } from '../../../test/support/seeds.js';
 import type { NodeId } from '../../raft/raft-types.js';
 
 const spread = (counts: readonly number[]): number => Math.max(...counts) - Math.min(...counts);
@@ -11,7 +12,7 @@ describe('balancing by leader count', () => {
     ['five nodes', [20, 0, 0, 3, 41]],
     ['three groups', [3, 0, 0]],
   ])('evens out the counts: %s', async (_, counts) => {
-    for (let seed = 1; seed <= 8; seed++) {
+    for (const seed of seeds(8)) {
       const nodes = new Nodes(counts.length, seed);
       nodes.lead(...counts);
       await nodes.beats(1_000);
@@ -160,7 +161,7 @@ describe('leaders of groups with the same voters', () => {
     expect(nodes.moves.length, 'transfers after the leaders have settled').toBe(length);
   }
 
-  it.each([1, 2, 3])('S6: gather on the node that leads most of them while load is low: seed %i', async (seed) => {
+  it.each(seeds(3))('S6: gather on the node that leads most of them while load is low: seed %i', async (seed) => {
     const nodes = new Nodes(6, seed);
     nodes.busy = () => 0.15;
     nodes.add(4n, nodes.ids);
@@ -241,7 +242,7 @@ describe('leaders of groups with the same voters', () => {
     expect(nodes.moves).toEqual([]);
   });
 
-  it.each([1, 2, 3])('S7: leave a much busier node one at a time: seed %i', async (seed) => {
+  it.each(seeds(3))('S7: leave a much busier node one at a time: seed %i', async (seed) => {
     const nodes = new Nodes(3, seed);
     nodes.lead(9, 0, 0);
     awake(nodes);
@@ -352,7 +353,7 @@ describe('leaders of groups with the same voters', () => {
     expect(nodes.moves).toEqual([]);
   });
 
-  it.each([1, 2, 3])('S7: settle when one group causes all the load: seed %i', async (seed) => {
+  it.each(seeds(3))('S7: settle when one group causes all the load: seed %i', async (seed) => {
     const nodes = new Nodes(3, seed);
     nodes.lead(3, 3, 3);
     awake(nodes);
@@ -362,22 +363,19 @@ describe('leaders of groups with the same voters', () => {
     await rest(nodes);
   });
 
-  it.each([1, 2, 3])(
-    'S6: do not return from a node that leads more groups but has less load: seed %i',
-    async (seed) => {
-      const nodes = new Nodes(4, seed);
-      const hot = [nodes.add(1n, [2n, 3n, 4n]), nodes.add(1n, [1n, 2n, 3n]), nodes.add(1n, [1n, 2n, 4n])].slice(1);
-      for (let n = 0; n < 18; n++) nodes.add([2n, 3n, 4n][n % 3] as NodeId, [2n, 3n, 4n]);
-      for (const group of hot) group.isQuiet = false;
-      nodes.busy = (node) => 0.05 + 0.2 * hot.filter(({ leader }) => leader === node).length;
-      await nodes.beats(500);
-      await rest(nodes);
-    },
-  );
+  it.each(seeds(3))('S6: do not return from a node that leads more groups but has less load: seed %i', async (seed) => {
+    const nodes = new Nodes(4, seed);
+    const hot = [nodes.add(1n, [2n, 3n, 4n]), nodes.add(1n, [1n, 2n, 3n]), nodes.add(1n, [1n, 2n, 4n])].slice(1);
+    for (let n = 0; n < 18; n++) nodes.add([2n, 3n, 4n][n % 3] as NodeId, [2n, 3n, 4n]);
+    for (const group of hot) group.isQuiet = false;
+    nodes.busy = (node) => 0.05 + 0.2 * hot.filter(({ leader }) => leader === node).length;
+    await nodes.beats(500);
+    await rest(nodes);
+  });
 
-  it.each([1, 2, 3])('S6: do not move back and forth under fluctuating load: seed %i', async (seed) => {
+  it.each(seeds(3))('S6: do not move back and forth under fluctuating load: seed %i', async (seed) => {
     const nodes = new Nodes(3, seed);
-    nodes.isSlow = seed === 1;
+    nodes.isSlow = seed % 3 === 1;
     nodes.lead(6, 0, 0);
     awake(nodes);
     let beats = 0;

@@ -4,6 +4,7 @@
 import { expect, it } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { BEATS_PER_ELECTION, Nodes } from '../../../test/support/fakes/leading-nodes.js';
+import { ALL_SEEDS, seeds } from '../../../test/support/seeds.js';
 import type { NodeId } from '../../raft/raft-types.js';
 
 /** Creates groups and faults, and returns the nodes whose Raft cores must not lead. */
@@ -37,9 +38,9 @@ function arrange(nodes: Nodes, random: SimRandom): NodeId[] {
   return unfit;
 }
 
-it.each([0, 10, 20])('leaders come to rest (10 seeds from %i)', async (first) => {
+it('leaders come to rest', async () => {
   let transfers = 0;
-  for (let seed = first; seed < first + 10; seed++) {
+  for (const seed of seeds(30, { first: 0 })) {
     const random = new SimRandom(seed);
     const nodes = new Nodes(3 + random.below(4), seed);
     const unfit = arrange(nodes, random);
@@ -63,5 +64,5 @@ it.each([0, 10, 20])('leaders come to rest (10 seeds from %i)', async (first) =>
     expect(terms(), `seed ${seed}: ${nodes.moves.slice(-12).join(', ')}`).toBe(settled);
     transfers += settled;
   }
-  expect(transfers).toBeGreaterThanOrEqual(10);
+  if (ALL_SEEDS) expect(transfers).toBeGreaterThanOrEqual(30);
 });

@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import { type QuietFaults, QuietSchedule } from '../../../jepsen-lite/multiraft/schedule.js';
+import { ALL_SEEDS, seeds } from '../../../test/support/seeds.js';
 
-const SEEDS = Number(process.env['HEXKEEP_QUIET_SEEDS'] ?? 50);
-const FIRST = Number(process.env['HEXKEEP_QUIET_FIRST'] ?? 1);
+const SEEDS = 50;
 const STEPS = 400;
 
 function explore(name: string, voters: number, learners: number, faults: QuietFaults): void {
-  it(`${name}: ${SEEDS} seeds of ${voters} voters and ${learners} learners`, { timeout: 300_000 }, () => {
+  it(`${name}: ${voters} voters and ${learners} learners`, { timeout: 300_000 }, () => {
     let quiet = 0;
     let reads = 0;
-    for (let seed = FIRST; seed < FIRST + SEEDS; seed++) {
+    for (const seed of seeds(SEEDS)) {
       const schedule = new QuietSchedule(seed, voters, learners);
       try {
         schedule.run(STEPS, faults);
@@ -21,6 +21,7 @@ function explore(name: string, voters: number, learners: number, faults: QuietFa
         throw new Error(`seed ${seed} (${name}): ${(error as Error).message}`, { cause: error });
       }
     }
+    if (!ALL_SEEDS) return;
     // A group that is never quiescent, or never serves a read, would pass all other checks.
     expect(quiet / SEEDS).toBeGreaterThan(5);
     expect(reads / SEEDS).toBeGreaterThan(1);

@@ -3,6 +3,7 @@ import { SimNetwork } from '../../../jepsen-lite/runtime/sim-network.js';
 import { SimNode } from '../../../jepsen-lite/runtime/sim-node.js';
 import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
 import { Frame, type FrameInit, type PeerCall } from '../../../proto/gen/peer.js';
+import { seeds } from '../../../test/support/seeds.js';
 import { crc32 } from '../../checksum.js';
 import { PeerMethod } from '../group-handle.js';
 import type { Peer } from './peer.js';
@@ -97,7 +98,7 @@ function hideResumption(network: SimNetwork): void {
 
 describe('a stream', () => {
   it('delivers every request once and in order, through resets, stalls and one-sided dialing', async () => {
-    for (let seed = 1; seed <= 40; seed++) {
+    for (const seed of seeds(40)) {
       const { world, network, a, b, random } = await connected(seed, (network) => {
         shape(network, seed % 7 < 3 ? 1e6 : 1e8, seed % 4 < 2 ? 1 : 20);
         if (seed % 5 === 1) network.blockDials('n1', 'n2', seed % 3 === 0 ? 'dropped' : 'refused');
@@ -157,7 +158,7 @@ describe('a stream', () => {
 
   it('does not take the data that a retransmission releases for a faster link', async () => {
     const slowestMs: number[] = [];
-    for (let seed = 1; seed <= 12; seed++) {
+    for (const seed of seeds(12)) {
       const { world, a } = await connected(seed, (network) => shape(network, 1e6, 50, 0.005));
       const large = Array.from({ length: 5 }, () => a.call(PeerMethod.propose, 1e6));
       const control: ReturnType<Side['call']>[] = [];
@@ -187,14 +188,14 @@ describe('a stream', () => {
   });
 });
 
-describe.each([1, 2])('a peer (seed %i)', (seed) => {
+describe.each(seeds(2))('a peer (seed %i)', (seed) => {
   it.each([
     ['reset', false],
     ['reset', true],
     ['blackhole', false],
     ['blackhole', true],
   ] as const)('stays up through a %s (only it can dial: %s)', async (fault, isOneSided) => {
-    const [from, to] = seed === 2 ? ['n1', 'n2'] : ['n2', 'n1'];
+    const [from, to] = seed % 2 === 0 ? ['n1', 'n2'] : ['n2', 'n1'];
     const { world, network, a, b } = await connected(seed, (n) => isOneSided && n.blockDials(from, to, 'refused'));
     network[fault]('n1', 'n2');
     const { isOk, ms } = await world.wait(a.call(PeerMethod.readIndex, 8), 2_000);
@@ -252,7 +253,7 @@ describe.each([1, 2])('a peer (seed %i)', (seed) => {
   });
 });
 
-describe.each([1, 2])('a stream (seed %i)', (seed) => {
+describe.each(seeds(2))('a stream (seed %i)', (seed) => {
   it.each([300, 450])('keeps its connection on a path with a latency of %i ms', async (latencyMs) => {
     const { world, network, a } = await connected(seed);
     shape(network, 1e6, latencyMs);

@@ -1,13 +1,14 @@
 import { expect, it, vi } from 'vitest';
 import { PutRequest } from '../../../proto/gen/rpc.js';
 import { seeded } from '../../../test/support/fakes/scheduler.js';
+import { seeds } from '../../../test/support/seeds.js';
 import { fromName, toName } from '../../bytes.js';
 import { rangeContains } from '../format/key-range.js';
 import { ChangedKeys } from './changed-keys.js';
 import { WriteTxn } from './write-txn.js';
 
 it('finds the latest changes in any range, whether they came before or after the first range', () => {
-  for (let seed = 1; seed <= 10; seed++) {
+  for (const seed of seeds(10)) {
     const random = seeded(seed);
     const bytes = (length: number) => Buffer.from(Array.from({ length }, () => 51 * random.below(6)));
     const [changed, model] = [new ChangedKeys<number>(), new Map<string, number>()];

@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { KeyValue } from '../../../proto/gen/kv.js';
 import { type RequestOpInit, TxnRequest } from '../../../proto/gen/rpc.js';
 import { seeded } from '../../../test/support/fakes/scheduler.js';
+import { seeds } from '../../../test/support/seeds.js';
 import { rangeContains } from '../format/key-range.js';
 import type { Current } from '../format/state-records.js';
 import { ResponseReads } from './response-reads.js';
@@ -34,7 +35,7 @@ it.each([
   ['stays', (calls: number, at: number) => calls >= at],
   ['is taken back', (calls: number, at: number) => calls === at],
 ])('a transaction has the same outcome whenever the decision to defer comes, if it %s', (_, isLarge) => {
-  for (let seed = 1; seed <= 500; seed++) {
+  for (const seed of seeds(500)) {
     const random = seeded(seed);
     const success = Array.from({ length: 4 }, (): RequestOpInit => {
       const [key, rangeEnd] = [KEYS[random.below(8)], KEYS[random.below(12)]];

@@ -13,6 +13,7 @@ import {
   RandomCommands,
 } from '../../../test/support/fakes/random-commands.js';
 import { NEVER, turn } from '../../../test/support/fakes/scheduler.js';
+import { ALL_SEEDS, seeds } from '../../../test/support/seeds.js';
 import { limits } from '../../limits.js';
 import { type Entry, EntryType } from '../../raft/raft-types.js';
 import type { Logger } from '../../runtime/ports.js';
@@ -27,8 +28,7 @@ import { stateAt } from '../state-transfer.js';
 const usual = { ...limits };
 afterEach(() => void Object.assign(limits, usual));
 
-const FIRST_SEED = Number(process.env['HEXKEEP_MVCC_FIRST_SEED'] ?? 1);
-const SEEDS = Number(process.env['HEXKEEP_MVCC_SEEDS'] ?? 16);
+const SEEDS = 16;
 const COMMANDS = 200;
 const ALL = { ...RangeRequest.empty(), key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 
@@ -246,7 +246,7 @@ class Trial {
 describe('segments', () => {
   it('are the same after a sweep, a conversion and a crash at any write', { timeout: SEEDS * 5_000 }, async () => {
     let crashes = 0;
-    for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+    for (const seed of seeds(SEEDS)) {
       const random = new SimRandom(seed);
       const pick = (...values: number[]): number => values[random.below(values.length)] as number;
       Object.assign(limits, {
@@ -267,6 +267,6 @@ describe('segments', () => {
       });
       crashes += trial.crashes;
     }
-    expect(crashes).toBeGreaterThan(3 * SEEDS);
+    if (ALL_SEEDS) expect(crashes).toBeGreaterThan(3 * SEEDS);
   });
 });

@@ -6,6 +6,7 @@ import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { DeleteRangeRequest, PutRequest, RangeRequest } from '../../../proto/gen/rpc.js';
 import { MemoryState } from '../../../test/support/fakes/memory-state.js';
 import { Replica } from '../../../test/support/fakes/replica.js';
+import { seeds } from '../../../test/support/seeds.js';
 import { limits } from '../../limits.js';
 import type { StateBatch } from '../../storage/storage-types.js';
 import type { Current } from '../format/state-records.js';
@@ -68,13 +69,10 @@ async function expectCorrected(state: MemoryState, values: ReadonlyMap<string, s
   expect(new Map(kvs.map(({ key, value }) => [`${key}`, `${value}`]))).toEqual(new Map([...values, ['later', '']]));
 }
 
-it.each(Array.from({ length: 12 }, (_, i) => i + 1))(
-  'a start corrects the history, also after a crash (seed %i)',
-  async (seed) => {
-    Object.assign(limits, { segmentBytes: 400, inlineValueBytesMax: 20 }, seed % 2 === 0 && { keyIndexBytesMax: 0 });
-    const { state, values } = await damagedState(new SimRandom(seed));
-    const correcting = state.copy(new CrashingState());
-    await expectCorrected(correcting, values);
-    for (const crashed of correcting.crashes) await expectCorrected(crashed, values);
-  },
-);
+it.each(seeds(12))('a start corrects the history, also after a crash (seed %i)', async (seed) => {
+  Object.assign(limits, { segmentBytes: 400, inlineValueBytesMax: 20 }, seed % 2 === 0 && { keyIndexBytesMax: 0 });
+  const { state, values } = await damagedState(new SimRandom(seed));
+  const correcting = state.copy(new CrashingState());
+  await expectCorrected(correcting, values);
+  for (const crashed of correcting.crashes) await expectCorrected(crashed, values);
+});

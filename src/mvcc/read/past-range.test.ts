@@ -7,6 +7,7 @@ import { MemoryState } from '../../../test/support/fakes/memory-state.js';
 import { RandomCommands } from '../../../test/support/fakes/random-commands.js';
 import { Replica } from '../../../test/support/fakes/replica.js';
 import { drawSegmentLimits } from '../../../test/support/fakes/segment-limits.js';
+import { seeds } from '../../../test/support/seeds.js';
 import { limits } from '../../limits.js';
 import { encodeCommand, takesRevision } from '../format/command.js';
 import { CommandKind } from '../state-machine-types.js';
@@ -182,11 +183,12 @@ it.each(['the key log', 'the key index'])('a paged list takes linear work withou
 });
 
 it.each([false, true])('agrees with a full scan after random commands (several partitions: %s)', async (sequenced) => {
-  for (let seed = 1; seed <= Number(process.env['HEXKEEP_MVCC_SEEDS'] ?? 6); seed++) {
+  for (const seed of seeds(6)) {
     const random = new SimRandom(seed);
     Object.assign(limits, { rangeBatchKeys: seed % 2 === 0 ? 2 : usual.rangeBatchKeys });
     Object.assign(limits, { keyLogBytesMax: seed % 3 === 0 ? 500 : usual.keyLogBytesMax });
-    Object.assign(limits, { keyLogRunEntries: seed, keyLogStepEntries: seed % 3, scanCopiedBytesMax: 300 * seed });
+    const size = seed % 6 || 6;
+    Object.assign(limits, { keyLogRunEntries: size, keyLogStepEntries: seed % 3, scanCopiedBytesMax: 300 * size });
     drawSegmentLimits(seed);
     const replica = await Replica.on(new MemoryState(), sequenced);
     const { store } = replica;

@@ -2,6 +2,7 @@ import { afterEach, expect, it, vi } from 'vitest';
 import { PutRequest, TxnRequest } from '../../../proto/gen/rpc.js';
 import { Replica } from '../../../test/support/fakes/replica.js';
 import { seeded } from '../../../test/support/fakes/scheduler.js';
+import { seeds } from '../../../test/support/seeds.js';
 import { limits } from '../../limits.js';
 import { Block } from '../history/segments/block.js';
 import { CommandKind, type MvccEvent } from '../state-machine-types.js';
@@ -59,12 +60,12 @@ const selected = (events: readonly MvccEvent[], intervals: readonly WatchedInter
 const shown = ({ type, kv, prev }: MvccEvent): string =>
   `${kv.modRevision} ${type} ${kv.key}=${kv.value} ${prev?.value}`;
 
-it.each([1, 2, 3, 4, 5])('equals the filtered history, wherever a read ends (seed %i)', async (seed) => {
+it.each(seeds(5))('equals the filtered history, wherever a read ends (seed %i)', async (seed) => {
   const random = seeded(seed);
   Object.assign(limits, {
     segmentBlockBytes: 64 + random.below(200),
     keySummaryBlocks: 1 + (seed % 3),
-    keySummaryPrefixes: seed,
+    keySummaryPrefixes: seed % 5 || 5,
     keySummaryPrefixBytes: 1 + (seed % 4),
   });
   const replica = await Replica.on();

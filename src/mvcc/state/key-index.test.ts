@@ -3,6 +3,7 @@ import { checkStore } from '../../../jepsen-lite/checking/store.js';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { DeleteRangeRequest, PutRequest, RangeRequest } from '../../../proto/gen/rpc.js';
 import { MemoryState, SlowState } from '../../../test/support/fakes/memory-state.js';
+import { ALL_SEEDS, seeds } from '../../../test/support/seeds.js';
 import { fromName, toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
 import { EntryType } from '../../raft/raft-types.js';
@@ -85,7 +86,7 @@ class Bench {
 
 it('the index is complete soon after a start, and stays correct under concurrent changes', async () => {
   let known = 0;
-  for (let seed = 1; seed <= 8; seed++) {
+  for (const seed of seeds(8)) {
     const random = new SimRandom(seed);
     const state = new SlowState();
     let bench = await Bench.open(state);
@@ -107,7 +108,7 @@ it('the index is complete soon after a start, and stays correct under concurrent
     await bench.learned();
     expect(await bench.store.misplacedKey()).toBeUndefined();
   }
-  expect(known).toBeGreaterThan(500);
+  if (ALL_SEEDS) expect(known).toBeGreaterThan(500);
 });
 
 it('a missing key and a count need no disk read', async () => {

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
+import { seeds } from '../../../test/support/seeds.js';
 import { KeySet } from './key-set.js';
 
 /** Returns a random name. The names have long, short or no common prefixes, and cover every length encoding. */
@@ -14,7 +15,7 @@ function nameFrom(random: SimRandom): string {
 }
 
 it('matches a sorted array under random additions and deletions', () => {
-  for (let seed = 1; seed <= 4; seed++) {
+  for (const seed of seeds(4)) {
     const random = new SimRandom(seed);
     const keys = new KeySet();
     const model = new Set<string>();

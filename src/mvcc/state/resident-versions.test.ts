@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { KeyValue } from '../../../proto/gen/kv.js';
+import { seeds } from '../../../test/support/seeds.js';
 import type { Current } from '../format/state-records.js';
 import { CurrentCache } from './cache.js';
 import { type NamedVersion, ResidentVersions } from './resident-versions.js';
@@ -12,7 +13,7 @@ const versionOf = (name: string, modRevision: number): Current => ({
   sub: 0,
 });
 
-it.each([1, 2, 3])('no interleaving of reads, changes and flushes caches an outdated version (seed %i)', (seed) => {
+it.each(seeds(3))('no interleaving of reads, changes and flushes caches an outdated version (seed %i)', (seed) => {
   const random = new SimRandom(seed);
   const resident = new ResidentVersions(new CurrentCache(4_000));
   const [newest, disk] = [new Map<string, Current | null>(), new Map<string, Current | null>()];

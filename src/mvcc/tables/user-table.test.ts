@@ -1,6 +1,7 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { Role, UserChange, type UserChangeInit } from '../../../proto/gen/users.js';
 import { seeded } from '../../../test/support/fakes/scheduler.js';
+import { seeds } from '../../../test/support/seeds.js';
 import { errors, RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { GroupState } from '../../storage/storage-types.js';
@@ -30,7 +31,7 @@ it('a change encodes only its own role, and a flush writes the table once', () =
 });
 
 it('after any changes and restarts, the limit applies to the exact size of the record', () => {
-  for (let seed = 1; seed <= 20; seed++) {
+  for (const seed of seeds(20)) {
     const random = seeded(seed);
     const name = (): string => [ROOT, 'é', 'n'.repeat(120)][random.below(3)] as string;
     const table = new UserTable();

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { seeded } from '../../../test/support/fakes/scheduler.js';
+import { seeds } from '../../../test/support/seeds.js';
 import type { Random } from '../../runtime/ports.js';
 import { type Header, HpackDecoder, HpackError, TABLE_BYTES_DEFAULT } from './hpack.js';
 
@@ -41,7 +42,7 @@ describe('HPACK', () => {
   });
 
   it('keeps its table in sync with a randomized encoder', () => {
-    for (let seed = 1; seed <= 200; seed++) {
+    for (const seed of seeds(200)) {
       const random = seeded(seed);
       const encoder = new AnyEncoder(random);
       const decoder = new HpackDecoder(LIST_BYTES_MAX);
@@ -53,7 +54,7 @@ describe('HPACK', () => {
   });
 
   it('either decodes arbitrary input or throws HpackError', () => {
-    for (let seed = 1; seed <= 300; seed++) {
+    for (const seed of seeds(300)) {
       const random = seeded(seed);
       const encoder = new AnyEncoder(random);
       const decoder = new HpackDecoder(LIST_BYTES_MAX);

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { KeyValue } from '../../../proto/gen/kv.js';
 import { block, H2Caller } from '../../../test/support/fakes/h2-caller.js';
+import { seeds } from '../../../test/support/seeds.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
 import { Flag, FRAME_BYTES_MAX, FrameType, frame, WINDOW_DEFAULT } from '../http2/frames.js';
 import { BANDWIDTH_PING, PingAcks } from './ping-acks.js';
@@ -152,7 +153,7 @@ describe('a model of grpc-go on a slow link', () => {
   });
 
   it('receives a large response as soon as with prompt acknowledgements, whatever came before', () => {
-    for (let seed = 0; seed < 100; seed++) {
+    for (const seed of seeds(100, { first: 0 })) {
       const [delayedMs = 0, promptMs = 0] = [BANDWIDTH_PING, Buffer.alloc(8)].map((payload) => {
         const random = new SimRandom(seed);
         const link = { delayMs: 10 + random.below(90), bytesPerMs: 4_000 << random.below(5) };

@@ -5,6 +5,7 @@ import { MemoryState } from '../../../test/support/fakes/memory-state.js';
 import { RandomCommands } from '../../../test/support/fakes/random-commands.js';
 import { NEVER } from '../../../test/support/fakes/scheduler.js';
 import { drawSegmentLimits } from '../../../test/support/fakes/segment-limits.js';
+import { seeds } from '../../../test/support/seeds.js';
 import { fromName } from '../../bytes.js';
 import { limits } from '../../limits.js';
 import { encodeCommand, stamp, takesRevision } from '../../mvcc/format/command.js';
@@ -60,7 +61,7 @@ const linesOf = (node: Prefix, name = ''): string[] =>
     ...[...(node.children?.values() ?? [])].flatMap((child) => linesOf(child, name + child.segment)),
   ].sort();
 
-it.each([1, 2, 3, 4, 5, 6, 7, 8])('counts the same by key as by revision (seed %i)', async (seed) => {
+it.each(seeds(8))('counts the same by key as by revision (seed %i)', async (seed) => {
   const isSequenced = seed % 2 === 0;
   drawSegmentLimits(seed);
   const store = await open(isSequenced);

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { KVService, PutRequest, RangeRequest, TxnRequest } from '../../../proto/gen/rpc.js';
 import { CallerKind, TrafficRequest, TrafficResponse, type UsageViewer } from '../../../proto/gen/usage.js';
+import { ALL_SEEDS, seeds } from '../../../test/support/seeds.js';
 import { fromName, toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
 import { CallRecord } from '../../rpc/call-record.js';
@@ -108,7 +109,7 @@ describe('the traffic of a member', () => {
 
   it('estimates without bias, and with the standard errors that it states', async () => {
     const deviations: number[] = [];
-    for (let seed = 1; seed <= 10; seed++) {
+    for (const seed of seeds(10)) {
       const [scene, random] = [new Scene(seed), new SimRandom(seed)];
       const truth = Array.from({ length: 10 }, () => ({ reads: 0, load: 0 }));
       for (let i = 0; i < 30_000; i++, scene.nowMs += 1) {
@@ -126,6 +127,7 @@ describe('the traffic of a member', () => {
         expect(counts.loadError / load).toBeLessThan(1.1 / Math.sqrt(share * 6 * limits.trafficSamples));
       }
     }
+    if (!ALL_SEEDS) return;
     const mean = (values: number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length;
     expect(deviations).toHaveLength(200);
     expect(Math.abs(mean(deviations))).toBeLessThan(0.25);

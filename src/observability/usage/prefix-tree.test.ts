@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { StoredOrder } from '../../../proto/gen/usage.js';
 import { EMPTY } from '../../../proto/wire.js';
+import { seeds } from '../../../test/support/seeds.js';
 import { fromName, toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
 import { type Prefix, PrefixTree } from './prefix-tree.js';
@@ -73,7 +74,7 @@ describe('a prefix tree', () => {
     expect(longest).toBe(limits.usageDepthMax * limits.usageSegmentBytesMax);
   });
 
-  it.each([1, 2, 3, 4, 5, 6])('stays within its stated bounds of the exact sizes (seed %i)', (seed) => {
+  it.each(seeds(6))('stays within its stated bounds of the exact sizes (seed %i)', (seed) => {
     const random = new SimRandom(seed);
     const skewed = (bound: number): number => Math.floor(bound * random.float() ** 4);
     const kept = 16;

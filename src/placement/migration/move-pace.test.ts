@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { seeded } from '../../../test/support/fakes/scheduler.js';
+import { seeds } from '../../../test/support/seeds.js';
 import { limits } from '../../limits.js';
 import { MovePace } from './move-pace.js';
 
@@ -23,7 +24,7 @@ interface Page {
 }
 
 const LAN: Model = { writeMs: 2, keyMs: 0.03, bytesPerMs: 100_000, keyBytes: 200 };
-const SEEDS = Array.from({ length: 50 }, (_, seed) => seed + 1);
+const SEEDS = seeds(50);
 
 /** Durations vary by a fifth, and one in twenty is five times as long. */
 function run(pace: MovePace, model: Model, count: number, seed = 1): Page[] {

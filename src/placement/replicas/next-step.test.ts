@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
+import { seeds } from '../../../test/support/seeds.js';
 import { changeConf, encodeConfChange, isJoint } from '../../raft/conf-change.js';
 import type { ConfState, NodeId } from '../../raft/raft-types.js';
 import { checkStep, nextStep, type Step } from './reconfigurer.js';
@@ -87,12 +88,9 @@ describe('the next step', () => {
     expect(shown(nextStep(all, { voters: set([1n, 2n]), learners: set([]) }))).toBe('leaveJoint');
   });
 
-  it.each([1, 2, 3, 4, 5, 6, 7, 8].map((n) => n * 100))(
-    'leads from any configuration to any other and keeps a reachable quorum (from seed %i)',
-    (first) => {
-      for (let seed = first; seed < first + 100; seed++) walk(new SimRandom(seed));
-    },
-  );
+  it('leads from any configuration to any other and keeps a reachable quorum', () => {
+    for (const seed of seeds(800, { first: 100 })) walk(new SimRandom(seed));
+  });
 });
 
 describe('a step', () => {

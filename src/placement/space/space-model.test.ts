@@ -2,13 +2,13 @@
 
 import { expect, it } from 'vitest';
 import { Dice } from '../../../jepsen-lite/search/model/profile.js';
+import { seeds } from '../../../test/support/seeds.js';
 import { NO_CONF } from '../../raft/conf-change.js';
 import { nextPlacement, type PlannerView, replicasMin } from '../replicas/planner.js';
 import { firstPlacement } from './first-placement.js';
 import { nextRelief } from './relief.js';
 import { checkRemovalFits, shortfallsOf } from './shortfalls.js';
 
-const SEEDS = Number(process.env['SEEDS'] ?? 40);
 /** A removal that left no running quorum (636, 925), and a target that could never be reached (909, 1500). */
 const PAST_FAILURES = [636, 925, 909, 1500];
 const ROUNDS_MAX = 300;
@@ -151,9 +151,7 @@ class Model {
   }
 }
 
-const seeds = [...PAST_FAILURES, ...Array.from({ length: SEEDS }, (_, i) => i + 1)];
-
-it.each(seeds)('no copy takes the space of clients: seed %i', (seed) => {
+it.each(seeds(40, { regressions: PAST_FAILURES }))('no copy takes the space of clients: seed %i', (seed) => {
   const dice = new Dice(seed);
   const model = new Model(dice);
   for (let event = 0; event < 10; event++) {

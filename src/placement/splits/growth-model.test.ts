@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { Dice } from '../../../jepsen-lite/search/model/profile.js';
 import { GrowthModel, LEADER_WRITES, QUOTA } from '../../../test/support/fakes/growth-model.js';
+import { seeds } from '../../../test/support/seeds.js';
 
-const SEEDS = Number(process.env['HEXKEEP_GROWTH_SEEDS'] ?? 25);
 const SLOW = { timeout: 200_000 };
 
 /** Adds data until the alarm stays, and returns how many quotas were added. */
@@ -87,7 +87,7 @@ describe('a busy cluster', () => {
   });
 });
 
-it.each(Array.from({ length: SEEDS }, (_, i) => i + 1))('comes to rest and stays there (seed %i)', SLOW, (seed) => {
+it.each(seeds(25))('comes to rest and stays there (seed %i)', SLOW, (seed) => {
   const dice = new Dice(seed);
   const factor = dice.pick([3, 3, 5, 5, 1]);
   const members = (): number => 3 + dice.below(12);

@@ -1,19 +1,19 @@
-// Starts kvd with random settings from fixed seeds. HEXKEEP_FUZZ_SECONDS continues with further seeds for that long, and
-// HEXKEEP_FUZZ_SEED sets the first.
+// Starts kvd with random settings from fixed seeds. HEXKEEP_FUZZ_SECONDS continues with further seeds for that long.
 
 import { expect, it } from 'vitest';
 import { seeded } from '../../support/fakes/scheduler.js';
+import { seeds } from '../../support/seeds.js';
 import { fuzzStart, inFolder, runStart, START_MS_MAX } from './start.js';
 import type { Entries } from './values.js';
 
-const SEEDS = 5;
-const FIRST = Number(process.env['HEXKEEP_FUZZ_SEED'] ?? 100);
+const SEEDS = seeds(5, { first: 100 });
 const LENGTH_MS = 1_000 * Number(process.env['HEXKEEP_FUZZ_SECONDS'] ?? 0);
 
-it('kvd serves, or names the setting that is wrong', { timeout: LENGTH_MS + SEEDS * START_MS_MAX }, async () => {
+it('kvd serves, or names the setting that is wrong', { timeout: LENGTH_MS + SEEDS.length * START_MS_MAX }, async () => {
   const endMs = performance.now() + LENGTH_MS;
-  for (let seed = FIRST; seed < FIRST + SEEDS || performance.now() < endMs; seed++)
-    await expect(fuzzStart(seed), `seed ${seed}`).resolves.toMatch(/serves|waits|refuses/);
+  const check = (seed: number) => expect(fuzzStart(seed), `seed ${seed}`).resolves.toMatch(/serves|waits|refuses/);
+  for (const seed of SEEDS) await check(seed);
+  for (let seed = (SEEDS.at(-1) ?? 0) + 1; performance.now() < endMs; seed++) await check(seed);
 });
 
 it.each<[host: string, settings: Entries, outcome: RegExp]>([

@@ -9,6 +9,7 @@ import { NEWEST_CLUSTER_VERSION } from '../../../src/features.js';
 import { encodeSource } from '../../../src/mvcc/format/standby-commands.js';
 import { CommandKind } from '../../../src/mvcc/state-machine-types.js';
 import { StandbyPhase } from '../../../src/mvcc/tables/standby-table.js';
+import { seeds } from '../../support/seeds.js';
 import { CALL_MS, KEYS, Scene } from './lost-quorum-scene.js';
 
 const LAYOUTS = [
@@ -88,7 +89,7 @@ describe.each(LAYOUTS)('--force-new-cluster with %s', { timeout: 60_000 }, (_, l
   });
 
   it('survives crashes while it runs, and keeps a transaction in flight atomic', async () => {
-    for (let seed = 1; seed <= 4; seed++) {
+    for (const seed of seeds(4)) {
       const scene = await new Scene(seed, layout).fill();
       const { cluster } = scene;
       const lost = cluster.client('lost', { endpoints: ['n2:2379'] });
@@ -97,11 +98,12 @@ describe.each(LAYOUTS)('--force-new-cluster with %s', { timeout: 60_000 }, (_, l
         .do(...KEYS.map((key) => op.put(key, 'second')))
         .commit()
         .catch(() => {});
-      await cluster.world.advance(5 * seed);
+      const delayMs = seed % 4 || 4;
+      await cluster.world.advance(5 * delayMs);
       scene.crashAll();
       lost.close();
       scene.config.forceNewCluster = true;
-      for (let ms = 1; ms < 300; ms = Math.ceil(ms * 1.3) + seed) {
+      for (let ms = 1; ms < 300; ms = Math.ceil(ms * 1.3) + delayMs) {
         void cluster.start('n1');
         await cluster.world.advance(ms);
         cluster.crash('n1');

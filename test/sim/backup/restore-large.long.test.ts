@@ -18,6 +18,7 @@ import { type Client, op } from '../../../src/client/index.js';
 import { readIdentity } from '../../../src/data-directory/member-identity.js';
 import type { NodeServices } from '../../../src/kv/node-services.js';
 import { limits } from '../../../src/limits.js';
+import { seeds } from '../../support/seeds.js';
 import { rescueRuntime } from './rescue-runtime.js';
 
 const QUOTA = 400_000;
@@ -162,7 +163,7 @@ class Scene {
   }
 }
 
-describe.each([1, 2])('with seed %i', { timeout: 240_000 }, (seed) => {
+describe.each(seeds(2))('with seed %i', { timeout: 240_000 }, (seed) => {
   it('a snapshot restores like its source, also without its layout and onto one member', async () => {
     const old = await Scene.filled(seed);
     const [blocks, contents] = [await old.save(), await old.contents()];

@@ -8,6 +8,7 @@ import { GIVEN_TYPES, METHODS } from '../../../jepsen-lite/search/library/carele
 import { runCarelessSeed } from '../../../jepsen-lite/search/library/careless/run.js';
 import { SURFACE } from '../../../jepsen-lite/search/library/careless/surface.js';
 import * as library from '../../../src/client/index.js';
+import { ALL_SEEDS, seeds } from '../../support/seeds.js';
 
 it('the programs are drawn from the current declarations', { timeout: 60_000 }, () => {
   const script = fileURLToPath(new URL('../../../scripts/generate-surface.mjs', import.meta.url));
@@ -30,8 +31,8 @@ it('every argument can be drawn', () => {
   expect(METHODS.flatMap(({ needs }) => [...needs]).filter((type) => !canDraw(type))).toEqual([]);
 });
 
-it.each([3, 11, 12])('the store agrees with what the programs of seed %i were told', async (seed) => {
+it.each(seeds([3, 11, 12]))('the store agrees with what the programs of seed %i were told', async (seed) => {
   const { operations, anomalies } = await runCarelessSeed(seed);
   expect(anomalies).toEqual([]);
-  expect(operations).toBeGreaterThan(300);
+  if (ALL_SEEDS) expect(operations).toBeGreaterThan(300);
 });

@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { METHODS } from '../../../jepsen-lite/search/library/careless/methods.js';
 import { runCarelessSeed } from '../../../jepsen-lite/search/library/careless/run.js';
 import { runSeed, THEMES, type Theme } from '../../../jepsen-lite/search/library/run.js';
+import { ALL_SEEDS, seeds } from '../../support/seeds.js';
 
 const STEPS = 100;
 
@@ -29,7 +30,7 @@ it('long-lived objects are current or say that they are not', async () => {
   expect(operations).toBeGreaterThan(80);
 });
 
-it.each([1, 2, 3, 4, 5, 6])('good and bad deploys leave no resource unserved (seed %i)', async (seed) => {
+it.each(seeds(6))('good and bad deploys leave no resource unserved (seed %i)', async (seed) => {
   const plan = { themes: [], members: 1, partitions: 1, hasFaults: false, checksDeploys: true, steps: 0 };
   const { operations, anomalies } = await runSeed(seed, undefined, plan);
   expect(anomalies).toEqual([]);
@@ -47,12 +48,13 @@ it('careless programs call nine methods in ten within 60 seeds, and find no anom
   timeout: 300_000,
 }, async () => {
   const uncalled = new Set(METHODS);
-  for (let seed = 1; seed <= 60; seed++) {
+  for (const seed of seeds(60)) {
     const { anomalies, calls } = await runCarelessSeed(seed);
     expect(anomalies, `seed ${seed}`).toEqual([]);
     for (const { method } of calls) uncalled.delete(method);
   }
-  expect(uncalled.size, [...uncalled].map(({ label }) => label).join(', ')).toBeLessThan(METHODS.length / 10);
+  if (ALL_SEEDS)
+    expect(uncalled.size, [...uncalled].map(({ label }) => label).join(', ')).toBeLessThan(METHODS.length / 10);
 });
 
 it('a careless seed repeats exactly', async () => {

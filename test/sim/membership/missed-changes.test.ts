@@ -1,6 +1,7 @@
 // A member whose table is out of date, because it was down while the membership changed.
 
 import { describe, expect, it, vi } from 'vitest';
+import { seeds } from '../../support/seeds.js';
 import { Scene } from './membership-scene.js';
 
 const JOIN_MS = 30_000;
@@ -82,7 +83,7 @@ it('dials the new address of a member that moves after an outage', async () => {
   );
 });
 
-const SEEDS = Array.from({ length: 20 }, (_, i) => i + 1);
+const SEEDS = seeds(20);
 
 it.each(SEEDS)('connects all members after random replacements, moves and outages (seed %i)', async (seed) => {
   const { scene, cluster, replace, rejoin, outage } = await started(

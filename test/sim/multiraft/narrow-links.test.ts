@@ -6,11 +6,12 @@ import { allLinks, shapeLinks } from '../../../jepsen-lite/nemesis/partial.js';
 import { Dice } from '../../../jepsen-lite/search/model/profile.js';
 import { Stage } from '../../../jepsen-lite/search/network/stage.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { seeds } from '../../support/seeds.js';
 
 const BYTES_PER_SECOND = 400_000;
 const BACKLOG_MS = 2_000;
 
-it.each([1, 2, 3, 4])('a put at a follower waits for the backlog only once (seed %i)', async (seed) => {
+it.each(seeds(4))('a put at a follower waits for the backlog only once (seed %i)', async (seed) => {
   const cluster = new SimCluster(seed, 3);
   const { world } = cluster;
   await cluster.startAll();

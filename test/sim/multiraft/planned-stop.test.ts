@@ -1,6 +1,7 @@
 // A leader's planned stop, while a follower has a fault or another transfer is in progress.
 
 import { expect, it } from 'vitest';
+import { seeds } from '../../support/seeds.js';
 import { Scenario } from '../divergence/scenario.js';
 
 /** Much less than an election timeout. */
@@ -45,7 +46,7 @@ it('passes over a member with a CORRUPT alarm that has connected again', async (
 });
 
 // The targets of both transfers campaign, and the seed decides which of them wins.
-it.each([1, 2, 3, 4])('is not delayed by a transfer that has just begun: seed %i', async (seed) => {
+it.each(seeds(4))('is not delayed by a transfer that has just begun: seed %i', async (seed) => {
   const { cluster, idOf, leader, followers } = await start(seed);
   const { system } = cluster.servicesOf(leader).router;
   system.transferLeadership(idOf(followers[1])).catch(() => {});

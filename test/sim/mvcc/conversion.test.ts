@@ -19,6 +19,7 @@ import { NEWEST_CLUSTER_VERSION as NEWEST, OLDEST_CLUSTER_VERSION as OLDEST } fr
 import { convertToRecords, hasRecords, hasSegments } from '../../../src/mvcc/compat/conversion.js';
 import { openStateStore } from '../../../src/storage/shared-state.js';
 import { writeOldDirectory } from '../../support/fakes/old-directory.js';
+import { seeds } from '../../support/seeds.js';
 
 const WAIT_MS = 60_000;
 const KEYS = 12;
@@ -228,7 +229,7 @@ describe('data of release 0.1.0', () => {
     expect(await scene.contents('n2')).toEqual(before);
   });
 
-  it.each([1, 2, 3, 4, 5, 6])('survives power failures at any step of the start (seed %i)', (seed) =>
+  it.each(seeds(6))('survives power failures at any step of the start (seed %i)', (seed) =>
     withLimits(SLOW, async () => {
       const { scene, cluster, before } = await Scene.old(3, { seed, partitions: 1 + (seed % 2) });
       const random = new SimRandom(seed);

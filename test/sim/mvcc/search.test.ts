@@ -2,8 +2,9 @@
 
 import { expect, it } from 'vitest';
 import { runSeed } from '../../../jepsen-lite/search/machine/run.js';
+import { seeds } from '../../support/seeds.js';
 
-it.each(Array.from({ length: 10 }, (_, i) => i + 1))('the state machine matches the model: seed %i', async (seed) => {
+it.each(seeds(10))('the state machine matches the model: seed %i', async (seed) => {
   const { operations, anomalies } = await runSeed(seed, undefined, { steps: 3_000 });
   expect(anomalies).toEqual([]);
   expect(operations).toBeGreaterThan(20);

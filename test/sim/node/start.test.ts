@@ -2,6 +2,7 @@
 
 import { describe, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { seeds } from '../../support/seeds.js';
 
 const SOON_MS = 250;
 
@@ -11,7 +12,7 @@ describe('starting a cluster', () => {
   it.each(shapes)(
     'takes less than an election timeout, on bootstrap and on restart ($nodes nodes, $partitions partitions)',
     async (shape) => {
-      for (let seed = 1; seed <= 5; seed++) {
+      for (const seed of seeds(5)) {
         const cluster = new SimCluster(seed, shape.nodes, { partitions: shape.partitions });
         await cluster.startAll(SOON_MS);
         for (const name of cluster.names) cluster.crash(name);

@@ -3,8 +3,9 @@
 
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { seeds } from '../../support/seeds.js';
 
-it.each([1, 2, 3])('two of three members keep serving every partition (seed %i)', async (seed) => {
+it.each(seeds(3))('two of three members keep serving every partition (seed %i)', async (seed) => {
   const cluster = new SimCluster(seed, 3, { partitions: 8, replicationFactor: 3 });
   const { world } = cluster;
   await cluster.startAll();

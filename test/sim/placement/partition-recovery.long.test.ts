@@ -11,6 +11,7 @@ import { checkpointChange, encodeCheckpoints } from '../../../src/mvcc/format/le
 import { encodeSource } from '../../../src/mvcc/format/standby-commands.js';
 import { CommandKind } from '../../../src/mvcc/state-machine-types.js';
 import { StandbyPhase } from '../../../src/mvcc/tables/standby-table.js';
+import { seeds } from '../../support/seeds.js';
 
 const CALL_MS = 40_000;
 const KEYS = Array.from({ length: 12 }, (_, i) => `k${i}`);
@@ -352,7 +353,7 @@ describe('partition recovery', { timeout: 120_000 }, () => {
     await scene.check();
   });
 
-  it.each([11, 12])('survives load, crashes and returning members (seed %i)', async (seed) => {
+  it.each(seeds([11, 12]))('survives load, crashes and returning members (seed %i)', async (seed) => {
     const scene = await new Scene(seed, seed % 4 === 0 ? GROWING : FIXED).start();
     const { cluster } = scene;
     const { world } = cluster;

@@ -9,6 +9,7 @@ import { Frame } from '../../../proto/gen/peer.js';
 import { op, when } from '../../../src/client/index.js';
 import { HEARTBEAT_ACK_NUMBERS, HEARTBEAT_NUMBERS } from '../../../src/multiraft/transport/wire.js';
 import { sleep } from '../../../src/runtime/sleep.js';
+import { seeds } from '../../support/seeds.js';
 
 const SYSTEM_GROUP = 0;
 const KEYS = ['a/1', 'b/1', 'c/1', 'd/1', 'e/1'];
@@ -48,7 +49,7 @@ const shown = (kvs: readonly KeyValue[]): string[] =>
   kvs.map(({ key, value }) => `${Buffer.from(key)}=${Buffer.from(value)}`);
 
 describe('a cluster whose system group has lost its quorum', () => {
-  it.each([1, 2, 3])('serves reads and keep-alives; writes wait and then resume (seed %i)', async (seed) => {
+  it.each(seeds(3))('serves reads and keep-alives; writes wait and then resume (seed %i)', async (seed) => {
     const cluster = await started(seed);
     const { world, network } = cluster;
     const client = cluster.client('c');
@@ -100,7 +101,7 @@ describe('a cluster whose system group has lost its quorum', () => {
     cluster.closeClients();
   });
 
-  it.each([1, 2, 3])(
+  it.each(seeds(3))(
     'C3: still serves linearizable ranges and read-only transactions across partitions (seed %i)',
     async (seed) => {
       const cluster = await started(seed);

@@ -4,8 +4,9 @@ import { expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import type { Group } from '../../../src/multiraft/replica/group.js';
 import { Health } from '../../../src/server/health.js';
+import { seeds } from '../../support/seeds.js';
 
-it.each([1, 2])('names the partitions that lost their quorum, and stays ready (seed %i)', async (seed) => {
+it.each(seeds(2))('names the partitions that lost their quorum, and stays ready (seed %i)', async (seed) => {
   const cluster = new SimCluster(seed, 5, { partitions: 8, replicationFactor: 3 });
   const { world } = cluster;
   const servicesOf = (name: string) => cluster.node(name)?.services ?? expect.fail(`${name} does not run`);

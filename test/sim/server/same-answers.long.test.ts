@@ -1,7 +1,8 @@
 import { describe } from 'vitest';
+import { seeds } from '../../support/seeds.js';
 import { compareAnswers, NAMES } from './same-answers.js';
 
-const SEEDS = Array.from({ length: Number(process.env['HEXKEEP_ANSWER_SEEDS'] ?? 1) }, (_, i) => i + 1);
+const SEEDS = seeds(1);
 
 describe.each(SEEDS)('members with and without a replica (seed %i)', (seed) => {
   describe('of the only partition', () => compareAnswers(seed, 1, NAMES));

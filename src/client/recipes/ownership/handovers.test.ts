@@ -4,6 +4,7 @@
 import { expect, it } from 'vitest';
 import { SimRandom } from '../../../../jepsen-lite/runtime/random.js';
 import type { KeyValue } from '../../../../proto/gen/kv.js';
+import { ALL_SEEDS, seeds } from '../../../../test/support/seeds.js';
 import type { CacheChange } from '../../watch/near-cache.js';
 import { ROUND_MS_MAX } from './handovers.js';
 import { Layout } from './layout.js';
@@ -153,7 +154,7 @@ function disturb(group: Group, random: SimRandom, step: number): void {
 
 it('keeps the source of a move until its target is ready, and calls off moves that should not complete', () => {
   let moving = 0;
-  for (let seed = 1; seed <= SEEDS; seed++) {
+  for (const seed of seeds(SEEDS)) {
     const [group, random] = [new Group(), new SimRandom(seed)];
     for (const id of IDS.slice(random.below(IDS.length))) group.write(layout.resource(id), '');
     for (let step = 1; step <= STEPS; step++, group.nowMs += STEP_MS) {
@@ -164,5 +165,5 @@ it('keeps the source of a move until its target is ready, and calls off moves th
       if (new Set(assignments.map(({ resource }) => resource)).size < assignments.length) moving++;
     }
   }
-  expect(moving).toBeGreaterThan(SEEDS * STEPS * 0.1);
+  if (ALL_SEEDS) expect(moving).toBeGreaterThan(SEEDS * STEPS * 0.1);
 });

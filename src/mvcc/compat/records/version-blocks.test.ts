@@ -9,6 +9,7 @@ import { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from '../../
 import { MemoryState } from '../../../../test/support/fakes/memory-state.js';
 import { Replica } from '../../../../test/support/fakes/replica.js';
 import { packIntoBlocks } from '../../../../test/support/fakes/version-blocks.js';
+import { seeds } from '../../../../test/support/seeds.js';
 import { limits } from '../../../limits.js';
 import { only, Tag } from '../../format/state-records.js';
 import type { MvccStore } from '../../state-machine.js';
@@ -20,7 +21,7 @@ const usual = { ...limits };
 afterEach(() => void Object.assign(limits, usual));
 
 const KEYS = ['a', 'b', 'b\0', 'c'].map((key) => Buffer.from(key));
-const SEEDS = Array.from({ length: Number(process.env['HEXKEEP_MVCC_SEEDS'] ?? 4) }, (_, i) => i + 1);
+const SEEDS = seeds(4);
 const ALL = { ...RangeRequest.empty(), key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 
 const blocksIn = async (state: MemoryState): Promise<number> =>

@@ -7,6 +7,7 @@ import { SimRandom } from '../../../../jepsen-lite/runtime/random.js';
 import { DeleteRangeRequest, PutRequest } from '../../../../proto/gen/rpc.js';
 import { MemoryState } from '../../../../test/support/fakes/memory-state.js';
 import { Replica } from '../../../../test/support/fakes/replica.js';
+import { seeds } from '../../../../test/support/seeds.js';
 import { findKeys } from '../../../backup/rescue/find-keys.js';
 import { SalvagedGroup } from '../../../backup/rescue/salvaged-group.js';
 import type { FramedFiles } from '../../../disk/blocks/framed-files.js';
@@ -79,10 +80,10 @@ async function written(seed: number) {
   };
 }
 
-it.each([1, 2, 3, 4])('damage in compacted changes has no effect (seed %i)', async (seed) => {
+it.each(seeds(4))('damage in compacted changes has no effect (seed %i)', async (seed) => {
   const { random, state, replica, intact, dead, damage, scrub, failures } = await written(seed);
   for (const one of [replica, intact]) await one.compact();
-  for (const value of dead) if (random.below(seed) === 0) damage(value);
+  for (const value of dead) if (random.below(seed % 4 || 4) === 0) damage(value);
   await scrub();
   expect(await contentOf(replica)).toEqual(await contentOf(intact));
   await replica.store.close();
