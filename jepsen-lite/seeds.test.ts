@@ -23,7 +23,7 @@ describe('saved schedules that once failed', () => {
     }
   });
 
-  it.each(kept)('$mutant: $was', { timeout: 60_000 }, async ({ plan, world, seed }) => {
+  it.each(kept)('$mutant: $was', async ({ plan, world, seed }) => {
     const run = async (): Promise<SeedSummary> =>
       world === undefined ? summarize(await runPlan(parsePlan(plan))) : SMALL_WORLDS[world](seed as number);
     expect((await run()).anomalies).toEqual([]);

@@ -19,7 +19,7 @@ const folder = mkdtempSync(join(tmpdir(), 'jepsen-lite-cli-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('sim', () => {
-  it('finds no anomaly, and prints a summary', { timeout: 600_000 }, () => {
+  it('finds no anomaly, and prints a summary', () => {
     const selected = seeds(6);
     const [first = 1, count] = [selected[0], selected.length];
     expect(selected, 'the command takes a range of seeds').toEqual(selected.map((_, i) => first + i));
@@ -90,7 +90,7 @@ describe('usage errors', () => {
   let results: ReturnType<typeof callAll> = [];
   beforeAll(() => {
     results = callAll(mistakes.map(([args]) => args));
-  }, 60_000);
+  });
 
   it.each(mistakes.map(([args, says], i) => ({ args, says, i })))(
     '$args: exits with 2 and explains the error',
@@ -113,7 +113,7 @@ describe('help', () => {
   let results: ReturnType<typeof callAll> = [];
   beforeAll(() => {
     results = callAll(commands.map((name) => [name, '--help']));
-  }, 60_000);
+  });
 
   it.each(commands)('%s has a help text', (name) => {
     const help = results[commands.indexOf(name)];

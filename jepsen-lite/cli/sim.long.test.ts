@@ -10,37 +10,37 @@ const folder = temporaryFolder('sim');
 afterAll(() => removeFolder(folder));
 
 describe('sim', () => {
-  it('finds no anomaly in the Raft core with membership changes', { timeout: 120_000 }, () => {
+  it('finds no anomaly in the Raft core with membership changes', () => {
     const { code, out } = call('sim', '--jobs', '2', '--world', 'core', '--seeds', '200', '--json');
     expect(code, out).toBe(0);
     expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').faults.membership).toBeGreaterThan(130);
   });
 
-  it('finds no anomaly in a group that quiesces and wakes', { timeout: 120_000 }, () => {
+  it('finds no anomaly in a group that quiesces and wakes', () => {
     const { code, out } = sim('--world', 'quiet', '--seeds', '50', '--json');
     expect(code, out).toBe(0);
     expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').seeds).toBe(50);
   });
 
-  it('finds no anomaly in RPCs between nodes', { timeout: 120_000 }, () => {
+  it('finds no anomaly in RPCs between nodes', () => {
     const { code, out } = sim('--world', 'calls', '--seeds', '20', '--json');
     expect(code, out).toBe(0);
     expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').operations.calls.ok).toBeGreaterThan(6_666);
   });
 
-  it('finds no anomaly in routing rule changes', { timeout: 120_000 }, () => {
+  it('finds no anomaly in routing rule changes', () => {
     const { code, out } = sim('--world', 'rules', '--seeds', '7', '--json');
     expect(code, out).toBe(0);
     expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').faults.reroute).toBeGreaterThan(210);
   });
 
-  it('finds no anomaly in replica placement', { timeout: 120_000 }, () => {
+  it('finds no anomaly in replica placement', () => {
     const { code, out } = sim('--world', 'placement', '--seeds', '30', '--json');
     expect(code, out).toBe(0);
     expect(JSON.parse(out.trim().split('\n').at(-1) ?? '').faults.loseMember).toBeGreaterThan(40);
   });
 
-  it('writes the same trace in another process', { timeout: 60_000 }, () => {
+  it('writes the same trace in another process', () => {
     const [one, two] = [join(folder, 'one'), join(folder, 'two')];
     for (const file of [one, two]) {
       expect(call('sim', '--first', '11', '--seeds', '1', '--safety', '2', '--trace', file).code).toBe(0);
@@ -56,7 +56,7 @@ describe('an anomaly', () => {
   const small = ['--nodes', '3', '--partitions', '1', '--features', 'none'];
   const failing = ['--workloads', 'lock-unfenced', '--faults', 'freezeClient', '--safety', '8', ...small];
 
-  it('gives exit code 1, and replay shrinks it and writes a report', { timeout: 300_000 }, () => {
+  it('gives exit code 1, and replay shrinks it and writes a report', () => {
     const found = sim('--seeds', '40', '--stop', ...failing);
     expect(found.code, found.out).toBe(1);
     const seed = /^seed (\d+) failed/m.exec(found.out)?.[1] as string;

@@ -54,7 +54,7 @@ describe('named features', () => {
     expect(() => makePlan(1, { features: ['placement'], profile: 'operations' })).toThrow('with "placement"');
   });
 
-  it('run together without an anomaly', { timeout: 120_000 }, async () => {
+  it('run together without an anomaly', async () => {
     const features = ['jwt', 'encryption', 'backup', 'join', 'clocks'] as const;
     const plan = makePlan(1, { features, nodes: 3, partitions: 2, safetyMs: 2_500 });
     expect(featuresOf(plan)).toEqual(expect.arrayContaining([...features, 'authentication', 'partitions']));

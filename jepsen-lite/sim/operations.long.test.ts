@@ -35,7 +35,7 @@ describe('plans of the operations profile', () => {
   });
 });
 
-describe('a simulated cluster', { timeout: 60_000 }, () => {
+describe('a simulated cluster', () => {
   it('replaces a member that restarted on an empty disk', async () => {
     const { nodes, faults } = await survive('emptyDisk', { defaults: true });
     expect(faults.map(({ kind }) => kind)).toContain(STARTED_ON_EMPTY_DISK);

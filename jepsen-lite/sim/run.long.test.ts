@@ -60,7 +60,7 @@ describe('plans', () => {
 });
 
 describe('a simulated run', () => {
-  it('writes the same trace for the same seed', { timeout: 60_000 }, async () => {
+  it('writes the same trace for the same seed', async () => {
     const traceOf = async (seed: number, partitions: number): Promise<string> => {
       const hash = createHash('sha256');
       let lines = 0;
@@ -79,24 +79,20 @@ describe('a simulated run', () => {
     expect(one).not.toBe(four);
   });
 
-  it.each(WORKLOADS.map((w) => w.name))(
-    'performs the operations of the workload %s',
-    { timeout: 60_000 },
-    async (name) => {
-      const result = await runPlan(makePlan(2, { workloads: [name], faults: ['crash', 'isolate'], nodes: 3 }));
-      expect(summarize(result).anomalies).toEqual([]);
-      const [workload] = result.workloads;
-      const functions = new Map<string, number>();
-      for (const { type, f } of workload?.history ?? []) {
-        if (type === 'ok') functions.set(f, (functions.get(f) ?? 0) + 1);
-      }
-      expect(functions.size).toBeGreaterThan(name === 'append' ? 0 : 1);
-      for (const [f, count] of functions) expect([f, count > 0]).toEqual([f, true]);
-      expect([...functions.values()].reduce((a, b) => a + b, 0)).toBeGreaterThan(50);
-    },
-  );
+  it.each(WORKLOADS.map((w) => w.name))('performs the operations of the workload %s', async (name) => {
+    const result = await runPlan(makePlan(2, { workloads: [name], faults: ['crash', 'isolate'], nodes: 3 }));
+    expect(summarize(result).anomalies).toEqual([]);
+    const [workload] = result.workloads;
+    const functions = new Map<string, number>();
+    for (const { type, f } of workload?.history ?? []) {
+      if (type === 'ok') functions.set(f, (functions.get(f) ?? 0) + 1);
+    }
+    expect(functions.size).toBeGreaterThan(name === 'append' ? 0 : 1);
+    for (const [f, count] of functions) expect([f, count > 0]).toEqual([f, true]);
+    expect([...functions.values()].reduce((a, b) => a + b, 0)).toBeGreaterThan(50);
+  });
 
-  it('restores a continuous backup of a splitting cluster to 20 revisions', { timeout: 60_000 }, async () => {
+  it('restores a continuous backup of a splitting cluster to 20 revisions', async () => {
     const plan = makePlan(2, { workloads: ['restore'], faults: ['crash', 'isolate'], partitions: 4, grows: true });
     const split: Fault = { kind: 'moveSlots', atMs: 500, forMs: 3_000, seed: 1 };
     const result = await runPlan({ ...plan, faults: [...plan.faults, split] });
@@ -105,13 +101,13 @@ describe('a simulated run', () => {
     expect(result.workloads[0]?.verdicts[0]?.stats).toMatchObject({ restores: 20 });
   });
 
-  it('finds no anomaly with encrypted disks', { timeout: 60_000 }, async () => {
+  it('finds no anomaly with encrypted disks', async () => {
     const kinds: readonly FaultKind[] = ['crashAll', 'crashBetweenWrites', 'crashSome'];
     const options = { workloads: ['register', 'past'], faults: kinds, nodes: 3, partitions: 1, safetyMs: 1_500 };
     expect(await problems(makePlan(3, { ...options, encrypted: true }))).toEqual([]);
   });
 
-  it('restarts crashed nodes when the faults are healed', { timeout: 60_000 }, async () => {
+  it('restarts crashed nodes when the faults are healed', async () => {
     const plan = makePlan(1, { workloads: ['register'], nodes: 3, safetyMs: 3_000 });
     const result = await runPlan({
       ...plan,

@@ -40,7 +40,7 @@ describe('shrinking a plan', () => {
     expect(await shrink(makePlan(3, { workloads: ['register'], safetyMs: 2_000 }))).toBeUndefined();
   });
 
-  it('keeps only the faults that matter', { timeout: 120_000 }, async () => {
+  it('keeps only the faults that matter', async () => {
     // An unfenced lock fails when its holder is paused; other faults may shift the timing. Every remaining fault must
     // be needed.
     const options = { workloads: ['lock-unfenced'], safetyMs: 6_000, nodes: 3, partitions: 1 };

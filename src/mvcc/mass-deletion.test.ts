@@ -175,9 +175,7 @@ function run(store: MvccStore, kind: CommandKind, payload: Uint8Array): Promise<
 }
 
 describe('a mass deletion', () => {
-  it('equals an ordinary one for clients, for readers meanwhile, and after a crash at any flush', {
-    timeout: 120_000,
-  }, async () => {
+  it('equals an ordinary one for clients, for readers meanwhile, and after a crash at any flush', async () => {
     // Every slice is flushed, as it would be if it were large.
     vi.spyOn(WriteBehind.prototype, 'pace').mockImplementation(async function (this: WriteBehind) {
       await this.flushed();

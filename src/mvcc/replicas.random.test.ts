@@ -144,7 +144,7 @@ describe('replicas that crash, lag or receive snapshots converge to the same sta
     ['alone', false],
     ['one of several partitions', true],
   ] as const) {
-    it(name, { timeout: 60_000 }, async () => {
+    it(name, async () => {
       for (const seed of seeds(12)) {
         // For half of the seeds, every range is read from disk.
         (limits as { rangeFastPathKeysMax: number }).rangeFastPathKeysMax = seed % 2 === 0 ? 0 : 1_000;

@@ -78,7 +78,7 @@ async function seen(store: MvccStore, revision: number): Promise<unknown> {
 }
 
 describe('the state at a revision', () => {
-  it('is identical in a restored group, also after further commands', { timeout: 120_000 }, async () => {
+  it('is identical in a restored group, also after further commands', async () => {
     for (const seed of seeds(25)) {
       const random = new SimRandom(seed);
       drawSegmentLimits(seed);

@@ -18,7 +18,7 @@ function explore(
   faults: ConstructorParameters<typeof TestCluster>[2],
   selected: readonly number[] = seeds(50),
 ): void {
-  it(`${name}: ${size} nodes keep every safety property, then agree`, { timeout: 600_000 }, () => {
+  it(`${name}: ${size} nodes keep every safety property, then agree`, () => {
     let committed = 0;
     let reads = 0;
     for (const seed of selected) {

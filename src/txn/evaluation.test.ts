@@ -239,6 +239,5 @@ describe('a cross-partition transaction', () => {
       expect(ranges > 20).toBe(form === 'ranges');
       expect(refusals).toBeGreaterThan(20);
     },
-    60_000,
   );
 });

@@ -11,7 +11,7 @@ it.each([
   ['leader balancing beside a disk that has just become slow', 606834492],
   ['a snapshot through stalls', 18],
   ['a stall that delays a leadership transfer', 407994999],
-])('the cluster stays live during %s (seed %i)', { timeout: 60_000 }, async (_, seed) => {
+])('the cluster stays live during %s (seed %i)', async (_, seed) => {
   const { operations, anomalies } = await runSeed(seed);
   expect(anomalies).toEqual([]);
   expect(operations).toBeGreaterThan(100);

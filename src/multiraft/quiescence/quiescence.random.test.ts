@@ -6,7 +6,7 @@ const SEEDS = 50;
 const STEPS = 400;
 
 function explore(name: string, voters: number, learners: number, faults: QuietFaults): void {
-  it(`${name}: ${voters} voters and ${learners} learners`, { timeout: 300_000 }, () => {
+  it(`${name}: ${voters} voters and ${learners} learners`, () => {
     let quiet = 0;
     let reads = 0;
     for (const seed of seeds(SEEDS)) {

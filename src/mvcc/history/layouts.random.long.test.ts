@@ -244,7 +244,7 @@ class Trial {
 }
 
 describe('segments', () => {
-  it('are the same after a sweep, a conversion and a crash at any write', { timeout: SEEDS * 5_000 }, async () => {
+  it('are the same after a sweep, a conversion and a crash at any write', async () => {
     let crashes = 0;
     for (const seed of seeds(SEEDS)) {
       const random = new SimRandom(seed);

@@ -119,7 +119,7 @@ describe('a prefix tree', () => {
     expect(sizeMax).toBeLessThanOrEqual((4 * limits.usageTreePrefixes) / limits.usageDepthMax);
     expect(names(tree).slice(0, 2)).toEqual(['busy/', 'large']);
     expect(isCrowded(tree.root)).toBe(true);
-  }, 30_000);
+  });
 
   it('groups keys without a separator by their leading bytes', () => {
     const keys = (stem: string, count: number): Version[] =>

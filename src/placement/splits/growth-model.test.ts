@@ -3,8 +3,6 @@ import { Dice } from '../../../jepsen-lite/search/model/profile.js';
 import { GrowthModel, LEADER_WRITES, QUOTA } from '../../../test/support/fakes/growth-model.js';
 import { seeds } from '../../../test/support/seeds.js';
 
-const SLOW = { timeout: 200_000 };
-
 /** Adds data until the alarm stays, and returns how many quotas were added. */
 function fill(model: GrowthModel): number {
   for (let added = 0; ; added += 0.04) {
@@ -19,14 +17,14 @@ describe('the capacity', () => {
   it.each([
     [5, [5, 6, 7, 8, 9, 10, 12]],
     [3, [3, 4, 5, 8, 9]],
-  ])('with %i replicas is nearly that of all members, which never overflow before', SLOW, (factor, sizes) => {
+  ])('with %i replicas is nearly that of all members, which never overflow before', (factor, sizes) => {
     for (const members of sizes) {
       const model = new GrowthModel(members, factor);
       expect(fill(model), `${members} members`).toBeGreaterThan((0.9 * members) / factor);
     }
   });
 
-  it.each([5, 3])('with %i replicas rises with each member that joins a full cluster', SLOW, (factor) => {
+  it.each([5, 3])('with %i replicas rises with each member that joins a full cluster', (factor) => {
     const model = new GrowthModel(factor, factor);
     let quotas = fill(model);
     for (let members = factor + 1; members <= 2 * factor + 2; members++) {
@@ -87,7 +85,7 @@ describe('a busy cluster', () => {
   });
 });
 
-it.each(seeds(25))('comes to rest and stays there (seed %i)', SLOW, (seed) => {
+it.each(seeds(25))('comes to rest and stays there (seed %i)', (seed) => {
   const dice = new Dice(seed);
   const factor = dice.pick([3, 3, 5, 5, 1]);
   const members = (): number => 3 + dice.below(12);

@@ -12,7 +12,7 @@ import { isFenced } from '../../../src/mvcc/format/command-table.js';
 import { KeySet } from '../../../src/mvcc/state/key-set.js';
 import { CommandKind } from '../../../src/mvcc/state-machine-types.js';
 
-it('no request in flight takes effect without permission', { timeout: 120_000 }, async () => {
+it('no request in flight takes effect without permission', async () => {
   const world = new InFlightWorld(6);
   await world.run();
   expect([...world.problems]).toEqual([]);
@@ -22,7 +22,7 @@ it('no request in flight takes effect without permission', { timeout: 120_000 },
 describe.each([
   ['one partition', 1, { partitions: 1 }],
   ['partitions that the serving member has few replicas of', 3, { partitions: 4, replicationFactor: 1 }],
-])('with %s', { timeout: 60_000 }, (_, size, config) => {
+])('with %s', (_, size, config) => {
   const cluster = new SimCluster(5, size, config);
   const wait = <T>(work: Promise<T>): Promise<T> => cluster.world.wait(work, 30_000);
   const groups = () => {
@@ -42,7 +42,7 @@ describe.each([
     await cluster.world.until('the replicas are placed', 120_000, () => cluster.isPlaced);
     bob = cluster.client('bob', { ...as('bob'), endpoints: ['n1:2379'], callTimeoutMs: 20_000 });
     await wait(bob.kv.get('b'));
-  }, 60_000);
+  });
 
   afterAll(() => {
     cluster.closeClients();

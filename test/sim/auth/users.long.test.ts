@@ -6,9 +6,7 @@ import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { as, runUsers, withUsers } from '../../../jepsen-lite/sim/users.js';
 import { ALL_SEEDS, seeds } from '../../support/seeds.js';
 
-it('an isolated or paused member serves no request under revoked permissions', {
-  timeout: 60_000,
-}, async () => {
+it('an isolated or paused member serves no request under revoked permissions', async () => {
   const cluster = new SimCluster(3, 3);
   const { world, network } = cluster;
   const root = await withUsers(cluster);
@@ -48,13 +46,9 @@ it('an isolated or paused member serves no request under revoked permissions', {
   expect(cluster.failures).toEqual([]);
 });
 
-it.each(seeds([1, 3]))(
-  'permissions are enforced while they change under faults: seed %i',
-  { timeout: 120_000 },
-  async (seed) => {
-    const { anomalies, operations } = await runUsers(seed);
-    expect(anomalies).toEqual([]);
-    // Every kind of outcome occurred, so the run exercised the checks.
-    if (ALL_SEEDS) expect(Math.min(...Object.values(operations['users'] ?? { ok: 0 }))).toBeGreaterThan(2);
-  },
-);
+it.each(seeds([1, 3]))('permissions are enforced while they change under faults: seed %i', async (seed) => {
+  const { anomalies, operations } = await runUsers(seed);
+  expect(anomalies).toEqual([]);
+  // Every kind of outcome occurred, so the run exercised the checks.
+  if (ALL_SEEDS) expect(Math.min(...Object.values(operations['users'] ?? { ok: 0 }))).toBeGreaterThan(2);
+});

@@ -19,7 +19,7 @@ const LAYOUTS = [
   ['two encrypted partitions', { partitions: 2, encryption: { keys: async () => [Buffer.alloc(32, 1)] } }],
 ] as const;
 
-describe.each(LAYOUTS)('--force-new-cluster with %s', { timeout: 60_000 }, (_, layout) => {
+describe.each(LAYOUTS)('--force-new-cluster with %s', (_, layout) => {
   it('keeps the data, rejects old members, and forces again only after a start without the flag', async () => {
     const scene = await new Scene(1, layout).fill();
     const { cluster, client } = scene;
@@ -115,7 +115,7 @@ describe.each(LAYOUTS)('--force-new-cluster with %s', { timeout: 60_000 }, (_, l
   });
 });
 
-describe('--force-new-cluster', { timeout: 120_000 }, () => {
+describe('--force-new-cluster', () => {
   it.each(['crash', 'full disk'])('completes after a %s at any write, and leaves no staged state', async (fault) => {
     for (let write = 1, isHit = true; isHit; write++) {
       const scene = await new Scene(2, { partitions: 2 }, 1).fill();
@@ -190,7 +190,7 @@ describe('--force-new-cluster', { timeout: 120_000 }, () => {
   });
 });
 
-describe('a stopped member', { timeout: 60_000 }, () => {
+describe('a stopped member', () => {
   it.each([1, 4])('has every acknowledged write that reached its log, %i partitions', async (partitions) => {
     const scene = await new Scene(5, { partitions }).fill();
     const { cluster } = scene;

@@ -163,7 +163,7 @@ class Scene {
   }
 }
 
-describe.each(seeds(2))('with seed %i', { timeout: 240_000 }, (seed) => {
+describe.each(seeds(2))('with seed %i', (seed) => {
   it('a snapshot restores like its source, also without its layout and onto one member', async () => {
     const old = await Scene.filled(seed);
     const [blocks, contents] = [await old.save(), await old.contents()];

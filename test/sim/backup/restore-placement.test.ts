@@ -54,7 +54,7 @@ async function saved(placedValue = 'old'): Promise<() => SnapshotSource> {
   return () => new SnapshotReader('file', each([file]));
 }
 
-it('a restore keeps the rules, and later values stay in their regions', { timeout: 60_000 }, async () => {
+it('a restore keeps the rules, and later values stay in their regions', async () => {
   const scene = new RegionsScene(['us', 'eu', 'ap'], {}, 2);
   await restoreAll(scene, await saved());
   const client = scene.client('eu');
@@ -74,7 +74,7 @@ it('a restore keeps the rules, and later values stay in their regions', { timeou
 it.each([
   ["the source's regions", ['eu', 'us', 'ap'], undefined, 'n1'],
   ['the given regions', ['us', 'ap', 'eu'], new Map(Object.entries({ n1: 'us', n2: 'ap', n3: 'eu' })), 'n3'],
-])('a restore writes placed values only in %s', { timeout: 60_000 }, async (_, regions, memberRegions, holder) => {
+])('a restore writes placed values only in %s', async (_, regions, memberRegions, holder) => {
   const open = await saved(MARK);
   const scene = new RegionsScene(regions, {}, 5);
   await expect(restoreAll(scene, open, { memberRegions: new Map([['n1', 'ap']]) })).rejects.toThrow(
@@ -87,7 +87,7 @@ it.each([
   expect(scene.close()).toEqual([]);
 });
 
-it('a restore into fixed partitions is refused until it may drop the rules', { timeout: 60_000 }, async () => {
+it('a restore into fixed partitions is refused until it may drop the rules', async () => {
   const open = await saved();
   const scene = new RegionsScene(['eu'], { partitions: 2, grows: false }, 3);
   await expect(restoreAll(scene, open, { partitions: 2 })).rejects.toThrow(

@@ -139,7 +139,6 @@ describe('a cluster restored from a snapshot', () => {
     [1, 0, 3, 0],
   ])(
     'of %i nodes and %i partitions has the same contents with %i nodes and %i partitions',
-    { timeout: 60_000 },
     async (nodes, partitions, newNodes, newPartitions) => {
       const old = await new Scene(7, nodes, partitions).start();
       await old.fill();
@@ -353,9 +352,7 @@ describe('a cluster restored from a snapshot', () => {
     expect(await idOf(first)).toBe(ids[0]);
   });
 
-  it('can use the snapshot of any member, even one without a replica of some partitions', {
-    timeout: 60_000,
-  }, async () => {
+  it('can use the snapshot of any member, even one without a replica of some partitions', async () => {
     const old = await new Scene(17, 5, 8).start();
     await old.fill();
     const { cluster } = old;
@@ -380,7 +377,7 @@ describe('a cluster restored from a snapshot', () => {
     expect((await scene.wait(scene.client.kv.prefix(''))).kvs).toEqual((await old.wait(old.client.kv.prefix(''))).kvs);
   });
 
-  it('keeps users and roles, but not tokens', { timeout: 60_000 }, async () => {
+  it('keeps users and roles, but not tokens', async () => {
     const old = await new Scene(19, 1, 1).start();
     const credentials = { username: 'root', password: 'r00t' };
     const { users, roles } = old.client;
@@ -419,7 +416,7 @@ describe('a cluster restored from a snapshot', () => {
     expect(await prefixes({ routingRules: [] })).toEqual([]);
   });
 
-  it('can have a new root password, with the same hash on every member', { timeout: 60_000 }, async () => {
+  it('can have a new root password, with the same hash on every member', async () => {
     const old = await new Scene(23, 1, 1).start();
     const scene = new Scene(24, 3, 1);
     await expect(scene.restore(await old.save(), { rootPassword: 'new' })).rejects.toThrow('has no user root');

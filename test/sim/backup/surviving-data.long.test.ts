@@ -68,7 +68,7 @@ async function stopAll(scene: Scene): Promise<void> {
 
 const all = (value: string) => new Map(KEYS.map((key) => [key, value]));
 
-describe('the directories of several members', { timeout: 60_000 }, () => {
+describe('the directories of several members', () => {
   async function spread(): Promise<Scene> {
     const scene = await new Scene(6, { partitions: 8 }, 5).fill();
     await scene.cluster.world.until('the replicas are placed', CALL_MS, () => scene.cluster.isPlaced);
@@ -110,7 +110,7 @@ describe('the directories of several members', { timeout: 60_000 }, () => {
   });
 });
 
-describe('a transaction that one participant lacks', { timeout: 60_000 }, () => {
+describe('a transaction that one participant lacks', () => {
   async function lacking(stale: readonly number[]) {
     const scene = await new Scene(1, { partitions: 2 }).fill();
     await stopN3(scene);
@@ -158,7 +158,7 @@ describe('a transaction that one participant lacks', { timeout: 60_000 }, () => 
   });
 });
 
-describe('a key move', { timeout: 120_000 }, () => {
+describe('a key move', () => {
   const merge = (scene: Scene) => scene.client.call(PartitionsService.merge, { from: 2, into: 1 }, 'write');
 
   it('loses no key wherever it was interrupted', () =>

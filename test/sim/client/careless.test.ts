@@ -10,7 +10,7 @@ import { SURFACE } from '../../../jepsen-lite/search/library/careless/surface.js
 import * as library from '../../../src/client/index.js';
 import { ALL_SEEDS, seeds } from '../../support/seeds.js';
 
-it('the programs are drawn from the current declarations', { timeout: 60_000 }, () => {
+it('the programs are drawn from the current declarations', () => {
   const script = fileURLToPath(new URL('../../../scripts/generate-surface.mjs', import.meta.url));
   const { status, stderr } = spawnSync(process.execPath, [script, '--check'], { encoding: 'utf8' });
   expect([status, stderr]).toEqual([0, '']);

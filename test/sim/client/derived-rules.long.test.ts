@@ -64,9 +64,7 @@ async function startLoad(prepare: (client: Client) => Promise<(i: number) => Pro
   };
 }
 
-it('separates pods, events and leases, although the leader crashes between the rule and the splits', {
-  timeout: 120_000,
-}, async () => {
+it('separates pods, events and leases, although the leader crashes between the rule and the splits', async () => {
   await withLimits(LIMITS, async () => {
     const types = ['pods', 'pods', 'pods', 'leases', 'events'];
     const history: { type: string | undefined; revision: number }[] = [];
@@ -126,7 +124,7 @@ it('separates pods, events and leases, although the leader crashes between the r
   });
 });
 
-it('spreads an ownership group, and keeps the keys of each resource together', { timeout: 60_000 }, async () => {
+it('spreads an ownership group, and keeps the keys of each resource together', async () => {
   await withLimits(LIMITS, async () => {
     const ids = Array.from({ length: 12 }, (_, i) => `cell${i}`);
     const owned = new Map<string, OwnedResource>();
@@ -185,7 +183,7 @@ it.each<[string, Parameters<typeof startLoad>[0]]>([
       return (i) => outbox.add(i);
     },
   ],
-])('never spreads the keys of %s', { timeout: 60_000 }, async (_, prepare) => {
+])('never spreads the keys of %s', async (_, prepare) => {
   await withLimits(LIMITS, async () => {
     const load = await startLoad(prepare);
     const { cluster } = load;

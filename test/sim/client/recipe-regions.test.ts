@@ -74,7 +74,7 @@ async function registry({ scene, keys, sleep }: City): Promise<void> {
   expect(await keys.registry.list('api')).toMatchObject([{ info: MARK }]);
 }
 
-it('every recipe works under a rule, and its values stay in the region', { timeout: 120_000 }, async () => {
+it('every recipe works under a rule, and its values stay in the region', async () => {
   const scene = await RegionsScene.start(['eu', 'eu', 'eu', 'us', 'ap']);
   const client = scene.client('eu');
   await scene.wait(client.placement.set(HOME, { regions: ['eu'] }));

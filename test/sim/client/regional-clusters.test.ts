@@ -75,7 +75,7 @@ class Scene extends StandbyScene {
 }
 
 function test(name: string, body: (scene: Scene, eu: RegionalClient, us: RegionalClient) => Promise<void>): void {
-  it(name, { timeout: 120_000 }, async () => {
+  it(name, async () => {
     const scene = new Scene(1);
     await scene.startRegions();
     try {

@@ -44,9 +44,7 @@ it('a seed repeats exactly', async () => {
   expect(traces[1]).toEqual(traces[0]);
 });
 
-it('careless programs call nine methods in ten within 60 seeds, and find no anomaly', {
-  timeout: 300_000,
-}, async () => {
+it('careless programs call nine methods in ten within 60 seeds, and find no anomaly', async () => {
   const uncalled = new Set(METHODS);
   for (const seed of seeds(60)) {
     const { anomalies, calls } = await runCarelessSeed(seed);

@@ -80,7 +80,7 @@ describe('a member with a damaged state', () => {
   it.each([
     ['plain', {}],
     ['encrypted', ENCRYPTED],
-  ])('survives a power failure at every write of its repair (%s)', { timeout: 60_000 }, async (_, config) => {
+  ])('survives a power failure at every write of its repair (%s)', async (_, config) => {
     const cluster = await Scenario.begin({ partitions: 2, ...config });
     const { disk } = cluster.machine('n1');
     const steps = new Set<RepairRecord['step']>();

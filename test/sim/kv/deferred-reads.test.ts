@@ -75,7 +75,7 @@ it.each([
   ['one partition', 3, 1, numberedKey],
   ['a partition of which a member has no replica', 5, 4, numberedKey],
   ['several partitions', 5, 4, spreadKey],
-])('random transactions on %s', { timeout: 120_000 }, async (_, size, partitions, keyOf) => {
+])('random transactions on %s', async (_, size, partitions, keyOf) => {
   const random = new SimRandom(7);
   const shapes = new RequestShapes(random, KEYS, 5, keyOf);
   const requests = Array.from({ length: 60 }, (_, i) => timeless(shapes.txn(1, i % 4 !== 3)));

@@ -254,7 +254,7 @@ async function callCommon(scene: Scene): Promise<void> {
   await scene.call('Maintenance.moveLeader', 'known', { targetID: scene.idOf(cluster.leader) }, cluster.leader);
 }
 
-it('gives every RPC the header revision that it promises', { timeout: 120_000 }, async () => {
+it('gives every RPC the header revision that it promises', async () => {
   const single = new Scene(3, { partitions: 1 });
   await callCommon(single);
   const growing = new Scene(3, { partitions: 0, grows: true });

@@ -27,69 +27,61 @@ async function started(nodes: number): Promise<SimCluster> {
 }
 
 describe('headers of linearizable reads and writes', () => {
-  it.each(PLACES)(
-    'C1, C2: cover a write that another member has acknowledged: %s',
-    { timeout: 60_000 },
-    async (_, nodes) => {
-      const cluster = await started(nodes);
-      const { world, names } = cluster;
-      const clients = names.map((name) => cluster.client(name, { endpoints: [`${name}:2379`] }));
-      const [first] = clients as [Client];
-      const reads: readonly ((client: Client, key: string) => Promise<{ header?: ResponseHeader | undefined }>)[] = [
-        ({ kv }, key) => kv.range(key, `${key}\0`),
-        ({ kv }, key) => kv.txn().if(when.missing(key)).do(op.get(key)).commit(),
-        ({ kv }, key) =>
-          kv
-            .txn()
-            .if(when.version(key, '=', 1_000))
-            .do(op.put(key, ''))
-            .commit(),
-        (client) => client.call(ElectionService.leader, { name: Buffer.from('held') }, 'read'),
-      ];
-      const held = await world.wait(first.lease.grant(600), 5_000);
-      await world.wait(
-        first.call(ElectionService.campaign, { name: Buffer.from('held'), lease: held.id }, 'write'),
-        5_000,
-      );
-      for (const [i, key] of KEYS.entries()) {
-        for (const [j, read] of reads.entries()) {
-          const writer = clients[(i + j) % nodes] as Client;
-          const reader = clients[(i + j + 1 + (i % (nodes - 1))) % nodes] as Client;
-          const written = `${key}/${j}`;
-          const { revision } = await world.wait(writer.kv.put(written, ''), 5_000);
-          // Read immediately, before the revision has been broadcast.
-          const { header } = await world.wait(read(reader, KEYS[(i + 5) % KEYS.length] as string), 5_000);
-          expect(header?.revision).toBeGreaterThanOrEqual(revision);
-          const listed = await world.wait(reader.kv.prefix('', { revision: header?.revision ?? 0 }), 5_000);
-          expect(listed.kvs.map((kv) => Buffer.from(kv.key).toString())).toContain(written);
-        }
+  it.each(PLACES)('C1, C2: cover a write that another member has acknowledged: %s', async (_, nodes) => {
+    const cluster = await started(nodes);
+    const { world, names } = cluster;
+    const clients = names.map((name) => cluster.client(name, { endpoints: [`${name}:2379`] }));
+    const [first] = clients as [Client];
+    const reads: readonly ((client: Client, key: string) => Promise<{ header?: ResponseHeader | undefined }>)[] = [
+      ({ kv }, key) => kv.range(key, `${key}\0`),
+      ({ kv }, key) => kv.txn().if(when.missing(key)).do(op.get(key)).commit(),
+      ({ kv }, key) =>
+        kv
+          .txn()
+          .if(when.version(key, '=', 1_000))
+          .do(op.put(key, ''))
+          .commit(),
+      (client) => client.call(ElectionService.leader, { name: Buffer.from('held') }, 'read'),
+    ];
+    const held = await world.wait(first.lease.grant(600), 5_000);
+    await world.wait(
+      first.call(ElectionService.campaign, { name: Buffer.from('held'), lease: held.id }, 'write'),
+      5_000,
+    );
+    for (const [i, key] of KEYS.entries()) {
+      for (const [j, read] of reads.entries()) {
+        const writer = clients[(i + j) % nodes] as Client;
+        const reader = clients[(i + j + 1 + (i % (nodes - 1))) % nodes] as Client;
+        const written = `${key}/${j}`;
+        const { revision } = await world.wait(writer.kv.put(written, ''), 5_000);
+        // Read immediately, before the revision has been broadcast.
+        const { header } = await world.wait(read(reader, KEYS[(i + 5) % KEYS.length] as string), 5_000);
+        expect(header?.revision).toBeGreaterThanOrEqual(revision);
+        const listed = await world.wait(reader.kv.prefix('', { revision: header?.revision ?? 0 }), 5_000);
+        expect(listed.kvs.map((kv) => Buffer.from(kv.key).toString())).toContain(written);
       }
-      cluster.closeClients();
-    },
-  );
+    }
+    cluster.closeClients();
+  });
 
-  it.each(PLACES)(
-    'C2: of a revocation have a revision at which the keys are deleted: %s',
-    { timeout: 60_000 },
-    async (_, nodes) => {
-      const cluster = await started(nodes);
-      const { world, names } = cluster;
-      const clients = names.map((name) => cluster.client(name, { endpoints: [`${name}:2379`] }));
-      for (const [i, key] of KEYS.entries()) {
-        const client = clients[i % nodes] as Client;
-        const { id } = await world.wait(client.lease.grant(600), 5_000);
-        // Alternate between keys in one partition, which revokes the lease alone, and in several, which revoke it
-        // together.
-        for (const name of [key, KEYS[0] as string].slice(0, 1 + (i % 2))) {
-          await world.wait(client.kv.put(name, '', { lease: id }), 5_000);
-        }
-        const { header } = await world.wait(client.call(LeaseService.leaseRevoke, { ID: id }, 'write'), 5_000);
-        const listed = await world.wait(client.kv.prefix('', { revision: header?.revision ?? 0 }), 5_000);
-        expect(listed.kvs.map((kv) => Buffer.from(kv.key).toString())).toEqual([]);
+  it.each(PLACES)('C2: of a revocation have a revision at which the keys are deleted: %s', async (_, nodes) => {
+    const cluster = await started(nodes);
+    const { world, names } = cluster;
+    const clients = names.map((name) => cluster.client(name, { endpoints: [`${name}:2379`] }));
+    for (const [i, key] of KEYS.entries()) {
+      const client = clients[i % nodes] as Client;
+      const { id } = await world.wait(client.lease.grant(600), 5_000);
+      // Alternate between keys in one partition, which revokes the lease alone, and in several, which revoke it
+      // together.
+      for (const name of [key, KEYS[0] as string].slice(0, 1 + (i % 2))) {
+        await world.wait(client.kv.put(name, '', { lease: id }), 5_000);
       }
-      cluster.closeClients();
-    },
-  );
+      const { header } = await world.wait(client.call(LeaseService.leaseRevoke, { ID: id }, 'write'), 5_000);
+      const listed = await world.wait(client.kv.prefix('', { revision: header?.revision ?? 0 }), 5_000);
+      expect(listed.kvs.map((kv) => Buffer.from(kv.key).toString())).toEqual([]);
+    }
+    cluster.closeClients();
+  });
 
   it('of a revocation in a single partition name the revision of its deletion, also while others write', async () => {
     const cluster = new SimCluster(1, 1, { partitions: 0, grows: true });
@@ -145,7 +137,7 @@ describe('headers of linearizable reads and writes', () => {
     cluster.closeClients();
   });
 
-  it.each(PLACES)('never decrease on one member: %s', { timeout: 60_000 }, async (_, nodes) => {
+  it.each(PLACES)('never decrease on one member: %s', async (_, nodes) => {
     const cluster = await started(nodes);
     const { world, names } = cluster;
     const random = world.randomOf('headers');

@@ -80,6 +80,5 @@ async function separate(): Promise<void> {
 }
 
 // The partitions may share members here, because three separate sets of five would make the test slow.
-it('separates pods, leases and events, and every watch keeps up', { timeout: 180_000 }, () =>
-  withLimits({ partitionSplitReplicasPerMemberMax: 3 }, separate),
-);
+it('separates pods, leases and events, and every watch keeps up', () =>
+  withLimits({ partitionSplitReplicasPerMemberMax: 3 }, separate));

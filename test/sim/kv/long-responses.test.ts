@@ -71,7 +71,7 @@ async function changeLeader(): Promise<void> {
   await world.wait(groupAt(leader).transferLeadership(to), 5_000);
 }
 
-it('a range returns only the requested keys', { timeout: 60_000 }, async () => {
+it('a range returns only the requested keys', async () => {
   const { world } = cluster;
   for (const part of ['x', 'y']) await write(part, 'z'.repeat(50));
   const held = holdTwo(PeerMethod.readRange, (body) => ReadRange.decode(body).cursor);
@@ -88,7 +88,7 @@ it('a range returns only the requested keys', { timeout: 60_000 }, async () => {
   }
 });
 
-it('a backup holds a single revision, and continues on the member where it started', { timeout: 60_000 }, async () => {
+it('a backup holds a single revision, and continues on the member where it started', async () => {
   const { world } = cluster;
   const save = async () => {
     const values = new Set<string>();

@@ -7,7 +7,6 @@ import { errors } from '../../../src/errors.js';
 import { leaseIdIn } from '../../../src/mvcc/tables/lease-ranges.js';
 import { sleep } from '../../../src/runtime/sleep.js';
 
-const SLOW = { timeout: 120_000 };
 const TTL = 600;
 
 const activeRanges = ({ table }: SplittingCluster) => table.leaseRanges.filter(({ active }) => active);
@@ -25,7 +24,7 @@ async function grant(splitting: SplittingCluster, count: number, name = 'n1'): P
 
 const homeOf = (splitting: SplittingCluster, id: bigint): number => splitting.services().router.forLease(id).id;
 
-it('spreads new leases, keeps old ones, and gives none to a merged partition', SLOW, () =>
+it('spreads new leases, keeps old ones, and gives none to a merged partition', () =>
   withLimits({ partitionsGrownMax: 3 }, async () => {
     const splitting = await SplittingCluster.start(3);
     const old = await grant(splitting, 10);
@@ -53,10 +52,9 @@ it('spreads new leases, keeps old ones, and gives none to a merged partition', S
     expect((await splitting.wait(kv.prefix('k'))).count).toBe(KEYS.length - 10);
     splitting.cluster.closeClients();
     expect(splitting.cluster.failures).toEqual([]);
-  }),
-);
+  }));
 
-it('never assigns a range in which a lease exists', SLOW, () =>
+it('never assigns a range in which a lease exists', () =>
   withLimits({ partitionsGrownMax: 2 }, async () => {
     const first = await SplittingCluster.start(3);
     await split(first, 2);
@@ -70,10 +68,9 @@ it('never assigns a range in which a lease exists', SLOW, () =>
     expect(splitting.table.leaseRanges.map(({ prefix }) => prefix === usual)).toEqual([false]);
     expect(await splitting.wait(lessor.keepAlive(id))).toBe(TTL);
     splitting.cluster.closeClients();
-  }),
-);
+  }));
 
-it('grants and renews leases while the first partition has no quorum', SLOW, () =>
+it('grants and renews leases while the first partition has no quorum', () =>
   withLimits({ partitionsGrownMax: 2 }, async () => {
     const splitting = await SplittingCluster.start(5);
     await split(splitting, 2);
@@ -86,13 +83,12 @@ it('grants and renews leases while the first partition has no quorum', SLOW, () 
     const { lessor } = splitting.services();
     expect(await splitting.wait(Promise.all(ids.map((id) => lessor.keepAlive(id))))).toEqual(ids.map(() => TTL));
     splitting.cluster.closeClients();
-  }),
-);
+  }));
 
 it.each([
   ['with', ['n1', 'n2', 'n4']],
   ['without', ['n1', 'n2', 'n3']],
-])('a member %s a replica of the first partition waits until it knows the range', SLOW, (_, voters) =>
+])('a member %s a replica of the first partition waits until it knows the range', (_, voters) =>
   withLimits({ partitionsGrownMax: 2 }, async () => {
     const splitting = await SplittingCluster.start(4);
     await split(splitting, 2);
@@ -127,7 +123,7 @@ it.each([
   }),
 );
 
-it('a partition whose leader does not know the range keeps the keys of its leases', SLOW, () =>
+it('a partition whose leader does not know the range keeps the keys of its leases', () =>
   withLimits({ partitionsGrownMax: 3, leaseStubCheckIntervalMs: 200 }, async () => {
     const splitting = await SplittingCluster.start(3);
     await split(splitting, 2);
@@ -142,5 +138,4 @@ it('a partition whose leader does not know the range keeps the keys of its lease
     await splitting.cluster.world.advance(2_000);
     expect((await splitting.wait(kv.prefix('k'))).count).toBe(KEYS.length);
     splitting.cluster.closeClients();
-  }),
-);
+  }));

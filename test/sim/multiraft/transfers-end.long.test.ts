@@ -17,7 +17,7 @@ const SETTLE_MS = 50_000;
 /** Longer than a first probation, whose end could start the next round of transfers. */
 const REST_MS = 40_000;
 
-it.each(seeds(8))('transfers end while the faults last: seed %i', { timeout: 120_000 }, async (seed) => {
+it.each(seeds(8))('transfers end while the faults last: seed %i', async (seed) => {
   const random = new SimRandom(seed);
   const pick = <T>(from: readonly T[]): T => from[random.below(from.length)] as T;
   const cluster = new SimCluster(seed, pick([3, 5]), CONFIGS[seed % CONFIGS.length]);

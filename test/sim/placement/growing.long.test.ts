@@ -37,7 +37,7 @@ async function limitsOf(cluster: SimCluster): Promise<string[]> {
   );
 }
 
-it('splits under load and merges again, without affecting clients', { timeout: 120_000 }, async () => {
+it('splits under load and merges again, without affecting clients', async () => {
   await withLimits({ partitionsGrownMax: 3, partitionSplitWrites: 10, growthSamplesToMerge: 6 }, async () => {
     const cluster = new SimCluster(1, 6, { partitions: 0, grows: true, replicationFactor: 3 });
     await cluster.startAll();
@@ -97,7 +97,7 @@ it('splits under load and merges again, without affecting clients', { timeout: 1
   });
 });
 
-it.each([4, 6])('accepts writes again after a full cluster has grown to %i members', { timeout: 120_000 }, (size) =>
+it.each([4, 6])('accepts writes again after a full cluster has grown to %i members', (size) =>
   withLimits({ partitionsGrownMax: 4, growthSampleMs: 500 }, async () => {
     const config = {
       partitions: 0,

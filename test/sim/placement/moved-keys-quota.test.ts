@@ -8,7 +8,6 @@ import type { Client } from '../../../src/client/index.js';
 import { errors } from '../../../src/errors.js';
 import { countedBytes } from '../../../src/mvcc/eval/request-checks.js';
 
-const SLOW = { timeout: 60_000 };
 const QUOTA_BYTES = 200_000;
 /** A version that has moved in also stores its original revision. */
 const MOVED_IN_BYTES = 9;
@@ -45,7 +44,7 @@ async function compact(revision: number): Promise<void> {
   await scene.cluster.world.advance(2_000);
 }
 
-it('splits and merges during NOSPACE, counts each key once, and keeps the history', SLOW, async () => {
+it('splits and merges during NOSPACE, counts each key once, and keeps the history', async () => {
   await start(19);
   await expect(put(19)).rejects.toThrow(errors.noSpace().message);
   const { kvs } = await scene.wait(client.kv.prefix(''));
@@ -65,7 +64,7 @@ it('splits and merges during NOSPACE, counts each key once, and keeps the histor
   expect(watched).toEqual(kvs.toSorted((a, b) => a.modRevision - b.modRevision));
 });
 
-it('keeps the count through a restart, and through compactions within the move', SLOW, async () => {
+it('keeps the count through a restart, and through compactions within the move', async () => {
   await start(18);
   await move(1, 2);
   const last = storeOf(1).revision;
@@ -84,7 +83,7 @@ it('keeps the count through a restart, and through compactions within the move',
   expect(storeOf(1).movedBytes).toBeLessThan(3_000);
 });
 
-it('counts the copies beyond twice the quota', SLOW, async () => {
+it('counts the copies beyond twice the quota', async () => {
   await start(17);
   await move(1, 2, true);
   await move(2, 1, true);
@@ -95,7 +94,7 @@ it('counts the copies beyond twice the quota', SLOW, async () => {
   await expect(put(18)).rejects.toThrow(errors.noSpace().message);
 });
 
-it('neither starts nor continues a move while the disk of a member is full', SLOW, async () => {
+it('neither starts nor continues a move while the disk of a member is full', async () => {
   await start(18);
   const { cluster } = scene;
   await scene.lead(SYSTEM_GROUP, 'n1');

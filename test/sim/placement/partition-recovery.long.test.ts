@@ -124,7 +124,7 @@ class Scene {
   }
 }
 
-describe('partition recovery', { timeout: 120_000 }, () => {
+describe('partition recovery', () => {
   it('F8: clears lease checkpoints, because the lost entries may have done so', async () => {
     const scene = await new Scene(1, GROWING).start();
     const { lessor, router } = scene.services(scene.kept[0]);

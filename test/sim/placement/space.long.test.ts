@@ -6,8 +6,6 @@ import { ClusterService } from '../../../proto/gen/rpc.js';
 import { errors } from '../../../src/errors.js';
 import { QUOTA_BYTES, SpaceCluster } from '../../support/harness/space-cluster.js';
 
-const SLOW = { timeout: 180_000 };
-
 let scene: SpaceCluster;
 afterEach(() => scene.close());
 
@@ -20,7 +18,7 @@ async function startSix(percent: number): Promise<void> {
   for (const partition of [1, 2]) await scene.write(percent, 0, scene.prefixIn(partition));
 }
 
-it('seven members in three zones hold 1.4 quotas, and lose a member or a zone', SLOW, async () => {
+it('seven members in three zones hold 1.4 quotas, and lose a member or a zone', async () => {
   scene = await new SpaceCluster(7, { replicationFactor: 3 }, 3).start();
   await scene.write(140, 700);
   expect(await scene.finding('repair-space')).toMatch(/loss of any of zone z0, zone z1 and zone z2\./);
@@ -46,7 +44,7 @@ it('seven members in three zones hold 1.4 quotas, and lose a member or a zone', 
   }
 });
 
-it('a repair that would fill a member to 96% waits, until a quota is raised as the doctor says', SLOW, async () => {
+it('a repair that would fill a member to 96% waits, until a quota is raised as the doctor says', async () => {
   await startSix(48);
   await scene.stop('n6');
   expect([scene.replicas, scene.fullest]).toEqual([[2, 3], 48]);
@@ -59,7 +57,7 @@ it('a repair that would fill a member to 96% waits, until a quota is raised as t
   expect([scene.replicas, await scene.finding('replica-space')]).toEqual([[3, 3], undefined]);
 });
 
-it('undoes a repair that the data outgrows, and completes it when the member returns', SLOW, async () => {
+it('undoes a repair that the data outgrows, and completes it when the member returns', async () => {
   await startSix(35);
   await scene.stop('n6');
   expect([scene.replicas, scene.fullest]).toEqual([[3, 3], 70]);
@@ -69,7 +67,7 @@ it('undoes a repair that the data outgrows, and completes it when the member ret
   expect(scene.replicas).toEqual([3, 3]);
 });
 
-it.each(['running', 'dead'])('replaces a %s member whose replica fits nowhere meanwhile', SLOW, async (state) => {
+it.each(['running', 'dead'])('replaces a %s member whose replica fits nowhere meanwhile', async (state) => {
   await startSix(85);
   const { memberId } = scene.services('n6');
   if (state === 'dead') await scene.stop('n6');
@@ -85,7 +83,7 @@ it.each(['running', 'dead'])('replaces a %s member whose replica fits nowhere me
   await scene.write(6);
 });
 
-it('a cluster over its quota grows to five members and replaces one, as etcd does', SLOW, async () => {
+it('a cluster over its quota grows to five members and replaces one, as etcd does', async () => {
   scene = await new SpaceCluster(1).start();
   await scene.write(60);
   scene.cluster.reconfigure({ quotaBytes: QUOTA_BYTES / 2 });
@@ -101,7 +99,7 @@ it('a cluster over its quota grows to five members and replaces one, as etcd doe
   expect(scene.replicas).toEqual([5]);
 });
 
-it('a new member with too small a quota serves without a replica', SLOW, async () => {
+it('a new member with too small a quota serves without a replica', async () => {
   scene = await new SpaceCluster(2).start();
   await scene.write(60);
   scene.settings.set('n3', { quotaBytes: QUOTA_BYTES / 2 });

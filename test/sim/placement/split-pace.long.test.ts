@@ -10,39 +10,35 @@ it.each([
   { name: 'narrow links', shape: { bytesPerSecond: 1_000_000, latencyMs: 5 }, putMsMax: 400, splitMsMax: 12_000 },
   { name: 'long links', shape: { latencyMs: 40 }, putMsMax: 900, splitMsMax: 12_000 },
   { name: 'slow disks', slowness: 100, putMsMax: 900, splitMsMax: 12_000 },
-])(
-  'a split with $name causes no election, ends no session and delays puts only briefly',
-  { timeout: 112_000 },
-  async (one) => {
-    const splitting = await SplittingCluster.start(3);
-    const { cluster } = splitting;
-    const { kv, lease } = cluster.client('writer');
-    const dice = new Dice(1);
-    const value = Buffer.alloc(2_000).map(() => dice.below(256));
-    await splitting.wait(Promise.all(Array.from({ length: 600 }, (_, i) => kv.put(`stored${i}/x`, value))));
-    const session = await splitting.wait(lease.session(2));
-    shapeLinks(cluster, allLinks(cluster), one.shape);
-    for (const name of cluster.names) cluster.machine(name).disk.slowness = one.slowness ?? 1;
-    await splitting.wait(splitting.begin({ slots: { from: 1, to: 2 } }));
-    const elections = (): number =>
-      [0, 1, 2].reduce((sum, id) => sum + splitting.group('n1', id).leadership.term, 0) -
-      splitting.logged.filter((message) => message === 'received a leadership transfer').length;
-    await splitting.until('the first page has moved', () => splitting.table.step > 0);
-    const electionsBefore = elections();
-    let putMsMax = 0;
-    const write = async (): Promise<void> => {
-      for (; splitting.table.pending; await sleep(cluster.world, 20)) {
-        const sentMs = cluster.world.nowMs;
-        await kv.put(KEYS.find((key) => !leavesInSplit(key)) as string, 'new');
-        putMsMax = Math.max(putMsMax, cluster.world.nowMs - sentMs);
-      }
-    };
-    await cluster.world.wait(write(), one.splitMsMax);
-    expect(putMsMax).toBeLessThan(one.putMsMax);
-    expect([elections(), session.alive, cluster.failures]).toEqual([electionsBefore, true, []]);
-    cluster.closeClients();
-  },
-);
+])('a split with $name causes no election, ends no session and delays puts only briefly', async (one) => {
+  const splitting = await SplittingCluster.start(3);
+  const { cluster } = splitting;
+  const { kv, lease } = cluster.client('writer');
+  const dice = new Dice(1);
+  const value = Buffer.alloc(2_000).map(() => dice.below(256));
+  await splitting.wait(Promise.all(Array.from({ length: 600 }, (_, i) => kv.put(`stored${i}/x`, value))));
+  const session = await splitting.wait(lease.session(2));
+  shapeLinks(cluster, allLinks(cluster), one.shape);
+  for (const name of cluster.names) cluster.machine(name).disk.slowness = one.slowness ?? 1;
+  await splitting.wait(splitting.begin({ slots: { from: 1, to: 2 } }));
+  const elections = (): number =>
+    [0, 1, 2].reduce((sum, id) => sum + splitting.group('n1', id).leadership.term, 0) -
+    splitting.logged.filter((message) => message === 'received a leadership transfer').length;
+  await splitting.until('the first page has moved', () => splitting.table.step > 0);
+  const electionsBefore = elections();
+  let putMsMax = 0;
+  const write = async (): Promise<void> => {
+    for (; splitting.table.pending; await sleep(cluster.world, 20)) {
+      const sentMs = cluster.world.nowMs;
+      await kv.put(KEYS.find((key) => !leavesInSplit(key)) as string, 'new');
+      putMsMax = Math.max(putMsMax, cluster.world.nowMs - sentMs);
+    }
+  };
+  await cluster.world.wait(write(), one.splitMsMax);
+  expect(putMsMax).toBeLessThan(one.putMsMax);
+  expect([elections(), session.alive, cluster.failures]).toEqual([electionsBefore, true, []]);
+  cluster.closeClients();
+});
 
 it('a split moves large values at a steady rate while the latency of writes is high and erratic', async () => {
   const splitting = await SplittingCluster.start(3);

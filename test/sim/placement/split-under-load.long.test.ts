@@ -6,7 +6,6 @@ import { withLimits } from '../../../jepsen-lite/sim/tight-limits.js';
 import type { Client } from '../../../src/client/index.js';
 import { sleep } from '../../../src/runtime/sleep.js';
 
-const SLOW = { timeout: 120_000 };
 const [FIRST, LAST] = [KEYS.find(leavesInSplit), KEYS.findLast(leavesInSplit)] as [string, string];
 const STAYING = KEYS.findLast((key) => !leavesInSplit(key)) as string;
 
@@ -41,23 +40,21 @@ const replace =
   ({ kv }) =>
     kv.put(key, Buffer.alloc(bytes), { prevKv: true });
 
-it('finishes during retryable writes of large values, without throttling', SLOW, async () => {
+it('finishes during retryable writes of large values, without throttling', async () => {
   expect(await splitWhile(2, 10, replace(LAST, 50_000))).toBe(false);
 });
 
-it('throttles writes whose idempotency records accumulate faster than the split copies them', SLOW, () =>
+it('throttles writes whose idempotency records accumulate faster than the split copies them', () =>
   withLimits({ idempotencyPageBytes: 1_000 }, async () => {
     expect(await splitWhile(8, 0, replace(LAST, 2_000))).toBe(true);
-  }),
-);
+  }));
 
-it('does not wait for the idempotency records of keys that stay', SLOW, () =>
+it('does not wait for the idempotency records of keys that stay', () =>
   withLimits({ idempotencyPageBytes: 20_000 }, async () => {
     expect(await splitWhile(8, 0, replace(STAYING, 20_000))).toBe(false);
-  }),
-);
+  }));
 
-it('finishes despite a hot key that gets a new lease with every write', SLOW, async () => {
+it('finishes despite a hot key that gets a new lease with every write', async () => {
   const write: Write = async ({ kv, lease }) => kv.put(FIRST, 'alive', { lease: (await lease.grant(60)).id });
   expect(await splitWhile(2, 0, write)).toBe(true);
 });
@@ -73,12 +70,11 @@ const append =
       .commit();
   };
 
-it('overtakes writers that append moving keys ahead of the cursor', SLOW, async () => {
+it('overtakes writers that append moving keys ahead of the cursor', async () => {
   expect(await splitWhile(2, 10, append(LAST))).toBe(true);
 });
 
-it('overtakes writers that append non-moving keys ahead of the cursor, without throttling', SLOW, () =>
+it('overtakes writers that append non-moving keys ahead of the cursor, without throttling', () =>
   withLimits({ movePageScanKeys: 100 }, async () => {
     expect(await splitWhile(1, 20, append(STAYING))).toBe(false);
-  }),
-);
+  }));

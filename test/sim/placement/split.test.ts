@@ -11,7 +11,7 @@ const KEYS = 400;
 const WRITERS = 6;
 
 describe('while a partition is split', () => {
-  it('no write fails, and none waits longer than moving one batch of keys takes', { timeout: 120_000 }, () =>
+  it('no write fails, and none waits longer than moving one batch of keys takes', () =>
     withLimits({ movePageKeys: 20 }, async () => {
       const cluster = new SimCluster(1, 3, { partitions: 3 });
       const { world } = cluster;
@@ -49,6 +49,5 @@ describe('while a partition is split', () => {
       expect(found.kvs).toHaveLength(KEYS);
       expect(Math.min(...done)).toBeGreaterThan(20);
       expect(longestMs).toBeLessThan(100);
-    }),
-  );
+    }));
 });

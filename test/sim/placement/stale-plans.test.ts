@@ -8,9 +8,7 @@ import { KVService } from '../../../proto/gen/rpc.js';
 import { SYSTEM_GROUP } from '../../../proto/slots.js';
 import { op, when } from '../../../src/client/index.js';
 
-const SLOW = { timeout: 120_000 };
-
-it('a split loses no key when the member that began it aborts it in a later term', SLOW, () =>
+it('a split loses no key when the member that began it aborts it in a later term', () =>
   withLimits({ partitionsGrownMax: 3 }, async () => {
     const splitting = await SplittingCluster.start(5);
     const { cluster } = splitting;
@@ -38,10 +36,9 @@ it('a split loses no key when the member that began it aborts it in a later term
     cluster.closeClients();
     expect(KEYS.filter((_, i) => values[i] !== 'acknowledged')).toEqual([]);
     expect(cluster.failures).toEqual([]);
-  }),
-);
+  }));
 
-it("the transaction of etcd's mutex succeeds while its keys move", SLOW, () =>
+it("the transaction of etcd's mutex succeeds while its keys move", () =>
   withLimits({ partitionsGrownMax: 2 }, async () => {
     const splitting = await SplittingCluster.start(3);
     const { cluster } = splitting;
@@ -67,10 +64,9 @@ it("the transaction of etcd's mutex succeeds while its keys move", SLOW, () =>
     cluster.closeClients();
     expect(failures).toEqual([]);
     expect(locks).toBeGreaterThan(10);
-  }),
-);
+  }));
 
-it('a writing transaction reads at a revision that another partition acknowledged, and at no later one', SLOW, () =>
+it('a writing transaction reads at a revision that another partition acknowledged, and at no later one', () =>
   withLimits({ partitionsGrownMax: 2 }, async () => {
     const splitting = await SplittingCluster.start(3);
     await splitting.split(1, 2);
@@ -86,5 +82,4 @@ it('a writing transaction reads at a revision that another partition acknowledge
     expect(await readAndPut(revision + 1_000)).toContain('future revision');
     expect(await splitting.wait(client.kv.get(key))).toMatchObject({ version: 2 });
     splitting.cluster.closeClients();
-  }),
-);
+  }));

@@ -47,7 +47,7 @@ async function scene(partitions: number, Sink = WatchClient) {
   };
 }
 
-describe.each([1, 4])('a burst and a compaction with %i partitions', { timeout: 60_000 }, (partitions) => {
+describe.each([1, 4])('a burst and a compaction with %i partitions', (partitions) => {
   it('cancel no watch on a follower that applies both at once', async () => {
     const { cluster, kv, keys, received, isCancelled, burst, acceptResponseEvery } = await scene(partitions);
     const { world, network } = cluster;
@@ -82,7 +82,7 @@ describe.each([1, 4])('a burst and a compaction with %i partitions', { timeout: 
   });
 });
 
-it('a burst keeps no history for a stream that no client has opened', { timeout: 60_000 }, async () => {
+it('a burst keeps no history for a stream that no client has opened', async () => {
   class InnerSink extends WatchClient {
     override readonly client = undefined;
   }

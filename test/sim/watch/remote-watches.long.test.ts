@@ -126,7 +126,7 @@ async function startBusy() {
   return { ...started, seen, load };
 }
 
-it('a busy leader refers a watch to a follower, whose faults delay it only briefly', { timeout: 60_000 }, async () => {
+it('a busy leader refers a watch to a follower, whose faults delay it only briefly', async () => {
   const { cluster, holders, leader, outsider, load } = await startBusy();
   // Writes must not depend on the follower.
   await scene.moveSequencer(cluster.names.find((name) => name !== outsider && !holders.includes(name))!);
@@ -152,7 +152,7 @@ it('a busy leader refers a watch to a follower, whose faults delay it only brief
   }
 });
 
-it('a watch at a follower gets a mass deletion that is compacted at once', { timeout: 60_000 }, async () => {
+it('a watch at a follower gets a mass deletion that is compacted at once', async () => {
   const { cluster, leader, outsider, watch, kv, load } = await startBusy();
   Object.assign(limits, { massDeletionKeys: 10 });
   const keys = Array.from({ length: 50 }, (_, i) => `a/mass/${100 + i}`);

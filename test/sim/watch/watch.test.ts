@@ -20,9 +20,7 @@ const groupsOf = (cluster: SimCluster, name: string) => {
   return [services.router.system, ...services.router.groups];
 };
 
-it('a cross-partition watch misses no event while snapshots replace its member’s replicas', {
-  timeout: 60_000,
-}, async () => {
+it('a cross-partition watch misses no event while snapshots replace its member’s replicas', async () => {
   const cluster = new SimCluster(1, 3, { partitions: 2, snapshotCount: 20, catchUpEntries: 5 });
   const { world, network } = cluster;
   await cluster.startAll();
@@ -60,9 +58,7 @@ it('a cross-partition watch misses no event while snapshots replace its member�
   expect(cluster.failures).toEqual([]);
 });
 
-it('a watch on a member without a replica receives an event for every key of a range deletion', {
-  timeout: 60_000,
-}, async () => {
+it('a watch on a member without a replica receives an event for every key of a range deletion', async () => {
   const cluster = new SimCluster(1, 4, { partitions: 4, replicationFactor: 3 });
   const { world } = cluster;
   await cluster.startAll();

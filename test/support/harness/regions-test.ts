@@ -17,7 +17,7 @@ export function regionsTest(
   body: (scene: RegionsScene) => Promise<void>,
   changed: Parameters<typeof withLimits>[0] = {},
 ): void {
-  it(name, { timeout: 120_000 }, () =>
+  it(name, () =>
     withLimits({ partitionsGrownMax: 4, movePageKeys: 4, ...changed }, async () => {
       const scene = await RegionsScene.start(regions, { replaceAfterMs: REPLACE_AFTER_MS });
       await body(scene);
