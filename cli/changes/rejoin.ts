@@ -1,4 +1,4 @@
-// The steps of `kvctl standby rejoin` (docs/design/failover.md). The cluster stores how far it is, so they can be repeated.
+// The steps of `kvctl standby rejoin` (docs/design/standby.md). The cluster stores how far it is, so they can be repeated.
 
 import type { Event } from '../../proto/gen/kv.js';
 import { AlarmAction, AlarmType, MaintenanceService } from '../../proto/gen/rpc.js';
@@ -10,6 +10,7 @@ import {
   StandbyService,
   type StandbyStatus,
 } from '../../proto/gen/standby.js';
+import { encodeSnapshot, SnapshotFormat } from '../../src/backup/snapshot-file.js';
 import type { Connection } from '../../src/client/connection/connection.js';
 import { isTransient, pause } from '../../src/client/connection/timing.js';
 import { clientErrors, errors, messageOf } from '../../src/errors.js';
@@ -28,8 +29,14 @@ export interface LostChanges {
 }
 
 export interface RejoinOptions {
-  /** Must read all changes and store them durably: the cluster discards them once this resolves. */
-  save(changes: AsyncIterable<LostChanges>, lost: LostRevisions): Promise<void>;
+  /** The client URLs of the cluster to follow. Without them, only a superseded cluster or a standby that lags rejoins. */
+  readonly source?: readonly string[];
+  /** Accepts a source that suggests a confusion of the two clusters. */
+  readonly force?: boolean;
+  /** Must store the whole snapshot file durably: the cluster discards its data once this resolves. */
+  saveSnapshot(file: AsyncIterable<Uint8Array>): Promise<void>;
+  /** Gets the changes that the source seems to lack. Only the snapshot is certain to have them all. */
+  save?(changes: AsyncIterable<LostChanges>, lost: LostRevisions): Promise<void>;
   /** Called once the cluster continues without the caller. */
   onLoading?(): void;
   /** Called for each new reason why the cluster has to try again. */
@@ -42,12 +49,23 @@ export interface Rejoined {
   readonly revision: number;
 }
 
-/** Resolves when the cluster follows its source. Rejects with RpcError, or with the error of `save`. */
+/** Resolves when the cluster follows its source. Rejects with RpcError, or with the error of a save. */
 export async function rejoin(connection: Connection, options: RejoinOptions): Promise<Rejoined> {
-  const { signal = new AbortController().signal } = options;
-  const { lost, isLoading } = await step(connection, {}, signal);
+  const { signal = new AbortController().signal, source = [], force = false } = options;
+  const saveSnapshot = (): Promise<void> =>
+    options.saveSnapshot(encodeSnapshot(sourceOver(connection).base(signal), SnapshotFormat.withMovedKeys));
+  const status = await connection.unary(StandbyService.status, {}, 'read', { signal });
+  // Release 0.4.0 would begin to reload such a standby in the first step. [compat:peer]
+  if (status.state === 'following' && !status.savesBeforeRejoin) {
+    if (source.length > 0) throw sourceUnsupported();
+    if (status.problem === '') return { wasFollowing: true, revision: status.revision };
+    await saveSnapshot();
+  }
+  const { lost, isLoading, sourceUrls } = await step(connection, { sourceUrls: [...source], force }, signal);
+  if (sourceUrls.length < source.length) throw sourceUnsupported();
   if (lost !== undefined) {
-    await options.save(lostChanges(connection, lost, signal), lost);
+    await options.save?.(lostChanges(connection, lost, signal), lost);
+    await saveSnapshot();
     await removeFence(connection, signal);
     await step(connection, { saved: lost }, signal);
   }
@@ -55,6 +73,9 @@ export async function rejoin(connection: Connection, options: RejoinOptions): Pr
   if (!wasFollowing) options.onLoading?.();
   return { wasFollowing, revision: (await untilFollowing(connection, options, signal)).revision };
 }
+
+const sourceUnsupported = (): Error =>
+  errors.standbyRejected('not rejoined: --source needs a release after 0.4.0 on every member of this cluster');
 
 /** Every step is idempotent, so it is retried like a read. */
 function step(connection: Connection, request: RejoinRequestInit, signal: AbortSignal): Promise<RejoinResponse> {
@@ -87,6 +108,9 @@ async function removeFence(connection: Connection, signal: AbortSignal): Promise
   await connection.unary(MaintenanceService.alarm, request, 'read', { signal });
 }
 
+const isRefusedLogin = (error: unknown): boolean =>
+  [errors.authFailed, errors.userEmpty, errors.permissionDenied].some((one) => one.is(error));
+
 async function untilFollowing(
   connection: Connection,
   { onProblem }: RejoinOptions,
@@ -102,6 +126,10 @@ async function untilFollowing(
       if (status.state === 'following' && status.problem === '') return status;
       problem = status.problem || (status.state === 'loading' ? '' : `its state is "${status.state}"`);
     } catch (error) {
+      if (isRefusedLogin(error))
+        throw errors.standbyRejected(
+          `the cluster continues to load, and now has the users of its source. Log in as one of those, and check it with "kvctl standby status" (${messageOf(error)})`,
+        );
       if (!isTransient(error)) throw error;
       problem = messageOf(error);
     }

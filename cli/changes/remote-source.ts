@@ -53,9 +53,9 @@ class RemoteSource implements ChangeSource {
     const status = await this.#connection.unary(ChangesService.status, { ...this.#identity, skips }, 'read', {
       signal,
     });
-    const { clusterId, incarnationId, revision } = status;
+    const { clusterId, incarnationId, ...revisions } = status;
     this.#identity = { clusterId, incarnationId };
-    return { clusterId, incarnation: incarnationId, revision };
+    return { clusterId, incarnation: incarnationId, ...revisions };
   }
 
   /** A snapshot cannot continue on another member, so the caller must start again after a failure. */

@@ -20,6 +20,7 @@ export interface ChangeBatch {
   compactRevision: number;
   sourceRevision: number;
   missing: MissingPartition[];
+  usersAhead: UserTable | undefined;
 }
 
 /** ChangeBatch as input to the encoder: omitted fields have their zero value. */
@@ -38,13 +39,14 @@ export interface ChangeBatchInit {
   compactRevision?: number | undefined;
   sourceRevision?: number | undefined;
   missing?: readonly MissingPartitionInit[] | undefined;
+  usersAhead?: UserTableInit | undefined;
 }
 
 export const ChangeBatch: Codec<ChangeBatch, ChangeBatchInit> = {
   name: 'hexkeep.changes.v1.ChangeBatch',
-  fields: { after: 'number', revision: 'number', timeMs: 'number', events: [() => SnapshotChange], leases: [() => SnapshotLease], endedLeases: ['bigint'], hasAllLeases: 'bool', users: () => UserTable, limits: () => LimitTable, routing: () => SnapshotRouting, abandoned: [() => AbandonedRange], compactRevision: 'number', sourceRevision: 'number', missing: [() => MissingPartition] },
+  fields: { after: 'number', revision: 'number', timeMs: 'number', events: [() => SnapshotChange], leases: [() => SnapshotLease], endedLeases: ['bigint'], hasAllLeases: 'bool', users: () => UserTable, limits: () => LimitTable, routing: () => SnapshotRouting, abandoned: [() => AbandonedRange], compactRevision: 'number', sourceRevision: 'number', missing: [() => MissingPartition], usersAhead: () => UserTable },
   empty(): ChangeBatch {
-    return { after: 0, revision: 0, timeMs: 0, events: [], leases: [], endedLeases: [], hasAllLeases: false, users: undefined, limits: undefined, routing: undefined, abandoned: [], compactRevision: 0, sourceRevision: 0, missing: [] };
+    return { after: 0, revision: 0, timeMs: 0, events: [], leases: [], endedLeases: [], hasAllLeases: false, users: undefined, limits: undefined, routing: undefined, abandoned: [], compactRevision: 0, sourceRevision: 0, missing: [], usersAhead: undefined };
   },
   encodeTo(m: ChangeBatchInit, w: Writer): Writer {
     if (m.after !== undefined && m.after !== 0) writeNumber(w.uint32(8), m.after);
@@ -65,6 +67,7 @@ export const ChangeBatch: Codec<ChangeBatch, ChangeBatchInit> = {
     if (m.compactRevision !== undefined && m.compactRevision !== 0) writeNumber(w.uint32(88), m.compactRevision);
     if (m.sourceRevision !== undefined && m.sourceRevision !== 0) writeNumber(w.uint32(96), m.sourceRevision);
     if (m.missing !== undefined) for (const v of m.missing) MissingPartition.encodeTo(v, w.uint32(170).fork()).ldelim();
+    if (m.usersAhead !== undefined) UserTable.encodeTo(m.usersAhead, w.uint32(178).fork()).ldelim();
     return w;
   },
   encode(m: ChangeBatchInit): Uint8Array {
@@ -126,8 +129,11 @@ export const ChangeBatch: Codec<ChangeBatch, ChangeBatchInit> = {
         case 170:
           m.missing.push(MissingPartition.decodeFrom(r, r.uint32() + r.pos));
           break;
+        case 178:
+          m.usersAhead = UserTable.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,20,11,12,21]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,20,11,12,21,22]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.changes.v1.ChangeBatch');
@@ -533,6 +539,8 @@ export interface ChangesStatus {
   clusterId: bigint;
   incarnationId: bigint;
   revision: number;
+  reloadedRevision: number;
+  recoveredRevision: number;
 }
 
 /** ChangesStatus as input to the encoder: omitted fields have their zero value. */
@@ -540,18 +548,22 @@ export interface ChangesStatusInit {
   clusterId?: bigint | undefined;
   incarnationId?: bigint | undefined;
   revision?: number | undefined;
+  reloadedRevision?: number | undefined;
+  recoveredRevision?: number | undefined;
 }
 
 export const ChangesStatus: Codec<ChangesStatus, ChangesStatusInit> = {
   name: 'hexkeep.changes.v1.ChangesStatus',
-  fields: { clusterId: 'bigint', incarnationId: 'bigint', revision: 'number' },
+  fields: { clusterId: 'bigint', incarnationId: 'bigint', revision: 'number', reloadedRevision: 'number', recoveredRevision: 'number' },
   empty(): ChangesStatus {
-    return { clusterId: 0n, incarnationId: 0n, revision: 0 };
+    return { clusterId: 0n, incarnationId: 0n, revision: 0, reloadedRevision: 0, recoveredRevision: 0 };
   },
   encodeTo(m: ChangesStatusInit, w: Writer): Writer {
     if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(8).uint64(fromUnsigned(m.clusterId));
     if (m.incarnationId !== undefined && m.incarnationId !== 0n) w.uint32(16).uint64(fromUnsigned(m.incarnationId));
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(24), m.revision);
+    if (m.reloadedRevision !== undefined && m.reloadedRevision !== 0) writeNumber(w.uint32(32), m.reloadedRevision);
+    if (m.recoveredRevision !== undefined && m.recoveredRevision !== 0) writeNumber(w.uint32(40), m.recoveredRevision);
     return w;
   },
   encode(m: ChangesStatusInit): Uint8Array {
@@ -575,8 +587,14 @@ export const ChangesStatus: Codec<ChangesStatus, ChangesStatusInit> = {
         case 24:
           m.revision = readUint64(r);
           break;
+        case 32:
+          m.reloadedRevision = readUint64(r);
+          break;
+        case 40:
+          m.recoveredRevision = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.changes.v1.ChangesStatus');

@@ -63,6 +63,7 @@ export interface StandbyStatus {
   epoch: number;
   obstacle: string;
   warning: string;
+  savesBeforeRejoin: boolean;
 }
 
 /** StandbyStatus as input to the encoder: omitted fields have their zero value. */
@@ -79,13 +80,14 @@ export interface StandbyStatusInit {
   epoch?: number | undefined;
   obstacle?: string | undefined;
   warning?: string | undefined;
+  savesBeforeRejoin?: boolean | undefined;
 }
 
 export const StandbyStatus: Codec<StandbyStatus, StandbyStatusInit> = {
   name: 'hexkeep.standby.v1.StandbyStatus',
-  fields: { state: 'string', clusterId: 'bigint', sourceUrls: ['string'], revision: 'number', sourceRevision: 'number', lagMs: 'number', problem: 'string', canFenceSource: 'bool', canSwitchOver: 'bool', epoch: 'number', obstacle: 'string', warning: 'string' },
+  fields: { state: 'string', clusterId: 'bigint', sourceUrls: ['string'], revision: 'number', sourceRevision: 'number', lagMs: 'number', problem: 'string', canFenceSource: 'bool', canSwitchOver: 'bool', epoch: 'number', obstacle: 'string', warning: 'string', savesBeforeRejoin: 'bool' },
   empty(): StandbyStatus {
-    return { state: '', clusterId: 0n, sourceUrls: [], revision: 0, sourceRevision: 0, lagMs: 0, problem: '', canFenceSource: false, canSwitchOver: false, epoch: 0, obstacle: '', warning: '' };
+    return { state: '', clusterId: 0n, sourceUrls: [], revision: 0, sourceRevision: 0, lagMs: 0, problem: '', canFenceSource: false, canSwitchOver: false, epoch: 0, obstacle: '', warning: '', savesBeforeRejoin: false };
   },
   encodeTo(m: StandbyStatusInit, w: Writer): Writer {
     if (m.state !== undefined && m.state.length > 0) w.uint32(10).string(m.state);
@@ -100,6 +102,7 @@ export const StandbyStatus: Codec<StandbyStatus, StandbyStatusInit> = {
     if (m.epoch !== undefined && m.epoch !== 0) writeNumber(w.uint32(80), m.epoch);
     if (m.obstacle !== undefined && m.obstacle.length > 0) w.uint32(90).string(m.obstacle);
     if (m.warning !== undefined && m.warning.length > 0) w.uint32(98).string(m.warning);
+    if (m.savesBeforeRejoin === true) w.uint32(160).bool(m.savesBeforeRejoin);
     return w;
   },
   encode(m: StandbyStatusInit): Uint8Array {
@@ -150,8 +153,11 @@ export const StandbyStatus: Codec<StandbyStatus, StandbyStatusInit> = {
         case 98:
           m.warning = r.string();
           break;
+        case 160:
+          m.savesBeforeRejoin = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,20]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.StandbyStatus');
@@ -338,23 +344,29 @@ export const StandbyPromoteResponse: Codec<StandbyPromoteResponse, StandbyPromot
 export interface RejoinRequest {
   list: KeyCursor | undefined;
   saved: LostRevisions | undefined;
+  sourceUrls: string[];
+  force: boolean;
 }
 
 /** RejoinRequest as input to the encoder: omitted fields have their zero value. */
 export interface RejoinRequestInit {
   list?: KeyCursorInit | undefined;
   saved?: LostRevisionsInit | undefined;
+  sourceUrls?: readonly string[] | undefined;
+  force?: boolean | undefined;
 }
 
 export const RejoinRequest: Codec<RejoinRequest, RejoinRequestInit> = {
   name: 'hexkeep.standby.v1.RejoinRequest',
-  fields: { list: () => KeyCursor, saved: () => LostRevisions },
+  fields: { list: () => KeyCursor, saved: () => LostRevisions, sourceUrls: ['string'], force: 'bool' },
   empty(): RejoinRequest {
-    return { list: undefined, saved: undefined };
+    return { list: undefined, saved: undefined, sourceUrls: [], force: false };
   },
   encodeTo(m: RejoinRequestInit, w: Writer): Writer {
     if (m.list !== undefined) KeyCursor.encodeTo(m.list, w.uint32(10).fork()).ldelim();
     if (m.saved !== undefined) LostRevisions.encodeTo(m.saved, w.uint32(18).fork()).ldelim();
+    if (m.sourceUrls !== undefined) for (const v of m.sourceUrls) w.uint32(26).string(v);
+    if (m.force === true) w.uint32(32).bool(m.force);
     return w;
   },
   encode(m: RejoinRequestInit): Uint8Array {
@@ -375,8 +387,14 @@ export const RejoinRequest: Codec<RejoinRequest, RejoinRequestInit> = {
         case 18:
           m.saved = LostRevisions.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 26:
+          m.sourceUrls.push(r.string());
+          break;
+        case 32:
+          m.force = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2]);
+          skipField(r, tag, [1,2,3,4]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.RejoinRequest');
@@ -389,6 +407,7 @@ export interface RejoinResponse {
   events: Event[];
   next: KeyCursor | undefined;
   isLoading: boolean;
+  sourceUrls: string[];
 }
 
 /** RejoinResponse as input to the encoder: omitted fields have their zero value. */
@@ -397,19 +416,21 @@ export interface RejoinResponseInit {
   events?: readonly EventInit[] | undefined;
   next?: KeyCursorInit | undefined;
   isLoading?: boolean | undefined;
+  sourceUrls?: readonly string[] | undefined;
 }
 
 export const RejoinResponse: Codec<RejoinResponse, RejoinResponseInit> = {
   name: 'hexkeep.standby.v1.RejoinResponse',
-  fields: { lost: () => LostRevisions, events: [() => Event], next: () => KeyCursor, isLoading: 'bool' },
+  fields: { lost: () => LostRevisions, events: [() => Event], next: () => KeyCursor, isLoading: 'bool', sourceUrls: ['string'] },
   empty(): RejoinResponse {
-    return { lost: undefined, events: [], next: undefined, isLoading: false };
+    return { lost: undefined, events: [], next: undefined, isLoading: false, sourceUrls: [] };
   },
   encodeTo(m: RejoinResponseInit, w: Writer): Writer {
     if (m.lost !== undefined) LostRevisions.encodeTo(m.lost, w.uint32(10).fork()).ldelim();
     if (m.events !== undefined) for (const v of m.events) Event.encodeTo(v, w.uint32(18).fork()).ldelim();
     if (m.next !== undefined) KeyCursor.encodeTo(m.next, w.uint32(26).fork()).ldelim();
     if (m.isLoading === true) w.uint32(32).bool(m.isLoading);
+    if (m.sourceUrls !== undefined) for (const v of m.sourceUrls) w.uint32(42).string(v);
     return w;
   },
   encode(m: RejoinResponseInit): Uint8Array {
@@ -436,8 +457,11 @@ export const RejoinResponse: Codec<RejoinResponse, RejoinResponseInit> = {
         case 32:
           m.isLoading = r.bool();
           break;
+        case 42:
+          m.sourceUrls.push(r.string());
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.RejoinResponse');
@@ -449,6 +473,7 @@ export interface LostRevisions {
   after: number;
   upTo: number;
   compactRevision: number;
+  role: number;
 }
 
 /** LostRevisions as input to the encoder: omitted fields have their zero value. */
@@ -456,18 +481,20 @@ export interface LostRevisionsInit {
   after?: number | undefined;
   upTo?: number | undefined;
   compactRevision?: number | undefined;
+  role?: number | undefined;
 }
 
 export const LostRevisions: Codec<LostRevisions, LostRevisionsInit> = {
   name: 'hexkeep.standby.v1.LostRevisions',
-  fields: { after: 'number', upTo: 'number', compactRevision: 'number' },
+  fields: { after: 'number', upTo: 'number', compactRevision: 'number', role: 'number' },
   empty(): LostRevisions {
-    return { after: 0, upTo: 0, compactRevision: 0 };
+    return { after: 0, upTo: 0, compactRevision: 0, role: 0 };
   },
   encodeTo(m: LostRevisionsInit, w: Writer): Writer {
     if (m.after !== undefined && m.after !== 0) writeNumber(w.uint32(8), m.after);
     if (m.upTo !== undefined && m.upTo !== 0) writeNumber(w.uint32(16), m.upTo);
     if (m.compactRevision !== undefined && m.compactRevision !== 0) writeNumber(w.uint32(24), m.compactRevision);
+    if (m.role !== undefined && m.role !== 0) writeNumber(w.uint32(32), m.role);
     return w;
   },
   encode(m: LostRevisionsInit): Uint8Array {
@@ -491,8 +518,11 @@ export const LostRevisions: Codec<LostRevisions, LostRevisionsInit> = {
         case 24:
           m.compactRevision = readUint64(r);
           break;
+        case 32:
+          m.role = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,4]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.LostRevisions');

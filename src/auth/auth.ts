@@ -301,6 +301,11 @@ export class Auth {
     await this.#raiseFences?.();
   }
 
+  /** U4: resolves when no member serves from an older user table than this one has. Rejects with RpcError. */
+  async enforced(): Promise<void> {
+    if (this.enabled) await this.#permits.settle(this.#table.revision);
+  }
+
   close(): void {
     this.#permits.close();
   }

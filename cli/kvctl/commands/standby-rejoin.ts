@@ -1,26 +1,66 @@
+import { access, constants } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { sealFile } from '../../../src/disk/encryption/sealed-file.js';
 import { RpcError } from '../../../src/errors.js';
+import { realRandom } from '../../../src/runtime/real.js';
 import { isUnimplemented } from '../../changes/etcd-client.js';
 import { type RejoinOptions, rejoin } from '../../changes/rejoin.js';
 import type { Run } from '../command-spec.js';
 import { Exit, ExitError, refuse } from '../exit.js';
 import { saveLostWrites } from '../lost-writes-file.js';
+import { PartFile } from '../part-file.js';
 import { printsJson, writeLine } from '../plain-output.js';
 import { untilInterrupted } from '../signals.js';
+import { asExit, type KeyFlag, keysOf } from '../snapshot-file.js';
 import { fromUtf8, toUtf8, warn, writeError } from '../text.js';
 import { withFlagNames } from './standby.js';
 
+interface Flags extends KeyFlag {
+  readonly force: boolean;
+  readonly snapshotDir: string;
+  readonly source: readonly string[];
+}
+
+/** Resolves to the file's path once it is durable. Each attempt gets a new name, so none replaces an earlier snapshot. */
+async function saveSnapshotIn(folder: string, pieces: AsyncIterable<Uint8Array>): Promise<string> {
+  const path = join(folder, `rejoin-${new Date().toISOString().replace(/[-:.]/g, '')}.db`);
+  const file = await PartFile.create(path);
+  try {
+    for await (const piece of pieces) await file.append(piece);
+    await file.complete();
+  } finally {
+    await file.close();
+  }
+  return path;
+}
+
 export const standbyRejoin: Run = async (context, [given = '']) => {
+  const flags = context.options<Flags>();
+  const { source, force } = flags;
   const file = toUtf8(given);
+  const folder = toUtf8(flags.snapshotDir) || dirname(file);
   const isJson = printsJson(context);
+  if (force && source.length === 0) refuse('--force needs --source');
+  const bad = source.find((url) => !/^https?:\/\/[^/]+\/?$/.test(url));
+  if (bad !== undefined) refuse(`--source takes URLs such as http://10.0.0.1:2379, not "${bad}"`);
+  const [key] = (await keysOf(flags).catch((error: unknown) => Promise.reject(asExit(error)))) ?? [];
   const connection = await context.connection();
   const signal = untilInterrupted();
   let saved: object | undefined;
+  let snapshot: string | undefined;
+  const saveSnapshot: RejoinOptions['saveSnapshot'] = async (pieces) => {
+    snapshot = await saveSnapshotIn(folder, key === undefined ? pieces : sealFile(pieces, key, realRandom));
+    if (!isJson) writeLine(`Saved a complete snapshot to ${snapshot}`);
+  };
   const save: RejoinOptions['save'] = async (changes, { after, compactRevision }) => {
-    if (file === '') refuse('name a file for the writes that only this cluster has: kvctl standby rejoin <file>');
+    if (file === '') return;
     const count = await saveLostWrites(file, changes);
     saved = { file, changes: count, after_revision: after, compact_revision: compactRevision };
-    if (!isJson) writeLine(`Saved ${count} ${count === 1 ? 'change' : 'changes'} after revision ${after} to ${file}`);
-    if (compactRevision > 0)
+    const plural = count === 1 ? '' : 's';
+    const what =
+      after > 0 ? `change${plural} after revision ${after}` : `key${plural} that the source lacks or has changed`;
+    if (!isJson) writeLine(`Saved ${count} ${what} to ${file}`);
+    if (after > 0 && compactRevision > 0)
       warn(
         `the history up to revision ${compactRevision} is compacted, so the file has only each key's last change of that period`,
       );
@@ -28,8 +68,12 @@ export const standbyRejoin: Run = async (context, [given = '']) => {
   const onLoading = (): void =>
     writeError('Comparing the keys with the source; this continues if kvctl is interrupted\n');
   try {
-    const { wasFollowing, revision } = await rejoin(connection, { save, onLoading, onProblem: warn, signal });
-    if (isJson) writeLine(JSON.stringify({ already_following: wasFollowing, revision, saved }));
+    // The first step may stop a cluster that serves, so a wrong path must fail before it.
+    if (source.length > 0)
+      for (const path of [folder, ...(file === '' ? [] : [dirname(file)])]) await access(path, constants.W_OK);
+    const options = { source, force, saveSnapshot, save, onLoading, onProblem: warn, signal };
+    const { wasFollowing, revision } = await rejoin(connection, options);
+    if (isJson) writeLine(JSON.stringify({ already_following: wasFollowing, revision, saved, snapshot }));
     else if (wasFollowing) writeLine('The cluster already follows its source, so nothing was changed');
     else writeLine(`Following the source from revision ${revision}`);
   } catch (error) {
@@ -38,6 +82,6 @@ export const standbyRejoin: Run = async (context, [given = '']) => {
     if (error instanceof RpcError) throw await context.failure(error, { text: withFlagNames });
     const { syscall, message } = error as NodeJS.ErrnoException;
     if (syscall === undefined) throw error;
-    throw new ExitError(Exit.error, fromUtf8(`could not write ${file}, so nothing was changed: ${message}`));
+    throw new ExitError(Exit.error, fromUtf8(`could not save the cluster's data, so no key was changed: ${message}`));
   }
 };

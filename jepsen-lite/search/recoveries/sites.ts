@@ -219,6 +219,9 @@ export class Sites {
     const connection = this.#other.connection('operator');
     const command = () =>
       rejoin(connection, {
+        async saveSnapshot(file) {
+          for await (const _ of file);
+        },
         async save(changes) {
           for await (const { events } of changes) for (const { kv } of events) if (kv) unsaved.delete(textOf(kv.key));
         },

@@ -28,7 +28,7 @@ type Services = Pick<
   'clusterId' | 'memberId' | 'router' | 'revisions' | 'runtime' | 'checkedClock' | 'config' | 'watch'
 >;
 
-type Tables = Pick<ChangeBatch, 'users' | 'limits' | 'routing'>;
+type Tables = Pick<ChangeBatch, 'users' | 'usersAhead' | 'limits' | 'routing'>;
 
 /** The pause between rounds. It bounds their cost however many writes there are. */
 const ROUND_PAUSE_MS = 100;
@@ -91,7 +91,9 @@ async function status(services: Services, skips = 0): Promise<SourceStatus> {
   if (skips > 0 && hasSequencer) await revisions.take(Math.min(skips, limits.standbySpareRevisions));
   const revision = Math.max((await newest(services)).revision, (await revisions?.current()) ?? 0);
   checkLoaded(services);
-  return { clusterId, incarnation: router.system.store.memberTable.incarnation, revision };
+  const { memberTable, abandoned, placement } = router.system.store;
+  const losses = { reloadedRevision: abandoned.reloadedRevision, recoveredRevision: placement.recovery?.revision ?? 0 };
+  return { clusterId, incarnation: memberTable.incarnation, revision, ...losses };
 }
 
 /** Unlike Maintenance.Snapshot, this needs a quorum: a stream must not start from stale data. */
@@ -258,6 +260,8 @@ class Follower {
     };
     const { revision } = await newest(this.#services, this.#missing);
     this.#checkNotReloaded();
+    // A backup must not get a table that was read after the revision: its replay may skip this round.
+    const usersAhead = users.revision === sent.users ? undefined : usersForSnapshot(users);
     const timeMs = checkedClock.wallMs();
     // A partition is in use before it gets its first lease, so this includes the homes of all keys up to `revision`.
     for (const group of groupsWithout(this.#services, this.#missing)) {
@@ -268,7 +272,7 @@ class Follower {
     // The leases whose home is missing have not ended.
     const leases = this.#missing.length === 0 ? polled : { ...polled, isComplete: false };
     Object.assign(sent, versions);
-    return { tables, revision, timeMs, leases };
+    return { tables: { ...tables, usersAhead }, revision, timeMs, leases };
   }
 
   /** A standby's reload changes keys without events. It takes two changes of the role, and the second one compacts. */
@@ -287,6 +291,7 @@ class Follower {
     // Times do not decrease, unless the clock was set back.
     if (isStepBack(this.#timeMs, round.timeMs)) this.#timeMs = 0;
     let leases = [...round.leases.granted.values()];
+    let { usersAhead } = round.tables;
     for (;;) {
       const deadlineMs = clock.monotonicMs() + UNAVAILABLE_MS_MAX;
       let taken = queue.take(upTo);
@@ -307,8 +312,9 @@ class Follower {
         leases = [...new Set(events.map(({ kv }) => kv?.lease ?? 0n))].flatMap(
           (id) => round.leases.granted.get(id) ?? [],
         );
-      yield this.#batch(revision, timeMs, { events, leases, sourceRevision: upTo });
+      yield this.#batch(revision, timeMs, { events, leases, usersAhead, sourceRevision: upTo });
       leases = [];
+      usersAhead = undefined;
     }
   }
 

@@ -9,6 +9,10 @@ export interface SourceStatus {
   readonly incarnation?: bigint;
   /** Covers every write that the source had acknowledged when the status was requested. */
   readonly revision: number;
+  /** A rejoin has replaced the history before this revision. */
+  readonly reloadedRevision?: number;
+  /** A recovery of partitions may have lost writes before this revision. */
+  readonly recoveredRevision?: number;
 }
 
 export interface SourceOptions {
@@ -25,6 +29,7 @@ export interface ChangeSource {
    *
    * - Leases, users, limits and rules have no revisions. The stream sends all of them once it has caught up, and each
    *   change to them from then on. A lease that a key refers to is sent no later than that key, unless it has ended.
+   * - `usersAhead` has a change of the users no later than the keys that were written after it.
    * - An idle source yields an empty batch about once a second, so that the consumer knows its lag.
    * - Throws `errors.compacted` if the source no longer has some of those changes. It never skips them.
    * - A source that was opened with `skipsUnreachable` may leave out partitions, here and in `base`. The batch or the head

@@ -123,6 +123,7 @@ export class LogCopier {
       signal.throwIfAborted();
       if (errors.futureRevision.is(error)) throw wentBack(revision);
       if (!errors.compacted.is(error)) throw error;
+      await timeline.checkNotReloaded(revision, signal);
       this.#compactedAfter = revision;
       stats.gaps++;
       runtime.logger.error(

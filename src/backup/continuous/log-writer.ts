@@ -72,7 +72,7 @@ export class LogWriter {
     this.#revision = revision;
     const end = { last: seq, revision, toMs: timeMs };
     this.#pending ??= { name: { run: this.run, first: seq, after, fromMs: timeMs, ...end }, batches: [], bytes: 0 };
-    const encoded = ChangeBatch.encode(batch);
+    const encoded = ChangeBatch.encode({ ...batch, usersAhead: undefined });
     this.#pending.name = { ...this.#pending.name, ...end };
     this.#pending.batches.push(encoded);
     this.#pending.bytes += encoded.length;

@@ -2,7 +2,7 @@
 
 import type { MissingPartition } from '../../../proto/gen/snapshot.js';
 import { CorruptionError } from '../../errors.js';
-import { checkTrail, Trail } from '../changes/trail.js';
+import { checkTrail, DivergenceError, Trail } from '../changes/trail.js';
 import type { Catalog } from '../repository/catalog.js';
 import { timelineOf } from '../repository/names.js';
 import { readTrails } from '../repository/stored-trails.js';
@@ -39,9 +39,16 @@ export class Timeline {
     const { source, repository } = this.#options;
     const { log, full } = await readTrails(repository, catalog, (error) => this.noteDamage(error), signal);
     this.trail = log;
+    await this.checkNotReloaded(Math.max(log.revision, full?.revision ?? 0), signal);
     const hasLog = await checkTrail(source, log, signal);
     const hasFull = full !== undefined && (await checkTrail(source, full, signal)) && full.revision >= log.revision;
     if (!hasLog && !hasFull) this.onDoubt();
+  }
+
+  /** Throws DivergenceError if a rejoin has replaced the source's history since `revision`. 0 stands for an empty target. */
+  async checkNotReloaded(revision: number, signal: AbortSignal): Promise<void> {
+    const { reloadedRevision = 0 } = await this.#options.source.status(signal);
+    if (0 < revision && revision < reloadedRevision) throw new DivergenceError('the cluster has rejoined its source');
   }
 
   /** Throws DivergenceError if the source has left what the log has copied. Resolves to whether it could be compared. */

@@ -18,7 +18,7 @@ import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
 import { encodePieces, encodeSource } from '../../mvcc/format/standby-commands.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
-import { DIVERGED } from '../../mvcc/tables/standby-table.js';
+import { DIVERGED, StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import { SerialQueue } from '../../runtime/serial.js';
 import { withoutPlacedValues } from '../../txn/placed-values.js';
 import { snapshotAt } from '../../txn/read-snapshots.js';
@@ -29,7 +29,9 @@ import { LayoutFollower, type LayoutServices } from './layout.js';
 import { ownTrail } from './own-trail.js';
 import { Roles } from './roles.js';
 
-export type StandbyServices = LayoutServices & Pick<NodeServices, 'checkedClock' | 'clusterId'>;
+export type StandbyServices = LayoutServices & Pick<NodeServices, 'auth' | 'checkedClock' | 'clusterId'>;
+
+type LoadEnd = Pick<SnapshotHead, 'removedRevision' | 'compactRevision' | 'abandoned'>;
 
 const SAMPLE_INTERVAL_MS = 1_000;
 /** No coordinator has the term 0. */
@@ -49,6 +51,8 @@ export class Copier {
   /** The source's time in the last sample that this leader has proposed. */
   #sampledMs = 0;
   #hasDiverged = false;
+  /** The revision of the user table that all members are known to enforce. */
+  #enforcedUsers: number | undefined;
 
   constructor(services: StandbyServices, term: LeaderTerm) {
     this.partition = services.router.groups[0] as GroupHandle;
@@ -99,7 +103,7 @@ export class Copier {
     if (!this.hasDiverged) return;
     await this.markDiverged();
     throw errors.standbyDiverged(
-      'the source was rolled back to an earlier state, or restored, or a forced restart has left gaps here',
+      'the source was rolled back, restored or recovered, or a forced restart has left gaps here',
     );
   }
 
@@ -109,17 +113,20 @@ export class Copier {
   }
 
   async #copy(whole: ChangeBatch, source?: ChangeSource, signal?: AbortSignal): Promise<void> {
-    const { users, limits: named } = whole;
+    const { limits: named } = whole;
+    const users = whole.usersAhead ?? whole.users;
     const { standby } = this.partition.store;
     // The upgrade has just been finished.
     if (standby.role.since === 0 && isEnabled(this.system.store, features.partitionedStandby)) await this.roles.align();
     // Users come first, so that new keys are never readable under older permissions.
     if (users !== undefined || named !== undefined) {
       const secret = randomBytes(this.#services.runtime.random, SECRET_BYTES);
+      this.#enforcedUsers = undefined;
       await this.#log.exclusively(() => this.#toSystem({ users: users && { ...users, secret }, limits: named }));
     }
+    if (whole.events.length > 0 && standby.phase === StandbyPhase.following) await this.#enforceUsers();
     const rest = await this.layout.advance(whole, source, signal);
-    const batch = { ...rest, users: undefined, limits: undefined, routing: undefined };
+    const batch = { ...rest, users: undefined, usersAhead: undefined, limits: undefined, routing: undefined };
     const { after, revision, hasAllLeases, leases, endedLeases, compactRevision } = batch;
     await this.#log.exclusively(async () => {
       if (revision > after || hasAllLeases || leases.length + endedLeases.length > 0 || compactRevision > 0)
@@ -127,6 +134,16 @@ export class Copier {
       if (compactRevision > Math.max(0, this.system.store.compactRevision)) await this.#toSystem({ compactRevision });
     });
     this.#recordTime(batch);
+  }
+
+  /** U4: a member that lags in the system group would otherwise pass new keys to the watch of a deleted user. */
+  async #enforceUsers(): Promise<void> {
+    const { users } = this.system.store;
+    if (this.#enforcedUsers === users.revision) return;
+    await this.system.readIndex();
+    const { revision } = users;
+    await this.#services.auth.enforced();
+    this.#enforcedUsers = revision;
   }
 
   /** Whether the standby has the key with a lease. */
@@ -187,7 +204,11 @@ export class Copier {
       await proposeTo(this.system, CommandKind.standbyChanges, piece);
   }
 
-  async finishLoad({ removedRevision, compactRevision, abandoned }: SnapshotHead): Promise<void> {
+  /** A cluster that has rejoined abandons its earlier revisions, so that its backup starts a new history. */
+  async finishLoad({ removedRevision, compactRevision, abandoned: copied }: LoadEnd): Promise<void> {
+    const { reloads, hasServed } = this.partition.store.standby.failover;
+    const own = (reloads || hasServed) && compactRevision > 1 ? [{ after: 0, until: compactRevision }] : [];
+    const abandoned = [...own, ...copied.filter(({ after }) => after >= (own[0]?.until ?? 0))];
     if (abandoned.length > 0) await this.#log.exclusively(() => this.#toSystem({ abandoned }));
     await this.roles.finishLoad(removedRevision, Math.max(0, compactRevision));
   }

@@ -75,5 +75,6 @@ async function load(
   checkSameStart();
   const { limits, routing, timeMs } = head;
   await copy(head.revision, { events: pending, limits, routing, timeMs });
+  signal.throwIfAborted();
   await copier.finishLoad(head);
 }

@@ -35,6 +35,14 @@ const DIVERGED_RETRY_MS = 60_000;
 /** How many times longer than an attempt that lacked space the pause after it is. */
 const REFUSED_PAUSE_RATIO = 4;
 
+/** etcd and releases up to 0.4.0 send their users only once the stream has caught up, so a second stream begins there. */
+async function withUsersAhead(batch: ChangeBatch, source: ChangeSource, signal: AbortSignal): Promise<ChangeBatch> {
+  if (batch.usersAhead !== undefined || batch.sourceRevision <= batch.after) return batch;
+  for await (const { users } of source.follow(batch.sourceRevision, signal))
+    if (users !== undefined) return { ...batch, usersAhead: users };
+  throw errors.contextCanceled();
+}
+
 export class Follower {
   readonly copier: Copier;
   readonly #finder: SourceFinder;
@@ -92,15 +100,6 @@ export class Follower {
     this.#running = undefined;
   }
 
-  /** Ends the long pause after an obstacle, which a reload removes. */
-  retryNow(): void {
-    if (this.#running === undefined) return;
-    this.stop();
-    this.problem = '';
-    this.obstacle = '';
-    this.start();
-  }
-
   async #run(signal: AbortSignal): Promise<void> {
     const { copier } = this;
     const { standby } = copier.partition.store;
@@ -118,8 +117,10 @@ export class Follower {
             await (reloads ? this.#reload(signal) : firstLoad(copier, source, signal));
             logger.info({ revision: copier.partition.store.revision, reloads }, 'standby: the first load is complete');
           }
+          let hasUsers = false;
           for await (const batch of this.changes(source, signal)) {
-            await this.copy(batch, source, signal);
+            await this.copy(hasUsers ? batch : await withUsersAhead(batch, source, signal), source, signal);
+            hasUsers = true;
             pause.ms = RETRY_MS_MIN;
           }
         });
@@ -191,14 +192,36 @@ export class Follower {
         yield batch;
       }
     } catch (error) {
-      if (errors.compacted.is(error))
-        throw errors.standbyBehind(`the source has compacted the changes after revision ${store.revision}`);
-      const cause = errors.futureRevision.is(error) ? wentBack(store.revision) : error;
-      if (!(cause instanceof DivergenceError)) throw cause;
-      await this.copier.markDiverged();
-      throw errors.standbyDiverged(cause.message);
+      throw await this.#explained(error, source, signal);
     }
     throw errors.contextCanceled();
+  }
+
+  /** Rejects as `changes` would, without disturbing it. */
+  async checkContinues(source: ChangeSource, signal: AbortSignal): Promise<void> {
+    try {
+      const trail = await this.copier.trail();
+      await checkTrail(source, trail, signal);
+      for await (const _ of source.follow(trail.revision, signal)) break;
+    } catch (error) {
+      throw await this.#explained(error, source, signal);
+    }
+  }
+
+  /** Tells a source that is too far ahead from one that has lost data, and records the latter. */
+  async #explained(error: unknown, source: ChangeSource, signal: AbortSignal): Promise<unknown> {
+    const { revision } = this.copier.partition.store;
+    let cause = errors.futureRevision.is(error) ? wentBack(revision) : error;
+    if (errors.compacted.is(error)) {
+      const { recoveredRevision = 0 } = await source.status(signal);
+      if (recoveredRevision <= revision)
+        return errors.standbyBehind(`the source has compacted the changes after revision ${revision}`);
+      cause = new DivergenceError('the source has recovered partitions that had lost their quorum');
+    }
+    // A rejoin may have bound the standby to another source meanwhile.
+    if (!(cause instanceof DivergenceError) || signal.aborted) return cause;
+    await this.copier.markDiverged();
+    return errors.standbyDiverged(cause.message);
   }
 
   async copy(batch: ChangeBatch, source?: ChangeSource, signal?: AbortSignal): Promise<void> {

@@ -34,6 +34,9 @@ export interface KeyPage {
 export const bytesOf = ({ key, value }: KeyValue): number => key.length + value.length + KEY_OVERHEAD_BYTES;
 const totalBytes = (kvs: readonly KeyValue[]): number => kvs.reduce((sum, kv) => sum + bytesOf(kv), 0);
 
+export const isSame = (a: KeyValue, b: KeyValue | undefined): boolean =>
+  b !== undefined && Buffer.compare(KeyValue.encode(a), KeyValue.encode(b)) === 0;
+
 /** A key that is kept must not keep its whole page in memory. */
 export const copyOf = (kv: KeyValue): KeyValue => ({ ...kv, key: Buffer.from(kv.key), value: Buffer.from(kv.value) });
 

@@ -1,25 +1,28 @@
-// The leader's part of `kvctl standby rejoin` (docs/design/failover.md).
+// The leader's part of `kvctl standby rejoin` (docs/design/standby.md).
 
 import { type EventInit, EventType } from '../../../proto/gen/kv.js';
 import {
+  ClusterRole,
+  type FailoverState,
   type KeyCursor,
   type LostRevisions,
   type RejoinRequest,
   type RejoinResponseInit,
   SwitchoverStep,
 } from '../../../proto/gen/standby.js';
-import { errors, messageOf } from '../../errors.js';
+import type { ClusterIdentity } from '../../../proto/identity.js';
+import { Code, errors, messageOf, type RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import { within } from '../../runtime/within.js';
-import type { ChangeSource } from '../changes/source.js';
+import type { SourceStatus } from '../changes/source.js';
 import type { StandbyServices } from './copier.js';
-import type { Counterparts } from './counterparts.js';
-import { isPrimary } from './epochs.js';
+import type { CounterpartAccess, Counterparts } from './counterparts.js';
+import { comesFrom, isPrimary, isSameCluster, type Role, roleOf, supersededState } from './epochs.js';
 import type { Failover } from './failover.js';
 import type { Follower } from './follower.js';
-import { bytesOf, copyOf, ownKeysAt, readKeyPage, tombstoneOf } from './key-pages.js';
+import { bytesOf, copyOf, isSame, ownKeysAt, readKeyPage, tombstoneOf } from './key-pages.js';
 import { Reload, type ReloadSource } from './reload.js';
 
 interface Leader {
@@ -28,59 +31,68 @@ interface Leader {
   readonly follower: Follower;
 }
 
-async function hasCompacted(source: ChangeSource, after: number, signal: AbortSignal): Promise<boolean> {
-  try {
-    for await (const _ of source.follow(after, signal)) break;
-    return false;
-  } catch (error) {
-    if (errors.compacted.is(error)) return true;
-    throw error;
-  }
+const refusal = (reason: string): RpcError => errors.standbyRejected(`not rejoined: ${reason}`);
+
+/** Throws RpcError unless `own` may give up its data for that of `source`. */
+function checkSource(own: Role, source: Role, hasEpochs: boolean, force: boolean): void {
+  if (isSameCluster(own.cluster, source.cluster)) throw refusal('--source leads to this cluster, or to a copy of it');
+  if (!isPrimary(source) && (isPrimary(own) || source.state.superseded || comesFrom(source, own)))
+    throw refusal('the cluster at --source does not serve. Name the one that does, or promote that one first');
+  if (isPrimary(own) && !own.state.detached && (source.state.detached || !hasEpochs) && !force)
+    throw refusal(
+      `this cluster serves, and the one at --source ${hasEpochs ? 'is a detached copy' : 'does not report its role'}. If --endpoints and --source are not confused, add --force`,
+    );
 }
 
-/** Invariant: a superseded cluster changes no key until a caller has confirmed that it has saved exactly `#lost`. */
+/**
+ * Every cluster that needs a reload first becomes superseded, so that it neither serves nor copies.
+ *
+ * Invariant: it then changes no key until a caller has confirmed that it has saved exactly `#lost`.
+ */
 export class Rejoin {
   readonly #services: StandbyServices;
+  readonly #access: CounterpartAccess;
   readonly #leader: Leader;
   readonly #store: MvccStore;
 
-  constructor(services: StandbyServices, leader: Leader) {
+  constructor(services: StandbyServices, access: CounterpartAccess, leader: Leader) {
     this.#services = services;
+    this.#access = access;
     this.#leader = leader;
     this.#store = leader.follower.copier.partition.store;
   }
 
+  /** A cluster that is loading has no state that could be saved. */
   get #lost(): LostRevisions | undefined {
-    const { superseded, forkRevision } = this.#leader.failover.state;
-    const { revision, compactRevision } = this.#store;
-    if (!superseded) return undefined;
-    return {
-      after: forkRevision,
-      upTo: revision,
-      compactRevision: compactRevision > forkRevision ? compactRevision : 0,
-    };
+    const { superseded, forkRevision: after } = this.#leader.failover.state;
+    const { revision: upTo, compactRevision, standby } = this.#store;
+    if (!superseded || this.#isLoading) return undefined;
+    const role = standby.role.since;
+    // A cluster that is below its fork has been rolled back.
+    if (after === 0 || after > upTo) return { after: 0, upTo, compactRevision: upTo, role };
+    return { after, upTo, compactRevision: compactRevision > after ? compactRevision : 0, role };
   }
 
   get #isLoading(): boolean {
     return this.#store.standby.phase === StandbyPhase.loading;
   }
 
-  async serve({ list, saved }: RejoinRequest): Promise<RejoinResponseInit> {
+  async serve({ list, saved, sourceUrls, force }: RejoinRequest): Promise<RejoinResponseInit> {
     const { failover, counterparts, follower } = this.#leader;
     if (isPrimary(failover.role)) await counterparts.askAgain();
+    if (sourceUrls.length > 0) await this.#bind(sourceUrls, force);
     if (isPrimary(failover.role))
-      throw errors.standbyRejected(
-        `not rejoined: this cluster serves in epoch ${failover.state.epoch}, and knows of no later promotion. Give the returned cluster's addresses in --endpoints. If these are its addresses, check that the clusters can reach each other and log in`,
+      throw refusal(
+        `this cluster serves in epoch ${failover.state.epoch}, and knows of no later promotion. Check --endpoints. To stop this cluster and replace its data, name the other one with --source`,
       );
-    // A demotion knows its final revision only when it is complete.
-    await follower.copier.roles.align();
     if (list !== undefined) return this.#withinTimeout((source) => this.#listCompacted(source, list));
-    const isReloading = this.#isLoading && failover.state.reloads;
-    if (this.#lost === undefined ? !isReloading : saved !== undefined) {
-      // The source is reached first, because a loading cluster could no longer take its place.
-      if (await this.#withinTimeout((source, signal) => this.#needsReload(source, signal))) await this.#begin(saved);
-    }
-    return { lost: this.#lost, isLoading: this.#isLoading };
+    if (sourceUrls.length === 0 && !failover.state.superseded && (await this.#isBehind()))
+      await this.#supersede(() => ({ ...failover.state, superseded: true, forkRevision: this.#store.revision }));
+    // A demotion knows its final revision only when it is complete, and a last batch may still be on its way.
+    await follower.copier.idle();
+    await follower.copier.roles.align();
+    if (failover.state.superseded && (saved !== undefined || this.#isLoading)) await this.#begin(saved);
+    return { lost: this.#lost, isLoading: this.#isLoading, sourceUrls };
   }
 
   /** The follower calls it instead of a first load. */
@@ -90,20 +102,82 @@ export class Rejoin {
     );
   }
 
-  async #needsReload({ changes }: ReloadSource, signal: AbortSignal): Promise<boolean> {
-    if (this.#lost !== undefined) return true;
-    if (this.#isLoading) return this.#leader.follower.obstacle !== '';
-    return hasCompacted(changes, this.#store.revision, signal);
+  /** Whether the source has compacted what this standby lacks. Rejects if it has lost data, or is unreachable. */
+  #isBehind(): Promise<boolean> {
+    const { follower } = this.#leader;
+    return this.#withinTimeout(async ({ changes }, signal) => {
+      if (this.#isLoading) return follower.obstacle !== '';
+      return follower.checkContinues(changes, signal).then(
+        () => false,
+        (error: RpcError) => (error.code === Code.dataLoss && !follower.copier.hasDiverged) || Promise.reject(error),
+      );
+    });
   }
 
-  #begin(saved: LostRevisions | undefined): Promise<void> {
+  /** Makes the cluster at `urls` the source, unless this cluster can continue with it as it is. */
+  async #bind(urls: string[], force: boolean): Promise<void> {
+    const { failover, follower } = this.#leader;
+    const { status, role } = await this.#timed((signal) => this.#probe(urls, signal));
+    const { clusterId, incarnation: incarnationId = 0n } = status;
+    const source = roleOf(role ?? ClusterRole.empty());
+    const other = { ...source, cluster: { ...source.cluster, clusterId, incarnationId, urls } };
+    checkSource(failover.role, other, role !== undefined, force);
+    const { standby } = this.#store;
+    const isBound = !isPrimary(failover.role) && standby.source === clusterId && standby.incarnation === incarnationId;
+    if (isBound) {
+      await failover.exclusively(() => failover.record({ counterpart: other.cluster }));
+      const needsReload = (error: unknown): Promise<never> | true =>
+        follower.copier.hasDiverged || Promise.reject(error);
+      const isKnown = failover.state.superseded || !(await this.#isBehind().catch(needsReload));
+      if (isKnown && !follower.copier.hasDiverged) return;
+    }
+    await this.#supersede(
+      (own) => ({
+        ...supersededState(own, other),
+        epoch: Math.max(own.state.epoch, other.state.epoch),
+        hasServed: own.state.hasServed || isPrimary(own),
+        forkRevision: 0,
+      }),
+      other.cluster,
+    );
+  }
+
+  /** etcd and clusters below version 9 have no role. */
+  async #probe(urls: string[], signal: AbortSignal): Promise<{ status: SourceStatus; role: ClusterRole | undefined }> {
+    const found = this.#access.counterpartAt?.(urls);
+    if (found === undefined) throw new Error('this member cannot connect to other clusters');
+    const changes = await found.open(signal);
+    const status = await changes.status(signal).finally(() => changes.close());
+    const control = await found.control?.(status.clusterId);
+    const probe = control?.exchange?.({ step: SwitchoverStep.PROBE }, signal);
+    return { status, role: (await Promise.resolve(probe).finally(() => control?.close()))?.role };
+  }
+
+  /** Without `source`, the standby keeps its own. */
+  #supersede(stateAfter: (own: Role) => FailoverState, source?: ClusterIdentity): Promise<void> {
     const { failover, follower } = this.#leader;
     return failover.exclusively(async () => {
+      if (source === undefined && isPrimary(failover.role)) throw refusal('this cluster has just been promoted');
+      const state = stateAfter(failover.role);
+      if (source === undefined) await failover.record(state);
+      else await follower.copier.roles.demote({ source, failover: state });
+    });
+  }
+
+  async #begin(saved: LostRevisions | undefined): Promise<void> {
+    const { failover, follower } = this.#leader;
+    // The source is reached first, because a loading cluster could no longer take its place.
+    await this.#withinTimeout(async () => {});
+    await failover.exclusively(async () => {
       const lost = this.#lost;
-      if (isPrimary(failover.role) || (lost !== undefined && (lost.after !== saved?.after || lost.upTo !== saved.upTo)))
-        throw errors.standbyRejected('not rejoined: this cluster has been promoted since its writes were saved');
-      await follower.copier.roles.reload({ ...failover.state, superseded: false, reloads: true });
-      follower.retryNow();
+      // kvctl 0.4.0 sends no role.
+      const isSaved = lost?.upTo === saved?.upTo && [0, lost?.role].includes(saved?.role);
+      if (isPrimary(failover.role) || (lost !== undefined && !isSaved))
+        throw refusal('this cluster has changed since it was saved. Run the command again');
+      if (!failover.state.superseded) return;
+      // A cluster without keys takes its source's partitions in a first load.
+      const reloads = this.#store.revision > 1;
+      await follower.copier.roles.reload({ ...failover.state, superseded: false, reloads });
     });
   }
 
@@ -118,9 +192,14 @@ export class Rejoin {
     const events: EventInit[] = [];
     let next: KeyCursor | undefined = cursor;
     for (let bytes = 0; next !== undefined && bytes < limits.reloadPageBytes && clock.monotonicMs() < untilMs; ) {
-      const page = await readKeyPage(readOwn, (request) => readKeys({ ...request, keysOnly: true }), next);
+      const page = await readKeyPage(readOwn, (request) => readKeys({ ...request, keysOnly: after > 0 }), next);
       for (const { key, own, source } of page.pairs) {
-        const isLost = own === undefined ? (source?.modRevision ?? 0) <= after : own.modRevision > after;
+        const isLost =
+          own === undefined
+            ? (source?.modRevision ?? 0) <= after
+            : after > 0
+              ? own.modRevision > after
+              : !isSame(own, source);
         if (!isLost) continue;
         const kv = copyOf(own ?? tombstoneOf(key, compactRevision));
         events.push({ type: own === undefined ? EventType.DELETE : EventType.PUT, kv });
@@ -131,13 +210,16 @@ export class Rejoin {
     return { lost, events, next };
   }
 
-  async #withinTimeout<T>(use: (source: ReloadSource, signal: AbortSignal) => Promise<T>): Promise<T> {
+  #withinTimeout<T>(use: (source: ReloadSource, signal: AbortSignal) => Promise<T>): Promise<T> {
+    return this.#timed((signal) => this.#withSource(signal, (source) => use(source, signal)));
+  }
+
+  async #timed<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const stop = new AbortController();
-    const work = this.#withSource(stop.signal, (source) => use(source, stop.signal));
     try {
-      return await within(work, limits.rejoinStepTimeoutMs, this.#services.runtime.timers);
+      return await within(work(stop.signal), limits.rejoinStepTimeoutMs, this.#services.runtime.timers);
     } catch (error) {
-      throw errors.standbyRejected(`not rejoined: the comparison with the source failed (${messageOf(error)})`);
+      throw refusal(`the comparison with the source failed (${messageOf(error)})`);
     } finally {
       stop.abort();
     }

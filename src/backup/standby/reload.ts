@@ -1,4 +1,4 @@
-// Makes a standby that has other data equal to its source, by writing only the differences (docs/design/failover.md).
+// Makes a standby that has other data equal to its source, by writing only the differences (docs/design/standby.md).
 
 import { ChangeBatch } from '../../../proto/gen/changes.js';
 import { EventType, KeyValue } from '../../../proto/gen/kv.js';
@@ -9,7 +9,7 @@ import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { ChangeSource } from '../changes/source.js';
 import type { Copier, StandbyServices } from './copier.js';
-import { bytesOf, copyOf, ownKeysAt, type ReadKeys, readKeyPage, tombstoneOf } from './key-pages.js';
+import { bytesOf, copyOf, isSame, ownKeysAt, type ReadKeys, readKeyPage, tombstoneOf } from './key-pages.js';
 
 export interface ReloadSource {
   readonly changes: ChangeSource;
@@ -24,8 +24,6 @@ interface Difference {
   /** The mod revision of the version that it replaces. 0 if that is absent, or came from the source. */
   readonly replaces: number;
 }
-
-const isSame = (a: KeyValue, b: KeyValue): boolean => Buffer.compare(KeyValue.encode(a), KeyValue.encode(b)) === 0;
 
 const deletionAt = (revision: number, { key }: KeyValue): SnapshotChange => ({
   type: EventType.DELETE,
@@ -89,7 +87,8 @@ export class Reload {
     }
     const { timeMs } = await this.#advance();
     await this.#write([...this.#pending.values()], this.#revision, timeMs);
-    await this.#copier.roles.finishLoad(0, this.#revision);
+    this.#signal.throwIfAborted();
+    await this.#copier.finishLoad({ removedRevision: 0, compactRevision: this.#revision, abandoned: [] });
   }
 
   #add(kv: KeyValue, replaces = 0): void {

@@ -69,7 +69,7 @@ export class StandbyLeader {
     this.failover = new Failover(services, copier);
     this.counterparts = new Counterparts(this.failover, access, services.runtime);
     this.follower = new Follower(copier, this.counterparts, services.runtime, (signal) => this.rejoin.reload(signal));
-    this.rejoin = new Rejoin(services, this);
+    this.rejoin = new Rejoin(services, access, this);
     term.onEnd(() => {
       ending.abort();
       this.#period?.end.abort();
@@ -143,7 +143,13 @@ export class StandbyLeader {
   async status(): Promise<StandbyStatusInit> {
     if (this.#state === 'following') await this.#checkSpace();
     const { revision, standby } = this.#store;
-    const always = { state: this.#state, clusterId: standby.source, revision, epoch: standby.failover.epoch };
+    const always = {
+      state: this.#state,
+      savesBeforeRejoin: true,
+      clusterId: standby.source,
+      revision,
+      epoch: standby.failover.epoch,
+    };
     if (this.health === undefined) return always;
     const { lag, problem, obstacle } = this.health;
     const source = { sourceUrls: this.counterparts.sourceUrls, sourceRevision: this.follower.sourceRevision };

@@ -15,7 +15,7 @@ export const compactionCovering = (ranges: readonly AbandonedRange[], compactRev
   Math.max(compactRevision, ranges.at(-1)?.until ?? compactRevision);
 
 export class AbandonedRevisions {
-  /** Invariant: sorted and disjoint, and no change has a revision in (`after`, `until`]. */
+  /** Invariant: sorted and disjoint, and no change has a revision in (`after`, `until`], except at the end of a reload. */
   ranges: readonly AbandonedRange[] = [];
 
   load(state: GroupState): void {
@@ -29,6 +29,12 @@ export class AbandonedRevisions {
     );
     this.ranges = ranges;
     batch.put(ABANDONED, pack(ranges.map((range) => AbandonedRange.encode(range))));
+  }
+
+  /** A rejoin abandons all revisions before the one at which its reload ends. 0 if there has been none. */
+  get reloadedRevision(): number {
+    const [first] = this.ranges;
+    return first?.after === 0 ? first.until : 0;
   }
 
   /** The first revision at or after `revision` that is not abandoned. Both have the same keys. */

@@ -55,9 +55,9 @@ export function createChangeMethods({ interceptor, services }: Api): RpcMethod[]
   let recordReads = 0;
   return [
     interceptor.unary(ChangesService.status, async (request) => {
-      const { incarnation, revision } = await source.status(new AbortController().signal, request.skips);
+      const { incarnation, ...status } = await source.status(new AbortController().signal, request.skips);
       checkIdentity(request);
-      return { clusterId, incarnationId: incarnation ?? 0n, revision };
+      return { ...status, incarnationId: incarnation ?? 0n };
     }),
     interceptor.unary(ChangesService.records, async (request) => {
       checkIdentity({ ...request, incarnationId: 0n });

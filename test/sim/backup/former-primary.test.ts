@@ -55,7 +55,7 @@ it('reloads a second standby from a source that has rejoined', () =>
     await operatorOf(second).kv.put('fare', '12');
     for (const cluster of [first, third]) {
       const connection = cluster.connection('operator');
-      await rejoin(connection, { save: async () => {} }).finally(() => connection.close());
+      await rejoin(connection, { saveSnapshot: async () => {} }).finally(() => connection.close());
     }
     expect(await operatorOf(third).kv.getText('ride')).toBe('taken');
     third.closeClients();

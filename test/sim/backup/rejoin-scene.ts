@@ -1,13 +1,15 @@
 // Two simulated clusters with a login and random writes, of which one is lost and rejoins.
 
 import { expect } from 'vitest';
-import { type LostChanges, type Rejoined, rejoin } from '../../../cli/changes/rejoin.js';
+import { type LostChanges, type Rejoined, type RejoinOptions, rejoin } from '../../../cli/changes/rejoin.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { sourceAt } from '../../../jepsen-lite/sim/node-deps.js';
 import { EventType, type KeyValue } from '../../../proto/gen/kv.js';
 import { type StandbyPromoteRequestInit, StandbyService, type StandbyStatus } from '../../../proto/gen/standby.js';
+import { SnapshotReader } from '../../../src/backup/snapshot-file.js';
 import { type Client, op } from '../../../src/client/index.js';
 import type { NodeConfig } from '../../../src/config.js';
+import { startNode } from '../../../src/node/node.js';
 
 const WAIT_MS = 300_000;
 const KEYS = 60;
@@ -24,11 +26,24 @@ const textOf = (bytes: Uint8Array): string => String(Buffer.from(bytes));
 const summaryOf = ({ value, createRevision, modRevision, version, lease }: KeyValue): string =>
   [textOf(value), createRevision, modRevision, version, lease].join();
 
+function withChanges(keys: Keys, events: LostChanges['events']): Keys {
+  const result = { ...keys };
+  for (const { type, kv = expect.fail() } of events) {
+    if (type === EventType.PUT) result[textOf(kv.key)] = summaryOf(kv);
+    else delete result[textOf(kv.key)];
+  }
+  return result;
+}
+
+export const urlsOf = ({ cluster }: Site): string[] => cluster.names.map((name) => `http://${name}:2379`);
+
 export class RejoinScene {
   serving: Site;
   other: Site;
   /** What the last complete save has stored. */
   saved: LostChanges[] = [];
+  /** The keys in the last complete snapshot. */
+  snapshot: Keys | undefined;
   readonly world: SimCluster['world'];
   readonly random: ReturnType<SimCluster['world']['randomOf']>;
   #writes = 0;
@@ -40,7 +55,6 @@ export class RejoinScene {
       size,
       config.partitions === 1 ? config : { ...config, partitions: 0, grows: true },
     );
-    const { startNode } = second;
     second.startNode = (own, runtime, deps) =>
       startNode(own, runtime, { ...deps, standbyOf: sourceAt(first, runtime) });
     const siteOf = (cluster: SimCluster): Site => {
@@ -108,6 +122,11 @@ export class RejoinScene {
     for (const name of cluster.names) cluster.crash(name);
   }
 
+  /** A restored cluster starts without the flag. */
+  dropStandbyOf({ cluster }: Site): void {
+    cluster.startNode = startNode;
+  }
+
   async promote(request: StandbyPromoteRequestInit): Promise<void> {
     await this.wait(this.other.client.call(StandbyService.promote, request, 'read'));
     [this.serving, this.other] = [this.other, this.serving];
@@ -117,15 +136,31 @@ export class RejoinScene {
     return this.wait(this.other.client.call(StandbyService.status, {}, 'read'));
   }
 
-  async rejoin({ cluster } = this.other, afterSave = (): void => {}): Promise<Rejoined> {
+  async rejoin(
+    { cluster } = this.other,
+    afterSave = (): void => {},
+    options: Partial<RejoinOptions> = {},
+  ): Promise<Rejoined> {
     const connection = cluster.connection(`client-${cluster.names[0]}`);
     const save = async (changes: AsyncIterable<LostChanges>): Promise<void> => {
       const all: LostChanges[] = [];
       for await (const some of changes) all.push(some);
       this.saved = all;
+    };
+    const saveSnapshot = async (file: AsyncIterable<Uint8Array>): Promise<void> => {
+      const events = [];
+      for await (const block of new SnapshotReader('snapshot', file).blocks()) events.push(...block.events);
+      // A key that moves between partitions is deleted in one of them, and put in the other.
+      const arrivals = new Set(
+        events.flatMap(({ type, kv, came }) => (type === EventType.PUT && came > 0 ? `${came} ${kv?.key}` : [])),
+      );
+      const changes = events.filter(
+        ({ type, kv, came }) => type === EventType.PUT || !arrivals.has(`${came} ${kv?.key}`),
+      );
+      this.snapshot = withChanges({}, changes);
       afterSave();
     };
-    return rejoin(connection, { save }).finally(() => connection.close());
+    return rejoin(connection, { save, saveSnapshot, ...options }).finally(() => connection.close());
   }
 
   async keysOf({ client }: Site): Promise<Keys> {
@@ -134,12 +169,10 @@ export class RejoinScene {
   }
 
   withSaved(keys: Keys): Keys {
-    const result = { ...keys };
-    for (const { type, kv = expect.fail() } of this.saved.flatMap(({ events }) => events)) {
-      if (type === EventType.PUT) result[textOf(kv.key)] = summaryOf(kv);
-      else delete result[textOf(kv.key)];
-    }
-    return result;
+    return withChanges(
+      keys,
+      this.saved.flatMap(({ events }) => events),
+    );
   }
 
   async expectEqual(): Promise<void> {

@@ -84,7 +84,9 @@ it('reloads a standby whose source has compacted what it lacks, and tells its wa
     .catch((error: unknown) => error);
   await scene.world.advance(3_000);
   expect((await scene.status()).problem).toContain('kvctl standby rejoin');
-  await scene.wait(scene.rejoin(scene.other, () => expect.fail('there is nothing to save')));
+  const before = await scene.keysOf(scene.other);
+  await scene.wait(scene.rejoin());
+  expect([scene.snapshot, scene.withSaved({})]).toEqual([before, {}]);
   expect(await scene.wait(watched)).toBeInstanceOf(WatchCompactedError);
   await scene.expectEqualAfterSwitchover();
 });
