@@ -45,7 +45,7 @@ class SimulatedStage implements Stage {
     if (cluster.world.randomOf('target').float() < 0.5) store.before = () => this.sleep(SLOW_TARGET_MS);
     this.repository = new Repository(store, { random: cluster.world.randomOf('repository') });
     const [pipelining, retryWrites] = [this.random.float() < 0.5, this.random.float() < 0.5];
-    this.#options = { detectRestores: true, pipelining, routing: pipelining, retryWrites, ...options };
+    this.#options = { pipelining, routing: pipelining, retryWrites, ...options };
   }
 
   nowMs = (): number => this.#cluster.world.nowMs;

@@ -75,8 +75,6 @@ export class SimCluster {
   pipelining = false;
   /** Whether clients send requests directly to partition leaders. */
   routing = false;
-  /** Whether clients detect restores, as users' clients do. Saved schedules from before that replay without it. */
-  detectsRestores = false;
   /** Whether the endpoint of a removed member leads to a current one, so that every founder can be replaced. */
   followsReplacements = false;
   /**
@@ -151,8 +149,6 @@ export class SimCluster {
       autoCompaction: { mode: 'off' },
       watchProgressIntervalMs: 600_000,
       unsafeNoFsync: false,
-      // Its timer and log entries would change what the saved schedules replay.
-      recordsTimes: false,
       region: this.regions.get(name) ?? '',
       zone: this.zones.get(name) ?? '',
       ...this.#config,
@@ -314,10 +310,6 @@ export class SimCluster {
       retryWrites: false,
       pipelining: this.pipelining,
       routing: this.routing,
-      // Their requests would change what the saved schedules replay.
-      nearest: false,
-      watchProgressIntervalMs: 0,
-      detectRestores: this.detectsRestores,
       ...(this.credentials !== undefined && { credentials: this.credentials }),
       ...options,
     };

@@ -21,16 +21,12 @@ export interface Plan {
   readonly pipelining?: boolean;
   /** Clients send requests directly to partition leaders; default: no. */
   readonly routing?: boolean;
-  /** Clients detect restores, as users' clients do; default: no. */
-  readonly detectsRestores?: boolean;
   /** Data on disk is encrypted; default: no. */
   readonly encrypted?: boolean;
   /** Authentication is enabled, with this kind of token; default: it is disabled. */
   readonly tokens?: 'simple' | 'jwt';
   /** What the wall clocks read at the start, in ms since 1970; default: 0. */
   readonly epochMs?: number;
-  /** The cluster keeps its map from time to revision, as in production; default: no, so that saved plans replay. */
-  readonly recordsTimes?: boolean;
   /** Server limits that are tighter than in production; default: none. */
   readonly limits?: TightLimits;
   /** The local limits of each member, which override `limits`; default: none. */

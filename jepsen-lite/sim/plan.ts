@@ -127,8 +127,6 @@ function generalPlan(seed: number, given: PlanOptions): Plan {
     catchUpEntries: short ? catchUpEntries : 5_000,
     pipelining: new SimRandom(seed ^ PIPELINING_SEED).float() < 0.5,
     routing: new SimRandom(seed ^ STRAIGHT_SEED).float() < 0.5,
-    detectsRestores: true,
-    recordsTimes: true,
     ...(options.encrypted === true && { encrypted: true }),
     limits: {
       ...(options.encrypted === true ? smallTables(new SimRandom(seed ^ ENCRYPTION_SEED)) : {}),

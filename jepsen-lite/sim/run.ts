@@ -82,14 +82,12 @@ async function hashAt(client: Client, revision: number): Promise<string> {
 
 function configOf(plan: Plan): Partial<NodeConfig> {
   const encryption = plan.encrypted === true && { encryption: { keys: async () => [ENCRYPTION_KEY] } };
-  const { recordsTimes = false } = plan;
-  if (plan.defaults === true) return { partitions: 0, grows: true, recordsTimes, ...encryption };
+  if (plan.defaults === true) return { partitions: 0, grows: true, ...encryption };
   // Old stored plans have no `partitions` field, and use one partition.
   const { snapshotCount, catchUpEntries, partitions = 1 } = plan;
   return {
     snapshotCount,
     catchUpEntries,
-    recordsTimes,
     // A fixed replication factor leaves some of five members without a replica, so that replicas can move.
     ...(plan.grows === true ? { partitions: 0, grows: true } : { partitions, replicationFactor: REPLICATION_FACTOR }),
     // Members change faster than is advisable, because data safety must not depend on etcd's strict reconfiguration
@@ -134,7 +132,6 @@ class SimRun {
     this.#cluster.followsReplacements = plan.faults.some(({ kind }) => kind === 'replaceChain' || kind === 'emptyDisk');
     this.#cluster.pipelining = plan.pipelining ?? false;
     this.#cluster.routing = plan.routing ?? false;
-    this.#cluster.detectsRestores = plan.detectsRestores ?? false;
     // Reported load determines leader placement: leaders gather on a few nodes, stay where they are, or avoid a busy
     // node.
     this.#cluster.names.forEach((name, i) => {

@@ -118,7 +118,6 @@ export function drawScenario(seed: number, dice: Dice): Scenario {
       snapshotCount: hasShortLog ? 40 + dice.below(400) : 10_000,
       catchUpEntries: hasShortLog ? 5 + dice.below(100) : 5_000,
       encrypted,
-      recordsTimes: true,
       epochMs: EPOCH_MS,
       ...(upgrades && { upgradeAtMs: dice.below(safetyMs) }),
       ...(dice.chance(0.35) && { tokens: 'simple' }),

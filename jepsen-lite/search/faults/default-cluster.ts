@@ -14,7 +14,7 @@ export async function disturbDefaultClusters(seed: number, trace?: (line: string
   const random = new SimRandom(seed);
   for (let i = 0; i < CLUSTERS; i++) {
     const tracing = trace && new Trace(trace);
-    const config = { partitions: 0, grows: true, recordsTimes: true };
+    const config = { partitions: 0, grows: true };
     const cluster = new SimCluster(random.below(2 ** 31), 3, config, tracing?.clusterEvents);
     tracing?.attach(cluster);
     await cluster.startAll();

@@ -52,7 +52,6 @@ class Bystander {
       environment: withoutLoops(scene, MACHINE),
       watchProgressIntervalMs: this.progressIntervalMs,
       callTimeoutMs: CALL_TIMEOUT_MS,
-      detectRestores: true,
       ...(scene.hasUsers && { credentials }),
     });
     this.#keys = scene.namespace === '' ? this.client : this.client.namespace(scene.namespace);

@@ -35,7 +35,6 @@ function drawPlan(seed: number, dice: Dice, scenario: Scenario): Plan {
     faults: [],
     snapshotCount: 10_000,
     catchUpEntries: 5_000,
-    recordsTimes: true,
   };
 }
 

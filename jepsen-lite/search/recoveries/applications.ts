@@ -48,7 +48,6 @@ export class Applications {
   #connect(machine: string): RegionalClient {
     const scene = this.#scene;
     const options = scene.cluster.connectionOptions(machine, {
-      detectRestores: true,
       retryWrites: true,
       callTimeoutMs: 10_000,
       pipelining: scene.chance(0.7),

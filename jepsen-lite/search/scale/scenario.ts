@@ -130,7 +130,6 @@ function drawAnyShape(seed: number, dice: Dice): ScaleScenario {
       workloads: [],
       snapshotCount: hasShortLog ? dice.scale(15, 100) : 10_000,
       catchUpEntries: hasShortLog ? dice.scale(3, 30) : 5_000,
-      recordsTimes: true,
       epochMs: EPOCH_MS,
       ...(upgrades && { upgradeAtMs: Math.round(safetyMs * (0.5 + 0.3 * dice.float())) }),
       ...(dice.chance(0.15) && { tokens: 'simple' }),

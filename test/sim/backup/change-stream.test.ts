@@ -122,7 +122,7 @@ describe('a base and its replayed changes equal a later snapshot', () => {
 
 describe('the change stream', () => {
   it('dates changes that it reads from history to within a second', async () => {
-    const { cluster, services, put, follow } = await scene(1, { partitions: 1, recordsTimes: true });
+    const { cluster, services, put, follow } = await scene(1, { partitions: 1 });
     const { clock } = services().runtime;
     const written: { revision: number; atMs: number }[] = [];
     for (let i = 0; i < 4; i++) {

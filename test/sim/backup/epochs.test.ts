@@ -80,7 +80,7 @@ it('leaves the source and its clients alone if the promotion is detached', () =>
 
 it('fails a guard from before a switchover once the former primary is promoted by force', () =>
   withStandby(async (scene, first, second) => {
-    const client = first.client('app', { detectRestores: true });
+    const client = first.client('app');
     const lock = await client.lock.acquire('lock', await client.lease.session(60));
     await scene.sleep(100);
     await promote(second);

@@ -78,7 +78,6 @@ export class TwoSites extends Scene {
   regional(): RegionalClient {
     const options = this.cluster.connectionOptions('app', {
       retryWrites: true,
-      detectRestores: true,
       callTimeoutMs: 20_000,
     });
     const eu = { ...options, standby: this.other.connectionOptions('app').endpoints, prefixes: ['eu/'] };

@@ -12,7 +12,7 @@ it('closed objects are collected, although their client, session, signal and str
   const cluster = new SimCluster(1, 1);
   const { world } = cluster;
   await cluster.startAll();
-  const client = cluster.client('app', { detectRestores: true, watchProgressIntervalMs: 5_000 });
+  const client = cluster.client('app');
   const { signal } = new AbortController();
   const shared = await world.wait(client.lease.session(), 5_000);
   const group = client.ownership.group('group');

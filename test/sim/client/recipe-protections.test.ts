@@ -29,7 +29,7 @@ it('warns of bounds, conditions and compensations that are undefined', () =>
 
 it('refuses to join the transaction of another cluster', () =>
   inScene(async ({ cluster }) => {
-    const client = cluster.client('a', { detectRestores: true });
+    const client = cluster.client('a');
     const session = await client.lease.session(5);
     const [queue, outbox] = [client.queue.open('q'), client.outbox.open('o')];
     const saga = client.saga.define('b', [{ name: 'a', run() {} }]);

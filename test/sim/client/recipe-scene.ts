@@ -17,13 +17,8 @@ export interface Scene {
 }
 
 /** Runs `test` in simulated time. */
-export async function inScene(
-  test: (scene: Scene) => Promise<void>,
-  nodes = 1,
-  partitions = 1,
-  recordsTimes = false,
-): Promise<void> {
-  const cluster = new SimCluster(1, nodes, { partitions, recordsTimes });
+export async function inScene(test: (scene: Scene) => Promise<void>, nodes = 1, partitions = 1): Promise<void> {
+  const cluster = new SimCluster(1, nodes, { partitions });
   await cluster.startAll();
   const process: Scene['process'] = async (machine) => {
     const client = cluster.client(machine);

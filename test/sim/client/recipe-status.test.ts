@@ -4,9 +4,7 @@ import { expect, it } from 'vitest';
 import { type Client, op, prefixRange, textOf } from '../../../src/client/index.js';
 import { readerOf } from '../../../src/client/recipes/status/connection-reader.js';
 import { findRecipes } from '../../../src/client/recipes/status/search.js';
-import { inScene, type Scene } from './recipe-scene.js';
-
-const inTimedScene = (test: (scene: Scene) => Promise<void>): Promise<void> => inScene(test, 1, 1, true);
+import { inScene } from './recipe-scene.js';
 
 /** The time map has a resolution of about a second. */
 const about = (ms: number) => expect.toSatisfy((actual: number) => Math.abs(actual - ms) < 1_500);
@@ -20,7 +18,7 @@ async function putAll(client: Client, keys: readonly string[]): Promise<void> {
 }
 
 it('reports the depth and the age of a queue, also of due jobs that no worker has seen', () =>
-  inTimedScene(async ({ client, session, sleep }) => {
+  inScene(async ({ client, session, sleep }) => {
     const queue = client.namespace('ä/').queue.open('q');
     expect(await queue.status()).toEqual({ ready: 0, delayed: 0, active: 0, dead: 0, idleWorkers: 0, ageMs: 0 });
     await sleep(3_000);
@@ -37,7 +35,7 @@ it('reports the depth and the age of a queue, also of due jobs that no worker ha
   }));
 
 it('reports the lag of an outbox, and the message that blocks it', () =>
-  inTimedScene(async ({ client, session, sleep }) => {
+  inScene(async ({ client, session, sleep }) => {
     const outbox = client.outbox.open('o');
     await sleep(3_000);
     const late = await outbox.addOp('second');

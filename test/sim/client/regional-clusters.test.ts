@@ -43,7 +43,6 @@ class Scene extends StandbyScene {
     const options = this.source.connectionOptions(`in-${local}`, {
       retryWrites: true,
       callTimeoutMs: 10_000,
-      detectRestores: true,
     });
     const client = new RegionalClient({
       local,

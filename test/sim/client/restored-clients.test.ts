@@ -29,7 +29,6 @@ const WAIT_MS = 30_000;
 /** No lease expires during a test. */
 const TTL_SECONDS = 120;
 const RESTORED = 'the cluster has been restored or replaced: open a new session';
-const DETECTS = { detectRestores: true };
 
 let cluster: SimCluster;
 afterEach(() => {
@@ -39,8 +38,7 @@ afterEach(() => {
 
 const wait = <T>(promise: Promise<T>): Promise<T> => cluster.world.wait(promise, WAIT_MS);
 const until = (holds: () => boolean): Promise<void> => cluster.world.until(String(holds), WAIT_MS, holds);
-const connect = (name: string, options: Partial<ConnectionOptions> = {}): Client =>
-  cluster.client(name, { ...DETECTS, ...options });
+const connect = (name: string, options: Partial<ConnectionOptions> = {}): Client => cluster.client(name, options);
 
 async function start(config: Partial<NodeConfig> = {}): Promise<Client> {
   cluster = new SimCluster(1, 1, config);

@@ -10,7 +10,7 @@ it.each([0, 20])('a lock ends if a rollback keeps its lease but not its key (%i 
   const { world, network } = cluster;
   const [name] = cluster.names as [string];
   await cluster.startAll();
-  const client = cluster.client('holder', { detectRestores: true });
+  const client = cluster.client('holder');
   const session = await world.wait(client.lease.session(120), 10_000);
   const volume = cluster.machine(name).disk.snapshot();
   const lock = await world.wait(client.lock.acquire('lock', session), 10_000);
@@ -32,7 +32,7 @@ it.each(['a watch', 'a watch of puts', 'a transaction'])(
   'a put that its own revision has deleted is no sign of a rollback, if seen in %s',
   (source) =>
     inScene(async ({ cluster, client: other, sleep }) => {
-      const client = cluster.client('holder', { detectRestores: true });
+      const client = cluster.client('holder');
       const session = await client.lease.session(120);
       const isWatched = source.startsWith('a watch');
       await client.watch.key(isWatched ? 'z' : 'other', { ignoreDeletes: source === 'a watch of puts' }).ready;

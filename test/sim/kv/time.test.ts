@@ -10,7 +10,7 @@ import { PeerMethod } from '../../../src/multiraft/group-handle.js';
 const WAIT_MS = 60_000;
 
 async function scene(size: number, config: Partial<NodeConfig>) {
-  const cluster = new SimCluster(1, size, { ...config, recordsTimes: true });
+  const cluster = new SimCluster(1, size, config);
   await cluster.startAll();
   await cluster.world.until('replicas are placed', WAIT_MS, () => cluster.isPlaced);
   await cluster.world.advance(5_000);

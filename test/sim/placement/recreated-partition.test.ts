@@ -73,6 +73,9 @@ test(
     await scene.wait(client.kv.delete(owner));
     const second = await scene.wait(client.kv.put(owner, 'second', { lease: id }));
     const watching = client.watch.prefix(VIENNA)[Symbol.asyncIterator]().next().catch(String);
+    // etcd's clients do not detect restores, so the server must end their watches.
+    const stock = scene.cluster.client('stock', { endpoints: ['n1:2379'], detectRestores: false });
+    const undetected = stock.watch.prefix(VIENNA)[Symbol.asyncIterator]().next().catch(String);
     await scene.cluster.world.advance(200);
     await loseEu(scene);
     await scene.wait(client.kv.put('boston', 'later'));
@@ -91,7 +94,8 @@ test(
 
     expect((await scene.wait(client.kv.prefix(VIENNA))).kvs).toEqual(before.filter(({ lease }) => lease === 0n));
     expect(await scene.wait(client.kv.getText('boston'))).toBe('later');
-    expect(await scene.wait(watching)).toMatch(/compacted/);
+    expect(await scene.wait(watching)).toMatch(/the cluster has been restored or replaced/);
+    expect(await scene.wait(undetected)).toMatch(/compacted/);
     for (const { revision } of [first, second]) {
       const guarded = client.kv
         .txn()
