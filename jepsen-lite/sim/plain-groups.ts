@@ -15,6 +15,7 @@ import type { Runtime } from '../../src/runtime/ports.js';
 import { sleep } from '../../src/runtime/sleep.js';
 import type { StateStore } from '../../src/storage/shared-state.js';
 import type { SimRandom } from '../runtime/random.js';
+import { IDLE_GROUP } from './idle-parts.js';
 
 /** State shared by all Raft-less groups of one simulation. */
 export interface PlainWorld {
@@ -69,6 +70,8 @@ export class PlainReplica implements GroupHandle {
   readonly id: number;
   readonly self: bigint;
   readonly isHere = true;
+  readonly raftLog = IDLE_GROUP.raftLog;
+  readonly isLeased = IDLE_GROUP.isLeased;
   readonly reader: ReplicaReader;
   readonly store: MvccStore;
   readonly closed: ClosedRevisionTracker;
@@ -185,6 +188,10 @@ export class PlainReplica implements GroupHandle {
     await this.reach(index);
     this.closed.reached(revision, beganMs);
     return revision;
+  }
+
+  get storedTerm(): number {
+    return this.leadership.term;
   }
 
   async callLeader(method: PeerMethod, body: Uint8Array): Promise<Uint8Array> {

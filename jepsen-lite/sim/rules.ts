@@ -26,6 +26,7 @@ import type { SimRandom } from '../runtime/random.js';
 import { SimNetwork } from '../runtime/sim-network.js';
 import { SimNode } from '../runtime/sim-node.js';
 import { SimWorld } from '../runtime/sim-world.js';
+import { IDLE_NODE } from './idle-parts.js';
 import { PlainGroup, PlainReplica, type PlainWorld } from './plain-groups.js';
 import { type SeedSummary, summaryOf } from './summary.js';
 
@@ -150,7 +151,8 @@ class RulesWorld implements PlainWorld {
       config: { maxRequestBytes: limits.requestBytesMax, maxTxnOps: limits.txnOpsMax } as NodeServices['config'],
       runtime,
       router,
-      space: new ClusterSpace({ router, self: BigInt(number + 1), runtime }),
+      space: new ClusterSpace({ router, self: BigInt(number + 1), runtime, disks: IDLE_NODE.disks }),
+      ...IDLE_NODE,
       rerouting: new Rerouting(router, runtime),
       revisions: Object.assign(revisions, { take: () => Promise.reject(errors.noLeader()) }),
       // A request spans partitions here only while a routing change is pending. Reject it as misrouted, so that it

@@ -1,6 +1,7 @@
 // The messages in these tests do not contain the delay, so it can only have arrived as data.
 
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { IDLE_NODE } from '../../jepsen-lite/sim/idle-parts.js';
 import { Frame } from '../../proto/gen/peer.js';
 import { serve, unary } from '../../test/support/listener.js';
 import type { Channel } from '../client/connection/environment.js';
@@ -101,7 +102,7 @@ describe('a retry delay', () => {
       propose: () => Promise.reject(busy()),
       setLeaderHandler: (method: number, handler: LeaderHandler) => void handlers.set(method, handler),
     };
-    serveSubmitted(group as unknown as GroupHandle, () => []);
+    serveSubmitted(group as unknown as GroupHandle, () => [], IDLE_NODE.disks, IDLE_NODE.pauses);
     const command = { kind: CommandKind.put, payload: new Uint8Array(), waitMs: 100 };
     const [method, body] = submitted([command, command]);
     const response = (await handlers.get(method)?.(body)) as Uint8Array;

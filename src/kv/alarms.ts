@@ -8,5 +8,5 @@ export function activeAlarms({ router, disks }: Pick<NodeServices, 'router' | 'd
   const logged = router.system.store.alarms;
   const isNew = ({ memberID, alarm }: AlarmMember): boolean =>
     !logged.some((other) => other.memberID === memberID && other.alarm === alarm);
-  return [...logged, ...(disks?.alarms.filter(isNew) ?? [])];
+  return [...logged, ...disks.alarms.filter(isNew)];
 }

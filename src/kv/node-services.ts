@@ -41,7 +41,7 @@ export interface NodeServices {
   /** Cross-partition transactions. Undefined with a single partition. */
   readonly transactions: Pick<Transactions, 'execute'> | undefined;
   /** How many cross-partition writes this member has received. */
-  crossPartitionWrites?(): number;
+  crossPartitionWrites(): number;
   /** Undefined unless partitions are split automatically. */
   readonly growth?: Pick<Growth, 'indivisible'> | undefined;
   /** Undefined with a single partition. */
@@ -62,10 +62,7 @@ export interface NodeServices {
   readonly membership: Pick<Membership, 'add' | 'update' | 'promote' | 'remove'>;
   /** Bytes that the data directory occupies on disk. */
   diskBytes(): Promise<number>;
-  /** Undefined if the member's disks are not monitored. */
-  readonly disks?: DiskStatus;
-  /** Undefined if pauses of the process are not monitored. */
-  readonly pauses?: Pick<Pauses, 'checkArrival'>;
-  /** Undefined if the links between members are not monitored. */
-  readonly links?: Pick<Connectivity, 'partitionsWithoutSequencer' | 'cuts'>;
+  readonly disks: DiskStatus;
+  readonly pauses: Pick<Pauses, 'checkArrival'>;
+  readonly links: Pick<Connectivity, 'partitionsWithoutSequencer' | 'cuts'>;
 }

@@ -74,7 +74,7 @@ export class ResponseEncoder {
    */
   get term(): number {
     const { system, groups } = this.#services.router;
-    return (system.storedTerm ?? system.leadership.term) + (groups[0] === system ? 0 : TERM_ABOVE_PARTITIONS);
+    return system.storedTerm + (groups[0] === system ? 0 : TERM_ABOVE_PARTITIONS);
   }
 
   header(revision: number): ResponseHeader {

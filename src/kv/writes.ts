@@ -285,7 +285,7 @@ export class Writes {
    */
   admit(bytes: number, groups: readonly GroupHandle[] = this.#services.router.inUse): Promise<void> | undefined {
     const { router, disks, space } = this.#services;
-    if (disks !== undefined && disks.alarms.length > 0) return Promise.reject(errors.noSpace());
+    if (disks.alarms.length > 0) return Promise.reject(errors.noSpace());
     const doubtful = space.doubtful(bytes, groups);
     return router.system.store.alarms.length > 0 || doubtful.length > 0
       ? this.#admitSlowly(bytes, doubtful)

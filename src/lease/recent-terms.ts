@@ -41,6 +41,6 @@ export function termBefore(
   term: number,
 ): number | undefined {
   let index = store.appliedIndex;
-  while (raftLog?.term(index) === term) index--;
-  return raftLog?.term(index);
+  while (raftLog.term(index) === term) index--;
+  return raftLog.term(index);
 }

@@ -74,7 +74,7 @@ export class UnappliedEntries {
     this.#revocations.dropThrough(store.appliedIndex);
     const from = Math.max(this.#scannedIndex, store.appliedIndex) + 1;
     // Until its promotion is applied, a standby changes leases with commands of its own.
-    if (from > commitIndex || log === undefined || store.standby.isReadOnly) return;
+    if (from > commitIndex || store.standby.isReadOnly) return;
     for (const { type, data, index } of log.entries(from, commitIndex + 1, limits.leaseScanBytesMax)) {
       const command = type === EntryType.normal && data.length > 0 && !isBulk(data) ? decodeCommand(data) : undefined;
       // A demotion ends the renewal of all leases.

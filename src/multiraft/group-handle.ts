@@ -174,7 +174,7 @@ export interface GroupHandle {
   /** The local replica's store. Unless `isHere`, it may be empty or stale, and services must use `reader`. */
   readonly store: MvccStore;
   /** The local replica's Raft log, including the entries that are not on disk yet. */
-  readonly raftLog?: Pick<LogReader, 'entries' | 'term'> | undefined;
+  readonly raftLog: Pick<LogReader, 'entries' | 'term'>;
   /** Whether this node holds an active replica. Always true for the system group, and with one partition. */
   readonly isHere: boolean;
   /** Reads the group from the local replica or from the leader. */
@@ -211,7 +211,7 @@ export interface GroupHandle {
    * True if this node's leader lease (A3) guarantees that no other node leads. Calling it renews the lease in time. On
    * false, use confirmLeadership.
    */
-  isLeased?(): boolean;
+  isLeased(): boolean;
   /**
    * Leader only. Resolves once a quorum has confirmed the leadership after this call. Before that, `onCommitIndex` gets an
    * index that covers all writes acknowledged before this call, which may not be applied yet.
@@ -243,7 +243,7 @@ export interface GroupHandle {
   setLeaderHandler(method: PeerMethod, handler: LeaderHandler, keeps?: (body: Uint8Array) => boolean): void;
   readonly leadership: Leadership;
   /** The local replica's term on disk, which may trail that of `leadership`. */
-  readonly storedTerm?: number;
+  readonly storedTerm: number;
   /** Registers a listener for changes of `leadership`. */
   onLeadership(fn: (l: Leadership) => void): void;
   /** Resolves when `to` leads; rejects with notLeader, badLeaderTransferee or timeout. */

@@ -156,7 +156,7 @@ export class Sequencer {
     // revisions.
     const known = this.#options.seen.revision;
     const newest = Math.max(counter.last, known);
-    if (this.#options.system.isLeased?.() !== true) {
+    if (!this.#options.system.isLeased()) {
       await this.#options.system.confirmLeadership();
       counter.term.check();
     }

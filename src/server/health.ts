@@ -83,7 +83,7 @@ export class Health {
     const { system, inUse } = this.#services.router;
     const { disks } = this.#services;
     // Like NOSPACE, a full disk leaves a member ready that its groups need: clients must reach it to renew their leases.
-    const stall = disks?.isFull === true && !disks.isLeftBehind ? undefined : disks?.stall;
+    const stall = disks.isFull && !disks.isLeftBehind ? undefined : disks.stall;
     if (stall !== undefined) return { isLeaderless: false, partitions: [], message: `the disk is stalled: ${stall}` };
     if (!knowsLeader(system)) return { isLeaderless: true, partitions: [], message: errors.noLeader().message };
     if (!this.#hasJoined) return { isLeaderless: false, partitions: [], message: STARTING };
@@ -115,12 +115,12 @@ export class Health {
   /** Whether some partition works here, and this member reaches every member that the others reach. */
   #servesOthers(failing: readonly number[], counted: readonly GroupHandle[]): boolean {
     const { links, memberId } = this.#services;
-    return failing.length < counted.length && (links?.cuts(memberId) ?? 0) === 0;
+    return failing.length < counted.length && links.cuts(memberId) === 0;
   }
 
   /** A partition whose leader does not reach the sequencer passes the probe, but accepts no writes. */
   #sequencerOutage(counted: readonly GroupHandle[]): Outage | undefined {
-    const cutOff = this.#services.links?.partitionsWithoutSequencer() ?? [];
+    const cutOff = this.#services.links.partitionsWithoutSequencer();
     const partitions = counted.map(({ id }) => id).filter((id) => cutOff.includes(id));
     if (partitions.length === 0) return undefined;
     const message = `${namePartitions(partitions)}: the leader has no connection to the sequencer`;

@@ -59,7 +59,7 @@ export class Interceptor {
   readonly #chain: readonly Stage[] = [
     // G6: a retry that waited through a long pause may have outlived its record. First, because later stages can delay it.
     ifUnary((next) => (request, call) => {
-      if (call.metadata.get(IDEMPOTENCY_KEY) !== undefined) this.#services.pauses?.checkArrival();
+      if (call.metadata.get(IDEMPOTENCY_KEY) !== undefined) this.#services.pauses.checkArrival();
       return next(request, call);
     }),
     ifUnary((next, method) => (method.memory === 'login' ? resumingLogin(next) : next)),

@@ -123,7 +123,7 @@ export class Serving {
       this.#incarnation.refusalOf(caller);
     if (refusal !== undefined) throw refusal;
     if (!method.acceptsStaleData(request)) {
-      if (disks?.isLeftBehind === true && needsCurrentData(method)) throw errors.memberDiskFull();
+      if (disks.isLeftBehind && needsCurrentData(method)) throw errors.memberDiskFull();
       if (this.isLearner) throw learnerRefusal(method, caller);
     }
     // A stream instead waits a while for a leader.
@@ -212,7 +212,7 @@ export class Serving {
         if (isLoading(this.#services)) endDataStreams(errors.standbyLoading);
       });
     this.#health.onQuarantined(() => endAll(errors.memberCorrupt));
-    disks?.onLeftBehind(() => endDataStreams(errors.memberDiskFull));
+    disks.onLeftBehind(() => endDataStreams(errors.memberDiskFull));
   }
 
   // ---- probes ----

@@ -17,6 +17,7 @@ import { ClusterSpace } from '../../../src/placement/space/cluster-space.js';
 import { type CallContext, LongMessage } from '../../../src/rpc/handlers.js';
 import type { Logger, Runtime } from '../../../src/runtime/ports.js';
 import { createWatchHub } from '../../../src/watch/hub.js';
+import { IDLE_NODE } from '../../sim/idle-parts.js';
 import {
   isKv,
   type KvMethod,
@@ -61,7 +62,8 @@ export class Endpoint {
       runtime,
       router,
       jobs,
-      space: new ClusterSpace({ router, self, runtime }),
+      space: new ClusterSpace({ router, self, runtime, disks: IDLE_NODE.disks }),
+      ...IDLE_NODE,
       rerouting: new Rerouting(router, runtime) as NodeServices['rerouting'],
       lessor: createLessor({ router, runtime, jobs, minTtlSeconds: 1 }),
       watch: createWatchHub({

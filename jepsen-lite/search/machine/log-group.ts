@@ -12,6 +12,7 @@ import type { ApplyResult, CommandKind } from '../../../src/mvcc/state-machine-t
 import { firstConf } from '../../../src/raft/conf-change.js';
 import { type ConfState, type Entry, EntryType, type NodeId, type RaftStatus } from '../../../src/raft/raft-types.js';
 import { SerialQueue } from '../../../src/runtime/serial.js';
+import { IDLE_GROUP } from '../../sim/idle-parts.js';
 import type { Dice } from '../model/profile.js';
 import type { Host } from './host.js';
 
@@ -58,6 +59,8 @@ export interface ReplicaParts {
 export class LogGroup implements GroupHandle {
   readonly id = GROUP;
   readonly isHere = true;
+  readonly raftLog = IDLE_GROUP.raftLog;
+  readonly isLeased = IDLE_GROUP.isLeased;
   readonly store: MvccStore;
   readonly closed: ClosedRevisionTracker;
   readonly reader: ReplicaReader;
@@ -142,6 +145,10 @@ export class LogGroup implements GroupHandle {
 
   async confirmState(): Promise<void> {
     await this.readIndex();
+  }
+
+  get storedTerm(): number {
+    return this.leadership.term;
   }
 
   async callLeader(method: PeerMethod, body: Uint8Array): Promise<Uint8Array> {

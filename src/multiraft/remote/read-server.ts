@@ -45,8 +45,8 @@ export interface ReadServerOptions {
   readonly runtime: Pick<Runtime, 'timers' | 'random'> & Partial<Pick<Runtime, 'workload'>>;
   /** All groups of this node. */
   readonly groups: () => Iterable<GroupHandle>;
-  readonly disks?: Pick<DiskStatus, 'alarms'>;
-  readonly pauses?: Pauses;
+  readonly disks: Pick<DiskStatus, 'alarms'>;
+  readonly pauses: Pick<Pauses, 'checkArrival'>;
 }
 
 /** Yields the parts of a response, and returns the last one. */

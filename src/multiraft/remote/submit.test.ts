@@ -1,4 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
+import { IDLE_NODE } from '../../../jepsen-lite/sim/idle-parts.js';
 import { OnceWrite } from '../../../proto/gen/answers.js';
 import { Submitted, SubmittedMany } from '../../../proto/gen/remote.js';
 import { TxnRequest, TxnResponse } from '../../../proto/gen/rpc.js';
@@ -30,7 +31,7 @@ function leader(
     propose: (_: CommandKind, payload: Uint8Array) => propose(Buffer.from(payload).toString()),
     setLeaderHandler: (method: PeerMethod, handler: LeaderHandler) => void handlers.set(method, handler),
   };
-  serveSubmitted(group as unknown as GroupHandle, () => held as GroupHandle[]);
+  serveSubmitted(group as unknown as GroupHandle, () => held as GroupHandle[], IDLE_NODE.disks, IDLE_NODE.pauses);
   return ([method, body]) => handlers.get(method)?.(body);
 }
 

@@ -41,8 +41,8 @@ const Tag = { outcome: 0x0a, applied: 0x0a, deletion: 0x3a, txn: 0x42 } as const
 export function serveSubmitted(
   group: GroupHandle,
   all: () => Iterable<GroupHandle>,
-  disks?: Pick<DiskStatus, 'alarms'>,
-  pauses?: Pauses,
+  disks: Pick<DiskStatus, 'alarms'>,
+  pauses: Pick<Pauses, 'checkArrival'>,
 ): void {
   const propose = (command: Submit, bytesLeft: number): Promise<ApplyResult> => {
     const { kind, payload, waitMs, fence, trace } = command;
@@ -55,9 +55,9 @@ export function serveSubmitted(
         return Promise.resolve({ index, term, revision, error: errors.noSpace(), response: { kind: 'none' } });
       }
       // Thrown, because noSpace as a result would make the sender raise the lasting alarm of the quota.
-      if (disks !== undefined && disks.alarms.length > 0 && grows(kind, payload)) throw errors.noSpace();
+      if (disks.alarms.length > 0 && grows(kind, payload)) throw errors.noSpace();
       const write = kind === CommandKind.once ? OnceWrite.decode(payload).id : undefined;
-      if (write !== undefined) pauses?.checkArrival();
+      if (write !== undefined) pauses.checkArrival();
       if (write !== undefined) store.idempotency.checkCapacityFor(write);
     } catch (error) {
       return Promise.reject(error);

@@ -83,7 +83,7 @@ export class Reporter {
   /** Call it once a second. */
   poll(): void {
     const counts = this.#crossPartitionWrites;
-    if (counts.push(this.#services.crossPartitionWrites?.() ?? 0) > CROSS_PARTITION_WINDOW_SECONDS) counts.shift();
+    if (counts.push(this.#services.crossPartitionWrites()) > CROSS_PARTITION_WINDOW_SECONDS) counts.shift();
     this.peers.poll();
     this.#watchers.poll();
     this.timeline.poll();
@@ -136,9 +136,9 @@ export class Reporter {
       elections: this.timeline.elections,
       disks: disks.map(({ directory, availableBytes, sizeBytes }) => ({ directory, availableBytes, sizeBytes })),
       syncPendingMs: Math.round(this.#sources.log.writePendingMs),
-      typicalSyncMs: this.#services.disks?.typicalSyncMs ?? 0,
-      diskStall: this.#services.disks?.stall ?? '',
-      isDiskFull: this.#services.disks?.isFull === true,
+      typicalSyncMs: this.#services.disks.typicalSyncMs,
+      diskStall: this.#services.disks.stall ?? '',
+      isDiskFull: this.#services.disks.isFull,
       conversionProblem: '',
       repair: this.#repairReport(),
       growth: this.#growthReport(),

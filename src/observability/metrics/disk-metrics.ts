@@ -47,7 +47,7 @@ type Services = Pick<NodeServices, 'disks' | 'diskBytes'>;
 function unlessStalled<T>({ disks }: Services, first: T, read: () => Promise<T>): () => Promise<T> {
   let last = first;
   return async () => {
-    if (disks?.stall === undefined || disks.isFull) last = await read();
+    if (disks.stall === undefined || disks.isFull) last = await read();
     return last;
   };
 }
@@ -60,15 +60,15 @@ export function addDiskState(sources: Sources, services: Services): void {
     'hexkeep_disk_write_waiting_seconds',
     'How long a write to a store has been waiting without progress. The duration histograms count only completed writes.',
     'store',
-    () => STORE_NAMES.map((store) => [store, (disks?.waitingMs(store) ?? 0) / 1_000]),
+    () => STORE_NAMES.map((store) => [store, disks.waitingMs(store) / 1_000]),
   );
   sources.gauge(
     'hexkeep_disk_stalled',
     'Whether the member accepts no log entries, because its writes do not complete.',
-    () => Number(disks?.stall !== undefined),
+    () => Number(disks.stall !== undefined),
   );
   sources.gauge('hexkeep_disk_full', 'Whether a disk of the member is out of space or inodes.', () =>
-    Number(disks?.isFull === true),
+    Number(disks.isFull),
   );
 }
 

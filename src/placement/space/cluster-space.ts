@@ -21,7 +21,7 @@ import {
 } from './space-rule.js';
 
 export interface ClusterSpaceOptions extends SpaceReportsOptions {
-  readonly disks?: Pick<DiskPolicy, 'alarms' | 'stateOf'>;
+  readonly disks: Pick<DiskPolicy, 'alarms' | 'stateOf'>;
 }
 
 export interface SurveyedMember extends PlannedMember {
@@ -87,7 +87,7 @@ export class ClusterSpace {
     const full = members.find((member) => member.isUp && exceeds(member.quotaBytes, member.usedBytes));
     if (full !== undefined)
       return `member ${full.name} stores ${bytesText(full.usedBytes)}, and its space quota is ${bytesText(full.quotaBytes)}`;
-    const [disk] = this.#options.disks?.alarms ?? [];
+    const [disk] = this.#options.disks.alarms;
     if (disk !== undefined) return `the disk of member ${this.#nameOf(disk.memberID)} is full`;
     return this.#store.hasAlarm(AlarmType.NOSPACE) ? 'the NOSPACE alarm is active' : undefined;
   }
@@ -118,7 +118,7 @@ export class ClusterSpace {
   }
 
   hasFullDisk(id: NodeId): boolean {
-    return ((this.#options.disks?.stateOf(id) ?? 0) & DiskState.full) !== 0;
+    return ((this.#options.disks.stateOf(id) ?? 0) & DiskState.full) !== 0;
   }
 
   // ---- writes ----

@@ -128,7 +128,7 @@ describe('a hung disk', () => {
     for (const name of [others[0], leader]) {
       scene.disk(name).holdups.hang(['log', 'state']);
       client.kv.put('one', 'write').catch(() => {});
-      await world.until(`${name} is stalled`, 3_000, () => scene.services(name).disks?.stall !== undefined);
+      await world.until(`${name} is stalled`, 3_000, () => scene.services(name).disks.stall !== undefined);
     }
     cluster.machine(others[0]).freeze();
     await world.advance(5_000);
@@ -163,7 +163,7 @@ it('a disk whose syncs take up to 1.8 s is not stalled, also when the log needs 
   for (let i = 0; i < 200; i++) {
     await scene.wait(client.kv.put('key', Buffer.alloc(2_000)));
     await scene.world.advance(100);
-    expect(scene.services(scene.leader).disks?.stall).toBeUndefined();
+    expect(scene.services(scene.leader).disks.stall).toBeUndefined();
   }
 });
 
@@ -250,7 +250,7 @@ describe('a full disk', () => {
       expect(await wait(client.lease.keepAliveOnce(id))).toBe(10);
       expect(`${(await wait(client.kv.get('key')))?.value}`).toBe('value');
     }
-    expect(scene.services('n1').disks?.stall).toBe('a write failed because the disk is full');
+    expect(scene.services('n1').disks.stall).toBe('a write failed because the disk is full');
     expect(await scene.outage('n1')).toBeUndefined();
     await expect(wait(client.kv.put('more', 'data'))).rejects.toThrow(NO_SPACE);
     await scene.recover();

@@ -180,7 +180,7 @@ const STATES: Record<string, (scene: Scene) => Promise<void>> = {
     await scene.cluster
       .client('writer', { endpoints: ['n2:2379'], retryWrites: true, callTimeoutMs: 20_000 })
       .kv.put('a', '');
-    await scene.until(() => scene.services('n1').disks?.isLeftBehind === true);
+    await scene.until(() => scene.services('n1').disks.isLeftBehind);
     await scene.sleep(3_000);
   },
   learner: async (scene) => {

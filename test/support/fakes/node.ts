@@ -1,6 +1,7 @@
 // One node's services, over a real in-memory state machine and a group without Raft.
 
 import { simScrypt } from '../../../jepsen-lite/runtime/sim-node.js';
+import { IDLE_NODE } from '../../../jepsen-lite/sim/idle-parts.js';
 import { PartitionRecoverResponse } from '../../../proto/gen/hexkeep.js';
 import type { Member } from '../../../proto/gen/rpc.js';
 import { UpgradeStatus } from '../../../proto/gen/upgrade.js';
@@ -136,7 +137,8 @@ export class FakeNode {
       runtime: this.host.runtime as Runtime,
       router,
       jobs,
-      space: new ClusterSpace({ router, self: MEMBER, runtime: this.host.runtime }),
+      space: new ClusterSpace({ router, self: MEMBER, runtime: this.host.runtime, disks: IDLE_NODE.disks }),
+      ...IDLE_NODE,
       rerouting: new Rerouting(router, this.host.runtime),
       revisions: undefined,
       transactions: undefined,

@@ -2,6 +2,7 @@
 // when the test says so. Until then, its partition does not report that revision or any later one as closed (complete,
 // with no more writes to come).
 
+import { IDLE_NODE } from '../../../jepsen-lite/sim/idle-parts.js';
 import { errors } from '../../../src/errors.js';
 import type { GroupHandle, LeaderHandler, PeerMethod } from '../../../src/multiraft/group-handle.js';
 import { ReadServer } from '../../../src/multiraft/remote/read-server.js';
@@ -70,7 +71,14 @@ export class FakePartition {
     this.group = fake;
     const { runtime } = cluster.host;
     this.changeLeader = () =>
-      void new ReadServer({ group: leader, self: 1n, seen: new SeenRevision(), runtime, groups: () => [leader] });
+      void new ReadServer({
+        ...IDLE_NODE,
+        group: leader,
+        self: 1n,
+        seen: new SeenRevision(),
+        runtime,
+        groups: () => [leader],
+      });
     this.changeLeader();
   }
 

@@ -2,6 +2,7 @@
 // revisions assigned as on a leader. The test controls who leads, what is applied, and whether leadership can be
 // confirmed.
 
+import { IDLE_GROUP } from '../../../jepsen-lite/sim/idle-parts.js';
 import { errors } from '../../../src/errors.js';
 import type {
   EntryOptions,
@@ -34,6 +35,8 @@ export interface FakeTxnGroupOptions {
 export class FakeTxnGroup implements TxnGroup {
   readonly id: number;
   readonly isHere = true;
+  readonly raftLog = IDLE_GROUP.raftLog;
+  readonly isLeased = IDLE_GROUP.isLeased;
   readonly reader = new ReplicaReader(this);
   readonly store: MvccStore;
   readonly closed: ClosedRevisionTracker;
@@ -162,6 +165,10 @@ export class FakeTxnGroup implements TxnGroup {
 
   confirmState(): Promise<void> {
     return this.confirmLeadership();
+  }
+
+  get storedTerm(): number {
+    return this.leadership.term;
   }
 
   async callLeader(method: PeerMethod, body: Uint8Array): Promise<Uint8Array> {
