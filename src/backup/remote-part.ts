@@ -158,7 +158,7 @@ class Transfer {
     const request = ReadPart.encode({ revision: this.#revision, cursor: this.#cursor, onlyRenews });
     // Never retry this request: it advances the cursor, so a repeat would skip a block.
     this.#pending = this.#group
-      .callLeader(PeerMethod.readPart, request, limits.requestTimeoutMs, true, this.#member)
+      .callLeader(PeerMethod.readPart, request, limits.requestTimeoutMs, { once: true, keeper: this.#member })
       .catch((error: unknown) => {
         // A member that falls silent during a transfer counts as lost.
         throw this.#cursor !== 0 && errors.timeout.is(error) ? errors.timeoutConnectionLost() : error;

@@ -21,7 +21,7 @@ export interface CoordinationServices {
    * Admission control for a write that adds `bytes`. The promise rejects if the write is refused; undefined means it
    * may proceed at once.
    */
-  readonly admit: (bytes: number) => Promise<void> | undefined;
+  readonly checkSpace: (bytes: number) => Promise<void> | undefined;
   readonly lessor: Pick<Lessor, 'grant' | 'propose'>;
   readonly watch: Pick<WatchHub, 'subscribe'>;
 }

@@ -37,7 +37,7 @@ export function createElectionService(services: CoordinationServices) {
       signal: CallerSignal,
       requester = SERVER,
     ): Promise<{ leader: LeaderKey; revision: number }> {
-      await services.admit(name.length + value.length);
+      await services.checkSpace(name.length + value.length);
       const place = await queue.enter({ name, lease: requestedLease, admission: exclusive, value, requester });
       await place.turn(signal);
       const { key, lease, createRevision: rev, revision } = place;
@@ -52,7 +52,7 @@ export function createElectionService(services: CoordinationServices) {
     ): Promise<{ revision: number }> {
       if (leader === undefined) throw errors.electionLeaderMissing();
       const { key, rev } = leader;
-      await services.admit(value.length);
+      await services.checkSpace(value.length);
       const lease = await sessionLease(services, leader.lease, requester);
       const { succeeded, revision } = await commit(services, key, write(key, rev, value, lease), requester);
       if (!succeeded) throw errors.electionNotLeader();

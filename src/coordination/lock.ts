@@ -43,7 +43,7 @@ export class Locks {
    */
   async acquire(request: LockAcquisition, signal: CallerSignal, requester = SERVER): Promise<HeldLock | undefined> {
     const { name, admission, onlyTry } = request;
-    await this.#services.admit(name.length);
+    await this.#services.checkSpace(name.length);
     if (onlyTry && (await this.#isTaken(request))) return undefined;
     const place = await this.#queue.enter({ ...request, value: admission.value, requester });
     const revision = await place.turn(signal, !onlyTry);

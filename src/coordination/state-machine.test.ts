@@ -77,11 +77,11 @@ describe('Watch', () => {
 });
 
 describe('Lock and Election', () => {
-  const admit = () => undefined;
+  const checkSpace = () => undefined;
 
   it('pass to the next waiter when a lease ends', async () => {
     for (const id of [1n, 2n, 3n]) await grant(id);
-    const locks = createLockService(new Locks({ ...node.services, admit }));
+    const locks = createLockService(new Locks({ ...node.services, checkSpace }));
     const order: string[] = [];
     const waiting = [];
     for (const id of [1n, 2n, 3n]) {
@@ -101,7 +101,7 @@ describe('Lock and Election', () => {
 
   it('support campaign, proclaim, observe and resign', async () => {
     for (const id of [1n, 2n]) await grant(id);
-    const elections = createElectionService({ ...node.services, admit });
+    const elections = createElectionService({ ...node.services, checkSpace });
     const abort = new AbortController();
     const seen: string[] = [];
     const observing = elections.observe(b('e'), (kv) => void seen.push(Buffer.from(kv.value).toString()), abort.signal);

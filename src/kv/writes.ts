@@ -77,7 +77,7 @@ export class Writes {
     checkPut(request);
     this.#checkSize(context);
     const group = this.#services.router.routes.forPut(request.key);
-    const wait = this.admit(context.raw.length, [group]);
+    const wait = this.checkSpace(context.raw.length, [group]);
     return wait === undefined
       ? this.#put(request, context, leftMs, group)
       : wait.then(() => resumed(context, () => this.#put(request, context, leftMs)));
@@ -173,7 +173,7 @@ export class Writes {
     const groups = groupsOfTxn(router, request, true);
     this.#checkSize(context);
     if (router.routes.view.table.throttled) this.#throttle(spansOf(request));
-    const space = hasPut(request) ? this.admit(context.raw.length, groups) : undefined;
+    const space = hasPut(request) ? this.checkSpace(context.raw.length, groups) : undefined;
     const reads = this.#writeReads.check(request, context, () => writeIdOf(context), errors.readsTooMuch);
     return space === undefined && reads === undefined
       ? this.#txn(groups, request, context, leftMs)
@@ -283,16 +283,16 @@ export class Writes {
    * Returns undefined if a write of `bytes` to `groups` may proceed at once; otherwise a promise that resolves if it may,
    * or rejects with noSpace or corrupt.
    */
-  admit(bytes: number, groups: readonly GroupHandle[] = this.#services.router.inUse): Promise<void> | undefined {
+  checkSpace(bytes: number, groups: readonly GroupHandle[] = this.#services.router.inUse): Promise<void> | undefined {
     const { router, disks, space } = this.#services;
     if (disks.alarms.length > 0) return Promise.reject(errors.noSpace());
     const doubtful = space.doubtful(bytes, groups);
     return router.system.store.alarms.length > 0 || doubtful.length > 0
-      ? this.#admitSlowly(bytes, doubtful)
+      ? this.#confirmSpace(bytes, doubtful)
       : undefined;
   }
 
-  async #admitSlowly(bytes: number, doubtful: readonly bigint[]): Promise<void> {
+  async #confirmSpace(bytes: number, doubtful: readonly bigint[]): Promise<void> {
     const { router, space } = this.#services;
     const { system } = router;
     // Alarms and writes are in different logs, so catch up first: an alarm that was disarmed before this request must

@@ -168,6 +168,15 @@ export interface EntryOptions {
   readonly trace?: TraceContext | undefined;
 }
 
+export interface LeaderCallOptions {
+  /** Do not retry a request that may have started. Its outcome is then unknown. */
+  readonly once?: boolean;
+  /** The node that holds the rest of an earlier response. It is tried first, even if it no longer leads. */
+  readonly keeper?: NodeId | undefined;
+  /** The traced client requests that wait for this request. By default it is the running one, if any. */
+  readonly traces?: readonly TraceContext[] | undefined;
+}
+
 /** This node's handle to one group, whichever node leads it. */
 export interface GroupHandle {
   readonly id: number;
@@ -222,19 +231,12 @@ export interface GroupHandle {
    * readIndex, it does not determine a revision up to which the group's writes are complete.
    */
   confirmState(): Promise<void>;
-  /**
-   * Runs the leader's handler for `method`, locally or on a peer, and retries across leader changes.
-   * `once`: do not retry a request that may have started; its outcome is then unknown.
-   * `keeper`: the node that holds the rest of an earlier response. It is tried first, even if it no longer leads.
-   * `traces`: the traced client requests that wait for this request. By default it is the running one, if any.
-   */
+  /** Runs the leader's handler for `method`, locally or on a peer, and retries across leader changes. */
   callLeader(
     method: PeerMethod,
     body: Uint8Array,
     timeoutMs?: number,
-    once?: boolean,
-    keeper?: NodeId,
-    traces?: readonly TraceContext[],
+    options?: LeaderCallOptions,
   ): Promise<Uint8Array>;
   /**
    * `keeps` returns true if a request is for the rest of a response that this node gave as leader. It is then served

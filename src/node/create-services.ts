@@ -22,6 +22,7 @@ import { Placement } from '../placement/placement.js';
 import { PartitionRecovery } from '../placement/recovery/partition-recovery.js';
 import { failuresTolerated } from '../placement/replicas/failure-tolerance.js';
 import { createRouter, Rerouting } from '../placement/routing/router.js';
+import type { Router } from '../placement/routing/router-types.js';
 import { ClusterSpace } from '../placement/space/cluster-space.js';
 import { checkRemovalFits } from '../placement/space/shortfalls.js';
 import { SpaceAlarm } from '../placement/space/space-alarm.js';
@@ -55,10 +56,77 @@ export function createServices(options: ServicesOptions): {
 } {
   const { config, data, host, groups, system, revisions, register } = options;
   const { runtime } = data;
-  const { clusterId, memberId: self, grows } = data.identity;
-  const fail = (error: unknown): void => host.fail(error);
-  const lineage = (): Lineage => host.transport.admission?.lineage ?? EARLIER_RELEASE;
-  const jobs = register(new Jobs(system, runtime, fail));
+  const { clusterId, memberId: self } = data.identity;
+  const jobs = register(new Jobs(system, runtime, (error) => host.fail(error)));
+  const keys = createKeyServices(options, jobs);
+  const { router, watch, transactions, lessor } = keys;
+  const auth = register(
+    new Auth({
+      system,
+      partitions: { groups, jobs, exists: (partition): boolean => placement.existing.has(partition) },
+      self,
+      clusterId,
+      config,
+      runtime,
+    }),
+  );
+  const { space, placement, growth } = createPlacement(options, jobs, keys);
+  const membership = createMembership(options, router, placement, space);
+  const recovery = register(new PartitionRecovery({ host, groups, system, placement, revisions, watch, jobs }));
+  const upgrade = createUpgrade(options, jobs);
+  const isSound = (id: bigint): boolean => (id === self || host.peer(id)?.up === true) && !host.disks.isStalled(id);
+  let crossPartitionWrites = 0;
+  const services: NodeServices = {
+    clusterId,
+    memberId: self,
+    config,
+    runtime,
+    checkedClock: new CheckedClock(runtime, {
+      self,
+      voters: () => system.store.confState.voters,
+      reportOf: (id) => host.peer(id)?.wall,
+    }),
+    router,
+    jobs,
+    rerouting: new Rerouting(router, runtime),
+    revisions,
+    transactions: transactions && {
+      execute: (...request) => {
+        crossPartitionWrites++;
+        return transactions.execute(...request);
+      },
+    },
+    crossPartitionWrites: () => crossPartitionWrites,
+    growth,
+    driver: placement.driver,
+    space,
+    watch,
+    lessor,
+    auth,
+    upgrade,
+    membership,
+    placement: placement.operations,
+    recovery,
+    hasGroup: (partition) => placement.existing.has(partition),
+    failuresTolerated: () => failuresTolerated(router, isSound),
+    peer: (id) => host.peer(id),
+    diskBytes: () => data.usedBytes(),
+    disks: host.disks,
+    links: host.links,
+    pauses: host.pauses,
+  };
+  if (config.recordsTimes !== false) startTimeRecorder(services);
+  return { services, membership };
+}
+
+/** What orders, watches and expires keys. */
+interface KeyServices extends Pick<NodeServices, 'router' | 'watch' | 'lessor'> {
+  readonly transactions: Transactions | undefined;
+}
+
+function createKeyServices(options: ServicesOptions, jobs: Jobs): KeyServices {
+  const { config, data, host, groups, system, revisions, register } = options;
+  const { runtime } = data;
   if (revisions !== undefined)
     new Sequencer({ system, first: groups[0] as Group, seen: host.seen, logger: runtime.logger });
   const router = createRouter(groups, system, host.seen);
@@ -85,19 +153,19 @@ export function createServices(options: ServicesOptions): {
       revisions,
     }),
   );
-  const auth = register(
-    new Auth({
-      system,
-      partitions: { groups, jobs, exists: (partition): boolean => placement.existing.has(partition) },
-      self,
-      clusterId,
-      config,
-      runtime,
-    }),
-  );
+  return { router, watch, transactions, lessor };
+}
+
+/** Creates what decides where replicas and keys are stored. */
+function createPlacement(
+  { config, data, host, groups, system, register }: ServicesOptions,
+  jobs: Jobs,
+  { router, transactions, lessor }: KeyServices,
+): { space: ClusterSpace; placement: Placement; growth: Growth | undefined } {
+  const { runtime } = data;
+  const { memberId: self, grows } = data.identity;
   const mover = transactions && createKeyMover({ transactions, lessor });
   const isConnected = (id: bigint): boolean => host.peer(id)?.up === true;
-  const { isStalled, stateOf: diskOf } = host.disks;
   const space = new ClusterSpace({
     router,
     self,
@@ -117,12 +185,12 @@ export function createServices(options: ServicesOptions): {
       runtime,
       region: config.region,
       intervalMs: config.heartbeatMs,
-      fail,
+      fail: (error) => host.fail(error),
       grows,
       replicationFactor: config.replicationFactor,
       replaceAfterMs: config.replaceAfterMs ?? limits.replaceAfterMsDefault,
       isConnected,
-      diskOf,
+      diskOf: host.disks.stateOf,
       space,
     }),
   );
@@ -132,26 +200,44 @@ export function createServices(options: ServicesOptions): {
   const splits = grows && config.autoSplit !== false && creator !== undefined && driver !== undefined;
   const growth = splits ? new Growth({ router, creator, driver, self, runtime, jobs, isConnected }) : undefined;
   new SpaceAlarm({ router, space, driver, jobs, logger: runtime.logger });
-  let crossPartitionWrites = 0;
-  const membership = new Membership({
+  return { space, placement, growth };
+}
+
+function createMembership(
+  { config, data, host, system }: ServicesOptions,
+  router: Router,
+  placement: Placement,
+  space: ClusterSpace,
+): Membership {
+  const { driver } = placement;
+  return new Membership({
     system,
-    self,
-    runtime,
+    self: data.identity.memberId,
+    runtime: data.runtime,
     strict: config.strictReconfigCheck ?? true,
     learnersMax: config.learnersMax ?? limits.learnersMax,
     connectedSinceMs: (id) => {
       const peer = host.peer(id);
       return peer?.up === true ? peer.upSinceMs : undefined;
     },
-    isStalled,
+    isStalled: host.disks.isStalled,
     hasCaughtUp: (id) => hasCaughtUp(router, placement.operations, space, id),
     votes: (id) => votesWhereNeeded(router, space, id),
     checkSpaceWithout: (id) => driver && checkRemovalFits(driver.view(), id),
     kick: () => placement.kick(),
   });
-  const recovery = register(new PartitionRecovery({ host, groups, system, placement, revisions, watch, jobs }));
-  const finishAfterMs = upgradeFinishAfterMs(config);
-  const upgrade = new Upgrade({ system, self, runtime, lineage, peer: (id) => host.peer(id), diskOf, finishAfterMs });
+}
+
+function createUpgrade({ config, data, host, system }: ServicesOptions, jobs: Jobs): Upgrade {
+  const upgrade = new Upgrade({
+    system,
+    self: data.identity.memberId,
+    runtime: data.runtime,
+    lineage: (): Lineage => host.transport.admission?.lineage ?? EARLIER_RELEASE,
+    peer: (id) => host.peer(id),
+    diskOf: host.disks.stateOf,
+    finishAfterMs: upgradeFinishAfterMs(config),
+  });
   jobs.periodic({
     name: 'finish-upgrade',
     intervalMs: limits.upgradeCheckMs,
@@ -159,45 +245,5 @@ export function createServices(options: ServicesOptions): {
     due: () => upgrade.checkDue(),
     run: () => upgrade.finish('period'),
   });
-  const services: NodeServices = {
-    clusterId,
-    memberId: self,
-    config,
-    runtime,
-    checkedClock: new CheckedClock(runtime, {
-      self,
-      voters: () => system.store.confState.voters,
-      reportOf: (id) => host.peer(id)?.wall,
-    }),
-    router,
-    jobs,
-    rerouting: new Rerouting(router, runtime),
-    revisions,
-    transactions: transactions && {
-      execute: (...request) => {
-        crossPartitionWrites++;
-        return transactions.execute(...request);
-      },
-    },
-    crossPartitionWrites: () => crossPartitionWrites,
-    growth,
-    driver,
-    space,
-    watch,
-    lessor,
-    auth,
-    upgrade,
-    membership,
-    placement: placement.operations,
-    recovery,
-    hasGroup: (partition) => placement.existing.has(partition),
-    failuresTolerated: () => failuresTolerated(router, (id) => (id === self || isConnected(id)) && !isStalled(id)),
-    peer: (id) => host.peer(id),
-    diskBytes: () => data.usedBytes(),
-    disks: host.disks,
-    links: host.links,
-    pauses: host.pauses,
-  };
-  if (config.recordsTimes !== false) startTimeRecorder(services);
-  return { services, membership };
+  return upgrade;
 }

@@ -376,7 +376,7 @@ export class Revisions {
     // Without a leader, use a separate timeout: a successor is either elected soon or not at all.
     const timeoutMs = system.leadership.leader === NO_NODE ? limits.sequencerWaitMs : limits.leaderCallTimeoutMs;
     const body = packNumbers(this.#seen.revision, count);
-    const call = system.callLeader(PeerMethod.sequence, body, timeoutMs, false, NO_NODE, traces);
+    const call = system.callLeader(PeerMethod.sequence, body, timeoutMs, { traces });
     let abandon = (): void => {};
     const abandoned = new Promise<never>((_, reject) => {
       abandon = () => reject(errors.leaderChanged());

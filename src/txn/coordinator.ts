@@ -130,7 +130,7 @@ export class Transactions {
   }
 
   async #call(asked: TxnExecuteInit, timeoutMs: number): Promise<TxnAnswer> {
-    const call = this.#system.callLeader(PeerMethod.txnExecute, TxnExecute.encode(asked), timeoutMs, true);
+    const call = this.#system.callLeader(PeerMethod.txnExecute, TxnExecute.encode(asked), timeoutMs, { once: true });
     return TxnAnswer.decode(await within(call, timeoutMs, this.#timers));
   }
 

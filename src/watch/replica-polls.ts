@@ -117,7 +117,7 @@ export class ReplicaPolls {
     const body = FollowRanges.encode({ follow, change, isAtFollower, acceptsFollower });
     const timeoutMs = isAtFollower ? limits.watchFollowerLagMsMax : POLL_TIMEOUT_MS;
     const response = FollowedRanges.decode(
-      await group.callLeader(PeerMethod.followRanges, body, timeoutMs, isAtFollower, replica.id),
+      await group.callLeader(PeerMethod.followRanges, body, timeoutMs, { once: isAtFollower, keeper: replica.id }),
     );
     this.#isActive =
       !follow.begin && coveredBy(response) > follow.from && this.#nowMs - nowMs < limits.watchFollowerLagMsMax / 2;

@@ -63,7 +63,7 @@ export class Endpoint {
       router,
       jobs,
       space: new ClusterSpace({ router, self, runtime, disks: IDLE_NODE.disks }),
-      ...IDLE_NODE,
+      ...(IDLE_NODE as Pick<NodeServices, keyof typeof IDLE_NODE>),
       rerouting: new Rerouting(router, runtime) as NodeServices['rerouting'],
       lessor: createLessor({ router, runtime, jobs, minTtlSeconds: 1 }),
       watch: createWatchHub({

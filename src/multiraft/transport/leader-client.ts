@@ -139,9 +139,7 @@ export class LeaderClient {
     method,
     body,
     timeoutMs = limits.requestTimeoutMs,
-    once = false,
-    keeper = NO_NODE,
-    traces = undefined,
+    { once = false, keeper = NO_NODE, traces } = {},
   ) => {
     const { clock, timers } = this.#host.runtime;
     const nowMs = clock.monotonicMs();

@@ -80,19 +80,23 @@ async function* eventsOf(
     yield ended.map(({ kv: prev, change: { type, sub, kv } }) => ({ type, sub, kv, prev }));
 }
 
-/**
- * Reads from `from` to the end of revision `to`, up to about `eventsMax` events; large events count as several. `prevFrom` is
- * the compaction revision, as in `eventsOf`. Only with `cutsLarge` may the read end inside a revision.
- */
+export interface HistoryRequest {
+  readonly from: Position;
+  /** The last revision to read. */
+  readonly to: number;
+  /** The read ends after about this many events. Large events count as several. */
+  readonly eventsMax: number;
+  readonly prevKv: WithPrevious;
+  /** The compaction revision, as in `eventsOf`. */
+  readonly prevFrom: number;
+  /** Whether the read may end inside a revision. */
+  readonly cutsLarge: boolean;
+  readonly filter?: ChangeFilter | undefined;
+}
+
 export async function readHistory(
   history: HistoryReader,
-  from: Position,
-  to: number,
-  eventsMax: number,
-  prevKv: WithPrevious,
-  prevFrom: number,
-  cutsLarge: boolean,
-  filter?: ChangeFilter,
+  { from, to, eventsMax, prevKv, prevFrom, cutsLarge, filter }: HistoryRequest,
 ): Promise<ReadEvents[]> {
   const out: { revision: number; events: MvccEvent[] }[] = [];
   let [total, totalBefore] = [0, 0];

@@ -423,7 +423,14 @@ export class MvccReads {
   ): Promise<RevisionEvents[]> {
     const last = Math.min(to, this.revision);
     const found = await this.#readHistory(from, last, pin, (history, compactRevision) =>
-      readHistory(history, { revision: from, sub: 0 }, last, eventsMax, prevKv, compactRevision, omitsLarge),
+      readHistory(history, {
+        from: { revision: from, sub: 0 },
+        to: last,
+        eventsMax,
+        prevKv,
+        prevFrom: compactRevision,
+        cutsLarge: omitsLarge,
+      }),
     );
     return found.map(omitIfCut);
   }

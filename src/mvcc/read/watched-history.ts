@@ -82,7 +82,7 @@ export async function readWatchedHistory(
 ): Promise<CutStretch> {
   const filter = new KeyFilter(keys.all, from, to);
   const prevKv = (key: Uint8Array): boolean => isKeyWithin(keys.withPrevious, toName(key));
-  const found = await readHistory(history, from, to, eventsMax, prevKv, prevFrom, true, filter);
+  const found = await readHistory(history, { from, to, eventsMax, prevKv, prevFrom, cutsLarge: true, filter });
   totals.skippedChanges += filter.skippedChanges;
   const { revision, sub } = filter.endedAt ?? { revision: to + 1, sub: 0 };
   if (revision === from.revision && revision <= to) {

@@ -1,4 +1,5 @@
 // The responses to long ranges that several clients have requested, as when all of them list after a restart.
+// The benchmark of 200 lists at once (docs/benchmarks.md) depends on this.
 
 import { RangeRequest } from '../../../proto/gen/rpc.js';
 import { toName } from '../../bytes.js';

@@ -232,7 +232,10 @@ export class PartitionRecovery {
       const { memberId } = member;
       const body = RecoveryRequest.encode({ ...request, memberId });
       const timeoutMs = request.keys === undefined ? limits.leaderCallTimeoutMs : limits.recoveryPageTimeoutMs;
-      const response = await system.callLeader(PeerMethod.recoverReplicas, body, timeoutMs, true, memberId);
+      const response = await system.callLeader(PeerMethod.recoverReplicas, body, timeoutMs, {
+        once: true,
+        keeper: memberId,
+      });
       const isCorrupt = system.store.alarms.some((a) => a.alarm === AlarmType.CORRUPT && a.memberID === memberId);
       const { memberTable } = system.store;
       const [isVoting, region] = [votingMembers(memberTable).includes(memberId), memberTable.regions.get(memberId)];

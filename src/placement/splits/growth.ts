@@ -240,7 +240,9 @@ export class Growth {
   async #request(edit: RoutingEditInit, goal: Goal | 'merge'): Promise<void> {
     this.#continues = undefined;
     const body = RoutingEdit.encode({ ...edit, isMeasured: true });
-    await this.#options.router.system.callLeader(PeerMethod.routingChange, body, undefined, true);
+    await this.#options.router.system.callLeader(PeerMethod.routingChange, body, limits.requestTimeoutMs, {
+      once: true,
+    });
     this.#continues = goal;
     this.#sampler.reset();
   }

@@ -9,7 +9,7 @@ import { callSignal, pacedSend } from '../streams.js';
 export function createElectionMethods(api: Api): RpcMethod[] {
   const { interceptor, answers, writes, services } = api;
   const { auth } = services;
-  const elections = createElectionService({ ...services, admit: (bytes) => writes.admit(bytes) });
+  const elections = createElectionService({ ...services, checkSpace: (bytes) => writes.checkSpace(bytes) });
 
   return [
     interceptor.unary(ElectionService.campaign, async (request, context) => {

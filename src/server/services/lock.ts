@@ -16,7 +16,7 @@ function admissionOf(kind: LockKind, count: number): Admission {
 export function createLockMethods(api: Api): RpcMethod[] {
   const { interceptor, answers, writes, services } = api;
   const { auth } = services;
-  const locks = new Locks({ ...services, admit: (bytes) => writes.admit(bytes) });
+  const locks = new Locks({ ...services, checkSpace: (bytes) => writes.checkSpace(bytes) });
   const service = createLockService(locks);
   return [
     interceptor.unary(LockService.lock, async (request, context) => {

@@ -57,7 +57,7 @@ export class RoutingEdits {
     for (;;) {
       const timeoutMs = Math.min(leftMs(), limits.requestTimeoutMs);
       try {
-        return RoutingEdited.decode(await system.callLeader(PeerMethod.routingChange, body, timeoutMs, once));
+        return RoutingEdited.decode(await system.callLeader(PeerMethod.routingChange, body, timeoutMs, { once }));
       } catch (error) {
         if (request.countsOnly !== true && UNKNOWN_OUTCOME_ERRORS.some((kind) => kind.is(error)))
           throw errors.routingOutcomeUnknown();

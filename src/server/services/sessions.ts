@@ -50,7 +50,7 @@ export function createSessionMethods(api: Api): RpcMethod[] {
   return [
     interceptor.unary(SessionsService.grant, async ({ ttlMs, lease }, context) => {
       const grant = carried(() => lessor.grantExactly(lease, ttlMs, auth.requesterOf(context), leaseHomeOf(context)));
-      await writes.admit(LEASE_COST_BYTES);
+      await writes.checkSpace(LEASE_COST_BYTES);
       const granted = await grant();
       return { header: answers.header(answers.newest(granted.revision)), lease: granted.id, ttlMs };
     }),

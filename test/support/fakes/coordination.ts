@@ -52,7 +52,7 @@ export class Coordinated {
       rerouting: new Rerouting(router, runtime),
       revisions: undefined,
       config: { maxRequestBytes: limits.requestBytesMax },
-      admit: () => undefined,
+      checkSpace: () => undefined,
       lessor: createLessor({ router, runtime, jobs: testJobs(router.system, runtime), minTtlSeconds: 2 }),
       watch,
     };
