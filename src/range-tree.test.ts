@@ -38,16 +38,18 @@ describe('RangeTree', () => {
     const tree = new RangeTree<number>();
     const name = (i: number): string => `k${String(i).padStart(6, '0')}`;
     for (let i = 0; i < 100_000; i++) tree.add(name(i), name(i + 1), i);
-    const begun = process.hrtime.bigint();
+    let comparisons = 0;
     let hits = 0;
     for (let i = 0; i < 100_000; i++) {
       const found: number[] = [];
-      tree.match(name(i), found);
+      // Each comparison converts the key to a string.
+      const key = name(i);
+      tree.match({ toString: () => ++comparisons && key } as string, found);
       hits += found.length;
     }
     expect(hits).toBe(100_000);
     // A linear scan would make 10^10 comparisons.
-    expect(Number(process.hrtime.bigint() - begun) / 1e6).toBeLessThan(15_000);
+    expect(comparisons).toBeLessThan(100 * 100_000);
   });
 });
 

@@ -54,7 +54,7 @@ describe.each([
       });
   }
 
-  async function call(handler: Handler, timeoutMs = 4_000) {
+  async function call(handler: Handler, timeoutMs = 600_000) {
     handle = handler;
     await until(() => channel.connect());
     return new Promise<object>((resolve) => {
@@ -76,7 +76,7 @@ describe.each([
     server.on('stream', (stream, headers) => handle(stream.on('error', () => {}).resume(), headers));
     await once(server.listen(0, '127.0.0.1'), 'listening');
     ({ port } = server.address() as AddressInfo);
-    const settings = { keepaliveTimeMs: 10_000, keepaliveTimeoutMs: 10_000, connectTimeoutMs: 4_000 };
+    const settings = { keepaliveTimeMs: 10_000, keepaliveTimeoutMs: 600_000, connectTimeoutMs: 600_000 };
     channel = environment.channel(`127.0.0.1:${port}`, settings, () => onChange());
   });
 
@@ -89,7 +89,7 @@ describe.each([
   test('sends the metadata and the timeout', async () => {
     const echo: Handler = (stream, headers) =>
       respond(stream, framed(`${headers['token']} ${headers['grpc-timeout']}`));
-    expect(await call(echo)).toEqual({ text: expect.stringMatching(/^t \d{4}m$/) });
+    expect(await call(echo)).toEqual({ text: expect.stringMatching(/^t \d{6}m$/) });
   });
 
   test('receives a response that is larger than the window', async () => {

@@ -1,5 +1,6 @@
 import { PassThrough } from 'node:stream';
 import { describe, expect, it, vi } from 'vitest';
+import { LONG_WAIT } from '../../test/support/harness/wait.js';
 import { withProgress } from './progress.js';
 
 function output(isTTY: boolean): { stream: NodeJS.WriteStream; text: () => string } {
@@ -19,7 +20,7 @@ describe('withProgress', () => {
       'bytes',
       async (progress) => {
         progress.update(3 * 1024 * 1024, 12 * 1024 * 1024);
-        await vi.waitFor(() => expect(text()).toMatch(/restoring .* 25% {2}3\.0 MiB/));
+        await vi.waitFor(() => expect(text()).toMatch(/restoring .* 25% {2}3\.0 MiB/), LONG_WAIT);
       },
       stream,
     );

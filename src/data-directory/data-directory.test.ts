@@ -18,6 +18,7 @@ import { SimNetwork } from '../../jepsen-lite/runtime/sim-network.js';
 import { SimNode } from '../../jepsen-lite/runtime/sim-node.js';
 import { SimWorld } from '../../jepsen-lite/runtime/sim-world.js';
 import { config as base } from '../../test/support/fakes/node.js';
+import { LONG_WAIT } from '../../test/support/harness/wait.js';
 import type { NodeConfig } from '../config.js';
 import { RealDisk } from '../disk/real-disk.js';
 import { createRealRuntime } from '../node/real-runtime.js';
@@ -324,7 +325,7 @@ it('the identity follows a rotation of the data key', async () => {
   const data = await open({ encryption: { keys, onChange } });
   expect(keyId()).toBe(2);
   rotate(true);
-  await vi.waitFor(() => expect(keyId()).toBe(3), { timeout: 4_000 });
+  await vi.waitFor(() => expect(keyId()).toBe(3), LONG_WAIT);
   await close(data);
   await expectWhole({ encryption: { keys } });
 });

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { objectStoreCompliance } from '../../test/support/compliance/object-store.js';
+import { LONG_WAIT } from '../../test/support/harness/wait.js';
 import { DirectoryStore } from './directory-store.js';
 
 const { signal } = new AbortController();
@@ -44,7 +45,7 @@ describe('the directory store', () => {
     await expect(store.put('a', [], signal)).rejects.toThrow('has not responded');
     const otherEnd = openSync(join(path, 'pipe'), 'r+');
     onTestFinished(() => closeSync(otherEnd));
-    await vi.waitFor(() => store.put('a', [], signal), 10_000);
+    await vi.waitFor(() => store.put('a', [], signal), LONG_WAIT);
   });
 
   it('names the directory if it cannot be written', async () => {

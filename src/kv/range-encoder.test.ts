@@ -2,6 +2,8 @@ import { describe, expect, it } from 'vitest';
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { RangeRequest, RangeResponse, SortOrder, SortTarget } from '../../proto/gen/rpc.js';
 import { FakeContext } from '../../test/support/fakes/call.js';
+import { NEVER } from '../../test/support/fakes/scheduler.js';
+import { LONG_WAIT } from '../../test/support/harness/wait.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { shapeRange } from '../mvcc/eval/range-response.js';
 import { piecesOfRange } from '../mvcc/format/long-responses.js';
@@ -72,12 +74,12 @@ describe('a range response', () => {
   });
 
   it('waits for memory, and may exceed the budget if it is the only one', async () => {
-    const budget = new MemoryBudget(1_800_000, realTimers);
+    const budget = new MemoryBudget(1_800_000, NEVER);
     const response = { header: undefined, kvs: kvs(20, 100_000), more: false, count: 20 };
     const [first, second] = [context(budget), context(budget)];
     expect(await encode({ timers: realTimers }, response, first)).toBeInstanceOf(LongMessage);
     const waiting = encode({ timers: realTimers }, response, second);
-    await expect.poll(() => budget.delayed).toBe(1);
+    await expect.poll(() => budget.delayed, LONG_WAIT).toBe(1);
     first.memory.close();
     expect(await waiting).toBeInstanceOf(LongMessage);
   });

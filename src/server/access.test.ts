@@ -8,6 +8,7 @@ import { FakeCaller, FakeContext } from '../../test/support/fakes/call.js';
 import { encodeIncarnation } from '../../test/support/fakes/cluster-version.js';
 import { FakeNode } from '../../test/support/fakes/node.js';
 import { REQUESTS } from '../../test/support/fakes/requests.js';
+import { LONG_WAIT } from '../../test/support/harness/wait.js';
 import type { NodeConfig } from '../config.js';
 import { errors } from '../errors.js';
 import type { Inspection } from '../lease/lease-permissions.js';
@@ -327,7 +328,7 @@ describe('with authentication enabled', () => {
 
   it('a snapshot contains the users but not the token secret', async () => {
     const file = call.stream('/etcdserverpb.Maintenance/Snapshot', {}, await tokenOf('root'));
-    await expect.poll(() => file.status?.code).toBe(0);
+    await expect.poll(() => file.status?.code, LONG_WAIT).toBe(0);
     const bytes = Buffer.concat(file.sent.map(({ blob }) => blob));
     expect([bytes.includes('reader'), bytes.includes(Buffer.from(node.store.users.secret))]).toEqual([true, false]);
   });

@@ -27,7 +27,7 @@ const TESTED: readonly (readonly [flag: string, file: string, text?: string])[] 
   ['backup restore --routing-rules', KVCTL, '--routing-rules=none'],
   ['backup run --retention', 'src/backup/continuous/runner.test.ts', 'retentionMs: 0'],
   ['changes --from-revision', KVCTL],
-  ['cluster up --base-port', 'cli/kvctl/cluster/local-cluster.test.ts', 'basePort: 0'],
+  ['cluster up --base-port', 'cli/kvctl/cluster/local-cluster.long.test.ts', 'basePort: 0'],
   // It becomes --auto-compaction-retention=0ms.
   ['cluster up --history', KVD, "'0ms', { mode: 'off' }"],
   // The demo runs with its defaults, which are these values.

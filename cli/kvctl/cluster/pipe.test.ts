@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { becomes, sleep } from '../../../jepsen-lite/real/wait.js';
+import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import { Gate, tie } from './pipe.js';
 
 const open: (Server | Socket)[] = [];
@@ -50,7 +51,7 @@ describe('a pipe', () => {
     const [outward, inward] = [new Gate(), new Gate()];
     const { socket, received } = await piped(outward, inward);
     socket.write('a');
-    await expect.poll(received, { timeout: 10_000 }).toBe('a');
+    await expect.poll(received, LONG_WAIT).toBe('a');
     inward.cut = true;
     socket.write('b');
     await sleep(50);
@@ -58,7 +59,7 @@ describe('a pipe', () => {
     await sleep(50);
     expect(received()).toBe('a');
     inward.cut = false;
-    await expect.poll(received, { timeout: 10_000 }).toBe('abc');
+    await expect.poll(received, LONG_WAIT).toBe('abc');
   });
 
   it('delays each direction', async () => {

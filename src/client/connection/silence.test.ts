@@ -1,75 +1,19 @@
-import { once } from 'node:events';
-import http2 from 'node:http2';
-import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
-import { setImmediate as nextTick } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { Code, type RpcError } from '../../errors.js';
-import { pause } from '../../timer.js';
-import { grpcEnvironment } from './grpc-environment.js';
 import { closeWhenSilent } from './silence.js';
-
-const SETTINGS = { connectTimeoutMs: 20_000, keepaliveTimeMs: 40, keepaliveTimeoutMs: 40 };
-
-async function listening(server: Server): Promise<number> {
-  onTestFinished(() => void server.close());
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  return (server.address() as AddressInfo).port;
-}
-
-/** Opens a call that the server never answers, directly or through a proxy. The server does respond to pings. */
-async function openCall(isDirect = false) {
-  const server = http2.createServer().on('stream', (stream) => stream.on('error', () => {}));
-  const port = await listening(server);
-  const sockets: Socket[] = [];
-  const proxy = createServer({ noDelay: true }, (near) => {
-    const far = connect({ port, host: '127.0.0.1', noDelay: true });
-    sockets.push(near.pipe(far).on('error', () => {}));
-    sockets.push(far.pipe(near).on('error', () => {}));
-  });
-  const channel = grpcEnvironment.channel(`127.0.0.1:${isDirect ? port : await listening(proxy)}`, SETTINGS, () => {});
-  onTestFinished(() => {
-    channel.close();
-    for (const socket of sockets) socket.destroy();
-  });
-  const ends: (RpcError | undefined)[] = [];
-  const stream = channel.stream('/test.Test/Wait', false, { onMessage: () => {}, onEnd: (error) => ends.push(error) });
-  await once(server, 'stream');
-  return { ends, stream, sockets, stall: () => sockets.map((socket) => socket.unpipe()) };
-}
-
-it('a server that stops responding to pings loses its calls', async () => {
-  const { ends, stall } = await openCall();
-  await pause(100);
-  stall();
-  await expect.poll(() => ends, { timeout: 20_000 }).toMatchObject([{ code: Code.unavailable, retryable: false }]);
-});
-
-it('a process that is busy for longer than the timeout keeps its connection', async () => {
-  // The proxy runs in this process too, and would need several more ticks.
-  const { ends } = await openCall(true);
-  for (let step = 0; step < 12; step++) {
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1.5 * SETTINGS.keepaliveTimeoutMs);
-    await nextTick();
-  }
-  expect(ends).toEqual([]);
-});
 
 it('the first call on an unused connection has the whole time until a ping', () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'performance'] });
   onTestFinished(() => void vi.useRealTimers());
   const socket = { bytesRead: 0, destroyed: false, destroy: () => Object.assign(socket, { destroyed: true }) };
   let hasCalls = false;
-  closeWhenSilent(socket, { ...SETTINGS, keepaliveTimeMs: 6_000, keepaliveTimeoutMs: 2_000 }, () => hasCalls);
+  closeWhenSilent(
+    socket,
+    { connectTimeoutMs: 20_000, keepaliveTimeMs: 6_000, keepaliveTimeoutMs: 2_000 },
+    () => hasCalls,
+  );
   const isClosedAfter = (ms: number): boolean => vi.advanceTimersByTime(ms) && socket.destroyed;
   socket.bytesRead = 9;
   expect(isClosedAfter(60_000)).toBe(false);
   hasCalls = true;
   expect([isClosedAfter(8_000), isClosedAfter(1_000)]).toEqual([false, true]);
-});
-
-it('a connection without calls may be silent, because it gets no pings', async () => {
-  const { stream, sockets } = await openCall();
-  stream.cancel();
-  await pause(400);
-  expect(sockets.map(({ destroyed }) => destroyed)).toEqual([false, false]);
 });

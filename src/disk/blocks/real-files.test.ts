@@ -11,6 +11,7 @@ import {
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { placeAfter, runOf, START } from '../../../test/support/compliance/block-cases.js';
+import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import { limits } from '../../limits.js';
 import type { OrderedStore } from '../../runtime/ports.js';
 import { StoreWrites } from '../leveldb/write-order.js';
@@ -253,9 +254,9 @@ it.runIf(process.platform === 'linux')('the least recently used descriptor is cl
   const descriptors = new Descriptors(root, 0, 2);
   const used = await descriptors.acquire('1');
   for (const file of ['2', '3', '2', '4']) descriptors.release(descriptors.acquireSync(file));
-  await expect.poll(opened).toEqual(['1', '2', '4']);
+  await expect.poll(opened, LONG_WAIT).toEqual(['1', '2', '4']);
   expect(readFileSync(used.fd, 'utf8')).toBe('1');
   descriptors.release(used);
   descriptors.forgetAll();
-  await expect.poll(opened).toEqual([]);
+  await expect.poll(opened, LONG_WAIT).toEqual([]);
 });

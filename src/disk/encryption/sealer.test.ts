@@ -1,4 +1,5 @@
 import { expect, it, vi } from 'vitest';
+import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import { CorruptionError } from '../../errors.js';
 import type { Disk, DiskLog } from '../../runtime/ports.js';
 import { realRandom } from '../../runtime/real.js';
@@ -41,7 +42,7 @@ it('a data key is not used before it is stored in the key file', async () => {
   written[0]?.();
   const ring = await created;
   const renewed = ring.renew(Buffer.alloc(32, 2));
-  await vi.waitFor(() => expect(written).toHaveLength(2));
+  await vi.waitFor(() => expect(written).toHaveLength(2), LONG_WAIT);
   expect(ring.current.id).toBe(1);
   written[1]?.();
   await renewed;

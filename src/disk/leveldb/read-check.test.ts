@@ -5,6 +5,7 @@ import { basename, join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
+import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import { seeds } from '../../../test/support/seeds.js';
 import { CorruptionError } from '../../errors.js';
 import { limits } from '../../limits.js';
@@ -188,5 +189,5 @@ it.each([
   const file = join(folder, readdirSync(folder).find((name) => name.includes(kind)) as string);
   if (how === 'deleted') unlinkSync(file);
   else truncateSync(file, 20);
-  await vi.waitFor(() => expect(reported[0]).toMatchObject({ file }), 5_000);
+  await vi.waitFor(() => expect(reported[0]).toMatchObject({ file }), LONG_WAIT);
 });

@@ -1,5 +1,6 @@
 import { ClassicLevel } from 'classic-level';
 import { afterEach, expect, it, vi } from 'vitest';
+import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import type { OrderedStore } from '../../runtime/ports.js';
 import { Lane } from '../../runtime/serial.js';
 import { cutsOf } from '../leveldb/defragment.js';
@@ -71,7 +72,7 @@ it('concurrent compactions of several stores occupy one thread', async () => {
   const compacted = Promise.all(all.map((store) => store.compactRange(FIRST, LAST)));
   // An empty store is flushed twice: before its tables are rewritten, and afterwards.
   for (let n = 1; n <= 2 * all.length; n++) {
-    await vi.waitFor(() => expect(compact).toHaveBeenCalledTimes(n));
+    await vi.waitFor(() => expect(compact).toHaveBeenCalledTimes(n), LONG_WAIT);
     expect(gate.held).toHaveLength(1);
     await gate.release();
   }

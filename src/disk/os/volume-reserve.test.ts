@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import { MiB } from '../../constants/units.js';
 import { limits } from '../../limits.js';
 import { type Measure, VolumeReserve } from './volume-reserve.js';
@@ -96,7 +97,7 @@ it('makes writes beyond the reserve wait, and starts them in order', async () =>
   const started: number[] = [];
   const before = measurements;
   const writes = [10 * MiB, 1].map((bytes) => volume.admit(bytes, async () => void started.push(bytes)));
-  await vi.waitUntil(() => measurements > before + 3);
+  await vi.waitUntil(() => measurements > before + 3, LONG_WAIT);
   expect([started, files()]).toEqual([[], 0]);
   other.bytes = 0;
   await Promise.all(writes);

@@ -16,6 +16,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import type { DiskLog } from '../../runtime/ports.js';
 import { RealDisk } from '../real-disk.js';
 import { openFileLog } from './file-log.js';
@@ -253,7 +254,7 @@ describe('a log in files', () => {
     log.release(log.next);
     await append(log, Buffer.from('more'));
     for (const count of [1, 2]) {
-      await vi.waitFor(() => expect(removals).toHaveLength(count), 5_000);
+      await vi.waitFor(() => expect(removals).toHaveLength(count), LONG_WAIT);
       expect(files()).toBe(before - count);
       if (count === 2) await log.close();
       removals.at(-1)?.();
@@ -262,7 +263,7 @@ describe('a log in files', () => {
     expect([files(), again.next]).toEqual([before - 2, log.next]);
     await append(again, Buffer.from('more'));
     // The active log file and two free ones.
-    await vi.waitFor(() => expect(files()).toBe(3), 5_000);
+    await vi.waitFor(() => expect(files()).toBe(3), LONG_WAIT);
     await again.close();
   });
 

@@ -7,6 +7,7 @@ import { MemoryState } from '../../../test/support/fakes/memory-state.js';
 import { RandomCommands } from '../../../test/support/fakes/random-commands.js';
 import { Replica } from '../../../test/support/fakes/replica.js';
 import { drawSegmentLimits } from '../../../test/support/fakes/segment-limits.js';
+import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import { seeds } from '../../../test/support/seeds.js';
 import { limits } from '../../limits.js';
 import { encodeCommand, takesRevision } from '../format/command.js';
@@ -61,7 +62,7 @@ it('a page at an old revision reads only the page, and a count reads nothing', a
 it('an uncached page of the current state reads each of its keys once, and no others', async () => {
   const [{ state }] = await filled(2_000);
   const replica = await Replica.on(state);
-  await vi.waitFor(() => expect(replica.store.rangeFast({ ...ALL, countOnly: true })).toBeDefined());
+  await vi.waitFor(() => expect(replica.store.rangeFast({ ...ALL, countOnly: true })).toBeDefined(), LONG_WAIT);
   const [counting, getSync] = [state as CountingState, vi.spyOn(state, 'getSync')];
   counting.resetReads();
   const { kvs, count, more } = await replica.store.range({ ...ALL, limit: 300 });

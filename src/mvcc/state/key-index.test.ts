@@ -3,6 +3,7 @@ import { checkStore } from '../../../jepsen-lite/checking/store.js';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
 import { DeleteRangeRequest, PutRequest, RangeRequest } from '../../../proto/gen/rpc.js';
 import { MemoryState, SlowState } from '../../../test/support/fakes/memory-state.js';
+import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import { ALL_SEEDS, seeds } from '../../../test/support/seeds.js';
 import { fromName, toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
@@ -76,11 +77,11 @@ class Bench {
   }
 
   async scanned(): Promise<void> {
-    await vi.waitFor(() => expect(this.store['memory'].versions.storedKeys.isScanDue).toBe(false));
+    await vi.waitFor(() => expect(this.store['memory'].versions.storedKeys.isScanDue).toBe(false), LONG_WAIT);
   }
 
   async learned(): Promise<void> {
-    await vi.waitFor(() => expect(this.count('a/')).toBeDefined());
+    await vi.waitFor(() => expect(this.count('a/')).toBeDefined(), LONG_WAIT);
   }
 }
 

@@ -1,11 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { KeyValue } from '../../../proto/gen/kv.js';
 import { block, H2Caller } from '../../../test/support/fakes/h2-caller.js';
+import { NEVER } from '../../../test/support/fakes/scheduler.js';
+import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { type BidiHandler, type CallContext, LongMessage, type RpcMethod } from '../../rpc/handlers.js';
 import { MemoryBudget } from '../../rpc/memory-budget.js';
-import { realTimers } from '../../runtime/real.js';
 import {
   Flag,
   FRAME_BYTES_MAX,
@@ -316,7 +317,7 @@ it('data that waits for the rest of its request, or for its handler, is charged 
 });
 
 it('the window for a large request opens only when the budget has memory for it, and small requests pass it', async () => {
-  const caller = new H2Caller(METHODS, 2_000_000, new MemoryBudget(5_000_000, realTimers)).begin();
+  const caller = new H2Caller(METHODS, 2_000_000, new MemoryBudget(5_000_000, NEVER)).begin();
   const header = Buffer.concat([Buffer.from([0]), uint32(2_000_000)]);
   const widened = async (): Promise<number[]> => {
     await caller.heard();
@@ -356,7 +357,7 @@ it('requests keep waiting for memory while their own buffered bytes delay the re
 });
 
 it('large requests that wait for memory leave capacity for small requests from the same client', async () => {
-  const caller = new H2Caller(METHODS, 2_000_000, new MemoryBudget(5_000_000, realTimers)).begin();
+  const caller = new H2Caller(METHODS, 2_000_000, new MemoryBudget(5_000_000, NEVER)).begin();
   const header = Buffer.concat([Buffer.from([0]), uint32(2_000_000)]);
   for (let stream = 1; stream < 200; stream += 2) {
     const early = Array.from({ length: 60 }, () => say(stream, Buffer.alloc(1_000), 0));
@@ -373,7 +374,7 @@ it.each([
   ['a pipeline that has begun calls', true, 1, errors.streamOutOfMemory()],
   ['a pipeline without calls', true, 0, errors.memoryExhausted(limits.memoryRetryMs)],
 ])('%s is closed for lack of memory with a status that its client can act on', async (_, drains, sent, error) => {
-  const budget = new MemoryBudget(1_000_000, realTimers);
+  const budget = new MemoryBudget(1_000_000, NEVER);
   const handler: BidiHandler<unknown, unknown> = (input) => input.onMessage(() => {});
   const method: RpcMethod = { kind: 'bidi', path: '/t.S/Echo', ...codecs, drains, handler };
   const caller = new H2Caller([method], undefined, budget).begin(begin(1));
@@ -401,7 +402,7 @@ it('the server stops reading from a client that keeps sending requests, until th
   }
   expect(asked).toBeLessThan(500);
   caller.reads = true;
-  await expect.poll(() => caller.isRead).toBe(true);
+  await expect.poll(() => caller.isRead, LONG_WAIT).toBe(true);
 });
 
 it('small responses are charged to the memory budget until they are sent', async () => {

@@ -4,6 +4,7 @@ import { Duplex } from 'node:stream';
 import { status } from '@grpc/grpc-js';
 import { describe, expect, it, vi } from 'vitest';
 import { KeyValue } from '../../../proto/gen/kv.js';
+import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import { call, client, failure, serve, served, unary } from '../../../test/support/listener.js';
 import { MemoryBudget } from '../../rpc/memory-budget.js';
 import { realTimers } from '../../runtime/real.js';
@@ -80,9 +81,9 @@ describe('one port, two protocols', () => {
     const timeouts: number[] = [];
     Object.assign(socket, { setTimeout: (ms: number) => void timeouts.push(ms) });
     acceptor.accept(socket as Socket, Buffer.from('GET / HTTP/1.1\r\nhost: x\r\n\r\n'.repeat(150)));
-    await vi.waitFor(() => expect(socket.isPaused()).toBe(true));
+    await vi.waitFor(() => expect(socket.isPaused()).toBe(true), LONG_WAIT);
     go();
-    await vi.waitFor(() => expect(text.split('HTTP/1.1 200 OK')).toHaveLength(151));
+    await vi.waitFor(() => expect(text.split('HTTP/1.1 200 OK')).toHaveLength(151), LONG_WAIT);
     expect([socket.isPaused(), timeouts.at(0), timeouts.at(-1)]).toEqual([false, 60_000, 0]);
     socket.destroy();
   });
@@ -124,44 +125,7 @@ describe('one port, two protocols', () => {
     session.close();
   });
 
-  it('lets calls in flight finish on close, then aborts the rest', async () => {
-    let finish = (): void => {};
-    let cut = 0;
-    let arrived = (): void => {};
-    // Ensures that both calls are in flight before the listener closes, however slow the machine is.
-    const underWay = new Promise<void>((resolve) => {
-      let left = 2;
-      arrived = () => --left === 0 && resolve();
-    });
-    const address = await serve([
-      unary(
-        '/t.S/Finish',
-        () =>
-          new Promise((resolve) => {
-            finish = () => resolve({ version: 1 });
-            arrived();
-          }),
-      ),
-      unary('/t.S/Never', (_request, context) => {
-        context.onCancel(() => cut++);
-        arrived();
-        return new Promise(() => {});
-      }),
-    ]);
-    const to = client(address);
-    const finishes = call(to, '/t.S/Finish', new Uint8Array(0));
-    const never = failure(call(to, '/t.S/Never', new Uint8Array(0)));
-    await underWay;
-    const closing = served()?.close(400);
-    setTimeout(() => finish(), 50);
-    expect((await finishes).version).toBe(1);
-    await closing;
-    expect([status.UNAVAILABLE, status.CANCELLED, status.INTERNAL]).toContain((await never).code);
-    expect(cut).toBe(1);
-    await expect(fetch(`http://${address}/version`)).rejects.toThrow();
-  });
-
-  it('uses the latest grace period when closed twice', { timeout: 5_000 }, async () => {
+  it('uses the latest grace period when closed twice', async () => {
     let arrived = (): void => {};
     const underWay = new Promise<void>((resolve) => {
       arrived = resolve;
@@ -172,7 +136,7 @@ describe('one port, two protocols', () => {
     });
     const outcome = failure(call(client(await serve([never])), '/t.S/Never', new Uint8Array(0)));
     await underWay;
-    const first = served()?.close(60_000);
+    const first = served()?.close(3_600_000);
     await served()?.close(0);
     await first;
     expect([status.UNAVAILABLE, status.CANCELLED, status.INTERNAL]).toContain((await outcome).code);

@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { type Client, credentials, Metadata } from '@grpc/grpc-js';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { type CertificateFiles, day, TestAuthority } from '../../../test/support/fakes/certificates.js';
+import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import { call, client, failure, raw, serve, served, unary } from '../../../test/support/listener.js';
 import type { TlsConfig } from '../../config.js';
 import type { CallContext, ClientStream, RpcMethod, ServerStream } from '../../rpc/handlers.js';
@@ -221,7 +222,7 @@ describe('a TLS port', () => {
     const call = client(address, ssl()).makeBidiStreamRequest('/t.S/W', raw, String, new Metadata());
     const heard: string[] = [];
     call.on('data', (message) => heard.push(message));
-    await expect.poll(() => stream).toBeDefined();
+    await expect.poll(() => stream, LONG_WAIT).toBeDefined();
     const shown = async (): Promise<string> =>
       /CN = (\w+)|CN=(\w+)/
         .exec(await curl('-v', '--stderr', '-', `https://${address}/version`))
@@ -242,7 +243,7 @@ describe('a TLS port', () => {
     expect(log.at(-1)).toMatch(/server.pem: it holds no certificate in PEM/);
 
     stream?.send(Buffer.from('still here'));
-    await expect.poll(() => heard).toEqual(['still here']);
+    await expect.poll(() => heard, LONG_WAIT).toEqual(['still here']);
     call.on('error', () => {}).cancel();
   });
 });

@@ -1,6 +1,7 @@
 import { Metadata, status } from '@grpc/grpc-js';
 import { describe, expect, it, vi } from 'vitest';
 import { KeyValue } from '../../../proto/gen/kv.js';
+import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import { call, client, failure, key, parse, RECEIVE_MAX, raw, serve, unary } from '../../../test/support/listener.js';
 import { Code, RpcError } from '../../errors.js';
 import type { CallContext, ServerStream } from '../../rpc/handlers.js';
@@ -11,11 +12,11 @@ describe('concurrent calls on one connection', () => {
     const wait = unary('/t.S/Wait', (request) => new Promise((resolve) => ends.push(() => resolve(request))));
     const to = client(await serve([wait], { callsPerConnectionMax: 2 }));
     const answers = Array.from({ length: 3 }, (_, i) => call(to, '/t.S/Wait', KeyValue.encode(key(`${i}`))));
-    await vi.waitFor(() => expect(ends).toHaveLength(2), 10_000);
+    await vi.waitFor(() => expect(ends).toHaveLength(2), LONG_WAIT);
     await new Promise((resolve) => setTimeout(resolve, 50));
     expect(ends).toHaveLength(2);
     ends[0]?.();
-    await vi.waitFor(() => expect(ends).toHaveLength(3), 10_000);
+    await vi.waitFor(() => expect(ends).toHaveLength(3), LONG_WAIT);
     for (const end of ends) end();
     expect((await Promise.all(answers)).map((answer) => String(answer.key))).toEqual(['0', '1', '2']);
   });
@@ -48,7 +49,7 @@ describe('unary calls', () => {
     const metadata = new Metadata();
     metadata.set('HasLeader', 'true');
     const request = KeyValue.encode({ ...key('k'), lease: -1n });
-    await call(client(address), '/t.S/M', request, { metadata, deadline: Date.now() + 5_000 });
+    await call(client(address), '/t.S/M', request, { metadata, deadline: Date.now() + 600_000 });
     expect(seen?.metadata.get('hasleader')).toBe('true');
     expect(Buffer.from(seen?.raw ?? []).equals(Buffer.from(request))).toBe(true);
     expect(seen?.peer).toMatch(/^127\.0\.0\.1:\d+$/);
@@ -118,15 +119,15 @@ describe('unary calls', () => {
     const to = client(address);
     const ended = vi.fn();
     const made = to.makeUnaryRequest('/t.S/Hang', raw, parse, KeyValue.encode(key('gone')), ended);
-    await vi.waitFor(() => expect(started).toContain('gone'), 10_000);
+    await vi.waitFor(() => expect(started).toContain('gone'), LONG_WAIT);
     made.cancel();
-    await vi.waitFor(() => expect(ended.mock.calls[0]?.[0]).toMatchObject({ code: status.CANCELLED }), 10_000);
+    await vi.waitFor(() => expect(ended.mock.calls[0]?.[0]).toMatchObject({ code: status.CANCELLED }), LONG_WAIT);
     // On a busy machine a short deadline can expire before the handler has started.
     for (let ms = 150; !started.has('late'); ms *= 2) {
       const late = await failure(call(to, '/t.S/Hang', KeyValue.encode(key('late')), { deadline: Date.now() + ms }));
       expect(late.code).toBe(status.DEADLINE_EXCEEDED);
     }
-    await vi.waitFor(() => expect(cancelled).toEqual(['gone', 'late']), 10_000);
+    await vi.waitFor(() => expect(cancelled).toEqual(['gone', 'late']), LONG_WAIT);
   });
 
   it('serves a thousand calls on one connection', async () => {
@@ -198,7 +199,7 @@ describe('streams', () => {
     const code = new Promise<number>((resolve) => bad.on('status', (result) => resolve(result.code)));
     bad.write(Buffer.from([0xff]));
     expect(await code).toBe(status.INTERNAL);
-    await expect.poll(() => cancelled).toBe(1);
+    await expect.poll(() => cancelled, LONG_WAIT).toBe(1);
   });
 
   it('applies backpressure to a sending handler and notifies it on drain', async () => {

@@ -37,12 +37,15 @@ const logger: Logger = { debug() {}, info: note, warn: note, error: note, child:
 const identify = (files: CertificateFiles, more: Partial<TlsConfig> = {}): Promise<TlsIdentity> =>
   TlsIdentity.open({ ...files, trustedCaFile: authority.caFile, clientCertAuth: true, checksOrigin: true, ...more });
 
+/** A handshake on a busy machine can outlast the default. */
+const silenceMs = 600_000;
+
 let address: string;
 /** Starts a listener that echoes each frame. */
 async function serve(identity: TlsIdentity): Promise<void> {
   const [port] = await freePorts(1);
   address = `https://127.0.0.1:${port}`;
-  listener = await new GrpcNetwork({ tls: { identity, logger } }).listen(address, (link) => {
+  listener = await new GrpcNetwork({ silenceMs, tls: { identity, logger } }).listen(address, (link) => {
     links.push(link);
     link.onFrame((frame) => link.send(frame));
   });
@@ -61,7 +64,7 @@ function request(network: GrpcNetwork, at = address): Promise<string> {
     link.send(Buffer.from('hello'));
   });
 }
-const by = (identity: TlsIdentity): GrpcNetwork => new GrpcNetwork({ tls: { identity, logger } });
+const by = (identity: TlsIdentity): GrpcNetwork => new GrpcNetwork({ silenceMs, tls: { identity, logger } });
 const undated = (text: string): string =>
   text.replace(/(expired on|valid from) .*? GMT/, '$1 DATE').replace(/:\d+"/, '"');
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Collector } from '../../../test/support/harness/collector.js';
-import { until } from '../../../test/support/harness/wait.js';
+import { LONG_WAIT, until } from '../../../test/support/harness/wait.js';
 import type { Logger, Timers } from '../../runtime/ports.js';
 import { realClock, realRandom, realTimers } from '../../runtime/real.js';
 import { FLUSH_MS_MAX, type OpenTracer, openTracer, SPANS_QUEUED_MAX } from './otlp-tracer.js';
@@ -79,12 +79,12 @@ describe('the OTLP tracer', () => {
     collector.behaviour = 'reject';
     const { tracer, lines, timeouts } = await open(collector);
     record(tracer, 256);
-    await until('the failure', () => tracer.dropped === 256);
+    await until('the failure', () => tracer.dropped === 256, LONG_WAIT.timeout);
     await tracer.close();
     expect(timeouts).toEqual([]);
     collector.behaviour = 'accept';
     record(tracer, 100);
-    await until('the recovery', () => tracer.exported > 0);
+    await until('the recovery', () => tracer.exported > 0, LONG_WAIT.timeout);
     expect([tracer.exported, tracer.dropped]).toEqual([1, 355]);
     expect(lines).toEqual(['cannot export traces; dropping spans', 'exporting traces again']);
     await tracer.close();

@@ -3,6 +3,7 @@ import { closeSync, constants, mkdtempSync, openSync, readFileSync, readSync, rm
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import { ConfigError } from '../../errors.js';
 import { createLogger } from './logger.js';
 
@@ -71,7 +72,7 @@ it.runIf(process.platform !== 'win32')(
       }
       return text.includes('"dropped"') && text.endsWith('\n');
     };
-    await expect.poll(isReported, { timeout: 20_000 }).toBe(true);
+    await expect.poll(isReported, LONG_WAIT).toBe(true);
     const lines = parse(text);
     const report = lines.pop();
     // Lines arrive complete and in order, and every missing line is counted.

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import { openLogOutputs } from './log-output.js';
 import type { LogRotation } from './log-rotation.js';
 
@@ -41,9 +42,7 @@ it('rotates between lines, counts what the file already holds, and keeps its mod
 
 it('keeps and compresses the newest backups', async () => {
   write(9, { backupsMax: 2, compress: true });
-  await expect
-    .poll(() => names().map((name) => name.endsWith('.gz')), { timeout: 10_000 })
-    .toEqual([true, true, false]);
+  await expect.poll(() => names().map((name) => name.endsWith('.gz')), LONG_WAIT).toEqual([true, true, false]);
   expect(names().map(read)).toEqual(['4...\n5...\n', '6...\n7...\n', '8...\n']);
 });
 
@@ -51,7 +50,7 @@ it('removes old backups at the start, and no other files', async () => {
   const others = ['audit-2001-01-01T00-00-00.000.log', 'kvd-2999-01-01T00-00-00.000.log', 'kvd-notes.log'];
   for (const name of [...others, 'kvd-2001-01-01T00-00-00.000.log.gz']) writeFileSync(join(folder, name), '');
   write(0, { ageMsMax: 86_400_000 });
-  await expect.poll(names, { timeout: 10_000 }).toEqual([...others, 'kvd.log']);
+  await expect.poll(names, LONG_WAIT).toEqual([...others, 'kvd.log']);
 });
 
 it('continues in the open file when the rotation fails', () => {

@@ -1,5 +1,5 @@
 import { connect } from 'node:net';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { KVService, LeaseService, type PutRequest, RangeResponse, WatchService } from '../../../proto/gen/rpc.js';
 import { errors } from '../../errors.js';
@@ -178,7 +178,10 @@ describe('a call over HTTP', () => {
       message: 'etcdserver: no leader',
       http_status: 'Service Unavailable',
     });
-    expect(await lastLine(() => {}, { 'grpc-timeout': '20m' })).toMatchObject({ message: 'context deadline exceeded' });
+    const after = vi.spyOn(realTimers, 'after');
+    onTestFinished(() => after.mockRestore());
+    const expire = (): unknown => after.mock.calls.find(([ms]) => ms === 3_600_000)?.[1]();
+    expect(await lastLine(expire, { 'grpc-timeout': '1H' })).toMatchObject({ message: 'context deadline exceeded' });
     expect(await lastLine(() => front?.close(5_000))).toMatchObject({ message: 'etcdserver: server stopped' });
   });
 

@@ -7,6 +7,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { KVService, WatchService } from '../../../proto/gen/rpc.js';
 import { Scheduler } from '../../../test/support/fakes/scheduler.js';
+import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { createHttpAcceptor } from '../../net/listener/http1.js';
@@ -133,8 +134,8 @@ it('takes the memory of an unfinished WebSocket message back', async () => {
   await scheduler.advance(3 * limits.transferStallMs);
   expect(budget.transfers.endOne()).toBe(false);
   client.send(UNFINISHED, { fin: false });
-  await vi.waitFor(() => expect(budget.bytes).toBeGreaterThan(LARGE_BYTES));
+  await vi.waitFor(() => expect(budget.bytes).toBeGreaterThan(LARGE_BYTES), LONG_WAIT);
   await scheduler.advance(3 * limits.transferStallMs);
   expect(budget.transfers.endOne()).toBe(true);
-  await vi.waitFor(() => expect(budget.bytes).toBe(0));
+  await vi.waitFor(() => expect(budget.bytes).toBe(0), LONG_WAIT);
 });

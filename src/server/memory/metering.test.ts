@@ -5,6 +5,8 @@ import { ElectionService } from '../../../proto/gen/v3election.js';
 import { FakeContext, FakeStream } from '../../../test/support/fakes/call.js';
 import { FakeNode } from '../../../test/support/fakes/node.js';
 import { fakeRouter } from '../../../test/support/fakes/router.js';
+import { NEVER } from '../../../test/support/fakes/scheduler.js';
+import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import { limits } from '../../limits.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import type { RequestGate, RpcMethod, ServerStream } from '../../rpc/handlers.js';
@@ -75,7 +77,7 @@ describe('before a request is decoded', () => {
 });
 
 it('the responses of a stream keep their order while one waits for memory, and its end comes last', async () => {
-  const budget = new MemoryBudget(4 * MiB, realTimers);
+  const budget = new MemoryBudget(4 * MiB, NEVER);
   const others = [budget.forUser('a'), budget.forUser('a')];
   for (const hold of others) expect(hold.grow(2 * MiB)).toBeUndefined();
   const sent: unknown[] = [];
@@ -92,7 +94,7 @@ it('the responses of a stream keep their order while one waits for memory, and i
   stream.end();
   expect(sent).toEqual([0]);
   for (const hold of others) hold.close();
-  await expect.poll(() => sent).toEqual([0, 1, 2, 'end']);
+  await expect.poll(() => sent, LONG_WAIT).toEqual([0, 1, 2, 'end']);
   expect(memory.bytes).toBe(0);
 });
 

@@ -3,6 +3,7 @@ import { expect, it, vi } from 'vitest';
 import { MaintenanceService } from '../../../proto/gen/rpc.js';
 import { FakeCaller } from '../../../test/support/fakes/call.js';
 import { FakeNode } from '../../../test/support/fakes/node.js';
+import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import { createApi } from '../api.js';
 import { createMethods } from '../methods.js';
 import { hashOfAll } from './maintenance.js';
@@ -38,7 +39,7 @@ it.each([
   await expect(request.result).rejects.toThrow('canceled');
   expect(lines).toEqual(['starting defragmentation']);
   finish();
-  await vi.waitFor(() => expect(lines).toEqual(['starting defragmentation', message]));
+  await vi.waitFor(() => expect(lines).toEqual(['starting defragmentation', message]), LONG_WAIT);
 });
 
 it('defragments a partition that is no longer in use, but none that never was', async () => {

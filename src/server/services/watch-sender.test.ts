@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { Event, KeyValue } from '../../../proto/gen/kv.js';
 import { WatchResponse } from '../../../proto/gen/rpc.js';
 import { FakeNode } from '../../../test/support/fakes/node.js';
+import { NEVER } from '../../../test/support/fakes/scheduler.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { MemoryBudget } from '../../rpc/memory-budget.js';
@@ -30,7 +31,7 @@ function responseOf(count: number): WatchResponse {
 async function setUp(hasRoom = true) {
   const { services } = await FakeNode.create();
   const api = createApi({ ...services, runtime: { ...services.runtime, timers: realTimers } });
-  const budget = new MemoryBudget(2 ** 28, realTimers);
+  const budget = new MemoryBudget(2 ** 28, NEVER);
   const memory = budget.forUser('a');
   const sent: WatchResponse[] = [];
   const transport = { drain: (): void => {} };

@@ -1,5 +1,11 @@
 // Helpers that wait for a condition.
 
+/**
+ * Options for `vi.waitFor` and `expect.poll`, whose default of one second is too short for a busy machine. The limit
+ * only ends a hang. It is below the test's own, so that the failed assertion is reported.
+ */
+export const LONG_WAIT = { timeout: 120_000 } as const;
+
 export const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** Polls until `probe` returns something other than undefined or false. Rejects with `what` after `timeoutMs`. */

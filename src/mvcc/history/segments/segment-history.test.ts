@@ -6,6 +6,7 @@ import { PutRequest, RangeRequest } from '../../../../proto/gen/rpc.js';
 import { CountingState } from '../../../../test/support/fakes/counting-state.js';
 import { Replica } from '../../../../test/support/fakes/replica.js';
 import { NEVER, turn } from '../../../../test/support/fakes/scheduler.js';
+import { LONG_WAIT } from '../../../../test/support/harness/wait.js';
 import { CorruptionError } from '../../../errors.js';
 import { limits } from '../../../limits.js';
 import { only, Tag } from '../../format/state-records.js';
@@ -81,7 +82,10 @@ describe('reading', () => {
     ['a page of values', { limit: 5 }, 6],
   ])('a cold list of %s reads only the blocks that it needs', async (_, options, blocks) => {
     const { store, files } = await restarted(100);
-    await vi.waitFor(() => expect(store.rangeFast({ ...ALL, countOnly: true })).toBeDefined(), { interval: 1 });
+    await vi.waitFor(() => expect(store.rangeFast({ ...ALL, countOnly: true })).toBeDefined(), {
+      ...LONG_WAIT,
+      interval: 1,
+    });
     const { count, kvs } = await store.range({ ...ALL, ...options });
     expect([count, files.blocksRead]).toEqual(['revision' in options ? 89 : 100, blocks]);
     expect(kvs.map(({ modRevision }) => modRevision)).toEqual(kvs.map((_, i) => i + 2));
@@ -135,7 +139,7 @@ describe('a compaction', () => {
     expect([...files.blocks.keys()]).toEqual(['1', '2', '3', '4', '5']);
     const append = vi.spyOn(files, 'append');
     await replica.compact();
-    await vi.waitFor(async () => expect(await count(state, Tag.segment)).toBe(2), { interval: 1 });
+    await vi.waitFor(async () => expect(await count(state, Tag.segment)).toBe(2), { ...LONG_WAIT, interval: 1 });
     expect([[...files.blocks.keys()], append.mock.calls.length]).toEqual([['4', '5'], 0]);
     expect([await count(state, Tag.blockIndex), await count(state, Tag.removed)]).toEqual([2, 0]);
   });
@@ -209,7 +213,7 @@ describe('a file that garbage collection has replaced', () => {
     for (let i = 0; i < 10; i++) await turn();
     const isThere = (): boolean => files.blocks.has('1');
     expect(isThere()).toBe(true);
-    return { reader, gone: () => vi.waitFor(() => expect(isThere()).toBe(false), { interval: 1 }) };
+    return { reader, gone: () => vi.waitFor(() => expect(isThere()).toBe(false), { ...LONG_WAIT, interval: 1 }) };
   }
   const expectOld = (values: readonly Uint8Array[]): void =>
     expect(values.map((value, i) => valueFor(i, 50_000).equals(value))).toEqual(Array(20).fill(true));

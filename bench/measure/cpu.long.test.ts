@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { measureCpu, processCpuUs, residentBytes } from './cpu.js';
-import { median, percentiles } from './latencies.js';
 
 /** Spins until this process has used `cpuMs` of CPU time, which on a busy machine differs from elapsed time. */
 function burn(cpuMs: number): void {
@@ -38,15 +37,5 @@ describe('CPU accounting', () => {
 
   it('reports the resident memory of a process', () => {
     expect(residentBytes(process.pid)).toBeGreaterThan(10_000_000);
-  });
-});
-
-describe('percentiles', () => {
-  it('use the nearest-rank method', () => {
-    const values = Array.from({ length: 100 }, (_, i) => 100 - i);
-    expect(percentiles(values)).toEqual({ p50: 50, p99: 99 });
-    expect(percentiles([7])).toEqual({ p50: 7, p99: 7 });
-    expect(median([3, 1, 2])).toBe(2);
-    expect(percentiles([]).p50).toBeNaN();
   });
 });
