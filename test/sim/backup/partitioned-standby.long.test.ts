@@ -1,6 +1,5 @@
 import { it } from 'vitest';
+import { seeds } from '../../support/seeds.js';
 import { followRandomSource } from './partitioned-standby-scene.js';
 
-const SEEDS = Array.from({ length: 12 }, (_, i) => 3 + i);
-
-it.each(SEEDS)('is an exact copy while its source splits and merges (seed %i)', followRandomSource, 120_000);
+it.each(seeds(12, { first: 3 }))('is an exact copy while its source splits and merges (seed %i)', followRandomSource);

@@ -2,9 +2,10 @@
 
 import { expect, it } from 'vitest';
 import { tightValues, withLimits } from '../../../jepsen-lite/sim/tight-limits.js';
+import { seeds } from '../../support/seeds.js';
 import { RejoinScene } from './rejoin-scene.js';
 
-const SEEDS = Array.from({ length: Number(process.env['HEXKEEP_REJOIN_SEEDS'] ?? 6) }, (_, i) => i + 1);
+const SEEDS = seeds(6);
 const LAYOUTS = [{ partitions: 1 }, { partitions: 0, grows: true }, { partitions: 3 }];
 
 async function rejoinWithFaults(scene: RejoinScene, mayPause: boolean): Promise<void> {

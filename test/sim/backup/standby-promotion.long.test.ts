@@ -17,7 +17,7 @@ import { AUTO, STANDBYS, StandbyScene } from './standby-scene.js';
 
 const QUIET_MS = 2_000;
 
-it('refuses promotion if a write of the quiet period arrives only after it', { timeout: 60_000 }, async () => {
+it('refuses promotion if a write of the quiet period arrives only after it', async () => {
   const scene = new StandbyScene(1);
   const { source, writer, reader } = scene;
   await source.startAll(60_000);

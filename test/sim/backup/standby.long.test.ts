@@ -14,9 +14,10 @@ import { PeerMethod } from '../../../src/multiraft/group-handle.js';
 import type { Node } from '../../../src/node/node.js';
 import { formatRule, parseRule } from '../../../src/placement/routing/routing-rules.js';
 import { isLoading } from '../../../src/server/serving.js';
+import { seeds } from '../../support/seeds.js';
 import { AUTO, STANDBYS, StandbyScene } from './standby-scene.js';
 
-const SEEDS = Array.from({ length: Number(process.env['STANDBY_SEEDS'] ?? 4) }, (_, i) => i + 1);
+const SEEDS = seeds(4);
 const usual = { ...limits };
 afterEach(() => void Object.assign(limits, usual));
 
@@ -53,7 +54,7 @@ it.each(SEEDS)('equals its source at every revision, with faults on both (seed %
   Object.assign(limits, { snapshotBlockRecords: 3, snapshotChunkBytes: 200 });
   const scene = await started(seed, { partitions: seed % 2 === 0 ? 1 : 0, snapshotCount: 20, catchUpEntries: 2 });
   const { source, writer, reader } = scene;
-  let state = seed * 7_919;
+  let state = (seed * 7_919) % 2_147_483_647;
   const draw = (below: number): number => {
     state = (state * 48_271) % 2_147_483_647;
     return state % below;
