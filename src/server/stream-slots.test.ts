@@ -1,10 +1,15 @@
+import { once } from 'node:events';
 import { expect, it } from 'vitest';
+import { MaintenanceService } from '../../proto/gen/rpc.js';
 import { FakeCaller, type FakeStream } from '../../test/support/fakes/call.js';
 import { FakeNode } from '../../test/support/fakes/node.js';
+import { Scheduler } from '../../test/support/fakes/scheduler.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
+import type { ServerStreamHandler } from '../rpc/handlers.js';
 import { createApi } from './api.js';
 import { createMethods } from './methods.js';
+import { StreamSlots } from './stream-slots.js';
 
 it.each([
   ['/etcdserverpb.Maintenance/Snapshot', limits.snapshotsForClientsMax],
@@ -33,4 +38,24 @@ it.each([
   expect(await open()).toMatchObject({ status: undefined, sent: [expect.anything()] });
   expect(stalled.status?.message).toBe(errors.transferStalled().message);
   for (const stream of [slow, ...others]) expect(stream.status).toBeUndefined();
+});
+
+it('a stream keeps its slot while its client waits for a message, and frees it when it is cancelled', async () => {
+  const scheduler = new Scheduler();
+  const slots = new StreamSlots(1, scheduler.host().runtime.timers);
+  const handler: ServerStreamHandler<unknown, object> = (_, out, context) =>
+    slots.serve(out, context, async (send, signal) => {
+      await send({});
+      await once(signal, 'abort');
+    });
+  const call = new FakeCaller([{ kind: 'serverStream', ...MaintenanceService.snapshot, handler }]);
+  const open = (): FakeStream => call.stream(MaintenanceService.snapshot.path, {}, {}, true);
+  const holder = open();
+  holder.drain();
+  await scheduler.settle();
+  await scheduler.advance(10 * limits.transferStallMs);
+  expect(open).toThrow(errors.tooManyRequests().message);
+  holder.context?.cancel();
+  await scheduler.settle();
+  expect(open().sent).toHaveLength(1);
 });

@@ -3,6 +3,9 @@
 import { expect, it } from 'vitest';
 import { enableAuthentication, JWT_CONFIG } from '../../../jepsen-lite/sim/authentication.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { Exchange } from '../../../jepsen-lite/workloads/exchange.js';
+import { RPCS } from '../../../proto/gen/rpcs.js';
+import { errors } from '../../../src/errors.js';
 
 const TOKEN_TTL_SECONDS = 3;
 
@@ -20,5 +23,22 @@ it.each([
   await world.advance(40_000);
   expect(signals.map(({ reason }) => reason)).toEqual(signals.map(() => undefined));
   expect(await world.wait(cluster.client('reader').lease.list(), 5_000)).toHaveLength(signals.length);
+  cluster.closeClients();
+});
+
+it('an open watch stream outlasts its token, and a keep-alive stream does not', async () => {
+  const cluster = new SimCluster(1, 1, { authToken: { ttlSeconds: TOKEN_TTL_SECONDS } });
+  const wait = <T>(promise: Promise<T>): Promise<T> => cluster.world.wait(promise, 5_000);
+  await cluster.startAll();
+  await enableAuthentication(cluster);
+  const connection = cluster.connection('app');
+  const { ID } = await wait(connection.unary(RPCS['Lease.leaseGrant'], { TTL: 600 }, 'write', {}));
+  const watch = new Exchange(connection, RPCS['Watch.watch']);
+  const renewals = new Exchange(connection, RPCS['Lease.leaseKeepAlive']);
+  const create = { createRequest: { key: Buffer.from('k') } };
+  await wait(Promise.all([watch.next(create), renewals.next({ ID })]));
+  await cluster.world.advance(3_000 * TOKEN_TTL_SECONDS);
+  expect(await wait(watch.next(create))).toMatchObject({ created: true, canceled: false });
+  await expect(wait(renewals.next({ ID }))).rejects.toThrow(errors.invalidAuthToken().message);
   cluster.closeClients();
 });

@@ -1,6 +1,6 @@
 // Deployment jobs repeat administrative requests. One that changes nothing must disturb no client.
 
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { enableAuthentication, JWT_CONFIG } from '../../../jepsen-lite/sim/authentication.js';
 import { peerUrlOf, SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { Exchange } from '../../../jepsen-lite/workloads/exchange.js';
@@ -8,6 +8,8 @@ import { Type as PermissionType } from '../../../proto/gen/permission.js';
 import { AlarmAction, AlarmType } from '../../../proto/gen/rpc.js';
 import { RPCS } from '../../../proto/gen/rpcs.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
+import { errors } from '../../../src/errors.js';
+import { UserTable } from '../../../src/mvcc/tables/user-table.js';
 import type { Node } from '../../../src/node/reopening-node.js';
 
 type Request = readonly [name: keyof typeof RPCS, fields: object];
@@ -91,6 +93,18 @@ it('a repeated alarm that stops all writes invalidates no token', async () => {
   await send([activate, activate, ['Auth.authStatus', {}]]);
   expect([store.users.revision, store.alarms]).toEqual([revision + 1, [alarm]]);
   await expect(send([['KV.put', { key }]])).rejects.toThrow('corrupt cluster');
+});
+
+it('neither a password change nor its repetition succeeds before every partition has the fence', async () => {
+  const { cluster, send } = await start();
+  onTestFinished(() => void vi.restoreAllMocks());
+  // The first mock keeps the background job from raising the fence.
+  vi.spyOn(UserTable.prototype, 'raiseFence').mockImplementation(() => {});
+  for (const name of cluster.names)
+    vi.spyOn((cluster.node(name) as Node).services.router.main, 'propose').mockRejectedValue(errors.corrupt());
+  const change: Request = ['Auth.userChangePassword', { ...JOB, password: 'other' }];
+  await expect(send([change])).rejects.toThrow(errors.corrupt().message);
+  await expect(send([change])).rejects.toThrow(errors.corrupt().message);
 });
 
 it('a request that differs from the stored state takes effect', async () => {
