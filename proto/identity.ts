@@ -22,6 +22,13 @@ export const isSameHistory = (a: ClusterIdentity, b: ClusterIdentity): boolean =
   a.clusterId === b.clusterId &&
   (a.incarnationId === b.incarnationId || a.incarnationId === 0n || b.incarnationId === 0n);
 
+/** A cluster adds 1 to the incarnation ID that clients see when it loses writes. A restored or emptied one draws a random ID. */
+const LOSSES_MAX = 65_536n;
+
+/** Whether `later` is the cluster `earlier`, which may have lost writes since. */
+export const isLaterHistory = (later: ClusterIdentity, earlier: ClusterIdentity): boolean =>
+  later.clusterId === earlier.clusterId && BigInt.asUintN(64, later.incarnationId - earlier.incarnationId) < LOSSES_MAX;
+
 type Promotion = { readonly epoch: number; readonly clusterId: bigint };
 
 /** Whether `a` is the newer promotion. Clients and clusters break a tie in the same way. */

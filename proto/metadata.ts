@@ -31,6 +31,14 @@ export const LEASE_HOME = 'hexkeep-lease-home';
  */
 export const INCARNATION = 'hexkeep-incarnation';
 
+/**
+ * Sent by a client that uses a cluster and its standby. A detached copy refuses the request. With the value PAIR_EXISTS, so
+ * does a cluster that began empty and has never had a standby. See docs/design/failover.md.
+ */
+export const PAIR = 'hexkeep-pair';
+export const PAIR_EXPECTED = 'expected';
+export const PAIR_EXISTS = 'exists';
+
 /** Capability in hexkeep.v1.Server.Describe: the server supports idempotency keys. */
 export const IDEMPOTENCY_CAPABILITY = 'idempotency-keys';
 

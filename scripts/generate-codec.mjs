@@ -43,6 +43,7 @@ const ID_FIELDS = new Set([
   'source_cluster_id',
   'source_incarnation_id',
   'followed_cluster_id',
+  'pair_cluster_ids',
   'client_incarnation_id',
   'directory_id',
   'member_id',

@@ -1,7 +1,7 @@
 // Checks the leases of a standby's source, and fences it. Except for a switchover, the source may be etcd.
 
 import { ChangesService } from '../../proto/gen/changes.js';
-import { ServerService } from '../../proto/gen/hexkeep.js';
+import { type DescribeResponse, ServerService } from '../../proto/gen/hexkeep.js';
 import {
   AlarmAction,
   AlarmType,
@@ -15,7 +15,7 @@ import { StandbyService, SwitchoverStep } from '../../proto/gen/standby.js';
 import { UpgradeService } from '../../proto/gen/upgrade.js';
 import type { LeaseTimes, SourceControl } from '../../src/backup/standby/source-control.js';
 import { EndpointsConnection } from '../../src/client/connection/connection.js';
-import type { ConnectionOptions } from '../../src/client/connection/options.js';
+import type { CallOptions, ConnectionOptions } from '../../src/client/connection/options.js';
 import { Code, errors, type RpcError } from '../../src/errors.js';
 import { features, isEnabled } from '../../src/features.js';
 import { limits } from '../../src/limits.js';
@@ -38,6 +38,8 @@ function unlessUnimplemented(error: unknown): undefined {
 export function sourceControl(options: ConnectionOptions, clusterId: bigint): SourceControl {
   const connection = new EndpointsConnection({ ...options, pipelining: false, routing: false });
   const client = new EtcdClient(connection, '', clusterId);
+  const describe = (call: CallOptions): Promise<DescribeResponse | undefined> =>
+    connection.unary(ServerService.describe, {}, 'read', call).catch(unlessUnimplemented);
   /** Two standbys of one source would both accept writes. */
   const checkNoOtherStandby = async (standbyId: bigint, signal: AbortSignal): Promise<void> => {
     const { alarms } = await client.read(MaintenanceService.alarm, { ...FENCE, action: AlarmAction.GET }, signal);
@@ -87,9 +89,7 @@ export function sourceControl(options: ConnectionOptions, clusterId: bigint): So
       await client.read(MaintenanceService.alarm, FENCE, signal);
     },
     async incarnationId(signal) {
-      const described = await connection
-        .unary(ServerService.describe, {}, 'read', { signal })
-        .catch(unlessUnimplemented);
+      const described = await describe({ signal });
       return described?.clusterId === clusterId ? described.incarnationId : undefined;
     },
     records: (positions, signal) =>
@@ -103,6 +103,7 @@ export function sourceControl(options: ConnectionOptions, clusterId: bigint): So
         .unary(StandbyService.exchange, request, 'read', { signal, timeoutMs })
         .catch((error: unknown) => (errors.switchedOver.is(error) ? undefined : unlessUnimplemented(error)));
     },
+    describe: (signal) => describe({ signal, timeoutMs: limits.counterpartWaitMsMax }),
     range: (request, signal) => client.read(KVService.range, request, signal),
     close: () => connection.close(),
   };

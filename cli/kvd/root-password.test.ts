@@ -27,6 +27,6 @@ it('refuses an empty password, a missing file and a standby', () => {
   expect(() => read(flagFor('secret'), '--standby-of=http://127.0.0.1:1')).toThrow(/conflicts with --standby-of/);
 });
 
-it('leaves the users of a standby to a source with a login', () => {
-  expect(read(flagFor('secret'), '--standby-of=http://127.0.0.1:1', '--standby-user=root')).toBeUndefined();
+it('reads it for a standby whose source has a login, because either cluster may serve', () => {
+  expect(read(flagFor('secret'), '--standby-of=http://127.0.0.1:1', '--standby-user=root')).toBe('secret');
 });

@@ -6,13 +6,12 @@ import type { Settings } from './settings.js';
 
 const FLAG = 'auth-root-password-file';
 
-/** Returns undefined without the flag, and for a standby. Throws ConfigError. */
+/** Returns undefined without the flag. Throws ConfigError. */
 export function rootPasswordOf(settings: Settings): string | undefined {
   const path = settings.get(FLAG) ?? '';
   if (path === '') return undefined;
-  if (!settings.get('standby-of')) return readUserFile(`--${FLAG}`, path).firstLine();
-  // Both clusters can then have the same settings. A source without a login would leave the standby open.
-  if (settings.get('standby-user')) return undefined;
+  // A source without a login would leave the standby open.
+  if (!settings.get('standby-of') || settings.get('standby-user')) return readUserFile(`--${FLAG}`, path).firstLine();
   throw new ConfigError(
     `--${FLAG} conflicts with --standby-of: a standby copies its source's users, so give it --standby-user`,
   );

@@ -592,23 +592,26 @@ export const MemberReport: Codec<MemberReport, MemberReportInit> = {
 export interface StandbyReport {
   problem: string;
   obstacle: string;
+  conflict: string;
 }
 
 /** StandbyReport as input to the encoder: omitted fields have their zero value. */
 export interface StandbyReportInit {
   problem?: string | undefined;
   obstacle?: string | undefined;
+  conflict?: string | undefined;
 }
 
 export const StandbyReport: Codec<StandbyReport, StandbyReportInit> = {
   name: 'hexkeep.diagnostics.v1.StandbyReport',
-  fields: { problem: 'string', obstacle: 'string' },
+  fields: { problem: 'string', obstacle: 'string', conflict: 'string' },
   empty(): StandbyReport {
-    return { problem: '', obstacle: '' };
+    return { problem: '', obstacle: '', conflict: '' };
   },
   encodeTo(m: StandbyReportInit, w: Writer): Writer {
     if (m.problem !== undefined && m.problem.length > 0) w.uint32(10).string(m.problem);
     if (m.obstacle !== undefined && m.obstacle.length > 0) w.uint32(18).string(m.obstacle);
+    if (m.conflict !== undefined && m.conflict.length > 0) w.uint32(26).string(m.conflict);
     return w;
   },
   encode(m: StandbyReportInit): Uint8Array {
@@ -629,8 +632,11 @@ export const StandbyReport: Codec<StandbyReport, StandbyReportInit> = {
         case 18:
           m.obstacle = r.string();
           break;
+        case 26:
+          m.conflict = r.string();
+          break;
         default:
-          skipField(r, tag, [1,2]);
+          skipField(r, tag, [1,2,3]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.StandbyReport');

@@ -27,6 +27,15 @@ export const LockKind = {
 } as const;
 export type LockKind = (typeof LockKind)[keyof typeof LockKind];
 
+export const Standing = {
+  UNKNOWN: 0,
+  UNPAIRED: 1,
+  RESTORED: 2,
+  PAIRED: 3,
+  DETACHED: 4,
+} as const;
+export type Standing = (typeof Standing)[keyof typeof Standing];
+
 export const LimitEach = {
   TOGETHER: 0,
   USER: 1,
@@ -3338,6 +3347,10 @@ export interface DescribeResponse {
   epoch: number;
   followedClusterId: bigint;
   superseded: boolean;
+  standing: Standing;
+  urlHashes: number[];
+  pairClusterIds: bigint[];
+  pairUrlHashes: number[];
 }
 
 /** DescribeResponse as input to the encoder: omitted fields have their zero value. */
@@ -3354,13 +3367,17 @@ export interface DescribeResponseInit {
   epoch?: number | undefined;
   followedClusterId?: bigint | undefined;
   superseded?: boolean | undefined;
+  standing?: Standing | undefined;
+  urlHashes?: readonly number[] | undefined;
+  pairClusterIds?: readonly bigint[] | undefined;
+  pairUrlHashes?: readonly number[] | undefined;
 }
 
 export const DescribeResponse: Codec<DescribeResponse, DescribeResponseInit> = {
   name: 'hexkeep.v1.DescribeResponse',
-  fields: { version: 'string', capabilities: ['string'], region: 'string', promoted: 'bool', clusterId: 'bigint', incarnationId: 'bigint', isStandby: 'bool', sourceClusterId: 'bigint', sourceIncarnationId: 'bigint', epoch: 'number', followedClusterId: 'bigint', superseded: 'bool' },
+  fields: { version: 'string', capabilities: ['string'], region: 'string', promoted: 'bool', clusterId: 'bigint', incarnationId: 'bigint', isStandby: 'bool', sourceClusterId: 'bigint', sourceIncarnationId: 'bigint', epoch: 'number', followedClusterId: 'bigint', superseded: 'bool', standing: Standing, urlHashes: ['number'], pairClusterIds: ['bigint'], pairUrlHashes: ['number'] },
   empty(): DescribeResponse {
-    return { version: '', capabilities: [], region: '', promoted: false, clusterId: 0n, incarnationId: 0n, isStandby: false, sourceClusterId: 0n, sourceIncarnationId: 0n, epoch: 0, followedClusterId: 0n, superseded: false };
+    return { version: '', capabilities: [], region: '', promoted: false, clusterId: 0n, incarnationId: 0n, isStandby: false, sourceClusterId: 0n, sourceIncarnationId: 0n, epoch: 0, followedClusterId: 0n, superseded: false, standing: 0, urlHashes: [], pairClusterIds: [], pairUrlHashes: [] };
   },
   encodeTo(m: DescribeResponseInit, w: Writer): Writer {
     if (m.version !== undefined && m.version.length > 0) w.uint32(10).string(m.version);
@@ -3375,6 +3392,22 @@ export const DescribeResponse: Codec<DescribeResponse, DescribeResponseInit> = {
     if (m.epoch !== undefined && m.epoch !== 0) writeNumber(w.uint32(80), m.epoch);
     if (m.followedClusterId !== undefined && m.followedClusterId !== 0n) w.uint32(88).uint64(fromUnsigned(m.followedClusterId));
     if (m.superseded === true) w.uint32(96).bool(m.superseded);
+    if (m.standing !== undefined && m.standing !== 0) w.uint32(104).int32(m.standing);
+    if (m.urlHashes !== undefined && m.urlHashes.length > 0) {
+      w.uint32(114).fork();
+      for (const v of m.urlHashes) w.uint32(v);
+      w.ldelim();
+    }
+    if (m.pairClusterIds !== undefined && m.pairClusterIds.length > 0) {
+      w.uint32(122).fork();
+      for (const v of m.pairClusterIds) w.uint64(fromUnsigned(v));
+      w.ldelim();
+    }
+    if (m.pairUrlHashes !== undefined && m.pairUrlHashes.length > 0) {
+      w.uint32(130).fork();
+      for (const v of m.pairUrlHashes) w.uint32(v);
+      w.ldelim();
+    }
     return w;
   },
   encode(m: DescribeResponseInit): Uint8Array {
@@ -3425,8 +3458,35 @@ export const DescribeResponse: Codec<DescribeResponse, DescribeResponseInit> = {
         case 96:
           m.superseded = r.bool();
           break;
+        case 104:
+          m.standing = r.int32() as Standing;
+          break;
+        case 112:
+          m.urlHashes.push(r.uint32());
+          break;
+        case 114: {
+          const stop = r.uint32() + r.pos;
+          while (r.pos < stop) m.urlHashes.push(r.uint32());
+          break;
+        }
+        case 120:
+          m.pairClusterIds.push(toUnsigned(r.uint64()));
+          break;
+        case 122: {
+          const stop = r.uint32() + r.pos;
+          while (r.pos < stop) m.pairClusterIds.push(toUnsigned(r.uint64()));
+          break;
+        }
+        case 128:
+          m.pairUrlHashes.push(r.uint32());
+          break;
+        case 130: {
+          const stop = r.uint32() + r.pos;
+          while (r.pos < stop) m.pairUrlHashes.push(r.uint32());
+          break;
+        }
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.DescribeResponse');

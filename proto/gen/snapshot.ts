@@ -137,6 +137,8 @@ export interface SnapshotHead {
   timeMs: number;
   sizes: PartitionSize[];
   quotaBytes: number;
+  epoch: number;
+  pairClusterIds: bigint[];
   abandoned: AbandonedRange[];
   missing: MissingPartition[];
 }
@@ -158,15 +160,17 @@ export interface SnapshotHeadInit {
   timeMs?: number | undefined;
   sizes?: readonly PartitionSizeInit[] | undefined;
   quotaBytes?: number | undefined;
+  epoch?: number | undefined;
+  pairClusterIds?: readonly bigint[] | undefined;
   abandoned?: readonly AbandonedRangeInit[] | undefined;
   missing?: readonly MissingPartitionInit[] | undefined;
 }
 
 export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
   name: 'hexkeep.snapshot.v1.SnapshotHead',
-  fields: { revision: 'number', compactRevision: 'number', removedRevision: 'number', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', serverVersion: 'string', unconfirmed: 'bool', users: () => UserTable, grows: 'bool', limits: () => LimitTable, routing: () => SnapshotRouting, timeMs: 'number', sizes: [() => PartitionSize], quotaBytes: 'number', abandoned: [() => AbandonedRange], missing: [() => MissingPartition] },
+  fields: { revision: 'number', compactRevision: 'number', removedRevision: 'number', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', serverVersion: 'string', unconfirmed: 'bool', users: () => UserTable, grows: 'bool', limits: () => LimitTable, routing: () => SnapshotRouting, timeMs: 'number', sizes: [() => PartitionSize], quotaBytes: 'number', epoch: 'number', pairClusterIds: ['bigint'], abandoned: [() => AbandonedRange], missing: [() => MissingPartition] },
   empty(): SnapshotHead {
-    return { revision: 0, compactRevision: 0, removedRevision: 0, clusterId: 0n, memberId: 0n, partitions: 0, serverVersion: '', unconfirmed: false, users: undefined, grows: false, limits: undefined, routing: undefined, timeMs: 0, sizes: [], quotaBytes: 0, abandoned: [], missing: [] };
+    return { revision: 0, compactRevision: 0, removedRevision: 0, clusterId: 0n, memberId: 0n, partitions: 0, serverVersion: '', unconfirmed: false, users: undefined, grows: false, limits: undefined, routing: undefined, timeMs: 0, sizes: [], quotaBytes: 0, epoch: 0, pairClusterIds: [], abandoned: [], missing: [] };
   },
   encodeTo(m: SnapshotHeadInit, w: Writer): Writer {
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(8), m.revision);
@@ -184,6 +188,12 @@ export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
     if (m.timeMs !== undefined && m.timeMs !== 0) writeNumber(w.uint32(104), m.timeMs);
     if (m.sizes !== undefined) for (const v of m.sizes) PartitionSize.encodeTo(v, w.uint32(114).fork()).ldelim();
     if (m.quotaBytes !== undefined && m.quotaBytes !== 0) writeNumber(w.uint32(120), m.quotaBytes);
+    if (m.epoch !== undefined && m.epoch !== 0) writeNumber(w.uint32(128), m.epoch);
+    if (m.pairClusterIds !== undefined && m.pairClusterIds.length > 0) {
+      w.uint32(138).fork();
+      for (const v of m.pairClusterIds) w.uint64(fromUnsigned(v));
+      w.ldelim();
+    }
     if (m.abandoned !== undefined) for (const v of m.abandoned) AbandonedRange.encodeTo(v, w.uint32(162).fork()).ldelim();
     if (m.missing !== undefined) for (const v of m.missing) MissingPartition.encodeTo(v, w.uint32(170).fork()).ldelim();
     return w;
@@ -245,6 +255,17 @@ export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
         case 120:
           m.quotaBytes = readInt64(r);
           break;
+        case 128:
+          m.epoch = readUint64(r);
+          break;
+        case 136:
+          m.pairClusterIds.push(toUnsigned(r.uint64()));
+          break;
+        case 138: {
+          const stop = r.uint32() + r.pos;
+          while (r.pos < stop) m.pairClusterIds.push(toUnsigned(r.uint64()));
+          break;
+        }
         case 162:
           m.abandoned.push(AbandonedRange.decodeFrom(r, r.uint32() + r.pos));
           break;
@@ -252,7 +273,7 @@ export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
           m.missing.push(MissingPartition.decodeFrom(r, r.uint32() + r.pos));
           break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,20,21]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,20,21]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.snapshot.v1.SnapshotHead');

@@ -64,6 +64,7 @@ export interface StandbyStatus {
   obstacle: string;
   warning: string;
   savesBeforeRejoin: boolean;
+  conflict: string;
 }
 
 /** StandbyStatus as input to the encoder: omitted fields have their zero value. */
@@ -81,13 +82,14 @@ export interface StandbyStatusInit {
   obstacle?: string | undefined;
   warning?: string | undefined;
   savesBeforeRejoin?: boolean | undefined;
+  conflict?: string | undefined;
 }
 
 export const StandbyStatus: Codec<StandbyStatus, StandbyStatusInit> = {
   name: 'hexkeep.standby.v1.StandbyStatus',
-  fields: { state: 'string', clusterId: 'bigint', sourceUrls: ['string'], revision: 'number', sourceRevision: 'number', lagMs: 'number', problem: 'string', canFenceSource: 'bool', canSwitchOver: 'bool', epoch: 'number', obstacle: 'string', warning: 'string', savesBeforeRejoin: 'bool' },
+  fields: { state: 'string', clusterId: 'bigint', sourceUrls: ['string'], revision: 'number', sourceRevision: 'number', lagMs: 'number', problem: 'string', canFenceSource: 'bool', canSwitchOver: 'bool', epoch: 'number', obstacle: 'string', warning: 'string', savesBeforeRejoin: 'bool', conflict: 'string' },
   empty(): StandbyStatus {
-    return { state: '', clusterId: 0n, sourceUrls: [], revision: 0, sourceRevision: 0, lagMs: 0, problem: '', canFenceSource: false, canSwitchOver: false, epoch: 0, obstacle: '', warning: '', savesBeforeRejoin: false };
+    return { state: '', clusterId: 0n, sourceUrls: [], revision: 0, sourceRevision: 0, lagMs: 0, problem: '', canFenceSource: false, canSwitchOver: false, epoch: 0, obstacle: '', warning: '', savesBeforeRejoin: false, conflict: '' };
   },
   encodeTo(m: StandbyStatusInit, w: Writer): Writer {
     if (m.state !== undefined && m.state.length > 0) w.uint32(10).string(m.state);
@@ -103,6 +105,7 @@ export const StandbyStatus: Codec<StandbyStatus, StandbyStatusInit> = {
     if (m.obstacle !== undefined && m.obstacle.length > 0) w.uint32(90).string(m.obstacle);
     if (m.warning !== undefined && m.warning.length > 0) w.uint32(98).string(m.warning);
     if (m.savesBeforeRejoin === true) w.uint32(160).bool(m.savesBeforeRejoin);
+    if (m.conflict !== undefined && m.conflict.length > 0) w.uint32(106).string(m.conflict);
     return w;
   },
   encode(m: StandbyStatusInit): Uint8Array {
@@ -156,8 +159,11 @@ export const StandbyStatus: Codec<StandbyStatus, StandbyStatusInit> = {
         case 160:
           m.savesBeforeRejoin = r.bool();
           break;
+        case 106:
+          m.conflict = r.string();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,20]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,20,13]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.StandbyStatus');
@@ -275,6 +281,7 @@ export interface StandbyPromoteResponse {
   epoch: number;
   swapped: boolean;
   pauseMs: number;
+  source: string;
 }
 
 /** StandbyPromoteResponse as input to the encoder: omitted fields have their zero value. */
@@ -285,13 +292,14 @@ export interface StandbyPromoteResponseInit {
   epoch?: number | undefined;
   swapped?: boolean | undefined;
   pauseMs?: number | undefined;
+  source?: string | undefined;
 }
 
 export const StandbyPromoteResponse: Codec<StandbyPromoteResponse, StandbyPromoteResponseInit> = {
   name: 'hexkeep.standby.v1.StandbyPromoteResponse',
-  fields: { alreadyPromoted: 'bool', revision: 'number', warning: 'string', epoch: 'number', swapped: 'bool', pauseMs: 'number' },
+  fields: { alreadyPromoted: 'bool', revision: 'number', warning: 'string', epoch: 'number', swapped: 'bool', pauseMs: 'number', source: 'string' },
   empty(): StandbyPromoteResponse {
-    return { alreadyPromoted: false, revision: 0, warning: '', epoch: 0, swapped: false, pauseMs: 0 };
+    return { alreadyPromoted: false, revision: 0, warning: '', epoch: 0, swapped: false, pauseMs: 0, source: '' };
   },
   encodeTo(m: StandbyPromoteResponseInit, w: Writer): Writer {
     if (m.alreadyPromoted === true) w.uint32(8).bool(m.alreadyPromoted);
@@ -300,6 +308,7 @@ export const StandbyPromoteResponse: Codec<StandbyPromoteResponse, StandbyPromot
     if (m.epoch !== undefined && m.epoch !== 0) writeNumber(w.uint32(32), m.epoch);
     if (m.swapped === true) w.uint32(40).bool(m.swapped);
     if (m.pauseMs !== undefined && m.pauseMs !== 0) w.uint32(48).uint32(m.pauseMs);
+    if (m.source !== undefined && m.source.length > 0) w.uint32(58).string(m.source);
     return w;
   },
   encode(m: StandbyPromoteResponseInit): Uint8Array {
@@ -332,8 +341,11 @@ export const StandbyPromoteResponse: Codec<StandbyPromoteResponse, StandbyPromot
         case 48:
           m.pauseMs = r.uint32();
           break;
+        case 58:
+          m.source = r.string();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6]);
+          skipField(r, tag, [1,2,3,4,5,6,7]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.StandbyPromoteResponse');
@@ -871,6 +883,7 @@ export interface ClusterRole {
   isReadOnly: boolean;
   revision: number;
   clientIncarnationId: bigint;
+  isLoading: boolean;
 }
 
 /** ClusterRole as input to the encoder: omitted fields have their zero value. */
@@ -880,13 +893,14 @@ export interface ClusterRoleInit {
   isReadOnly?: boolean | undefined;
   revision?: number | undefined;
   clientIncarnationId?: bigint | undefined;
+  isLoading?: boolean | undefined;
 }
 
 export const ClusterRole: Codec<ClusterRole, ClusterRoleInit> = {
   name: 'hexkeep.standby.v1.ClusterRole',
-  fields: { cluster: () => Counterpart, state: () => FailoverState, isReadOnly: 'bool', revision: 'number', clientIncarnationId: 'bigint' },
+  fields: { cluster: () => Counterpart, state: () => FailoverState, isReadOnly: 'bool', revision: 'number', clientIncarnationId: 'bigint', isLoading: 'bool' },
   empty(): ClusterRole {
-    return { cluster: undefined, state: undefined, isReadOnly: false, revision: 0, clientIncarnationId: 0n };
+    return { cluster: undefined, state: undefined, isReadOnly: false, revision: 0, clientIncarnationId: 0n, isLoading: false };
   },
   encodeTo(m: ClusterRoleInit, w: Writer): Writer {
     if (m.cluster !== undefined) Counterpart.encodeTo(m.cluster, w.uint32(10).fork()).ldelim();
@@ -894,6 +908,7 @@ export const ClusterRole: Codec<ClusterRole, ClusterRoleInit> = {
     if (m.isReadOnly === true) w.uint32(24).bool(m.isReadOnly);
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(32), m.revision);
     if (m.clientIncarnationId !== undefined && m.clientIncarnationId !== 0n) w.uint32(40).uint64(fromUnsigned(m.clientIncarnationId));
+    if (m.isLoading === true) w.uint32(48).bool(m.isLoading);
     return w;
   },
   encode(m: ClusterRoleInit): Uint8Array {
@@ -923,8 +938,11 @@ export const ClusterRole: Codec<ClusterRole, ClusterRoleInit> = {
         case 40:
           m.clientIncarnationId = toUnsigned(r.uint64());
           break;
+        case 48:
+          m.isLoading = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5]);
+          skipField(r, tag, [1,2,3,4,5,6]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.ClusterRole');
@@ -996,23 +1014,26 @@ export const ExchangeRequest: Codec<ExchangeRequest, ExchangeRequestInit> = {
 export interface ExchangeResponse {
   role: ClusterRole | undefined;
   followProblem: string;
+  isCopy: boolean;
 }
 
 /** ExchangeResponse as input to the encoder: omitted fields have their zero value. */
 export interface ExchangeResponseInit {
   role?: ClusterRoleInit | undefined;
   followProblem?: string | undefined;
+  isCopy?: boolean | undefined;
 }
 
 export const ExchangeResponse: Codec<ExchangeResponse, ExchangeResponseInit> = {
   name: 'hexkeep.standby.v1.ExchangeResponse',
-  fields: { role: () => ClusterRole, followProblem: 'string' },
+  fields: { role: () => ClusterRole, followProblem: 'string', isCopy: 'bool' },
   empty(): ExchangeResponse {
-    return { role: undefined, followProblem: '' };
+    return { role: undefined, followProblem: '', isCopy: false };
   },
   encodeTo(m: ExchangeResponseInit, w: Writer): Writer {
     if (m.role !== undefined) ClusterRole.encodeTo(m.role, w.uint32(10).fork()).ldelim();
     if (m.followProblem !== undefined && m.followProblem.length > 0) w.uint32(18).string(m.followProblem);
+    if (m.isCopy === true) w.uint32(24).bool(m.isCopy);
     return w;
   },
   encode(m: ExchangeResponseInit): Uint8Array {
@@ -1033,8 +1054,11 @@ export const ExchangeResponse: Codec<ExchangeResponse, ExchangeResponseInit> = {
         case 18:
           m.followProblem = r.string();
           break;
+        case 24:
+          m.isCopy = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2]);
+          skipField(r, tag, [1,2,3]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.ExchangeResponse');

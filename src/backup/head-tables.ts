@@ -11,10 +11,15 @@ import {
 import { FIRST_PARTITION, SlotMap } from '../../proto/slots.js';
 import { getOrAdd } from '../collections.js';
 import type { MvccReads } from '../mvcc/read/state-reader.js';
+import type { MvccStore } from '../mvcc/state-machine.js';
 import { usersForSnapshot } from '../mvcc/tables/user-table.js';
 import { formatRule } from '../placement/routing/routing-rules.js';
+import { pairClusterIdsOf } from './standby/pairs.js';
 
-type SystemState = Pick<MvccReads, 'users' | 'limits' | 'routing' | 'placement' | 'abandoned' | 'memberTable'>;
+type SystemState = Pick<
+  MvccStore,
+  'users' | 'limits' | 'routing' | 'placement' | 'abandoned' | 'memberTable' | 'standby'
+>;
 
 function locatedMembers({ memberTable: { members, zones, regions } }: SystemState): SnapshotMember[] {
   return [...members.values()]
@@ -69,12 +74,14 @@ export function headTablesOf(
   system: SystemState,
   partitions: number,
   table?: RoutingTable,
-): Pick<SnapshotHead, 'users' | 'limits' | 'routing' | 'abandoned'> {
-  const { users, limits, abandoned } = system;
+): Pick<SnapshotHead, 'users' | 'limits' | 'routing' | 'abandoned' | 'epoch' | 'pairClusterIds'> {
+  const { users, limits, abandoned, standby } = system;
   return {
     users: users.revision > 1 ? usersForSnapshot(users) : undefined,
     limits: limits.revision > 0 ? { revision: limits.revision, limits: [...limits.limits] } : undefined,
     routing: unlessEmpty(routingOf(system, partitions, table)),
     abandoned: [...abandoned.ranges],
+    epoch: standby.failover.epoch,
+    pairClusterIds: pairClusterIdsOf(standby.failover),
   };
 }

@@ -36,6 +36,7 @@ import { fullestOf, type MemberOptions, type RestorePlan, RestorePlanner } from 
 import { checkDisk, checkQuota, type SpaceCheckOptions } from './restoring/space-check.js';
 import { checkHasRoot, hashForRestore, withRootHash } from './root-password.js';
 import { type SnapshotSource, withHead } from './snapshot-source.js';
+import { restoredState } from './standby/pairs.js';
 
 export interface RestoreOptions extends Founding, RevisionOptions, MemberOptions, SpaceCheckOptions {
   /** Directory for the write-ahead log. Default: inside the data directory. */
@@ -261,7 +262,7 @@ async function writeGroups(
   const continued = continueAt === undefined ? {} : { continuedAt: continueAt };
   const identity = { ...foundingIdentity(options, origin), ...continued };
   const { placement, members } = tablesOf(source, options, origin);
-  const { bytes, ...figures } = await loader.finish({ users, placement, members });
+  const { bytes, ...figures } = await loader.finish({ users, placement, members, failover: restoredState(head) });
   // The head of a source that was not measured may have no sizes.
   if (fullestOf(plan) <= planner.quotaBytes) checkQuota(bytes, planner.quotaBytes, false, options);
   await failingWithLog(log, async () => {

@@ -27,6 +27,12 @@ export const regionalErrors = {
       Code.failedPrecondition,
       `region ${region} could not fail over to the cluster at ${endpoints}: ${reason}`,
     ),
+  twoPrimaries: (region: string): RpcError =>
+    new RpcError(
+      Code.unavailable,
+      `both clusters of region ${region} accept writes, and neither has taken over from the other: stop one of them, or make it the standby`,
+    ),
+  awaitsPair: (refusal: string): RpcError => new RpcError(Code.unavailable, refusal),
   failedOver: (region: string): RpcError =>
     new RpcError(Code.unavailable, `region ${region} has failed over to its standby cluster`),
 } as const;

@@ -21,6 +21,11 @@ export const standbyErrors = {
   ),
   /** Unavailable, so that watches and keep-alives try again, and reach the standby. */
   switchingOver: define(Code.unavailable, 'hexkeep: the call has ended for a switchover to the standby cluster'),
+  /** The request had no effect. */
+  outsidePair: define(
+    Code.failedPrecondition,
+    'hexkeep: this cluster has been emptied or detached, so it refuses the clients of its former pair; promote the standby, or restore the cluster',
+  ),
   standbyHasData: define(
     Code.failedPrecondition,
     'hexkeep: this cluster has data of its own; a standby must be a new, empty cluster',

@@ -11,6 +11,7 @@ import {
   SnapshotHead,
   type SnapshotLease,
 } from '../../proto/gen/snapshot.js';
+import type { FailoverStateInit } from '../../proto/gen/standby.js';
 import type { UserTable } from '../../proto/gen/users.js';
 import { fromName, toName } from '../bytes.js';
 import { errors, invariant } from '../errors.js';
@@ -44,6 +45,7 @@ import { ATTACHED } from './tables/lease-table.js';
 import { putFirstLimits } from './tables/limit-table.js';
 import { putFirstPlacement } from './tables/registry.js';
 import { putFirstTable } from './tables/routing-record.js';
+import { putFirstFailover } from './tables/standby-table.js';
 import { putFirstUsers } from './tables/user-table.js';
 
 // ---- snapshots for followers ----
@@ -285,6 +287,10 @@ export class HistoryWriter {
   /** System group only. */
   addAbandoned(ranges: readonly AbandonedRange[]): void {
     if (ranges.length > 0) new AbandonedRevisions().store(this.#batch, ranges);
+  }
+
+  addFailover(failover: FailoverStateInit): void {
+    putFirstFailover(this.#batch, failover);
   }
 
   /** System group only. */

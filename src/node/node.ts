@@ -411,8 +411,10 @@ class RunningNode implements Node {
     await Promise.all(groups.filter(isAwaited).map((group) => group.readIndex().catch(() => 0)));
     if (this.#standby?.mayBeSuperseded === true) await this.#standby.awaitCounterparts();
     await checks.start(services.jobs);
+    // A standby has its source's users and refuses changes to them, whichever flags it has.
+    const isDone = (): boolean => isStopping() || system.store.standby.isReadOnly;
     if (this.#deps.rootPassword !== undefined)
-      await ensureAuthentication(this.#deps.rootPassword, services.auth, runtime, isStopping);
+      await ensureAuthentication(this.#deps.rootPassword, services.auth, runtime, isDone);
     if (this.#data.passwordReset !== undefined) await applyPasswordReset(this.#data.passwordReset, services);
     if (this.#stopping !== undefined || this.#server === undefined) return;
     health.joined();

@@ -10,6 +10,7 @@ export interface StandbyLag {
         readonly lag: { readonly ms: number; readonly revisions: number };
         readonly problem: string;
         readonly obstacle: string;
+        readonly conflict: string;
       }
     | undefined;
 }
@@ -36,6 +37,11 @@ export function addStandbyMetrics(
     'hexkeep_standby_unusable',
     'Whether the standby cannot take over until an operator acts. Only the leader reports it.',
     () => Number((standby.health?.obstacle ?? '') !== ''),
+  );
+  sources.gauge(
+    'hexkeep_failover_conflict',
+    'Whether this cluster and another one of its pair both accept writes. Only the leader reports it.',
+    () => Number((standby.health?.conflict ?? '') !== ''),
   );
   sources.gauge(
     'hexkeep_failover_epoch',

@@ -1,8 +1,9 @@
 // Refuses requests that were made for another history of the cluster (docs/design/membership.md).
 
-import type { DescribeResponse } from '../../proto/gen/hexkeep.js';
+import { type DescribeResponse, Standing } from '../../proto/gen/hexkeep.js';
 import { formatIdentity, isSameHistory, parseIdentity } from '../../proto/identity.js';
-import { INCARNATION } from '../../proto/metadata.js';
+import { INCARNATION, PAIR, PAIR_EXISTS } from '../../proto/metadata.js';
+import { standingOf } from '../backup/standby/pairs.js';
 import { errors } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
@@ -55,6 +56,8 @@ export class IncarnationCheck {
 
   /** Returns the error that refuses the caller, unless this cluster continues every history that it names. */
   refusalOf({ metadata }: Pick<Caller, 'metadata'>): Error | undefined {
+    const pair = metadata.get(PAIR);
+    if (pair !== undefined && this.#isOutsidePair(pair)) return errors.outsidePair();
     const names = metadata.get(INCARNATION);
     if (names === undefined) return undefined;
     const losses = lossesOf(this.#services);
@@ -75,10 +78,18 @@ export class IncarnationCheck {
     return undefined;
   }
 
+  /** X2: a client cannot notice in time that the cluster at its endpoints has been emptied or detached. */
+  #isOutsidePair(pair: string): boolean {
+    const standing = standingOf(this.#services.router.system.store);
+    return standing === Standing.DETACHED || (standing === Standing.UNPAIRED && pair === PAIR_EXISTS);
+  }
+
   /** A client may come back from the standby before this member has applied either switchover. It then has to retry. */
   #refusalAfterCatchingUp(name: string, clusterId: bigint): Error {
     const { system } = this.#services.router;
-    const isOfStandby = system.store.standby.failover.standbys.some((one) => one.clusterId === clusterId);
+    const isOfStandby = system.store.standby.failover.standbys.some(
+      (one) => one.clusterId === clusterId && one.urls.length > 0,
+    );
     if (!isOfStandby || this.#confirmed.includes(name)) return errors.otherIncarnation();
     const confirm = (): void => {
       this.#confirmed = [...new Set([name, ...this.#confirmed])].slice(0, limits.refusedHistoriesMax);

@@ -5,6 +5,7 @@ import { EndpointsConnection } from '../../../src/client/connection/connection.j
 import { parseEndpoint } from '../../../src/client/connection/endpoints.js';
 import type { ConnectionOptions } from '../../../src/client/connection/options.js';
 import { type ClosableConnection, detectingRestores } from '../../../src/client/connection/restore-detection.js';
+import { mayLead } from '../../../src/client/regions/cluster-choice.js';
 import { FailoverConnection } from '../../../src/client/regions/failover.js';
 import { Region } from '../../../src/client/regions/regional-client.js';
 import { Code, type RpcError } from '../../../src/errors.js';
@@ -81,7 +82,7 @@ export class AgentConnection {
     const standby = new EndpointsConnection({ ...this.#settings, endpoints: this.#standby });
     const { signal } = this.#closing;
     const problem = await standby.unary(ServerService.describe, {}, 'read', { signal }).then(
-      ({ isStandby, promoted }) => (isStandby || promoted ? undefined : 'this cluster is not a standby'),
+      (described) => (described.isStandby || mayLead(described) ? undefined : 'this cluster is not a standby'),
       (error: RpcError) =>
         error.code === Code.unimplemented
           ? 'this is not the client port of a standby'

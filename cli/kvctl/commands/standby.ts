@@ -23,9 +23,12 @@ export const status: Run = async (context) => {
   if (isJson) {
     const source = { source_cluster_id: clusterId.toString(16), source_urls: sourceUrls };
     const position = { revision, source_revision: sourceRevision, lag_ms: lagMs };
-    writeLine(JSON.stringify({ state, ...source, ...position, problem, epoch, obstacle, warning }));
+    writeLine(
+      JSON.stringify({ state, ...source, ...position, problem, epoch, obstacle, warning, conflict: found.conflict }),
+    );
   } else if (state === 'none') {
     writeLine('State: not a standby');
+    if (epoch > 0) writeLine(`Epoch: ${epoch}`);
   } else {
     writeLine(`State: ${state}`);
     if (epoch > 0) writeLine(`Epoch: ${epoch}`);
@@ -36,7 +39,7 @@ export const status: Run = async (context) => {
     if (state === 'following') writeLine(`Lag: ${(lagMs / 1_000).toFixed(1)} s`);
     if (warning !== '') writeLine(`Warning: ${warning}`);
   }
-  const trouble = troubleOf(found);
+  const trouble = found.conflict || troubleOf(found);
   if (trouble !== undefined) throw new ExitError(Exit.error, fromUtf8(trouble));
 };
 
@@ -120,8 +123,8 @@ async function requestPromotion(
   // A promotion is idempotent, so it is retried like a read.
   const options = { timeoutMs: request.timeoutMs + RESPONSE_MS, runsLong: true };
   const response = await context.ask(StandbyService.promote, request, 'read', options);
-  const { alreadyPromoted, revision, warning, epoch, swapped, pauseMs } = response;
-  const fields = { already_promoted: alreadyPromoted, revision, warning, epoch, swapped, pause_ms: pauseMs };
+  const { alreadyPromoted, revision, warning, epoch, swapped, pauseMs, source } = response;
+  const fields = { already_promoted: alreadyPromoted, revision, warning, epoch, swapped, pause_ms: pauseMs, source };
   if (isJson) return writeLine(JSON.stringify(fields));
   if (alreadyPromoted) writeLine('The cluster has already been promoted, so nothing was changed');
   else writeLine(`Promoted at revision ${revision}`);

@@ -226,7 +226,7 @@ class Forcing {
     const first = stores.get(FIRST_PARTITION) ?? system;
     const { standby } = first.standby.role.number < system.standby.role.number ? system : first;
     const { phase, source, step, timeMs, checksum } = standby;
-    if (phase === StandbyPhase.none && standby.role.number === 0) return;
+    if (phase === StandbyPhase.none && standby.role.failover === undefined) return;
     // It must not copy on from its newest revision, because the missing changes would never arrive.
     const incarnation = lackingBatches.length > 0 ? DIVERGED : standby.incarnation;
     // The delivery has a routing table of the old partitions.

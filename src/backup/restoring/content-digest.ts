@@ -17,6 +17,9 @@ const OF_THE_SAVING: Partial<SnapshotHead> = {
   unconfirmed: false,
   sizes: [],
   quotaBytes: 0,
+  // No log entry depends on these, and a member that kvctl 0.4.0 restores must get the same IDs. [compat:peer]
+  epoch: 0,
+  pairClusterIds: [],
 };
 
 export class ContentDigest {

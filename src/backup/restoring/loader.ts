@@ -2,6 +2,7 @@
 
 import type { MemberRecordInit, PlacementInit } from '../../../proto/gen/placement.js';
 import type { AbandonedRange, SnapshotBlock, SnapshotHead } from '../../../proto/gen/snapshot.js';
+import type { FailoverStateInit } from '../../../proto/gen/standby.js';
 import type { UserTable } from '../../../proto/gen/users.js';
 import { FIRST_PARTITION, homeOfLease, SYSTEM_GROUP } from '../../../proto/slots.js';
 import { ConfigError, invariant } from '../../errors.js';
@@ -79,6 +80,8 @@ export interface SystemTables {
   readonly users: UserTable | undefined;
   readonly placement?: PlacementInit;
   readonly members?: readonly MemberRecordInit[];
+  /** The first partition stores it too. */
+  readonly failover?: FailoverStateInit;
 }
 
 /** Call `load`, then `finish`. Invariant: a group's contents do not depend on which other groups are written. */
@@ -172,6 +175,7 @@ export class SnapshotLoader {
     users,
     placement,
     members = [],
+    failover,
   }: SystemTables): Promise<{ revision: number; keys: number; bytes: number; leases: number }> {
     const { head, layout } = this.#options;
     const { end, abandoned } = endOf(head, this.#options);
@@ -187,6 +191,7 @@ export class SnapshotLoader {
     let [keys, bytes] = [0, 0];
     for (const [group, writer] of this.#writers) {
       writer.addRouting(layout.table);
+      if (failover !== undefined && (writer === system || group === FIRST_PARTITION)) writer.addFailover(failover);
       await writer.finish(end, this.beginningOf(group));
       keys += writer.keyCount;
       bytes += writer.sizeBytes;

@@ -29,7 +29,7 @@ import { LayoutFollower, type LayoutServices } from './layout.js';
 import { ownTrail } from './own-trail.js';
 import { Roles } from './roles.js';
 
-export type StandbyServices = LayoutServices & Pick<NodeServices, 'auth' | 'checkedClock' | 'clusterId'>;
+export type StandbyServices = LayoutServices & Pick<NodeServices, 'auth' | 'checkedClock' | 'clusterId' | 'memberId'>;
 
 type LoadEnd = Pick<SnapshotHead, 'removedRevision' | 'compactRevision' | 'abandoned'>;
 

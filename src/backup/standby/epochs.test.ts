@@ -17,8 +17,9 @@ const standby = (cluster: Counterpart, state: Partial<FailoverState>): Role => (
 
 it.each<[string, boolean, Role]>([
   ['its former source', true, primary(A, { epoch: 1 })],
+  ['a source that has been recovered in its place', true, primary({ ...A, incarnationId: 8n }, { standbys: [B] })],
   ['a source with a higher epoch', false, primary(A, { epoch: 3, counterpart: B })],
-  ['a source that has been restored', false, primary({ ...A, incarnationId: 8n })],
+  ['a source that has been emptied', false, primary({ ...A, incarnationId: 8n })],
   ['a source that has been detached', false, primary(A, { detached: true })],
   ['its standby', false, standby(A, { epoch: 1, counterpart: B })],
   ['an unrelated cluster', false, primary(C)],
@@ -35,7 +36,7 @@ it('hands over only to the chosen one of two standbys, and only once', () => {
 
 it('lets a source remember each of its own standbys once', () => {
   const source = primary(A, { standbys: [B] });
-  expect(newsOf(source, standby(C, { counterpart: A }))).toEqual({ standbys: [C, B] });
+  expect(newsOf(source, standby(C, { counterpart: A }))).toEqual({ epoch: 0, standbys: [C, B] });
   expect(newsOf(source, standby(B, { counterpart: A }))).toBeUndefined();
   expect(newsOf(source, standby(C, { counterpart: B }))).toBeUndefined();
 });

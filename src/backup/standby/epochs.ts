@@ -1,8 +1,10 @@
 // What a cluster concludes from the role of another one (rules X of docs/design/rules.md).
 
-import { type ClusterRole, Counterpart, FailoverState } from '../../../proto/gen/standby.js';
-import { outranks } from '../../../proto/identity.js';
+import { type DescribeResponse, Standing } from '../../../proto/gen/hexkeep.js';
+import { ClusterRole, Counterpart, FailoverState } from '../../../proto/gen/standby.js';
+import { isLaterHistory, outranks } from '../../../proto/identity.js';
 import { limits } from '../../limits.js';
+import { describesAsOwn, isDetached, isSameCluster, leadsTo, othersIn, sharesUrl } from './pairs.js';
 
 export interface Role extends ClusterRole {
   readonly cluster: Counterpart;
@@ -15,8 +17,25 @@ export const roleOf = (role: ClusterRole): Role => ({
   state: role.state ?? FailoverState.empty(),
 });
 
-export const isSameCluster = (a: Counterpart | undefined, b: Counterpart): boolean =>
-  a?.clusterId === b.clusterId && a.incarnationId === b.incarnationId;
+/** The role of the cluster that has responded to Describe at the URLs of `known`, as far as it concerns `own`. */
+export function describedRole(described: DescribeResponse, known: Counterpart, own: Counterpart): Role {
+  const { clusterId, incarnationId, epoch, isStandby, standing, superseded } = described;
+  const isPaired = describesAsOwn(described, own);
+  const isRestored = standing === Standing.RESTORED;
+  return {
+    ...ClusterRole.empty(),
+    cluster: isLaterHistory(described, known) ? known : { ...known, clusterId, incarnationId },
+    isReadOnly: isStandby,
+    state: {
+      ...FailoverState.empty(),
+      epoch,
+      superseded,
+      counterpart: isPaired && !isRestored ? own : undefined,
+      standbys: isPaired && isRestored ? [{ ...Counterpart.empty(), clusterId: own.clusterId }] : [],
+      detached: standing === Standing.DETACHED,
+    },
+  };
+}
 
 const isUnchanged = (a: Counterpart | undefined, b: Counterpart): boolean =>
   isSameCluster(a, b) && a?.urls.join() === b.urls.join();
@@ -27,13 +46,34 @@ export const isPrimary = ({ isReadOnly, state }: Role): boolean => !isReadOnly |
 /** Whether `a` follows `b`, or has taken over from it. */
 export const comesFrom = (a: Role, b: Role): boolean => isSameCluster(a.state.counterpart, b.cluster);
 
-/** X3: only a cluster of the same pair can stop another one. */
+/** Whether `a` counts `b` to its pair. `b` may have been recovered, restored or copied since. */
+const names = (a: Role, b: Role): boolean =>
+  othersIn(a.state).some((one) => one.clusterId === b.cluster.clusterId || sharesUrl(one, b.cluster));
+
+/** Like `names`, also for a restore of a snapshot that names only the cluster which `b` has followed. */
+const claims = (a: Role, b: Role): boolean =>
+  names(a, b) ||
+  a.state.standbys.some((one) => one.urls.length === 0 && one.clusterId === b.state.counterpart?.clusterId);
+
+/** X3: only a cluster of the same pair can stop another one. The caller has ruled out that `a` is a copy. */
 export function supersedes(a: Role, b: Role): boolean {
-  // The former source of an independent copy may still name it.
-  const isDetached = b.state.detached && !b.state.standbys.some((one) => isSameCluster(one, a.cluster));
-  const isPair = !isDetached && (comesFrom(a, b) || comesFrom(b, a));
+  const isKnown = othersIn(b.state).some((one) => leadsTo(one, a.cluster));
+  // A source may not have stored its standby yet. The former source of an independent copy may still name it.
+  const isPair = isKnown ? claims(a, b) : comesFrom(a, b) && !b.state.detached;
   const rankOf = ({ state, cluster }: Role) => ({ epoch: state.epoch, clusterId: cluster.clusterId });
-  return isPair && isPrimary(a) && isPrimary(b) && outranks(rankOf(a), rankOf(b));
+  // The same epoch does not show that a restored cluster is the newer one.
+  const isRanked = a.state.epoch > b.state.epoch || a.state.counterpart !== undefined;
+  return isPair && isRanked && isPrimary(a) && isPrimary(b) && outranks(rankOf(a), rankOf(b));
+}
+
+/** Whether both serve, although clients may take either for their pair's. */
+export function areRivals(a: Role, b: Role): boolean {
+  if ([a, b].some((one) => !isPrimary(one) || isDetached(one.state))) return false;
+  // An emptied cluster names nobody, but its flags give it the ID and the URLs that it had before.
+  const isReplacedBy = ({ state }: Role, { cluster }: Role): boolean =>
+    othersIn(state).some((one) => one.clusterId === cluster.clusterId && sharesUrl(one, cluster));
+  const isEmptied = (one: Role, other: Role): boolean => othersIn(one.state).length === 0 && isReplacedBy(other, one);
+  return (claims(a, b) && claims(b, a)) || isEmptied(a, b) || isEmptied(b, a);
 }
 
 /** Whether `source` has decided a switchover to `standby`, which has not been promoted yet. */
@@ -60,29 +100,46 @@ export function supersededState(own: Role, by: Role): FailoverState {
 }
 
 /** The state of a standby after its promotion (X1). */
-export function promotedState({ state, revision }: Role, isForced: boolean): FailoverState {
+export function promotedState({ state, revision }: Role, isForced: boolean, hasDiverged = false): FailoverState {
   return {
     ...FailoverState.empty(),
     epoch: state.epoch + 1,
     counterpart: state.counterpart,
     hasServed: state.hasServed,
-    forkRevision: state.superseded ? state.forkRevision : revision,
+    forkRevision: hasDiverged ? 0 : state.superseded ? state.forkRevision : revision,
     // Clients from its last period of service may have continued at the counterpart, and lost writes there.
     lostHistories: state.lostHistories + Number(isForced && state.hasServed),
   };
 }
 
-/** What `own` must store about `other` while it keeps its role. Undefined if there is nothing new. */
+/**
+ * What `own` must store about `other` while it keeps its role. Undefined if there is nothing new. X6: a primary and its
+ * standby both take the higher of their epochs, because a restore or a rollback may have lowered either.
+ */
 export function newsOf(own: Role, other: Role): Partial<FailoverState> | undefined {
-  const { epoch, counterpart, standbys } = own.state;
+  const { counterpart, standbys } = own.state;
+  const epoch = Math.max(own.state.epoch, other.state.epoch);
+  const isRaised = epoch > own.state.epoch;
   if (!isPrimary(own)) {
-    const isNew = other.state.epoch > epoch || !isUnchanged(counterpart, other.cluster);
-    if (!comesFrom(own, other) || !isNew) return undefined;
-    const handedOver = own.state.handedOver && other.state.epoch <= epoch;
-    return { epoch: Math.max(epoch, other.state.epoch), counterpart: other.cluster, handedOver };
+    if (!follows(own, other)) return undefined;
+    // The data belongs to the stored source until a rejoin, whichever cluster is in its place.
+    const source = comesFrom(own, other) ? other.cluster : counterpart;
+    if (!isRaised && (source === undefined || isUnchanged(counterpart, source))) return undefined;
+    return { epoch, counterpart: source, handedOver: own.state.handedOver && !isRaised };
   }
-  if (isPrimary(other) || !comesFrom(other, own)) return undefined;
-  if (standbys.some((one) => isUnchanged(one, other.cluster))) return undefined;
-  const others = standbys.filter(({ clusterId }) => clusterId !== other.cluster.clusterId);
-  return { standbys: [other.cluster, ...others].slice(0, limits.standbysRememberedMax) };
+  if (isPrimary(other) || !follows(other, own)) return undefined;
+  if (!isRaised && standbys.some((one) => isUnchanged(one, other.cluster))) return undefined;
+  // An entry with other URLs stays, because `other` may be a copy that has started while the real standby is down.
+  const isOutdated = (one: Counterpart): boolean =>
+    sharesUrl(one, other.cluster) && one.clusterId === other.cluster.clusterId;
+  const at = Math.max(0, standbys.findIndex(isOutdated));
+  const rest = standbys.filter((one) => !isOutdated(one));
+  return {
+    epoch,
+    standbys: [...rest.slice(0, at), other.cluster, ...rest.slice(at)].slice(0, limits.standbysRememberedMax),
+  };
 }
+
+/** Whether `source` is the one that `standby` copies, or has taken that one's place with its data. */
+const follows = (standby: Role, source: Role): boolean =>
+  comesFrom(standby, source) || (leadsTo(standby.state.counterpart, source.cluster) && claims(source, standby));

@@ -15,15 +15,17 @@ import {
   comesFrom,
   hasHandedOver,
   isPrimary,
-  isSameCluster,
   newsOf,
   promotedState,
   type Role,
   supersededState,
   supersedes,
 } from './epochs.js';
+import { isSameCluster } from './pairs.js';
 
-type Services = Pick<NodeServices, 'clusterId' | 'runtime'>;
+type Services = Pick<NodeServices, 'clusterId' | 'memberId' | 'config' | 'runtime'>;
+
+const DETACHED = { epoch: 0, counterpart: undefined, standbys: [], detached: true };
 
 export class Failover {
   readonly #services: Services;
@@ -43,15 +45,21 @@ export class Failover {
 
   get state(): FailoverState {
     const { role, phase } = this.#copier.partition.store.standby;
+    // A partition recovery may have emptied the first partition of a restored cluster.
+    const stored = role.failover ?? this.#copier.system.store.standby.role.failover;
     // A promotion from before cluster version 9 counts as the first.
-    return role.failover ?? { ...FailoverState.empty(), epoch: Number(phase === StandbyPhase.promoted) };
+    return stored ?? { ...FailoverState.empty(), epoch: Number(phase === StandbyPhase.promoted) };
   }
 
   get role(): Role {
     const { partition, system, layout } = this.#copier;
     const { revision, standby } = partition.store;
     const { members, incarnation } = system.store.memberTable;
-    const urls = [...members.values()].flatMap(({ clientURLs }) => clientURLs).sort();
+    const { memberId, config } = this.#services;
+    // A member on a copied volume leads before it has replaced the original's URLs in the table.
+    const urls = [...members.values()]
+      .flatMap(({ ID, clientURLs }) => (ID === memberId ? config.advertiseClientUrls : clientURLs))
+      .sort();
     const { state } = this;
     const bound = { clusterId: standby.source, incarnationId: standby.incarnation, urls: [], regions: [] };
     const isFirstStandby = standby.isReadOnly && !state.hasServed;
@@ -59,6 +67,7 @@ export class Failover {
       cluster: { clusterId: this.#services.clusterId, incarnationId: incarnation, urls, regions: layout.regions },
       state: { ...state, counterpart: state.counterpart ?? (isFirstStandby ? bound : undefined) },
       isReadOnly: standby.isReadOnly,
+      isLoading: standby.phase === StandbyPhase.loading,
       revision,
       clientIncarnationId: clientIncarnationOf(system.store, state),
     };
@@ -118,9 +127,17 @@ export class Failover {
   /** Promotes a standby that may lack writes. Its next write gets a revision above `revision`. */
   force(revision: number, compactRevision: number, detached: boolean): Promise<void> {
     return this.exclusively(async () => {
-      const promoted = promotedState(this.role, true);
-      const failover = detached ? { ...promoted, epoch: 0, counterpart: undefined, detached } : promoted;
+      const promoted = promotedState(this.role, true, this.#copier.hasDiverged);
+      const failover = detached ? { ...promoted, ...DETACHED } : promoted;
       await this.#copier.roles.promote({ revision, compactRevision, failover });
+    });
+  }
+
+  /** Makes a cluster that serves an independent copy. */
+  detach(): Promise<void> {
+    return this.exclusively(async () => {
+      if (this.role.isReadOnly) throw errors.standbyRejected('not detached: this cluster has stopped serving');
+      await this.record(DETACHED);
     });
   }
 

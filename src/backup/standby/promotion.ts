@@ -2,7 +2,7 @@
 
 import type { ChangeBatch } from '../../../proto/gen/changes.js';
 import { EventType } from '../../../proto/gen/kv.js';
-import type { StandbyPromoteRequest, StandbyPromoteResponseInit } from '../../../proto/gen/standby.js';
+import type { FailoverState, StandbyPromoteRequest, StandbyPromoteResponseInit } from '../../../proto/gen/standby.js';
 import { toName } from '../../bytes.js';
 import { errors, messageOf } from '../../errors.js';
 import { ttlSecondsOf } from '../../mvcc/format/snapshot-lease.js';
@@ -11,9 +11,12 @@ import type { Runtime } from '../../runtime/ports.js';
 import { within } from '../../runtime/within.js';
 import type { ChangeSource } from '../changes/source.js';
 import { type AutomaticContinuation, automaticContinuation } from '../continuation.js';
+import type { Counterparts, Meeting } from './counterparts.js';
+import { isPrimary } from './epochs.js';
 import type { Failover } from './failover.js';
 import type { Follower } from './follower.js';
 import { LeaseSample } from './lease-sample.js';
+import { hasMetStandby } from './pairs.js';
 import { RecordCopy } from './record-copy.js';
 import type { SourceControl } from './source-control.js';
 
@@ -24,9 +27,16 @@ const TIMEOUT_MS_MAX = 7_200_000;
 export const RECORDS_NOT_COPIED =
   "The source's idempotency records were not copied, which needs release 0.4.0 there and a finished upgrade here. A write from before the promotion is applied again if it is repeated.";
 
+export const NOT_A_STANDBY = "this cluster is not a standby: give the standby's addresses in --endpoints";
+const IS_DETACHED = 'This cluster is now an independent copy, and no longer a standby of its source.';
+
 export interface Promoting {
   readonly follower: Follower;
   readonly failover: Failover;
+}
+
+export interface Paired extends Promoting {
+  readonly counterparts: Counterparts;
 }
 
 export const promotionTimeoutMs = ({ timeoutMs }: StandbyPromoteRequest): number =>
@@ -39,7 +49,7 @@ export function checkPromotion(request: StandbyPromoteRequest, revision: number)
     throw errors.standbyRejected('a switchover cannot be forced, and has its own fence and no quiet period');
   if (request.detach && !request.force) throw errors.standbyRejected('--detach requires --force');
   if (request.force && request.fenceSource)
-    throw errors.standbyRejected('--fence-source conflicts with --force, which does not contact the source');
+    throw errors.standbyRejected('--fence-source conflicts with --force, which does not wait for the source');
   // Leave at least as many revisions for later writes as are skipped.
   if (!Number.isSafeInteger(revision + 2 * request.bumpRevision))
     throw errors.standbyRejected('--bump-revision is too large: revisions must stay below 2^53');
@@ -81,12 +91,7 @@ export async function promoteByForce(
     ? continuationOf(follower, wallMs)
     : { revision: copier.partition.store.revision + bumpRevision };
   await failover.force(revision, markCompacted ? revision : 0, detach);
-  if (detach)
-    return { revision, warning: 'This cluster is now an independent copy, and no longer a standby of its source.' };
-  const isTold = (failover.state.counterpart?.urls.length ?? 0) > 0;
-  const source = isTold
-    ? 'The source stops serving as soon as the two clusters reach each other. Until then, keep clients away from it.'
-    : 'Make sure that no client uses the source again.';
+  if (detach) return { revision, warning: IS_DETACHED };
   const advice =
     bumpRevision === 0 && !bumpByClock
       ? ' Later revisions and their fencing tokens may be issued again, and watches that saw them may miss changes, so restart those clients. Promoting with --bump-revision=auto --mark-compacted prevents this.'
@@ -94,10 +99,43 @@ export async function promoteByForce(
         ? ''
         : ` Watches of etcd clients that saw later revisions may miss changes: run "kvctl compact ${revision}", and restart those clients.`;
   const note = warning === undefined ? '' : ` Note that ${warning}.`;
-  return {
-    revision,
-    warning: `The forced promotion ${loss}${advice}${note} ${source}`,
-  };
+  return { revision, warning: `The forced promotion ${loss}${advice}${note}` };
+}
+
+/** Takes the cluster out of a conflict with another one that serves. */
+export async function detachServing({ failover, counterparts }: Paired): Promise<StandbyPromoteResponseInit> {
+  if (hasMetStandby(failover.state) && !counterparts.isCopy)
+    throw errors.standbyRejected('not detached: this cluster has a standby, so it is not a copy');
+  await failover.detach();
+  return { revision: failover.role.revision, warning: IS_DETACHED };
+}
+
+const STOP_IT = 'Stop it, or run "kvctl standby rejoin --source" there.';
+const NEVER_STOPS = 'It will not stop by itself, so make sure that no client uses it again.';
+
+function sourceReport({ counterpart }: FailoverState, met: Meeting | undefined): [source: string, text: string] {
+  if (met === undefined) {
+    const later = counterpart?.urls.length
+      ? 'Keep clients away from it until "kvctl standby status" there reports the state superseded.'
+      : NEVER_STOPS;
+    return ['unreachable', `The source could not be reached, and may still serve. ${later}`];
+  }
+  if (met.role === undefined)
+    return ['serving', `The source still runs, and has not learned of the promotion. ${NEVER_STOPS}`];
+  return isPrimary(met.role)
+    ? ['serving', `The source still serves, and has not accepted the promotion. ${STOP_IT}`]
+    : ['stopped', 'The source has stopped serving.'];
+}
+
+/** Tells the source of a promotion, and adds what it does now. Without `asks`, it has just failed to respond. */
+export async function verified(
+  { failover, counterparts }: Paired,
+  done: StandbyPromoteResponseInit,
+  asks = true,
+): Promise<StandbyPromoteResponseInit> {
+  if (failover.state.detached) return { ...done, warning: done.alreadyPromoted ? IS_DETACHED : done.warning };
+  const [source, text] = sourceReport(failover.state, asks ? await counterparts.meetSource() : undefined);
+  return { ...done, source, warning: `${done.warning ?? ''} ${text}`.trimStart() };
 }
 
 /**

@@ -19,10 +19,11 @@ import { within } from '../../runtime/within.js';
 import type { SourceStatus } from '../changes/source.js';
 import type { StandbyServices } from './copier.js';
 import type { CounterpartAccess, Counterparts } from './counterparts.js';
-import { comesFrom, isPrimary, isSameCluster, type Role, roleOf, supersededState } from './epochs.js';
+import { comesFrom, isPrimary, type Role, roleOf, supersededState } from './epochs.js';
 import type { Failover } from './failover.js';
 import type { Follower } from './follower.js';
 import { bytesOf, copyOf, isSame, ownKeysAt, readKeyPage, tombstoneOf } from './key-pages.js';
+import { isSameCluster } from './pairs.js';
 import { Reload, type ReloadSource } from './reload.js';
 
 interface Leader {

@@ -1,6 +1,7 @@
 // What a promotion needs of the source besides its changes (docs/design/failover.md).
 
 import type { RecordPage, RecordPosition } from '../../../proto/gen/changes.js';
+import type { DescribeResponse } from '../../../proto/gen/hexkeep.js';
 import type { RangeRequest, RangeResponse } from '../../../proto/gen/rpc.js';
 import type { ExchangeRequestInit, ExchangeResponse } from '../../../proto/gen/standby.js';
 
@@ -28,6 +29,8 @@ export interface SourceControl {
   records?(positions: readonly RecordPosition[], signal: AbortSignal): Promise<readonly RecordPage[] | undefined>;
   /** Undefined for etcd, releases before 0.4.0, and a cluster that `switchOver` has marked. @internal */
   exchange?(request: ExchangeRequestInit, signal: AbortSignal): Promise<ExchangeResponse | undefined>;
+  /** Needs no login. Undefined for etcd. @internal */
+  describe?(signal: AbortSignal): Promise<DescribeResponse | undefined>;
   /** A linearizable read. @internal */
   range?(request: RangeRequest, signal: AbortSignal): Promise<RangeResponse>;
   close(): void;

@@ -14,10 +14,17 @@ import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import { retry, retryPauses } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 import { Copier, type StandbyServices } from './copier.js';
-import { type CounterpartAccess, Counterparts } from './counterparts.js';
+import { type CounterpartAccess, Counterparts, IS_COPY } from './counterparts.js';
 import { Failover } from './failover.js';
 import { Follower } from './follower.js';
-import { checkPromotion, promoteByForce, promoteWhenCaughtUp } from './promotion.js';
+import {
+  checkPromotion,
+  detachServing,
+  NOT_A_STANDBY,
+  promoteByForce,
+  promoteWhenCaughtUp,
+  verified,
+} from './promotion.js';
 import { Rejoin } from './rejoin.js';
 import { Switchover } from './switchover.js';
 
@@ -40,6 +47,8 @@ export interface StandbyHealth {
   readonly problem: string;
   /** Why it cannot take over until an operator acts. */
   readonly obstacle: string;
+  /** Set while another cluster of the pair serves beside this one. */
+  readonly conflict: string;
 }
 
 /** A retry may have less time left than the first request. */
@@ -125,16 +134,19 @@ export class StandbyLeader {
     this.#spaceProblem = (await this.#services.space.survey()).problem ?? '';
   }
 
-  /** Undefined unless the cluster is a standby. */
+  /** Undefined unless the cluster is a standby, or has a conflict. */
   get health(): StandbyHealth | undefined {
+    const { conflict, isCopy } = this.counterparts;
+    if (conflict !== '') return { lag: { ms: 0, revisions: 0 }, problem: '', obstacle: '', conflict };
     const { lag, problem, obstacle } = this.follower;
-    if (this.#state === 'superseded') return { lag, problem: SUPERSEDED, obstacle: SUPERSEDED };
+    if (this.#state === 'superseded') return { lag, problem: SUPERSEDED, obstacle: SUPERSEDED, conflict };
     const alarm = corruptionStopsWrites(this.#services.router.system.store) ? FENCED : '';
-    const outdated = this.counterparts.isSourceSuperseded ? SOURCE_SUPERSEDED : '';
+    const outdated = this.counterparts.isSourceSuperseded ? SOURCE_SUPERSEDED : isCopy ? IS_COPY : '';
     return this.#copies
       ? {
           lag,
           problem,
+          conflict,
           obstacle: obstacle || outdated || alarm || this.follower.copier.layout.obstacle || this.#spaceProblem,
         }
       : undefined;
@@ -151,7 +163,8 @@ export class StandbyLeader {
       epoch: standby.failover.epoch,
     };
     if (this.health === undefined) return always;
-    const { lag, problem, obstacle } = this.health;
+    const { lag, problem, obstacle, conflict } = this.health;
+    if (conflict !== '') return { ...always, conflict };
     const source = { sourceUrls: this.counterparts.sourceUrls, sourceRevision: this.follower.sourceRevision };
     return { ...always, ...source, lagMs: lag.ms, problem, obstacle, warning: this.follower.copier.layout.problem };
   }
@@ -175,11 +188,18 @@ export class StandbyLeader {
     const { follower } = this;
     const { runtime, checkedClock } = this.#services;
     const store = this.#store;
+    if (request.detach && this.counterparts.conflict !== '') return detachServing(this);
     if (this.#state === 'promoted') {
       await follower.copier.roles.align();
-      return { alreadyPromoted: true, revision: store.revision };
+      const repeated = { alreadyPromoted: true, revision: store.revision };
+      return request.force ? verified(this, repeated) : repeated;
     }
     await this.#checkPromotable(request);
+    // The source may know of a later epoch, or that this cluster is only a copy. A switchover asks it anyway.
+    const met = request.detach || request.switchover ? undefined : await this.counterparts.meetSource();
+    if (met !== undefined && this.counterparts.isCopy) throw errors.standbyRejected(`not promoted: ${IS_COPY}`);
+    // The exchange completes a switchover that the source has decided.
+    if (!store.standby.isReadOnly) return { revision: store.revision };
     follower.stop();
     const { hasDiverged } = follower.copier;
     const done = await (request.force
@@ -189,13 +209,13 @@ export class StandbyLeader {
         : promoteWhenCaughtUp(this, request, runtime));
     const warning = hasDiverged ? `${DIVERGED}. ${done.warning}` : (done.warning ?? '');
     runtime.logger.warn({ revision: done.revision, warning }, 'standby: promoted; accepting writes');
-    return { ...done, warning };
+    return request.force ? verified(this, { ...done, warning }, met !== undefined) : { ...done, warning };
   }
 
   async #checkPromotable(request: StandbyPromoteRequest): Promise<void> {
     const { follower } = this;
     const { revision, standby } = this.#store;
-    if (this.#state === 'none') throw errors.standbyRejected('this cluster is not a standby');
+    if (this.#state === 'none') throw errors.standbyRejected(NOT_A_STANDBY);
     if (this.#state === 'paused')
       throw errors.standbyRejected('this cluster has paused for a switchover, and resumes by itself if that fails');
     if (standby.phase === StandbyPhase.loading) {

@@ -20,6 +20,7 @@ import { isRequestFailure, retry, retryPauses } from '../../runtime/retry.js';
 import { proposeTo } from './batch-log.js';
 import type { StandbyServices } from './copier.js';
 import type { CounterpartAccess } from './counterparts.js';
+import { hasMetStandby } from './pairs.js';
 import { type StandbyHealth, StandbyLeader } from './standby-leader.js';
 
 export class Standby {
@@ -58,7 +59,7 @@ export class Standby {
     return StandbyStatus.encode(await leader.status());
   }
 
-  /** Undefined unless this member leads the first partition of a standby. */
+  /** Undefined unless this member leads the first partition of a standby, or of a cluster with a conflict. */
   get health(): StandbyHealth | undefined {
     return this.#leading.now?.health;
   }
@@ -66,7 +67,7 @@ export class Standby {
   /** Whether a member that starts must call `awaitCounterparts` before it serves clients. */
   get mayBeSuperseded(): boolean {
     const { isReadOnly, failover } = this.#services.router.system.store.standby;
-    return !isReadOnly && (failover.standbys.length > 0 || failover.counterpart !== undefined);
+    return !isReadOnly && (hasMetStandby(failover) || failover.counterpart !== undefined);
   }
 
   /** Gives the cluster a short time to learn that its standby was promoted while it was down. It never rejects. */

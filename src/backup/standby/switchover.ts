@@ -13,8 +13,8 @@ import type { Runtime } from '../../runtime/ports.js';
 import { sleep } from '../../runtime/sleep.js';
 import { within } from '../../runtime/within.js';
 import type { ChangeSource } from '../changes/source.js';
-import type { Counterparts, Exchanged } from './counterparts.js';
-import { type Promoting, promotionTimeoutMs, RECORDS_NOT_COPIED } from './promotion.js';
+import type { Exchanged } from './counterparts.js';
+import { type Paired, promotionTimeoutMs, RECORDS_NOT_COPIED } from './promotion.js';
 import { RecordCopy } from './record-copy.js';
 import type { SourceControl } from './source-control.js';
 
@@ -32,11 +32,9 @@ const OUTCOMES = {
 const FOLLOW_ADVICE =
   "Its members need the --standby-* flags for this cluster's TLS and login, and must reach its advertised client URLs";
 
-type Parts = Promoting & { readonly counterparts: Counterparts };
-
 /** One attempt. The follower must be stopped. */
 export class Switchover {
-  readonly #parts: Parts;
+  readonly #parts: Paired;
   readonly #request: StandbyPromoteRequest;
   readonly #runtime: Runtime;
   readonly #records: RecordCopy;
@@ -50,7 +48,7 @@ export class Switchover {
   #pausedAtMs: number | undefined;
   #isFollowed = true;
 
-  constructor(parts: Parts, request: StandbyPromoteRequest, runtime: Runtime) {
+  constructor(parts: Paired, request: StandbyPromoteRequest, runtime: Runtime) {
     this.#parts = parts;
     this.#request = request;
     this.#runtime = runtime;

@@ -1,16 +1,23 @@
 // Decides from their Describe responses which of a region's two clusters a client uses (docs/design/failover.md).
 
-import type { DescribeResponse } from '../../../proto/gen/hexkeep.js';
-import { isSameHistory, outranks } from '../../../proto/identity.js';
+import { type DescribeResponse, Standing } from '../../../proto/gen/hexkeep.js';
+import { isLaterHistory, isSameHistory, outranks } from '../../../proto/identity.js';
 
-/** A cluster adds 1 to its incarnation ID when it loses writes. A restored or emptied one draws a random ID. */
-const LOSSES_MAX = 65_536n;
+const { UNKNOWN, UNPAIRED, RESTORED, PAIRED, DETACHED } = Standing;
 
 /** Whether the member that sent `described` lags behind the one that sent `known`. */
 const isOutdated = (described: DescribeResponse, known: DescribeResponse): boolean =>
-  described.epoch < known.epoch &&
-  described.clusterId === known.clusterId &&
-  BigInt.asUintN(64, known.incarnationId - described.incarnationId) < LOSSES_MAX;
+  described.epoch < known.epoch && described.standing !== DETACHED && isLaterHistory(known, described);
+
+/** Whether a cluster that serves may be the primary of a pair, at whichever of a region's endpoints it is. */
+export const mayLead = ({ promoted, standing }: DescribeResponse): boolean =>
+  promoted || standing === PAIRED || standing === RESTORED;
+
+/** Whether `a` counts `b`, or an earlier cluster at the URLs of `b`, to its pair. */
+const names = (a: DescribeResponse, b: DescribeResponse): boolean =>
+  // The snapshot of a cluster without a standby has only its own ID.
+  (a.standing !== RESTORED || a.pairClusterIds.length > 1) &&
+  (a.pairClusterIds.includes(b.clusterId) || b.urlHashes.some((hash) => a.pairUrlHashes.includes(hash)));
 
 const follows = (standby: DescribeResponse, source: DescribeResponse): boolean =>
   standby.isStandby &&
@@ -28,15 +35,33 @@ export class ClusterChoice {
   #current: DescribeResponse | undefined;
   /**
    * The highest epoch seen at the cluster in use. Invariant (X2): it falls only when one cluster has been made the standby
-   * of the other, because a restored cluster begins again at 0.
+   * of the other, because a snapshot may be from an older epoch.
    */
   #epoch = 0;
   /** The cluster that the client has left, until a standby responds in its place. */
   #left: DescribeResponse | undefined;
   #hasOtherFollowed = false;
 
+  /** Whether the first comparison has been made, after which requests may have been sent. */
+  #hasChosen = false;
+  #hasSeenPair = false;
+  /** The newest description of the cluster that is not in use. */
+  #other: DescribeResponse | undefined;
+
+  /** Whether the description of the cluster in use stays true until a promotion of the other one. */
   get knowsCurrent(): boolean {
-    return this.#current !== undefined;
+    return this.#current?.isStandby === false && !this.isUndecided;
+  }
+
+  /** Both clusters serve, and nothing shows which of them the running clients use. No request may be sent. */
+  get isUndecided(): boolean {
+    return !this.#hasChosen && this.#other !== undefined;
+  }
+
+  /** Whether a cluster that has never had a standby cannot be the region's, because it has had a pair or other data. */
+  get needsPair(): boolean {
+    const [current, other] = [this.#current, this.#other];
+    return this.#hasSeenPair || (other?.standing === PAIRED && (current === undefined || names(other, current)));
   }
 
   /** Whether `other` is a standby that agrees with what is known of the cluster in use. */
@@ -44,35 +69,73 @@ export class ClusterChoice {
     return other.epoch === this.#current?.epoch && this.problemOf(other) === undefined;
   }
 
-  noteCurrent(described: DescribeResponse): void {
+  /** `described` is undefined if the cluster has not responded. */
+  noteCurrent(described: DescribeResponse | undefined): void {
+    if (described === undefined) {
+      if (this.isUndecided) this.#current = undefined;
+      return;
+    }
     if (this.#current !== undefined && isOutdated(described, this.#current)) return;
     this.#current = described;
     this.#epoch = Math.max(this.#epoch, described.epoch);
+    this.#hasSeenPair ||= described.standing === PAIRED || described.standing === RESTORED;
   }
 
-  /** Returns whether the other cluster has taken over. It is then the one in use. */
-  noteOther(other: DescribeResponse): boolean {
+  /** Returns whether the other cluster has taken over. It is then the one in use. `other` is undefined if it has not responded. */
+  noteOther(other: DescribeResponse | undefined): boolean {
     const current = this.#current;
+    const hasTakenOver = other?.isStandby === false && this.#hasTakenOver(other);
+    this.#hasChosen ||= hasTakenOver || other === undefined || !this.#isAmbiguous(other);
+    if (other === undefined) return false;
+    this.#other = other;
     if (other.isStandby) {
       if (current !== undefined && follows(other, current)) this.#epoch = current.epoch;
       this.#hasOtherFollowed = true;
       this.#left = undefined;
-      return false;
     }
-    if (!this.#hasTakenOver(other)) return false;
+    if (!hasTakenOver) return false;
     this.isAtStandby = !this.isAtStandby;
     this.#left = current;
-    this.#current = other;
-    this.#epoch = other.epoch;
+    this.#other = undefined;
+    this.#current = undefined;
+    this.#epoch = 0;
+    this.noteCurrent(other);
     this.#hasOtherFollowed = false;
     return true;
   }
 
+  /**
+   * A restored cluster may replace a lost one, or be a mistake beside one that still serves. An unpaired one may be a new
+   * site, or be in use while the other endpoints are wrong.
+   */
+  #isAmbiguous(other: DescribeResponse): boolean {
+    const current = this.#current;
+    if (current === undefined || current.isStandby || other.isStandby || !mayLead(other)) return false;
+    if (current.standing === UNKNOWN || other.standing === UNKNOWN) return false;
+    if (current.standing === UNPAIRED) return other.promoted || other.standing === RESTORED;
+    if (current.standing === RESTORED) return !(current.epoch > other.epoch && names(current, other));
+    return other.standing === RESTORED && (names(current, other) || names(other, current));
+  }
+
   #hasTakenOver(other: DescribeResponse): boolean {
     const current = this.#current;
-    if (current === undefined) return other.promoted;
+    if (other.standing === UNPAIRED || other.standing === DETACHED) return false;
+    if (current === undefined || current.standing === DETACHED) return mayLead(other);
     if (follows(current, other)) return true;
-    if (!other.promoted) return false;
+    if (current.standing === UNKNOWN || other.standing === UNKNOWN)
+      return other.promoted && this.#isNewer(other, current);
+    if (current.standing === UNPAIRED) return names(other, current) && other.epoch >= this.#epoch;
+    // Its standby cannot serve, so a restored source need not prove that it is newer.
+    if (current.isStandby && names(current, other) && (other.standing === RESTORED || other.epoch >= current.epoch))
+      return true;
+    if (!names(other, current)) return false;
+    if (other.standing === RESTORED) return other.epoch > this.#epoch;
+    // Its tokens are above those of a lost cluster that returns, whichever epoch its snapshot had.
+    if (current.standing === RESTORED && !this.#hasOtherFollowed) return false;
+    return other.promoted && this.#isNewer(other, current);
+  }
+
+  #isNewer(other: DescribeResponse, current: DescribeResponse): boolean {
     if (other.epoch > 0 && this.#epoch > 0) return outranks(other, { ...current, epoch: this.#epoch });
     return this.#seemsNewer(other, current);
   }

@@ -1,6 +1,7 @@
 // A connection to a region's cluster, which follows the operator's promotions and switchovers between it and its standby.
 
 import { type DescribeResponse, ServerService } from '../../../proto/gen/hexkeep.js';
+import { PAIR, PAIR_EXISTS, PAIR_EXPECTED } from '../../../proto/metadata.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import { regionalErrors } from '../../errors/regional-client.js';
 import { Code, errors, messageOf, RpcError } from '../../errors.js';
@@ -30,7 +31,10 @@ const LOGIN_CHECK_MS = 30_000;
 
 /** The request had no effect, and one of the two clusters is probably about to take over. */
 export const isFenced = (error: unknown): boolean =>
-  errors.switchedOver.is(error) || errors.corrupt.is(error) || errors.standbyReadOnly.is(error);
+  errors.switchedOver.is(error) ||
+  errors.corrupt.is(error) ||
+  errors.standbyReadOnly.is(error) ||
+  errors.outsidePair.is(error);
 
 /** Whether the request has reached no cluster, or one that has done nothing with it. */
 const isUnserved = (error: unknown): boolean =>
@@ -96,6 +100,16 @@ export class FailoverConnection implements OwnConnection {
     return this.#choice.isAtStandby;
   }
 
+  /** Lets a cluster that has left the pair refuse the request. Throws RpcError while neither cluster may be used. */
+  #forPair<T extends Pick<StreamOptions, 'metadata'>>(options: T): T {
+    if (this.#other === undefined) return options;
+    if (this.#choice.isUndecided) throw regionalErrors.twoPrimaries(this.#region);
+    return {
+      ...options,
+      metadata: { ...options.metadata, [PAIR]: this.#choice.needsPair ? PAIR_EXISTS : PAIR_EXPECTED },
+    };
+  }
+
   /** A request that has had no effect waits for either cluster until its deadline. */
   async unary<Req, ReqInit, Res, ResInit>(
     method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
@@ -121,11 +135,13 @@ export class FailoverConnection implements OwnConnection {
     for (;;) {
       const connection = this.#current;
       try {
-        return await connection.unary(method, request, kind, options, uncertain);
+        const sent = method.path === ServerService.describe.path ? options : this.#forPair(options);
+        return await connection.unary(method, request, kind, sent, uncertain);
       } catch (error) {
         if (this.#other === undefined || this.closed || given.signal?.aborted === true) throw error;
         const wasCancelled = connection.closed && !isRefused(error);
-        const mayResend = isFenced(error) || (!mayBeApplied && (wasCancelled || isUnserved(error)));
+        const mayResend =
+          this.#choice.isUndecided || isFenced(error) || (!mayBeApplied && (wasCancelled || isUnserved(error)));
         if (!mayResend || deadlineMs - environment.nowMs() < 2 * RESEND_MS)
           throw wasCancelled ? regionalErrors.failedOver(this.#region) : error;
       }
@@ -145,8 +161,10 @@ export class FailoverConnection implements OwnConnection {
     return this.#use(async (connection) => {
       const onEnd: typeof handlers.onEnd = (error) => {
         this.#streams.delete(interrupt);
-        if (errors.switchingOver.is(error)) void this.#ask();
-        handlers.onEnd(error);
+        const isOutside = errors.outsidePair.is(error);
+        if (isOutside || errors.switchingOver.is(error)) void this.#ask();
+        // Its owner opens the stream again only after an outage.
+        handlers.onEnd(isOutside ? regionalErrors.awaitsPair(messageOf(error)) : error);
       };
       const close = (): void => {
         this.#streams.delete(interrupt);
@@ -156,7 +174,7 @@ export class FailoverConnection implements OwnConnection {
         close();
         handlers.onEnd(reason);
       };
-      const stream = await connection.stream(method, { ...handlers, onEnd }, signal, options);
+      const stream = await connection.stream(method, { ...handlers, onEnd }, signal, this.#forPair(options ?? {}));
       if (connection !== this.#current) {
         stream.close();
         throw regionalErrors.failedOver(this.#region);
@@ -211,11 +229,11 @@ export class FailoverConnection implements OwnConnection {
       connection.unary(ServerService.describe, {}, 'read', { timeoutMs: POLL_MS, signal: this.#closing.signal });
     const describeCurrent = async (): Promise<void> => {
       const found = await describe(current).catch(() => undefined);
-      if (found !== undefined && current === this.#current) this.#choice.noteCurrent(found);
+      if (current === this.#current) this.#choice.noteCurrent(found);
     };
     const first = this.#choice.knowsCurrent ? undefined : describeCurrent();
     const described = await describe(other).catch((error: unknown) => this.#noteProblem(messageOf(error)));
-    if (described === undefined) return;
+    if (described === undefined) return void this.#choice.noteOther(undefined);
     // A query that times out makes requests avoid its endpoint, so the cluster in use is asked only when that matters.
     if (!described.isStandby) await (first ?? describeCurrent());
     else if (first === undefined && !this.#choice.isOwnStandby(described)) void describeCurrent();

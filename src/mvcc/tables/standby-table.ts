@@ -1,6 +1,6 @@
 // The replicated position of a standby cluster, and the pieces of a batch that is not complete yet.
 
-import { FailoverState } from '../../../proto/gen/standby.js';
+import { FailoverState, type FailoverStateInit } from '../../../proto/gen/standby.js';
 import { StandbyRole } from '../../../proto/gen/standby_log.js';
 import { asBuffer } from '../../bytes.js';
 import type { GroupState, StateBatch } from '../../storage/storage-types.js';
@@ -35,6 +35,11 @@ export type StandbyView = Readonly<
       part: Readonly<Pick<StagedPart, 'name' | 'closableRevision'>>;
     }
 >;
+
+/** For a restored group. The role keeps the number 0, so that later entries apply as at a replica without this record. */
+export function putFirstFailover(batch: StateBatch, failover: FailoverStateInit): void {
+  batch.put(ROLE, StandbyRole.encode({ failover }));
+}
 
 /** Listeners are notified when the phase or the role changes. */
 export class StandbyTable extends Followed {

@@ -1,8 +1,14 @@
 // hexkeep.v1.Server: tells clients which extensions to etcd's API this server supports, and how keys are routed.
 
-import { type DescribeResponseInit, type RoutesResponseInit, ServerService } from '../../../proto/gen/hexkeep.js';
+import {
+  type DescribeResponseInit,
+  type RoutesResponseInit,
+  ServerService,
+  Standing,
+} from '../../../proto/gen/hexkeep.js';
 import { IDEMPOTENCY_CAPABILITY, PIPELINE_CAPABILITY, ROUTES_CAPABILITY } from '../../../proto/metadata.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
+import { describePair } from '../../backup/standby/pairs.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { isSwitchedOver } from '../../mvcc/apply/corrupt-alarm.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
@@ -19,8 +25,11 @@ function describeRole({ store }: GroupHandle): DescribeResponseInit {
   const isStandby = isReadOnly && pause === undefined;
   const wasPromoted = epoch > 0 || (phase === StandbyPhase.promoted && !hasServed && !detached);
   const followedClusterId = isStandby ? counterpart?.clusterId : 0n;
+  const pair = describePair(store);
   return {
-    promoted: wasPromoted && !isStandby && !isSwitchedOver(store),
+    ...pair,
+    // Clients of 0.4.0 would take the epoch of a snapshot for a promotion. [compat:peer]
+    promoted: wasPromoted && !isStandby && !isSwitchedOver(store) && pair.standing !== Standing.RESTORED,
     isStandby,
     epoch,
     followedClusterId,

@@ -8,7 +8,7 @@ import {
   StandbyService,
   StandbyStatus,
 } from '../../../proto/gen/standby.js';
-import { promotionTimeoutMs } from '../../backup/standby/promotion.js';
+import { NOT_A_STANDBY, promotionTimeoutMs } from '../../backup/standby/promotion.js';
 import { errors } from '../../errors.js';
 import { features, isEnabled, requireFeature } from '../../features.js';
 import { limits } from '../../limits.js';
@@ -21,13 +21,13 @@ export function createStandbyMethods({ interceptor, services }: Api): RpcMethod[
   const { system, groups } = services.router;
   const first = groups[0] as GroupHandle;
   /** Checked first, because in any other cluster the leader may run a release without this peer method. */
-  const wasStandby = async (): Promise<boolean> => {
+  const mayHaveRole = async (): Promise<boolean> => {
     await system.readIndex();
-    return system.store.standby.phase !== StandbyPhase.none;
+    return system.store.standby.phase !== StandbyPhase.none || isEnabled(system.store, features.failoverEpochs);
   };
   return [
     interceptor.unary(StandbyService.status, async () => {
-      if (!(await wasStandby())) return { state: 'none' };
+      if (!(await mayHaveRole())) return { state: 'none' };
       const status = StandbyStatus.decode(await first.callLeader(PeerMethod.standby, StandbyCall.encode({})));
       return {
         ...status,
@@ -36,10 +36,7 @@ export function createStandbyMethods({ interceptor, services }: Api): RpcMethod[
       };
     }),
     interceptor.unary(StandbyService.promote, async (promote) => {
-      if (!(await wasStandby()))
-        throw errors.standbyRejected(
-          "this cluster was not started with --standby-of: give the standby's addresses in --endpoints",
-        );
+      if (!(await mayHaveRole())) throw errors.standbyRejected(NOT_A_STANDBY);
       if (promote.switchover) requireFeature(system.store, features.switchover);
       if (promote.detach) requireFeature(system.store, features.failoverEpochs);
       const timeoutMs = promotionTimeoutMs(promote) + limits.requestTimeoutMs;

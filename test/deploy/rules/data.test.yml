@@ -184,6 +184,21 @@ tests:
               summary: Standby cluster hexkeep could not take over from its source.
               runbook: docs/guide/runbooks.md#hexkeepstandbyunusable
 
+  - name: both clusters of a pair serve
+    interval: 1m
+    input_series:
+      - series: 'hexkeep_failover_conflict{job="hexkeep", instance="a"}'
+        values: '0x10 1x10'
+    alert_rule_test:
+      - { alertname: HexkeepTwoPrimaries, eval_time: 10m, exp_alerts: [] }
+      - alertname: HexkeepTwoPrimaries
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: hexkeep }
+            exp_annotations:
+              summary: Cluster hexkeep and its counterpart both accept writes.
+              runbook: docs/guide/runbooks.md#hexkeeptwoprimaries
+
   - name: a certificate has 14 days and 20 minutes left, and is then renewed
     interval: 1m
     input_series:

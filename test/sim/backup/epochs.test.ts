@@ -42,7 +42,7 @@ it('stops a running source at a forced promotion, which another one takes back',
   withStandby(async (scene, source, standby) => {
     const { kv, local } = scene.regional();
     await kv.put('eu/ride', 'open');
-    expect((await promote(standby, FORCE)).warning).toMatch(/source stops serving/);
+    expect((await promote(standby, FORCE)).warning).toMatch(/source has stopped serving/);
     await scene.becomes(source, 'superseded');
     await kv.put('eu/ride', 'drill');
     expect((await promote(source, FORCE)).warning).toMatch(/loses all changes at the source since/);

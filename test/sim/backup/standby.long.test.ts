@@ -238,7 +238,7 @@ it('refuses the flag on a cluster with its own data, which stays writable', asyn
   scene.hasFlag = false;
   await scene.startAll();
   await scene.put('own', 0n, scene.reader);
-  await expect(scene.promote()).rejects.toThrow(/not started with --standby-of/);
+  await expect(scene.promote()).rejects.toThrow(/not a standby: give the standby's addresses/);
   scene.crash('s1');
   scene.hasFlag = true;
   await scene.start('s1');

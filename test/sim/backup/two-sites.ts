@@ -21,6 +21,8 @@ export const promote = (cluster: SimCluster, request: StandbyPromoteRequestInit 
 
 export class TwoSites extends Scene {
   readonly other = new SimCluster(this.cluster, 1);
+  /** Further clusters, which are checked and closed with the two. */
+  readonly thirds: SimCluster[] = [];
   readonly regionalClients: RegionalClient[] = [];
   readonly standbyProblems: string[] = [];
   /** Lets a test interfere with the requests between the clusters. */
@@ -60,11 +62,15 @@ export class TwoSites extends Scene {
     for (const one of this.cluster.names) for (const other of this.other.names) this.cluster.network.cut(one, other);
   }
 
-  /** Empties `cluster`, and starts it with --standby-of. */
-  async startStandby(cluster: SimCluster, source: SimCluster): Promise<void> {
+  empty(cluster: SimCluster): void {
     this.powerOff(cluster);
     for (const name of cluster.names)
       cluster.machine(name).disk.restore(new SimDisk(cluster.world, (fn) => fn(), 'empty').snapshot());
+  }
+
+  /** Empties `cluster`, and starts it with --standby-of. */
+  async startStandby(cluster: SimCluster, source: SimCluster): Promise<void> {
+    this.empty(cluster);
     this.setFlags(cluster, source);
     await this.powerOn(cluster);
     await this.becomes(cluster, 'following');
@@ -105,7 +111,7 @@ export async function withStandby(
     await source.world.wait(test(scene, source, standby), 120_000);
   } finally {
     for (const client of scene.regionalClients) client.close();
-    for (const cluster of [source, standby]) cluster.closeClients();
+    for (const cluster of [source, standby, ...scene.thirds]) cluster.closeClients();
   }
-  expect([...source.failures, ...standby.failures]).toEqual([]);
+  expect([source, standby, ...scene.thirds].flatMap(({ failures }) => failures)).toEqual([]);
 }

@@ -237,6 +237,12 @@ groups:
         annotations:
           summary: Standby cluster {{ $labels.job }} could not take over from its source.
           runbook: docs/guide/runbooks.md#hexkeepstandbyunusable
+      - alert: HexkeepTwoPrimaries
+        expr: max by (job, cluster) (hexkeep_failover_conflict) == 1
+        labels: { severity: critical }
+        annotations:
+          summary: Cluster {{ $labels.job }} and its counterpart both accept writes.
+          runbook: docs/guide/runbooks.md#hexkeeptwoprimaries
 
   - name: hexkeep-certificates
     rules:
