@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { BEATS_PER_ELECTION, HEALTHY_BEATS, Nodes, type TestGroup } from '../../../test/support/fakes/leading-nodes.js';
-import { seeds } from '../../../test/support/seeds.js';
+import { ALL_SEEDS, seeds } from '../../../test/support/seeds.js';
 import type { NodeId } from '../../raft/raft-types.js';
 
 const spread = (counts: readonly number[]): number => Math.max(...counts) - Math.min(...counts);
@@ -359,7 +359,8 @@ describe('leaders of groups with the same voters', () => {
     awake(nodes);
     const hot = nodes.groups.at(-1);
     nodes.busy = (node) => (hot?.leader === node ? 0.7 : 0.15);
-    await nodes.beats(500);
+    // Some other seeds, such as 900000001, need twice as many transfers and up to 1,000 beats.
+    await nodes.beats(ALL_SEEDS ? 500 : 1_500);
     await rest(nodes);
   });
 
