@@ -94,7 +94,7 @@ const readWatch = ({ header, events, compactRevision, cancelReason }: WatchRespo
 
 const readHeader = ({ header }: NonNullable<Reading>): Reading => ({ header });
 
-// RPCs that would disturb the other workloads of a run, such as Compact, are checked in test/sim/kv/every-header.test.ts.
+// RPCs that would disturb the other workloads of a run, such as Compact, are checked in test/sim/kv/every-header.long.test.ts.
 export const headers = workload(
   'headers',
   'RPCs and streams on keys, watches, leases, locks, elections and status: each header has the revision that its RPC promises',

@@ -51,7 +51,7 @@ const TESTED: readonly (readonly [flag: string, file: string, text?: string])[] 
   ['standby promote --bump-revision', 'test/recovery/standby.suite.ts', 'skips revisions by default'],
   ['kvd --auto-compaction-retention', KVD, "'0', { mode: 'off' }"],
   ['kvd --backup-retention', 'cli/kvd/backup-settings.test.ts', "'backup-retention': '0s'"],
-  ['kvd --bootstrap-expect', 'test/sim/membership/joining.test.ts', 'bootstrapExpect: 0'],
+  ['kvd --bootstrap-expect', 'test/sim/membership/joining.long.test.ts', 'bootstrapExpect: 0'],
   ['kvd --corrupt-check-time', 'cli/kvd/corruption-check.test.ts', 'corrupt-check-time=0s'],
   ['kvd --cors', 'cli/kvd/etcd-settings.test.ts', '--cors=* '],
   ['kvd --force-new-cluster-bump-revision', KVD, 'bump-revision=auto'],

@@ -1,4 +1,4 @@
-// Checks test/suites.yml against the files, and the selection of suite files for CI.
+// Checks test/suites.yml against the files, and which tests `npm test` and CI select.
 
 import { existsSync, readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
@@ -75,5 +75,20 @@ describe('the selection', () => {
     [1, 69, false],
   ])('starts a file of %i minutes after %i instead of 40 minutes: %s', (minutes, spent, starts) => {
     expect(endsInTime(minutes, { planned: 40, spent })).toBe(starts);
+  });
+});
+
+describe('npm test', async () => {
+  const { areaOf, isQuick, testFiles } = await script('test-areas');
+  const { needsOf } = await script('test-programs');
+  const files: string[] = testFiles();
+
+  it('needs no program', () => {
+    expect(files.filter((file) => isQuick(file) && needsOf(file).length > 0)).toEqual([]);
+  });
+
+  it.each(['src/', 'test/sim/'])('runs a file of every area of %s', (folder) => {
+    const inside = files.filter((file) => file.startsWith(folder) && file.slice(folder.length).includes('/'));
+    expect(new Set(inside.filter(isQuick).map(areaOf))).toEqual(new Set(inside.map(areaOf)));
   });
 });
