@@ -153,7 +153,7 @@ export class Handshakes {
     const [them, us] = [hello.memberId.toString(16), this.self.toString(16)];
     if (hello.clusterId !== this.clusterId) {
       const [theirs, ours] = [hello.clusterId.toString(16), this.clusterId.toString(16)];
-      return `cluster ID mismatch: member ${them} belongs to cluster ${theirs}, member ${us} to ${ours}: check the peer addresses. If one of them is a new member that should join the other, delete its data directory and restart it with the settings that "kvctl member add" prints`;
+      return `cluster ID mismatch: member ${them} belongs to cluster ${theirs}, member ${us} to ${ours}: check the peer addresses. If one of them is a new member that should join the other, delete its data directory and restart it with the settings that "kvctl member add" prints. If both were just restored, restore them again from one file, with the same flags`;
     }
     if (hello.protocolVersion !== this.#protocolVersion) {
       const isOther = [PROTOCOL_VERSION, GROWING_PROTOCOL_VERSION].includes(hello.protocolVersion);

@@ -69,12 +69,17 @@ it('snapshots are alike although one member has restarted since a compaction', a
   await world.wait(kv.compact(revision), WAIT_MS);
   await world.advance(5_000);
   await world.wait(writeAll(), WAIT_MS);
-  cluster.crash('n1');
+  await world.advance(10_000);
+  cluster.crash('n1', false);
   await cluster.startAll();
   await world.advance(5_000);
-  const digests = new Set<string>();
-  for (const name of names) digests.add(await digestOf(await save(cluster, name)));
-  expect(digests.size).toBe(1);
+  const [removed, digests] = [new Set<number>(), new Set<string>()];
+  for (const name of names) {
+    const file = await save(cluster, name);
+    for await (const { head } of open(file).blocks()) if (head !== undefined) removed.add(head.removedRevision);
+    digests.add(await digestOf(file));
+  }
+  expect([removed.size, digests.size]).toEqual([2, 1]);
 });
 
 it('snapshots of one revision differ after any change that takes no revision', async () => {
