@@ -354,6 +354,10 @@ export const errors = {
     'hexkeep: the disk of this member is full, and it has fallen behind; use another endpoint',
     true,
   ),
+  unknownAlarmAction: define(
+    Code.invalidArgument,
+    'hexkeep: the action of an alarm request must be GET, ACTIVATE or DEACTIVATE',
+  ),
   watchRangeEmpty: define(Code.invalidArgument, 'mvcc: watcher range is empty'),
   electionNoLeader: define(Code.unknown, 'election: no leader'),
   electionNotLeader: define(Code.unknown, 'election: not leader'),

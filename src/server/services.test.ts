@@ -222,6 +222,12 @@ describe('Maintenance', () => {
     expect(node.readIndexes).toBe(2);
   });
 
+  it('raises no alarm for an unknown action, or without a type', async () => {
+    expect(await call.refusal(`${M}/Alarm`, { action: 9, alarm: 1 })).toMatch(/^3 .*GET, ACTIVATE or DEACTIVATE$/);
+    expect((await call.unary(`${M}/Alarm`, { action: 1 })).alarms).toEqual([]);
+    expect((await call.unary(`${M}/Alarm`)).alarms).toEqual([]);
+  });
+
   it('hashes the store, and rejects unavailable revisions', async () => {
     await put('a');
     const now = await call.unary(`${M}/HashKV`);

@@ -268,11 +268,12 @@ export class Registry {
       this.#putAlarms(batch);
       return gone;
     }
+    if (r.alarm === AlarmType.NONE) return [];
     // A CORRUPT alarm for the whole cluster stops all writes, so one for a single member does not stand in for it.
     const isExact = r.alarm === AlarmType.CORRUPT && isEnabled(this, oldEntryRules.memberCorruptAlarms);
     const known = this.alarms.find((a) => matches(a) && (!isExact || a.memberID === r.memberID));
     const raised = known ?? { memberID: r.memberID, alarm: r.alarm };
-    if (known === undefined && r.alarm !== AlarmType.NONE) this.alarms = [...this.alarms, raised];
+    if (known === undefined) this.alarms = [...this.alarms, raised];
     this.#alarmOrigins.set(raised, known === undefined ? origin : strongerOrigin(this.originOf(known), origin));
     this.#putAlarms(batch);
     return [raised];

@@ -132,6 +132,8 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
       await system.readIndex();
       return activeAlarms(services).filter((a) => request.alarm === AlarmType.NONE || a.alarm === request.alarm);
     }
+    if (request.action !== AlarmAction.ACTIVATE && request.action !== AlarmAction.DEACTIVATE)
+      throw errors.unknownAlarmAction();
     const alarms = (await repeatedFenceAlarm(request)) ?? (await logAlarm(request, context));
     // A repetition does this too, because the first request may have timed out before this step.
     if (raisesFence(system.store, request)) await services.auth.raiseFences();
