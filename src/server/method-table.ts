@@ -171,7 +171,7 @@ export const ROWS: { readonly [Name in keyof Rpcs]: Row<ReturnType<Rpcs[Name]['r
   'Upgrade.finish': ['root', 'write', none, none, [], REPAIR],
   'Standby.status': ['root', 'read', none, none, [], { ...PLAIN, standby: 'evenLoading' }],
   'Standby.exchange': ['root', 'write', none, none, [], { ...WAITS, standby: 'evenLoading' }],
-  'Standby.rejoin': ['root', 'write', everything, none, [], { ...WAITS, standby: 'evenLoading' }],
+  'Standby.rejoin': ['root', 'write', everything, none, [], { ...WAITS, isServedWithoutData: true }],
   'Standby.promote': ['root', 'write', none, none, [], { ...WAITS, standby: 'evenLoading' }],
   'Partitions.list': ['users', 'read', none, none, 'hexkeep/partitions/list', { ...MAY_BE_STALE, isStatus: true }],
   'Partitions.locate': ['users', 'read', none, none, 'hexkeep/partitions/locate', MAY_BE_STALE],

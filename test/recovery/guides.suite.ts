@@ -1,6 +1,6 @@
 // Runs every command of the guides for recovery, standby clusters and migration, and checks that it has the promised effect.
 
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type PartitionRingResponse, PartitionsService } from '../../proto/gen/hexkeep.js';
@@ -237,12 +237,22 @@ it('sets up a standby, switches over and back, promotes it by force, and brings 
   expect(header.revision).toBeGreaterThan(1_000_000_000);
 
   await shell.serve('kvd');
-  await shell.run('kvctl standby rejoin', 128);
   await shell.run('kvctl standby rejoin missing/file', 1);
   await shell.run('kvctl standby status', 1);
   await shell.run(guide.take('standby rejoin'));
   const saved = JSON.parse(readFileSync(join(shell.folder, 'lost-writes.jsonl'), 'utf8'));
   expect(saved).toMatchObject({ type: 'put', key: 'config/limit', value: '25' });
+  expect(await shell.run(`${GET} --consistency=s`)).toBe('30');
+  const [snapshot] = readdirSync(shell.folder).filter((name) => /^rejoin-.*\.db$/.test(name));
+  expect(JSON.parse(await shell.run(`kvctl snapshot status ${snapshot} -w json`))).toMatchObject({ revision: saved.revision });
+
+  await shell.run('kvctl standby promote --force --detach');
+  await shell.run('kvctl put config/limit 0');
+  await shell.run('kvctl standby rejoin', 1);
+  await shell.run('kvctl standby rejoin --source=http://127.0.0.1:2379 --endpoints=127.0.0.1:3379', 1);
+  await shell.run('kvctl standby rejoin --source=http://127.0.0.1:3379 --snapshot-dir=missing', 1);
+  expect(await shell.run(GET)).toBe('0');
+  await shell.run('kvctl standby rejoin --source=http://127.0.0.1:3379');
   expect(await shell.run(`${GET} --consistency=s`)).toBe('30');
   expect([...guide.remaining, ...guide.unseenOutput]).toEqual([]);
 });
