@@ -244,7 +244,9 @@ it('sets up a standby, switches over and back, promotes it by force, and brings 
   expect(saved).toMatchObject({ type: 'put', key: 'config/limit', value: '25' });
   expect(await shell.run(`${GET} --consistency=s`)).toBe('30');
   const [snapshot] = readdirSync(shell.folder).filter((name) => /^rejoin-.*\.db$/.test(name));
-  expect(JSON.parse(await shell.run(`kvctl snapshot status ${snapshot} -w json`))).toMatchObject({ revision: saved.revision });
+  expect(JSON.parse(await shell.run(`kvctl snapshot status ${snapshot} -w json`))).toMatchObject({
+    revision: saved.revision,
+  });
 
   await shell.run('kvctl standby promote --force --detach');
   await shell.run('kvctl put config/limit 0');

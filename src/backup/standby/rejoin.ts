@@ -121,7 +121,8 @@ export class Rejoin {
     const { status, role } = await this.#timed((signal) => this.#probe(urls, signal));
     const { clusterId, incarnation: incarnationId = 0n } = status;
     const source = roleOf(role ?? ClusterRole.empty());
-    const other = { ...source, cluster: { ...source.cluster, clusterId, incarnationId, urls } };
+    const known = [...new Set([...urls, ...source.cluster.urls])];
+    const other = { ...source, cluster: { ...source.cluster, clusterId, incarnationId, urls: known } };
     checkSource(failover.role, other, role !== undefined, force);
     const { standby } = this.#store;
     const isBound = !isPrimary(failover.role) && standby.source === clusterId && standby.incarnation === incarnationId;

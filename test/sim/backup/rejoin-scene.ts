@@ -40,10 +40,10 @@ export const urlsOf = ({ cluster }: Site): string[] => cluster.names.map((name) 
 export class RejoinScene {
   serving: Site;
   other: Site;
-  /** What the last complete save has stored. */
+  /** What the last complete list with changes has stored. */
   saved: LostChanges[] = [];
-  /** The keys in the last complete snapshot. */
-  snapshot: Keys | undefined;
+  /** The keys in each complete snapshot. */
+  readonly snapshots: Keys[] = [];
   readonly world: SimCluster['world'];
   readonly random: ReturnType<SimCluster['world']['randomOf']>;
   #writes = 0;
@@ -145,7 +145,7 @@ export class RejoinScene {
     const save = async (changes: AsyncIterable<LostChanges>): Promise<void> => {
       const all: LostChanges[] = [];
       for await (const some of changes) all.push(some);
-      this.saved = all;
+      if (all.length > 0) this.saved = all;
     };
     const saveSnapshot = async (file: AsyncIterable<Uint8Array>): Promise<void> => {
       const events = [];
@@ -157,7 +157,7 @@ export class RejoinScene {
       const changes = events.filter(
         ({ type, kv, came }) => type === EventType.PUT || !arrivals.has(`${came} ${kv?.key}`),
       );
-      this.snapshot = withChanges({}, changes);
+      this.snapshots.push(withChanges({}, changes));
       afterSave();
     };
     return rejoin(connection, { save, saveSnapshot, ...options }).finally(() => connection.close());

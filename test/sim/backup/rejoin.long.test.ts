@@ -36,6 +36,7 @@ async function rejoinWithFaults(scene: RejoinScene, mayPause: boolean): Promise<
 
 async function loseAndRejoin(scene: RejoinScene): Promise<void> {
   const { random } = scene;
+  scene.saved = [];
   const common = await scene.keysOf(scene.serving);
   scene.crash(scene.other);
   await scene.wait(scene.write(random.below(30)));
@@ -56,6 +57,7 @@ async function loseAndRejoin(scene: RejoinScene): Promise<void> {
   for (const key of Object.keys(common))
     if (isCompacted && !(key in lost) && now[key] !== common[key]) delete rebuilt[key];
   expect(rebuilt).toEqual(lost);
+  expect(scene.snapshots).toContainEqual(lost);
   await scene.expectEqualAfterSwitchover();
   await scene.wait(scene.write(10));
   await scene.expectEqualAfterSwitchover();

@@ -1,7 +1,9 @@
 import { expect, it } from 'vitest';
+import { type RejoinRequestInit, StandbyService } from '../../../proto/gen/standby.js';
 import { WatchCompactedError } from '../../../src/client/index.js';
 import { limits } from '../../../src/limits.js';
-import { RejoinScene } from './rejoin-scene.js';
+import { RejoinScene, type Site, urlsOf } from './rejoin-scene.js';
+import { ACCIDENTS } from './way-back-cases.js';
 
 async function started(): Promise<RejoinScene> {
   const scene = new RejoinScene(1, 1, { partitions: 1 });
@@ -86,7 +88,50 @@ it('reloads a standby whose source has compacted what it lacks, and tells its wa
   expect((await scene.status()).problem).toContain('kvctl standby rejoin');
   const before = await scene.keysOf(scene.other);
   await scene.wait(scene.rejoin());
-  expect([scene.snapshot, scene.withSaved({})]).toEqual([before, {}]);
+  expect([scene.snapshots, scene.withSaved({})]).toEqual([[before], {}]);
   expect(await scene.wait(watched)).toBeInstanceOf(WatchCompactedError);
   await scene.expectEqualAfterSwitchover();
+});
+
+it('lists every key that differs if the cluster is below the fork, as after a rollback', async () => {
+  const scene = await started();
+  const rollBack = await ACCIDENTS.rollback(scene, scene.serving);
+  await scene.wait(scene.write(10));
+  await scene.expectEqual();
+  scene.crash(scene.other);
+  await rollBack();
+  await scene.wait(scene.serving.client.kv.put('fare', 'lost'));
+  const before = await scene.keysOf(scene.serving);
+  scene.crash(scene.serving);
+  await scene.other.cluster.startAll();
+  await scene.promote({ force: true, bumpByClock: true, markCompacted: true });
+  await scene.other.cluster.startAll();
+  await scene.wait(scene.rejoin());
+  expect(scene.snapshots).toEqual([before]);
+  expect(scene.withSaved({})).toMatchObject({ fare: before['fare'] });
+});
+
+it('refuses a source that suggests a confusion of the clusters, and keeps serving', async () => {
+  const scene = await started();
+  const { serving: production, other: standby } = scene;
+  const rejoinTo = (site: Site) => scene.wait(scene.rejoin(production, undefined, { source: urlsOf(site) }));
+  await expect(rejoinTo(production)).rejects.toThrow('leads to this cluster');
+  await expect(rejoinTo(standby)).rejects.toThrow('does not serve');
+  await scene.promote({ force: true, detach: true });
+  await expect(rejoinTo(standby)).rejects.toThrow('is a detached copy');
+  await scene.wait(production.client.kv.put('fare', '12'));
+});
+
+it('discards nothing that the cluster has accepted after the snapshot', async () => {
+  const scene = await started();
+  await scene.promote({ force: true, bumpByClock: true });
+  const { cluster, client } = scene.other;
+  const connection = cluster.connection('operator');
+  const step = (request: RejoinRequestInit) => scene.wait(connection.unary(StandbyService.rejoin, request, 'read'));
+  const { lost } = await step({});
+  await scene.wait(client.call(StandbyService.promote, { force: true, detach: true }, 'read'));
+  await scene.wait(client.roles.add('without a revision'));
+  expect((await step({ sourceUrls: urlsOf(scene.serving) })).lost?.upTo).toBe(lost?.upTo);
+  await expect(step({ saved: lost })).rejects.toThrow('has changed since it was saved');
+  connection.close();
 });
