@@ -117,7 +117,7 @@ export class Rejoin {
 
   /** Makes the cluster at `urls` the source, unless this cluster can continue with it as it is. */
   async #bind(urls: string[], force: boolean): Promise<void> {
-    const { failover, follower } = this.#leader;
+    const { failover, counterparts, follower } = this.#leader;
     const { status, role } = await this.#timed((signal) => this.#probe(urls, signal));
     const { clusterId, incarnation: incarnationId = 0n } = status;
     const source = roleOf(role ?? ClusterRole.empty());
@@ -128,10 +128,10 @@ export class Rejoin {
     const isBound = !isPrimary(failover.role) && standby.source === clusterId && standby.incarnation === incarnationId;
     if (isBound) {
       await failover.exclusively(() => failover.record({ counterpart: other.cluster }));
-      const needsReload = (error: unknown): Promise<never> | true =>
-        follower.copier.hasDiverged || Promise.reject(error);
-      const isKnown = failover.state.superseded || !(await this.#isBehind().catch(needsReload));
-      if (isKnown && !follower.copier.hasDiverged) return;
+      if (failover.state.superseded) return;
+      const isStuck = await this.#isBehind().catch((error) => follower.copier.hasDiverged || Promise.reject(error));
+      // Only a load makes the source accept a copy of its standby's volumes.
+      if (!isStuck && !counterparts.isCopy) return;
     }
     await this.#supersede(
       (own) => ({
