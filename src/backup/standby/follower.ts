@@ -100,6 +100,15 @@ export class Follower {
     this.#running = undefined;
   }
 
+  /** Ends the long pause after an obstacle whose cause has gone. */
+  retryNow(): void {
+    if (this.#running === undefined || this.problem === '') return;
+    this.stop();
+    this.problem = '';
+    this.obstacle = '';
+    this.start();
+  }
+
   async #run(signal: AbortSignal): Promise<void> {
     const { copier } = this;
     const { standby } = copier.partition.store;

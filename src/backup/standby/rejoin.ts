@@ -108,10 +108,14 @@ export class Rejoin {
     const { follower } = this.#leader;
     return this.#withinTimeout(async ({ changes }, signal) => {
       if (this.#isLoading) return follower.obstacle !== '';
-      return follower.checkContinues(changes, signal).then(
-        () => false,
-        (error: RpcError) => (error.code === Code.dataLoss && !follower.copier.hasDiverged) || Promise.reject(error),
-      );
+      try {
+        await follower.checkContinues(changes, signal);
+      } catch (error) {
+        if ((error as RpcError).code === Code.dataLoss && !follower.copier.hasDiverged) return true;
+        throw error;
+      }
+      follower.retryNow();
+      return false;
     });
   }
 

@@ -135,3 +135,15 @@ it('discards nothing that the cluster has accepted after the snapshot', async ()
   await expect(step({ saved: lost })).rejects.toThrow('has changed since it was saved');
   connection.close();
 });
+
+it('resumes at once if the cause of an obstacle has gone', async () => {
+  const scene = await started();
+  const rollBack = await ACCIDENTS.rollback(scene, scene.serving);
+  await (await ACCIDENTS['forced recovery'](scene, scene.serving))();
+  await scene.world.advance(15_000);
+  expect((await scene.status()).obstacle).toContain('restored or recovered');
+  await rollBack();
+  const options = { source: urlsOf(scene.serving) };
+  expect(await scene.wait(scene.rejoin(scene.other, undefined, options))).toMatchObject({ wasFollowing: true });
+  await scene.expectEqual();
+});
