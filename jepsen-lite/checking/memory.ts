@@ -3,6 +3,7 @@
 import { crc32 } from 'node:zlib';
 import { EMPTY } from '../../proto/wire.js';
 import { toName } from '../../src/bytes.js';
+import { isKeyWithin, isWithin } from '../../src/mvcc/format/key-range.js';
 import { type Current, refOfCurrent } from '../../src/mvcc/format/state-records.js';
 import type { HistoryReader } from '../../src/mvcc/history/history-types.js';
 import type { Memory } from '../../src/mvcc/state/memory.js';
@@ -15,7 +16,7 @@ const TO_LAST = Buffer.of(0);
 /** Everything is taken before the first wait, so commands may be applied meanwhile. */
 export async function checkMemory(memory: Memory, history: HistoryReader, report: StoreReport): Promise<void> {
   const { versions, deletions, leases } = memory;
-  const { cached, buckets, names: indexed, putSince } = versions.inspect();
+  const { cached, buckets, names: indexed, putSince, hidden } = versions.inspect();
   const { keyCount, liveBytes, revision, compactRevision, revisionBound } = memory.counters;
   const position = `in memory at entry ${memory.appliedIndex} of term ${memory.appliedTerm}`;
   const holders = [...leases.all(), ...leases.stubs()];
@@ -42,7 +43,11 @@ export async function checkMemory(memory: Memory, history: HistoryReader, report
   );
   // The index keeps the keys of a revoked lease until they are swept.
   const ranges = new PendingDeletions(deletions.all.filter(({ isIndexed }) => !isIndexed));
-  const putAgain = [...stored.values()].filter((one) => ranges.covers(nameOf(one)) && !ranges.hides(one));
+  const isHiddenRight = ranges.isEmpty
+    ? hidden.length === 0
+    : ranges.ranges.every(({ start, end }) => isWithin(hidden, start, end));
+  if (!isHiddenRight) report.problems.push('the key index does not hide the ranges that are being swept');
+  const putAgain = [...stored.values()].filter((one) => isKeyWithin(hidden, nameOf(one)) && !ranges.hides(one));
   report.expectAll('in a deleted range, the indexed key', present(putSince), present(putAgain.map(nameOf)));
   for (const [id, names] of attached)
     for (const name of names) report.expect(`the lease of the attached key ${name}`, stored.get(name)?.kv.lease, id);

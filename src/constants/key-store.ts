@@ -26,6 +26,8 @@ export const keyStoreLimits = {
   /** A command that deletes more keys than this, or about this many bytes, removes them from disk in slices. */
   massDeletionKeys: local(2_000, [0, 1]),
   massDeletionBytes: local(32 * MiB, [1, 2_000]),
+  /** Starting a sweep costs about as much as deleting this many keys, so a smaller deletion does not count the command's others. */
+  sweptKeysMin: local(16, [0, 2]),
   massDeletionSliceKeys: local(500, [1, 2]),
   /** A revision with this many events is read from history in pages of this size. Large events count as several. */
   historyRevisionEventsMax: local(2_000, [1, 3], 'slows'),
@@ -34,8 +36,8 @@ export const keyStoreLimits = {
 
   /** The memory that the groups' caches of current values may borrow, as a multiple of one group's own. */
   spareCacheFactor: local(2, [0, 1]),
-  /** The size of the first buffer of a `PieceWriter`. */
-  encodedPieceBytesMin: local(4 * KiB, [1, 64]),
+  /** The size of the first buffer of a `PieceWriter`. A transaction may have one for each of thousands of short ranges. */
+  encodedPieceBytesMin: local(128, [1, 64]),
   /** Each further buffer is twice as large, up to this size. */
   encodedPieceBytesMax: local(256 * KiB, [64, 500]),
   /** The generated codecs handle responses up to this size. Their encoder needs three times the size of its output. */

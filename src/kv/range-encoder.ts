@@ -6,7 +6,7 @@ import { RangeRequest, type RangeResponse } from '../../proto/gen/rpc.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { RangeCollector, type Steps } from '../mvcc/eval/range-collector.js';
-import { inKeyOrder, isInKeyOrder, shapeRange } from '../mvcc/eval/range-response.js';
+import { inKeyOrder, isInKeyOrder, shapeRange, withinLimit } from '../mvcc/eval/range-response.js';
 import { KvsTag } from '../mvcc/format/encode-kv.js';
 import type { LongRange } from '../mvcc/format/long-responses.js';
 import type { RangeSource, StreamedRead } from '../mvcc/read/range-streams.js';
@@ -83,7 +83,7 @@ export class RangeEncoder {
     let collector: RangeCollector | undefined;
     const take = (kvs: readonly KeyValue[]): Promise<void> => {
       collector ??= new RangeCollector(shape, tag);
-      return this.#run(collector, this.#adding(collector, kvs));
+      return this.#run(collector, this.#adding(collector, shape, kvs));
     };
     try {
       const rest = await read(take);
@@ -101,7 +101,9 @@ export class RangeEncoder {
     }
   }
 
-  *#adding(collector: RangeCollector, kvs: readonly KeyValue[]): Steps {
+  *#adding(collector: RangeCollector, shape: RangeRequest, batch: readonly KeyValue[]): Steps {
+    const kvs = withinLimit(shape, batch);
+    this.#leftBytes -= KV_SLICE_BYTES * (batch.length - kvs.length);
     for (const kv of kvs) {
       collector.add(kv);
       if (collector.hasSurplus) yield* collector.prune();

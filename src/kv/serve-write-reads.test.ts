@@ -1,16 +1,25 @@
 // Reads that are deferred until after apply, through one member's API.
 
-import { afterEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import { OnceWrite } from '../../proto/gen/answers.js';
-import { CompactionRequest, KVService, type RequestOpInit, SortOrder, TxnRequest } from '../../proto/gen/rpc.js';
+import {
+  CompactionRequest,
+  KVService,
+  type RequestOpInit,
+  SortOrder,
+  SortTarget,
+  TxnRequest,
+} from '../../proto/gen/rpc.js';
 import { IDEMPOTENCY_KEY } from '../../proto/metadata.js';
 import { FakeCaller } from '../../test/support/fakes/call.js';
+import { MemoryState } from '../../test/support/fakes/memory-state.js';
 import { FakeNode, MEMBER } from '../../test/support/fakes/node.js';
 import { numberedKey, RequestShapes } from '../../test/support/fakes/request-shapes.js';
 import { seeds } from '../../test/support/seeds.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
+import { RangeCollector } from '../mvcc/eval/range-collector.js';
 import { encodeCommand } from '../mvcc/format/command.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { EntryType } from '../raft/raft-types.js';
@@ -127,6 +136,31 @@ it('a read between two writes sees the first and not the second, even if a compa
   expect(responses[3].responseDeleteRange.prevKvs).toMatchObject([{ key: numberedKey(2) }]);
   expect(store.compactRevision).toBe(store.revision);
   await physical;
+});
+
+it('joining a long queue of a lock opens no iterator or view, and encodes only the first keys of each batch', async () => {
+  const { call } = await member(0);
+  const waiters = 1_100;
+  // The oldest key is the last one, and the newest the first.
+  for (let last = waiters; last > 0; last -= 100)
+    await call.unary(TXN, { success: Array.from({ length: 100 }, (_, i) => put(last - i)) });
+  const spies = [
+    vi.spyOn(MemoryState.prototype, 'iterate'),
+    vi.spyOn(MemoryState.prototype, 'snapshot'),
+    vi.spyOn(RangeCollector.prototype, 'add'),
+  ];
+  onTestFinished(() => void vi.restoreAllMocks());
+  const byAge = { ...ALL, limit: 1, sortTarget: SortTarget.CREATE };
+  const joined = await call.unary(TXN, {
+    success: [put(0), { requestRange: { ...byAge, sortOrder: SortOrder.ASCEND } }],
+  });
+  const before = { ...byAge, sortOrder: SortOrder.DESCEND, maxCreateRevision: joined.header.revision - 1 };
+  expect([joined.responses[1].responseRange, await call.unary(KVService.range.path, before)]).toMatchObject([
+    { kvs: [{ key: numberedKey(waiters - 99) }], more: true, count: waiters + 1 },
+    { kvs: [{ key: numberedKey(1) }], more: true, count: waiters + 1 },
+  ]);
+  // Each of the two reads has two batches.
+  expect(spies.map(({ mock }) => mock.calls.length)).toEqual([0, 0, 8]);
 });
 
 it('a retry after a compaction gets small reads, and is told that the write took effect if they were large', async () => {

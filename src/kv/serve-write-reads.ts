@@ -138,6 +138,6 @@ export class WriteReads {
       const encoder = new RangeEncoder(timers, context);
       return rereading(async () => encoder.keep(await encoder.read(request, source, tag)));
     };
-    if ((await pin?.read((history) => reads.serve(history, read))) !== true) await reads.serve(this.#history, read);
+    await reads.serve(async (request, take) => (await pin?.range(request, take)) ?? this.#history(request, take), read);
   }
 }

@@ -39,5 +39,6 @@ it("a write's range counts as its own keys, whatever other keys and their histor
       revision,
     });
   expect([bytesOf('a', 'b'), bytesOf('x', 'y'), bytesOf('b', 'b3')]).toEqual([1_000, 1_000, 3_000]);
-  expect(bytesOf('x', 'y', 2)).toBe(replica.store.sizeBytes);
+  // Revision 4 has three keys.
+  expect([bytesOf('x', 'y', 4), bytesOf('a', 'c', 4)]).toEqual([1_000, 3_000]);
 });

@@ -28,7 +28,7 @@ function rangeBytesMax({ storedBytes, valueBytesMax }: DataSize, { rangeEnd, lim
 }
 
 interface Routes {
-  forRange(key: Uint8Array, rangeEnd: Uint8Array): readonly GroupHandle[];
+  forRange(key: Uint8Array, rangeEnd: Uint8Array, revision: number): readonly GroupHandle[];
 }
 
 /**
@@ -49,16 +49,20 @@ export class WriteReadEstimate {
   bytesOf(range: RangeRequest): number {
     const most = rangeBytesMax(this.#size, range);
     const { valueBytesMax } = this.#size;
-    // The key index does not know the keys of an old revision.
-    if (most <= valueBytesMax || range.revision > 0) return most;
+    if (most <= valueBytesMax) return most;
     let bytes = 0;
-    for (const group of this.#routes.forRange(range.key, range.rangeEnd))
+    for (const group of this.#routes.forRange(range.key, range.rangeEnd, range.revision))
       bytes += group.isHere ? this.#bytesIn(group, range) : valueBytesMax;
     return Math.min(most, Math.max(valueBytesMax, bytes));
   }
 
   #bytesIn({ store }: GroupHandle, range: RangeRequest): number {
     const { valueBytesMax } = this.#size;
+    if (range.revision > 0) {
+      // Only the disk has the sizes of old versions.
+      const keys = store.countAt(range.revision, range.key, range.rangeEnd) ?? Number.POSITIVE_INFINITY;
+      return Math.min(store.sizeBytes, keys * valueBytesMax);
+    }
     const keys = Math.min(store.countMax(range.key, range.rangeEnd), versionsRead(range));
     const most = Math.min(store.sizeInUseBytes, keys * valueBytesMax);
     if (most <= valueBytesMax || keys > this.#keysLeft) return most;

@@ -48,6 +48,8 @@ async function filled() {
   return { state, replica };
 }
 
+const withBigints = (_: string, value: unknown): unknown => (typeof value === 'bigint' ? `${value}` : value);
+
 const objectsIn = ({ responses }: TxnResponse): number =>
   responses.reduce(
     (sum, { responseRange, responseDeleteRange, responseTxn }) =>
@@ -60,12 +62,25 @@ const objectsOf = ({ response }: ApplyResult): number =>
 it.each([
   ['without an idempotency key', CommandKind.txn, PUT_AND_LISTS],
   ['with an idempotency key', CommandKind.once, onceOf('a', PUT_AND_LISTS, true)],
-])('a put with large ranges reads a fixed number of keys %s', async (_, kind, payload) => {
+])('a put with large ranges reads none of their keys %s', async (_, kind, payload) => {
   const { state, replica } = await filled();
   expect(objectsOf(await replica.run(kind, payload))).toBe(0);
-  // One more key shows that the range is larger, and one more is read because the put might have replaced it.
-  expect(state.reads.records).toBe(limits.applyReadKeysMax + 2);
+  expect(state.reads.records).toBe(0);
   expect(replica.store.idempotency.known(idOf('a'))?.answer?.response.length ?? 0).toBeLessThan(200);
+});
+
+it('a replica that lacks the counts of ranges reads a fixed number of keys, and defers the same reads', async () => {
+  const [counting, reading] = [await filled(), await filled()];
+  const shapes = new RequestShapes(new SimRandom(2), KEYS, 100);
+  for (let i = 0; i < 15; i++) {
+    const request = i === 0 ? PUT_AND_LISTS : TxnRequest.encode(shapes.txn(counting.replica.store.revision));
+    const expected = await counting.replica.run(CommandKind.txn, request);
+    const knownCount = vi.spyOn(WriteTxn.prototype, 'knownCount').mockReturnValue(undefined);
+    const actual = await reading.replica.run(CommandKind.txn, request).finally(() => knownCount.mockRestore());
+    expect(JSON.stringify(actual.response, withBigints)).toBe(JSON.stringify(expected.response, withBigints));
+    // One more key shows that the range is larger, and one more is read because the put might have replaced it.
+    if (i === 0) expect(reading.state.reads.records).toBe(limits.applyReadKeysMax + 2);
+  }
 });
 
 it('a transaction with a mass deletion scans the range of its compare once', async () => {

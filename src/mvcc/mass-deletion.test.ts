@@ -185,6 +185,7 @@ describe('a mass deletion', () => {
     for (const seed of seeds(32)) {
       Object.assign(limits, {
         massDeletionKeys: seed % 3,
+        sweptKeysMin: seed % 7 === 0 ? 2 : 0,
         massDeletionSliceKeys: 1 + (seed % 4),
         // For some seeds there is no key index, so keys are counted on disk.
         keyIndexBytesMax: seed % 5 === 0 ? 0 : usual.keyIndexBytesMax,

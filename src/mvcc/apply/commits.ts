@@ -35,11 +35,13 @@ export class Commits {
   }
 
   /**
-   * Whether deletions are too many or too large for one event-loop tick. `bytes` counts the values that were read so far.
-   * The average size of a key often tells before any is.
+   * Whether a deletion of `ownKeys` keys makes the changes of its command too many or too large for one event-loop tick. `bytes`
+   * counts the values that were read so far. The average size of a key often tells before any is.
    */
-  readonly shouldDefer = (keys: number, bytes: number): boolean => {
+  readonly shouldDefer = (changes: number, bytes: number, ownKeys: number): boolean => {
     const { liveBytes, keyCount } = this.#host.memory.counters;
+    // The size of a command bounds the number of its small deletions, as it does for single keys.
+    const keys = ownKeys < limits.sweptKeysMin ? ownKeys : changes;
     const expectedBytes = Math.max(bytes, (keys * liveBytes) / keyCount);
     return (
       (keys > limits.massDeletionKeys || expectedBytes > limits.massDeletionBytes) && this.#host.mayDeferDeletions()
@@ -102,7 +104,7 @@ export class Commits {
     const pending = new PendingDeletions(
       deletions.map((one) => new PendingDeletion(one, (id) => memory.leases.takeKeys(id))),
     );
-    for (const deletion of pending.all) memory.versions.defer(deletion);
+    memory.versions.defer(pending);
     memory.history.reserve();
     memory.deletionsChanged();
     const mayChange: MayChange = ({ start, end }) =>
@@ -123,8 +125,9 @@ export class Commits {
     if (leases.length === 0) return;
     if (this.#leaseKeys.index !== index) this.#leaseKeys = { index, count: 0, bytes: 0 };
     const total = this.#leaseKeys;
-    for (const id of leases) total.count += memory.leases.keyCount(id);
-    const isLarge = (): boolean => this.shouldDefer(total.count, total.bytes + txn.replacedBytes);
+    const count = leases.reduce((sum, id) => sum + memory.leases.keyCount(id), 0);
+    total.count += count;
+    const isLarge = (): boolean => this.shouldDefer(total.count, total.bytes + txn.replacedBytes, count);
     const names = isLarge() ? [] : leases.flatMap((id) => memory.leases.keys(id).map(toName)).sort();
     for (const name of names) if (!isLarge()) txn.deleteKey(name);
     const isComplete = !isLarge();

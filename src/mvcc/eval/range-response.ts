@@ -116,6 +116,23 @@ async function rangeSorted(
   return shapeRange(r, kvs, (await known) ?? count);
 }
 
+/**
+ * Leaves out the keys of a batch that cannot be in the response to a sorted range, whatever the other batches have. The others
+ * stay in key order.
+ */
+export function withinLimit(r: RangeRequest, kvs: readonly KeyValue[]): readonly KeyValue[] {
+  // One key beyond the limit is needed to set `more`.
+  const kept = r.limit + 1;
+  if (r.limit <= 0 || kvs.length <= kept || !fetchesAll(r)) return kvs;
+  const first = new Set(
+    sorted(
+      r,
+      kvs.filter((kv) => passes(r, kv)),
+    ).slice(0, kept),
+  );
+  return kvs.filter((kv) => first.has(kv));
+}
+
 export function passes(r: RangeRequest, kv: KeyValue): boolean {
   if (r.maxModRevision !== 0 && kv.modRevision > r.maxModRevision) return false;
   if (r.minModRevision !== 0 && kv.modRevision < r.minModRevision) return false;

@@ -20,6 +20,8 @@ export interface VisibleKeys {
   /** `visit` must return false at the latest for its `wanted`-th key. */
   visit(bounds: Bounds, revision: number, wanted: number, visit: Visit): Evaluation<void>;
   count(bounds: Bounds, revision: number): Evaluation<number>;
+  /** Like `count` for the operation's own keys. Undefined if that needs a read. */
+  knownCount(bounds: Bounds): number | undefined;
 }
 
 const DEFERRED_COUNT = -1;
@@ -83,8 +85,10 @@ export class ResponseReads {
 
   /** The last key may exceed the byte limit, so a command's first read of a single key is never deferred. */
   *#small(keys: VisibleKeys, r: RangeRequest, revision: number): Evaluation<RangeResponse | undefined> {
-    if (this.#isSpent) return undefined;
     const wanted = versionsRead(r);
+    // Reading such a range would use up the limit too, so a replica that lacks the count decides the same.
+    if (revision === 0 && wanted > this.#keysLeft && (keys.knownCount(r) ?? 0) > this.#keysLeft) this.#keysLeft = 0;
+    if (this.#isSpent) return undefined;
     const kvs: KeyValue[] = [];
     let isTooLarge = false;
     if (wanted > 0) {

@@ -24,8 +24,11 @@ import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { DeferredDeletion } from '../format/deferred-deletions.js';
 import {
+  addInterval,
+  divide,
   type Interval,
   isEmptyRange,
+  isKeyWithin,
   isSingle,
   isToLast,
   NO_END,
@@ -48,6 +51,8 @@ export interface BaseState {
   current(key: string, isReplaced?: boolean): Current | null;
   /** Like `current`, but without the value if that can be read later. */
   withoutValue?(key: string): Current | null;
+  /** The number of keys in [key, end), if it is known without a read. */
+  knownCount?(key: Uint8Array, end: Uint8Array): number | undefined;
   /** Whether `key` may be attached to a lease. */
   acceptsLease(id: bigint, key: string): boolean;
 }
@@ -78,7 +83,6 @@ export interface AnnouncedChange extends KeyChange {
   readonly prev: KeyValue | undefined;
 }
 
-const NO_DELETIONS: readonly DeferredDeletion[] = [];
 const TO_LAST = Buffer.of(0);
 
 const boundsOf = (key: Uint8Array, end: Uint8Array): Interval => ({
@@ -114,12 +118,14 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
   /** Undefined if this replica does not need the response, so that nothing is read for it. */
   reads: ResponseReads | undefined;
   /**
-   * Decides whether a range deletion that brings the transaction to this many changes and `replacedBytes` is deferred. If
-   * undefined, none is.
+   * Decides whether a range deletion of `keys` keys, which brings the transaction to this many changes and `replacedBytes`, is
+   * deferred. If undefined, none is.
    */
-  shouldDefer: ((changes: number, bytes: number) => boolean) | undefined;
+  shouldDefer: ((changes: number, bytes: number, keys: number) => boolean) | undefined;
   /** Range deletions whose keys are not in `changes`. Their sub-revisions are reserved. */
-  deferred = NO_DELETIONS;
+  readonly deferred: DeferredDeletion[] = [];
+  /** The union of their ranges, sorted and disjoint. */
+  readonly #deferredRanges: Interval[] = [];
   #request: TxnRequest | undefined;
   /** The keys that `#request` may put, in order. Undefined until the first range deletion. */
   #putNames: readonly string[] | undefined;
@@ -152,24 +158,13 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
   }
 
   #isDeferred(name: string): boolean {
-    return this.deferred.length > 0 && this.deferred.some(({ start, end }) => start <= name && name < end);
+    return this.deferred.length > 0 && isKeyWithin(this.#deferredRanges, name);
   }
 
   /** The parts of [key, end) that no deferred deletion covers, in order. */
   #undeleted(key: Uint8Array, end: Uint8Array): Interval[] {
-    let parts = [boundsOf(key, end)];
-    for (const gone of this.deferred) {
-      parts = parts.flatMap((part) => {
-        if (part.end <= gone.start || gone.end <= part.start) return [part];
-        const around = [
-          { start: part.start, end: gone.start },
-          { start: gone.end, end: part.end },
-        ];
-        return around.filter(({ start, end }) => start < end);
-      });
-    }
     // No key is empty, and an end of one zero byte would stand for the last key.
-    return parts.filter((part) => part.end !== '\0');
+    return divide(boundsOf(key, end), this.#deferredRanges).filter((part) => !part.isInside && part.end !== '\0');
   }
 
   /** The latest change of a key in this transaction. */
@@ -239,6 +234,12 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
     return revision > 0 ? count : count + this.#addedTo(bounds);
   }
 
+  knownCount(bounds: Bounds): number | undefined {
+    if (isSingle(bounds.rangeEnd) || this.deferred.length > 0) return undefined;
+    const count = this.#base.knownCount?.(bounds.key, bounds.rangeEnd);
+    return count === undefined ? undefined : count + this.#addedTo(bounds);
+  }
+
   /** How many keys the transaction has added to a range, less those that it has deleted one by one. */
   #addedTo(bounds: Bounds): number {
     let added = 0;
@@ -286,10 +287,11 @@ export class WriteTxn implements TxnSource<Scan, void>, VisibleKeys {
     }
     const count = this.shouldDefer === undefined ? 0 : yield* this.count(bounds, 0);
     const total = this.changes.length + count;
-    const isLarge = (): boolean => count > 0 && this.shouldDefer?.(total, this.replacedBytes) === true;
+    const isLarge = (): boolean => count > 0 && this.shouldDefer?.(total, this.replacedBytes, count) === true;
     if (!isLarge() && (yield* this.#deleteEach(bounds, isLarge))) return;
     const sub = this.#nextSub;
-    this.deferred = [...this.deferred, { revision: this.revision, id: sub, sub, start, end, leases: [] }];
+    this.deferred.push({ revision: this.revision, id: sub, sub, start, end, leases: [] });
+    addInterval(this.#deferredRanges, { start, end });
     this.#nextSub += count;
   }
 

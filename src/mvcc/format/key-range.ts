@@ -69,6 +69,39 @@ export function mergeIntervals(intervals: readonly Interval[]): Interval[] {
   return union;
 }
 
+/** Adds an interval to `intervals`, which are sorted and disjoint, and stay so. */
+export function addInterval(intervals: Interval[], added: Interval): void {
+  const from = firstIndex(0, intervals.length, (at) => (intervals[at] as Interval).end >= added.start);
+  const to = firstIndex(from, intervals.length, (at) => (intervals[at] as Interval).start > added.end);
+  intervals.splice(from, to - from, ...mergeIntervals([...intervals.slice(from, to), added]));
+}
+
+export interface IntervalPart extends Interval {
+  readonly isInside: boolean;
+}
+
+/** Divides a range at the bounds of `intervals`, which are sorted and disjoint. No part is empty. */
+export function divide(range: Interval, intervals: readonly Interval[]): IntervalPart[] {
+  const parts: IntervalPart[] = [];
+  let { start } = range;
+  const addUpTo = (bound: string, isInside: boolean): void => {
+    const end = bound < range.end ? bound : range.end;
+    if (start >= end) return;
+    parts.push({ start, end, isInside });
+    start = end;
+  };
+  for (
+    let at = firstIndex(0, intervals.length, (i) => (intervals[i] as Interval).end > start);
+    start < range.end;
+    at++
+  ) {
+    const next = intervals[at];
+    addUpTo(next?.start ?? range.end, false);
+    addUpTo(next?.end ?? range.end, true);
+  }
+  return parts;
+}
+
 /** Whether [start, end) lies in one of `intervals`, which are sorted and disjoint. */
 export function isWithin(intervals: readonly Interval[], start: string, end: string): boolean {
   const found = intervals[firstIndex(0, intervals.length, (at) => (intervals[at] as Interval).start > start) - 1];

@@ -19,6 +19,7 @@ import {
 import { encodeInteger } from '../../../proto/integers.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { toName } from '../../bytes.js';
+import { firstIndex } from '../../collections.js';
 import { invariant } from '../../errors.js';
 import { ChangedKeys } from '../eval/changed-keys.js';
 import { shapeRange } from '../eval/range-response.js';
@@ -98,8 +99,10 @@ function putOfAdd({ requestAdd }: RequestOp, { responseAdd }: ResponseOp): PutRe
 
 export class DeferredReads {
   readonly #revision: number;
-  /** The operations that changed keys, in the order in which they ran. */
+  /** The operations that changed keys. `serve` sorts them by their first keys. */
   readonly #writes: Written[] = [];
+  /** For each of the sorted writes, the highest end among it and those before it. */
+  readonly #highestEnds: string[] = [];
   readonly #puts = new ChangedKeys<Written>();
   readonly #reads: Deferred[] = [];
 
@@ -161,13 +164,26 @@ export class DeferredReads {
     for (const put of this.#puts.within(request)) put.deletedAt ??= position;
   }
 
-  /** Completes the response in place. `history` must serve each request at the revision that it names. */
+  /** Completes the response in place, once. `history` must serve each request at the revision that it names. */
   async serve(history: RangeSource, read: ReadRange): Promise<void> {
+    let highest = '';
+    for (const { end } of this.#writes.sort((a, b) => (a.start < b.start ? -1 : 1))) {
+      if (end > highest) highest = end;
+      this.#highestEnds.push(highest);
+    }
     for (const deferred of this.#reads) {
       const source: RangeSource = (request, take) =>
         deferred.past > 0 ? history(request, take) : this.#readParts(history, request, deferred.position, take);
       deferred.complete(await read(deferred.request, source, deferred.tag));
     }
+  }
+
+  /** The writes that overlap a range, by their first keys. A transaction may have thousands of reads and of writes. */
+  #writesIn({ start, end }: Interval): Written[] {
+    const writes = this.#writes;
+    const from = firstIndex(0, writes.length, (at) => (this.#highestEnds[at] as string) > start);
+    const to = firstIndex(from, writes.length, (at) => (writes[at] as Written).start >= end);
+    return writes.slice(from, to).filter((write) => write.end > start);
   }
 
   async #readParts(history: RangeSource, request: RangeRequest, position: number, take: TakeKeys): Promise<LongRange> {
@@ -186,13 +202,13 @@ export class DeferredReads {
     return keys.response;
   }
 
-  async #versionOf({ start, put, position }: Written, history: RangeSource): Promise<KeyValue> {
+  async #versionOf({ start, end, put, position }: Written, history: RangeSource): Promise<KeyValue> {
     const { key, value, lease, ignoreValue, ignoreLease } = put as PutRequest;
     let before: KeyValue | undefined;
     const take = (kvs: readonly KeyValue[]): undefined => {
       before ??= kvs[0];
     };
-    if (!this.#writes.slice(0, position).some((write) => write.start <= start && start < write.end))
+    if (!this.#writesIn({ start, end }).some((write) => write.position < position))
       take((await history({ ...previousKeysOf({ key, rangeEnd: EMPTY }), revision: this.#revision - 1 }, take)).kvs);
     return nextVersion(before, this.#revision, {
       key,
@@ -207,13 +223,10 @@ export class DeferredReads {
    */
   *#partsOf(range: Interval, position: number): Generator<Part> {
     if (range.start >= range.end) return;
-    const overlaps = ({ start, end }: Interval): boolean => start < range.end && range.start < end;
-    const isChangedLater = this.#writes.slice(position).some(overlaps);
+    const writes = this.#writesIn(range);
+    const isChangedLater = writes.some((write) => write.position >= position);
     const revision = isChangedLater ? this.#revision - 1 : this.#revision;
-    const earlier = this.#writes
-      .slice(0, position)
-      .filter((write) => overlaps(write) && (write.deletedAt ?? position) >= position)
-      .sort((a, b) => (a.start < b.start ? -1 : 1));
+    const earlier = writes.filter((write) => write.position < position && (write.deletedAt ?? position) >= position);
     if (!isChangedLater && earlier.every(({ put }) => put !== undefined)) return yield { ...range, revision };
     let from = range.start;
     for (const write of earlier) {

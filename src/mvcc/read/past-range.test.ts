@@ -10,6 +10,7 @@ import { drawSegmentLimits } from '../../../test/support/fakes/segment-limits.js
 import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import { seeds } from '../../../test/support/seeds.js';
 import { limits } from '../../limits.js';
+import { realTimers } from '../../runtime/real.js';
 import { encodeCommand, takesRevision } from '../format/command.js';
 import { CommandKind } from '../state-machine-types.js';
 import { scanAt } from './scan.js';
@@ -132,14 +133,14 @@ it('no read of uncached keys looks beyond its last one, even after a mass deleti
   }
   expect([state.overruns, store.historyScans]).toEqual([0, 0]);
   expect([(await store.range({ ...ALL, revision })).kvs.length, store.historyScans]).toEqual([400, 1]);
-  await store.pinHistory().read(async (range) => void (await range({ ...ALL, revision }, () => undefined)));
+  await store.pinHistory().range({ ...ALL, revision }, () => undefined);
   expect(store.historyScans).toBe(2);
 });
 
 it('a long range comes from the cache, up to a limit', async () => {
   const [{ store }, state] = await filled(2_000);
   for (const [scanCopiedBytesMax, records] of [
-    [usual.scanCopiedBytesMax, 1],
+    [usual.scanCopiedBytesMax, 0],
     [1, 1_999],
   ]) {
     Object.assign(limits, { scanCopiedBytesMax, scanLookupsMax: 2_000 });
@@ -147,6 +148,36 @@ it('a long range comes from the cache, up to a limit', async () => {
     expect(shown((await store.range(ALL)).kvs)).toEqual(old(numbers(0, 2_000)));
     expect(state.reads.records).toBe(records);
   }
+});
+
+it('a long range that is read often ends up in the cache, and the pages of a list do not', async () => {
+  const [, state] = await filled(1_100);
+  const { store } = await Replica.on(state);
+  await vi.waitFor(() => expect(store.rangeFast({ ...ALL, limit: 1 })).toBeDefined());
+  const recordsOf = async (request: RangeRequest, repetitions: number): Promise<number> => {
+    for (let i = 0; i < repetitions; i++) await store.range(request);
+    state.resetReads();
+    await store.range(request);
+    return state.reads.records;
+  };
+  // The cache displaces some keys while its table grows, and those are read again.
+  const repetitions = Math.ceil((2 * 1_100) / limits.scanLookupsMax);
+  expect(await recordsOf({ ...ALL, limit: 1_050 }, repetitions)).toBeGreaterThan(1_000);
+  expect(await recordsOf(ALL, repetitions)).toBe(0);
+});
+
+it('a long range from the cache lets the event loop run', async () => {
+  const defer = vi.fn(realTimers.defer);
+  const replica = await Replica.on(new MemoryState(), false, { timers: { ...realTimers, defer } });
+  Object.assign(limits, { rangeFastPathKeysMax: 10 });
+  await txn(
+    replica,
+    numbers(0, 11).map((i) => put(i)),
+  );
+  defer.mockClear();
+  expect((await replica.store.range(ALL)).kvs).toHaveLength(11);
+  expect(defer).toHaveBeenCalledOnce();
+  await replica.store.close();
 });
 
 it('continues if the key log drops the revision during a read', async () => {

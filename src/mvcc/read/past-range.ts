@@ -99,9 +99,16 @@ async function* readOrigins(
     if (sinceOf(origin) > revision) return searchFrom(refOfCurrent(origin), origin.kv.key, revision);
     return hasValues ? versions.search(origin) : { revision, next: undefined, kv: origin.kv, fromMemory: undefined };
   };
+  const isComplete = (origin: Origin): origin is Current =>
+    !('deleted' in origin) && sinceOf(origin) <= revision && !(hasValues && origin.separateBytes !== undefined);
   let left = wanted;
   try {
     for await (const origins of batches) {
+      if (origins.every(isComplete)) {
+        left = Math.max(0, left - origins.length);
+        if (origins.length > 0) yield origins.map(({ kv }) => kv);
+        continue;
+      }
       const searches = origins.map(searchOf);
       const counted = searches.splice(left);
       left -= searches.length;

@@ -11,7 +11,6 @@ import type { WriteBehind } from '../state/write-behind.js';
 import type { TakeKeys } from '../state-machine-types.js';
 import { PageCounts } from './page-counts.js';
 import { type Pause, scanPast } from './past-range.js';
-import type { RangeSource } from './range-streams.js';
 import { scanAt } from './scan.js';
 
 export interface PastState {
@@ -83,23 +82,17 @@ export class HistoryPin {
   }
 
   /**
-   * Runs `read` on the history that is applied now, and releases the pin. Resolves to false, without running it, if the
-   * state has been replaced.
+   * Reads a range at `r.revision`, which must be applied and kept by the pin. Resolves to undefined, without passing on any key,
+   * if the pin is no longer valid.
    */
-  async read(read: (history: RangeSource) => Promise<void>): Promise<boolean> {
-    if (!this.isValid) return false;
-    const { view } = await this.#writes.frozen();
+  async range(r: RangeRequest, take: TakeKeys): Promise<RangeResponse | undefined> {
+    if (!this.isValid) return undefined;
+    const state = { memory: this.#memory, counters: this.#counters, pages: new PageCounts() };
+    const undone = rangeUndone(state.memory, state.pages, this.#writes.pause, r, take);
+    if (undone !== undefined) return undone;
+    const { view } = await this.#writes.frozen(r.revision);
     try {
-      if (!this.isValid) return false;
-      // The view keeps the history from here on.
-      this.release();
-      const state = { memory: this.#memory, counters: this.#counters, view, pages: new PageCounts() };
-      await read(async (request, take) => {
-        const isSameState = state.counters === state.memory.counters;
-        const undone = isSameState && rangeUndone(state.memory, state.pages, this.#writes.pause, request, take);
-        return undone || rangeIn(state, request, take);
-      });
-      return true;
+      return this.isValid ? await rangeIn({ ...state, view }, r, take) : undefined;
     } finally {
       await view.close();
     }

@@ -61,7 +61,7 @@ export class MvccReads {
     this.state = state;
     this.sequenced = sequenced;
     this.quotaBytes = quotaBytes;
-    this.memory = new Memory(state, keyOwnershipOf);
+    this.memory = new Memory(state, keyOwnershipOf, () => this.writes.pause());
     this.writes = new WriteBehind(this.memory, timers);
   }
 
@@ -285,6 +285,11 @@ export class MvccReads {
   /** An upper bound for the keys in [key, end), which needs no read. It is exact if the key index has cached both ends. */
   countMax(key: Uint8Array, end: Uint8Array): number {
     return this.memory.versions.countMax(key, end);
+  }
+
+  /** The number of keys that [key, end) had at `revision`, if that is known without a read. */
+  countAt(revision: number, key: Uint8Array, end: Uint8Array): number | undefined {
+    return this.memory.versions.countAt(revision, key, end);
   }
 
   get indexMisses(): Readonly<IndexMisses> {

@@ -4,6 +4,7 @@
 // entries they would dominate the garbage collector's work. A new version overwrites its predecessor if it fits, so
 // writes to a set of keys that the cache can hold evict nothing. When the cache is full, the oldest chunk is dropped.
 
+import { fromName } from '../../bytes.js';
 import type { SpareMemory } from '../../storage/spare-memory.js';
 import { type Current, currentBytes, decodeCurrent, writeCurrent } from '../format/state-records.js';
 
@@ -97,7 +98,7 @@ export class CurrentCache {
     const slot = this.#find(name, hashOf(name));
     if (slot < 0) return undefined;
     const location = this.#locations[slot] as number;
-    const current = this.#read(this.#chunkAt(location), location % this.#chunkBytes);
+    const current = this.#read(name, this.#chunkAt(location), location % this.#chunkBytes);
     if (location < this.#oldBelow && !isLast) this.set(name, current);
     return current;
   }
@@ -144,7 +145,7 @@ export class CurrentCache {
       (location) => {
         const [chunk, at] = [this.#chunkAt(location), location % this.#chunkBytes];
         const name = chunk.toString('latin1', at + HEAD_BYTES, at + HEAD_BYTES + chunk.readUInt32LE(at));
-        return [name, this.#read(chunk, at)];
+        return [name, this.#read(name, chunk, at)];
       },
     );
   }
@@ -159,17 +160,15 @@ export class CurrentCache {
     return entryBytes > this.#chunkBytes / 4;
   }
 
-  #read(chunk: Buffer, at: number): Current | null {
-    const keyBytes = chunk.readUInt32LE(at);
+  /** Creates as few buffers as possible, because they are most of the cost of a range. */
+  #read(name: string, chunk: Buffer, at: number): Current | null {
     const recordBytes = chunk.readUInt32LE(at + 8);
     if (recordBytes === ABSENT) return null;
-    let bytes = chunk.subarray(at + HEAD_BYTES, at + HEAD_BYTES + keyBytes + recordBytes);
-    if (chunk.readUInt32LE(at + 4) > 0) {
-      const copy = Buffer.allocUnsafe(bytes.length);
-      copy.set(bytes);
-      bytes = copy;
-    }
-    return decodeCurrent(bytes.subarray(0, keyBytes), bytes, keyBytes);
+    const start = at + HEAD_BYTES + name.length;
+    const current = decodeCurrent(fromName(name), chunk, start, start + recordBytes);
+    const { kv } = current;
+    if (kv.value.length > 0 && chunk.readUInt32LE(at + 4) > 0) kv.value = Buffer.from(kv.value);
+    return current;
   }
 
   /** A much smaller record is stored anew, so that the larger space is freed in time. */

@@ -1,7 +1,15 @@
 // Counts and names the keys that exist. These are the stored keys, except in the ranges that an unfinished
 // mass deletion hides.
 
-import { type Interval, isKeyWithin, mergeIntervals, NO_END } from '../format/key-range.js';
+import {
+  addInterval,
+  divide,
+  type Interval,
+  type IntervalPart,
+  isKeyWithin,
+  mergeIntervals,
+  NO_END,
+} from '../format/key-range.js';
 import { KeyBuckets } from './key-buckets.js';
 import { KeyLog } from './key-log.js';
 import { KeySet } from './key-set.js';
@@ -12,8 +20,8 @@ export class KeyIndex {
   readonly stored: StoredKeys;
   /** The caller adds an entry to it for each key that a command creates or deletes. */
   readonly log = new KeyLog();
-  /** Sorted and disjoint. */
-  #hidden: readonly Interval[] = [];
+  /** Sorted and disjoint. They may include swept ranges, until all deletions of their revision are swept. */
+  #hidden: Interval[] = [];
   /** Invariant: it holds exactly the keys that exist within `#hidden`. */
   readonly #putSince = new KeySet();
 
@@ -32,7 +40,7 @@ export class KeyIndex {
 
   /** Records that all keys of an interval were deleted, although they are still stored. */
   hide(interval: Interval): void {
-    this.#hidden = mergeIntervals([...this.#hidden, interval]);
+    addInterval(this.#hidden, interval);
     this.#putSince.deleteRange(interval.start, interval.end);
     this.stored.evictWithin(interval);
   }
@@ -40,29 +48,18 @@ export class KeyIndex {
   /** Records that only these of the hidden intervals still have deleted keys stored. */
   keepHidden(intervals: readonly Interval[]): void {
     this.#hidden = mergeIntervals(intervals);
-    for (const { start, end, isHidden } of this.#parts('')) if (!isHidden) this.#putSince.deleteRange(start, end);
+    for (const { start, end, isInside } of this.#parts('')) if (!isInside) this.#putSince.deleteRange(start, end);
   }
 
-  /** Divides a range at the bounds of the hidden intervals. No part is empty. */
-  #parts(from: string, to = NO_END): (Interval & { isHidden: boolean })[] {
-    const parts = [];
-    let start = from;
-    for (const hidden of this.#hidden) {
-      if (hidden.end <= start || to <= hidden.start || to <= start) continue;
-      // The two middle bounds are those of the intersection.
-      const [first, end] = [start, to, hidden.start, hidden.end].sort().slice(1) as [string, string];
-      if (start < hidden.start) parts.push({ start, end: hidden.start, isHidden: false });
-      parts.push({ start: first, end, isHidden: true });
-      start = end;
-    }
-    if (start < to) parts.push({ start, end: to, isHidden: false });
-    return parts;
+  /** Divides a range into the parts inside and outside the hidden intervals. */
+  #parts(start: string, end = NO_END): IntervalPart[] {
+    return divide({ start, end }, this.#hidden);
   }
 
   /** Sorted parts of a range that have all of its existing keys, and as few hidden ones as is known without a scan. */
   partsWithKeys(from: string, to: string | undefined): Interval[] {
     return this.#parts(from, to).flatMap((part) => {
-      if (!part.isHidden) return part;
+      if (!part.isInside) return part;
       const count = this.#putSince.count(part.start, part.end);
       const nameAt = (position: number): string => this.#putSince.names(part.start, part.end, 1, position)[0] as string;
       return count === 0 ? [] : { start: nameAt(0), end: `${nameAt(count - 1)}\0` };
@@ -76,15 +73,19 @@ export class KeyIndex {
   }
 
   /** For the checking mode. */
-  inspect(): ReturnType<StoredKeys['inspect']> & { readonly putSince: readonly string[] } {
-    return { ...this.stored.inspect(), putSince: this.#putSince.names('', undefined, Number.POSITIVE_INFINITY) };
+  inspect(): ReturnType<StoredKeys['inspect']> & {
+    readonly putSince: readonly string[];
+    readonly hidden: readonly Interval[];
+  } {
+    const putSince = this.#putSince.names('', undefined, Number.POSITIVE_INFINITY);
+    return { ...this.stored.inspect(), putSince, hidden: [...this.#hidden] };
   }
 
   /** Counts the keys of a range as far as that is possible without a scan. */
   tally(from: string, end: string | undefined): Tally {
     const tally: Tally = { known: 0, unknown: [], unknownMax: 0 };
     for (const part of this.#parts(from, end)) {
-      if (part.isHidden) tally.known += this.#putSince.count(part.start, part.end);
+      if (part.isInside) tally.known += this.#putSince.count(part.start, part.end);
       else this.stored.tally(part, tally);
     }
     return tally;
@@ -100,7 +101,7 @@ export class KeyIndex {
   names(from: string, end: string | undefined, max: number): string[] | undefined {
     const names: string[] = [];
     for (const part of this.#parts(from, end)) {
-      if (part.isHidden)
+      if (part.isInside)
         for (const name of this.#putSince.names(part.start, part.end, max - names.length)) names.push(name);
       else if (this.stored.list(part, max, names) !== undefined) return undefined;
     }

@@ -61,10 +61,10 @@ export class Memory implements BaseState {
   /** Bytes that `changeRegistry` has added to `batch`. */
   #registryBytes = 0;
 
-  constructor(state: GroupState, keyOwnershipOf: KeyOwnershipOf | undefined) {
+  constructor(state: GroupState, keyOwnershipOf: KeyOwnershipOf | undefined, pause: () => Promise<void>) {
     this.#state = state;
     this.disk = state.hold();
-    this.versions = new Versions(this.disk, new SegmentHistory(this.disk));
+    this.versions = new Versions(this.disk, new SegmentHistory(this.disk), pause);
     this.registry = new Registry(keyOwnershipOf);
     this.batch = state.batch();
   }
@@ -114,6 +114,10 @@ export class Memory implements BaseState {
   withoutValue(name: string): Current | null {
     const current = this.versions.overwritten(name);
     return current && this.history.stored(current);
+  }
+
+  knownCount(key: Uint8Array, end: Uint8Array): number | undefined {
+    return this.versions.count(key, end);
   }
 
   acceptsLease(id: bigint, name: string): boolean {

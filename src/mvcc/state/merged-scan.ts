@@ -14,6 +14,8 @@ export interface MergeOptions<T = Current> {
   readonly wanted?: number | undefined;
   /** Versions that precede the iterator's range. */
   readonly first?: T[];
+  /** Awaited after them. */
+  readonly pause?: (() => Promise<void>) | undefined;
   readonly isHidden?: (stored: T) => boolean;
   /**
    * The number of visible keys in the iterator's range. The scan then ends at the last one. To find the end of the range
@@ -52,7 +54,7 @@ async function* mergeAs<T>(
   decode: (place: Uint8Array, record: Uint8Array) => T,
   disk: StoreIterator | undefined,
   over: readonly Change<T>[],
-  { batchKeys = limits.rangeBatchKeys, wanted = 0, first = [], isHidden, count }: MergeOptions<T>,
+  { batchKeys = limits.rangeBatchKeys, wanted = 0, first = [], pause, isHidden, count }: MergeOptions<T>,
 ): AsyncGenerator<T[]> {
   const isVisible = (stored: T | null): stored is T => stored !== null && !isHidden?.(stored);
   let onlyOnDisk = (count ?? Number.POSITIVE_INFINITY) - over.filter(([, one]) => isVisible(one)).length;
@@ -67,6 +69,7 @@ async function* mergeAs<T>(
   };
   try {
     while (first.length > 0) yield first.splice(0, batchKeys);
+    if (pause !== undefined) await pause();
     while (disk !== undefined && onlyOnDisk > 0) {
       const surplus = Math.max(0, skipped - limits.scanSkippedRecordsMax);
       const entries = await disk.nextMany(

@@ -98,8 +98,12 @@ export class PendingDeletions {
     this.#parts = parts;
   }
 
-  with(deletion: PendingDeletion): PendingDeletions {
-    return new PendingDeletions([...this.all, deletion], this.#parts + partsOf(deletion));
+  with(later: PendingDeletions): PendingDeletions {
+    return new PendingDeletions(this.all.concat(later.all), this.#parts + later.#parts);
+  }
+
+  withoutOldest(): PendingDeletions {
+    return new PendingDeletions(this.all.slice(1), this.#parts - partsOf(this.all[0] as PendingDeletion));
   }
 
   /** Resolves when all of them have been swept. */

@@ -32,7 +32,7 @@ import type { KeyBuckets } from './key-buckets.js';
 import { KeyIndex } from './key-index.js';
 import type { KeyLog } from './key-log.js';
 import { chained, type MergeOptions, merge, mergeNames, recordsOf } from './merged-scan.js';
-import { type PendingDeletion, PendingDeletions } from './pending-deletions.js';
+import { PendingDeletions } from './pending-deletions.js';
 import { type NamedVersion, ResidentVersions } from './resident-versions.js';
 import { withValues } from './scanned-values.js';
 import { SharedRanges } from './shared-ranges.js';
@@ -89,13 +89,16 @@ export class Versions {
   /** Mass deletions that are visible, but whose keys are still stored (deletion-sweep.ts). */
   deletions = new PendingDeletions();
   readonly sharedRanges = new SharedRanges();
+  /** Waits for the next event-loop tick. */
+  readonly #pause: () => Promise<void>;
   readonly #resident: ResidentVersions;
   /** The state's counters, once `reset` has passed them. */
   #counters: Readonly<Counters> = newCounters();
   #index = new KeyIndex();
   readonly indexMisses: IndexMisses = { key: 0, bucket: 0, range: 0 };
 
-  constructor(disk: StateGeneration, history: History) {
+  constructor(disk: StateGeneration, history: History, pause = (): Promise<void> => Promise.resolve()) {
+    this.#pause = pause;
     this.#disk = disk;
     this.history = history;
     const cache = new CurrentCache(limits.mvccCacheBytesMax, disk.spareCache, () => cachedBytes(this.#counters));
@@ -176,6 +179,13 @@ export class Versions {
     return record === undefined ? null : decodeCurrent(fromName(name), record);
   }
 
+  /** Like `#onDisk`, and caches a version that has its value. So a range that is requested often ends up in memory. */
+  #cachedFromDisk(name: string): Current | null {
+    const stored = this.#onDisk(name);
+    if (stored?.separateBytes === undefined) this.#resident.fill(name, stored, this.#resident.epoch);
+    return stored;
+  }
+
   /** Whether `current` would have to read the key from disk. */
   isUnread(name: string): boolean {
     return !this.#resident.has(name) && !this.#index.lacks(name);
@@ -235,35 +245,36 @@ export class Versions {
     const { deletions } = this;
     const total = this.count(key, end);
     const first: Current[] = [];
-    // A long range ends on disk, so that a transaction with many of them lets the event loop run.
-    const copiedMax = (total ?? 0) - Number((total ?? 0) > limits.rangeFastPathKeysMax);
-    const next = total
-      ? fromName(this.#copyFirst(toName(key), endOf(end), Math.min(copiedMax, wanted ?? 0), first))
-      : key;
+    const next = total ? fromName(this.#copyFirst(toName(key), endOf(end), total, wanted ?? 0, first)) : key;
     const count = total && total - first.length;
     const options = { batchKeys, wanted, first, count, isHidden: (stored: Current) => deletions.hides(stored) };
-    return count === 0
-      ? merge(undefined, [], options)
-      : this.#merged(this.#iterateVisible(next, end), next, end, options);
+    if (count !== 0) return this.#merged(this.#iterateVisible(next, end), next, end, options);
+    // Nothing waits for the disk, but a transaction with many long ranges must let the event loop run.
+    return merge(undefined, [], {
+      ...options,
+      pause: first.length > limits.rangeFastPathKeysMax ? this.#pause : undefined,
+    });
   }
 
   /**
-   * Adds up to `wanted` of the first versions of a range to `out`, until a scan becomes cheaper. Returns the name at which
-   * the rest of the range starts. The index must be exact for the range.
+   * Adds up to `wantedMax` of the first versions of a range of `total` keys to `out`, until a scan becomes cheaper. Returns the
+   * name at which the rest of the range starts. The index must be exact for the range.
    */
-  #copyFirst(from: string, end: string | undefined, wanted: number, out: Current[]): string {
+  #copyFirst(from: string, end: string | undefined, total: number, wantedMax: number, out: Current[]): string {
     let [next, bytes, lookups] = [from, 0, 0];
-    const isShort = wanted <= limits.scanLookupsMax;
+    const wanted = Math.min(total, wantedMax);
+    // A list reads each of its pages once, so it should not displace cached keys.
+    const isPage = wanted < total;
+    const isLongPage = isPage && wanted > limits.scanLookupsMax;
     for (;;) {
       const names = this.#index.names(next, end, Math.min(wanted - out.length, out.length + limits.scanLookupsMax) + 1);
       if (!names?.length) return next;
       for (const name of names) {
         if (out.length === wanted || bytes >= limits.scanCopiedBytesMax) return name;
-        // A list reads each of its keys once, so it should not displace others from the cache.
-        let current = this.#resident.get(name, true);
+        let current = this.#resident.get(name, isPage);
         if (current === undefined) {
-          if (++lookups > limits.scanLookupsMax || (!isShort && lookups * LOOKUP_RECORDS > out.length)) return name;
-          current = this.#onDisk(name);
+          if (++lookups > limits.scanLookupsMax || (isLongPage && lookups * LOOKUP_RECORDS > out.length)) return name;
+          current = isPage ? this.#onDisk(name) : this.#cachedFromDisk(name);
         }
         if (current === null) invariant(false, `"${name}" is in the key index but does not exist`);
         bytes += VERSION_OBJECT_BYTES + name.length + current.kv.value.length;
@@ -367,10 +378,7 @@ export class Versions {
     if (names === undefined) return undefined;
     for (const name of names) {
       const found = this.#resident.get(name, isLongPage);
-      // Each read fills the cache, so a range that is requested often ends up in memory.
-      const current = found ?? (hasValues ? this.current(name) : this.#onDisk(name));
-      if (!hasValues && found === undefined && current?.separateBytes === undefined)
-        this.#resident.fill(name, current, this.#resident.epoch);
+      const current = found ?? (hasValues ? this.current(name) : this.#cachedFromDisk(name));
       invariant(current !== null, `"${name}" is in the key index but does not exist`);
       kvs.push(current.kv);
       if (found !== undefined) continue;
@@ -440,20 +448,26 @@ export class Versions {
     if (old.kv.lease !== 0n) leases?.detach(old.kv.lease, name);
   }
 
-  /** Makes a mass deletion visible. */
-  defer(deletion: PendingDeletion): void {
-    this.deletions = this.deletions.with(deletion);
-    if (deletion.isRange) this.#index.hide(deletion.record);
-    deletion.isIndexed = !deletion.isRange;
-    this.#index.log.skip({ revision: deletion.record.revision, ...deletion.bounds });
+  /** Makes the mass deletions of one revision visible. */
+  defer(added: PendingDeletions): void {
+    this.deletions = this.deletions.with(added);
+    for (const deletion of added.all) {
+      if (deletion.isRange) this.#index.hide(deletion.record);
+      deletion.isIndexed = !deletion.isRange;
+      this.#index.log.skip({ revision: deletion.record.revision, ...deletion.bounds });
+    }
     this.sharedRanges.clear();
   }
 
-  /** Called when the oldest mass deletion has been swept. */
+  /**
+   * Called when the oldest mass deletion has been swept. The ranges of one revision leave the key index together, because that
+   * takes time in proportion to the remaining ones.
+   */
   endDeletion(): void {
-    const [ended, ...rest] = this.deletions.all;
-    this.deletions = new PendingDeletions(rest);
-    if (ended?.isIndexed === false) this.#index.keepHidden(this.deletions.ranges);
+    const [ended, next] = this.deletions.all;
+    this.deletions = this.deletions.withoutOldest();
+    if (ended?.isIndexed === false && next?.record.revision !== ended.record.revision)
+      this.#index.keepHidden(this.deletions.ranges);
   }
 
   /** Removes a version that a mass deletion hides. */
