@@ -37,7 +37,7 @@ try {
   }
   const findings = series.flatMap((one) => findingOf(one) ?? []);
   process.stdout.write(formatGrowth(series, findings));
-  process.exitCode = findings.some(({ series }) => series.knownCause === undefined) ? 1 : 0;
+  process.exitCode = findings.some(({ knownCause }) => knownCause === undefined) ? 1 : 0;
 } catch (error) {
   note(`error: ${(error as Error).message}`);
   process.exit(2);

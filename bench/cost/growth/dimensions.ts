@@ -51,9 +51,29 @@ const authenticated = (): Setup => ({ hasAuthentication: true });
 
 /** One such transaction would overflow the lowered cache of the log. The real cache holds ten of the largest requests. */
 const largeTxns = (...flags: string[]): Setup => ({
-  flags: ['--max-txn-ops=2000', ...flags],
+  flags: ['--max-txn-ops=16384', ...flags],
   limits: { logCacheBytesMax: limits.logCacheBytesMax },
 });
+
+/**
+ * A size just below a limit on keys, and one just above it. A tenfold step would hide a jump in a cost that grows anyway. Such
+ * limits are not lowered, because the fixed costs of the code beyond them would then look like jumps.
+ */
+const around = (limit: number): number[] => [Math.floor(0.9 * limit), Math.ceil(1.1 * limit)];
+
+/** The sizes on both sides of the limits on the keys that a read gets from memory at once. */
+const LONG_RANGE = [...new Set([limits.applyReadKeysMax, limits.rangeFastPathKeysMax].flatMap(around))].sort(
+  (a, b) => a - b,
+);
+
+/** With fewer operations, the requests of a point cause no flush, and so do not pay for their writes. */
+const OPERATIONS = [200, ...around(limits.massDeletionKeys)];
+
+async function growOperations(scene: Scene, numbers: readonly number[]): Promise<void> {
+  scene.operations = (numbers.at(-1) as number) + 1;
+}
+
+const NO_QUEUE_INDEX = 'Keys have no index by create revision, so finding the next candidate reads the queue.';
 
 const because = (cause: string, ...requests: string[]): Record<string, string> =>
   Object.fromEntries(requests.map((request) => [request, cause]));
@@ -115,31 +135,42 @@ export const DIMENSIONS: Readonly<Record<string, Dimension>> = {
     },
   },
   waiters: {
-    sizes: [3, 30, 300],
+    sizes: [9, 90, ...LONG_RANGE],
     grow: ({ contention }, numbers) => contention.join(numbers.length),
     knownCauses: {
       ...BEYOND_KEY_LOG,
       ...SKIPPED,
-      ...because(
-        'Keys have no index by create revision, so finding the next candidate reads the queue.',
-        'lock',
-        'campaign',
-        'leader',
-      ),
+      ...because(NO_QUEUE_INDEX, 'lock', 'campaign', 'leader'),
     },
   },
+  'mutex-waiters': {
+    sizes: [90, ...LONG_RANGE, 9_000],
+    grow: ({ contention }, numbers) => contention.joinMutex(numbers.length),
+    requests: ['mutex'],
+    knownCauses: { mutex: NO_QUEUE_INDEX },
+  },
   operations: {
-    sizes: [10, 100, 1_000],
+    sizes: OPERATIONS,
     setup: () => largeTxns(),
-    grow: async (scene, numbers) => (scene.operations = (numbers.at(-1) as number) + 1),
-    requests: ['txn', 'range-txn'],
+    grow: growOperations,
+    requests: ['txn', 'range-txn', 'prefix-txn'],
   },
   /** The same, in transactions across partitions. */
   'spread-operations': {
-    sizes: [10, 100, 1_000],
+    sizes: OPERATIONS,
     setup: () => largeTxns('--partitions=3'),
-    grow: async (scene, numbers) => (scene.operations = (numbers.at(-1) as number) + 1),
-    requests: ['txn', 'range-txn'],
+    grow: growOperations,
+    requests: ['txn', 'range-txn', 'prefix-txn'],
+  },
+  /** The deletions in one transaction, each of enough keys for a sweep. With fewer, no key would be flushed before its deletion. */
+  prefixes: {
+    sizes: [200, 800],
+    setup: () => largeTxns(),
+    async grow(scene, numbers) {
+      scene.prefixKeys = 20;
+      await growOperations(scene, numbers);
+    },
+    requests: ['prefix-txn'],
   },
   /** Each has a role with one permission. */
   users: {

@@ -38,3 +38,10 @@ it.each([
     `growth of page with keys 1 -> 10: blocks 10,000 -> 90,000\n${text}`,
   );
 });
+
+it.each([
+  ['explains a cost in proportion to the dimension', [10, 100, 1_000], 'It scans.'],
+  ['does not explain a steeper step', [10, 500, 5_000], undefined],
+])('a known cause %s', (_, costs, knownCause) => {
+  expect(findingOf(seriesOf(costs, [1, 1, 1], 'It scans.'))).toMatchObject({ knownCause });
+});

@@ -7,8 +7,8 @@ import { type Counts, METRICS, type Metric } from '../counts.js';
 export const REPETITIONS = 3;
 /** Trees get deeper and caches miss, so a count may double from one size to the next. */
 const FACTOR_MAX = 2;
-/** If the messages grow, it may grow this much faster than they do, as sorting does. */
-const MESSAGE_FACTOR_MAX = 1.5;
+/** A count may grow this much faster than what explains it, as sorting does. */
+const GROWTH_FACTOR_MAX = 1.5;
 /** A read takes whole blocks from the disk, so a few more cache misses multiply a small count. */
 const RISE_MIN: Readonly<Record<Metric, number>> = { ...NOISE, buffers: 512 * 1024, io: 128 * 1024 };
 
@@ -33,23 +33,39 @@ export interface Finding {
   readonly kind: 'jump' | 'growth';
   readonly metric: Metric;
   readonly dearer: readonly FunctionChange[];
+  /** Undefined if the series has no known cause, or if the rise is steeper than any cause explains. */
+  readonly knownCause: string | undefined;
 }
 
-function isUnexplained(metric: Metric, from: Point, to: Point): boolean {
+/** Whether a count has risen by more than it would if it followed something that has grown by the factor `growth`. */
+function outgrows(metric: Metric, from: Point, to: Point, growth: number): boolean {
   const [before, after] = [from.counts[metric].total, to.counts[metric].total];
-  const factorMax = Math.max(FACTOR_MAX, (MESSAGE_FACTOR_MAX * to.messageBytes) / Math.max(1, from.messageBytes));
-  return after > factorMax * before && after - before > RISE_MIN[metric];
+  return after > Math.max(FACTOR_MAX, GROWTH_FACTOR_MAX * growth) * before && after - before > RISE_MIN[metric];
 }
 
-/** Returns the last unexplained rise, if there is one. */
-export function findingOf(series: Series): Finding | undefined {
+const messageGrowth = (from: Point, to: Point): number => to.messageBytes / Math.max(1, from.messageBytes);
+
+function lastRise(series: Series, growthOf: (from: Point, to: Point) => number): Finding | undefined {
   const { points } = series;
   for (let i = points.length - 1; i > 0; i--) {
     const [from, to] = [points[i - 1] as Point, points[i] as Point];
-    const metric = METRICS.find((one) => isUnexplained(one, from, to));
+    const metric = METRICS.find((one) => outgrows(one, from, to, growthOf(from, to)));
     if (metric === undefined) continue;
     const dearer = dearerFunctions(from.counts[metric], to.counts[metric], REPETITIONS);
-    return { series, kind: i === points.length - 1 ? 'growth' : 'jump', metric, dearer };
+    return { series, kind: i === points.length - 1 ? 'growth' : 'jump', metric, dearer, knownCause: undefined };
   }
   return undefined;
+}
+
+/**
+ * Returns the last rise that the messages do not explain, if there is one. A known cause explains only work in proportion to
+ * the dimension, so that it cannot hide a jump.
+ */
+export function findingOf(series: Series): Finding | undefined {
+  const rise = lastRise(series, messageGrowth);
+  const { knownCause } = series;
+  if (rise === undefined || knownCause === undefined) return rise;
+  return (
+    lastRise(series, (from, to) => Math.max(messageGrowth(from, to), to.size / from.size)) ?? { ...rise, knownCause }
+  );
 }

@@ -22,7 +22,7 @@ function factorsTable(all: readonly Series[], findings: readonly Finding[]): str
   );
 }
 
-function explanation({ series: { request, dimension, points, knownCause }, kind, metric, dearer }: Finding): string {
+function explanation({ series: { request, dimension, points }, kind, metric, dearer, knownCause }: Finding): string {
   const steps = (of: (point: Point) => number): string => points.map((point) => amount(of(point))).join(' -> ');
   const costs = steps(({ counts }) => counts[metric].total / REPETITIONS);
   const functions = dearer
@@ -36,7 +36,7 @@ function explanation({ series: { request, dimension, points, knownCause }, kind,
 
 /** The factors of all series, then each finding, and last the verdict. */
 export function formatGrowth(series: readonly Series[], findings: readonly Finding[]): string {
-  const unknown = findings.filter((finding) => finding.series.knownCause === undefined).length;
+  const unknown = findings.filter(({ knownCause }) => knownCause === undefined).length;
   return `${[
     'Executed blocks at the largest size, as a multiple of those at the smallest:',
     factorsTable(series, findings),

@@ -73,6 +73,17 @@ export const REQUESTS: Readonly<Record<string, Request>> = {
       keys.map((key) => ({ requestDeleteRange: under(key) })),
     );
   },
+  /** Fills prefixes in small transactions, and deletes them in one. */
+  async 'prefix-txn'(scene) {
+    const prefixes = scratchKeys(scene);
+    const putsUnder = (prefix: Buffer): RequestOpInit[] =>
+      Array.from({ length: scene.prefixKeys }, (_, i) => ({ requestPut: { key: Buffer.from(`${prefix}${i}`) } }));
+    await scene.write(prefixes.flatMap(putsUnder));
+    await txn(
+      scene,
+      prefixes.map((key) => ({ requestDeleteRange: under(key) })),
+    );
+  },
   async watch(scene) {
     const [key, watchId] = [scene.sample(UNREAD), scene.unique()];
     await scene.onWatchStream([{ createRequest: { key, watchId, prevKv: true } }]);
@@ -102,6 +113,7 @@ export const REQUESTS: Readonly<Record<string, Request>> = {
     }),
   lock: ({ contention }) => contention.handOver('lock'),
   'try-lock': ({ user, lease }) => user.unary(LocksService.acquire, { name: NAMES.lock, lease, onlyTry: true }),
+  mutex: ({ contention }) => contention.handOverMutex(),
   campaign: ({ contention }) => contention.handOver('election'),
   leader: ({ user }) => user.unary(ElectionService.leader, { name: NAMES.election }),
   async 'user-change'({ root }) {

@@ -30,6 +30,8 @@ export class Scene {
   readonly scratch: Keys;
   /** The operations in the transactions of the requests. */
   operations = 4;
+  /** The keys of each prefix that such a transaction deletes. */
+  prefixKeys = 2;
   /** The revision at which the sample was complete, before anything grew. */
   oldRevision = 0;
   /** The revision before the last growth. */
@@ -58,6 +60,7 @@ export class Scene {
     this.grownFrom = this.oldRevision;
     this.lease = await this.grant();
     await this.contention.join(2);
+    await this.contention.joinMutex(2);
   }
 
   /** Samples have even numbers, which are spread evenly over all 32 bits. */
