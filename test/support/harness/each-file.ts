@@ -7,7 +7,7 @@ import './no-aws.js';
 import { ROOT } from './paths.js';
 
 /** The folders of test/ whose tests wait for real processes. They keep the shorter limits of vitest.config.ts. */
-const REAL_TIME = /^test\/(?!sim\/|smoke\/|architecture)/;
+const REAL_TIME = /^test\/(?!sim\/|smoke\/|docs\/faults\/|architecture)/;
 /** The other tests must pass however busy the machine is, so their limit only ends a hang. */
 const HANG_MS = 600_000;
 
