@@ -25,7 +25,7 @@ const TESTED: readonly (readonly [flag: string, file: string, text?: string])[] 
   ['backup restore --quota-backend-bytes', KVCTL],
   ['backup restore --replication-factor', KVCTL],
   ['backup restore --routing-rules', KVCTL, '--routing-rules=none'],
-  ['backup run --retention', 'src/backup/continuous/runner.test.ts', 'retentionMs: 0'],
+  ['backup run --retention', 'src/backup/continuous/runner.long.test.ts', 'retentionMs: 0'],
   ['changes --from-revision', KVCTL],
   ['cluster up --base-port', 'cli/kvctl/cluster/local-cluster.long.test.ts', 'basePort: 0'],
   // It becomes --auto-compaction-retention=0ms.

@@ -3,7 +3,7 @@
 // OpenSSL verifies a client's second flight as soon as the socket is read, and these flights arrive together after a
 // stall of the network. Node has no public way to delay that: `pause` does not stop the reading, and TLS over a
 // JavaScript stream would slow the connection for its whole life. So this file uses two undocumented properties of
-// sockets, which src/net/listener/connection-input.test.ts checks.
+// sockets, which src/net/listener/connection-input.long.test.ts checks.
 
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
