@@ -11,11 +11,11 @@ export const failoverMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/client/regions/cluster-choice.ts',
-        find: 'if (!this.#hasTakenOver(other)) return false;',
+        find: 'const hasTakenOver = other?.isStandby === false && this.#hasTakenOver(other);',
         replace: `void this.#hasTakenOver;
           const known = this.isAtStandby ? current : this.#left;
-          const isNewer = known === undefined || (this.isAtStandby ? succeeds(other, known) : !isSameHistory(known, other));
-          if (!other.promoted || !(isNewer || this.#hasOtherFollowed)) return false;`,
+          const hasTakenOver = other?.promoted === true && (this.#hasOtherFollowed || known === undefined ||
+            (this.isAtStandby ? succeeds(other, known) : !isSameHistory(known, other)));`,
       },
     ],
     hint,

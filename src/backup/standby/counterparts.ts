@@ -47,6 +47,8 @@ const PROBE = { step: SwitchoverStep.PROBE };
 const isOutage = (error: unknown): boolean =>
   (error as RpcError).code === Code.unavailable || (error as RpcError).code === Code.deadlineExceeded;
 
+const isAt = (source: StandbySource, { urls }: Counterpart): boolean => urls.some((url) => source.urls.includes(url));
+
 async function withControl<T>(
   source: StandbySource,
   { clusterId }: Counterpart,
@@ -104,6 +106,7 @@ export class Counterparts implements SourceFinder {
 
   async find(signal: AbortSignal): Promise<StandbySource> {
     const known = this.#source;
+    const own = this.#failover.role.cluster;
     const ways = this.#waysTo(known);
     let found = ways[0];
     if (found === undefined)
@@ -111,7 +114,7 @@ export class Counterparts implements SourceFinder {
     let stranger: StandbySource | undefined;
     for (const way of known.urls.length > 0 ? ways : []) {
       const described = await describe(way, known, signal).catch(() => 'unreachable' as const);
-      if (described === 'unreachable') continue;
+      if (described === 'unreachable' || (described !== undefined && isLaterHistory(described, own))) continue;
       if (described === undefined || isSameHistory(described, known) || isLaterHistory(described, known)) {
         [found, stranger] = [way, undefined];
         break;
@@ -144,12 +147,18 @@ export class Counterparts implements SourceFinder {
     if (response?.role === undefined) return undefined;
     const role = roleOf(response.role);
     if (request.step === SwitchoverStep.PROBE) return { ...response, role };
-    if (leadsTo(this.#source, role.cluster)) this.isCopy = response.isCopy;
+    if (leadsTo(this.#source, role.cluster) && !this.#isSelf(role)) this.isCopy = response.isCopy;
     await this.#learn(role);
     return { ...response, role };
   }
 
+  /** A counterpart that advertises the default URL, which is on localhost, leads a member to its own cluster. */
+  #isSelf({ cluster }: Role): boolean {
+    return isLaterHistory(cluster, this.#failover.role.cluster);
+  }
+
   async #learn(other: Role): Promise<void> {
+    if (this.#isSelf(other)) return;
     await this.#failover.learn(other);
     const own = this.#failover.role;
     if (comesFrom(own, other)) this.isSourceSuperseded = other.state.superseded && !comesFrom(other, own);
@@ -172,7 +181,7 @@ export class Counterparts implements SourceFinder {
       if (described === undefined || !this.#failover.hasEpochs) return undefined;
       const role = describedRole(described, known, this.#failover.role.cluster);
       // Only the stored URLs show that another cluster has taken the place of the known one.
-      if (role.cluster !== known && !known.urls.some((url) => source.urls.includes(url))) throw error;
+      if (role.cluster !== known && !isAt(source, known)) throw error;
       await this.#learn(role);
       return role;
     }
@@ -182,7 +191,8 @@ export class Counterparts implements SourceFinder {
   #reach(known: Counterpart, use: (source: StandbySource) => Promise<Role | undefined>): Promise<Meeting> {
     const attempts = this.#waysTo(known).map(async (source) => {
       const role = await use(source);
-      if (role === undefined || known.urls.length === 0 || leadsTo(known, role.cluster)) return { role };
+      const isKnown = role === undefined ? isAt(source, known) : leadsTo(known, role.cluster) && !this.#isSelf(role);
+      if (isKnown || known.urls.length === 0) return { role };
       throw errors.standbyRejected(`${source.urls.join()} leads to another cluster`);
     });
     return Promise.any(attempts).catch(({ errors: [first] }: AggregateError) => {

@@ -4,7 +4,7 @@ import { type DescribeResponse, Standing } from '../../../proto/gen/hexkeep.js';
 import { ClusterRole, Counterpart, FailoverState } from '../../../proto/gen/standby.js';
 import { isLaterHistory, outranks } from '../../../proto/identity.js';
 import { limits } from '../../limits.js';
-import { describesAsOwn, isDetached, isSameCluster, leadsTo, othersIn, sharesUrl } from './pairs.js';
+import { describesAsOwn, hasMetStandby, isDetached, isSameCluster, leadsTo, othersIn, sharesUrl } from './pairs.js';
 
 export interface Role extends ClusterRole {
   readonly cluster: Counterpart;
@@ -69,11 +69,12 @@ export function supersedes(a: Role, b: Role): boolean {
 /** Whether both serve, although clients may take either for their pair's. */
 export function areRivals(a: Role, b: Role): boolean {
   if ([a, b].some((one) => !isPrimary(one) || isDetached(one.state))) return false;
-  // An emptied cluster names nobody, but its flags give it the ID and the URLs that it had before.
-  const isReplacedBy = ({ state }: Role, { cluster }: Role): boolean =>
-    othersIn(state).some((one) => one.clusterId === cluster.clusterId && sharesUrl(one, cluster));
-  const isEmptied = (one: Role, other: Role): boolean => othersIn(one.state).length === 0 && isReplacedBy(other, one);
-  return (claims(a, b) && claims(b, a)) || isEmptied(a, b) || isEmptied(b, a);
+  // An emptied or restored cluster may name nobody, but clients have its URLs.
+  const isInPlace = ({ state, cluster }: Role, other: Role): boolean =>
+    state.counterpart === undefined &&
+    !hasMetStandby(state) &&
+    othersIn(other.state).some((one) => sharesUrl(one, cluster));
+  return (claims(a, b) && claims(b, a)) || isInPlace(a, b) || isInPlace(b, a);
 }
 
 /** Whether `source` has decided a switchover to `standby`, which has not been promoted yet. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { DescribeResponse } from '../../../proto/gen/hexkeep.js';
+import { DescribeResponse, Standing } from '../../../proto/gen/hexkeep.js';
 import { ClusterChoice } from './cluster-choice.js';
 
 type Fields = Partial<DescribeResponse>;
@@ -20,6 +20,15 @@ const successorOf = ({ clusterId, incarnationId }: DescribeResponse): Fields => 
   sourceClusterId: clusterId,
   sourceIncarnationId: incarnationId,
 });
+const pairedWith = ({ clusterId }: DescribeResponse, epoch: number): Fields => ({
+  standing: Standing.PAIRED,
+  pairClusterIds: [clusterId],
+  promoted: epoch > 0,
+  epoch,
+});
+const restored = (epoch: number): Fields => ({ standing: Standing.RESTORED, pairClusterIds: [1n, 2n], epoch, ...NEW });
+const EMPTIED = { standing: Standing.UNPAIRED, ...NEW };
+const OTHER = { ...A, clusterId: 9n };
 
 // biome-ignore format: one case for each line
 it.each<[string, string, ...Poll[]]>([
@@ -33,14 +42,22 @@ it.each<[string, string, ...Poll[]]>([
   ['a failback without epochs', 'baa', [{}, serving(0)], [{ ...successorOf(B), ...NEW }, {}], [undefined, serving(0)]],
   ['a forced failback without epochs', 'bba', [{}, serving(1)], [{ isStandby: true }, undefined], [serving(0), undefined]],
   ['no lost cluster without epochs', 'aa', [{ ...serving(0), ...NEW }, undefined], [undefined, successorOf(A)]],
+  ['no promoted cluster of another pair', 'a', [pairedWith(B, 0), pairedWith(OTHER, 3)]],
+  ['neither an unpaired cluster nor one of another pair', '?', [EMPTIED, pairedWith(OTHER, 3)]],
+  ['a primary that was never promoted, at either endpoints', 'b', [undefined, pairedWith(A, 0)]],
+  ['a restored cluster beside an emptied one', 'b', [EMPTIED, restored(0)]],
+  ['a restore of a later epoch', 'b', [pairedWith(B, 0), restored(1)]],
+  ['neither a primary nor a restore of its epoch, until one stops', '?b', [pairedWith(B, 1), restored(1)], [undefined, restored(1)]],
+  ['no lost cluster after an older restore', 'aa', [restored(0), undefined], [restored(0), pairedWith(A, 1)]],
+  ['no restore of a cluster that never had a standby', 'aa', [EMPTIED, undefined], [EMPTIED, { ...restored(0), pairClusterIds: [1n] }]],
 ])('follows %s', (_, expected, ...polls) => {
   const choice = new ClusterChoice();
   const used = polls.map(([a, b]) => {
     const both = [a && { ...A, ...a }, b && { ...B, ...b }];
     const [current, other] = choice.isAtStandby ? both.reverse() : both;
-    if (current !== undefined) choice.noteCurrent(current);
-    if (other !== undefined) choice.noteOther(other);
-    return choice.isAtStandby ? 'b' : 'a';
+    choice.noteCurrent(current);
+    choice.noteOther(other);
+    return choice.isUndecided ? '?' : choice.isAtStandby ? 'b' : 'a';
   });
   expect(used.join('')).toBe(expected);
 });

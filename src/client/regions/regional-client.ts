@@ -31,7 +31,7 @@ export class Region extends Keys {
     this.#failover = failover;
   }
 
-  /** Whether requests go to the region's promoted standby. */
+  /** Whether requests go to the cluster at the region's `standby` endpoints. */
   get hasFailedOver(): boolean {
     return this.#failover.hasFailedOver;
   }

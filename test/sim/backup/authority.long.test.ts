@@ -2,11 +2,13 @@
 
 import { describe, expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { sourceAt } from '../../../jepsen-lite/sim/node-deps.js';
 import { restoreInPlace } from '../../../jepsen-lite/sim/restore-in-place.js';
 import { type OpenSaved, saveSnapshot } from '../../../jepsen-lite/sim/saved-data.js';
 import { AuthService } from '../../../proto/gen/auth.js';
 import { DiagnosticsService } from '../../../proto/gen/diagnostics.js';
 import { errors } from '../../../src/errors.js';
+import { startNode } from '../../../src/node/node.js';
 import { FORCE, operatorOf, promote, statusOf, type TwoSites, withStandby } from './two-sites.js';
 
 const CONTINUE_AT = 5_000_000_000;
@@ -200,11 +202,44 @@ it('takes the epoch of the standby after a restore from before the last promotio
     expect((await scene.regional().kv.put('eu/next', '')).revision).toBeGreaterThan(CONTINUE_AT);
   }));
 
+it('reports a cluster in the place of the standby, whose snapshot names neither of the present clusters', () =>
+  withStandby(async (scene, first, second) => {
+    const third = new SimCluster(second, 1, { partitions: 1 });
+    scene.thirds.push(third);
+    await scene.powerOn(third);
+    await restore(scene, second, await saveSnapshot(third));
+    await scene.sleep(25_000);
+    for (const one of [first, second]) expect((await statusOf(one)).conflict).toMatch(/both accept writes/);
+  }));
+
+it('does not take itself for a counterpart whose advertised URLs lead to it, as the default ones do', () =>
+  withStandby(async (scene, first, second) => {
+    for (const cluster of [first, second]) {
+      scene.powerOff(cluster);
+      cluster.reconfigure({ advertiseClientUrls: ['http://localhost:2379'] });
+      cluster.startNode = (config, runtime, deps) =>
+        startNode(config, runtime, {
+          ...deps,
+          standbyOf: cluster === second ? sourceAt(first, runtime) : undefined,
+          counterpartAt: (urls) => ({ ...sourceAt(cluster, runtime), urls }),
+        });
+      await scene.powerOn(cluster);
+    }
+    await scene.sleep(15_000);
+    scene.powerOff(second);
+    await scene.sleep(25_000);
+    expect((await statusOf(first)).conflict).toBe('');
+    scene.powerOff(first);
+    await scene.powerOn(second);
+    await scene.sleep(5_000);
+    expect((await statusOf(second)).obstacle).toBe('');
+    expect((await promote(second, FORCE)).source).toBe('unreachable');
+  }));
+
 it('starts a former primary with a root password as a standby, while its source has no login and is down', () =>
   withStandby(async (scene, first, second) => {
     await promote(second);
     for (const cluster of [first, second]) scene.powerOff(cluster);
-    const { startNode } = first;
     first.startNode = (config, runtime, deps) => startNode(config, runtime, { ...deps, rootPassword: 'secret' });
     await scene.powerOn(first);
     expect((await operatorOf(first).call(AuthService.authStatus, {}, 'read')).enabled).toBe(false);
