@@ -148,13 +148,20 @@ export class Counterparts implements SourceFinder {
     const role = roleOf(response.role);
     if (request.step === SwitchoverStep.PROBE) return { ...response, role };
     if (leadsTo(this.#source, role.cluster) && !this.#isSelf(role)) this.isCopy = response.isCopy;
-    await this.#learn(role);
+    await this.#learnFromResponse(role);
     return { ...response, role };
   }
 
   /** A counterpart that advertises the default URL, which is on localhost, leads a member to its own cluster. */
   #isSelf({ cluster }: Role): boolean {
     return isLaterHistory(cluster, this.#failover.role.cluster);
+  }
+
+  /** A primary may have stored a copy while the original was down, and then asks it too. */
+  async #learnFromResponse(other: Role): Promise<void> {
+    const isCopy = isPrimary(this.#failover.role) && isPrimary(other) && (await this.#runsOnCopy(other));
+    if (isCopy) this.#sightings.note(this.#failover.role, other);
+    else await this.#learn(other);
   }
 
   async #learn(other: Role): Promise<void> {
@@ -182,7 +189,7 @@ export class Counterparts implements SourceFinder {
       const role = describedRole(described, known, this.#failover.role.cluster);
       // Only the stored URLs show that another cluster has taken the place of the known one.
       if (role.cluster !== known && !isAt(source, known)) throw error;
-      await this.#learn(role);
+      await this.#learnFromResponse(role);
       return role;
     }
   }

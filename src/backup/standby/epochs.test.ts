@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
+import { DescribeResponse } from '../../../proto/gen/hexkeep.js';
 import { ClusterRole, Counterpart, FailoverState } from '../../../proto/gen/standby.js';
-import { hasHandedOver, newsOf, type Role, supersedes } from './epochs.js';
+import { areRivals, describedRole, hasHandedOver, newsOf, type Role, supersedes } from './epochs.js';
 
 const clusterOf = (clusterId: bigint): Counterpart => ({ ...Counterpart.empty(), clusterId, incarnationId: 7n });
 const [A, B, C] = [clusterOf(1n), clusterOf(2n), clusterOf(3n)];
@@ -39,4 +40,20 @@ it('lets a source remember each of its own standbys once', () => {
   expect(newsOf(source, standby(C, { counterpart: A }))).toEqual({ epoch: 0, standbys: [C, B] });
   expect(newsOf(source, standby(B, { counterpart: A }))).toBeUndefined();
   expect(newsOf(source, standby(C, { counterpart: B }))).toBeUndefined();
+});
+
+it('yields to the description of a cluster of 0.4.0 only if that is the stored standby', () => {
+  const known = { ...B, urls: ['http://b'] };
+  const source = primary(A, { standbys: [known] });
+  const [own, stranger] = [B, C].map((one) =>
+    describedRole({ ...DescribeResponse.empty(), ...one, epoch: 1 }, known, A),
+  );
+  expect(supersedes(own as Role, source)).toBe(true);
+  expect([supersedes(stranger as Role, source), areRivals(stranger as Role, source)]).toEqual([false, false]);
+});
+
+it("keeps the source's URLs that the operator has given beside the advertised ones", () => {
+  const rejoined = standby(B, { counterpart: { ...A, urls: ['http://balancer', 'http://a'] } });
+  expect(newsOf(rejoined, primary({ ...A, urls: ['http://a'] }))).toBeUndefined();
+  expect(newsOf(rejoined, primary({ ...A, urls: ['http://moved'] }))?.counterpart?.urls).toEqual(['http://moved']);
 });

@@ -20,17 +20,20 @@ export const roleOf = (role: ClusterRole): Role => ({
 /** The role of the cluster that has responded to Describe at the URLs of `known`, as far as it concerns `own`. */
 export function describedRole(described: DescribeResponse, known: Counterpart, own: Counterpart): Role {
   const { clusterId, incarnationId, epoch, isStandby, standing, superseded } = described;
-  const isPaired = describesAsOwn(described, own);
+  const isKnown = isLaterHistory(described, known);
+  // Release 0.4.0 does not describe its pair, so only the stored cluster itself counts. [compat:peer]
+  const isPaired = standing === Standing.UNKNOWN ? isKnown : describesAsOwn(described, own);
+  const hasPair = standing === Standing.PAIRED || (standing === Standing.UNKNOWN && epoch > 0);
   const isRestored = standing === Standing.RESTORED;
   return {
     ...ClusterRole.empty(),
-    cluster: isLaterHistory(described, known) ? known : { ...known, clusterId, incarnationId },
+    cluster: isKnown ? known : { ...known, clusterId, incarnationId },
     isReadOnly: isStandby,
     state: {
       ...FailoverState.empty(),
       epoch,
       superseded,
-      counterpart: isPaired && !isRestored ? own : undefined,
+      counterpart: hasPair ? (isPaired ? own : Counterpart.empty()) : undefined,
       standbys: isPaired && isRestored ? [{ ...Counterpart.empty(), clusterId: own.clusterId }] : [],
       detached: standing === Standing.DETACHED,
     },
@@ -124,7 +127,9 @@ export function newsOf(own: Role, other: Role): Partial<FailoverState> | undefin
   if (!isPrimary(own)) {
     if (!follows(own, other)) return undefined;
     // The data belongs to the stored source until a rejoin, whichever cluster is in its place.
-    const source = comesFrom(own, other) ? other.cluster : counterpart;
+    // The further URLs of `rejoin --source` may be the only ones that this site can reach.
+    const urls = other.cluster.urls.every((url) => counterpart?.urls.includes(url)) ? counterpart?.urls : undefined;
+    const source = comesFrom(own, other) ? { ...other.cluster, urls: urls ?? other.cluster.urls } : counterpart;
     if (!isRaised && (source === undefined || isUnchanged(counterpart, source))) return undefined;
     return { epoch, counterpart: source, handedOver: own.state.handedOver && !isRaised };
   }

@@ -57,9 +57,6 @@ export const describePair = (system: System): DescribeResponseInit => ({
   pairUrlHashes: hashesOf(othersIn(system.standby.failover).flatMap(({ urls }) => urls)),
 });
 
-/** Whether the described cluster counts `cluster` to its pair. Release 0.4.0 says only that it has one. [compat:peer] */
+/** Whether the described cluster counts this one to its pair. */
 export const describesAsOwn = (described: DescribeResponse, { clusterId, urls }: Counterpart): boolean =>
-  described.standing === Standing.UNKNOWN
-    ? described.epoch > 0
-    : described.pairClusterIds.includes(clusterId) ||
-      hashesOf(urls).some((hash) => described.pairUrlHashes.includes(hash));
+  described.pairClusterIds.includes(clusterId) || hashesOf(urls).some((hash) => described.pairUrlHashes.includes(hash));

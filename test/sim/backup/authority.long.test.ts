@@ -236,6 +236,26 @@ it('does not take itself for a counterpart whose advertised URLs lead to it, as 
     expect((await promote(second, FORCE)).source).toBe('unreachable');
   }));
 
+it('does not yield to a copy that it has stored while its standby was down', () =>
+  withStandby(async (scene, source, standby) => {
+    await serves(source);
+    await scene.sleep(500);
+    scene.powerOff(standby);
+    const copy = copyOf(scene, standby);
+    copy.reconfigure({ forceNewCluster: false });
+    await scene.powerOn(copy);
+    await scene.sleep(45_000);
+    expect(source.node('n1')?.services.router.system.store.standby.failover.standbys).toHaveLength(2);
+    await scene.powerOn(standby);
+    source.network.cut('t1', 'n1');
+    await scene.sleep(3_000);
+    await promote(copy, FORCE);
+    source.network.healAll();
+    await scene.sleep(35_000);
+    await serves(source);
+    expect((await statusOf(source)).conflict).toMatch(/both accept writes/);
+  }));
+
 it('starts a former primary with a root password as a standby, while its source has no login and is down', () =>
   withStandby(async (scene, first, second) => {
     await promote(second);
