@@ -60,7 +60,7 @@ export class WriteReadEstimate {
     const { valueBytesMax } = this.#size;
     if (range.revision > 0) {
       // Only the disk has the sizes of old versions.
-      const keys = store.countAt(range.revision, range.key, range.rangeEnd) ?? Number.POSITIVE_INFINITY;
+      const keys = store.countFromIndexAt(range.revision, range.key, range.rangeEnd) ?? Number.POSITIVE_INFINITY;
       return Math.min(store.sizeBytes, keys * valueBytesMax);
     }
     const keys = Math.min(store.countMax(range.key, range.rangeEnd), versionsRead(range));

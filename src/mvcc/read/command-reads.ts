@@ -16,7 +16,7 @@ export function readKnown(versions: Versions, scan: Scan): boolean {
   const { key, end, revision } = scan;
   if (revision > 0) return false;
   if (scan.kind === 'count') {
-    const count = versions.count(key, end);
+    const count = versions.countFromIndex(key, end);
     if (count !== undefined) scan.counted(count);
     return count !== undefined;
   }
@@ -32,7 +32,7 @@ export async function readNewest(versions: Versions, scan: Scan): Promise<void> 
   // Prefer the key index: a scan of the disk steps over the records of deleted keys until LevelDB has compacted them.
   if (readKnown(versions, scan)) return;
   const { key, end } = scan;
-  if (scan.kind === 'count') scan.counted(await versions.counted(key, end));
+  if (scan.kind === 'count') scan.counted(await versions.countScanning(key, end));
   else if (scan.kind === 'visit')
     await visitAll(keyValuesOf(versions.scan(key, end, { wanted: scan.wanted })), scan.visit);
   else
@@ -52,7 +52,8 @@ export async function readPast(
   openView: () => Promise<StateView>,
 ): Promise<void> {
   const { key, end, revision } = scan;
-  const count = scan.kind !== 'count' || isSingle(end) ? undefined : await versions.countedAt(revision, key, end);
+  const count =
+    scan.kind !== 'count' || isSingle(end) ? undefined : await versions.countScanningEdges(revision, key, end);
   if (scan.kind === 'count' && count !== undefined) return scan.counted(count);
   const wanted = scan.kind === 'visit' ? scan.wanted : 0;
   const undone = scanPast(versions, { key, end, revision, wanted, hasValues: true }, pause);

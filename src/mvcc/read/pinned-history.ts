@@ -31,8 +31,8 @@ export function rangeUndone(
 ): Promise<RangeResponse> | undefined {
   const { key, rangeEnd: end, revision } = r;
   if (revision < compactRevision) return undefined;
-  const count = isSingle(end) ? undefined : versions.countAt(revision, key, end);
-  const counted = () => (isSingle(end) ? undefined : versions.countedAt(revision, key, end));
+  const count = isSingle(end) ? undefined : versions.countFromIndexAt(revision, key, end);
+  const counted = () => (isSingle(end) ? undefined : versions.countScanningEdges(revision, key, end));
   const total = r.countOnly ? (count ?? counted()) : undefined;
   if (total !== undefined) return Promise.resolve(total).then((keys) => shapeRange(r, [], keys));
   const range = { key, end, revision, wanted: versionsRead(r), hasValues: valuesRead(r) > 0 };

@@ -288,8 +288,8 @@ export class MvccReads {
   }
 
   /** The number of keys that [key, end) had at `revision`, if that is known without a read. */
-  countAt(revision: number, key: Uint8Array, end: Uint8Array): number | undefined {
-    return this.memory.versions.countAt(revision, key, end);
+  countFromIndexAt(revision: number, key: Uint8Array, end: Uint8Array): number | undefined {
+    return this.memory.versions.countFromIndexAt(revision, key, end);
   }
 
   get indexMisses(): Readonly<IndexMisses> {
@@ -309,7 +309,7 @@ export class MvccReads {
     if (r.revision > 0 && r.revision !== this.revision) return undefined;
     if (!isSingle(r.rangeEnd)) {
       const { versions } = this.memory;
-      const count = versions.count(r.key, r.rangeEnd);
+      const count = versions.countFromIndex(r.key, r.rangeEnd);
       const known =
         count === undefined ? undefined : versions.known(r.key, r.rangeEnd, versionsRead(r), valuesRead(r) > 0);
       return known && shapeRange(r, known, count as number);
@@ -337,10 +337,10 @@ export class MvccReads {
     if (r.revision > 0 || isSingle(r.rangeEnd)) return this.#rangePast(r, take);
     const { versions } = this.memory;
     if (r.countOnly) {
-      return withRevision(shapeRange(r, [], await versions.counted(r.key, r.rangeEnd)), revision);
+      return withRevision(shapeRange(r, [], await versions.countScanning(r.key, r.rangeEnd)), revision);
     }
-    const count = versions.count(r.key, r.rangeEnd);
-    const counted = () => versions.countedAt(undefined, r.key, r.rangeEnd);
+    const count = versions.countFromIndex(r.key, r.rangeEnd);
+    const counted = () => versions.countScanningEdges(undefined, r.key, r.rangeEnd);
     const scan = keyValuesOf(versions.scan(r.key, r.rangeEnd, { wanted: versionsRead(r), values: valuesRead(r) }));
     return withRevision(await this.#pages.shape(scan, r, revision, take, count, counted), revision);
   }

@@ -117,7 +117,7 @@ export class Memory implements BaseState {
   }
 
   knownCount(key: Uint8Array, end: Uint8Array): number | undefined {
-    return this.versions.count(key, end);
+    return this.versions.countFromIndex(key, end);
   }
 
   acceptsLease(id: bigint, name: string): boolean {

@@ -200,7 +200,9 @@ export class Versions {
     // Limit the scan: looking past the end of the range would skip over all deleted records there.
     const [key, end] = [fromName(sorted[0] as string), fromName(`${sorted.at(-1)}\0`)];
     const limit =
-      names.length === 1 ? 1 : Math.min(limits.movePageScanKeys, this.count(key, end) || Number.POSITIVE_INFINITY);
+      names.length === 1
+        ? 1
+        : Math.min(limits.movePageScanKeys, this.countFromIndex(key, end) || Number.POSITIVE_INFINITY);
     const isHidden = (stored: Current): boolean => !wanted.delete(toName(stored.kv.key)) || deletions.hides(stored);
     const scan = merge(this.#iterate(key, end, { limit }), [], { batchKeys: limit, isHidden });
     for await (const currents of withValues(scan, this.history.open(), this))
@@ -243,7 +245,7 @@ export class Versions {
   /** Like `scan`, but the versions may lack their values. The wanted ones come from memory as far as possible. */
   scanVisible(key: Uint8Array, end: Uint8Array, { batchKeys, wanted }: ScanOptions): AsyncGenerator<Current[]> {
     const { deletions } = this;
-    const total = this.count(key, end);
+    const total = this.countFromIndex(key, end);
     const first: Current[] = [];
     const next = total ? fromName(this.#copyFirst(toName(key), endOf(end), total, wanted ?? 0, first)) : key;
     const count = total && total - first.length;
@@ -306,14 +308,14 @@ export class Versions {
   }
 
   /** Counts the keys in [key, end) from the index; undefined if the index does not know. */
-  count(key: Uint8Array, end: Uint8Array): number | undefined {
+  countFromIndex(key: Uint8Array, end: Uint8Array): number | undefined {
     return this.#isIndexExact(key, end) ? this.#index.count(toName(key), endOf(end)) : undefined;
   }
 
-  /** Like `count`, at an old revision. Also undefined if too many keys were created or deleted since. */
-  countAt(revision: number, key: Uint8Array, end: Uint8Array): number | undefined {
+  /** Like `countFromIndex`, at an old revision. Also undefined if too many keys were created or deleted since. */
+  countFromIndexAt(revision: number, key: Uint8Array, end: Uint8Array): number | undefined {
     const changes = this.keyLog.since(revision, intervalOfRange(key, end));
-    const count = changes && this.count(key, end);
+    const count = changes && this.countFromIndex(key, end);
     return changes === undefined || count === undefined ? undefined : count - changes.added;
   }
 
@@ -327,7 +329,11 @@ export class Versions {
    * Counts the keys in [key, end) at `revision`, or else as of this call. It scans only the outer buckets, if they are not
    * cached. Undefined beyond the key log, and while the range has keys of a lease that are being swept.
    */
-  countedAt(revision: number | undefined, key: Uint8Array, end: Uint8Array): number | Promise<number> | undefined {
+  countScanningEdges(
+    revision: number | undefined,
+    key: Uint8Array,
+    end: Uint8Array,
+  ): number | Promise<number> | undefined {
     const added = revision === undefined ? 0 : this.keyLog.since(revision, intervalOfRange(key, end))?.added;
     if (added === undefined) return undefined;
     if (!this.#isIndexExact(key, end)) {
@@ -344,9 +350,9 @@ export class Versions {
     return counted;
   }
 
-  /** Counts the keys in [key, end) as of this call. */
-  async counted(key: Uint8Array, end: Uint8Array): Promise<number> {
-    return this.countedAt(undefined, key, end) ?? lengthOf(this.scan(key, end, { values: 0 }));
+  /** Counts the keys in [key, end) as of this call, by a scan of the whole range if the index cannot help. */
+  async countScanning(key: Uint8Array, end: Uint8Array): Promise<number> {
+    return this.countScanningEdges(undefined, key, end) ?? lengthOf(this.scan(key, end, { values: 0 }));
   }
 
   /** Like `scanStored`, for the names alone. */
@@ -365,7 +371,7 @@ export class Versions {
    * too many keys, or too many are uncached. Without `hasValues`, the versions may lack their values.
    */
   known(key: Uint8Array, end: Uint8Array, wanted = Number.POSITIVE_INFINITY, hasValues = true): KeyValue[] | undefined {
-    const count = this.count(key, end);
+    const count = this.countFromIndex(key, end);
     if (count === undefined || Math.min(count, wanted) > limits.rangeFastPathKeysMax) return undefined;
     const kvs: KeyValue[] = [];
     const read = { keys: 0, bytes: 0 };
