@@ -64,8 +64,8 @@ export async function rejoin(connection: Connection, options: RejoinOptions): Pr
   const { lost, isLoading, sourceUrls } = await step(connection, { sourceUrls: [...source], force }, signal);
   if (sourceUrls.length < source.length) throw sourceUnsupported();
   if (lost !== undefined) {
-    await options.save?.(lostChanges(connection, lost, signal), lost);
     await saveSnapshot();
+    await options.save?.(lostChanges(connection, lost, signal), lost);
     await removeFence(connection, signal);
     await step(connection, { saved: lost }, signal);
   }

@@ -38,7 +38,10 @@ export async function saveLostWrites(path: string, changes: AsyncIterable<LostCh
     await link(part, path).catch(async (error: NodeJS.ErrnoException) => {
       if (error.code !== 'EEXIST') throw error;
       if ((await digestOf(path)) !== (await digestOf(part)))
-        throw new ExitError(Exit.error, `${fromUtf8(path)} exists, so nothing was changed: name a new file`);
+        throw new ExitError(
+          Exit.error,
+          `${fromUtf8(path)} exists: name a new file. The cluster is superseded, and has all its keys`,
+        );
     });
   } finally {
     await file.close();

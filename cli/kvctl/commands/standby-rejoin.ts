@@ -70,7 +70,7 @@ export const standbyRejoin: Run = async (context, [given = '']) => {
   try {
     // The first step may stop a cluster that serves, so a wrong path must fail before it.
     if (source.length > 0)
-      for (const path of [folder, ...(file === '' ? [] : [dirname(file)])]) await access(path, constants.W_OK);
+      for (const path of [folder, ...(file === '' ? [] : [dirname(file)])]) await access(`${path}/`, constants.W_OK);
     const options = { source, force, saveSnapshot, save, onLoading, onProblem: warn, signal };
     const { wasFollowing, revision } = await rejoin(connection, options);
     if (isJson) writeLine(JSON.stringify({ already_following: wasFollowing, revision, saved, snapshot }));
@@ -82,6 +82,11 @@ export const standbyRejoin: Run = async (context, [given = '']) => {
     if (error instanceof RpcError) throw await context.failure(error, { text: withFlagNames });
     const { syscall, message } = error as NodeJS.ErrnoException;
     if (syscall === undefined) throw error;
-    throw new ExitError(Exit.error, fromUtf8(`could not save the cluster's data, so no key was changed: ${message}`));
+    throw new ExitError(
+      Exit.error,
+      fromUtf8(
+        `could not save the cluster's data, so no key was changed: ${message}. Check <file> and --snapshot-dir, and run the command again: the cluster may have stopped already`,
+      ),
+    );
   }
 };

@@ -23,7 +23,7 @@ import { comesFrom, isPrimary, type Role, roleOf, supersededState } from './epoc
 import type { Failover } from './failover.js';
 import type { Follower } from './follower.js';
 import { bytesOf, copyOf, isSame, ownKeysAt, readKeyPage, tombstoneOf } from './key-pages.js';
-import { isSameCluster } from './pairs.js';
+import { isSameCluster, leadsTo, othersIn } from './pairs.js';
 import { Reload, type ReloadSource } from './reload.js';
 
 interface Leader {
@@ -39,10 +39,23 @@ function checkSource(own: Role, source: Role, hasEpochs: boolean, force: boolean
   if (isSameCluster(own.cluster, source.cluster)) throw refusal('--source leads to this cluster, or to a copy of it');
   if (!isPrimary(source) && (isPrimary(own) || source.state.superseded || comesFrom(source, own)))
     throw refusal('the cluster at --source does not serve. Name the one that does, or promote that one first');
-  if (isPrimary(own) && !own.state.detached && (source.state.detached || !hasEpochs) && !force)
-    throw refusal(
-      `this cluster serves, and the one at --source ${hasEpochs ? 'is a detached copy' : 'does not report its role'}. If --endpoints and --source are not confused, add --force`,
-    );
+  const doubt = force || own.state.detached ? undefined : doubtAbout(own, source, hasEpochs);
+  if (doubt !== undefined)
+    throw refusal(`the cluster at --source ${doubt}. If --endpoints and --source are right, add --force`);
+}
+
+/** Why the operator may have named the wrong source. */
+function doubtAbout(own: Role, { state, cluster }: Role, hasEpochs: boolean): string | undefined {
+  const pair = othersIn(own.state);
+  if (isPrimary(own)) {
+    if (!hasEpochs) return 'does not report its role, and this one serves';
+    if (state.detached) return 'is a detached copy, and this one serves';
+    if (pair.length > 0 && othersIn(state).length === 0) return 'is new or has been emptied, and this one serves';
+  }
+  // A lost primary would take this cluster's epoch, and could then stop its successor.
+  const isRestored = state.standbys.some(({ urls }) => urls.length === 0);
+  if (state.epoch >= own.state.epoch || isRestored || pair.some((one) => leadsTo(one, cluster))) return undefined;
+  return `is in epoch ${state.epoch}, and has missed the promotion in epoch ${own.state.epoch}`;
 }
 
 /**
@@ -172,8 +185,12 @@ export class Rejoin {
 
   async #begin(saved: LostRevisions | undefined): Promise<void> {
     const { failover, follower } = this.#leader;
-    // The source is reached first, because a loading cluster could no longer take its place.
-    await this.#withinTimeout(async () => {});
+    // The source is checked first, because a loading cluster could no longer take its place.
+    const probed = await this.#timed((signal) =>
+      follower.withControl(signal, async (_, control) => control?.exchange?.({ step: SwitchoverStep.PROBE }, signal)),
+    );
+    if (probed?.role?.state?.superseded || probed?.role?.isLoading)
+      throw refusal('the source has stopped too. Run "kvctl standby promote --force" at the cluster whose data stays');
     await failover.exclusively(async () => {
       const lost = this.#lost;
       // kvctl 0.4.0 sends no role.

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { SimDisk } from '../../../jepsen-lite/runtime/sim-disk.js';
 import { type RejoinRequestInit, StandbyService } from '../../../proto/gen/standby.js';
 import { WatchCompactedError } from '../../../src/client/index.js';
 import { limits } from '../../../src/limits.js';
@@ -146,4 +147,16 @@ it('resumes at once if the cause of an obstacle has gone', async () => {
   const options = { source: urlsOf(scene.serving) };
   expect(await scene.wait(scene.rejoin(scene.other, undefined, options))).toMatchObject({ wasFollowing: true });
   await scene.expectEqual();
+});
+
+it('does not stop for a source that has been emptied', async () => {
+  const scene = await started();
+  await scene.promote({ force: true, bumpByClock: true });
+  const { serving, other } = scene;
+  scene.crash(other);
+  for (const name of other.cluster.names)
+    other.cluster.machine(name).disk.restore(new SimDisk(scene.world, (fn) => fn(), 'empty').snapshot());
+  await other.cluster.startAll();
+  await expect(scene.wait(scene.rejoin(serving, undefined, { source: urlsOf(other) }))).rejects.toThrow('emptied');
+  await scene.wait(serving.client.kv.put('fare', '12'));
 });
