@@ -57,3 +57,9 @@ it("keeps the source's URLs that the operator has given beside the advertised on
   expect(newsOf(rejoined, primary({ ...A, urls: ['http://a'] }))).toBeUndefined();
   expect(newsOf(rejoined, primary({ ...A, urls: ['http://moved'] }))?.counterpart?.urls).toEqual(['http://moved']);
 });
+
+it.each([A, C])('lets no restored cluster supersede a primary of its own epoch (ID $clusterId)', (cluster) => {
+  const restored = (epoch: number): Role => primary(cluster, { epoch, standbys: [B] });
+  const serving = primary(B, { epoch: 1, standbys: [cluster] });
+  expect([1, 2].map((epoch) => supersedes(restored(epoch), serving))).toEqual([false, true]);
+});

@@ -5,7 +5,7 @@ import { type Rejoined, type RejoinOptions, rejoin } from '../../../cli/changes/
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { restoreInPlace } from '../../../jepsen-lite/sim/restore-in-place.js';
 import { saveSnapshot } from '../../../jepsen-lite/sim/saved-data.js';
-import { StandbyService, StandbyStatus } from '../../../proto/gen/standby.js';
+import { StandbyService, StandbyStatus, SwitchoverStep } from '../../../proto/gen/standby.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { errors } from '../../../src/errors.js';
 import { FORCE, operatorOf, promote, statusOf, type TwoSites, withStandby } from './two-sites.js';
@@ -198,4 +198,39 @@ it('saves a standby of release 0.4.0 before the first step, which would begin it
     await expect(rejoin(connection, { saveSnapshot })).rejects.toThrow('disk full');
     expect(unary.mock.calls.map(([method]) => method)).toEqual([StandbyService.status, StandbyService.status]);
     connection.close();
+  }));
+
+it('keeps both clusters complete if each is rejoined to the other at once', () =>
+  withStandby(async (scene, first, second) => {
+    scene.setFlags(second);
+    await restoreInPlace(second, await saveSnapshot(first), { continueAt: 5e9 });
+    await scene.powerOn(second);
+    await Promise.all([put(first, 'eu/first'), put(second, 'eu/second')]);
+    // Each cluster finds the other serving, before either has stopped.
+    scene.around = async (step, send) => {
+      const response = await send();
+      if (step === SwitchoverStep.PROBE) await scene.sleep(200);
+      return response;
+    };
+    const both = [rejoinAt(first, second), rejoinAt(second, first)];
+    await Promise.all(both.map((one) => expect(one).rejects.toThrow('not rejoined')));
+    expect([await keysOf(first), await keysOf(second)]).toEqual([['eu/first'], ['eu/second']]);
+    await promote(second, FORCE);
+    await rejoinAt(first, second);
+    expect(await keysOf(first)).toEqual(['eu/second']);
+  }));
+
+it('does not carry the epoch of a promotion to the lost primary through a second standby', () =>
+  withStandby(async (scene, first, second) => {
+    for (const cluster of [second, first]) await promote(cluster);
+    const third = thirdCluster(scene);
+    await scene.startStandby(third, first);
+    scene.separate();
+    await promote(second, FORCE);
+    await put(second, 'eu/ride', 'real');
+    await rejoinAt(third, second);
+    await expect(rejoinAt(third, first)).rejects.toThrow('--force');
+    first.network.healAll();
+    await scene.becomes(first, 'superseded');
+    expect(await scene.regional().kv.getText('eu/ride')).toBe('real');
   }));
