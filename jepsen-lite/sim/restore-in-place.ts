@@ -5,17 +5,22 @@ import { repeatable, type SnapshotSource } from '../../src/backup/snapshot-sourc
 import { SimDisk } from '../runtime/sim-disk.js';
 import type { SimCluster } from './cluster.js';
 
+/** Kills a member, and gives it an empty disk. */
+export function emptyVolume(cluster: SimCluster, name: string): void {
+  cluster.crash(name);
+  cluster.machine(name).disk.restore(new SimDisk(cluster.world, (fn) => fn(), 'empty').snapshot());
+}
+
 /** Kills all members, restores each from `open()` onto an empty disk, and starts them without waiting for a leader. */
 export async function restoreInPlace(
   cluster: SimCluster,
   open: () => SnapshotSource | Promise<SnapshotSource>,
   how: Partial<RestoreOptions> = {},
 ): Promise<void> {
-  for (const name of cluster.names) cluster.crash(name);
+  for (const name of cluster.names) emptyVolume(cluster, name);
   cluster.rolledBack.clear();
   for (const name of cluster.names) {
     const machine = cluster.machine(name);
-    machine.disk.restore(new SimDisk(cluster.world, (fn) => fn(), 'empty').snapshot());
     const { dataDir, clusterToken, initialCluster, encryption } = cluster.copyOfConfig(name);
     const member = { name, dataDir, clusterToken, initialCluster, encryption, partitions: 0 };
     const source = repeatable(await open(), async () => open());

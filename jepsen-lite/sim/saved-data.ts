@@ -15,19 +15,22 @@ const POLL_MS = 200;
 
 export type OpenSaved = () => Promise<SnapshotSource>;
 
-export async function saveSnapshot(cluster: SimCluster): Promise<OpenSaved> {
-  const client = cluster.client('operator', { callTimeoutMs: 60_000 });
-  const file = await buffer(client.maintenance.snapshot()).finally(() => client.close());
+export function openFile(file: Uint8Array): OpenSaved {
   async function* pieces(): AsyncGenerator<Uint8Array> {
     yield file;
   }
   return async () => new SnapshotReader('the snapshot', pieces());
 }
 
+export async function saveSnapshot(cluster: SimCluster): Promise<OpenSaved> {
+  const client = cluster.client('operator', { callTimeoutMs: 60_000 });
+  return openFile(await buffer(client.maintenance.snapshot()).finally(() => client.close()));
+}
+
 /** Starts `kvctl backup run`. The result waits until the backup has every change so far, and stops it. */
-export function startBackup(cluster: SimCluster): () => Promise<OpenSaved> {
+export function startBackup(cluster: SimCluster, target?: Repository): () => Promise<OpenSaved> {
   const runtime = cluster.machine('backup').runtime();
-  const repository = new Repository(new MemoryStore(), { random: runtime.random });
+  const repository = target ?? new Repository(new MemoryStore(), { random: runtime.random });
   const runner = new BackupRunner({ source: remoteSource(cluster.connectionOptions('backup')), repository, runtime });
   const stop = new AbortController();
   void runner.run(stop.signal).finally(() => runner.source.close());

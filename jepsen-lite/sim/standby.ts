@@ -5,11 +5,11 @@ import { StandbyService } from '../../proto/gen/standby.js';
 import { FIRST_PARTITION } from '../../proto/slots.js';
 import type { Client } from '../../src/client/index.js';
 import { Numbering } from '../../src/mvcc/tables/routing-record.js';
-import { SimDisk } from '../runtime/sim-disk.js';
 import { difference } from '../search/model/difference.js';
 import { EVERYTHING } from '../search/model/history.js';
 import type { SimCluster } from './cluster.js';
 import { sourceAt } from './node-deps.js';
+import { emptyVolume } from './restore-in-place.js';
 
 /** Empties the members of `cluster`, and starts them with `--standby-of`. 0 partitions stand for `auto`. */
 export function restartAsStandby(cluster: SimCluster, source: SimCluster, partitions = 0): void {
@@ -18,10 +18,7 @@ export function restartAsStandby(cluster: SimCluster, source: SimCluster, partit
   cluster.reconfigure({ partitions, grows: partitions === 0 });
   cluster.startNode = (config, runtime, deps) =>
     startNode(config, runtime, { ...deps, standbyOf: sourceAt(source, runtime) });
-  for (const name of cluster.names) {
-    cluster.crash(name);
-    cluster.machine(name).disk.restore(new SimDisk(cluster.world, (fn) => fn(), 'empty').snapshot());
-  }
+  for (const name of cluster.names) emptyVolume(cluster, name);
   for (const name of cluster.names) void cluster.start(name);
 }
 

@@ -17,6 +17,7 @@ const SAMPLE_MS = 100;
 const TIMED_OUT = errors.timeout().message;
 /** A change of a password reaches every healthy member within this time. */
 const CHANGE_MS = 100;
+const ENDS_LOGINS: readonly string[] = [AuthService.userChangePassword.path, AuthService.authEnable.path];
 const NO_SPACE = errors.noSpace().message;
 
 /** Create it when the cluster has started. Its anomalies become failures of the cluster. */
@@ -59,14 +60,14 @@ export class ClusterAvailability {
   readonly #observe: CallObserver = (call) => {
     const { world } = this.cluster;
     const startMs = world.nowMs;
-    if (call.path === AuthService.userChangePassword.path) this.#passwordChangeMs = startMs;
+    if (ENDS_LOGINS.includes(call.path)) this.#passwordChangeMs = startMs;
     const alarm = call.path === MaintenanceService.alarm.path && call.request && AlarmRequest.decode(call.request);
     if (alarm && alarm.action === AlarmAction.ACTIVATE)
       this.#availability.noteFault(EVERYWHERE, "an operator's alarm", startMs);
     return (error: RpcError) => this.checkCall({ ...call, error, startMs, endMs: world.nowMs });
   };
 
-  /** A write that is in progress while its user's password changes reports an unknown outcome, which is a timeout. */
+  /** A write that is in progress while its user's password changes, or the login is enabled, reports an unknown outcome, which is a timeout. */
   #hasLostItsToken({ error, startMs, endMs }: FailedCall): boolean {
     const changeMs = this.#passwordChangeMs;
     return error.message === TIMED_OUT && startMs >= changeMs - CHANGE_MS && endMs <= changeMs + CHANGE_MS;

@@ -11,6 +11,7 @@ import { joiningMutants } from './joining.js';
 import { linksMutants } from './links.js';
 import { outageMutants } from './outages.js';
 import { ownershipMutants } from './ownership.js';
+import { pairsMutants } from './pairs.js';
 import { partitionsMutants } from './partitions.js';
 import { queueMutants } from './queue.js';
 import { raceMutants } from './races.js';
@@ -42,4 +43,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...ownershipMutants,
   ...outageMutants,
   ...failoverMutants,
+  ...pairsMutants,
 ];

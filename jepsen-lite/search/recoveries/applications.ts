@@ -11,6 +11,7 @@ import {
   type Session,
   textOf,
 } from '../../../src/client/index.js';
+import { APPLICATION } from '../../sim/authentication.js';
 import type { Scene } from '../library/scene.js';
 import { Fares, LEDGERS } from './fares.js';
 import { RIDES, Rides } from './rides.js';
@@ -20,6 +21,9 @@ const CELLS = ['a', 'b', 'c', 'd'];
 const GROUP = 'eu/cells';
 /** Longer than any outage of a run, so that only the client's checks can end what is held. */
 const TTL_SECONDS = 120;
+const CLIENTS_MAX = 3;
+/** A new client waits a second for a standby that does not respond. */
+const FIRST_RIDE_MS = 3_000;
 
 type Holding = Pick<Held | OwnedResource, 'held' | 'token'>;
 
@@ -32,6 +36,7 @@ export class Applications {
   readonly #standby: readonly string[] | undefined;
   readonly #sessions: Session[] = [];
   readonly #clients: RegionalClient[] = [];
+  readonly #retired: RegionalClient[] = [];
   readonly #caches: NearCache[] = [];
   /** The newest holder of each cell and of the lock, as an external system that checks tokens sees it. */
   readonly #holders = new Map<string, Holding>();
@@ -52,6 +57,7 @@ export class Applications {
       callTimeoutMs: 10_000,
       pipelining: scene.chance(0.7),
       routing: scene.chance(0.5),
+      ...(scene.hasUsers && { credentials: APPLICATION }),
     });
     const eu = { ...options, prefixes: ['eu/', 'G', ...LEDGERS], ...(this.#standby && { standby: this.#standby }) };
     return new RegionalClient({ local: 'eu', regions: { eu }, onStandbyProblem: () => {} });
@@ -87,14 +93,30 @@ export class Applications {
     this.traffic.add(() => fares.charge());
   }
 
-  /** Starts a process that knows nothing of earlier procedures. It takes a share of the rides, and contends for locks. */
-  startLateClient(): void {
-    if (this.#isClosed || this.#standby === undefined) return;
-    const name = `late${this.#clients.length}`;
+  /**
+   * Starts a process that knows nothing of earlier procedures. Once it has written a ride, it takes a share of the others
+   * and contends for locks. Resolves to the reason if that first ride fails.
+   */
+  async startLateClient(): Promise<string | undefined> {
+    const name = `late${this.#scene.nextId()}`;
     this.#scene.trace?.(`the client ${name} starts`);
     const client = this.#connect(name);
+    try {
+      await this.rides.attempt(client, { timeoutMs: FIRST_RIDE_MS });
+    } catch (error) {
+      client.close();
+      return String(error);
+    }
+    // The oldest of them may still finish its requests.
+    if (this.#clients.length === CLIENTS_MAX) this.#retired.push(...this.#clients.splice(this.#caches.length, 1));
     this.#clients.push(client);
-    client.kv.get(RIDES).catch(() => {});
+    return undefined;
+  }
+
+  /** Call it while no request is in progress. */
+  async rideWithEachClient(): Promise<void> {
+    for (const client of this.#retired.splice(0)) client.close();
+    await Promise.all(this.#clients.map((client) => this.rides.write(client)));
   }
 
   /** All clients try to take a new lock. Resolves to whether one has got it. */
@@ -178,7 +200,7 @@ export class Applications {
   /** Resolves to the stored rides, once every cache has them, and every cell and the lock have a current holder. */
   async settle(): Promise<string[]> {
     const scene = this.#scene;
-    const client = this.#connect('operator');
+    const client = this.#first;
     let rides: string[] = [];
     const isSettled = async (): Promise<boolean> => {
       // The cells may have been lost with a partition.
@@ -197,12 +219,11 @@ export class Applications {
       return current.length === CELLS.length + 1 && this.#caches.every(isCached);
     };
     await scene.until(() => isSettled().catch(() => false));
-    client.close();
     return rides;
   }
 
   close(): void {
     this.#isClosed = true;
-    for (const client of this.#clients) client.close();
+    for (const client of [...this.#clients, ...this.#retired]) client.close();
   }
 }

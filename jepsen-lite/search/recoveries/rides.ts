@@ -1,6 +1,6 @@
 // Writes of new keys, and the check that none vanishes after it was acknowledged.
 
-import type { RegionalClient } from '../../../src/client/index.js';
+import type { CallOptions, RegionalClient } from '../../../src/client/index.js';
 import type { Scene } from '../library/scene.js';
 
 export const RIDES = 'eu/rides/';
@@ -18,13 +18,16 @@ export class Rides {
     this.#scene = scene;
   }
 
-  async write({ kv }: RegionalClient): Promise<void> {
+  async write(client: RegionalClient): Promise<void> {
+    await this.attempt(client).catch((error: unknown) => this.failures.push(String(error)));
+  }
+
+  /** Rejects instead of recording a failure. */
+  async attempt({ kv }: RegionalClient, options: CallOptions = {}): Promise<void> {
     const id = this.#scene.nextId();
-    await kv.put(RIDES + id, '').then(
-      () => this.#written.set(RIDES + id, id),
-      (error: unknown) => this.failures.push(String(error)),
-    );
     this.#scene.operations++;
+    await kv.put(RIDES + id, '', options);
+    this.#written.set(RIDES + id, id);
   }
 
   /** Only rides that began before the scene's ID `lostBefore` may be missing from `stored`. */

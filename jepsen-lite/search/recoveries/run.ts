@@ -1,7 +1,8 @@
 // The `recoveries` search world: applications keep running while their cluster goes back in time, several times in a row.
 // What they held must end, tokens must rise, and every cell must be served again. A switchover must lose, repeat and end
-// nothing, and neither must the return of a lost cluster.
+// nothing, and neither must anything that happens to the standby or to a copy.
 
+import { textOf } from '../../../src/client/index.js';
 import { ClusterAvailability } from '../../checking/availability/cluster-availability.js';
 import { enableAuthentication } from '../../sim/authentication.js';
 import { largeData, spread } from '../../sim/large-shape.js';
@@ -12,10 +13,16 @@ import { Scene } from '../library/scene.js';
 import { difference, show } from '../model/difference.js';
 import type { SeedResult } from '../types.js';
 import { Applications } from './applications.js';
+import { Archive } from './archive.js';
 import { changeLayout } from './layout-changes.js';
+import { Pair } from './pair.js';
+import { PairChecks } from './pair-checks.js';
+import { PairWays } from './pair-ways.js';
+import { RIDES } from './rides.js';
+import { ABANDONED, saveData } from './saved.js';
 import { type Clusters, drawClusters } from './shapes.js';
-import { Sites } from './sites.js';
-import { ABANDONED, memberOutage, operatorOf, partitionRecovery, type Way, waysBack } from './ways.js';
+import type { Site } from './site.js';
+import { memberOutage, type Way } from './ways.js';
 
 type Trace = ((line: string) => void) | undefined;
 
@@ -31,7 +38,9 @@ class Run {
   readonly #clusters: Clusters;
   readonly #scene: Scene;
   readonly #apps: Applications;
+  readonly #archive: Archive;
   readonly #trace: Trace;
+  #pair: Pair | undefined;
   /** What the large shape stores, in key order. */
   #data: { key: Buffer; value: Buffer }[] = [];
 
@@ -42,56 +51,81 @@ class Run {
         this.#apps.traffic.noteLog(message);
       },
     });
-    const { shape, cluster, standby } = this.#clusters;
+    const { shape, cluster, others } = this.#clusters;
+    const standby = others?.standby;
     trace?.(`the shape is ${shape}, with ${cluster.names} and ${standby?.names ?? 'no standby'}`);
     cluster.world.epochMs = EPOCH_MS;
     this.#trace = trace;
     this.#scene = new Scene(cluster, true, trace);
+    this.#archive = new Archive(this.#scene, shape);
     const hasGrace = standby !== undefined && shape !== 'large' && this.#scene.chance(0.3);
     this.#apps = new Applications(this.#scene, standby?.connectionOptions('operator').endpoints, hasGrace);
   }
 
   async result(): Promise<SeedResult> {
-    const { cluster, standby } = this.#clusters;
     await this.#run().catch(this.#scene.report);
     this.#apps.close();
-    for (const one of [cluster, standby]) one?.closeClients();
-    return {
-      operations: this.#scene.operations,
-      anomalies: [...cluster.failures, ...(standby?.failures ?? []), ...this.#scene.anomalies],
-    };
+    for (const site of this.#sites) site.closeClients();
+    return { operations: this.#scene.operations, anomalies: this.#anomalies };
+  }
+
+  get #sites(): Site[] {
+    const { cluster, others } = this.#clusters;
+    return [cluster, ...Object.values(others ?? {})];
+  }
+
+  get #anomalies(): string[] {
+    return [...this.#sites.flatMap(({ failures }) => failures), ...this.#scene.anomalies];
   }
 
   async #run(): Promise<void> {
     const [scene, apps] = [this.#scene, this.#apps];
-    const { shape, cluster, standby } = this.#clusters;
+    const { shape, cluster, others } = this.#clusters;
     await cluster.startAll();
-    if (scene.chance(0.25)) await enableAuthentication(cluster);
+    if (scene.chance(0.25)) await this.#addUsers();
     const availability = new ClusterAvailability(cluster);
-    const rounds = scene.pick(shape === 'large' ? [1, 2] : [2, 2, 2, 3, 4]);
-    if (standby !== undefined) {
-      new ClusterAvailability(standby);
-      await this.#step('the start', () => this.#start());
-      for (const way of new Sites(scene, apps, standby, shape).ways(rounds)) await this.#go(way);
-      return;
-    }
-    if (shape === 'unreplicated') {
-      await this.#step('the start', () => this.#start());
-      await this.#go(partitionRecovery(scene));
-    } else await this.#goBack(rounds);
+    if (others !== undefined) return this.#runPair(others.standby, others.copy);
+    await this.#goBack(scene.pick(shape === 'small' ? [2, 2, 3] : [1, 2]));
     apps.close();
     cluster.closeClients();
     // The large shape has had its outages, and a full disk would explain NOSPACE.
     if (shape !== 'large') await surviveLastingFault(availability, this.#trace, LASTING_FAULT_SHARE);
   }
 
+  /** Some clusters begin without a login, and their operator has not given the members a password. */
+  async #addUsers(): Promise<void> {
+    const { cluster } = this.#clusters;
+    await enableAuthentication(cluster);
+    for (const site of this.#sites) site.credentials = cluster.credentials;
+    cluster.standbyPassword = cluster.rootPassword;
+    if (this.#scene.chance(0.75)) return;
+    cluster.standbyPassword = undefined;
+    await this.#step('disabling the login', () => cluster.command(({ users }) => users.disable()));
+  }
+
+  async #runPair(standby: Site, copy: Site): Promise<void> {
+    const scene = this.#scene;
+    const { shape, cluster } = this.#clusters;
+    new ClusterAvailability(standby);
+    await this.#step('the start', () => this.#start());
+    cluster.hasPartitionsFlag = false;
+    const pair = new Pair(scene, this.#apps, shape, [cluster, standby]);
+    const [ways, checks] = [new PairWays(pair, this.#archive, copy), new PairChecks(pair)];
+    this.#pair = pair;
+    for (const way of ways.ways(scene.pick(shape === 'small' ? [2, 2, 3, 3, 4, 6] : [1, 2, 3]))) {
+      await this.#go(way, () => checks.after(way));
+      // The later ways would only report the consequences.
+      if (this.#anomalies.length > 0) return;
+      if (this.#archive.data.length === 0 || scene.chance(0.3)) await this.#step('saving', () => ways.save());
+    }
+  }
+
   async #start(): Promise<void> {
     const { shape, cluster } = this.#clusters;
     if (shape === 'large') {
       await spread(cluster);
-      const { kv } = operatorOf(cluster);
       this.#data = largeData(cluster).sort((a, b) => a.key.compare(b.key));
-      await Promise.all(this.#data.map(({ key, value }) => kv.put(key, value)));
+      await cluster.command(({ kv }) => Promise.all(this.#data.map(({ key, value }) => kv.put(key, value))));
     }
     await Promise.all(['a', 'b'].map((name) => this.#apps.start(name)));
     await this.#apps.settle();
@@ -109,22 +143,23 @@ class Run {
   async #goBack(rounds: number): Promise<void> {
     const scene = this.#scene;
     const { shape, cluster } = this.#clusters;
-    const save = (meanwhile: () => Promise<void>): Promise<Way[]> =>
+    const save = (meanwhile: () => Promise<void>): Promise<void> =>
       this.#step('saving', async () => {
         const finishBackup = startBackup(cluster);
         await meanwhile();
-        return waysBack(scene, finishBackup);
+        this.#archive.data.push(...(await saveData(cluster, finishBackup)));
+        this.#archive.saveVolumes(cluster);
       });
-    const ways = await save(() => this.#start());
+    await save(() => this.#start());
     for (let left = rounds; left > 0; left--) {
       await this.#step('serving rides', () => this.#serve().then(() => this.#apps.settle()));
-      await this.#go(scene.pick(ways));
+      await this.#go(this.#archive.drawWayBack(cluster, true));
       if (shape === 'large' && scene.chance(0.5)) await this.#go(memberOutage(scene, cluster));
       // A copy of a recovered cluster has revisions that are close to the clock's.
-      if (left > 1 && scene.chance(0.5)) ways.push(...(await save(() => this.#serve())));
+      if (left > 1 && scene.chance(0.5)) await save(() => this.#serve());
     }
-    const { kv } = operatorOf(cluster);
-    await this.#step('the expiry of a restored lease', () => scene.until(async () => !(await kv.get(ABANDONED))));
+    const hasExpired = async (): Promise<boolean> => !(await cluster.command(({ kv }) => kv.get(ABANDONED)));
+    await this.#step('the expiry of a restored lease', () => scene.until(hasExpired));
   }
 
   #step<T>(name: string, action: () => Promise<T>): Promise<T> {
@@ -134,28 +169,65 @@ class Run {
     });
   }
 
-  async #go(way: Way): Promise<void> {
+  async #go(way: Way, check?: () => Promise<void>): Promise<void> {
     const [scene, apps] = [this.#scene, this.#apps];
     const { name, loses } = way;
     apps.rides.failures.length = 0;
-    if (scene.chance(0.25)) void scene.sleep(scene.random.below(2_000)).then(() => apps.startLateClient());
     await (loses === 'writes' || loses === 'tokens' ? this.#goLosing(way) : this.#goKeeping(way));
     const isAnomaly = (failure: string): boolean => loses === 'nothing, unnoticed' || /space exceeded/.test(failure);
     scene.expect(!apps.rides.failures.some(isAnomaly), `rides failed during ${name}: ${apps.rides.failures}`);
     await this.#step(`the checks after ${name}`, async () => {
+      await check?.();
+      await this.#checkClients(name);
       scene.expect(await apps.contend(), `after ${name}, no client gets a free lock`);
       const found = this.#data.length > 0 && difference(await apps.read('G'), this.#data);
       scene.expect(!found, `after ${name}, the data${found}`);
     });
   }
 
-  async #goLosing({ name, loses, run }: Way): Promise<void> {
+  /** Every client writes to the cluster in charge, and to no emptied, detached or superseded one. */
+  async #checkClients(after: string): Promise<void> {
+    const { rides } = this.#apps;
+    const isAtRisk = this.#pair?.otherIs !== 'following' || this.#scene.chance(0.3);
+    const refusal = isAtRisk ? await this.#apps.startLateClient() : undefined;
+    // docs/guide/concepts.md: it may not be able to tell which of two serving clusters the others use.
+    const mayRefuse = this.#pair?.other.isWritable === true && this.#pair.otherIs !== 'lost';
+    this.#scene.expect(refusal === undefined || mayRefuse, `after ${after}, a new client cannot write: ${refusal}`);
+    rides.failures.length = 0;
+    await this.#apps.rideWithEachClient();
+    this.#scene.expect(rides.failures.length === 0, `rides fail after ${after}: ${rides.failures}`);
+    const { kvs } = await (this.#pair?.active ?? this.#clusters.cluster).command(({ kv }) => kv.prefix(RIDES));
+    rides.check(
+      after,
+      kvs.map(({ key }) => textOf(key)),
+    );
+  }
+
+  /** Runs a way under traffic. A client may start meanwhile, unless it could reach only a cluster that is not in charge. */
+  #perform({ name, run, isElsewhere }: Way): Promise<void> {
+    const [scene, apps] = [this.#scene, this.#apps];
+    const startClient = (): Promise<unknown> =>
+      scene.sleep(scene.random.below(scene.pick([50, 500, 2_000]))).then(() => apps.startLateClient());
+    const startsClient =
+      this.#pair !== undefined && (isElsewhere || !this.#pair.other.isWritable) && scene.chance(0.25);
+    return this.#step(name, () => apps.traffic.during(() => Promise.all([run(), startsClient && startClient()])));
+  }
+
+  async #goLosing(way: Way): Promise<void> {
+    const { name, loses, run } = way;
     const [scene, apps] = [this.#scene, this.#apps];
     const { held, endedLeases } = apps;
-    if (loses === 'tokens') apps.forgetTokens();
+    if (loses === 'tokens') {
+      // A client notices a rollback only by the writes that it has lost.
+      await this.#step('serving rides', () => apps.rideWithEachClient());
+      apps.forgetTokens();
+    }
     let endedAt = 0;
-    await this.#step(name, () => apps.traffic.during(() => run().then(() => (endedAt = scene.nextId()))));
-    if (scene.chance(0.5)) apps.startLateClient();
+    const runAndNote = async (): Promise<void> => {
+      await run();
+      endedAt = scene.nextId();
+    };
+    await this.#perform({ ...way, run: runAndNote });
     for (const fares of apps.fares) fares.forget();
     await scene.cluster.world.until(`what was held ends after ${name}`, NOTICE_MS, () => !held.some((one) => one.held));
     const stored = await this.#step(`the recovery from ${name}`, () =>
@@ -164,11 +236,12 @@ class Run {
     apps.rides.check(name, stored, endedAt);
   }
 
-  async #goKeeping({ name, run, isAtStandby }: Way): Promise<void> {
+  async #goKeeping(way: Way): Promise<void> {
+    const { name, isElsewhere } = way;
     const [scene, apps] = [this.#scene, this.#apps];
     const { held } = apps;
-    const endShift = isAtStandby ? undefined : await this.#step('the start of a shift', () => apps.beginShift());
-    await this.#step(name, () => apps.traffic.during(run));
+    const endShift = isElsewhere ? undefined : await this.#step('the start of a shift', () => apps.beginShift());
+    await this.#perform(way);
     apps.rides.check(name, await this.#step(`the recovery from ${name}`, () => apps.settle()));
     if (endShift !== undefined) {
       await this.#step('repeating fares', () => Promise.all(apps.fares.map((fares) => fares.repeat(name))));

@@ -3,7 +3,7 @@
 
 import type { Scene } from '../library/scene.js';
 
-const PAUSE_MS_MAX = 700;
+const PAUSE_MS_MAX = 1_500;
 const BURST_MS_MAX = [5, 30, 150];
 /** What members log when a procedure advances. */
 const PROGRESS = /^(standby: (?!copying)|moving keys)/;

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { SimDisk } from '../../../jepsen-lite/runtime/sim-disk.js';
 import { Scene } from '../../../jepsen-lite/search/library/scene.js';
-import { partitionRecovery } from '../../../jepsen-lite/search/recoveries/ways.js';
+import { loseAndRecover } from '../../../jepsen-lite/search/recoveries/partition-recovery.js';
 import { AlarmAction, AlarmType, MaintenanceService } from '../../../proto/gen/rpc.js';
 import { switchoverMarkOf, WHOLE_CLUSTER } from '../../../src/mvcc/apply/corrupt-alarm.js';
 import { RejoinScene, urlsOf } from './rejoin-scene.js';
@@ -39,7 +39,7 @@ it('after the source has lost a partition, whose last copy the snapshot then has
   await scene.start();
   const before = await scene.keysOf(scene.serving);
   const library = new Scene(scene.serving.cluster, true);
-  await scene.wait(partitionRecovery(library).run());
+  await scene.wait(loseAndRecover(library, scene.serving.cluster));
   await scene.world.advance(30_000);
   expect(await scene.keysOf(scene.serving)).not.toEqual(before);
   expect((await scene.status()).obstacle).toMatch(/recovered partitions.*may hold data that the source has lost/);

@@ -1,0 +1,60 @@
+// Nothing is deleted before it is saved: a key that no application deletes leaves a cluster only through a fault, or after
+// a command has written it to a file.
+
+import { KVService } from '../../../proto/gen/rpc.js';
+import type { SnapshotSource } from '../../../src/backup/snapshot-source.js';
+import { textOf } from '../../../src/client/index.js';
+import type { Scene } from '../library/scene.js';
+import { EVERYTHING } from '../model/history.js';
+import type { Site } from './site.js';
+
+/** Rides, fares, and the writes of stock clients. */
+const PERMANENT = /^[a-z/]+\/\d+$/;
+/** Time for the member that gets a serializable read to catch up. */
+const CATCH_UP_MS = 3_000;
+
+export async function permanentKeysAt(site: Site): Promise<Set<string>> {
+  const request = { ...EVERYTHING, keysOnly: true, serializable: !site.isWritable };
+  const { kvs } = await site.command((client) => client.call(KVService.range, request, 'read'));
+  return new Set(kvs.map(({ key }) => textOf(key)).filter((key) => PERMANENT.test(key)));
+}
+
+export class KeptKeys {
+  readonly #scene: Scene;
+  /** What each cluster had when it was last read, without the keys that have been saved since. */
+  readonly #unsaved = new Map<Site, Set<string>>();
+
+  constructor(scene: Scene) {
+    this.#scene = scene;
+  }
+
+  /** The keys that `site` had at its last check, and `source` did not. */
+  onlyAt(site: Site, source: Site): string[] {
+    return [...(this.#unsaved.get(site) ?? [])].filter((key) => !this.#unsaved.get(source)?.has(key));
+  }
+
+  /** For a fault that destroys data. */
+  forget(site: Site): void {
+    this.#unsaved.delete(site);
+  }
+
+  async noteSaved(site: Site, snapshot: SnapshotSource): Promise<void> {
+    for await (const { events } of snapshot.blocks())
+      for (const { kv } of events) if (kv !== undefined) this.#unsaved.get(site)?.delete(textOf(kv.key));
+  }
+
+  /** A cluster that is down or loading is checked when it serves reads again. */
+  async check(site: Site): Promise<void> {
+    const scene = this.#scene;
+    if (!site.isUp || site.isLoading) return;
+    const endMs = scene.nowMs + CATCH_UP_MS;
+    await scene.until(async () => {
+      const keys = await permanentKeysAt(site);
+      const gone = [...(this.#unsaved.get(site) ?? [])].filter((key) => !keys.has(key));
+      if (gone.length > 0 && scene.nowMs < endMs) return false;
+      scene.expect(gone.length === 0, `${site.names} has deleted keys that were not saved: ${gone}`);
+      this.#unsaved.set(site, keys);
+      return true;
+    });
+  }
+}

@@ -1,0 +1,91 @@
+// What happens to either cluster of a pair between its promotions.
+
+import type { Archive } from './archive.js';
+import { DISCOVERY_MS, FORCE, type Pair, promote } from './pair.js';
+import { elsewhere, type Way } from './ways.js';
+
+/** A stock client writes to the other cluster, which then has the only copy of that key. */
+const writeStray = ({ scene, other }: Pair): Promise<boolean> => other.accepts(`strays/${scene.nextId()}`);
+
+/** Lets the clients find a second serving cluster. Only their own rule keeps them away from it. */
+async function exposeRival(pair: Pair): Promise<void> {
+  if (!pair.other.isWritable) return;
+  await writeStray(pair);
+  await pair.scene.sleep(DISCOVERY_MS);
+  await pair.apps.contend();
+}
+
+/** The operator keeps the recovered cluster in charge, also if its volumes are from its time as a standby. */
+export function recoveryOfActive(pair: Pair, archive: Archive): Way {
+  const { active, other, epochs } = pair;
+  // docs/guide/concepts.md: on volumes from before a promotion, it would rank below the cluster that it has replaced.
+  const way = archive.drawWayBack(active, true, other.mayServe ? epochs.get(other) : 0);
+  const run = async (): Promise<void> => {
+    pair.disturb();
+    pair.goBack(active, way.epoch);
+    await way.run();
+    if (!active.isWritable) await promote(active, { ...FORCE, markCompacted: true });
+  };
+  return { ...way, run };
+}
+
+export function recoveryOfOther(pair: Pair, archive: Archive): Way {
+  const { name, epoch, run } = archive.drawWayBack(pair.other, false);
+  return elsewhere(name, async () => {
+    pair.disturb();
+    pair.goBack(pair.other, epoch);
+    await run();
+    await exposeRival(pair);
+  });
+}
+
+/** Without `--standby-of`, the members found a new cluster at the addresses that the clients know. */
+export function lostVolumes(pair: Pair): Way {
+  const { other } = pair;
+  return elsewhere(`the loss of the volumes of ${other.names}`, async () => {
+    other.empty();
+    pair.goBack(other, 0);
+    await other.switchOn();
+    pair.otherIs = other.isWritable ? 'independent' : 'astray';
+    await exposeRival(pair);
+  });
+}
+
+/** The source may compact what its standby has not copied. */
+export function outageOfStandby(pair: Pair): Way {
+  const { scene, active, other } = pair;
+  return elsewhere(`an outage of ${other.names} or of the link`, async () => {
+    pair.disturb();
+    if (scene.chance(0.5)) pair.cut();
+    else other.switchOff();
+    if (scene.chance(0.5)) return;
+    await active.command(async ({ kv }) => {
+      await kv.put('compacted', '');
+      await kv.compact((await kv.put('compacted', '')).revision);
+    });
+  });
+}
+
+export function returnOfOther(pair: Pair): Way {
+  const { scene, active, other } = pair;
+  return elsewhere(`the return of ${other.names}`, async () => {
+    if (scene.chance(0.5)) pair.heal();
+    await other.switchOn();
+    await exposeRival(pair);
+    if (scene.chance(0.2)) return;
+    pair.heal();
+    if (pair.otherIs !== 'lost' || !(active.reaches(other) || other.reaches(active))) return;
+    await scene.until(async () => (await other.standbyStatus()).state === 'superseded');
+    scene.expect(!(await writeStray(pair)), 'a superseded cluster has accepted a write');
+  });
+}
+
+export function drill(pair: Pair): Way {
+  const { scene, other } = pair;
+  return elsewhere(`a drill at ${other.names}`, async () => {
+    const skips = scene.chance(0.5) && { ...FORCE, markCompacted: scene.chance(0.5) };
+    await promote(other, { force: true, detach: true, ...skips });
+    pair.otherIs = 'independent';
+    await exposeRival(pair);
+  });
+}
