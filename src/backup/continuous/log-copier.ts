@@ -12,7 +12,7 @@ import { LogWriter } from './log-writer.js';
 import { scoped } from './scoped.js';
 import { BACKOFF } from './settings.js';
 import type { Snapshots } from './snapshots.js';
-import type { Timeline } from './timeline.js';
+import { RejoinedError, type Timeline } from './timeline.js';
 
 export class LogCopier {
   readonly #options: HistoryOptions;
@@ -64,6 +64,10 @@ export class LogCopier {
       });
     }
     await repository.markDiverged(history, lastEpochOf(catalog), signal);
+    if (this.#divergence instanceof RejoinedError) {
+      runtime.logger.info({ history }, 'backup: the cluster has rejoined its source; starting a new history');
+      return this.#timeline.leave();
+    }
     stats.divergences++;
     stats.lastDivergenceMs = runtime.clock.wallMs();
     runtime.logger.error(

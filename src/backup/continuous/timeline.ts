@@ -8,6 +8,9 @@ import { timelineOf } from '../repository/names.js';
 import { readTrails } from '../repository/stored-trails.js';
 import type { HistoryOptions } from './full-schedule.js';
 
+/** An operator has replaced the cluster's history, and no revision is issued again. */
+export class RejoinedError extends DivergenceError {}
+
 export class Timeline {
   readonly #options: HistoryOptions;
   /** The paths of damaged objects. */
@@ -45,10 +48,10 @@ export class Timeline {
     if (!hasLog && !hasFull) this.onDoubt();
   }
 
-  /** Throws DivergenceError if a rejoin has replaced the source's history since `revision`. 0 stands for an empty target. */
+  /** Throws RejoinedError if a rejoin has replaced the source's history since `revision`. 0 stands for an empty target. */
   async checkNotReloaded(revision: number, signal: AbortSignal): Promise<void> {
     const { reloadedRevision = 0 } = await this.#options.source.status(signal);
-    if (0 < revision && revision < reloadedRevision) throw new DivergenceError('the cluster has rejoined its source');
+    if (0 < revision && revision < reloadedRevision) throw new RejoinedError('the cluster has rejoined its source');
   }
 
   /** Throws DivergenceError if the source has left what the log has copied. Resolves to whether it could be compared. */

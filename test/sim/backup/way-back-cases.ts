@@ -60,7 +60,8 @@ export async function expectWayBack(scene: RejoinScene): Promise<void> {
   const { other, world } = scene;
   const repository = new Repository(new MemoryStore(), { random: world.randomOf('backup') });
   const { services } = other.cluster.node(other.cluster.names[0] ?? '') ?? expect.unreachable();
-  new MemberBackup(services, { repository }, () => true).start();
+  const backup = new MemberBackup(services, { repository }, () => true);
+  backup.start();
   await world.advance(6_000);
   const before = await scene.keysOf(other);
   const rejoin = (afterSave?: () => void) =>
@@ -79,7 +80,7 @@ export async function expectWayBack(scene: RejoinScene): Promise<void> {
   for (const [key, version] of Object.entries(listed)) expect([key, version]).not.toEqual([key, now[key]]);
   const { signal } = new AbortController();
   const catalogs = await scene.wait(repository.catalogs(signal));
-  expect(catalogs).toHaveLength(2);
+  expect([catalogs.length, backup.stats.divergences]).toEqual([2, 0]);
   for (const catalog of catalogs) {
     expect([catalog.gaps, await scene.wait(verifyHistory(repository, catalog, () => {}, signal))]).toEqual([[], []]);
   }
