@@ -94,7 +94,7 @@ it('refuses a cluster with data, another source, and promotion during the first 
   expect(await errorOf(used, CommandKind.standbyBegin, encodeSource(1n))).toMatch(/data of its own/);
   await loading.run(CommandKind.standbyBegin, encodeSource(1n));
   expect(await errorOf(loading, CommandKind.standbyBegin, encodeSource(2n))).toMatch(
-    /a standby of cluster 1, but --standby-of leads to cluster 2/,
+    /a standby of cluster 1, but its source's URLs lead to cluster 2/,
   );
   expect(await errorOf(loading, CommandKind.standbyPromote, encodeStep(0, 0))).toMatch(/first load/);
 });

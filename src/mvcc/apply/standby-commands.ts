@@ -159,7 +159,7 @@ function begin({ memory, sequenced }: StandbyState, payload: Uint8Array): void {
   if (!standby.isReadOnly || source === 0n) return;
   if (![0n, source].includes(standby.source))
     throw errors.standbyDiverged(
-      `this cluster is a standby of cluster ${standby.source.toString(16)}, but --standby-of leads to cluster ${source.toString(16)}`,
+      `this cluster is a standby of cluster ${standby.source.toString(16)}, but its source's URLs lead to cluster ${source.toString(16)}`,
     );
   if (!replaces && ![0n, incarnation].includes(standby.incarnation))
     throw errors.standbyDiverged('the source has been restored or recovered');
