@@ -21,6 +21,7 @@ export interface ChangeBatch {
   sourceRevision: number;
   missing: MissingPartition[];
   usersAhead: UserTable | undefined;
+  epoch: number;
 }
 
 /** ChangeBatch as input to the encoder: omitted fields have their zero value. */
@@ -40,13 +41,14 @@ export interface ChangeBatchInit {
   sourceRevision?: number | undefined;
   missing?: readonly MissingPartitionInit[] | undefined;
   usersAhead?: UserTableInit | undefined;
+  epoch?: number | undefined;
 }
 
 export const ChangeBatch: Codec<ChangeBatch, ChangeBatchInit> = {
   name: 'hexkeep.changes.v1.ChangeBatch',
-  fields: { after: 'number', revision: 'number', timeMs: 'number', events: [() => SnapshotChange], leases: [() => SnapshotLease], endedLeases: ['bigint'], hasAllLeases: 'bool', users: () => UserTable, limits: () => LimitTable, routing: () => SnapshotRouting, abandoned: [() => AbandonedRange], compactRevision: 'number', sourceRevision: 'number', missing: [() => MissingPartition], usersAhead: () => UserTable },
+  fields: { after: 'number', revision: 'number', timeMs: 'number', events: [() => SnapshotChange], leases: [() => SnapshotLease], endedLeases: ['bigint'], hasAllLeases: 'bool', users: () => UserTable, limits: () => LimitTable, routing: () => SnapshotRouting, abandoned: [() => AbandonedRange], compactRevision: 'number', sourceRevision: 'number', missing: [() => MissingPartition], usersAhead: () => UserTable, epoch: 'number' },
   empty(): ChangeBatch {
-    return { after: 0, revision: 0, timeMs: 0, events: [], leases: [], endedLeases: [], hasAllLeases: false, users: undefined, limits: undefined, routing: undefined, abandoned: [], compactRevision: 0, sourceRevision: 0, missing: [], usersAhead: undefined };
+    return { after: 0, revision: 0, timeMs: 0, events: [], leases: [], endedLeases: [], hasAllLeases: false, users: undefined, limits: undefined, routing: undefined, abandoned: [], compactRevision: 0, sourceRevision: 0, missing: [], usersAhead: undefined, epoch: 0 };
   },
   encodeTo(m: ChangeBatchInit, w: Writer): Writer {
     if (m.after !== undefined && m.after !== 0) writeNumber(w.uint32(8), m.after);
@@ -68,6 +70,7 @@ export const ChangeBatch: Codec<ChangeBatch, ChangeBatchInit> = {
     if (m.sourceRevision !== undefined && m.sourceRevision !== 0) writeNumber(w.uint32(96), m.sourceRevision);
     if (m.missing !== undefined) for (const v of m.missing) MissingPartition.encodeTo(v, w.uint32(170).fork()).ldelim();
     if (m.usersAhead !== undefined) UserTable.encodeTo(m.usersAhead, w.uint32(178).fork()).ldelim();
+    if (m.epoch !== undefined && m.epoch !== 0) writeNumber(w.uint32(184), m.epoch);
     return w;
   },
   encode(m: ChangeBatchInit): Uint8Array {
@@ -132,8 +135,11 @@ export const ChangeBatch: Codec<ChangeBatch, ChangeBatchInit> = {
         case 178:
           m.usersAhead = UserTable.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 184:
+          m.epoch = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,20,11,12,21,22]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,20,11,12,21,22,23]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.changes.v1.ChangeBatch');

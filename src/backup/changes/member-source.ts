@@ -28,7 +28,7 @@ type Services = Pick<
   'clusterId' | 'memberId' | 'router' | 'revisions' | 'runtime' | 'checkedClock' | 'config' | 'watch'
 >;
 
-type Tables = Pick<ChangeBatch, 'users' | 'usersAhead' | 'limits' | 'routing'>;
+type Tables = Pick<ChangeBatch, 'users' | 'usersAhead' | 'limits' | 'routing' | 'epoch'>;
 
 /** The pause between rounds. It bounds their cost however many writes there are. */
 const ROUND_PAUSE_MS = 100;
@@ -249,7 +249,7 @@ class Follower {
   async #readRound(): Promise<Round> {
     const { router, checkedClock } = this.#services;
     await router.system.readIndex();
-    const { users, limits: named } = router.system.store;
+    const { users, limits: named, standby } = router.system.store;
     const routing = routingOf(router.system.store, router.groups.length);
     const versions = { users: users.revision, limits: named.revision, rules: JSON.stringify(routing) };
     const sent = this.#sent;
@@ -257,6 +257,7 @@ class Follower {
       users: versions.users === sent.users ? undefined : usersForSnapshot(users),
       limits: versions.limits === sent.limits ? undefined : { revision: named.revision, limits: [...named.limits] },
       routing: versions.rules === sent.rules ? undefined : routing,
+      epoch: standby.failover.epoch,
     };
     const { revision } = await newest(this.#services, this.#missing);
     this.#checkNotReloaded();

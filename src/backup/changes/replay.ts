@@ -137,6 +137,8 @@ function headAfter(head: SnapshotHead, batch: ChangeBatch): SnapshotHead {
     users: users !== undefined && users.revision >= (head.users?.revision ?? 2) ? users : head.users,
     limits: limits !== undefined && limits.revision > (head.limits?.revision ?? 0) ? limits : head.limits,
     routing: routing === undefined ? head.routing : unlessEmpty(routing),
+    // X6: the base may be hours older than the last promotion.
+    epoch: Math.max(head.epoch, batch.epoch),
   };
 }
 

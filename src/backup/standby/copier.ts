@@ -126,7 +126,7 @@ export class Copier {
     }
     if (whole.events.length > 0 && standby.phase === StandbyPhase.following) await this.#enforceUsers();
     const rest = await this.layout.advance(whole, source, signal);
-    const batch = { ...rest, users: undefined, usersAhead: undefined, limits: undefined, routing: undefined };
+    const batch = { ...rest, users: undefined, usersAhead: undefined, limits: undefined, routing: undefined, epoch: 0 };
     const { after, revision, hasAllLeases, leases, endedLeases, compactRevision } = batch;
     await this.#log.exclusively(async () => {
       if (revision > after || hasAllLeases || leases.length + endedLeases.length > 0 || compactRevision > 0)

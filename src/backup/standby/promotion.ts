@@ -28,6 +28,8 @@ export const RECORDS_NOT_COPIED =
   "The source's idempotency records were not copied, which needs release 0.4.0 there and a finished upgrade here. A write from before the promotion is applied again if it is repeated.";
 
 export const NOT_A_STANDBY = "this cluster is not a standby: give the standby's addresses in --endpoints";
+export const DETACHED_COPY =
+  'this cluster is a detached copy, and its former source may still serve. To make it a standby again, run "kvctl standby rejoin --source=URLS" here';
 const IS_DETACHED = 'This cluster is now an independent copy, and no longer a standby of its source.';
 
 export interface Promoting {

@@ -23,7 +23,8 @@ import { comesFrom, isPrimary, type Role, roleOf, supersededState } from './epoc
 import type { Failover } from './failover.js';
 import type { Follower } from './follower.js';
 import { bytesOf, copyOf, isSame, ownKeysAt, readKeyPage, tombstoneOf } from './key-pages.js';
-import { isSameCluster, leadsTo, othersIn } from './pairs.js';
+import { isDetached, isSameCluster, leadsTo, othersIn } from './pairs.js';
+import { DETACHED_COPY } from './promotion.js';
 import { Reload, type ReloadSource } from './reload.js';
 
 interface Leader {
@@ -95,6 +96,7 @@ export class Rejoin {
     const { failover, counterparts, follower } = this.#leader;
     if (isPrimary(failover.role)) await counterparts.askAgain();
     if (sourceUrls.length > 0) await this.#bind(sourceUrls, force);
+    if (isDetached(failover.state)) throw refusal(DETACHED_COPY);
     if (isPrimary(failover.role))
       throw refusal(
         `this cluster serves in epoch ${failover.state.epoch}, and knows of no later promotion. Check --endpoints. To stop this cluster and replace its data, name the other one with --source`,

@@ -17,8 +17,10 @@ import { Copier, type StandbyServices } from './copier.js';
 import { type CounterpartAccess, Counterparts, IS_COPY } from './counterparts.js';
 import { Failover } from './failover.js';
 import { Follower } from './follower.js';
+import { isDetached } from './pairs.js';
 import {
   checkPromotion,
+  DETACHED_COPY,
   detachServing,
   NOT_A_STANDBY,
   promoteByForce,
@@ -35,7 +37,7 @@ type State = (typeof STATES)[number] | 'paused' | 'superseded';
 const DIVERGED =
   'The source was rolled back or restored: this standby has changes that the source lost, and lacks those that the source has made since';
 const SUPERSEDED =
-  'the other cluster was promoted in place of this one, which may have writes that the other lacks: run "kvctl standby rejoin" here';
+  'the other cluster was promoted in place of this one, or a rejoin is unfinished. This cluster may have writes that the other lacks: run "kvctl standby rejoin" here';
 const SOURCE_SUPERSEDED =
   'another cluster was promoted in place of the source, and its writes do not arrive here: run "kvctl standby rejoin" at the source, and then here';
 const FENCED =
@@ -162,7 +164,7 @@ export class StandbyLeader {
       revision,
       epoch: standby.failover.epoch,
     };
-    if (this.health === undefined) return always;
+    if (this.health === undefined) return { ...always, warning: isDetached(standby.failover) ? DETACHED_COPY : '' };
     const { lag, problem, obstacle, conflict } = this.health;
     if (conflict !== '') return { ...always, conflict };
     const source = { sourceUrls: this.counterparts.sourceUrls, sourceRevision: this.follower.sourceRevision };
@@ -190,6 +192,9 @@ export class StandbyLeader {
     const store = this.#store;
     if (request.detach && this.counterparts.conflict !== '') return detachServing(this);
     if (this.#state === 'promoted') {
+      // Success would say that the source has stopped, and that this cluster has all its writes.
+      if (!request.force && isDetached(this.failover.state))
+        throw errors.standbyRejected(`not promoted: ${DETACHED_COPY}`);
       await follower.copier.roles.align();
       const repeated = { alreadyPromoted: true, revision: store.revision };
       return request.force ? verified(this, repeated) : repeated;

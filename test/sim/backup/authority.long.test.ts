@@ -4,9 +4,10 @@ import { describe, expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { sourceAt } from '../../../jepsen-lite/sim/node-deps.js';
 import { restoreInPlace } from '../../../jepsen-lite/sim/restore-in-place.js';
-import { type OpenSaved, saveSnapshot } from '../../../jepsen-lite/sim/saved-data.js';
+import { type OpenSaved, saveSnapshot, startBackup } from '../../../jepsen-lite/sim/saved-data.js';
 import { AuthService } from '../../../proto/gen/auth.js';
 import { DiagnosticsService } from '../../../proto/gen/diagnostics.js';
+import { StandbyService } from '../../../proto/gen/standby.js';
 import { errors } from '../../../src/errors.js';
 import { startNode } from '../../../src/node/node.js';
 import { FORCE, operatorOf, promote, statusOf, type TwoSites, withStandby } from './two-sites.js';
@@ -192,6 +193,29 @@ describe.each([0, 1, 2])('after %i switchovers', (switchovers) => {
     }),
   );
 });
+
+it('keeps the epoch in a restore from a backup whose full snapshot is older than the promotion', () =>
+  withStandby(async (scene, first, second) => {
+    const finishBackup = startBackup(second);
+    await scene.sleep(5_000);
+    scene.powerOff(first);
+    await promote(second, { force: true });
+    await serves(second);
+    await restore(scene, second, await finishBackup());
+    expect((await statusOf(second)).epoch).toBe(1);
+    await scene.powerOn(first);
+    await expect(serves(first)).rejects.toSatisfy(errors.switchedOver.is);
+  }));
+
+it('says that a cluster is a detached copy, and does not report a switchover to it', () =>
+  withStandby(async (_, __, second) => {
+    await promote(second, { force: true, detach: true });
+    expect((await statusOf(second)).warning).toContain('detached copy');
+    for (const request of [{ switchover: true }, { fenceSource: true }, {}])
+      await expect(promote(second, request)).rejects.toThrow('detached copy');
+    await expect(operatorOf(second).call(StandbyService.rejoin, {}, 'read')).rejects.toThrow('detached copy');
+    expect(await promote(second, { force: true, detach: true })).toMatchObject({ alreadyPromoted: true });
+  }));
 
 it('takes the epoch of the standby after a restore from before the last promotion', () =>
   withStandby(async (scene, first, second) => {
