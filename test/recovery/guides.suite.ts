@@ -251,6 +251,7 @@ it('sets up a standby, switches over and back, promotes it by force, and brings 
   await shell.run('kvctl standby promote --force --detach');
   await shell.run('kvctl put config/limit 0');
   await shell.run('kvctl standby rejoin', 1);
+  expect(await shell.run('kvctl standby rejoin --snapshot-dir=missing 2>&1', 1)).toContain('could not save');
   await shell.run('kvctl standby rejoin --source=http://127.0.0.1:2379 --endpoints=127.0.0.1:3379', 1);
   await shell.run('kvctl standby rejoin --source=http://127.0.0.1:3379 --snapshot-dir=missing', 1);
   expect(await shell.run(GET)).toBe('0');

@@ -68,8 +68,8 @@ export const standbyRejoin: Run = async (context, [given = '']) => {
   const onLoading = (): void =>
     writeError('Comparing the keys with the source; this continues if kvctl is interrupted\n');
   try {
-    // The first step may stop a cluster that serves, so a wrong path must fail before it.
-    if (source.length > 0)
+    // The first step may stop a cluster that serves or copies, so a wrong path must fail before it.
+    if (source.length > 0 || file !== '' || flags.snapshotDir !== '')
       for (const path of [folder, ...(file === '' ? [] : [dirname(file)])]) await access(`${path}/`, constants.W_OK);
     const options = { source, force, saveSnapshot, save, onLoading, onProblem: warn, signal };
     const { wasFollowing, revision } = await rejoin(connection, options);
