@@ -73,12 +73,16 @@ export class Reload {
     const readAtRevision: ReadKeys = (request) => readKeys({ ...request, revision: this.#revision });
     this.#revision = (await changes.status(this.#signal)).revision;
     if (this.#revision < this.#ownRevision) await this.#source.skipRevisions();
+    // F9: a recovered partition may have lost a lease whose stubs remain. Its keys are written again to renew those
+    // stubs, or else the next promotion would delete the keys.
+    const rewritesLeased = router.system.store.placement.recovery !== undefined;
     // Users and leases come before the keys, as in a first load.
     await this.#advance();
     for (let advancedMs = clock.monotonicMs(); this.#cursor !== undefined; ) {
       const { pairs, next } = await readKeyPage(ownKeysAt(router, this.#ownRevision), readAtRevision, this.#cursor);
       for (const { key, own, source = tombstoneOf(key, 0) } of pairs)
-        if (own === undefined || !isSame(own, source)) this.#add(source, own?.modRevision);
+        if (own === undefined || !isSame(own, source) || (rewritesLeased && own.lease !== 0n))
+          this.#add(source, own?.modRevision);
       this.#cursor = next;
       await this.#writeIfFull();
       if (clock.monotonicMs() - advancedMs < limits.reloadAdvanceMs) continue;

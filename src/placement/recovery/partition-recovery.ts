@@ -54,7 +54,7 @@ const NO_SYSTEM_QUORUM =
   'the system group has no quorum, so no partition can be recovered online: use "kvctl snapshot save --data-dir" on the stopped members, or start one with --force-new-cluster';
 
 const STANDBY =
-  'a standby cannot be recovered online: start a new one, or, if its source is lost too, use "kvctl snapshot save --data-dir" on the stopped members';
+  'a standby cannot be recovered online: run "kvctl standby promote --force --detach --bump-revision=0" here, recover, and then run "kvctl standby rejoin --source=URLS". If its source is lost too, use "kvctl snapshot save --data-dir" on the stopped members';
 
 const JOB = 'partition-recovery';
 

@@ -4,7 +4,9 @@ import { describe, expect, it } from 'vitest';
 import { SimDisk } from '../../../jepsen-lite/runtime/sim-disk.js';
 import { Scene } from '../../../jepsen-lite/search/library/scene.js';
 import { loseAndRecover } from '../../../jepsen-lite/search/recoveries/partition-recovery.js';
+import { PartitionsService, RecoveryPhase } from '../../../proto/gen/hexkeep.js';
 import { AlarmAction, AlarmType, MaintenanceService } from '../../../proto/gen/rpc.js';
+import { StandbyService } from '../../../proto/gen/standby.js';
 import { switchoverMarkOf, WHOLE_CLUSTER } from '../../../src/mvcc/apply/corrupt-alarm.js';
 import { RejoinScene, urlsOf } from './rejoin-scene.js';
 import { ACCIDENTS, expectWayBack, recoverFrom, startedPair } from './way-back-cases.js';
@@ -46,6 +48,31 @@ it('after the source has lost a partition, whose last copy the snapshot then has
   await expect(scene.wait(scene.rejoin())).rejects.toThrow('--source');
   await expectWayBack(scene);
   expect(scene.snapshots[0]).toEqual(before);
+});
+
+it.for(['superseded', 'following'])('after a cluster that is %s has lost a partition', async (state) => {
+  const scene = new RejoinScene(1, 3, { partitions: 3, replicationFactor: 1 });
+  await scene.start();
+  if (state === 'following') await scene.promote({ switchover: true });
+  const { cluster, client } = state === 'following' ? scene.other : scene.serving;
+  await scene.world.until('the partitions are placed', 60_000, () => cluster.isPlaced);
+  const [voter] = cluster.confOf(2)?.voters ?? [];
+  const lost = cluster.names.find((name) => cluster.node(name)?.services.memberId === voter) ?? expect.unreachable();
+  cluster.retire(lost);
+  cluster.forget(lost);
+  if (state === 'superseded') await scene.promote({ force: true, bumpRevision: 1e9, markCompacted: true });
+  await scene.wait(scene.write(5));
+  await scene.world.advance(10_000);
+  expect((await scene.status()).state).toBe(state);
+
+  const recover = (confirm = '') =>
+    scene.wait(client.call(PartitionsService.recover, { lost: [lost], confirm }, 'write'));
+  await expect(recover()).rejects.toThrow('promote --force --detach --bump-revision=0');
+  await scene.wait(client.call(StandbyService.promote, { force: true, detach: true }, 'read'));
+  const { plan } = await recover();
+  while ((await recover(plan)).phase !== RecoveryPhase.RECOVERED) await scene.world.advance(500);
+  await scene.wait(scene.rejoin(scene.other, undefined, { source: urlsOf(scene.serving) }));
+  await scene.expectEqualAfterSwitchover();
 });
 
 it('after a switchover below cluster version 9 has marked the source', async () => {
