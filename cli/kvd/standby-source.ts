@@ -58,7 +58,7 @@ async function connectionOptions(settings: Settings, urls: readonly string[]): P
   const tlsFlag = TLS_FLAGS.find((name) => settings.get(name));
   const endpoints = tlsFlag === undefined ? urls : urls.filter(isSecure);
   if (endpoints.length < urls.length && endpoints.length === 0)
-    throw new ConfigError(`--${tlsFlag} requires https:// URLs, but the other cluster advertises ${urls.join()}`);
+    throw new ConfigError(`--${tlsFlag} requires https:// URLs, but the other cluster has only ${urls.join()}`);
   const read = async (name: string): Promise<UserFile | undefined> => {
     const path = settings.get(name) ?? '';
     return path === '' ? undefined : readUserFileAsync(`--${name}`, path);

@@ -5,6 +5,11 @@ it.each([
   ['', '', undefined],
   ['a', 'a', 'the standby is not copying its source: a'],
   ['', 'b', 'the standby cannot take over: b'],
+  [
+    'invalid user ID or password',
+    '',
+    "the standby is not copying its source: invalid user ID or password: check kvd's --standby-user and --standby-password-file",
+  ],
   ['a', 'b', 'the standby is not copying its source: a; the standby cannot take over: b'],
 ])('reports the problem "%s" and the obstacle "%s"', (problem, obstacle, expected) => {
   expect(troubleOf({ problem, obstacle })).toBe(expected);

@@ -45,8 +45,12 @@ export const status: Run = async (context) => {
 
 /** Why the standby is unhealthy, if it is. */
 export function troubleOf({ problem, obstacle }: Pick<StandbyStatus, 'problem' | 'obstacle'>): string | undefined {
+  // The same words from a rejoin may be about the login of kvctl, so `withFlagNames` does not add this.
+  const advice = problem.endsWith('invalid user ID or password')
+    ? ": check kvd's --standby-user and --standby-password-file"
+    : '';
   const troubles = [
-    ...(problem === '' ? [] : [`the standby is not copying its source: ${withFlagNames(problem)}`]),
+    ...(problem === '' ? [] : [`the standby is not copying its source: ${withFlagNames(problem)}${advice}`]),
     ...(obstacle === '' || obstacle === problem ? [] : [`the standby cannot take over: ${withFlagNames(obstacle)}`]),
   ];
   return troubles.join('; ') || undefined;

@@ -244,7 +244,7 @@ export class Rejoin {
     try {
       return await within(work(stop.signal), limits.rejoinStepTimeoutMs, this.#services.runtime.timers);
     } catch (error) {
-      throw refusal(`the comparison with the source failed (${messageOf(error)})`);
+      throw refusal(`a request to the source failed (${messageOf(error)})`);
     } finally {
       stop.abort();
     }
