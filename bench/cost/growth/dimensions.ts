@@ -25,6 +25,8 @@ export interface Dimension {
   readonly requests?: readonly string[];
   /** Why a request's cost rises with this dimension. Such a rise is reported, but does not fail the check. */
   readonly knownCauses?: Readonly<Record<string, string>>;
+  /** Why a request begins to read from disk at some size. */
+  readonly cacheMisses?: Readonly<Record<string, string>>;
 }
 
 const WIDTH = 100;
@@ -79,6 +81,8 @@ const because = (cause: string, ...requests: string[]): Record<string, string> =
   Object.fromEntries(requests.map((request) => [request, cause]));
 
 const BEYOND_KEY_LOG = { 'old-page': 'A revision that the key log does not reach needs a scan of the range.' };
+/** These dimensions write no key, but the other requests do. Measured alone, the page costs the same at each size. */
+const AGED = { 'old-page': 'The writes of the other requests push the revision beyond the key log.' };
 const SKIPPED = {
   'old-watch': 'A watch steps over the changes of other keys in each span of history that may have its own.',
 };
@@ -103,7 +107,7 @@ export const DIMENSIONS: Readonly<Record<string, Dimension>> = {
     sizes: [50, 500, 5_000],
     grow: (scene, numbers) =>
       each(scene, numbers, () => scene.write(Array.from({ length: SAMPLE_KEYS }, (_, i) => put(scene.sample(i))))),
-    knownCauses: SKIPPED,
+    knownCauses: { ...BEYOND_KEY_LOG, ...SKIPPED },
   },
   'deleted-keys': {
     sizes: [100, 1_000, 10_000],
@@ -112,8 +116,13 @@ export const DIMENSIONS: Readonly<Record<string, Dimension>> = {
       await scene.write(numbers.map((n) => ({ requestDeleteRange: { key: between(scene, n) } })));
     },
     knownCauses: { ...BEYOND_KEY_LOG, ...SKIPPED },
+    cacheMisses: { 'old-page': 'That scan reads the history from disk.' },
   },
-  leases: { sizes: [50, 500, 5_000], grow: (scene, numbers) => each(scene, numbers, () => scene.grant()) },
+  leases: {
+    sizes: [50, 500, 5_000],
+    grow: (scene, numbers) => each(scene, numbers, () => scene.grant()),
+    knownCauses: AGED,
+  },
   /** The keys of one lease, all of which its user must be permitted to write. */
   'lease-keys': {
     sizes: [30, 300, 3_000],
@@ -130,6 +139,7 @@ export const DIMENSIONS: Readonly<Record<string, Dimension>> = {
       await each(scene, numbers.slice(half), (n) => new CountingWatch(scene.user, otherRange(n)).created());
     },
     knownCauses: {
+      ...AGED,
       progress: 'The response vouches for every watch of its stream.',
       'user-change': 'Every open stream is authorized again.',
     },
@@ -148,6 +158,7 @@ export const DIMENSIONS: Readonly<Record<string, Dimension>> = {
     grow: ({ contention }, numbers) => contention.joinMutex(numbers.length),
     requests: ['mutex'],
     knownCauses: { mutex: NO_QUEUE_INDEX },
+    cacheMisses: { mutex: 'The longest queue does not fit into the lowered cache.' },
   },
   operations: {
     sizes: OPERATIONS,
@@ -171,6 +182,9 @@ export const DIMENSIONS: Readonly<Record<string, Dimension>> = {
       await growOperations(scene, numbers);
     },
     requests: ['prefix-txn'],
+    cacheMisses: {
+      'prefix-txn': 'Once LevelDB has written its buffer to tables, each sweep reads a block of each table.',
+    },
   },
   /** Each has a role with one permission. */
   users: {
@@ -187,6 +201,7 @@ export const DIMENSIONS: Readonly<Record<string, Dimension>> = {
         });
         await root.unary(AuthService.userGrantRole, { user: name, role: name });
       }),
+    knownCauses: AGED,
   },
   partitions: {
     sizes: [3, 30],

@@ -45,3 +45,13 @@ it.each([
 ])('a known cause %s', (_, costs, knownCause) => {
   expect(findingOf(seriesOf(costs, [1, 1, 1], 'It scans.'))).toMatchObject({ knownCause });
 });
+
+it.each([
+  ['explains the bytes that are read', [10, 10], 'It reads.'],
+  ['does not explain more work', [10, 50], undefined],
+])('a cache miss %s', (_, costs, knownCause) => {
+  const series = seriesOf(costs, [1, 1]);
+  const points = series.points.map((one, i) => ({ ...one, counts: { ...one.counts, io: count(i * 10_000_000) } }));
+  expect(findingOf({ ...series, points })?.knownCause).toBeUndefined();
+  expect(findingOf({ ...series, points, cacheMiss: 'It reads.' })).toMatchObject({ knownCause });
+});

@@ -12,6 +12,9 @@ const GROWTH_FACTOR_MAX = 1.5;
 /** A read takes whole blocks from the disk, so a few more cache misses multiply a small count. */
 const RISE_MIN: Readonly<Record<Metric, number>> = { ...NOISE, buffers: 512 * 1024, io: 128 * 1024 };
 
+/** Bytes from the disk, and their buffers, rise from almost nothing when a cache overflows. These counts do not. */
+const WORK: readonly Metric[] = ['blocks', 'heap'];
+
 export interface Point {
   readonly size: number;
   readonly counts: Counts;
@@ -25,6 +28,8 @@ export interface Series {
   readonly request: string;
   readonly points: readonly Point[];
   readonly knownCause: string | undefined;
+  /** Why the request begins to read from disk at some size. */
+  readonly cacheMiss?: string | undefined;
 }
 
 export interface Finding {
@@ -45,11 +50,15 @@ function outgrows(metric: Metric, from: Point, to: Point, growth: number): boole
 
 const messageGrowth = (from: Point, to: Point): number => to.messageBytes / Math.max(1, from.messageBytes);
 
-function lastRise(series: Series, growthOf: (from: Point, to: Point) => number): Finding | undefined {
+function lastRise(
+  series: Series,
+  metrics: readonly Metric[],
+  growthOf: (from: Point, to: Point) => number,
+): Finding | undefined {
   const { points } = series;
   for (let i = points.length - 1; i > 0; i--) {
     const [from, to] = [points[i - 1] as Point, points[i] as Point];
-    const metric = METRICS.find((one) => outgrows(one, from, to, growthOf(from, to)));
+    const metric = metrics.find((one) => outgrows(one, from, to, growthOf(from, to)));
     if (metric === undefined) continue;
     const dearer = dearerFunctions(from.counts[metric], to.counts[metric], REPETITIONS);
     return { series, kind: i === points.length - 1 ? 'growth' : 'jump', metric, dearer, knownCause: undefined };
@@ -59,13 +68,14 @@ function lastRise(series: Series, growthOf: (from: Point, to: Point) => number):
 
 /**
  * Returns the last rise that the messages do not explain, if there is one. A known cause explains only work in proportion to
- * the dimension, so that it cannot hide a jump.
+ * the dimension, so that it cannot hide a jump. A cache miss explains only the bytes that are read.
  */
 export function findingOf(series: Series): Finding | undefined {
-  const rise = lastRise(series, messageGrowth);
-  const { knownCause } = series;
-  if (rise === undefined || knownCause === undefined) return rise;
-  return (
-    lastRise(series, (from, to) => Math.max(messageGrowth(from, to), to.size / from.size)) ?? { ...rise, knownCause }
-  );
+  const { knownCause, cacheMiss } = series;
+  const rise = lastRise(series, METRICS, messageGrowth);
+  const explainedGrowth = (from: Point, to: Point): number =>
+    Math.max(messageGrowth(from, to), knownCause === undefined ? 0 : to.size / from.size);
+  const unexplained = lastRise(series, cacheMiss === undefined ? METRICS : WORK, explainedGrowth);
+  const causes = [knownCause, cacheMiss].filter((cause) => cause !== undefined);
+  return unexplained ?? (rise && { ...rise, knownCause: causes.join(' ') });
 }

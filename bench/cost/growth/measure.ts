@@ -95,5 +95,6 @@ export async function measureDimension(
     request,
     points,
     knownCause: dimension.knownCauses?.[request],
+    cacheMiss: dimension.cacheMisses?.[request],
   }));
 }
