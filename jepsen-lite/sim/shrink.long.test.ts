@@ -46,7 +46,8 @@ describe('shrinking a plan', () => {
     const options = { workloads: ['lock-unfenced'], safetyMs: 6_000, nodes: 3, partitions: 1 };
     const faults = ['freezeClient', 'clockJump', 'compact', 'moveLeader'] as const;
     let shrunk: Awaited<ReturnType<typeof shrink>>;
-    for (let seed = 1; seed < 200 && shrunk === undefined; seed++) {
+    // About one of 50 such plans fails, and any change of timing decides anew which. Seed 200 was the first when last tried.
+    for (let seed = 200; seed < 2_000 && shrunk === undefined; seed++) {
       const plan = makePlan(seed, { ...options, faults });
       if (plan.faults.some((f) => f.kind === 'freezeClient') && plan.faults.length > 4)
         shrunk = await shrink(plan, 150);
