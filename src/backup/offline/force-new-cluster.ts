@@ -4,6 +4,8 @@
 
 import type { AbandonedRange } from '../../../proto/gen/snapshot.js';
 import { FIRST_PARTITION, SYSTEM_GROUP } from '../../../proto/slots.js';
+import { SECRET_BYTES } from '../../auth/auth.js';
+import { randomBytes } from '../../auth/passwords.js';
 import type { NodeConfig } from '../../config.js';
 import { formatOf, type Identity, writeIdentity } from '../../data-directory/member-identity.js';
 import { ConfigError, invariant } from '../../errors.js';
@@ -215,7 +217,9 @@ class Forcing {
       const openGroup = async (group: number): Promise<GroupState> => this.#staged.get(group) as GroupState;
       const loader = new SnapshotLoader(options, { openGroup });
       await loader.load(blocks);
-      await loader.finish({ users: head.users });
+      // The head has no secret for tokens. The first login would log one, but a standby refuses that entry.
+      const secret = head.users?.enabled ? randomBytes(this.#runtime.random, SECRET_BYTES) : Buffer.of();
+      await loader.finish({ users: head.users && { ...head.users, secret } });
       invariant(loader.groups.includes(SYSTEM_GROUP), 'a rebuilt cluster has no system group');
     });
     await this.#keepStandby(data);

@@ -170,6 +170,23 @@ describe('--force-new-cluster', () => {
     expect(report.find(({ group }) => group === 1)?.mayBeLost).toContain('has not completed its first load');
   });
 
+  it('lets users log in to a standby whose partitions it has rebuilt', async () => {
+    const scene = await new Scene(3, { partitions: 2 }, 1).fill();
+    const { cluster, client } = scene;
+    const router = () => cluster.node('n1')!.services.router;
+    await scene.wait(client.users.add('root', 'secret'));
+    await scene.wait(client.users.grantRole('root', 'root'));
+    await scene.wait(client.users.enable());
+    const role = StandbyRole.encode({ number: 1, since: 1, phase: StandbyPhase.following, sourceClusterId: 9n });
+    await scene.wait(router().groups[0]!.propose(CommandKind.standbyRole, role));
+    await cluster.world.advance(500);
+    scene.crashAll();
+    await scene.start('n1', true);
+    expect(router().system.store.standby.isReadOnly).toBe(true);
+    const root = cluster.client('root', { credentials: { username: 'root', password: 'secret' } });
+    expect((await scene.wait(root.kv.prefix('k', { serializable: true }))).kvs).toHaveLength(KEYS.length);
+  });
+
   it('remembers the promotion of a former standby when it rebuilds the partitions', async () => {
     const scene = new Scene(3, { partitions: 0, grows: true });
     const { cluster } = scene;
