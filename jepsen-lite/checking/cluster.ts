@@ -21,6 +21,8 @@ export interface CheckedCluster {
 interface Replica {
   readonly name: string;
   readonly store: MvccStore;
+  /** A forced cluster and its former members have separate logs, which may reach the same index and term. */
+  readonly incarnation: bigint;
 }
 
 export class ClusterChecks {
@@ -57,21 +59,26 @@ export class ClusterChecks {
       // The checks read private fields, which differ in an earlier release.
       if (!(services.router.system.store instanceof MvccStore)) continue;
       this.#cluster.machine(name).disk.readInstantly();
+      const { incarnation } = services.router.system.store.memberTable;
       for (const { id, isHere, store } of new Set([services.router.system, ...services.router.groups]))
-        if (isHere && store.appliedIndex > 0) getOrAdd(groups, `group ${id}`, () => []).push({ name, store });
+        if (isHere && store.appliedIndex > 0)
+          getOrAdd(groups, `group ${id}`, () => []).push({ name, store, incarnation });
     }
     let comparisons = 0;
     for (const [group, replicas] of groups) {
       if (this.#hasFailed || replicas.every(({ store }) => this.#checked.get(store) === progressOf(store))) continue;
-      const reports = new Map<string, StoreReport>();
-      for (const { name, store } of replicas) {
+      const reports = new Map<Replica, StoreReport>();
+      for (const replica of replicas) {
+        const { name, store, incarnation } = replica;
         this.#checked.set(store, progressOf(store));
         const report = await checkStore(store).catch((error: Error) => this.#fail(`${group} of ${name}`, [`${error}`]));
         if (report === undefined) continue;
         this.#fail(`${group} of ${name}`, report.problems);
-        for (const [peer, other] of reports)
-          this.#fail(`${group} of ${name} and ${peer}`, differences(report, other, this.hasRunEarlierRelease));
-        reports.set(name, report);
+        for (const [peer, other] of reports) {
+          if (peer.incarnation !== incarnation) continue;
+          this.#fail(`${group} of ${name} and ${peer.name}`, differences(report, other, this.hasRunEarlierRelease));
+        }
+        reports.set(replica, report);
         comparisons += report.comparisons;
       }
     }
