@@ -236,7 +236,14 @@ export const CASES: { readonly [N in Name]: Case<N> } = {
   'Changes.base': hasNewestValues('Changes.base', ({ data }) => data),
   'Changes.follow': async (t) => t.ask({ after: await fill(t) }, ({ data }) => ChangeBatch.decode(data).leases.length),
   'Changes.records': asks({}, ({ pages }) => pages.length),
-  'Time.revisionAt': agrees('Time.revisionAt', { timeMs: 2 ** 45 }, ({ revision }) => revision),
+  'Time.revisionAt': async (t) => {
+    await fill(t);
+    // The response is the newest sample, and the leader can record another between two requests.
+    const request = { timeMs: 2 ** 45 };
+    const before = await t.elsewhere('Time.revisionAt', request);
+    const { revision } = await t.ask(request, own);
+    expect([before.revision, (await t.elsewhere('Time.revisionAt', request)).revision]).toContain(revision);
+  },
   'Time.timeOf': async (t) => t.ask({ revision: await fill(t) }, ({ sample }) => sample !== undefined),
   'Time.lastDeletion': async (t) => {
     await fill(t);
