@@ -3,14 +3,14 @@
 #   group    faults, ecosystem, packaging or search. The search group gets new seeds with each commit.
 #   needs    Programs from Debian (scripts/test-programs.mjs). The files install the others with micromamba.
 #   guards   A change below one of these paths moves the file to the front in CI.
-#   minutes  The duration on two cores, with the installation. `npm run suite` prints it beside the actual one.
+#   minutes  The estimated duration on two idle cores. `npm run suite` prints it beside the actual one.
 #   parts    CI runs a share of the file's tests at a time. Each of its tests must work without the others.
 #   idle     The file judges by time, or uses the whole machine for an hour, so CI never runs it.
 #
 # A file's field replaces that of its folder.
 
 # `npm ci`, and every *.test.ts file with all seeds.
-testMinutes: 32
+testMinutes: 39
 
 folders:
   crashes:
@@ -31,14 +31,14 @@ folders:
     needs: [etcd]
     guards: [src/client]
     files:
-      counters: { minutes: 1 }
-      demo: { minutes: 2, guards: [examples/dispatch] }
+      counters: { minutes: 0.5 }
+      demo: { minutes: 1.5, guards: [examples/dispatch] }
       failover: { minutes: 5, guards: [src/backup/standby, src/client/regions, cli/changes] }
       operations: { minutes: 4, guards: [src/client, src/auth, src/lease] }
-      ownership: { minutes: 2 }
-      queue: { minutes: 1 }
+      ownership: { minutes: 1 }
+      queue: { minutes: 0.5 }
       regional-clusters: { minutes: 1, guards: [src/client/regions, cli/kvctl/agent] }
-      regions: { minutes: 2, guards: [src/placement] }
+      regions: { minutes: 1, guards: [src/placement] }
   go:
     group: ecosystem
     needs: [etcd, go, go-client, python-client]
@@ -61,9 +61,9 @@ folders:
     files:
       chart-lifecycle: { minutes: 8 }
       chart-manifests: { minutes: 2 }
-      restore: { minutes: 2, guards: [src/backup/restore.ts, src/backup/restoring] }
-      static-pod: { minutes: 3, guards: [Dockerfile, cli/kvd] }
-      store: { minutes: 5, guards: [src/kv, src/watch, src/lease] }
+      restore: { minutes: 1, guards: [src/backup/restore.ts, src/backup/restoring] }
+      static-pod: { minutes: 1, guards: [Dockerfile, cli/kvd] }
+      store: { minutes: 4, guards: [src/kv, src/watch, src/lease] }
   memory:
     group: faults
     guards: [src/server, src/net, src/mvcc]
@@ -77,8 +77,8 @@ folders:
     guards: [src/observability, deploy/prometheus]
     files:
       drills: { minutes: 6, idle: true }
-      prometheus: { minutes: 2 }
-      tracing-upgrade: { minutes: 1 }
+      prometheus: { minutes: 1 }
+      tracing-upgrade: { minutes: 0.5 }
   procedures:
     group: faults
     needs: [etcd, etcdctl, ip, nft, cc, openssl]
@@ -97,10 +97,10 @@ folders:
     guards: [src/kv, src/watch, src/lease, src/server]
     files:
       coredns: { minutes: 1 }
-      patroni: { minutes: 5, needs: [ip, patroni-libraries] }
+      patroni: { minutes: 4, needs: [ip, patroni-libraries] }
       seaweedfs: { minutes: 1 }
-      traefik: { minutes: 2 }
-      vault: { minutes: 2 }
+      traefik: { minutes: 1 }
+      vault: { minutes: 1.5 }
   recovery:
     group: faults
     needs: [etcd, etcdctl]
@@ -122,13 +122,13 @@ folders:
     needs: [ip, openssl]
     guards: [src/data-directory, src/features.ts, proto]
     files:
-      client-package: { minutes: 1, guards: [package.json, scripts/release] }
+      client-package: { minutes: 0.5, guards: [package.json, scripts/release] }
       deployed-members: { minutes: 1, guards: [deploy, docker-compose.yml] }
       first-release: { minutes: 2 }
       image: { minutes: 3, guards: [Dockerfile] }
-      last-release: { minutes: 2 }
+      last-release: { minutes: 4 }
       package: { minutes: 6, guards: [package.json, package-lock.json, scripts/release] }
-      runtimes: { minutes: 1, guards: [src/client/connection] }
+      runtimes: { minutes: 0.5, guards: [src/client/connection] }
       upgrade: { minutes: 1 }
   runner:
     group: packaging

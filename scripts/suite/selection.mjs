@@ -9,7 +9,7 @@ import { git, isTest, isUnder } from '../test-areas.mjs';
  * @typedef {{ number: number, changes: string[][] }} History `changes` has the files of each commit, the newest first.
  */
 
-/** The duration of .ci/run on an idle machine. */
+/** A file runs out of its turn only if .ci/run then takes no longer than this on an idle machine. */
 export const CI_MINUTES = 50;
 /** On a slower machine, no suite file may end after this minute. */
 export const LAST_MINUTE = 70;

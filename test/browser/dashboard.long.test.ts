@@ -84,7 +84,10 @@ afterAll(async () => {
 });
 
 describe('the views of the data', () => {
-  it('lists keys as folders without reading their contents', async () => {
+  it('lists keys as folders without reading their contents', async ({ onTestFinished }) => {
+    // A page of keys ends after two seconds, so on a busy machine it would have fewer entries.
+    await page.evaluate('performance.now = ((stopped) => () => stopped)(performance.now()); undefined');
+    onTestFinished(async () => void (await page.evaluate('delete performance.now')));
     tab.requests.length = 0;
     await tab.go('keys');
     expect(await tab.cells('Keys', 'bulk/')).toEqual(['bulk/', '1,200 keys']);
