@@ -61,7 +61,15 @@ export interface ClientEnvironment {
   defer(fn: () => void): void;
   /** Creates a channel to one server, which connects on first use. `onChange` is called when its state changes. */
   channel(address: string, settings: ChannelSettings, onChange: () => void): Channel;
+  /** See the function `skippable`. @internal */
+  readonly skippable?: ClientEnvironment;
 }
+
+/**
+ * The environment for waits that a test may skip with `advanceTime` of `hexkeep/embedded`: due times and the backoff of
+ * handlers. Its `nowMs` and `after` count skipped time, so timeouts and renewals must not use it.
+ */
+export const skippable = (environment: ClientEnvironment): ClientEnvironment => environment.skippable ?? environment;
 
 export interface CancellableCall {
   cancel(): void;
