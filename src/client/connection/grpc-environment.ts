@@ -21,7 +21,7 @@ import { secureRandom } from './random.js';
 import { closeWhenSilent } from './silence.js';
 import { PUSHBACK_TRAILER, statusError } from './status-error.js';
 
-export const grpcEnvironment: Required<ClientEnvironment> = {
+export const grpcEnvironment: ClientEnvironment & { wallMs(): number } = {
   nowMs: () => performance.now(),
   wallMs: () => Date.now(),
   random: secureRandom,
