@@ -1,14 +1,13 @@
 // A worker of an ownership group. It outlives its sessions: when one is lost, it opens another and joins again.
 
 import { ownershipErrors } from '../../../errors/ownership.js';
-import { clientErrors } from '../../../errors.js';
-import { check, checkOptions, session as sessionKind, text } from '../../arguments.js';
-import { reporterOf } from '../../callbacks.js';
+import { check, checkOptions, text } from '../../arguments.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { pause, whenAborted, withCancellation } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
-import { quoted, type Sync, SyncTracker } from '../../sync.js';
-import { backOff, type GroupAccess } from './context.js';
+import { quoted, type Sync } from '../../sync.js';
+import { Supervisor } from '../worker/supervisor.js';
+import type { GroupAccess } from './context.js';
 import type { Handling } from './holdings.js';
 import { DRAINED_POLL_MS, type MemberSettings, Membership } from './membership.js';
 import type { OwnedResource } from './owned.js';
@@ -19,22 +18,17 @@ export interface WorkerSettings extends Handling, Traits, Partial<Omit<MemberSet
   readonly onError: ((error: unknown) => void) | undefined;
 }
 
-/** A worker's keys are identified by its lease, so two workers must never share a session. */
-const usedSessions = new WeakSet<Session>();
-
 const LOAD_EVERY_MS_DEFAULT = 5_000;
 
 /** A member of a group. States: joined; rejoining (its session was lost); left. */
 export class OwnershipWorker<Prepared = unknown> {
   readonly #access: GroupAccess;
   readonly #settings: WorkerSettings & MemberSettings;
-  readonly #leaving = new AbortController();
-  readonly #report: (error: unknown) => void;
-  readonly #sync = new SyncTracker(() => `the ownership worker ${quoted(this.#settings.name)}`);
+  readonly #supervisor: Supervisor;
   #membership: Membership | undefined;
   #isDraining = false;
 
-  private constructor(access: GroupAccess, settings: WorkerSettings) {
+  private constructor(access: GroupAccess, settings: WorkerSettings, closed: AbortSignal) {
     this.#access = access;
     const {
       address = '',
@@ -45,7 +39,11 @@ export class OwnershipWorker<Prepared = unknown> {
     } = settings;
     const prepares = settings.prepare !== undefined;
     this.#settings = { ...settings, prepares, address, resourcesMax, restartDelayMs, joinDelayMs, loadEveryMs };
-    this.#report = reporterOf(this.#sync.resource, settings.onError);
+    const { environment } = access.connection;
+    const { name, onError } = settings;
+    const resource = `the ownership worker ${quoted(name)}`;
+    const openSession = () => settings.session();
+    this.#supervisor = new Supervisor({ resource, environment, closed, openSession, onError }, 'current');
   }
 
   /**
@@ -54,25 +52,19 @@ export class OwnershipWorker<Prepared = unknown> {
    * @deprecated Not part of the public API.
    */
   static async start(access: GroupAccess, settings: WorkerSettings, closed: AbortSignal): Promise<OwnershipWorker> {
-    if (closed.aborted) throw clientErrors.closed();
-    const worker = new OwnershipWorker(access, settings);
-    const stopListening = whenAborted(closed, () => {
-      worker.#leaving.abort(clientErrors.closed());
-      worker.#sync.set('closed');
-      worker.#membership?.abandon();
-    });
+    const worker = new OwnershipWorker(access, settings, closed);
     try {
-      void worker.#stayJoined(await worker.#join()).finally(stopListening);
+      void worker.#stayJoined(await worker.#join());
       return worker;
     } catch (error) {
-      stopListening();
+      worker.#supervisor.end(error);
       throw error;
     }
   }
 
   /** Whether the worker follows its assignments. It is stale while it cannot watch them, and until it has joined again. */
   get sync(): Sync {
-    return this.#sync;
+    return this.#supervisor.sync;
   }
 
   /** The IDs of the resources that the worker owns and is not handing over. */
@@ -97,7 +89,7 @@ export class OwnershipWorker<Prepared = unknown> {
     const { environment } = this.#access.connection;
     const timedOut = ownershipErrors.drainTimedOut;
     await withCancellation(environment, [options.signal], options.timeoutMs, timedOut, async (signal) => {
-      while (!this.#leaving.signal.aborted && this.#membership?.isDrained !== true) {
+      while (!this.#supervisor.signal.aborted && this.#membership?.isDrained !== true) {
         await pause(environment, DRAINED_POLL_MS, signal).catch(() => {});
         signal.throwIfAborted();
       }
@@ -105,17 +97,13 @@ export class OwnershipWorker<Prepared = unknown> {
   }
 
   async #join(): Promise<Membership> {
-    const session = await this.#settings.session();
-    check('the result of options.session', session, sessionKind);
-    if (usedSessions.has(session))
-      throw new TypeError('options.session must open a new session each time it is called');
-    usedSessions.add(session);
-    const context = { ...this.#access, session, report: this.#report };
+    const session = await this.#supervisor.open();
+    const context = { ...this.#access, session, report: this.#supervisor.report };
     const membership = new Membership(context, this.#settings);
     if (this.#isDraining) membership.drain();
     this.#membership = membership;
     try {
-      this.#leaving.signal.throwIfAborted();
+      this.#supervisor.signal.throwIfAborted();
       session.signal.throwIfAborted();
       await membership.start();
       return membership;
@@ -128,33 +116,18 @@ export class OwnershipWorker<Prepared = unknown> {
   }
 
   async #stayJoined(first: Membership): Promise<void> {
-    const { signal } = this.#leaving;
     await this.#untilEnded(first);
-    for (let failures = 0; !signal.aborted; ) {
-      try {
-        await this.#untilEnded(await this.#join());
-        failures = 0;
-      } catch (error) {
-        this.#interrupted(error);
-        await backOff(this.#access.connection, failures++, signal);
-      }
-    }
-  }
-
-  #interrupted(reason: unknown): void {
-    if (this.#leaving.signal.aborted) this.#sync.set('closed');
-    else {
-      this.#sync.set('stale', reason);
-      this.#report(reason);
-    }
+    await this.#supervisor.repeat(async () => this.#untilEnded(await this.#join()));
+    this.#supervisor.end(ownershipErrors.left());
   }
 
   async #untilEnded(membership: Membership): Promise<void> {
     const { signal } = membership;
-    const stopFollowing = this.#sync.follow(membership.parts);
+    const stopFollowing = this.#supervisor.sync.follow(membership.parts);
     if (!signal.aborted) await new Promise<void>((resolve) => whenAborted(signal, resolve));
     stopFollowing();
-    this.#interrupted(signal.reason);
+    if (this.#supervisor.signal.aborted) this.#supervisor.sync.set('closed');
+    this.#supervisor.interrupted(signal.reason);
     await membership.end(signal.reason).catch(() => {});
   }
 
@@ -164,8 +137,8 @@ export class OwnershipWorker<Prepared = unknown> {
    * Rejects with RpcError if the cluster does not confirm the end of the session; the resources then move when it expires.
    */
   async leave(): Promise<void> {
-    this.#leaving.abort(ownershipErrors.left());
-    await this.#membership?.leave(this.#leaving.signal.reason).finally(() => this.#sync.set('closed'));
+    this.#supervisor.stop(ownershipErrors.left());
+    await this.#membership?.leave(this.#supervisor.signal.reason).finally(() => this.#supervisor.sync.set('closed'));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -3,18 +3,18 @@
 import { afterEffect, clientErrors, errors } from '../../../errors.js';
 import { cleanupOptions, refuseOptions } from '../../arguments.js';
 import { jsonText } from '../../bytes.js';
-import { reporterOf } from '../../callbacks.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { Serial } from '../../connection/serial.js';
-import { backoffMs, pause, whenAborted } from '../../connection/timing.js';
+import { whenAborted } from '../../connection/timing.js';
 import type { Kv } from '../../kv.js';
-import type { Leases } from '../../lease/lease.js';
 import type { Session } from '../../lease/session.js';
-import { quoted, type Sync, SyncTracker } from '../../sync.js';
+import { quoted, type Sync } from '../../sync.js';
 import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
 import { firstEvent } from '../../watch/watcher.js';
+import { Host } from '../worker/host.js';
+import { Supervisor } from '../worker/supervisor.js';
 
 export interface RegisterOptions {
   /** The instance is removed this long after its last keep-alive. Default: 10. */
@@ -29,24 +29,14 @@ export interface RegistryContext {
   readonly connection: Connection;
   readonly kv: Kv;
   readonly watches: Watches;
-  readonly leases: Leases;
-  /** The registrations that are not closed. */
-  readonly open: Set<{ abandon(): void }>;
 }
-
-const TTL_SECONDS = 10;
-const RETRY_PAUSE_MS_MIN = 50;
-const RETRY_PAUSE_MS_MAX = 2_000;
 
 /** An instance of a service. It stays registered, or registers again, until it is closed. */
 export class Registration<T = unknown> implements AsyncDisposable {
   readonly #context: RegistryContext;
   readonly #key: Uint8Array;
-  readonly #options: RegisterOptions;
-  readonly #closing = new AbortController();
-  readonly #sync = new SyncTracker(() => `the registration ${quoted(this.#key)}`);
+  readonly #supervisor: Supervisor;
   #value: Buffer;
-  #session: Session | undefined;
   #isRegistered = false;
   /** Aborted to make the background loop compare the key with `#value` again. */
   #wake = new AbortController();
@@ -55,9 +45,14 @@ export class Registration<T = unknown> implements AsyncDisposable {
   private constructor(context: RegistryContext, key: Uint8Array, info: T, options: RegisterOptions) {
     this.#context = context;
     this.#key = key;
-    this.#writes = new Serial(context.connection.environment);
-    this.#options = options;
+    const { environment } = context.connection;
+    this.#writes = new Serial(environment);
     this.#value = Buffer.from(jsonText('info', info));
+    const { ttlSeconds, graceMs, onError } = options;
+    const host = Host.of(context.connection);
+    const resource = `the registration ${quoted(key)}`;
+    const openSession = (stop: AbortSignal) => host.session(key, stop, graceMs, ttlSeconds);
+    this.#supervisor = new Supervisor({ resource, environment, closed: host.closed, openSession, onError }, 'current');
   }
 
   /**
@@ -72,14 +67,13 @@ export class Registration<T = unknown> implements AsyncDisposable {
     options: RegisterOptions,
   ): Promise<Registration<T>> {
     const registration = new Registration(context, key, info, options);
-    context.open.add(registration);
     try {
       await registration.#write(true);
     } catch (error) {
       void registration.close().catch(() => {});
       throw error;
     }
-    void registration.#maintain();
+    void registration.#supervisor.repeat(() => registration.#maintain());
     return registration;
   }
 
@@ -93,7 +87,7 @@ export class Registration<T = unknown> implements AsyncDisposable {
 
   /** Stale while the registration cannot renew, write or watch its key, so that `registered` may be outdated. */
   get sync(): Sync {
-    return this.#sync;
+    return this.#supervisor.sync;
   }
 
   /**
@@ -114,13 +108,13 @@ export class Registration<T = unknown> implements AsyncDisposable {
 
   /** Removes the instance. If it rejects, the instance is removed after its TTL. */
   async close(options?: CallOptions): Promise<void> {
-    this.#stop();
+    this.#supervisor.end(clientErrors.registrationClosed());
     await this.#session?.close(cleanupOptions(options, callOptions));
   }
 
   /** Stops without a request, so that the instance is removed after its TTL. */
   abandon(): void {
-    this.#stop();
+    this.#supervisor.end(clientErrors.registrationClosed());
     this.#session?.abandon();
   }
 
@@ -128,32 +122,19 @@ export class Registration<T = unknown> implements AsyncDisposable {
     await this.close();
   }
 
-  #stop(): void {
-    this.#sync.set('closed');
-    this.#closing.abort();
-    this.#wake.abort();
-    this.#context.open.delete(this);
+  get #session(): Session | undefined {
+    return this.#supervisor.session;
   }
 
   async #maintain(): Promise<void> {
-    const { connection } = this.#context;
-    const { signal } = this.#closing;
-    const report = reporterOf(this.#sync.resource, this.#options.onError);
-    for (let failures = 0; !signal.aborted && !connection.closed; ) {
-      const wake = new AbortController();
-      this.#wake = wake;
-      try {
-        await this.#awaitChange(await this.#write(false), wake);
-        failures = 0;
-      } catch (error) {
-        if (signal.aborted) return;
-        this.#sync.set('stale', error);
-        // A write may be the first to learn that the session is lost, which is no failure yet.
-        if (failures > 0 || !errors.leaseNotFound.is(error)) report(error);
-        const pauseMs = backoffMs(connection.environment, failures++, RETRY_PAUSE_MS_MIN, RETRY_PAUSE_MS_MAX);
-        await pause(connection.environment, pauseMs, signal).catch(() => {});
-      }
-    }
+    const wake = new AbortController();
+    this.#wake = wake;
+    const revision = await this.#write(false).catch((error: unknown) => {
+      // A write may be the first to learn that the session is lost, which is no failure yet.
+      if (!errors.leaseNotFound.is(error)) throw error;
+      return this.#write(false);
+    });
+    await this.#awaitChange(revision, wake);
   }
 
   /** Resolves when the key changes after `revision`, the session ends or `wake` aborts. */
@@ -163,7 +144,7 @@ export class Registration<T = unknown> implements AsyncDisposable {
     let stopFollowing: (() => void) | undefined;
     try {
       const watch = this.#context.watches.key(this.#key, { startRevision: revision + 1, signal: wake.signal });
-      stopFollowing = this.#sync.follow([this.#session.sync, watch.sync]);
+      stopFollowing = this.#supervisor.sync.follow([this.#session.sync, watch.sync]);
       await firstEvent(watch);
     } catch (error) {
       if (!wake.signal.aborted) throw error;
@@ -183,7 +164,7 @@ export class Registration<T = unknown> implements AsyncDisposable {
    */
   async #reconcile(takesOver: boolean): Promise<number> {
     const { kv } = this.#context;
-    const { signal } = this.#closing;
+    const { signal } = this.#supervisor;
     const key = this.#key;
     const session = await this.#liveSession();
     const read = op.get(key);
@@ -207,20 +188,11 @@ export class Registration<T = unknown> implements AsyncDisposable {
   }
 
   async #liveSession(): Promise<Session> {
-    const { signal } = this.#closing;
-    if (signal.aborted) throw clientErrors.registrationClosed();
+    if (this.#supervisor.signal.aborted) throw clientErrors.registrationClosed();
     if (this.#session?.alive === true) return this.#session;
     this.#isRegistered = false;
-    if (this.#session !== undefined) this.#sync.set('stale', this.#session.signal.reason);
-    const { ttlSeconds = TTL_SECONDS, graceMs } = this.#options;
-    // If a placement rule covers the key, the lease is kept in its regions too.
-    const home = Buffer.concat([this.#context.connection.namespace?.prefix ?? Buffer.of(), this.#key]);
-    // A guarded session lasts until the server reports that its lease is gone, so an outage of the store removes no instance.
-    const options = { guarded: true, home, signal, ...(graceMs === undefined ? {} : { graceMs }) };
-    this.#session = await this.#context.leases.session(ttlSeconds, options);
-    if (!signal.aborted) return this.#session;
-    this.#session.abandon();
-    throw clientErrors.registrationClosed();
+    if (this.#session !== undefined) this.#supervisor.sync.set('stale', this.#session.signal.reason);
+    return this.#supervisor.open();
   }
 }
 

@@ -6,9 +6,9 @@ import { type Bytes, toBytes } from '../../bytes.js';
 import type { Connection } from '../../connection/connection.js';
 import { type ReadOptions, readOptions } from '../../connection/options.js';
 import type { Kv } from '../../kv.js';
-import { Leases } from '../../lease/lease.js';
 import type { CacheOptions, NearCache } from '../../watch/near-cache.js';
 import type { Watches } from '../../watch/watch.js';
+import { Host } from '../worker/host.js';
 import { type Instance, InstanceList, instancesOf } from './instances.js';
 import { type RegisterOptions, Registration, type RegistryContext } from './registration.js';
 
@@ -32,7 +32,7 @@ export class Registry {
 
   /** @deprecated Not part of the public API. */
   constructor(connection: Connection, kv: Kv, watches: Watches, openCache: OpenCache) {
-    this.#context = { connection, kv, watches, leases: new Leases(connection), open: new Set() };
+    this.#context = { connection, kv, watches };
     this.#openCache = openCache;
   }
 
@@ -66,12 +66,11 @@ export class Registry {
   }
 
   /**
-   * Abandons all registrations, whose instances are removed after their TTL.
+   * Abandons all registrations and workers, whose leases then expire.
    *
    * @deprecated Not part of the public API.
    */
   close(): void {
-    for (const registration of [...this.#context.open]) registration.abandon();
-    this.#context.leases.close();
+    Host.of(this.#context.connection).close();
   }
 }

@@ -1,0 +1,40 @@
+// What the workers and registrations of one client or namespace share: their leases, and their end when it closes.
+
+import { type Bytes, toBytes } from '../../bytes.js';
+import type { Connection } from '../../connection/connection.js';
+import { Leases } from '../../lease/lease.js';
+import type { Session } from '../../lease/session.js';
+
+const hosts = new WeakMap<Connection, Host>();
+
+export class Host {
+  readonly #connection: Connection;
+  readonly #leases: Leases;
+  readonly #closing = new AbortController();
+  readonly closed: AbortSignal = this.#closing.signal;
+
+  private constructor(connection: Connection) {
+    this.#connection = connection;
+    this.#leases = new Leases(connection);
+  }
+
+  static of(connection: Connection): Host {
+    const host = hosts.get(connection) ?? new Host(connection);
+    hosts.set(connection, host);
+    return host;
+  }
+
+  /**
+   * Opens a guarded session, which lasts until the server reports that its lease is gone, and so outlasts an outage. If a
+   * placement rule covers `key`, the lease is kept in its regions too.
+   */
+  session(key: Bytes, signal: AbortSignal, graceMs?: number, ttlSeconds?: number): Promise<Session> {
+    const home = Buffer.concat([this.#connection.namespace?.prefix ?? Buffer.of(), toBytes(key)]);
+    return this.#leases.session(ttlSeconds, { guarded: true, home, signal, ...(graceMs !== undefined && { graceMs }) });
+  }
+
+  close(): void {
+    this.#closing.abort();
+    this.#leases.close();
+  }
+}

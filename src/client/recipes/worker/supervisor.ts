@@ -1,0 +1,109 @@
+// Keeps long-lived work going across sessions. Ownership, the registry, queues, outboxes and sagas all run on it.
+
+import { clientErrors } from '../../../errors.js';
+import { callback, check, type Kind, session as sessionKind } from '../../arguments.js';
+import { reporterOf } from '../../callbacks.js';
+import type { ClientEnvironment } from '../../connection/environment.js';
+import { backoffMs, pause, whenAborted } from '../../connection/timing.js';
+import type { Session } from '../../lease/session.js';
+import { SyncTracker } from '../../sync.js';
+
+export const sessionOpener: Kind = {
+  ...callback,
+  takes: 'a function that opens a session, such as () => client.lease.session(5)',
+};
+
+export interface Supervised {
+  /** Names the work in `sync` and in warnings. */
+  readonly resource: string;
+  readonly environment: ClientEnvironment;
+  /** Aborts when the client closes. The work then stops without a request. */
+  readonly closed: AbortSignal;
+  readonly openSession: (stop: AbortSignal) => Promise<Session>;
+  readonly onError: ((error: unknown) => void) | undefined;
+}
+
+const RETRY_MS_MIN = 20;
+const RETRY_MS_MAX = 1_000;
+/** A round that fails after this long starts a new series of failures. */
+const STABLE_MS = 30_000;
+
+/** A worker's keys are identified by its lease, and it closes its sessions, so two workers must never share one. */
+const usedSessions = new WeakSet<Session>();
+
+/** States: running; stopping (`signal` has aborted, and the session is still renewed); ended. */
+export class Supervisor {
+  readonly sync: SyncTracker;
+  /** Reports an error from which the work recovers by itself. */
+  readonly report: (error: unknown) => void;
+  readonly #work: Supervised;
+  readonly #stopping = new AbortController();
+  readonly signal: AbortSignal = this.#stopping.signal;
+  readonly #stopListening: () => void;
+  #session: Session | undefined;
+
+  /** Throws RpcError if the client is closed. */
+  constructor(work: Supervised, state: 'starting' | 'current') {
+    if (work.closed.aborted) throw clientErrors.closed();
+    this.#work = work;
+    this.sync = new SyncTracker(() => work.resource, state);
+    this.report = reporterOf(work.resource, work.onError);
+    this.#stopListening = whenAborted(work.closed, () => {
+      this.end(clientErrors.closed());
+      this.#session?.abandon();
+    });
+  }
+
+  /** The latest session, which may have ended. */
+  get session(): Session | undefined {
+    return this.#session;
+  }
+
+  /** Opens the next session. The previous one must have ended, and calls must not overlap. */
+  async open(): Promise<Session> {
+    this.signal.throwIfAborted();
+    const session = await this.#work.openSession(this.signal);
+    check('the result of options.session', session, sessionKind);
+    if (usedSessions.has(session))
+      throw new TypeError('options.session must open a new session each time it is called');
+    usedSessions.add(session);
+    this.#session = session;
+    if (this.signal.aborted) await session.close().catch(() => {});
+    this.signal.throwIfAborted();
+    return session;
+  }
+
+  /** Repeats `round` until the work stops, with a backoff after each failure. It never rejects. */
+  async repeat(round: () => Promise<void>): Promise<void> {
+    const { environment } = this.#work;
+    for (let failures = 0; !this.signal.aborted; ) {
+      const beganMs = environment.nowMs();
+      try {
+        await round();
+        failures = 0;
+      } catch (error) {
+        this.interrupted(error);
+        if (environment.nowMs() - beganMs >= STABLE_MS) failures = 0;
+        const pauseMs = backoffMs(environment, failures++, RETRY_MS_MIN, RETRY_MS_MAX);
+        await pause(environment, pauseMs, this.signal).catch(() => {});
+      }
+    }
+  }
+
+  interrupted(reason: unknown): void {
+    if (this.signal.aborted) return;
+    this.sync.set('stale', reason);
+    this.report(reason);
+  }
+
+  stop(reason: unknown): void {
+    this.#stopping.abort(reason);
+  }
+
+  /** The caller closes or abandons the session. */
+  end(reason: unknown): void {
+    this.sync.set('closed');
+    this.#stopListening();
+    this.stop(reason);
+  }
+}

@@ -1,0 +1,143 @@
+// The worker of a queue, an outbox or a saga: it runs the recipe's loop under sessions of its own.
+
+import { workerErrors } from '../../../errors/worker.js';
+import { Code, clientErrors, type RpcError } from '../../../errors.js';
+import { cleanupOptions, type Fields, type Kind, signal } from '../../arguments.js';
+import type { Connection } from '../../connection/connection.js';
+import type { ClientEnvironment } from '../../connection/environment.js';
+import { type CallOptions, callOptions } from '../../connection/options.js';
+import { waitForShared } from '../../connection/serial.js';
+import { unlessAborted, whenAborted, withCancellation } from '../../connection/timing.js';
+import type { Session } from '../../lease/session.js';
+import { quoted, type Sync } from '../../sync.js';
+import type { Watches } from '../../watch/watch.js';
+import { Host } from './host.js';
+import { Supervisor, sessionOpener } from './supervisor.js';
+
+export interface WorkerOptions {
+  /** A call of the handler fails after this long: its signal aborts, and the worker stops waiting for it. Default: no limit. */
+  readonly timeoutMs?: number;
+  /** Closes the worker. */
+  readonly signal?: AbortSignal;
+  /**
+   * Opens a new session whenever the worker needs one. Default: a `guarded` session with a TTL of 10 seconds and, except
+   * on etcd, a `graceMs` of 1,000.
+   */
+  readonly session?: () => Promise<Session>;
+}
+
+const GRACE_MS = 1_000;
+/** How long a worker waits for its handlers when it closes, or after its session has ended. */
+const CLOSE_MS_DEFAULT = 10_000;
+/** The part of the deadline of `close` that is kept for revoking the lease, but at most half of it. */
+const REVOKE_MS = 1_000;
+const CONCURRENCY_MAX = 10_000;
+
+export const concurrency: Kind = {
+  takes: `a whole number from 1 to ${CONCURRENCY_MAX}`,
+  accepts: (value) => Number.isInteger(value) && (value as number) >= 1 && (value as number) <= CONCURRENCY_MAX,
+};
+
+export const workerOptions: Fields<WorkerOptions> = {
+  timeoutMs: { takes: 'a number of milliseconds above 0', accepts: (value) => typeof value === 'number' && value > 0 },
+  signal,
+  session: sessionOpener,
+};
+
+/**
+ * Calls `handler` with a signal that aborts with `lifetime` or after `timeoutMs`. At the timeout it rejects with
+ * ABORTED, and ignores what the handler does later. DEADLINE_EXCEEDED would pass for an outage, which causes no warning.
+ */
+export async function callHandler<T>(
+  environment: ClientEnvironment,
+  lifetime: AbortSignal,
+  timeoutMs: number | undefined,
+  handler: (signal: AbortSignal) => T | Promise<T>,
+): Promise<T> {
+  if (timeoutMs === undefined) return handler(lifetime);
+  return withCancellation(environment, [], timeoutMs, workerErrors.handlerTimedOut, (timeout) =>
+    withCancellation(environment, [lifetime, timeout], undefined, clientErrors.canceled, (either) =>
+      unlessAborted(Promise.resolve(handler(either)), timeout),
+    ),
+  );
+}
+
+/** Resolves once `stop` has aborted and the handlers have returned. Rejects if the session ends or a request is refused. */
+type Loop = (session: Session, stop: AbortSignal) => Promise<void>;
+
+/** Works until it or its client is closed. It recovers from every error, and reports it to `onError`. */
+export class RecipeWorker implements AsyncDisposable {
+  readonly #environment: ClientEnvironment;
+  readonly #supervisor: Supervisor;
+  readonly #stopped: Promise<void>;
+
+  /** @deprecated Not part of the public API. */
+  constructor(
+    { connection, watch, name }: { readonly connection: Connection; readonly watch: Watches; readonly name: string },
+    options: WorkerOptions & { readonly onError?: ((error: unknown) => void) | undefined },
+    loop: Loop,
+  ) {
+    const { environment } = connection;
+    const { session, onError, signal: closing } = options;
+    const host = Host.of(connection);
+    const openDefault = (stop: AbortSignal): Promise<Session> =>
+      host.session(`${name}/`, stop, GRACE_MS).catch((error: RpcError) => {
+        if (error.code !== Code.unimplemented) throw error;
+        return host.session(`${name}/`, stop);
+      });
+    const openSession = session === undefined ? openDefault : () => session();
+    const resource = `a worker of ${quoted(name)}`;
+    this.#environment = environment;
+    this.#supervisor = new Supervisor({ resource, environment, closed: host.closed, openSession, onError }, 'starting');
+    if (closing?.aborted === true) this.#supervisor.end(workerErrors.closed());
+    const stopListening = whenAborted(closing, () => void this.close());
+    this.#stopped = this.#supervisor.repeat(() => this.#round(watch, loop)).finally(stopListening);
+  }
+
+  /** Starting until the worker has its first session. Stale while it has none, or cannot renew it or watch for work. */
+  get sync(): Sync {
+    return this.#supervisor.sync;
+  }
+
+  async #round(watch: Watches, loop: Loop): Promise<void> {
+    const { sync, signal: stop } = this.#supervisor;
+    const session = await this.#supervisor.open();
+    const stopFollowing = sync.follow([session.sync, watch.sync]);
+    const running = loop(session, stop);
+    try {
+      await unlessAborted(running, session.signal).finally(stopFollowing);
+    } catch (error) {
+      if (stop.aborted) return;
+      sync.set('stale', error);
+      // Revoking the lease returns whatever the loop has left claimed. A handler that hangs must not stop the worker.
+      const ended = Promise.allSettled([running, session.close()]);
+      await this.#waitFor(ended, { timeoutMs: CLOSE_MS_DEFAULT, signal: stop });
+      throw error;
+    }
+  }
+
+  async #waitFor(work: Promise<unknown>, options: CallOptions): Promise<void> {
+    await waitForShared(this.#environment, work, options, 'a handler is still running').catch(() => {});
+  }
+
+  /**
+   * Takes no more work, waits for the running handlers, and closes the session. It resolves within `timeoutMs` (default:
+   * 10,000), also during an outage, and never rejects. The signals of unfinished handlers abort, and their work is repeated.
+   *
+   * A handler may call it, but would wait for itself if it awaited the result.
+   */
+  async close(options?: CallOptions): Promise<void> {
+    const { timeoutMs = CLOSE_MS_DEFAULT, ...call } = cleanupOptions(options, callOptions);
+    const revokeMs = Math.min(REVOKE_MS, timeoutMs / 2);
+    const supervisor = this.#supervisor;
+    supervisor.stop(workerErrors.closed());
+    await this.#waitFor(this.#stopped, { ...call, timeoutMs: timeoutMs - revokeMs });
+    // A lease that is not revoked expires.
+    await supervisor.session?.close({ ...call, timeoutMs: revokeMs }).catch(() => {});
+    supervisor.end(workerErrors.closed());
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+}
