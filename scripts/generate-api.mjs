@@ -34,7 +34,9 @@ const SECTIONS = {
     'UpcomingResource OwnerRouter RouterOptions SendOptions Deliver',
     'OwnerDirectory Owner OwnerWaitOptions GroupStatus WorkerStatus WorkerState ResourceStatus ResourceState',
   ],
-  'Work queues': ['Queues Queue EnqueueOptions WorkOptions Job FailOptions DeadLetter QueueCounts QueueStatus'],
+  'Work queues': [
+    'Queues Queue EnqueueOptions WorkOptions QueueWorkerOptions Job FailOptions DeadLetter QueueCounts QueueStatus',
+  ],
   'Outboxes and sagas': [
     'Outboxes Outbox OutboxMessage OutboxStatus',
     'Sagas Saga SagaRecords SagaStep SagaContext SagaOptions SagaWorkOptions SagaStatus SagaState SagaSummary',

@@ -95,6 +95,7 @@ export {
   type EnqueueOptions,
   Queue,
   Queues,
+  type QueueWorkerOptions,
   type WorkOptions,
 } from './recipes/queue/queue.js';
 export type { DeadLetter, QueueCounts, QueueStatus } from './recipes/queue/status.js';

@@ -1,8 +1,13 @@
 // The work queue, the outbox and sagas against real servers.
 
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Client, Code, type Job, textOf } from '../../src/client/index.js';
 import { Cluster } from '../support/harness/cluster.js';
+import { clientOf, hasRelease } from '../support/harness/release.js';
+import { LONG_WAIT } from '../support/harness/wait.js';
+
+/** Release 0.4.0, whose workers claim one job in each request. */
+const UNBATCHED_RELEASE = '005e41fd';
 
 describe.each(['etcd', 'hexkeep'] as const)('%s', (kind) => {
   let cluster: Cluster;
@@ -37,6 +42,37 @@ describe.each(['etcd', 'hexkeep'] as const)('%s', (kind) => {
     await Promise.all(workers);
     expect((await client.kv.prefix('done/')).kvs.map(({ version }) => version)).toEqual(Array(100).fill(1));
     expect((await client.kv.prefix('jobs/')).count).toBe(0);
+  });
+
+  it('stays within the limits of a request with 200 concurrent jobs, large values and duplicate IDs', async () => {
+    const queue = client.queue.open<string>('batches');
+    const enqueue = (_: unknown, i: number) =>
+      queue.enqueue('x'.repeat(i < 6 ? 1_000_000 : 16_000), { id: `ride ${Math.min(i, 199)}` });
+    const ids = new Set(await Promise.all(Array.from({ length: 205 }, enqueue)));
+    const handled: string[] = [];
+    await using _ = queue.worker(({ id }) => handled.push(id), { concurrency: 200 });
+    await expect.poll(() => queue.counts(), LONG_WAIT).toMatchObject({ ready: 0, active: 0 });
+    expect([ids.size, handled.sort()]).toEqual([200, [...ids].sort()]);
+  });
+
+  it.runIf(hasRelease(UNBATCHED_RELEASE))('shares a queue with the producers and workers of 0.4.0', async () => {
+    const old = new (await clientOf(UNBATCHED_RELEASE))({ endpoints: cluster.endpoints });
+    onTestFinished(() => old.close());
+    const [ours, theirs] = [client.queue.open<number>('mixed'), old.queue.open<number>('mixed')];
+    const [byUs, byThem, stop] = [[] as number[], [] as number[], new AbortController()];
+    const into = (done: number[]) => (job: Job<number>) =>
+      job.value % 7 === 0 && job.attempt === 1 ? job.fail('first attempt', { delayMs: 20 }) : done.push(job.value);
+    const oldSession = await old.lease.session(60);
+    const loops = Array.from({ length: 8 }, () => theirs.work(oldSession, into(byThem), { signal: stop.signal }));
+    await using _ = ours.worker(into(byUs), { concurrency: 8 });
+    await expect.poll(() => theirs.status(), LONG_WAIT).toMatchObject({ idleWorkers: 16 });
+    const values = Array.from({ length: 200 }, (_, i) => i);
+    await Promise.all(values.map((i) => (i % 2 === 0 ? ours.enqueue(i, { id: `ride ${i}` }) : theirs.enqueue(i))));
+    await expect.poll(() => theirs.counts(), LONG_WAIT).toEqual({ ready: 0, delayed: 0, active: 0, dead: 0 });
+    stop.abort();
+    await Promise.all(loops);
+    expect([...byUs, ...byThem].sort((a, b) => a - b)).toEqual(values);
+    expect(Math.min(byUs.length, byThem.length)).toBeGreaterThan(0);
   });
 
   it('recovers many jobs of a lost session, and refuses its acknowledgements', async () => {

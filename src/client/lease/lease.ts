@@ -54,7 +54,7 @@ export interface GrantOptions extends CallOptions {
 
 const key: Kind = { takes: 'a string or bytes', accepts: (value) => typeof value === 'string' || bytes.accepts(value) };
 
-function withHome({ home, ...options }: GrantOptions): UnaryOptions {
+export function withHome({ home, ...options }: GrantOptions): UnaryOptions {
   if (home === undefined) return options;
   const encoded = Buffer.from(toBytes(home, 'home')).toString('hex').replace(/../g, '%$&');
   return { ...options, metadata: { [LEASE_HOME]: encoded } };

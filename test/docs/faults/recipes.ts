@@ -77,7 +77,7 @@ const QUEUES: readonly Scenario[] = [
     },
   }),
   {
-    program: `${RECIPES}/queue.md#restarting-a-worker`,
+    program: `${RECIPES}/queue.md#workers`,
     async run(scene) {
       const queue = scene.client.queue.open<number>('reminders');
       const enqueued: number[] = [];

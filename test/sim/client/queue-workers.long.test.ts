@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import type { TxnResponse } from '../../../proto/gen/rpc.js';
-import type { Client, Session } from '../../../src/client/index.js';
+import { type Client, Code, type Job, RpcError, type Session } from '../../../src/client/index.js';
 import { intercept } from '../../support/client-spies.js';
 import { collect, inScene, type Scene } from './recipe-scene.js';
 
@@ -137,3 +137,37 @@ it.each([0, 2_000])('gives a job with a delay of %i ms to the last worker after 
     expect(cluster.world.nowMs - beginMs - delayMs).toBeLessThan(500);
   }),
 );
+
+it('runs as many handlers as its concurrency, and lets them finish when it closes', () =>
+  inScene(async ({ client, sleep }) => {
+    const queue = client.queue.open('q');
+    for (let job = 0; job < 10; job++) await queue.enqueue(job);
+    const worker = queue.worker(() => sleep(1_000), { concurrency: 4 });
+    await sleep(1_500);
+    expect(await queue.counts()).toMatchObject({ ready: 2, active: 4 });
+    await worker.close();
+    expect(await queue.status()).toMatchObject({ ready: 2, active: 0, idleWorkers: 0 });
+  }));
+
+it('fails the attempts of a handler that hangs, and fences its late acknowledgement', () =>
+  inScene(async ({ client, sleep }) => {
+    const [queue, jobs] = [client.queue.open('q'), [] as Job[]];
+    await queue.enqueue('a', { attemptsMax: 2 });
+    await using _ = queue.worker((job) => new Promise(() => jobs.push(job)), { timeoutMs: 200, ...quietly });
+    await sleep(3_000);
+    expect(jobs.map(({ signal }) => signal.aborted)).toEqual([true, true]);
+    await expect(jobs[0]?.ack()).rejects.toThrow('has ended');
+    expect(await collect(queue.deadLetters())).toMatchObject([{ attempts: 2, error: expect.stringContaining('200') }]);
+  }));
+
+it('finishes its other jobs before it restarts after a refusal', () =>
+  inScene(async ({ client, sleep }) => {
+    const [queue, begun] = [client.queue.open<number>('q'), [] as number[]];
+    for (const ms of [500, 2_000]) await queue.enqueue(ms);
+    await using _ = queue.worker(({ value }) => begun.push(value) && sleep(value), { concurrency: 2, ...quietly });
+    await sleep(300);
+    let requests = 0;
+    intercept((_, send) => (++requests === 1 ? Promise.reject(new RpcError(Code.permissionDenied, 'denied')) : send()));
+    await sleep(5_000);
+    expect(begun).toEqual([500, 2_000, 500]);
+  }));

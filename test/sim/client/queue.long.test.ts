@@ -10,7 +10,9 @@ const EMPTY = { ready: 0, delayed: 0, active: 0, dead: 0 };
 const LOST = { code: Code.failedPrecondition };
 
 const isClaim = (request: TxnRequestInit): boolean =>
-  request.success?.some(({ requestPut: put }) => put?.key && textOf(put.key).includes('/claim/')) === true;
+  request.success?.some(({ requestPut: put, requestTxn }) =>
+    requestTxn ? isClaim(requestTxn) : put?.key && textOf(put.key).includes('/claim/'),
+  ) === true;
 
 /** Calls `onResponse` before the client sees the response to a claim. Returns a count of the claims that were sent. */
 function interceptClaims(onResponse: () => unknown = () => {}): { count: number } {

@@ -4,6 +4,7 @@ import { execFile, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import type { Client } from '../../../src/client/index.js';
 import { ROOT } from './paths.js';
 
 /**
@@ -70,3 +71,7 @@ export async function cachedBuild(commit: string): Promise<string> {
 /** Resolves to the path of the kvd.js of `commit`. */
 export const kvdOf = async (commit: string): Promise<string> =>
   join(await cachedBuild(commit), 'dist', 'cli', 'kvd.js');
+
+/** Resolves to the Client class of `commit`. */
+export const clientOf = async (commit: string): Promise<typeof Client> =>
+  (await import(join(await cachedBuild(commit), 'dist', 'src', 'client', 'index.js'))).Client;

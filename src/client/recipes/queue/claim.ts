@@ -8,6 +8,7 @@ import { hadNoEffect, persistently } from '../../connection/timing.js';
 import { bindKey } from '../../guard.js';
 import type { Session } from '../../lease/session.js';
 import { op, when } from '../../txn.js';
+import { type Commits, commit } from './batcher.js';
 import { describeError, offerOp, retryOp } from './layout.js';
 import type { Space } from './space.js';
 import { ACTIVE, CLAIM, DATA, DEAD, encodeState, type JobState } from './stored.js';
@@ -36,8 +37,10 @@ export class Claim {
   readonly #endings: Serial;
   /** The outcomes of the requests that have failed, but may have been applied. */
   readonly #uncertain = new Set<Outcome>();
+  readonly #acks: Commits;
 
-  constructor(space: Space, session: Session, job: Claimed) {
+  constructor(space: Space, session: Session, job: Claimed, acks: Commits) {
+    this.#acks = acks;
     this.space = space;
     this.#endings = new Serial(space.environment);
     this.session = session;
@@ -98,14 +101,14 @@ export class Claim {
   async #end(outcome: Outcome, last: RequestOpInit, options: CallOptions): Promise<void> {
     if (this.outcome === outcome) return;
     this.endAsRequested = () => this.#end(outcome, last, {});
-    const { environment, kv } = this.space;
-    const txn = kv
-      .txn()
-      .if(this.guard())
-      .do(...this.#endOps(last))
-      .else(op.get(this.#key(DATA), { countOnly: true }));
+    const { environment, connection } = this.space;
+    const failure = [op.get(this.#key(DATA), { countOnly: true })];
+    const txn = { compare: [this.guard()], success: this.#endOps(last), failure };
     const send = async (call: CallOptions): Promise<void> => {
-      const { succeeded, responses } = await txn.commit(call).catch((error: unknown) => {
+      // A full store accepts acknowledgements, which only delete, so they share no request with the other endings.
+      const sent =
+        outcome === 'acknowledged' ? this.#acks.add(txn, call, this.session.lease) : commit(connection, txn, call);
+      const { succeeded, responses } = await sent.catch((error: unknown) => {
         if (!hadNoEffect(error)) this.#uncertain.add(outcome);
         throw error;
       });

@@ -31,19 +31,19 @@ export class Job<T = unknown> {
   readonly lastError: string | undefined;
   /** The fencing token. Each later claim of the job has a larger one. */
   readonly token: number;
-  /** Aborts when the session ends. */
+  /** Aborts when the session ends, or at the `timeoutMs` of a worker. */
   readonly signal: AbortSignal;
   readonly #claim: Claim;
 
   /** @deprecated Not part of the public API. */
-  constructor(claim: Claim, value: T) {
+  constructor(claim: Claim, value: T, signal = claim.session.signal) {
     this.#claim = claim;
     this.id = claim.job.id;
     this.value = value;
     this.attempt = claim.job.state.attempts;
     this.lastError = claim.job.state.error;
     this.token = claim.job.token;
-    this.signal = claim.session.signal;
+    this.signal = signal;
   }
 
   /** A comparison that is true only while this claim lasts. It is valid in every namespace. */

@@ -4,12 +4,14 @@
 // The line only avoids conflicts. Safety rests on the comparison in the claim alone.
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
-import type { RangeResponse, RequestOpInit } from '../../../../proto/gen/rpc.js';
+import type { RangeResponse, RequestOpInit, TxnResponse } from '../../../../proto/gen/rpc.js';
 import { textOf } from '../../bytes.js';
+import type { CallOptions } from '../../connection/options.js';
 import { waitForShared } from '../../connection/serial.js';
 import { persistently, unlessAborted, whenAborted } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import { op, when } from '../../txn.js';
+import { Batcher, type Commits, commit, sharedCommits } from './batcher.js';
 import { Claim } from './claim.js';
 import { offerOp, scheduleOf, stateOf, wallMs } from './layout.js';
 import type { Space } from './space.js';
@@ -40,11 +42,19 @@ interface Waiter {
   readonly signal: AbortSignal;
 }
 
+interface Read {
+  readonly waiter: Waiter;
+  readonly joins: boolean;
+}
+
 export class Line {
   readonly #space: Space;
   readonly #releases = new Set<Promise<void>>();
   readonly #attemptsMax: number;
   readonly #counts: readonly RequestOpInit[];
+  readonly #reads: Batcher<Read, View>;
+  readonly #claims: Commits;
+  readonly #acks: Commits;
   /** How many ready jobs to read. It follows the length of the line. */
   #window = 2 * WINDOW_SLACK;
   /** The first ready job, if it was last seen waiting for another worker. */
@@ -53,6 +63,9 @@ export class Line {
   constructor(space: Space, attemptsMax: number) {
     this.#space = space;
     this.#attemptsMax = attemptsMax;
+    this.#reads = new Batcher(space.environment, (reads, options) => this.#readFor(reads, options));
+    this.#claims = sharedCommits(space.connection);
+    this.#acks = sharedCommits(space.connection);
     this.#counts = [
       op.prefix(space.prefix(SCHEDULED), { limit: 1, keysOnly: true }),
       op.prefix(space.prefix(ACTIVE), { countOnly: true }),
@@ -86,38 +99,50 @@ export class Line {
   }
 
   /** Reads the queue. With `joins`, the same transaction puts the worker at the end of the line. */
-  async #read(waiter: Waiter, joins: boolean): Promise<View> {
+  #read(waiter: Waiter, joins: boolean): Promise<View> {
+    const send = (options: CallOptions) => this.#reads.add({ waiter, joins }, options, waiter.session.lease);
+    return persistently(this.#space.environment, waiter.signal, send);
+  }
+
+  /** Reads the queue once for several workers of one session. */
+  async #readFor(reads: readonly Read[], options: CallOptions): Promise<View[]> {
     const space = this.#space;
     const { environment } = space;
-    const txn = space.kv.txn();
-    if (joins) txn.do(op.put(space.key(WAITING, waiter.id), '', { lease: waiter.session.lease }));
-    txn.do(
-      op.prefix(space.prefix(WAITING), joins ? { countOnly: true } : { keysOnly: true }),
-      op.prefix(space.prefix(READY), { limit: this.#window }),
-      ...this.#counts,
-    );
+    const { session } = (reads[0] as Read).waiter;
+    const joining = reads.flatMap(({ waiter, joins }) => (joins ? [waiter.id] : [])).sort();
+    const allJoin = joining.length === reads.length;
+    const txn = space.kv
+      .txn()
+      .do(
+        ...joining.map((id) => op.put(space.key(WAITING, id), '', { lease: session.lease })),
+        op.prefix(space.prefix(WAITING), allJoin ? { countOnly: true } : { keysOnly: true }),
+        op.prefix(space.prefix(READY), { limit: Math.max(this.#window, reads.length) }),
+        ...this.#counts,
+      );
     const sentAtMs = environment.nowMs();
-    const { header, responses } = await persistently(environment, waiter.signal, (options) => txn.commit(options));
+    const { header, responses } = await (joining.length > 0
+      ? commit(space.connection, txn.request, options)
+      : txn.commit(options));
     type Ranges = [RangeResponse, RangeResponse, RangeResponse, RangeResponse, RangeResponse];
     const [line, ready, scheduled, active, claims] = responses.slice(-5).map((one) => one.responseRange) as Ranges;
-    const rank = joins ? line.count - 1 : this.#rankOf(waiter, line.kvs);
-    this.#window = Math.max(rank + WINDOW_SLACK, this.#window - 1);
-    this.#watchFirst(rank > 0 ? ready.kvs[0] : undefined, waiter.session, environment.nowMs() - sentAtMs);
+    // Workers that have joined at one revision stand in the order of their keys.
+    const last = allJoin
+      ? joining
+      : line.kvs.sort((a, b) => a.createRevision - b.createRevision).map((kv) => space.idOf(WAITING, kv));
+    const ranks = reads.map(({ waiter }) => line.count - last.length + last.indexOf(waiter.id));
+    const rankMax = Math.max(...ranks);
+    this.#window = Math.max(rankMax + WINDOW_SLACK, this.#window - 1);
+    this.#watchFirst(rankMax > 0 ? ready.kvs[0] : undefined, session, environment.nowMs() - sentAtMs);
     const [earliest] = scheduled.kvs;
-    return {
+    const view = {
       revision: header?.revision ?? 0,
-      rank,
       ready: ready.kvs,
       readyCount: ready.count,
       earliest,
       dueMs: earliest === undefined ? Number.POSITIVE_INFINITY : scheduleOf(space, earliest).dueMs,
       hasAbandoned: active.count > claims.count,
     };
-  }
-
-  #rankOf({ id }: Waiter, line: readonly KeyValue[]): number {
-    const own = line.find((kv) => this.#space.idOf(WAITING, kv) === id);
-    return own === undefined ? -1 : line.filter((kv) => kv.createRevision < own.createRevision).length;
+    return ranks.map((rank) => ({ ...view, rank }));
   }
 
   async #refresh(waiter: Waiter): Promise<View> {
@@ -213,22 +238,27 @@ export class Line {
     const id = space.idOf(READY, job);
     const before = stateOf(job);
     const state = { ...before, attempts: before.attempts + 1 };
-    const reads = [op.get(space.key(CLAIM, id)), op.get(space.key(DATA, id))];
-    const txn = space.kv
-      .txn()
-      .if(when.modRevision(job.key, '=', job.modRevision))
-      .do(
+    const claimKey = space.key(CLAIM, id);
+    const readData = op.get(space.key(DATA, id));
+    const txn = {
+      compare: [when.modRevision(job.key, '=', job.modRevision)],
+      success: [
+        readData,
         op.delete(job.key),
         op.delete(space.key(WAITING, waiterId)),
         op.put(space.key(ACTIVE, id), encodeState(state)),
-        op.put(space.key(CLAIM, id), waiterId, { lease: session.lease }),
-        ...reads,
-      )
-      .else(...reads);
-    const { responses } = await persistently(space.environment, session.signal, (options) => txn.commit(options));
-    const [claim, data] = responses.slice(-2).map(({ responseRange }) => responseRange?.kvs[0]);
-    if (claim === undefined || textOf(claim.value) !== waiterId) return undefined;
-    return new Claim(space, session, { id, state, token: claim.createRevision, data: data?.value });
+        op.put(claimKey, waiterId, { lease: session.lease }),
+      ],
+      failure: [readData, op.get(claimKey)],
+    };
+    // A retry is sent alone, because the values of a whole batch may have been too large to arrive in time.
+    const send = (options: CallOptions, isRetry: boolean): Promise<TxnResponse> =>
+      isRetry ? commit(space.connection, txn, options) : this.#claims.add(txn, options, session.lease);
+    const { succeeded, header, responses } = await persistently(space.environment, session.signal, send);
+    const [data, claim] = responses.map(({ responseRange }) => responseRange?.kvs[0]);
+    if (!succeeded && (claim === undefined || textOf(claim.value) !== waiterId)) return undefined;
+    const token = claim?.createRevision ?? header?.revision ?? 0;
+    return new Claim(space, session, { id, state, token, data: data?.value }, this.#acks);
   }
 
   /** If this fails, the other workers remove the key as that of a stalled worker. */

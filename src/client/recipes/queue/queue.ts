@@ -1,7 +1,6 @@
 // Work queues: each job goes to one worker at a time, until it is acknowledged or has used up its attempts.
 
-import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
-import { ClaimLostError } from '../../../errors/queue-errors.js';
+import type { RequestOpInit, TxnRequestInit } from '../../../../proto/gen/rpc.js';
 import {
   callback,
   check,
@@ -13,12 +12,11 @@ import {
   session as sessionKind,
   signal,
 } from '../../arguments.js';
-import { jsonText } from '../../bytes.js';
-import { reporterOf, warnIfRejected } from '../../callbacks.js';
+import { jsonText, nameOf, textOf } from '../../bytes.js';
+import { callSafely, reporterOf } from '../../callbacks.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { sharingTimeout } from '../../connection/serial.js';
-import { backoffMs } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import { checkAttempt, type StmAttempt } from '../../stm.js';
 import { quoted, type SyncOptions, withSync } from '../../sync.js';
@@ -26,7 +24,10 @@ import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
 import { readerOf } from '../status/connection-reader.js';
 import { parsed } from '../status/reader.js';
+import { concurrency, RecipeWorker, type WorkerOptions, workerOptions } from '../worker/worker.js';
+import { type Commits, commit, sharedCommits } from './batcher.js';
 import type { Claim } from './claim.js';
+import { leaseForId } from './id-leases.js';
 import { Job } from './job.js';
 import { attemptLimit, createOps, delay, offerOp, stateOf } from './layout.js';
 import { Line } from './line.js';
@@ -39,10 +40,16 @@ import {
   readDeadLetters,
   readQueue,
 } from './status.js';
-import { ATTEMPTS_MAX_DEFAULT, DATA, DEAD } from './stored.js';
+import { ATTEMPTS_MAX_DEFAULT, DATA, DEAD, IDS } from './stored.js';
 import { within } from './waiting.js';
+import { type Handling, handle, runLoops } from './work.js';
 
 export interface EnqueueOptions extends CallOptions {
+  /**
+   * For 24 hours after this job is added, the queue adds no other with this ID, even if this one has finished. That makes
+   * it safe to repeat the call. It is not the job's own `id`, which the queue generates.
+   */
+  readonly id?: string;
   /** The job is not claimed before this time has passed, by the wall clocks of the producer and the workers. */
   readonly delayMs?: number;
   /**
@@ -64,15 +71,30 @@ export interface WorkOptions<T = unknown> extends SyncOptions {
   readonly onError?: (error: unknown, job: Job<T>) => void;
 }
 
-const jobOptions = { delayMs: delay, attemptsMax: protective(attemptLimit) };
+export interface QueueWorkerOptions<T = unknown> extends WorkerOptions, Pick<WorkOptions, 'retryDelayMs'> {
+  /** How many jobs the worker handles at once. A handler that has timed out no longer counts. Default: 1. */
+  readonly concurrency?: number;
+  /** Called with each error of the handler, and without a job for each that interrupts the worker. Default: a process warning. */
+  readonly onError?: (error: unknown, job?: Job<T>) => void;
+}
+
+const jobOptions = { id: protective(nonEmptyText), delayMs: delay, attemptsMax: protective(attemptLimit) };
 const enqueueOptions: Fields<EnqueueOptions> = { ...callOptions, ...jobOptions };
 const workOptions: Fields<WorkOptions> = { signal, retryDelayMs: delay, onError: callback, onSync: callback };
+const queueWorkerOptions: Fields<QueueWorkerOptions> = {
+  ...workerOptions,
+  concurrency,
+  retryDelayMs: delay,
+  onError: callback,
+};
 
-export const RETRY_DELAY_MS_DEFAULT = 1_000;
-const RETRY_DELAY_FACTOR_MAX = 64;
+/** A larger job is sent alone, which keeps a batch below the default limit of 1.5 MiB for a request. */
+const SHARED_JOB_BYTES_MAX = 16 * 1024;
 
-export const retryDelayOf = ({ environment }: Space, attempt: number, firstMs: number): number =>
-  backoffMs(environment, attempt - 1, firstMs, firstMs * RETRY_DELAY_FACTOR_MAX);
+/** The IDS keys that each attempt puts. A server refuses a transaction that puts a key twice. */
+const idKeysByAttempt = new WeakMap<StmAttempt, Set<string>>();
+
+export { RETRY_DELAY_MS_DEFAULT, retryDelayOf } from './work.js';
 
 export class Queues {
   readonly #connection: Connection;
@@ -95,6 +117,7 @@ refuseOptions(Queues.prototype, ['open']);
 export class Queue<T = unknown> {
   readonly #space: Space;
   readonly #line: Line;
+  readonly #enqueues: Commits;
 
   /**
    * `attemptsMax` is a limit that the caller enforces itself, as a saga does for each step.
@@ -104,42 +127,63 @@ export class Queue<T = unknown> {
   constructor(space: Space, attemptsMax = Number.POSITIVE_INFINITY) {
     this.#space = space;
     this.#line = new Line(space, attemptsMax);
+    this.#enqueues = sharedCommits(space.connection);
   }
 
-  async #create(value: T, options: EnqueueOptions): Promise<{ id: string; create: RequestOpInit; call: CallOptions }> {
+  async #create(
+    json: string,
+    options: EnqueueOptions,
+  ): Promise<{ id: string; create: TxnRequestInit; call: CallOptions }> {
     checkOptions(options, enqueueOptions);
-    const { attemptsMax = ATTEMPTS_MAX_DEFAULT, delayMs = 0, ...call } = options;
+    const { id: chosen, attemptsMax = ATTEMPTS_MAX_DEFAULT, delayMs = 0, ...call } = options;
     const space = this.#space;
-    const json = jsonText('value', value);
     const remaining = sharingTimeout(space.environment, call);
-    const id = await space.newId(call);
+    const idKey = chosen === undefined ? undefined : space.key(IDS, chosen);
+    const [id, lease] = await Promise.all([space.newId(call), idKey ? leaseForId(space, call) : 0n]);
     // Without the comparison, an operation that is sent twice could make a claimed job ready.
     const compare = [when.missing(space.key(DATA, id))];
-    return {
-      id,
-      create: op.txn({ compare, success: createOps(space, id, json, attemptsMax, delayMs) }),
-      call: remaining(),
-    };
+    const success = createOps(space, id, json, attemptsMax, delayMs);
+    if (idKey !== undefined) {
+      compare.push(when.missing(idKey));
+      success.push(op.put(idKey, id, { lease }));
+    }
+    return { id, create: { compare, success, failure: idKey ? [op.get(idKey)] : [] }, call: remaining() };
   }
 
-  /** Adds a job, and resolves to its ID. As with a put, the job may exist although the call timed out. */
+  /**
+   * Adds a job, and resolves to its ID, or to that of the earlier job with the same `options.id`. As with a put, the job
+   * may exist although the call timed out. Concurrent calls on one object share their requests.
+   */
   async enqueue(value: T, options: EnqueueOptions = {}): Promise<string> {
-    const { id, create, call } = await this.#create(value, options);
-    await this.#space.kv.txn().do(create).commit(call);
-    return id;
+    const json = jsonText('value', value);
+    const { id, create, call } = await this.#create(json, options);
+    const isSmall = Buffer.byteLength(json) <= SHARED_JOB_BYTES_MAX;
+    const { responses } = await (isSmall
+      ? this.#enqueues.add(create, call)
+      : commit(this.#space.connection, create, call));
+    const earlier = responses[0]?.responseRange?.kvs[0];
+    return earlier === undefined ? id : textOf(earlier.value);
   }
 
-  /** An operation that adds one job in the caller's transaction. The job's place and delay count from this call. */
+  /**
+   * An operation that adds one job in the caller's transaction. The job's place, its delay and the 24 hours of its `id`
+   * count from this call. The server refuses a transaction with two operations for one `id`.
+   */
   async enqueueOp(value: T, options: EnqueueOptions = {}): Promise<RequestOpInit> {
-    return (await this.#create(value, options)).create;
+    return op.txn((await this.#create(jsonText('value', value), options)).create);
   }
 
-  /** Adds a job in the commit of `atomically`. */
+  /** Adds a job in the commit of `atomically`. If its `id` is a duplicate, the other writes still commit. */
   enqueueIn(attempt: StmAttempt, value: T, options: Omit<EnqueueOptions, keyof CallOptions> = {}): void {
     checkAttempt(attempt, this.#space.connection);
     checkOptions(options, jobOptions);
     const copy = JSON.parse(jsonText('value', value)) as T;
-    attempt.include(async (call) => ({ op: await this.enqueueOp(copy, { ...options, ...call }) }));
+    const own = { ...options };
+    const idKeys = idKeysByAttempt.get(attempt) ?? new Set<string>();
+    const idKey = own.id === undefined ? undefined : nameOf(this.#space.key(IDS, own.id));
+    if (idKey !== undefined && idKeys.has(idKey)) return;
+    attempt.include(async (call) => ({ op: await this.enqueueOp(copy, { ...own, ...call }) }));
+    if (idKey !== undefined) idKeysByAttempt.set(attempt, idKeys.add(idKey));
   }
 
   /**
@@ -150,15 +194,17 @@ export class Queue<T = unknown> {
    * second.
    */
   async claim(session: Session, options: CallOptions = {}): Promise<Job<T>> {
-    return (await this.#next(session, options, true))?.job as Job<T>;
+    const next = await this.#next(session, options, true);
+    return (next && new Job(next.claim, next.value)) as Job<T>;
   }
 
   /** Like `claim`, but resolves to undefined if no job is ready. */
   async tryClaim(session: Session, options: CallOptions = {}): Promise<Job<T> | undefined> {
-    return (await this.#next(session, options, false))?.job;
+    const next = await this.#next(session, options, false);
+    return next && new Job(next.claim, next.value);
   }
 
-  #next(session: Session, options: CallOptions, mayWait: boolean): Promise<{ job: Job<T>; claim: Claim } | undefined> {
+  #next(session: Session, options: CallOptions, mayWait: boolean): Promise<{ value: T; claim: Claim } | undefined> {
     check('session', session, sessionKind);
     checkOptions(options, callOptions);
     return within(this.#space.environment, session.signal, options, async (stop) => {
@@ -166,7 +212,7 @@ export class Queue<T = unknown> {
         const claim = await this.#line.claim(session, stop, mayWait);
         if (claim === undefined) return undefined;
         const value = parsed<T>(claim.job.data);
-        if (value !== undefined) return { job: new Job(claim, value), claim };
+        if (value !== undefined) return { value, claim };
         await claim.bury('the value of the job is missing or is not JSON', {});
       }
     });
@@ -175,7 +221,7 @@ export class Queue<T = unknown> {
   /**
    * Runs `handler` for one job after another. Unless the handler has called `ack`, `fail` or `release`, the job is
    * acknowledged when it returns, and fails when it throws. Resolves after `signal` aborts, and rejects when the session ends or the
-   * server refuses a request. To handle several jobs at once, call it several times.
+   * server refuses a request. `worker` recovers from both.
    */
   async work(session: Session, handler: (job: Job<T>) => unknown, options: WorkOptions<T> = {}): Promise<void> {
     check('handler', handler, callback);
@@ -183,36 +229,33 @@ export class Queue<T = unknown> {
     checkOptions(options, workOptions);
     const { name, watch } = this.#space;
     const resource = `a worker of ${quoted(name)}`;
-    await withSync(resource, [session.sync, watch.sync], options, () => this.#work(session, handler, options));
+    const handling = { ...options, handler, onError: options.onError ?? this.#warning() };
+    await withSync(resource, [session.sync, watch.sync], options, () => this.#work(session, options.signal, handling));
   }
 
-  async #work(session: Session, handler: (job: Job<T>) => unknown, options: WorkOptions<T>): Promise<void> {
-    const { signal: stop, retryDelayMs = RETRY_DELAY_MS_DEFAULT } = options;
-    const onError = options.onError ?? reporterOf(`a job of the queue ${JSON.stringify(this.#space.name)}`);
+  /** Handles jobs as `work` does, under sessions of its own, until the worker or the client is closed. */
+  worker(handler: (job: Job<T>) => unknown, options: QueueWorkerOptions<T> = {}): RecipeWorker {
+    check('handler', handler, callback);
+    checkOptions(options, queueWorkerOptions);
+    const { concurrency: loops = 1, onError: report = this.#warning() } = options;
+    const onError = (error: unknown, job: Job<T>): void => callSafely('onError', () => report(error, job));
+    const handling = { ...options, handler, onError };
+    return new RecipeWorker(this.#space, options, (session, closing) =>
+      runLoops(this.#space.environment, loops, closing, (stop) => this.#work(session, stop, handling)),
+    );
+  }
+
+  #warning(): Handling<T>['onError'] {
+    return reporterOf(`a job of the queue ${JSON.stringify(this.#space.name)}`);
+  }
+
+  async #work(session: Session, stop: AbortSignal | undefined, handling: Handling<T>): Promise<void> {
     for (;;) {
       const next = await this.#next(session, stop === undefined ? {} : { signal: stop }, true).catch((error) => {
         if (stop?.aborted !== true) throw error;
       });
       if (next === undefined) return this.#line.released();
-      const { job, claim } = next;
-      let failure: { readonly error: unknown } | undefined;
-      try {
-        await handler(job);
-      } catch (error) {
-        failure = { error };
-      }
-      try {
-        if (claim.outcome !== undefined) continue;
-        // A call that the handler has not awaited, or that has timed out, still says what became of the job.
-        if (claim.endAsRequested !== undefined) await claim.endAsRequested();
-        else if (failure === undefined) await claim.ack({});
-        else await claim.fail(failure.error, retryDelayOf(this.#space, job.attempt, retryDelayMs), {});
-      } catch (error) {
-        // The handler's own transaction has acknowledged the job, or the session is about to report its loss.
-        if (!(error instanceof ClaimLostError)) throw error;
-      } finally {
-        if (failure !== undefined) warnIfRejected('onError', onError(failure.error, job));
-      }
+      await handle(next.claim, next.value, handling);
     }
   }
 

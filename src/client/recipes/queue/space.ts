@@ -11,6 +11,7 @@ import { absoluteKeyOf, anchorKey } from '../../guard.js';
 import { Kv } from '../../kv.js';
 import { readPages } from '../../paged-range.js';
 import type { Watches } from '../../watch/watch.js';
+import { Batcher } from './batcher.js';
 import { sortable } from './stored.js';
 
 const PAGE_KEYS = 100;
@@ -42,6 +43,7 @@ export class Space {
   readonly environment: ClientEnvironment;
   readonly kv: Kv;
   readonly watch: Watches;
+  readonly #revisions: Batcher<void, number>;
 
   /** Throws TypeError for an invalid name. */
   constructor(connection: Connection, watch: Watches, name: string) {
@@ -51,6 +53,11 @@ export class Space {
     this.environment = connection.environment;
     this.kv = new Kv(connection);
     this.watch = watch;
+    this.#revisions = new Batcher(this.environment, async (calls, options) => {
+      const key = this.prefix('revision');
+      const { header } = await this.kv.range(key, `${key}\0`, { ...options, countOnly: true });
+      return calls.map(() => header?.revision ?? 0);
+    });
   }
 
   /** The prefix of one kind of key, relative to the namespace. */
@@ -88,8 +95,6 @@ export class Space {
    */
   async newId(options: CallOptions): Promise<string> {
     const unique = this.unique();
-    const key = this.prefix('revision');
-    const { header } = await this.kv.range(key, `${key}\0`, { ...options, countOnly: true });
-    return `${sortable(header?.revision ?? 0)}-${unique}`;
+    return `${sortable(await this.#revisions.add(undefined, options))}-${unique}`;
   }
 }

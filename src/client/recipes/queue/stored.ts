@@ -14,6 +14,8 @@ export const ACTIVE = 'active';
 export const CLAIM = 'claim';
 export const DEAD = 'dead';
 export const WAITING = 'waiting';
+/** Maps an ID that a producer has chosen to the ID of its job, until the key's lease expires. Workers do not read it. */
+export const IDS = 'ids';
 
 export const ATTEMPTS_MAX_DEFAULT = 5;
 

@@ -4,7 +4,7 @@
 
 import { type Event, EventType, type KeyValue } from '../../../../proto/gen/kv.js';
 import { nameOf, prefixEnd } from '../../bytes.js';
-import type { ClientTimer } from '../../connection/environment.js';
+import { type ClientTimer, skippable } from '../../connection/environment.js';
 import { whenAborted } from '../../connection/timing.js';
 import { WatchCompactedError, type Watcher } from '../../watch/watcher.js';
 import { scheduleOf, wallMs } from './layout.js';
@@ -87,21 +87,21 @@ class Wait {
   }
 
   #expect(kv: KeyValue, withinMs: number): void {
-    const atMs = this.#space.environment.nowMs() + withinMs;
+    const atMs = skippable(this.#space.environment).nowMs() + withinMs;
     if (atMs >= this.#endMs) return;
     if (this.#deadlines.set(nameOf(kv.key), atMs).size > CHANGES_MAX) this.#wake();
     else this.#checkAt(atMs);
   }
 
   #endWithin(ms: number): void {
-    this.#endMs = Math.min(this.#endMs, this.#space.environment.nowMs() + ms);
+    this.#endMs = Math.min(this.#endMs, skippable(this.#space.environment).nowMs() + ms);
     this.#checkAt(this.#endMs);
   }
 
   #checkAt(atMs: number): void {
     if (this.#timer !== undefined && this.#timer.atMs <= atMs) return;
     this.cancel();
-    const { environment } = this.#space;
+    const environment = skippable(this.#space.environment);
     const timer = environment.after(Math.max(0, atMs - environment.nowMs()), () => {
       this.#timer = undefined;
       const nextMs = Math.min(this.#endMs, ...this.#deadlines.values());
