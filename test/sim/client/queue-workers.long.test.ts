@@ -171,3 +171,24 @@ it('finishes its other jobs before it restarts after a refusal', () =>
     await sleep(5_000);
     expect(begun).toEqual([500, 2_000, 500]);
   }));
+
+it('takes 64 places in the line with a higher concurrency, and still reaches it', () =>
+  inScene(async ({ client, sleep }) => {
+    const queue = client.queue.open('q');
+    await using _ = queue.worker(() => sleep(3_000), { concurrency: 150 });
+    await sleep(500);
+    expect((await queue.status()).idleWorkers).toBe(64);
+    await Promise.all(Array.from({ length: 160 }, (_, job) => queue.enqueue(job)));
+    await sleep(1_000);
+    expect(await queue.counts()).toMatchObject({ ready: 10, active: 150 });
+  }));
+
+it('begins no job before the previous one is acknowledged', () =>
+  inScene(async ({ client, sleep }) => {
+    const [queue, active] = [client.queue.open('q'), [] as number[]];
+    for (const job of [1, 2]) await queue.enqueue(job);
+    intercept(({ success }, send) => (success?.[0]?.requestDeleteRange ? sleep(300).then(send) : send()));
+    await using _ = queue.worker(async () => active.push((await queue.counts()).active));
+    await sleep(1_000);
+    expect(active).toEqual([1, 1]);
+  }));

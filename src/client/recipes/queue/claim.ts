@@ -102,7 +102,7 @@ export class Claim {
     if (this.outcome === outcome) return;
     this.endAsRequested = () => this.#end(outcome, last, {});
     const { environment, connection } = this.space;
-    const failure = [op.get(this.#key(DATA), { countOnly: true })];
+    const failure = [{ requestRange: { key: this.#key(DATA), countOnly: true } }];
     const txn = { compare: [this.guard()], success: this.#endOps(last), failure };
     const send = async (call: CallOptions): Promise<void> => {
       // A full store accepts acknowledgements, which only delete, so they share no request with the other endings.

@@ -73,8 +73,19 @@ export class Line {
     ];
   }
 
-  /** Claims a job. Without `mayWait`, resolves to undefined if none is ready. Rejects when `signal` aborts. */
-  async claim(session: Session, signal: AbortSignal, mayWait: boolean): Promise<Claim | undefined> {
+  /**
+   * Claims a job. Without `mayWait`, resolves to undefined if none is ready. Rejects when `signal` aborts.
+   *
+   * The worker joins the line while its `previous` job is being acknowledged. It claims only afterwards, so that a job that
+   * crashes the process does not repeat the previous one.
+   */
+  async claim(
+    session: Session,
+    signal: AbortSignal,
+    mayWait: boolean,
+    previous?: Promise<void>,
+  ): Promise<Claim | undefined> {
+    signal.throwIfAborted();
     const space = this.#space;
     const waiter = { id: space.unique(), session, signal };
     if (!mayWait && this.#isEmpty(await this.#read(waiter, false))) return undefined;
@@ -82,6 +93,7 @@ export class Line {
     let claim: Claim | undefined;
     try {
       for (let view = await this.#read(waiter, true); ; view = await this.#refresh(waiter)) {
+        await previous;
         if (await this.#tend(view, signal, mayWait)) view = await this.#refresh(waiter);
         const job = view.ready[view.rank];
         if (job !== undefined) claim = await this.#take(waiter, job);

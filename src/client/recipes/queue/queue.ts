@@ -23,10 +23,8 @@ import { quoted, type SyncOptions, withSync } from '../../sync.js';
 import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
 import { readerOf } from '../status/connection-reader.js';
-import { parsed } from '../status/reader.js';
 import { concurrency, RecipeWorker, type WorkerOptions, workerOptions } from '../worker/worker.js';
 import { type Commits, commit, sharedCommits } from './batcher.js';
-import type { Claim } from './claim.js';
 import { leaseForId } from './id-leases.js';
 import { Job } from './job.js';
 import { attemptLimit, createOps, delay, offerOp, stateOf } from './layout.js';
@@ -42,7 +40,7 @@ import {
 } from './status.js';
 import { ATTEMPTS_MAX_DEFAULT, DATA, DEAD, IDS } from './stored.js';
 import { within } from './waiting.js';
-import { type Handling, handle, runLoops } from './work.js';
+import { claimValue, type Handling, runLoops, type Taken, work } from './work.js';
 
 export interface EnqueueOptions extends CallOptions {
   /**
@@ -204,18 +202,12 @@ export class Queue<T = unknown> {
     return next && new Job(next.claim, next.value);
   }
 
-  #next(session: Session, options: CallOptions, mayWait: boolean): Promise<{ value: T; claim: Claim } | undefined> {
+  #next(session: Session, options: CallOptions, mayWait: boolean): Promise<Taken<T> | undefined> {
     check('session', session, sessionKind);
     checkOptions(options, callOptions);
-    return within(this.#space.environment, session.signal, options, async (stop) => {
-      for (;;) {
-        const claim = await this.#line.claim(session, stop, mayWait);
-        if (claim === undefined) return undefined;
-        const value = parsed<T>(claim.job.data);
-        if (value !== undefined) return { value, claim };
-        await claim.bury('the value of the job is missing or is not JSON', {});
-      }
-    });
+    return within(this.#space.environment, session.signal, options, (stop) =>
+      claimValue<T>(this.#line, session, stop, mayWait),
+    );
   }
 
   /**
@@ -230,7 +222,9 @@ export class Queue<T = unknown> {
     const { name, watch } = this.#space;
     const resource = `a worker of ${quoted(name)}`;
     const handling = { ...options, handler, onError: options.onError ?? this.#warning() };
-    await withSync(resource, [session.sync, watch.sync], options, () => this.#work(session, options.signal, handling));
+    await withSync(resource, [session.sync, watch.sync], options, () =>
+      work(this.#line, session, options.signal, handling),
+    );
   }
 
   /** Handles jobs as `work` does, under sessions of its own, until the worker or the client is closed. */
@@ -241,22 +235,14 @@ export class Queue<T = unknown> {
     const onError = (error: unknown, job: Job<T>): void => callSafely('onError', () => report(error, job));
     const handling = { ...options, handler, onError };
     return new RecipeWorker(this.#space, options, (session, closing) =>
-      runLoops(this.#space.environment, loops, closing, (stop) => this.#work(session, stop, handling)),
+      runLoops(this.#space.environment, loops, closing, (stop, place) =>
+        work(this.#line, session, stop, handling, place),
+      ),
     );
   }
 
   #warning(): Handling<T>['onError'] {
     return reporterOf(`a job of the queue ${JSON.stringify(this.#space.name)}`);
-  }
-
-  async #work(session: Session, stop: AbortSignal | undefined, handling: Handling<T>): Promise<void> {
-    for (;;) {
-      const next = await this.#next(session, stop === undefined ? {} : { signal: stop }, true).catch((error) => {
-        if (stop?.aborted !== true) throw error;
-      });
-      if (next === undefined) return this.#line.released();
-      await handle(next.claim, next.value, handling);
-    }
   }
 
   async counts(options: CallOptions = {}): Promise<QueueCounts> {

@@ -18,12 +18,15 @@ export async function within<T>(
 ): Promise<T> {
   lifetime?.throwIfAborted();
   if (signal?.aborted === true) throw clientErrors.canceled();
-  return withCancellation(environment, [lifetime, signal], timeoutMs, queueErrors.waitTimedOut, async (stop) => {
+  const run = async (stop: AbortSignal): Promise<T> => {
     try {
       return await action(stop);
     } catch (error) {
       if (!stop.aborted) throw error;
       throw stop.reason === signal?.reason && stop.reason !== lifetime?.reason ? clientErrors.canceled() : stop.reason;
     }
-  });
+  };
+  // Creating a signal is slow, and every acknowledgement comes here.
+  if (lifetime !== undefined && signal === undefined && timeoutMs === undefined) return run(lifetime);
+  return withCancellation(environment, [lifetime, signal], timeoutMs, queueErrors.waitTimedOut, run);
 }

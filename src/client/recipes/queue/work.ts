@@ -3,17 +3,22 @@
 import { ClaimLostError } from '../../../errors/queue-errors.js';
 import { warnIfRejected } from '../../callbacks.js';
 import type { ClientEnvironment } from '../../connection/environment.js';
-import { waitForShared } from '../../connection/serial.js';
+import { Serial, waitForShared } from '../../connection/serial.js';
 import { backoffMs, withEither } from '../../connection/timing.js';
+import type { Session } from '../../lease/session.js';
+import { parsed } from '../status/reader.js';
 import { callHandler } from '../worker/worker.js';
 import type { Claim } from './claim.js';
 import { Job } from './job.js';
+import type { Line } from './line.js';
 import type { Space } from './space.js';
 
 export const RETRY_DELAY_MS_DEFAULT = 1_000;
 const RETRY_DELAY_FACTOR_MAX = 64;
 /** How long the other handlers of a worker may go on after the server has refused one of its requests. */
 const DRAIN_MS_MAX = 10_000;
+/** The places that one worker takes in the line. Each costs two watches, and makes every read of the queue longer. */
+const PLACES_MAX = 64;
 
 export const retryDelayOf = ({ environment }: Space, attempt: number, firstMs: number): number =>
   backoffMs(environment, attempt - 1, firstMs, firstMs * RETRY_DELAY_FACTOR_MAX);
@@ -25,31 +30,84 @@ export interface Handling<T> {
   readonly timeoutMs?: number;
 }
 
-export async function handle<T>(claim: Claim, value: T, handling: Handling<T>): Promise<void> {
-  const { handler, onError, timeoutMs, retryDelayMs = RETRY_DELAY_MS_DEFAULT } = handling;
-  const { space, session } = claim;
+export interface Taken<T> {
+  readonly claim: Claim;
+  readonly value: T;
+}
+
+interface Failure<T> {
+  readonly error: unknown;
+  readonly job: Job<T>;
+}
+
+/** Claims the next job that has a value. */
+export async function claimValue<T>(line: Line, ...how: Parameters<Line['claim']>): Promise<Taken<T> | undefined> {
+  for (;;) {
+    const claim = await line.claim(...how);
+    if (claim === undefined) return undefined;
+    const value = parsed<T>(claim.job.data);
+    if (value !== undefined) return { value, claim };
+    await claim.bury('the value of the job is missing or is not JSON', {});
+  }
+}
+
+async function attempt<T>(
+  { claim, value }: Taken<T>,
+  { handler, timeoutMs }: Handling<T>,
+): Promise<Failure<T> | undefined> {
   let job!: Job<T>;
-  let failure: { readonly error: unknown } | undefined;
   try {
-    await callHandler(space.environment, session.signal, timeoutMs, (signal) => {
+    await callHandler(claim.space.environment, claim.session.signal, timeoutMs, (signal) => {
       job = new Job(claim, value, signal);
       return handler(job);
     });
+    return undefined;
   } catch (error) {
-    failure = { error };
+    return { error, job };
   }
+}
+
+async function end<T>(claim: Claim, failure: Failure<T> | undefined, handling: Handling<T>): Promise<void> {
+  const { onError, retryDelayMs = RETRY_DELAY_MS_DEFAULT } = handling;
   try {
     if (claim.outcome !== undefined) return;
     // A call that the handler has not awaited, or that has timed out, still says what became of the job.
     if (claim.endAsRequested !== undefined) await claim.endAsRequested();
     else if (failure === undefined) await claim.ack({});
-    else await claim.fail(failure.error, retryDelayOf(space, job.attempt, retryDelayMs), {});
+    else await claim.fail(failure.error, retryDelayOf(claim.space, failure.job.attempt, retryDelayMs), {});
   } catch (error) {
     // The handler's own transaction has acknowledged the job, or the session is about to report its loss.
     if (!(error instanceof ClaimLostError)) throw error;
   } finally {
-    if (failure !== undefined) warnIfRejected('onError', onError(failure.error, job));
+    if (failure !== undefined) warnIfRejected('onError', onError(failure.error, failure.job));
   }
+}
+
+/** Handles one job after another until `stop` aborts. The loops that share a `place` wait for a job one at a time. */
+export function work<T>(
+  line: Line,
+  session: Session,
+  stop: AbortSignal | undefined,
+  handling: Handling<T>,
+  place?: Serial,
+): Promise<void> {
+  return withEither(session.signal, stop, async (either) => {
+    let ended: Promise<void> | undefined;
+    const claim = () => claimValue<T>(line, session, either as AbortSignal, true, ended);
+    for (;;) {
+      const next = await (place?.run({}, claim) ?? claim()).catch(async (error) => {
+        await ended;
+        if (stop?.aborted !== true) throw session.signal.aborted ? session.signal.reason : error;
+      });
+      if (next === undefined) return line.released();
+      const failure = await attempt(next, handling);
+      // A job that returns to the queue must be there for the next read. A loop that waits for its place would not notice a refusal.
+      const overlaps = failure === undefined && next.claim.endAsRequested === undefined && place?.isIdle !== false;
+      ended = end(next.claim, failure, handling);
+      if (overlaps) ended.catch(() => {});
+      else await ended;
+    }
+  });
 }
 
 /** Runs `count` loops. If one rejects, the others finish their jobs first, which would otherwise each lose an attempt. */
@@ -57,11 +115,12 @@ export function runLoops(
   environment: ClientEnvironment,
   count: number,
   stop: AbortSignal,
-  loop: (stop: AbortSignal | undefined) => Promise<void>,
+  loop: (stop: AbortSignal | undefined, place: Serial | undefined) => Promise<void>,
 ): Promise<void> {
   const failed = new AbortController();
   return withEither(stop, failed.signal, async (either) => {
-    const loops = Array.from({ length: count }, () => loop(either));
+    const places = Array.from({ length: PLACES_MAX }, () => new Serial(environment));
+    const loops = Array.from({ length: count }, (_, i) => loop(either, places[i % PLACES_MAX]));
     try {
       await Promise.all(loops);
     } catch (error) {
