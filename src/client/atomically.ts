@@ -35,12 +35,12 @@ const PAUSE_MS_MAX = 200;
 const isRevisionMissing = (error: unknown): boolean => errors.compacted.is(error) || errors.futureRevision.is(error);
 
 /** See `Client.atomically`. Invariant: `action` never runs again once a commit may have taken effect. */
-export async function atomically<T>(
+export async function atomicallyWithRevision<T>(
   connection: Connection,
   kv: Kv,
   action: (attempt: StmAttempt) => Promise<T> | T,
   stm: StmOptions = {},
-): Promise<T> {
+): Promise<{ result: T; revision: number }> {
   check('action', action, callback);
   checkOptions(stm, stmOptions);
   const { attemptsMax = 100, guard = [], ...options } = stm;
@@ -51,7 +51,7 @@ export async function atomically<T>(
     const attempt = new StmAttempt(kv, options, guards);
     try {
       const committed = await attempt.run(connection, action);
-      if (committed !== undefined) return committed.result;
+      if (committed !== undefined) return { result: committed.result, revision: attempt.revision };
     } catch (error) {
       if (attempt.mayHaveWritten && error instanceof RpcError && hadNoEffect(error))
         throw clientErrors.failedAfterCommit(error);
@@ -66,4 +66,8 @@ export async function atomically<T>(
       throw withCallerStack(error);
     }
   }
+}
+
+export async function atomically<T>(...args: Parameters<typeof atomicallyWithRevision<T>>): Promise<T> {
+  return (await atomicallyWithRevision(...args)).result;
 }

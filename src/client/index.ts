@@ -38,6 +38,11 @@ export type {
 export { Code, RpcError } from '../errors.js';
 export { type Bytes, FROM_KEY, jsonOf, prefixEnd, prefixRange, textOf } from './bytes.js';
 export { Cluster } from './cluster.js';
+export { AttemptCollection } from './collection/attempt.js';
+export { CollectionCache } from './collection/cache.js';
+export { type CollectionChange, CollectionWatcher } from './collection/changes.js';
+export { InvalidValueError, type Schema, type SchemaResult, typed } from './collection/codec.js';
+export { Collection, type CollectionReadOptions, type CollectionScanOptions } from './collection/collection.js';
 export type { Credentials, CredentialsSource } from './connection/credentials.js';
 export type {
   CallMetadata,

@@ -1,8 +1,10 @@
 // What a client, a namespace and a region have in common: keys, watches and recipes.
 
-import { checkOptions, refuseOptions, signal } from './arguments.js';
-import { atomically } from './atomically.js';
+import { check, checkOptions, nonEmptyText, refuseOptions, signal } from './arguments.js';
+import { atomically, atomicallyWithRevision } from './atomically.js';
 import type { Bytes } from './bytes.js';
+import { Codec, type Schema, schemaKind, typed } from './collection/codec.js';
+import { Collection, type CollectionAccess } from './collection/collection.js';
 import type { Connection } from './connection/connection.js';
 import { Kv } from './kv.js';
 import { Candidates } from './locks/candidates.js';
@@ -33,6 +35,7 @@ export class Keys {
   readonly saga: Sagas;
   readonly ownership: Ownership;
   readonly #connection: Connection;
+  readonly #access: CollectionAccess;
   readonly #children = new Set<{ close(): void }>();
   /** Set in a namespace. */
   #parent: Keys | undefined;
@@ -43,12 +46,14 @@ export class Keys {
     this.#connection = connection;
     this.kv = new Kv(connection);
     this.watch = new Watches(connection);
+    const cache: CollectionAccess['cache'] = (prefix, options) => this.cache(prefix, options);
+    this.#access = { connection, kv: this.kv, watches: this.watch, cache };
     const candidates = new Candidates(connection, this.watch);
     this.lock = new Locks(candidates);
     this.semaphore = new Semaphores(candidates);
     this.election = new Elections(connection, candidates, this.watch);
     this.counter = new Counters(connection);
-    this.registry = new Registry(connection, this.kv, this.watch, (prefix, options) => this.cache(prefix, options));
+    this.registry = new Registry(connection, this.kv, this.watch, cache);
     this.#children.add(this.counter).add(this.registry);
     this.queue = new Queues(connection, this.watch);
     this.outbox = new Outboxes(connection, this.watch, this.lock);
@@ -83,6 +88,27 @@ export class Keys {
   }
 
   /**
+   * Like `atomically`, but also returns the revision of the commit, for example for `cache.caughtUp`. If `action` writes
+   * nothing, it is the revision of its reads, or 0 without any.
+   */
+  atomicallyWithRevision<T>(
+    action: (attempt: StmAttempt) => Promise<T> | T,
+    options?: StmOptions,
+  ): Promise<{ result: T; revision: number }> {
+    return atomicallyWithRevision(this.#connection, this.kv, action, options);
+  }
+
+  /**
+   * Returns the JSON values under `prefix` as a typed collection. It sends no request. A prefix that ends with a letter or
+   * digit gets a `/`, so that `ride` does not include `rides`. Without a schema, values are not validated against `T`.
+   */
+  collection<T = unknown, Input = T>(prefix: string, schema?: Schema<T, Input>): Collection<T, Input> {
+    check('prefix', prefix, nonEmptyText);
+    if (schema !== undefined) check('schema', schema, schemaKind);
+    return new Collection(this.#access, new Codec(prefix.replace(/[\p{L}\p{N}]$/u, '$&/'), schema ?? typed<T>()));
+  }
+
+  /**
    * Reads all keys that start with `prefix`, and starts a watch at the next revision, so no change is missed or
    * repeated.
    */
@@ -112,4 +138,4 @@ export class Keys {
   }
 }
 
-refuseOptions(Keys.prototype, ['namespace']);
+refuseOptions(Keys.prototype, ['namespace', 'collection']);

@@ -55,10 +55,10 @@ export interface DeleteOptions extends WriteOptions {
 
 export interface AddOptions extends WriteOptions, SumBounds {}
 
-const getOptions: Fields<GetOptions> = { ...readOptions, ...keySelection };
+export const getOptions: Fields<GetOptions> = { ...readOptions, ...keySelection };
 const scanOptions = { ...getOptions, pageKeys: wholeNumber };
 const rangeOptions: Fields<RangeOptions> = { ...readOptions, ...rangeSelection };
-const putOptions: Fields<PutOptions> = {
+export const putOptions: Fields<PutOptions> = {
   ...writeOptions,
   ttlSeconds: protective(ttl),
   lease: keyLease,

@@ -112,7 +112,7 @@ export class StmAttempt {
   /** Invariant: each entry is the state of its key at `#revision`, or after this attempt's own commit of the key. */
   readonly #reads = new Map<string, Read | undefined>();
   /** The reads in flight, and their keys. */
-  readonly #reading = new Map<Promise<void>, string>();
+  readonly #reading = new Map<Promise<unknown>, string>();
   /** The errors of the keys that could not be read. */
   readonly #failedReads = new Map<string, unknown>();
   /** For each key that was read, the calls of `get` since its last write, and the number that that write followed. */
@@ -123,6 +123,7 @@ export class StmAttempt {
   /** Invariant: these writes, and `#included`, have not taken effect, unless `#unknownOutcome` is set. */
   readonly #uncommitted = new Map<string, Write>();
   readonly #included: Included[] = [];
+  readonly #required: (() => Promise<unknown>)[] = [];
   #changes = 0;
   /** `standalone` is an attempt that a program has constructed itself. */
   #phase: 'standalone' | 'running' | 'ended' = 'standalone';
@@ -130,6 +131,7 @@ export class StmAttempt {
   #lastCommit: Promise<boolean> | undefined;
   #isCallingParts = false;
   #hasCommitted = false;
+  #commitRevision = 0;
   #unknownOutcome: RpcError | undefined;
   #warnsOfWrite = false;
   /** 0 until the first response, and constant afterwards. */
@@ -150,6 +152,22 @@ export class StmAttempt {
   /** @internal */
   get mayHaveWritten(): boolean {
     return this.#hasCommitted || this.#unknownOutcome !== undefined;
+  }
+
+  /** The revision of the last commit, or else that of the reads. @internal */
+  get revision(): number {
+    return this.#commitRevision || this.#revision;
+  }
+
+  /** Makes the commit wait for `validate`, and fail with its error. @internal */
+  require(validate: () => Promise<unknown>): void {
+    this.#required.push(validate);
+  }
+
+  /** Counts `work` as a read in flight, so that a missing `await` of it is detected. @internal */
+  asRead<T>(work: Promise<T>): Promise<T> {
+    this.#reading.set(work, '');
+    return work.finally(() => this.#reading.delete(work));
   }
 
   /** Runs `action` and commits. Resolves to undefined after a conflict. No commit is in flight afterwards. @internal */
@@ -317,6 +335,7 @@ export class StmAttempt {
     const prepared = this.#included.map((part) => this.#prepare(part));
     this.#isCallingParts = false;
     const parts = prepared.length === 0 ? [] : await Promise.all(prepared);
+    for (const validate of this.#required) await validate();
     const writes = new Map(this.#uncommitted);
     // An action that has caught the error may have taken the key for missing, and no comparison would protect it.
     for (const [name, error] of this.#failedReads) if (writes.has(name) && !this.#reads.has(name)) throw error;
@@ -400,6 +419,7 @@ export class StmAttempt {
   /** Ensures that another commit neither repeats the batch nor conflicts with it. */
   #committed({ writes, parts }: Batch, modRevision: number): void {
     this.#hasCommitted = true;
+    this.#commitRevision = modRevision;
     this.#included.splice(0, parts.length);
     for (const [name, write] of writes) {
       if (this.#uncommitted.get(name) === write) this.#uncommitted.delete(name);

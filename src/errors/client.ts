@@ -140,6 +140,8 @@ export const clientErrors = {
   watchCanceled: (reason: string): RpcError => new RpcError(Code.canceled, reason),
   watchSuspended: fixed(Code.resourceExhausted, 'its events are not consumed as fast as they arrive'),
   watchUnconfirmed: fixed(Code.unavailable, 'the member does not confirm that it has sent all events'),
+  cacheUnchanged: (cache: string, timeoutMs: number): RpcError =>
+    new RpcError(Code.deadlineExceeded, `${cache} did not change within ${timeoutMs} ms`),
   cacheBehind: (cache: string, revision: number): RpcError =>
     new RpcError(Code.deadlineExceeded, `${cache} did not reach revision ${revision} in time`),
 } as const;

@@ -1,7 +1,6 @@
 // An in-memory copy of all keys under a prefix, which a watch keeps up to date.
 
-import { AsyncResource } from 'node:async_hooks';
-import { EventType, type KeyValue } from '../../../proto/gen/kv.js';
+import { type Event, EventType, type KeyValue } from '../../../proto/gen/kv.js';
 import { Code, clientErrors, RpcError } from '../../errors.js';
 import {
   signal as abortSignal,
@@ -14,7 +13,7 @@ import {
   wholeNumber,
 } from '../arguments.js';
 import { type Bytes, nameOf, prefixRange, toBytes } from '../bytes.js';
-import { callSafely, reporterOf } from '../callbacks.js';
+import { reporterOf } from '../callbacks.js';
 import { withCallerStack } from '../caller-stack.js';
 import type { Connection } from '../connection/connection.js';
 import { type CallOptions, callOptions } from '../connection/options.js';
@@ -23,6 +22,7 @@ import { backoffMs, isTransient, pause, untilWoken, whenAborted, withCancellatio
 import type { Kv } from '../kv.js';
 import { readPages } from '../paged-range.js';
 import { quoted, type Sync, SyncTracker } from '../sync.js';
+import { ChangeListeners } from './listeners.js';
 import type { Watches } from './watch.js';
 import { type Watcher, WatchRestoredError } from './watcher.js';
 
@@ -31,6 +31,14 @@ export interface CacheChange {
   /** Undefined if the key was deleted. */
   readonly kv: KeyValue | undefined;
 }
+
+/** The changes that the events after `revision` make. */
+export const changesOf = (events: readonly Event[], revision = 0): CacheChange[] =>
+  events.flatMap(({ type, kv }) =>
+    kv === undefined || kv.modRevision <= revision
+      ? []
+      : [{ key: kv.key, kv: type === EventType.DELETE ? undefined : kv }],
+  );
 
 export interface CacheOptions extends CallOptions {
   /**
@@ -102,8 +110,7 @@ export class NearCache implements Disposable {
   readonly #watches: Watches;
   readonly #prefix: Bytes;
   readonly #kvs = new Map<string, KeyValue>();
-  /** Each listener, and a function that calls it in the `AsyncLocalStorage` context in which it was added. */
-  readonly #listeners = new Map<unknown, (changes: readonly CacheChange[]) => void>();
+  readonly #listeners: ChangeListeners<CacheChange>;
   readonly #closing = new AbortController();
   /** Callbacks that run when the next watch response has been applied. */
   readonly #waiting = new Set<() => void>();
@@ -123,6 +130,7 @@ export class NearCache implements Disposable {
     this.#kv = kv;
     this.#watches = watches;
     this.#prefix = prefix;
+    this.#listeners = new ChangeListeners(connection.environment, this.#sync, this.signal);
   }
 
   /**
@@ -250,9 +258,15 @@ export class NearCache implements Disposable {
    * warning. Returns a function that unsubscribes.
    */
   onChange(fn: (changes: readonly CacheChange[]) => void): () => void {
-    check('fn', fn, callback);
-    this.#listeners.set(fn, AsyncResource.bind(fn));
-    return () => void this.#listeners.delete(fn);
+    return this.#listeners.add(fn);
+  }
+
+  /**
+   * Resolves to the next batch of changes, as in `while (!cache.get(key)) await cache.nextChange()`. Rejects with CANCELLED
+   * if the cache is closed or `signal` aborts, and with DEADLINE_EXCEEDED after `timeoutMs`. By default there is no limit.
+   */
+  nextChange(options: CallOptions = {}): Promise<readonly CacheChange[]> {
+    return this.#listeners.next(options);
   }
 
   async #follow(first: Watcher, report: (error: unknown) => void): Promise<void> {
@@ -268,14 +282,7 @@ export class NearCache implements Disposable {
         this.#denial = undefined;
         refusals = 0;
         stopFollowing = this.#sync.follow([watch.sync]);
-        for await (const { revision, events } of watch) {
-          const changes = events.flatMap(({ type, kv }) =>
-            kv === undefined || kv.modRevision <= this.#verified
-              ? []
-              : [{ key: kv.key, kv: type === EventType.DELETE ? undefined : kv }],
-          );
-          this.#apply(changes, revision);
-        }
+        for await (const { revision, events } of watch) this.#apply(changesOf(events, this.#verified), revision);
         return;
       } catch (error) {
         if (signal.aborted || this.#connection.closed) return;
@@ -331,15 +338,13 @@ export class NearCache implements Disposable {
     }
     this.#revision = Math.max(this.#revision, revision);
     for (const wake of this.#waiting) wake();
-    if (changes.length === 0) return;
-    for (const listener of [...this.#listeners.values()]) callSafely('a listener of a cache', () => listener(changes));
+    this.#listeners.notify(changes);
   }
 
   close(): void {
     this.#stopListening?.();
     this.#sync.set('closed');
     this.#closing.abort();
-    this.#listeners.clear();
   }
 
   [Symbol.dispose](): void {

@@ -34,7 +34,7 @@ export interface WatchOptions {
   readonly signal?: AbortSignal;
 }
 
-const watchOptions: Fields<WatchOptions> = {
+export const watchOptions: Fields<WatchOptions> = {
   startRevision: wholeNumber,
   prevKv: flag,
   ignorePuts: flag,

@@ -1,0 +1,113 @@
+// A collection: the keys under a prefix, whose values are JSON of one type.
+
+import { checkOptions, refuseOptions } from '../arguments.js';
+import type { Bytes } from '../bytes.js';
+import type { Connection } from '../connection/connection.js';
+import { type ReadOptions, readOptions, type WriteOptions, writeOptions } from '../connection/options.js';
+import { getOptions, type Kv, type PutOptions, putOptions } from '../kv.js';
+import type { StmAttempt } from '../stm.js';
+import { type CacheOptions, cacheOptions, type NearCache } from '../watch/near-cache.js';
+import { type Watches, type WatchOptions, watchOptions } from '../watch/watch.js';
+import { AttemptCollection } from './attempt.js';
+import { CollectionCache } from './cache.js';
+import { CollectionWatcher } from './changes.js';
+import { type Codec, type InvalidValueError, unwrap } from './codec.js';
+
+export interface CollectionAccess {
+  readonly connection: Connection;
+  readonly kv: Kv;
+  readonly watches: Watches;
+  readonly cache: (prefix: Bytes, options: CacheOptions) => Promise<NearCache>;
+}
+
+export interface CollectionReadOptions extends ReadOptions {
+  /** Reads the values as they were at this revision. */
+  readonly revision?: number;
+}
+
+export interface CollectionScanOptions extends CollectionReadOptions {
+  /** Receives the error of each invalid value, and the scan continues. By default, the scan throws the first one. */
+  readonly onError?: (error: InvalidValueError) => void;
+}
+
+const collectionRead = { ...readOptions, revision: getOptions.revision };
+const { keepValue: _keepValue, prevKv: _prevKv, ...collectionPut } = putOptions;
+
+/**
+ * Values of type `T` under one prefix, each stored as JSON under its ID. The schema checks every value that is read or
+ * written. A put stores the value as it is given, so the schema's defaults and transformations apply on each read.
+ */
+export class Collection<T, Input = T> {
+  readonly #access: CollectionAccess;
+  readonly #codec: Codec<T>;
+
+  /** @deprecated Not part of the public API. */
+  constructor(access: CollectionAccess, codec: Codec<T>) {
+    this.#access = access;
+    this.#codec = codec;
+  }
+
+  /** The key of a value is this prefix followed by its ID. */
+  get prefix(): string {
+    return this.#codec.prefix;
+  }
+
+  /** Resolves to undefined if there is no such value. Rejects with InvalidValueError if the stored one does not fit. */
+  async get(id: string, options: CollectionReadOptions = {}): Promise<T | undefined> {
+    checkOptions(options, collectionRead);
+    const kv = await this.#access.kv.get(this.#codec.keyOf(id), options);
+    return kv && unwrap(await this.#codec.decode(id, kv.value));
+  }
+
+  /** Rejects with InvalidValueError, and writes nothing, if the value does not fit after its conversion to JSON. */
+  async put(
+    id: string,
+    value: Input,
+    options: Omit<PutOptions, 'keepValue' | 'prevKv'> = {},
+  ): Promise<{ revision: number }> {
+    checkOptions(options, collectionPut);
+    const key = this.#codec.keyOf(id);
+    const { bytes, decoded } = this.#codec.encode(id, value);
+    unwrap(await decoded);
+    const { revision } = await this.#access.kv.put(key, bytes, options);
+    return { revision };
+  }
+
+  async delete(id: string, options: WriteOptions = {}): Promise<{ revision: number; deleted: number }> {
+    checkOptions(options, writeOptions);
+    const { revision, deleted } = await this.#access.kv.delete(this.#codec.keyOf(id), options);
+    return { revision, deleted };
+  }
+
+  /** Iterates over any number of values, in the order of their IDs and at one revision. */
+  async *scan(options: CollectionScanOptions = {}): AsyncGenerator<{ id: string; value: T }> {
+    checkOptions(options, { ...collectionRead, onError: cacheOptions.onError });
+    const { onError, ...read } = options;
+    for await (const { key, value } of this.#access.kv.scan(this.prefix, read)) {
+      const id = this.#codec.idOf(key);
+      if (id === '') continue;
+      const decoded = await this.#codec.decode(id, value);
+      if (decoded.error !== undefined && onError !== undefined) await onError(decoded.error);
+      else yield { id, value: unwrap(decoded) };
+    }
+  }
+
+  /** Returns the collection as an attempt of `atomically` sees it. Throws TypeError if it is outside the attempt's namespace. */
+  in(attempt: StmAttempt): AttemptCollection<T, Input> {
+    return new AttemptCollection(attempt, this.#access.connection, this.#codec);
+  }
+
+  /** Watches all values. An invalid one is delivered as a change with an `error`, and the watch continues. */
+  watch(options: Pick<WatchOptions, 'startRevision' | 'signal'> = {}): CollectionWatcher<T> {
+    checkOptions(options, { startRevision: watchOptions.startRevision, signal: watchOptions.signal });
+    return new CollectionWatcher(this.#access.watches.prefix(this.prefix, options), this.#codec);
+  }
+
+  /** Loads all values into memory and keeps them up to date, like `Client.cache`. `onError` also receives each InvalidValueError. */
+  async cache(options: CacheOptions = {}): Promise<CollectionCache<T>> {
+    const cache = await this.#access.cache(this.prefix, options);
+    return CollectionCache.open(this.#access.connection, cache, this.#codec, options);
+  }
+}
+
+refuseOptions(Collection.prototype, ['in']);
