@@ -20,6 +20,10 @@ const SECTIONS = {
   Transactions: [
     'Txn when Operator op RangeSelection PutOpOptions DeleteOpOptions SumBounds StmAttempt StmOptions StmPart',
   ],
+  Collections: [
+    'Collection CollectionReadOptions CollectionScanOptions AttemptCollection',
+    'CollectionWatcher CollectionChange CollectionCache Schema SchemaResult typed InvalidValueError',
+  ],
   Regions: [
     'RegionalClient RegionalOptions RegionOptions Region RegionLink LinkOptions LinkedKeys',
     'Placements PlacementOptions PlacementStatus SequencerStatus',
@@ -29,6 +33,10 @@ const SECTIONS = {
   ],
   'Leases and sessions': ['Leases GrantOptions SessionOptions Session'],
   'Locks and elections': ['Locks LockOptions WaitOptions HeldLock Semaphores Elections Leadership Held Fence'],
+  'Cell services': [
+    'Service ServiceDefinition MethodContext CellState CellCollection CellClient ServiceCallOptions',
+    'ServeOptions CellWorker MethodError',
+  ],
   'Ownership of resources': [
     'Ownership OwnershipGroup ResourceSpec JoinOptions OwnershipWorker OwnedResource',
     'UpcomingResource OwnerRouter RouterOptions SendOptions Deliver',
@@ -61,7 +69,7 @@ const SECTIONS = {
 };
 
 /** Types that public declarations mention, but that a program never has to name. */
-const UNEXPORTED = new Set(['MethodDescriptor', 'Administration']);
+const UNEXPORTED = new Set(['MethodDescriptor', 'Administration', 'Schemas', 'Methods', 'Input', 'Output']);
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 

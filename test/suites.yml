@@ -39,6 +39,7 @@ folders:
       queue: { minutes: 0.5 }
       regional-clusters: { minutes: 1, guards: [src/client/regions, cli/kvctl/agent] }
       regions: { minutes: 1, guards: [src/placement] }
+      service: { minutes: 0.5 }
   go:
     group: ecosystem
     needs: [etcd, go, go-client, python-client]

@@ -32,7 +32,8 @@ const PAUSE_MS_MIN = 2;
 const PAUSE_MS_MAX = 200;
 
 /** The revision of the first read has been compacted, or the member that served a later read does not have it. */
-const isRevisionMissing = (error: unknown): boolean => errors.compacted.is(error) || errors.futureRevision.is(error);
+export const isRevisionMissing = (error: unknown): boolean =>
+  errors.compacted.is(error) || errors.futureRevision.is(error);
 
 /** See `Client.atomically`. Invariant: `action` never runs again once a commit may have taken effect. */
 export async function atomicallyWithRevision<T>(

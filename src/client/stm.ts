@@ -21,7 +21,7 @@ import { callSafely } from './callbacks.js';
 import { withCallerStack } from './caller-stack.js';
 import type { Connection } from './connection/connection.js';
 import { type CallOptions, callOptions } from './connection/options.js';
-import { hadNoEffect, withEither } from './connection/timing.js';
+import { hadNoEffect, unlessAborted, withEither } from './connection/timing.js';
 import { resolveGuard } from './guard.js';
 import type { Kv } from './kv.js';
 import { op, when } from './txn.js';
@@ -124,6 +124,11 @@ export class StmAttempt {
   readonly #uncommitted = new Map<string, Write>();
   readonly #included: Included[] = [];
   readonly #required: (() => Promise<unknown>)[] = [];
+  /** Further comparisons whose failure is a conflict. */
+  readonly #expected = new Map<string, CompareInit>();
+  /** The attempt that commits for this one, and so records its reads. It is this one unless it is nested. */
+  #outer: StmAttempt = this;
+  #nested = 0;
   #changes = 0;
   /** `standalone` is an attempt that a program has constructed itself. */
   #phase: 'standalone' | 'running' | 'ended' = 'standalone';
@@ -170,23 +175,86 @@ export class StmAttempt {
     return work.finally(() => this.#reading.delete(work));
   }
 
+  /**
+   * Reads a key without a request: it takes `cached` for the stored state, which the commit verifies if `isCompared`.
+   * Such a read is not part of the attempt's snapshot, so it is confirmed only by a commit that writes. @internal
+   */
+  assume(name: string, cached: Read | undefined, isCompared = true): Uint8Array | undefined {
+    const outer = this.#outer;
+    const written = this.#writes.get(name) ?? outer.#writes.get(name);
+    if (written !== undefined) return written.value;
+    if (outer.#reads.has(name)) return outer.#reads.get(name)?.value;
+    if (isCompared) outer.#reads.set(name, cached);
+    return cached?.value;
+  }
+
+  /** Adds a comparison to the commit, once for each `name`. @internal */
+  expect(name: string, comparison: () => CompareInit): void {
+    getOrAdd(this.#outer.#expected, name, comparison);
+  }
+
+  /** The `nameOf` each key that has been put or deleted. @internal */
+  get written(): ReadonlySet<string> {
+    return new Set([...this.#outer.#writes.keys(), ...this.#writes.keys()]);
+  }
+
+  /** What the commit would count against the server's limits, without the contents of parts. @internal */
+  get size(): { readonly operations: number; readonly bytes: number } {
+    let [comparisons, bytes] = [this.#reads.size + this.#expected.size + this.#guards.length, 0];
+    for (const [name, { value, lease }] of this.#writes) {
+      bytes += name.length + (value?.length ?? 0);
+      if (lease === undefined && !this.#reads.has(name)) comparisons++;
+    }
+    return { operations: Math.max(comparisons, this.#writes.size + this.#included.length), bytes };
+  }
+
+  /**
+   * Runs `action` on an attempt that sees the writes of this one. Its writes join them unless it fails or `signal` aborts. Its
+   * reads are compared either way. Calls must not overlap. @internal
+   */
+  async nest<T>(signal: AbortSignal, action: (attempt: StmAttempt) => Promise<T>): Promise<T> {
+    signal.throwIfAborted();
+    const inner = new StmAttempt(this.#kv, { signal });
+    inner.#outer = this;
+    this.#nested++;
+    const act = async (): Promise<T> => {
+      const result = await inner.#act(this.#connection as Connection, action);
+      inner.#warnsOfWrite = true;
+      for (const validate of inner.#required) await validate();
+      inner.#refuseUnreadWrites();
+      return result;
+    };
+    const result = await unlessAborted(act(), signal);
+    for (const [name, write] of inner.#writes)
+      this.#write(name, { ...write, lease: write.lease ?? this.#writes.get(name)?.lease });
+    this.#included.push(...inner.#included);
+    return result;
+  }
+
+  async #act<T>(connection: Connection, action: (attempt: StmAttempt) => Promise<T> | T): Promise<T> {
+    this.#connection = connection;
+    this.#phase = 'running';
+    try {
+      const result = await action(this);
+      if (this.#reading.size > 0 || this.#hasReadLocally) await this.#refuseLateWrites(connection);
+      return result;
+    } finally {
+      this.#phase = 'ended';
+    }
+  }
+
   /** Runs `action` and commits. Resolves to undefined after a conflict. No commit is in flight afterwards. @internal */
   async run<T>(
     connection: Connection,
     action: (attempt: StmAttempt) => Promise<T> | T,
   ): Promise<{ readonly result: T } | undefined> {
-    this.#connection = connection;
-    this.#phase = 'running';
     let result: T;
     try {
-      result = await action(this);
-      if (this.#reading.size > 0 || this.#hasReadLocally) await this.#refuseLateWrites(connection);
+      result = await this.#act(connection, action);
     } catch (error) {
-      this.#phase = 'ended';
       await this.#lastCommit?.catch(() => {});
       throw error;
     }
-    this.#phase = 'ended';
     // The action's own commit decides, even if the action has ignored its outcome.
     if (this.#lastCommit !== undefined && !(await this.#lastCommit)) return undefined;
     this.#lastCommit = this.#commit();
@@ -216,11 +284,12 @@ export class StmAttempt {
     const bytes = toBytes(key);
     const options = trailingOptions<CallOptions>(rest, callOptions);
     const name = nameOf(bytes);
-    const written = this.#writes.get(name);
-    this.#hasReadLocally ||= written !== undefined || this.#reads.has(name);
+    const outer = this.#outer;
+    const written = this.#writes.get(name) ?? outer.#writes.get(name);
+    this.#hasReadLocally ||= written !== undefined || outer.#reads.has(name);
     getOrAdd(this.#uses, name, () => ({ reads: 0, readsBeforeWrite: 0 })).reads++;
     if (written !== undefined) return written.value && Buffer.from(written.value);
-    if (!this.#reads.has(name)) {
+    if (!outer.#reads.has(name)) {
       const reading = this.#read(bytes, name, options);
       this.#reading.set(reading, name);
       try {
@@ -233,12 +302,15 @@ export class StmAttempt {
         this.#reading.delete(reading);
       }
     }
-    return this.#reads.get(name)?.value;
+    const value = outer.#reads.get(name)?.value;
+    // Nested attempts share these bytes with each other and with a cache.
+    return outer === this ? value : value && Buffer.from(value);
   }
 
   async #read(key: Uint8Array, name: string, own: CallOptions): Promise<void> {
     const { timeoutMs = this.#options.timeoutMs } = own;
-    const revision = this.#revision;
+    const outer = this.#outer;
+    const revision = outer.#revision;
     const { kvs, header } = await withEither(this.#options.signal, own.signal, (signal) =>
       this.#kv.range(key, Buffer.concat([key, Buffer.of(0)]), {
         ...(timeoutMs !== undefined && { timeoutMs }),
@@ -248,13 +320,13 @@ export class StmAttempt {
     );
     const [kv] = kvs;
     const readAt = revision > 0 ? revision : (header?.revision ?? 0);
-    if (this.#revision === 0) this.#revision = readAt;
+    if (outer.#revision === 0) outer.#revision = readAt;
     // An overlapping read may have set another revision. The response shows the key's state from its last change up to
     // `readAt`. It does not show since when a key has been missing.
     const isInSnapshot =
-      readAt === this.#revision || (readAt > this.#revision && kv !== undefined && kv.modRevision <= this.#revision);
-    if (isInSnapshot) this.#reads.set(name, kv);
-    else await this.#read(key, name, own);
+      readAt === outer.#revision || (readAt > outer.#revision && kv !== undefined && kv.modRevision <= outer.#revision);
+    if (!isInSnapshot) await this.#read(key, name, own);
+    else if (!outer.#reads.has(name)) outer.#reads.set(name, kv);
   }
 
   /**
@@ -314,6 +386,7 @@ export class StmAttempt {
    * @deprecated `atomically` commits when its function returns. Writes after this call are not atomic with earlier ones.
    */
   async commit(): Promise<boolean> {
+    if (this.#outer !== this) throw new TypeError('a method must not call commit(): it commits when it returns');
     // The commit that has called the part is not in `#lastCommit` yet, so both would send the same writes.
     if (this.#isCallingParts) throw new TypeError('a part must not call commit(): it is a part of one');
     if (this.#phase === 'ended') return this.#lastCommit ?? Promise.reject(new TypeError(ENDED));
@@ -329,6 +402,20 @@ export class StmAttempt {
     return part;
   }
 
+  /** An action that has caught the error may have taken the key for missing, and no comparison would protect it. */
+  #refuseUnreadWrites(): void {
+    for (const [name, error] of this.#failedReads)
+      if (this.#uncommitted.has(name) && !this.#outer.#reads.has(name)) throw error;
+  }
+
+  /** A guard does not see the writes of earlier nested attempts, and later ones do not see what a part writes. */
+  #dependsOnOrder({ guard, op: { requestPut, requestAdd, requestDeleteRange } }: StmPart): boolean {
+    const key = (requestPut ?? requestAdd)?.key;
+    return (
+      guard !== undefined || requestDeleteRange !== undefined || (key !== undefined && this.#reads.has(nameOf(key)))
+    );
+  }
+
   async #commit(): Promise<boolean> {
     if (this.#unknownOutcome !== undefined) throw this.#unknownOutcome;
     this.#isCallingParts = true;
@@ -337,8 +424,8 @@ export class StmAttempt {
     const parts = prepared.length === 0 ? [] : await Promise.all(prepared);
     for (const validate of this.#required) await validate();
     const writes = new Map(this.#uncommitted);
-    // An action that has caught the error may have taken the key for missing, and no comparison would protect it.
-    for (const [name, error] of this.#failedReads) if (writes.has(name) && !this.#reads.has(name)) throw error;
+    this.#refuseUnreadWrites();
+    if (this.#nested > 1 && parts.some((part) => this.#dependsOnOrder(part))) return false;
     const guards = [...this.#guards, ...parts.flatMap(({ guard = [] }) => guard)];
     this.#warnsOfWrite = this.#phase !== 'running';
     // An attempt without writes cannot conflict, because all its reads saw one revision.
@@ -397,6 +484,7 @@ export class StmAttempt {
     const comparisons = [
       ...[...this.#reads].map(([name, kv]) => when.modRevision(Buffer.from(name, 'latin1'), '=', kv?.modRevision ?? 0)),
       ...verified.map(([{ key }, lease]) => when.lease(key, '=', lease)),
+      ...this.#expected.values(),
       ...batch.guards,
     ];
     const ops = [...batch.writes].map(([name, write]) =>

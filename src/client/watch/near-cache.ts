@@ -211,9 +211,14 @@ export class NearCache implements Disposable {
     );
   }
 
-  async #reach(revision: number, deadlineMs: number, signal: AbortSignal): Promise<void> {
+  /** Like `caughtUp` for a write under the prefix, whose event needs no progress request. @internal */
+  delivered(revision: number): Promise<void> {
+    return this.#reach(revision, Number.POSITIVE_INFINITY, this.signal, VERIFY_MS_MAX);
+  }
+
+  async #reach(revision: number, deadlineMs: number, signal: AbortSignal, quietMs = 0): Promise<void> {
     const { environment } = this.#connection;
-    const beganMs = environment.nowMs();
+    const beganMs = environment.nowMs() + quietMs;
     let [requestAtMs, verifyAtMs] = [beganMs, beganMs + VERIFY_MS_MIN];
     let requests = this.#watches.progressRequests;
     for (let attempts = 0; this.#revision < revision; ) {

@@ -1,13 +1,19 @@
 // What the parts of one worker share during one session.
 
 import { KVService, type TxnRequestInit, type TxnResponse } from '../../../../proto/gen/rpc.js';
+import { type Kind, keySegment } from '../../arguments.js';
 import type { Connection } from '../../connection/connection.js';
 import { grpcEnvironment } from '../../connection/grpc-environment.js';
 import { backoffMs, pause } from '../../connection/timing.js';
 import type { Kv } from '../../kv.js';
 import type { Session } from '../../lease/session.js';
 import type { Watches } from '../../watch/watch.js';
-import type { Layout } from './layout.js';
+import { GROUP_SEGMENT, type Layout } from './layout.js';
+
+export const resourceId: Kind = {
+  takes: `${keySegment.takes}, other than "${GROUP_SEGMENT}"`,
+  accepts: (value) => keySegment.accepts(value) && value !== GROUP_SEGMENT,
+};
 
 /** One group's keys, and the means to reach them. */
 export interface GroupAccess {

@@ -64,8 +64,13 @@ export class Layout {
     return `${this.assignments}${worker}/${resource}`;
   }
 
+  /** The prefix of a resource's own keys. @internal */
+  prefix(resource: string): string {
+    return `${this.#name}/${resource}/`;
+  }
+
   owner(resource: string): string {
-    return `${this.#name}/${resource}/owner`;
+    return `${this.prefix(resource)}owner`;
   }
 
   loads(worker: string): string {

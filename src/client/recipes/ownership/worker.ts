@@ -141,6 +141,14 @@ export class OwnershipWorker<Prepared = unknown> {
     await this.#membership?.leave(this.#supervisor.signal.reason).finally(() => this.#supervisor.sync.set('closed'));
   }
 
+  /**
+   * Like `leave`, but it resolves within `timeoutMs` (default: 10,000), also during an outage, and never rejects. Resources
+   * that are not handed over by then move as after a crash.
+   */
+  async close(options?: CallOptions): Promise<void> {
+    await this.#supervisor.close(this.leave(), ownershipErrors.left(), options);
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await this.leave();
   }

@@ -1,5 +1,6 @@
 // What the workers and registrations of one client or namespace share: their leases, and their end when it closes.
 
+import { Code, type RpcError } from '../../../errors.js';
 import { type Bytes, toBytes } from '../../bytes.js';
 import type { Connection } from '../../connection/connection.js';
 import { Leases } from '../../lease/lease.js';
@@ -31,6 +32,14 @@ export class Host {
   session(key: Bytes, signal: AbortSignal, graceMs?: number, ttlSeconds?: number): Promise<Session> {
     const home = Buffer.concat([this.#connection.namespace?.prefix ?? Buffer.of(), toBytes(key)]);
     return this.#leases.session(ttlSeconds, { guarded: true, home, signal, ...(graceMs !== undefined && { graceMs }) });
+  }
+
+  /** Like `session`, but without the grace period on etcd, which has none. */
+  workerSession(key: Bytes, signal: AbortSignal, graceMs: number): Promise<Session> {
+    return this.session(key, signal, graceMs).catch((error: RpcError) => {
+      if (error.code !== Code.unimplemented) throw error;
+      return this.session(key, signal);
+    });
   }
 
   close(): void {

@@ -1,9 +1,11 @@
 // Keeps long-lived work going across sessions. Ownership, the registry, queues, outboxes and sagas all run on it.
 
 import { clientErrors } from '../../../errors.js';
-import { callback, check, type Kind, session as sessionKind } from '../../arguments.js';
+import { callback, check, cleanupOptions, type Kind, session as sessionKind } from '../../arguments.js';
 import { reporterOf } from '../../callbacks.js';
 import type { ClientEnvironment } from '../../connection/environment.js';
+import { type CallOptions, callOptions } from '../../connection/options.js';
+import { waitForShared } from '../../connection/serial.js';
 import { backoffMs, pause, whenAborted } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import { SyncTracker } from '../../sync.js';
@@ -23,6 +25,10 @@ export interface Supervised {
   readonly onError: ((error: unknown) => void) | undefined;
 }
 
+/** How long a worker waits for its handlers when it closes, or after its session has ended. */
+const CLOSE_MS_DEFAULT = 10_000;
+/** The part of the deadline of `close` that is kept for revoking the lease, but at most half of it. */
+const REVOKE_MS = 1_000;
 const RETRY_MS_MIN = 20;
 const RETRY_MS_MAX = 1_000;
 /** A round that fails after this long starts a new series of failures. */
@@ -98,6 +104,24 @@ export class Supervisor {
 
   stop(reason: unknown): void {
     this.#stopping.abort(reason);
+  }
+
+  /** Waits for handlers that may hang. It never rejects. */
+  async waitFor(work: Promise<unknown>, { timeoutMs = CLOSE_MS_DEFAULT, signal }: CallOptions): Promise<void> {
+    await waitForShared(this.#work.environment, work, { timeoutMs, signal }, 'a handler is still running').catch(
+      () => {},
+    );
+  }
+
+  /** Stops the work, waits for `stopped` and closes the session, all within one deadline. It never rejects. */
+  async close(stopped: Promise<unknown>, reason: unknown, options: CallOptions | undefined): Promise<void> {
+    const { timeoutMs = CLOSE_MS_DEFAULT, ...call } = cleanupOptions(options, callOptions);
+    const revokeMs = Math.min(REVOKE_MS, timeoutMs / 2);
+    this.stop(reason);
+    await this.waitFor(stopped, { ...call, timeoutMs: timeoutMs - revokeMs });
+    // A lease that is not revoked expires.
+    await this.#session?.close({ ...call, timeoutMs: revokeMs }).catch(() => {});
+    this.end(reason);
   }
 
   /** The caller closes or abandons the session. */

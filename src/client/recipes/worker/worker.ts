@@ -1,12 +1,11 @@
 // The worker of a queue, an outbox or a saga: it runs the recipe's loop under sessions of its own.
 
 import { workerErrors } from '../../../errors/worker.js';
-import { Code, clientErrors, type RpcError } from '../../../errors.js';
-import { cleanupOptions, type Fields, type Kind, signal } from '../../arguments.js';
+import { clientErrors } from '../../../errors.js';
+import { type Fields, type Kind, signal } from '../../arguments.js';
 import type { Connection } from '../../connection/connection.js';
 import type { ClientEnvironment } from '../../connection/environment.js';
-import { type CallOptions, callOptions } from '../../connection/options.js';
-import { waitForShared } from '../../connection/serial.js';
+import type { CallOptions } from '../../connection/options.js';
 import { unlessAborted, whenAborted, withCancellation } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import { quoted, type Sync } from '../../sync.js';
@@ -27,10 +26,6 @@ export interface WorkerOptions {
 }
 
 const GRACE_MS = 1_000;
-/** How long a worker waits for its handlers when it closes, or after its session has ended. */
-const CLOSE_MS_DEFAULT = 10_000;
-/** The part of the deadline of `close` that is kept for revoking the lease, but at most half of it. */
-const REVOKE_MS = 1_000;
 const CONCURRENCY_MAX = 10_000;
 
 export const concurrency: Kind = {
@@ -67,7 +62,6 @@ type Loop = (session: Session, stop: AbortSignal) => Promise<void>;
 
 /** Works until it or its client is closed. It recovers from every error, and reports it to `onError`. */
 export class RecipeWorker implements AsyncDisposable {
-  readonly #environment: ClientEnvironment;
   readonly #supervisor: Supervisor;
   readonly #stopped: Promise<void>;
 
@@ -80,14 +74,9 @@ export class RecipeWorker implements AsyncDisposable {
     const { environment } = connection;
     const { session, onError, signal: closing } = options;
     const host = Host.of(connection);
-    const openDefault = (stop: AbortSignal): Promise<Session> =>
-      host.session(`${name}/`, stop, GRACE_MS).catch((error: RpcError) => {
-        if (error.code !== Code.unimplemented) throw error;
-        return host.session(`${name}/`, stop);
-      });
-    const openSession = session === undefined ? openDefault : () => session();
+    const openSession =
+      session === undefined ? (stop: AbortSignal) => host.workerSession(`${name}/`, stop, GRACE_MS) : () => session();
     const resource = `a worker of ${quoted(name)}`;
-    this.#environment = environment;
     this.#supervisor = new Supervisor({ resource, environment, closed: host.closed, openSession, onError }, 'starting');
     if (closing?.aborted === true) this.#supervisor.end(workerErrors.closed());
     const stopListening = whenAborted(closing, () => void this.close());
@@ -111,13 +100,9 @@ export class RecipeWorker implements AsyncDisposable {
       sync.set('stale', error);
       // Revoking the lease returns whatever the loop has left claimed. A handler that hangs must not stop the worker.
       const ended = Promise.allSettled([running, session.close()]);
-      await this.#waitFor(ended, { timeoutMs: CLOSE_MS_DEFAULT, signal: stop });
+      await this.#supervisor.waitFor(ended, { signal: stop });
       throw error;
     }
-  }
-
-  async #waitFor(work: Promise<unknown>, options: CallOptions): Promise<void> {
-    await waitForShared(this.#environment, work, options, 'a handler is still running').catch(() => {});
   }
 
   /**
@@ -127,14 +112,7 @@ export class RecipeWorker implements AsyncDisposable {
    * A handler may call it, but would wait for itself if it awaited the result.
    */
   async close(options?: CallOptions): Promise<void> {
-    const { timeoutMs = CLOSE_MS_DEFAULT, ...call } = cleanupOptions(options, callOptions);
-    const revokeMs = Math.min(REVOKE_MS, timeoutMs / 2);
-    const supervisor = this.#supervisor;
-    supervisor.stop(workerErrors.closed());
-    await this.#waitFor(this.#stopped, { ...call, timeoutMs: timeoutMs - revokeMs });
-    // A lease that is not revoked expires.
-    await supervisor.session?.close({ ...call, timeoutMs: revokeMs }).catch(() => {});
-    supervisor.end(workerErrors.closed());
+    await this.#supervisor.close(this.#stopped, workerErrors.closed(), options);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

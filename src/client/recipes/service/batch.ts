@@ -1,0 +1,157 @@
+// One commit of a cell: it runs calls one after another in nested attempts, and stores their effects with their results.
+
+import type { KeyValue } from '../../../../proto/gen/kv.js';
+import { getOrAdd } from '../../../collections.js';
+import { serviceErrors } from '../../../errors/service.js';
+import { check } from '../../arguments.js';
+import { isRevisionMissing } from '../../atomically.js';
+import { nameOf } from '../../bytes.js';
+import { AttemptCollection } from '../../collection/attempt.js';
+import { Codec } from '../../collection/codec.js';
+import { whenAborted } from '../../connection/timing.js';
+import { StmAttempt } from '../../stm.js';
+import { type GroupAccess, resourceId, WRITES_PER_TXN_MAX } from '../ownership/context.js';
+import type { OwnedResource } from '../ownership/owned.js';
+import type { Definition } from './definition.js';
+import type { Expiry } from './expiry.js';
+import { Memory } from './memory.js';
+import { encodeError, encodeValue, isFailure, keysOf, objectOf, RESULT_SECONDS } from './protocol.js';
+import { CellCollection } from './state.js';
+
+/** A commit takes no more calls beyond this size or age. The default limit of a request is 1.5 MiB. */
+const BATCH_BYTES_MAX = 512 * 1024;
+const BATCH_MS_MAX = 50;
+
+/** What the cells of one worker share. */
+export interface Serving extends GroupAccess, Definition {
+  readonly expiry: Expiry;
+  readonly timeoutMs: number;
+  readonly report: (error: unknown) => void;
+}
+
+export interface Call {
+  /** `METHOD/ID` */
+  readonly name: Uint8Array;
+  readonly json: Uint8Array;
+  /** Set for a call that has not come through the store. */
+  readonly resolve?: (result: Uint8Array) => void;
+  /** The call's result as it was last read. The commit verifies it, and also that there is none. */
+  earlier?: KeyValue | undefined;
+  /** The method does not run again, and this becomes the result. */
+  failure?: unknown;
+  /** The failed commits that had only this call. */
+  failedAlone?: number;
+  hasRun?: boolean;
+}
+
+export const keyOf = (prefix: string, { name }: Call): Uint8Array => Buffer.concat([Buffer.from(prefix), name]);
+
+export class Batch {
+  /** The calls so far. Invariant: no result is used unless `commit` has succeeded. */
+  readonly calls: Call[] = [];
+  readonly results: Uint8Array[] = [];
+  readonly #serving: Serving;
+  readonly #memory: Memory;
+  readonly #resource: OwnedResource;
+  readonly #attempt: StmAttempt;
+  /** Ends the running method, after which the batch takes no more calls. */
+  readonly #stop = new AbortController();
+  readonly #neighbours = new Map<string, Promise<Memory>>();
+
+  /** `memory` must not change until `commit` has ended. */
+  constructor(serving: Serving, memory: Memory, resource: OwnedResource) {
+    this.#serving = serving;
+    this.#memory = memory;
+    this.#resource = resource;
+    this.#attempt = new StmAttempt(serving.kv, {}, [resource.guard()]);
+  }
+
+  /** Runs as many calls as fit. Resolves to the revision that memory must reach, or to undefined after a conflict. */
+  async commit(waiting: Iterable<Call>, callsMax: number): Promise<number | undefined> {
+    const { signal } = this.#resource;
+    const stopListening = whenAborted(signal, () => this.#stop.abort(signal.reason));
+    const fill = (): Promise<void> => this.#fill(waiting, callsMax).finally(stopListening);
+    if ((await this.#attempt.run(this.#serving.connection, fill)) === undefined) return undefined;
+    const watched = nameOf(Buffer.from(this.#memory.keys.owner));
+    return [...this.#attempt.written].some((name) => name.startsWith(watched)) ? this.#attempt.revision : 0;
+  }
+
+  async #fill(waiting: Iterable<Call>, callsMax: number): Promise<void> {
+    const { environment } = this.#serving.connection;
+    const endMs = environment.nowMs() + BATCH_MS_MAX;
+    let [before, growthMax] = [0, 0];
+    for (const call of waiting) {
+      await this.#add(call);
+      this.#resource.signal.throwIfAborted();
+      const { operations, bytes } = this.#attempt.size;
+      [before, growthMax] = [operations, Math.max(growthMax, operations - before)];
+      if (operations + growthMax > WRITES_PER_TXN_MAX || bytes > BATCH_BYTES_MAX) return;
+      if (this.calls.length >= callsMax || this.#stop.signal.aborted || environment.nowMs() >= endMs) return;
+    }
+  }
+
+  async #add(call: Call): Promise<void> {
+    const [attempt, { keys, calls }] = [this.#attempt, this.#memory];
+    const [callKey, resultKey] = [keyOf(keys.calls, call), keyOf(keys.results, call)];
+    const callName = nameOf(callKey);
+    // A direct call also answers a stored one with the same ID.
+    if (attempt.assume(callName, calls.get(callName)) !== undefined) attempt.delete(callKey);
+    else if (call.resolve === undefined) return;
+    call.hasRun = true;
+    this.calls.push(call);
+    let result = attempt.assume(nameOf(resultKey), call.earlier);
+    if (result === undefined || isFailure(result)) {
+      const lease = await this.#serving.expiry.lease(RESULT_SECONDS);
+      result = call.failure === undefined ? await this.#run(call) : encodeError(call.failure);
+      attempt.put(resultKey, result, { lease });
+    }
+    this.results.push(result);
+  }
+
+  async #run(call: Call): Promise<Uint8Array> {
+    const { methods, connection, timeoutMs } = this.#serving;
+    const { cell, calls } = this.#memory.keys;
+    const [name = ''] = Buffer.from(call.name).toString().split('/', 1);
+    const [method, request] = [methods.get(name), objectOf<{ input?: unknown }>(call.json)];
+    if (method === undefined) return encodeError(serviceErrors.unknownMethod(name, cell));
+    if (request === undefined) return encodeError(serviceErrors.malformedCall(keyOf(calls, call).toString()));
+    const { signal } = this.#stop;
+    const timer = connection.environment.after(timeoutMs, () => {
+      call.failure = serviceErrors.methodTimedOut(name, timeoutMs);
+      this.#stop.abort(call.failure);
+    });
+    try {
+      return await this.#attempt.nest(signal, async (tx) => {
+        const neighbour = (id: string): Promise<object> => tx.asRead(this.#neighbour(tx, id));
+        const context = { ...this.#collections(tx, this.#memory), cell, tx, neighbour, signal };
+        return encodeValue(await method(context, request.input));
+      });
+    } catch (error) {
+      if (isRevisionMissing(error)) throw error;
+      return encodeError(error);
+    } finally {
+      timer.cancel();
+    }
+  }
+
+  #collections(tx: StmAttempt, memory: Memory): object {
+    const { state, stored, connection, report } = this.#serving;
+    const all: Record<string, unknown> = {};
+    for (const [name, schema] of state)
+      all[name] = new CellCollection(tx, memory, new Codec(`${memory.keys.state}${name}/`, schema), report);
+    for (const [name, schema] of stored)
+      all[name] = new AttemptCollection(tx, connection, new Codec(`${memory.keys.stored}${name}/`, schema));
+    return all;
+  }
+
+  async #neighbour(tx: StmAttempt, cell: string): Promise<object> {
+    check('cell', cell, resourceId);
+    const load = async (): Promise<Memory> => {
+      if (cell === this.#memory.keys.cell) return this.#memory;
+      const keys = keysOf(this.#serving.layout, cell);
+      const { kvs, header } = await this.#serving.kv.prefix(keys.state, { signal: this.#stop.signal });
+      return new Memory(keys, kvs, header?.revision ?? 0);
+    };
+    return this.#collections(tx, await getOrAdd(this.#neighbours, cell, load));
+  }
+}

@@ -1,0 +1,166 @@
+// One acquisition of a cell: it follows the cell's keys, and commits the waiting calls until the cell moves.
+
+import type { KeyValue } from '../../../../proto/gen/kv.js';
+import { serviceErrors } from '../../../errors/service.js';
+import { Code, clientErrors, type RpcError } from '../../../errors.js';
+import { waitForShared } from '../../connection/serial.js';
+import { backoffMs, isTransient, pause, whenAborted } from '../../connection/timing.js';
+import { op } from '../../txn.js';
+import { type CacheChange, NearCache } from '../../watch/near-cache.js';
+import { backOff, WRITES_PER_TXN_MAX } from '../ownership/context.js';
+import type { OwnedResource, UpcomingResource } from '../ownership/owned.js';
+import { Batch, type Call, keyOf, type Serving } from './batch.js';
+import { Memory } from './memory.js';
+import { type CellKeys, keysOf, type Request } from './protocol.js';
+
+const BACKLOG_CALLS_MAX = 10_000;
+/** A call fails after this many commits of its own. The first refusal may be due to the lease of its result. */
+const CONFLICTS_MAX = 20;
+const REFUSALS_MAX = 2;
+const CONFLICT_PAUSE_MS_MAX = 50;
+
+export class Cell {
+  readonly #serving: Serving;
+  readonly #cache: NearCache;
+  /** Invariant: with `#changes` applied, it has the keys of `#cache`. */
+  readonly #memory: Memory;
+  readonly #changes: (readonly CacheChange[])[] = [];
+  readonly #stored = new WeakMap<KeyValue, Call>();
+  /** The calls of `handle`, each with the function that rejects it. */
+  readonly #direct = new Map<Call, (error: RpcError) => void>();
+  #isDirectFirst = false;
+  #callsMax = WRITES_PER_TXN_MAX;
+  /** Failed commits since the last successful one. */
+  #failures = 0;
+  #onChange = (): void => this.#refresh();
+
+  private constructor(serving: Serving, keys: CellKeys, cache: NearCache) {
+    this.#serving = serving;
+    this.#cache = cache;
+    this.#memory = new Memory(keys, cache.values(), cache.revision);
+    cache.onChange((changes) => {
+      this.#changes.push(changes);
+      this.#onChange();
+    });
+    whenAborted(cache.signal, () => this.#onChange());
+  }
+
+  static async load(serving: Serving, { id, signal }: UpcomingResource): Promise<Cell> {
+    const { connection, kv, watches, layout, report: onError } = serving;
+    const keys = keysOf(layout, id);
+    return new Cell(serving, keys, await NearCache.open(connection, kv, watches, keys.owner, { signal, onError }));
+  }
+
+  /** Runs a call that has not come through the store, and resolves to its stored result. */
+  async handle(request: Request): Promise<Uint8Array> {
+    const { cell } = this.#memory.keys;
+    if (this.#direct.size >= BACKLOG_CALLS_MAX) throw serviceErrors.backlogFull(cell, BACKLOG_CALLS_MAX);
+    let call!: Call;
+    const result = new Promise<Uint8Array>((resolve, reject) => {
+      call = { name: Buffer.from(request.name), json: request.json, resolve };
+      this.#direct.set(call, reject);
+    });
+    this.#onChange();
+    try {
+      return await waitForShared(this.#serving.connection.environment, result, request, 'the call has timed out');
+    } catch (error) {
+      this.#direct.delete(call);
+      const { code } = error as RpcError;
+      throw call.hasRun ? serviceErrors.outcomeUnknown(code, cell, request.id) : serviceErrors.notRun(code, cell);
+    }
+  }
+
+  async serve(resource: OwnedResource): Promise<void> {
+    this.#onChange = () => {};
+    try {
+      // The event of the owner key follows all writes of earlier owners.
+      await this.#cache.delivered(resource.token);
+      while (!this.#cache.signal.aborted) {
+        this.#refresh();
+        if (this.#memory.calls.size + this.#direct.size > 0) await this.#commit(resource);
+        else await new Promise<void>((resolve) => (this.#onChange = resolve));
+      }
+    } finally {
+      for (const reject of this.#direct.values()) reject(serviceErrors.notOwner(resource.id));
+    }
+  }
+
+  #refresh(): void {
+    this.#memory.apply(this.#changes.splice(0).flat(), this.#cache.revision);
+  }
+
+  /** The two kinds of call take turns at coming first, so that neither starves the other. */
+  *#waiting(): Generator<Call> {
+    const { keys, calls } = this.#memory;
+    if (this.#isDirectFirst) yield* this.#direct.keys();
+    let excess = calls.size - BACKLOG_CALLS_MAX;
+    for (const kv of calls.values()) {
+      const call = this.#stored.get(kv) ?? { name: kv.key.subarray(Buffer.byteLength(keys.calls)), json: kv.value };
+      this.#stored.set(kv, call);
+      if (excess-- > 0) call.failure = serviceErrors.backlogFull(keys.cell, BACKLOG_CALLS_MAX);
+      yield call;
+    }
+    if (!this.#isDirectFirst) yield* this.#direct.keys();
+  }
+
+  async #commit(resource: OwnedResource): Promise<void> {
+    const batch = new Batch(this.#serving, this.#memory, resource);
+    let revision: number | undefined;
+    try {
+      revision = await batch.commit(this.#waiting(), this.#callsMax);
+      if (revision === undefined) return await this.#afterConflict(batch.calls);
+    } catch (error) {
+      return this.#afterError(batch.calls, error, resource);
+    }
+    for (const [i, call] of batch.calls.entries()) {
+      this.#direct.delete(call);
+      call.resolve?.(batch.results[i] as Uint8Array);
+    }
+    resource.countLoad(batch.calls.length);
+    this.#failures = 0;
+    this.#callsMax = Math.min(WRITES_PER_TXN_MAX, this.#callsMax * 2);
+    this.#isDirectFirst = !this.#isDirectFirst;
+    await this.#cache.delivered(revision);
+  }
+
+  /** The cause may be a commit of these calls whose outcome was unknown, so their results are read too. */
+  async #afterConflict(calls: readonly Call[]): Promise<void> {
+    const [{ kv, connection }, { signal }] = [this.#serving, this.#cache];
+    const { environment } = connection;
+    if (this.#failures++ > 0) {
+      this.#isolate(calls, CONFLICTS_MAX, clientErrors.tooManyConflicts(CONFLICTS_MAX));
+      await pause(environment, backoffMs(environment, this.#failures - 2, 1, CONFLICT_PAUSE_MS_MAX), signal);
+    }
+    const reads = calls.map((call) => op.get(keyOf(this.#memory.keys.results, call)));
+    const { responses, header } = await kv
+      .txn()
+      .do(...reads)
+      .commit({ signal });
+    for (const [i, call] of calls.entries()) call.earlier = responses[i]?.responseRange?.kvs[0];
+    await this.#cache.caughtUp(header?.revision ?? 0);
+  }
+
+  /** Whatever the outcome was, the next commit succeeds only for calls that still have no result. */
+  async #afterError(calls: readonly Call[], error: unknown, resource: OwnedResource): Promise<void> {
+    const { expiry, report, connection } = this.#serving;
+    if (resource.signal.aborted && (error === resource.signal.reason || (error as RpcError)?.code === Code.canceled))
+      return;
+    expiry.recoversFrom(error);
+    // If not even an error can be stored, no call is the cause.
+    const isGeneral =
+      resource.signal.aborted || isTransient(error) || calls.every(({ failure }) => failure !== undefined);
+    if (!isGeneral) return this.#isolate(calls, REFUSALS_MAX, error ?? 'the commit has failed');
+    for (const call of calls) call.failure = undefined;
+    report(error);
+    await backOff(connection, this.#failures++, resource.signal);
+  }
+
+  /** Narrows the next commit, until the call that makes it fail is alone. After `failuresMax` such commits, that call fails. */
+  #isolate(calls: readonly Call[], failuresMax: number, error: unknown): void {
+    this.#callsMax = Math.ceil(calls.length / 2);
+    const [call] = calls;
+    if (call === undefined || calls.length > 1) return;
+    call.failedAlone = (call.failedAlone ?? 0) + 1;
+    if (call.failedAlone >= failuresMax) call.failure ??= error;
+  }
+}

@@ -1,0 +1,99 @@
+// The keys and values through which callers and owners communicate. See docs/reference/services.md.
+//   GROUP/CELL/owner/calls/METHOD/ID   a waiting call
+//   GROUP/CELL/owner/state/NAME/ID     a value that the owner keeps in memory
+//   GROUP/CELL/stored/NAME/ID          a value that methods read by its ID
+//   GROUP/CELL/results/METHOD/ID       the result of a call
+
+import { serviceErrors } from '../../../errors/service.js';
+import { type Code, RpcError } from '../../../errors.js';
+import { record } from '../../arguments.js';
+import { jsonOf, jsonText } from '../../bytes.js';
+import { messageOf } from '../../callbacks.js';
+import { isTransient } from '../../connection/timing.js';
+import type { Layout } from '../ownership/layout.js';
+
+/** How long a result is kept, and so how long a repeated call gets it instead of running again. */
+export const RESULT_SECONDS = 300;
+const MESSAGE_CHARS_MAX = 2_000;
+
+export interface CellKeys {
+  readonly cell: string;
+  /** The owner key, which is also the prefix of `calls` and `state`. */
+  readonly owner: string;
+  readonly calls: string;
+  readonly state: string;
+  readonly stored: string;
+  readonly results: string;
+}
+
+export function keysOf(layout: Layout, cell: string): CellKeys {
+  const [owner, prefix] = [layout.owner(cell), layout.prefix(cell)];
+  const [stored, results] = [`${prefix}stored/`, `${prefix}results/`];
+  return { cell, owner, calls: `${owner}/calls/`, state: `${owner}/state/`, stored, results };
+}
+
+/** A call, ready to be stored or run. */
+export interface Request {
+  readonly id: string;
+  /** `METHOD/ID` */
+  readonly name: string;
+  readonly json: Uint8Array;
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** A method has thrown, and changed nothing. This error has the `name`, `message` and `code` of what it threw. */
+export class MethodError extends Error {
+  readonly code: string | number | undefined;
+
+  /** @deprecated Not part of the public API. */
+  constructor(name: string, message: string, code: string | number | undefined) {
+    super(message);
+    this.name = name;
+    this.code = code;
+  }
+}
+
+export interface Result {
+  readonly value?: unknown;
+  readonly error?: { name: string; message: string; code?: string | number; retryable?: boolean };
+  /** A caller has given up, which says nothing to other callers with the same ID. */
+  readonly withdrawn?: boolean;
+}
+
+/** Returns undefined unless the bytes are a JSON object. */
+export function objectOf<T>(bytes: Uint8Array): T | undefined {
+  try {
+    const value = jsonOf<T>(bytes);
+    return record.accepts(value) ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** A malformed result is not a failure, because its call may have taken effect. */
+export const isFailure = (result: Uint8Array): boolean => Boolean(objectOf<Result>(result)?.error);
+
+export const encodeValue = (value: unknown): Uint8Array => Buffer.from(jsonText('the result', { value }));
+
+export function encodeError(thrown: unknown, withdrawn?: true): Uint8Array {
+  const { name, code } = Object(thrown) as { name?: unknown; code?: unknown };
+  const error = {
+    name: typeof name === 'string' ? name : 'Error',
+    message: messageOf(thrown).slice(0, MESSAGE_CHARS_MAX),
+    code: typeof code === 'string' || typeof code === 'number' ? code : undefined,
+    retryable: thrown instanceof RpcError ? isTransient(thrown) : undefined,
+  };
+  return Buffer.from(JSON.stringify({ error, withdrawn }));
+}
+
+/** Returns the method's value, or throws the call's error. */
+export function decodeResult(bytes: Uint8Array): unknown {
+  const result = objectOf<Result>(bytes);
+  if (result === undefined) throw serviceErrors.malformedResult();
+  if (!result.error) return result.value;
+  const { name, message, code, retryable } = result.error;
+  throw retryable === undefined
+    ? new MethodError(name, message, code)
+    : serviceErrors.stored(code as Code, message, retryable);
+}

@@ -1,0 +1,55 @@
+// Checks the arguments of a call.
+
+import { serviceErrors } from '../../../errors/service.js';
+import { Code } from '../../../errors.js';
+import { checkOptions, type Fields, nonEmptyText, protective, signal } from '../../arguments.js';
+import { jsonText } from '../../bytes.js';
+import type { ClientEnvironment } from '../../connection/environment.js';
+import { CALL_TIMEOUT_MS_DEFAULT } from '../../connection/options.js';
+import type { Request } from './protocol.js';
+
+export interface ServiceCallOptions {
+  /**
+   * Identifies the call among those of its cell and method. For five minutes after it has succeeded, a call with this ID
+   * gets its result, whatever the input, and does not run. Default: a generated ID, which covers the library's own retries.
+   */
+  readonly id?: string;
+  /** Up to 120,000. A call that has no result by then is withdrawn, which may take another second. Default: 10,000. */
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal;
+}
+
+/** A call and its lease must end before its result does, or a late request could repeat it. */
+const TIMEOUT_MS_MAX = 120_000;
+const ID_CHARS_MAX = 1_024;
+
+export const serviceCallOptions: Fields<ServiceCallOptions> = {
+  id: protective({
+    takes: `a non-empty string of up to ${ID_CHARS_MAX} characters`,
+    accepts: (id) => nonEmptyText.accepts(id) && (id as string).length <= ID_CHARS_MAX,
+  }),
+  timeoutMs: {
+    takes: `a number of milliseconds above 0 and up to ${TIMEOUT_MS_MAX}`,
+    accepts: (ms) => typeof ms === 'number' && ms > 0 && ms <= TIMEOUT_MS_MAX,
+  },
+  signal,
+};
+
+const randomText = (environment: ClientEnvironment): string => Math.floor(environment.random() * 2 ** 48).toString(36);
+
+export function requestOf(
+  environment: ClientEnvironment,
+  [cell, method]: readonly [string, string],
+  input: unknown,
+  options: ServiceCallOptions = {},
+): Request {
+  checkOptions(options, serviceCallOptions);
+  const {
+    id = randomText(environment) + randomText(environment),
+    timeoutMs = CALL_TIMEOUT_MS_DEFAULT,
+    signal,
+  } = options;
+  const json = Buffer.from(jsonText('the call', { input }));
+  if (signal?.aborted === true) throw serviceErrors.notRun(Code.canceled, cell);
+  return { id, name: `${method}/${id}`, json, timeoutMs, signal };
+}

@@ -1,0 +1,116 @@
+// A cell service: methods that run in the owner of each cell, and that any process can call. See docs/design/services.md.
+
+import { hostname } from 'node:os';
+import { getOrAdd } from '../../../collections.js';
+import { clientErrors } from '../../../errors.js';
+import { check, checkOptions, refuseOptions } from '../../arguments.js';
+import { reporterOf } from '../../callbacks.js';
+import { Codec } from '../../collection/codec.js';
+import { Collection } from '../../collection/collection.js';
+import { NearCache } from '../../watch/near-cache.js';
+import { type GroupAccess, resourceId } from '../ownership/context.js';
+import { type JoinOptions, joinGroup, joinOptions } from '../ownership/join.js';
+import { Host } from '../worker/host.js';
+import { Caller, type Calling } from './caller.js';
+import { Cell } from './cell.js';
+import type { Definition, Input, Output, Schemas } from './definition.js';
+import { Expiry } from './expiry.js';
+import { decodeResult, keysOf } from './protocol.js';
+import { requestOf, type ServiceCallOptions, serviceCallOptions } from './request.js';
+import { CellWorker } from './worker.js';
+
+/**
+ * The options of `join`, with production defaults. The `name` is the host name and process ID. The `session` is `guarded`, with a
+ * TTL of 10 seconds and, except on etcd, a `graceMs` of 250.
+ */
+export interface ServeOptions extends Partial<Omit<JoinOptions, 'prepare'>> {
+  /** A method that runs longer fails, and the cell's other calls continue. Default: 5,000. */
+  readonly timeoutMs?: number;
+}
+
+/** The methods of a service as callers see them. A method without an input takes `undefined` before its options. */
+export type CellClient<M> = {
+  readonly [Name in keyof M]: M[Name] extends (context: never, ...input: infer Rest) => infer Value
+    ? (
+        ...args: [] extends Rest
+          ? [input?: Rest[0], options?: ServiceCallOptions]
+          : [input: Rest[0], options?: ServiceCallOptions]
+      ) => Promise<Awaited<Value>>
+    : never;
+};
+
+const GRACE_MS = 250;
+const METHOD_TIMEOUT_MS_DEFAULT = 5_000;
+
+const { prepare: _prepare, ...joinFields } = joinOptions;
+const serveOptions = { ...joinFields, timeoutMs: serviceCallOptions.timeoutMs };
+
+/** The methods of each cell take effect one at a time, atomically and once. */
+export class Service<Collections extends Schemas = Schemas, M = unknown> {
+  readonly #calling: Calling;
+  readonly #definition: Definition;
+  readonly #callers = new Map<string, Caller>();
+
+  /** @deprecated Not part of the public API. */
+  constructor(access: GroupAccess, closed: AbortSignal, definition: Definition) {
+    this.#calling = { ...access, closed, expiry: new Expiry(access.connection, access.layout.group) };
+    this.#definition = definition;
+  }
+
+  /**
+   * Returns the methods of a cell. A call goes through the store, adds the cell to the group if it is new, and waits for an owner.
+   * It rejects with MethodError if the method throws, and otherwise with an RpcError, which is `retryable` if a later call may
+   * succeed and this one had no effect.
+   */
+  at(cell: string): CellClient<M> {
+    check('cell', cell, resourceId);
+    const methods = [...this.#definition.methods.keys()].map((method) => [
+      method,
+      (input: unknown, options?: ServiceCallOptions) => this.#call(cell, method, input, options),
+    ]);
+    return Object.fromEntries(methods);
+  }
+
+  async #call(cell: string, method: string, input: unknown, options?: ServiceCallOptions): Promise<unknown> {
+    const { connection, layout, closed } = this.#calling;
+    const request = requestOf(connection.environment, [cell, method], input, options);
+    if (closed.aborted) throw clientErrors.closed();
+    const open = (): Caller => new Caller(this.#calling, keysOf(layout, cell), () => this.#callers.delete(cell));
+    return decodeResult(await getOrAdd(this.#callers, cell, open).call(request));
+  }
+
+  /** Returns the collections of a cell in the store, to read, watch or write them without a call. The owner sees such writes. */
+  collections(cell: string): {
+    readonly [Name in keyof Collections]: Collection<Output<Collections[Name]>, Input<Collections[Name]>>;
+  } {
+    check('cell', cell, resourceId);
+    const { connection, kv, watches, layout } = this.#calling;
+    const access = { connection, kv, watches, cache: NearCache.open.bind(NearCache, connection, kv, watches) };
+    const keys = keysOf(layout, cell);
+    const collectionsOf = (kind: 'state' | 'stored') =>
+      [...this.#definition[kind]].map(([name, schema]) => [
+        name,
+        new Collection(access, new Codec(`${keys[kind]}${name}/`, schema)),
+      ]);
+    return Object.fromEntries([...collectionsOf('state'), ...collectionsOf('stored')]);
+  }
+
+  /** Joins the group, and serves a share of its cells, balanced by their calls. Rejects if the worker cannot be registered. */
+  async serve(options: ServeOptions = {}): Promise<CellWorker> {
+    checkOptions(options, serveOptions);
+    const { connection, layout, closed } = this.#calling;
+    const {
+      name = `${hostname()}-${process.pid}`,
+      session = () => Host.of(connection).workerSession(layout.group, closed, GRACE_MS),
+      timeoutMs = METHOD_TIMEOUT_MS_DEFAULT,
+      ...join
+    } = options;
+    const report = reporterOf(`the service worker ${JSON.stringify(name)}`, join.onError);
+    const serving = { ...this.#calling, ...this.#definition, timeoutMs, report };
+    const settings: JoinOptions<Cell> = { ...join, name, session, prepare: (resource) => Cell.load(serving, resource) };
+    const worker = await joinGroup(this.#calling, closed, settings, (resource, cell) => cell.serve(resource));
+    return new CellWorker(connection.environment, worker);
+  }
+}
+
+refuseOptions(Service.prototype, ['at', 'collections']);

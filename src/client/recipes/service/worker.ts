@@ -1,0 +1,58 @@
+// A process's membership in the group of a service.
+
+import { serviceErrors } from '../../../errors/service.js';
+import { check, keySegment } from '../../arguments.js';
+import type { ClientEnvironment } from '../../connection/environment.js';
+import type { CallOptions } from '../../connection/options.js';
+import type { Sync } from '../../sync.js';
+import type { OwnershipWorker } from '../ownership/worker.js';
+import type { Cell } from './cell.js';
+import { decodeResult } from './protocol.js';
+import { requestOf, type ServiceCallOptions } from './request.js';
+
+/** Serves its share of the cells until it or its client is closed. It recovers from every error. */
+export class CellWorker implements AsyncDisposable {
+  readonly #environment: ClientEnvironment;
+  readonly #worker: OwnershipWorker<Cell>;
+  /** Whether the worker follows its cells and their calls. It suits a readiness probe. */
+  readonly sync: Sync;
+
+  /** @deprecated Not part of the public API. */
+  constructor(environment: ClientEnvironment, worker: OwnershipWorker<Cell>) {
+    this.#environment = environment;
+    this.#worker = worker;
+    this.sync = worker.sync;
+  }
+
+  /** The IDs of the cells that the worker owns. */
+  get owned(): string[] {
+    return this.#worker.owned;
+  }
+
+  /**
+   * Runs a call that a router has sent over the application's own transport. Pass the caller's `id`, because a router repeats
+   * requests. Rejects like a call through the store, or with UNAVAILABLE if the worker does not own the cell.
+   */
+  async handle(
+    cell: string,
+    method: string,
+    input: unknown,
+    options: ServiceCallOptions & { readonly id: string },
+  ): Promise<unknown> {
+    check('cell', cell, keySegment);
+    check('method', method, keySegment);
+    const request = requestOf(this.#environment, [cell, method], input, options);
+    const owned = this.#worker.get(cell);
+    if (owned === undefined) throw serviceErrors.notOwner(cell);
+    return decodeResult(await owned.prepared.handle(request));
+  }
+
+  /** Hands over the cells with their waiting calls. See `OwnershipWorker.close`. */
+  close(options?: CallOptions): Promise<void> {
+    return this.#worker.close(options);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+}

@@ -1,0 +1,98 @@
+// Typed collections on a simulated cluster, with a real validator and an asynchronous one.
+
+import { describe, expect, expectTypeOf, it } from 'vitest';
+import { z } from 'zod';
+import { Code, type InvalidValueError } from '../../../src/client/index.js';
+import { collect, inScene } from './recipe-scene.js';
+
+const Ride = z.object({ seats: z.number().min(1) });
+const invalid = (key: string) => ({ name: 'InvalidValueError', key });
+
+describe.each([
+  ['a synchronous schema', Ride],
+  ['an asynchronous schema', Ride.refine(async () => true)],
+])('with %s', (_, schema) => {
+  it('stores only what fits, and names the key of a stored value that does not', () =>
+    inScene(async ({ client }) => {
+      const rides = client.collection('rides', schema);
+      const { revision } = await rides.put('ü/1', { seats: 1 });
+      await rides.put('ü/1', { seats: 2 });
+      await expect(rides.put('2', { seats: 0 })).rejects.toThrow('the value of "rides/2" is invalid: seats: ');
+      await expect(rides.put('', { seats: 1 })).rejects.toThrow('id is');
+      expect([await rides.get('ü/1', { revision }), await rides.get('2')]).toEqual([{ seats: 1 }, undefined]);
+      for (const key of ['rides/3', 'rides/', 'rides-archive/1']) await client.kv.put(key, '{');
+      await expect(rides.get('3')).rejects.toMatchObject(invalid('rides/3'));
+      await expect(collect(rides.scan())).rejects.toMatchObject(invalid('rides/3'));
+      const skipped: string[] = [];
+      const found = await collect(rides.scan({ onError: ({ key }) => skipped.push(key) }));
+      expect([found, skipped]).toEqual([[{ id: 'ü/1', value: { seats: 2 } }], ['rides/3']]);
+      expect(await rides.delete('3')).toMatchObject({ deleted: 1 });
+    }));
+
+  it('takes part in the transactions of an enclosing namespace', () =>
+    inScene(async ({ client }) => {
+      const rides = client.namespace('app/').collection('rides/', schema);
+      const addSeat = () =>
+        client.atomicallyWithRevision(async (tx) => {
+          const seats = ((await rides.in(tx).get('1'))?.seats ?? 0) + 1;
+          rides.in(tx).put('1', { seats });
+          return seats;
+        });
+      for (const { result, revision } of await Promise.all([addSeat(), addSeat(), addSeat()])) {
+        expect(await rides.get('1', { revision })).toEqual({ seats: result });
+        expect(await client.kv.get('app/rides/1', { revision })).toMatchObject({ modRevision: revision });
+      }
+      const failed = client.atomically((tx) => {
+        rides.in(tx).delete('1');
+        rides.in(tx).put('2', { seats: 0 });
+      });
+      await expect(failed).rejects.toMatchObject(invalid('rides/2'));
+      expect(await collect(rides.scan())).toEqual([{ id: '1', value: { seats: 3 } }]);
+      await expect(client.namespace('other/').atomically((tx) => rides.in(tx))).rejects.toThrow(
+        'outside the namespace',
+      );
+    }));
+
+  it('keeps watches and caches running after an invalid value', () =>
+    inScene(async ({ client }) => {
+      const rides = client.collection('rides/', schema);
+      await rides.put('1', { seats: 1 });
+      const errors: string[] = [];
+      using cache = await rides.cache({ onError: (error) => errors.push((error as InvalidValueError).key) });
+      using watch = rides.watch();
+      await watch.ready;
+      expect(cache.get('1')).toEqual({ seats: 1 });
+      const next = cache.nextChange();
+      await client.kv.putJson('rides/1', { seats: 'two' });
+      expect(await next).toMatchObject([{ type: 'invalid', id: '1', error: invalid('rides/1') }]);
+      await cache.caughtUp((await rides.put('2', { seats: 2 })).revision);
+      expect(() => cache.get('1')).toThrow('"rides/1"');
+      expect([cache.size, [...cache.entries()], errors]).toEqual([1, [['2', { seats: 2 }]], ['rides/1']]);
+      await cache.caughtUp((await rides.delete('1')).revision);
+      expect(cache.get('1')).toBeUndefined();
+      const seen: string[] = [];
+      for await (const { changes } of watch)
+        if (seen.push(...changes.map(({ type, id }) => `${type} ${id}`)) === 3) break;
+      expect(seen).toEqual(['invalid 1', 'put 2', 'delete 1']);
+    }));
+});
+
+it('validates a value as it will be read back', () =>
+  inScene(async ({ client }) => {
+    await expect(client.collection('a/', z.date()).put('1', new Date(5))).rejects.toMatchObject(invalid('a/1'));
+    const dates = client.collection('a/', z.coerce.date());
+    await dates.put('1', new Date(5));
+    const date = await dates.get('1');
+    expectTypeOf(date).toEqualTypeOf<Date | undefined>();
+    expect(date).toEqual(new Date(5));
+  }));
+
+it('ends the wait for the next change at a timeout, a signal and a close', () =>
+  inScene(async ({ client }) => {
+    const cache = await client.cache('a/');
+    await expect(cache.nextChange({ timeoutMs: 50 })).rejects.toMatchObject({ code: Code.deadlineExceeded });
+    await expect(cache.nextChange({ signal: AbortSignal.abort() })).rejects.toMatchObject({ code: Code.canceled });
+    const next = cache.nextChange();
+    cache.close();
+    await expect(next).rejects.toMatchObject({ code: Code.canceled });
+  }));
