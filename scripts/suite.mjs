@@ -7,7 +7,7 @@ import { constants } from 'node:os';
 import { commitNumber, endsInTime, LAST_MINUTE, readHistory, select } from './suite/selection.mjs';
 import { readTable } from './suite/table.mjs';
 import { isUnder } from './test-areas.mjs';
-import { countsIn, countsLine } from './test-counts.mjs';
+import { countsIn, countsLine, failuresIn } from './test-counts.mjs';
 import { newProgress, savedProgress, saveProgress } from './test-progress.mjs';
 
 /**
@@ -20,8 +20,8 @@ import { newProgress, savedProgress, saveProgress } from './test-progress.mjs';
 
 const IS_WINDOWS = process.platform === 'win32';
 const INTERRUPTS = ['SIGINT', 'SIGTERM', 'SIGHUP'];
-/** Enough of the output to contain its last line. */
-const TAIL_LENGTH = 1_000;
+/** Enough of the output to contain its failures and its last line. */
+const TAIL_LENGTH = 20_000;
 
 const table = readTable();
 const distinct = (field) => [...new Set(table.suites.map((suite) => suite[field]))].sort().join(', ');
@@ -114,7 +114,8 @@ async function run({ name, command: [program, ...rest], env }) {
   const [code, signal] = await once(child, 'close');
   if (INTERRUPTS.includes(signal)) interrupt(signal);
   const counts = countsIn(tail) ?? { passed: code === 0 ? 1 : 0, failed: 0, skipped: 0 };
-  return { ...counts, failed: Math.max(code === 0 ? 0 : 1, counts.failed), minutes: (Date.now() - began) / 60_000 };
+  const failed = Math.max(code === 0 ? 0 : 1, counts.failed);
+  return { ...counts, failed, failures: failed > 0 ? failuresIn(tail) : [], minutes: (Date.now() - began) / 60_000 };
 }
 
 function resumed() {
@@ -135,6 +136,9 @@ function report(steps, results) {
     return `${name}: ${countsLine(results[name])}, in ${results[name].minutes.toFixed(1)} minutes${planned}\n`;
   });
   if (leftOut.length > 0) process.stdout.write(`\n==== left out\n${leftOut.join('\n')}\n`);
+  // The end of a long log may be all that is kept.
+  const failures = finished.flatMap(({ name }) => results[name].failures);
+  if (failures.length > 0) process.stdout.write(`\n==== failures\n${failures.join('\n')}\n`);
   process.stdout.write(`\n==== results\n${rows.join('')}\n${countsLine(total)}\n`);
   process.exitCode = total.failed === 0 ? 0 : 1;
 }

@@ -1,4 +1,4 @@
-// The last line of a test command.
+// The lines with which a test command reports its results.
 
 /** @typedef {{ passed: number, failed: number, skipped: number }} Counts */
 
@@ -18,3 +18,9 @@ export function countsIn(output) {
     ? undefined
     : { passed: Number(passed), failed: Number(failed), skipped: Number(skipped) };
 }
+
+/** @param {string} name @param {string} problem */
+export const failureLine = (name, problem) => `FAILED: ${name}: ${problem}\n`;
+
+/** @param {string} output @returns {string[]} The beginning of each `failureLine`. */
+export const failuresIn = (output) => output.match(/^FAILED: .{0,400}/gm) ?? [];

@@ -16,7 +16,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import { isQuick, testFiles } from './test-areas.mjs';
-import { countsLine } from './test-counts.mjs';
+import { countsLine, failureLine } from './test-counts.mjs';
 import { needsOf, packagesOf, preparePrograms } from './test-programs.mjs';
 
 const vitestArgs = process.argv.slice(2);
@@ -52,7 +52,7 @@ function record(name, problem) {
   if (problem === undefined) passed++;
   else {
     failed++;
-    process.stdout.write(`FAILED: ${name}: ${problem}\n`);
+    process.stdout.write(failureLine(name, problem));
   }
   return problem === undefined;
 }
@@ -104,9 +104,12 @@ function runTests(selection) {
       // A file that could not be loaded has no tests to count.
       if (status === 'failed' && !tests.some((test) => test.status === 'failed'))
         record(name, message || 'failed outside of its tests');
-      for (const test of tests)
-        if (test.status !== 'passed' && test.status !== 'failed' && isSelected(test))
-          skipped.push(`${relative('.', name)}: ${test.fullName}`);
+      for (const test of tests) {
+        const title = `${relative('.', name)}: ${test.fullName}`;
+        if (test.status === 'failed')
+          process.stdout.write(failureLine(title, test.failureMessages?.[0]?.split('\n')[0]));
+        else if (test.status !== 'passed' && isSelected(test)) skipped.push(title);
+      }
     }
     // A name pattern may match nothing in one of the files of a folder.
     const mayBeEmpty = suite !== undefined && testNamePattern !== '';

@@ -74,6 +74,11 @@ describe('npm run suite', () => {
     ]);
   });
 
+  it('repeats the failed tests at the end', () => {
+    commitProject({ [FULL]: 'echo "FAILED: a test: its message"; exit 1' });
+    expect(suite('faults').stdout).toContain('==== failures\nFAILED: a test: its message\n\n==== results');
+  });
+
   it('takes groups, folders and files, and runs each file once', () => {
     commitProject({});
     const listed = (...names: string[]): string[] =>
