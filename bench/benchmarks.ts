@@ -29,6 +29,10 @@ export const BENCHMARKS = {
   queue: ['recipes/queue', 'many workers that empty one queue, beside etcd'],
   regions: ['recipes/regions', 'the latencies of a client in the region of its keys, and the takeover of a lock'],
   ownership: ['recipes/ownership', 'the balance of cells, and their takeover when a worker dies, beside etcd'],
+  service: [
+    'recipes/service',
+    'a busy cell, a lone call and a takeover in a cell service, beside guarded transactions',
+  ],
   'ownership-load': ['recipes/ownership-load', 'deploys, a jump of the load and 100,000 cells, with real workers'],
   'ownership-balance': ['recipes/ownership-balance', 'the balance under a moving peak, in a deterministic model'],
 } as const satisfies Record<string, readonly [module: string, measures: string]>;
