@@ -92,7 +92,8 @@ beforeAll(async () => {
   const write = (file: string, text: string): void => writeFileSync(join(folder, file), text);
   mkdirSync(join(folder, 'node_modules'));
   symlinkSync(ROOT, join(folder, 'node_modules', 'hexkeep'));
-  symlinkSync(join(ROOT, 'node_modules', '@types'), join(folder, 'node_modules', '@types'));
+  for (const name of ['@types', 'zod'])
+    symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name));
   write('package.json', JSON.stringify({ type: 'module' }));
   const compilerOptions = { module: 'nodenext', target: 'es2022', lib: ['esnext'], types: ['node'], strict: true };
   write('tsconfig.json', JSON.stringify({ compilerOptions: { ...compilerOptions, outDir: 'out' } }));

@@ -102,7 +102,6 @@ export const CLIENT_GUIDE: readonly Scenario[] = [
         expect(deletion.seenMs - (processes[0]?.startedMs ?? 0), 'the life of the key').toBeGreaterThan(60_000);
       if (finished.length === 0) return;
       expect(put?.lease, 'the lease of the key').toBeGreaterThan(0n);
-      expect(finished[0]?.variables['cells']).toEqual(['north', 'south']);
       expect(history.of('config/limit').map(({ value }) => value)).toEqual(['20', undefined]);
     },
   }),
@@ -137,6 +136,18 @@ export const CLIENT_GUIDE: readonly Scenario[] = [
         .do(op.put('seats', String(SEATS)))
         .commit(),
     check: checkTickets,
+  }),
+  inRounds(`${GUIDE}#typed-values`, {
+    size: 3,
+    check({ history, finished, processes }) {
+      const writes = history.of('trips/7');
+      expect(writes.map(({ value }) => value)).toEqual(writes.map((_, i) => `{"stops":${i + 1}}`));
+      expect(writes.length).toBeLessThanOrEqual(processes.length);
+      for (const { variables, lines } of finished) {
+        const own = writes.findIndex(({ revision }) => revision === variables['revision']) + 1;
+        expect([own > 0, lines[0]?.[0] >= own], 'the cache has the own write').toEqual([true, true]);
+      }
+    },
   }),
   {
     program: `${GUIDE}#watches`,

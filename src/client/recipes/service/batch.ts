@@ -123,7 +123,14 @@ export class Batch {
     try {
       return await this.#attempt.nest(signal, async (tx) => {
         const neighbour = (id: string): Promise<object> => tx.asRead(this.#neighbour(tx, id));
-        const context = { ...this.#collections(tx, this.#memory), cell, tx, neighbour, signal };
+        const context = {
+          ...this.#collections(tx, this.#memory),
+          cell,
+          token: this.#resource.token,
+          tx,
+          neighbour,
+          signal,
+        };
         return encodeValue(await method(context, request.input));
       });
     } catch (error) {

@@ -19,6 +19,8 @@ export type CellState<State extends Schemas, Stored extends Schemas> = {
 export type MethodContext<State extends Schemas, Stored extends Schemas> = CellState<State, Stored> & {
   /** The ID of the cell. */
   readonly cell: string;
+  /** The fencing token of the cell's owner. The library checks it, so a method needs it only to record it. */
+  readonly token: number;
   /** The call's transaction, for `queue.enqueueIn`, `outbox.addIn`, `collection.in` and any other key. */
   readonly tx: StmAttempt;
   /** Reads the state of another cell. Changes to it are part of the call's transaction. */
@@ -72,7 +74,7 @@ export function parseDefinition(definition: { state?: object; stored?: object; m
   checkOptions(definition, { state: record, stored: record, methods: record }, 'definition');
   const { state = {}, stored = {}, methods } = definition;
   // An object with `then` would be taken for a promise.
-  const reserved = ['then', 'cell', 'tx', 'neighbour', 'signal'];
+  const reserved = ['then', 'cell', 'token', 'tx', 'neighbour', 'signal'];
   const functions = checked<() => unknown>('methods', methods, nameExcept('then'), callback);
   return {
     state: checked('state', state, nameExcept(...reserved), schemaKind),
