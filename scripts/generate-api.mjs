@@ -44,10 +44,11 @@ const SECTIONS = {
   ],
   'Work queues': [
     'Queues Queue EnqueueOptions WorkOptions QueueWorkerOptions Job FailOptions DeadLetter QueueCounts QueueStatus',
+    'RecipeWorker WorkerOptions',
   ],
   'Outboxes and sagas': [
-    'Outboxes Outbox OutboxMessage OutboxStatus',
-    'Sagas Saga SagaRecords SagaStep SagaContext SagaOptions SagaWorkOptions SagaStatus SagaState SagaSummary',
+    'Outboxes Outbox OutboxWorkerOptions OutboxMessage OutboxBatch OutboxStatus',
+    'Sagas Saga SagaRecords SagaStep SagaContext SagaOptions SagaWorkerOptions SagaWorkOptions SagaStatus SagaState SagaSummary',
   ],
   Counters: [
     'Counters Counter CounterAddOptions Sequence SequenceOptions',

@@ -111,6 +111,24 @@ describe.each(['etcd', 'hexkeep'] as const)('%s', (kind) => {
     expect(await outbox.count()).toBe(0);
   });
 
+  it('delivers an outbox in batches, also when its messages become large', async () => {
+    const outbox = client.outbox.open<[number, string]>('batches');
+    const numbers = Array.from({ length: 140 }, (_, i) => i);
+    for (const i of numbers) await outbox.add([i, i < 130 ? '' : 'x'.repeat(1_400_000)]);
+    const [batches, errors]: [number[][], unknown[]] = [[], []];
+    await using _worker = outbox.batchWorker(
+      (batch) =>
+        client.atomically((tx) => {
+          batches.push(batch.messages.map(({ value }) => value[0]));
+          for (const { id } of batch.messages) tx.put(`received/${id}`, '');
+          batch.ackIn(tx);
+        }),
+      { onError: (error) => errors.push(error) },
+    );
+    await expect.poll(() => outbox.count(), { timeout: 60_000 }).toBe(0);
+    expect([errors, batches.flat(), Math.max(...batches.map(({ length }) => length))]).toEqual([[], numbers, 64]);
+  });
+
   it('resumes a saga after a lost session, and compensates it', async () => {
     const first = await session();
     const saga = client.saga.define('billing', [

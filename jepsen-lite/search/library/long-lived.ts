@@ -84,6 +84,13 @@ class Bystander {
     this.#run('consumer', (see, onSync) =>
       keys.outbox.open<string>(`${name}-outbox`).consume(session, ({ value }) => see(value), { onSync }),
     );
+    const seen: { job?: string; message?: string } = {};
+    const jobs = keys.queue.open(`${name}-jobs`).worker(({ value }) => Object.assign(seen, { job: value }), options);
+    const events = keys.outbox
+      .open(`${name}-events`)
+      .worker(({ value }) => Object.assign(seen, { message: value }), options);
+    add('queue worker', jobs, () => seen.job);
+    add('outbox worker', events, () => seen.message);
     // One bystander gets the lock and the permit. All other calls wait until the client is closed.
     void Promise.allSettled([
       keys.lock.acquire('quiet-lock', session),
@@ -136,8 +143,8 @@ async function setMark(
   counter.add(1);
   await counter.close();
   for (const name of names) {
-    await keys.queue.open(`${name}-queue`).enqueue(mark);
-    await keys.outbox.open(`${name}-outbox`).add(mark);
+    for (const kind of ['queue', 'jobs']) await keys.queue.open(`${name}-${kind}`).enqueue(mark);
+    for (const kind of ['outbox', 'events']) await keys.outbox.open(`${name}-${kind}`).add(mark);
   }
   const leadership = await keys.election.campaign('quiet-election', mark, session);
   const group = keys.ownership.group('quiet-group');

@@ -6,6 +6,7 @@ import {
   Code,
   type Job,
   type Keys,
+  type OutboxBatch,
   type OutboxMessage,
   type RpcError,
   type SagaContext,
@@ -14,8 +15,12 @@ import {
 } from '../../../src/client/index.js';
 import type { Activity, Application } from './application.js';
 import type { Scene } from './scene.js';
+import { Workers } from './workers.js';
 
 type Worker = (session: Session, signal: AbortSignal) => Promise<unknown>;
+
+/** While it is alive, no other worker may have its job. */
+type Holder = Pick<Session, 'alive'>;
 
 const isRefused = ({ code }: RpcError): boolean => code === Code.failedPrecondition;
 
@@ -36,13 +41,22 @@ async function workUntil(scene: Scene, session: Session, work: Worker, isDone: (
 
 export function queue(scene: Scene): Activity {
   const queueOf = (app: Application) => app.shared('queue', (keys) => keys.queue.open<number>('queue'));
-  const latest = new Map<number, { readonly job: Job<number>; readonly session: Session; isEnding: boolean }>();
+  const latest = new Map<number, { readonly job: Job<number>; readonly session: Holder; isEnding: boolean }>();
   const [accepted, mayBeDone, done] = [new Set<number>(), new Set<number>(), new Set<number>()];
   const dueMs = new Map<number, number>();
 
+  /** The jobs that have an ID, and so may be enqueued again at any time. */
+  const named: number[] = [];
+
   const enqueue = async (app: Application): Promise<void> => {
-    const [id, settings] = [scene.nextId(), { attemptsMax: 1_000, delayMs: scene.pick([0, 0, 40]) }];
-    dueMs.set(id, scene.nowMs + settings.delayMs);
+    const id = named.length > 0 && scene.chance(0.2) ? scene.pick(named.slice(-5)) : scene.nextId();
+    if (!dueMs.has(id) && scene.chance(0.4)) named.push(id);
+    const settings = {
+      attemptsMax: 1_000,
+      delayMs: scene.pick([0, 0, 40]),
+      ...(named.includes(id) && { id: String(id) }),
+    };
+    dueMs.set(id, Math.min(scene.nowMs + settings.delayMs, dueMs.get(id) ?? Number.POSITIVE_INFINITY));
     const action = (options: CallOptions): Promise<unknown> =>
       scene.chance(0.5)
         ? queueOf(app).enqueue(id, { ...options, ...settings })
@@ -50,7 +64,7 @@ export function queue(scene: Scene): Activity {
     if (await app.call(`enqueue ${id}`, action, { takes: 'signal' })) accepted.add(id);
   };
 
-  const claimed = (job: Job<number>, session: Session): { isEnding: boolean } => {
+  const claimed = (job: Job<number>, session: Holder): { isEnding: boolean } => {
     const [claim, before] = [{ job, session, isEnding: false }, latest.get(job.value)];
     if (!session.alive) return claim;
     scene.expect(!done.has(job.value), `job ${job.value} came back after its acknowledgement`);
@@ -88,26 +102,43 @@ export function queue(scene: Scene): Activity {
     });
   };
 
+  const handle = async (keys: Keys, job: Job<number>, holder: Holder, working?: () => Promise<void>): Promise<void> => {
+    const state = claimed(job, holder);
+    scene.operations++;
+    await working?.();
+    await scene.delay();
+    state.isEnding = true;
+    if (scene.chance(0.15)) throw new Error('the handler fails');
+    if (scene.chance(0.5)) return void (job.signal.aborted || mayBeDone.add(job.value));
+    await keys.atomically((attempt) => {
+      attempt.put(`handled/${job.value}`, '');
+      job.ackIn(attempt);
+    });
+    done.add(job.value);
+  };
   const worker =
     (keys: Keys, shared = keys.queue.open<number>('queue')): Worker =>
-    (session, signal) => {
-      const handle = async (job: Job<number>): Promise<void> => {
-        const state = claimed(job, session);
-        scene.operations++;
-        await scene.delay();
-        state.isEnding = true;
-        if (scene.chance(0.15)) throw new Error('the handler fails');
-        if (scene.chance(0.5)) return void mayBeDone.add(job.value);
-        await keys.atomically((attempt) => {
-          attempt.put(`handled/${job.value}`, '');
-          job.ackIn(attempt);
-        });
-        done.add(job.value);
-      };
-      return scene.overlapping(2, () => shared.work(session, handle, { signal, retryDelayMs: 5, onError: () => {} }));
-    };
+    (session, signal) =>
+      scene.overlapping(2, () =>
+        shared.work(session, (job) => handle(keys, job, session), { signal, retryDelayMs: 5, onError: () => {} }),
+      );
+  /** During faults, a guarded session may have lost its lease without knowing it. */
+  const holderOf = ({ signal }: Job<number>): Holder => ({
+    get alive() {
+      return !scene.hasFaults && !signal.aborted;
+    },
+  });
+  const workers = new Workers(scene, (app, options, working) =>
+    queueOf(app).worker((job) => handle(app.keys, job, holderOf(job), working), {
+      ...options,
+      retryDelayMs: 5,
+      concurrency: scene.pick([1, 3, 8]),
+    }),
+  );
 
   scene.later(() => {
+    const stored = scene.history.under('queue/data/').flatMap(({ value }) => value ?? []);
+    assert.deepEqual(stored, [...new Set(stored)], 'a job was added twice');
     for (const id of accepted) {
       const effects = scene.history.of(`handled/${id}`).length;
       assert(effects === 1 || (effects === 0 && mayBeDone.has(id)), `job ${id} was handled ${effects} times`);
@@ -116,8 +147,15 @@ export function queue(scene: Scene): Activity {
   const isEmpty = async (keys: Keys): Promise<boolean> =>
     Object.values(await keys.queue.open('queue').counts()).every((count) => count === 0);
   return {
-    steps: [enqueue, enqueue, claim, (app) => workBriefly(scene, app, 'work', worker(app.keys, queueOf(app)))],
+    steps: [
+      enqueue,
+      enqueue,
+      claim,
+      workers.step,
+      (app) => workBriefly(scene, app, 'work', worker(app.keys, queueOf(app))),
+    ],
     finish: async (keys, session) => {
+      await workers.finish(() => isEmpty(keys), enqueue);
       await workUntil(scene, session, worker(keys), () => isEmpty(keys));
       assert.equal((await keys.kv.prefix('queue/data/')).count, 0, 'an empty queue has kept the value of a job');
     },
@@ -127,31 +165,78 @@ export function queue(scene: Scene): Activity {
 export function outbox(scene: Scene): Activity {
   const add = async (app: Application): Promise<void> => {
     const shared = app.shared('outbox', (keys) => keys.outbox.open<number>('outbox'));
-    const ids = Array.from({ length: scene.pick([1, 1, 3]) }, () => scene.nextId());
+    const ids = Array.from({ length: scene.pick([1, 1, 3, 12]) }, () => scene.nextId());
     const action = (attempt: StmAttempt): void => {
       attempt.put('sent', ids.join());
       for (const id of ids) shared.addIn(attempt, id);
     };
     await app.call(`send ${ids}`, (options) => app.keys.atomically(action, options), { takes: 'signal' });
   };
+  /** In the order of their first deliveries. */
+  const delivered = new Set<number>();
+  /** A handler has returned without acknowledging these itself. */
+  const returned = new Set<number>();
+  const returnShare = scene.pick([0, 0.5, 0.95]);
+  const deliver = async (
+    keys: Keys,
+    call: OutboxMessage<number> | OutboxBatch<number>,
+    before?: () => Promise<void>,
+  ): Promise<void> => {
+    const ids = ('messages' in call ? call.messages : [call]).map(({ value }) => value);
+    for (const id of ids) delivered.add(id);
+    scene.operations++;
+    await before?.();
+    if (!scene.chance(returnShare)) {
+      await keys.atomically((attempt) => {
+        attempt.put('received', ids.join());
+        call.ackIn(attempt);
+      });
+    } else if (!call.signal.aborted) for (const id of ids) returned.add(id);
+  };
+  const batchMax = (): number => scene.pick([1, 3, 64]);
   const consumer =
     (keys: Keys): Worker =>
-    (session, signal) => {
-      const deliver = async (message: OutboxMessage<number>): Promise<void> => {
-        await keys.atomically((attempt) => {
-          attempt.put('received', String(message.value));
-          message.ackIn(attempt);
-        });
-        scene.operations++;
-      };
-      return keys.outbox.open<number>('outbox').consume(session, deliver, { signal });
+    (session, signal) =>
+      keys.outbox
+        .open<number>('outbox')
+        .consume(session, (message) => deliver(keys, message), { signal, batchMax: batchMax() });
+  const workers = new Workers(scene, ({ keys }, options, working) => {
+    const mayFail = async (): Promise<void> => {
+      await working();
+      if (scene.chance(0.05)) throw new Error('the handler fails');
     };
-  const idsIn = (key: string): unknown[] => scene.history.of(key).flatMap(({ value }) => value?.split(','));
-  scene.later(() => assert.deepEqual(idsIn('received'), idsIn('sent')));
+    const [shared, method] = [keys.outbox.open<number>('outbox'), scene.pick(['worker', 'batchWorker'] as const)];
+    return shared[method]((call) => deliver(keys, call, mayFail), {
+      ...options,
+      retryDelayMs: 5,
+      batchMax: batchMax(),
+    });
+  });
+
+  const idsIn = (key: string): number[] =>
+    scene.history.of(key).flatMap(({ value = '' }) => value.split(',').map(Number));
+  scene.later(() => {
+    const [sent, received] = [idsIn('sent'), idsIn('received')];
+    assert.deepEqual([...delivered], sent);
+    assert.deepEqual(
+      received,
+      sent.filter((id) => received.includes(id) || !returned.has(id)),
+    );
+    const keyOf = new Map(scene.history.under('outbox/messages/').map(({ key, value }) => [Number(value), key]));
+    const deletions = sent.map((id) => scene.history.of(keyOf.get(id) ?? '').at(-1)?.revision ?? 0);
+    assert.deepEqual(
+      deletions,
+      deletions.toSorted((a, b) => a - b),
+      'a message was acknowledged before an earlier one',
+    );
+  });
   return {
-    steps: [add, (app) => workBriefly(scene, app, 'consume', consumer(app.keys))],
-    finish: (keys, session) =>
-      workUntil(scene, session, consumer(keys), async () => (await keys.outbox.open('outbox').count()) === 0),
+    steps: [add, workers.step, (app) => workBriefly(scene, app, 'consume', consumer(app.keys))],
+    finish: async (keys, session) => {
+      const isEmpty = async (): Promise<boolean> => (await keys.outbox.open('outbox').count()) === 0;
+      await workers.finish(isEmpty, add);
+      await workUntil(scene, session, consumer(keys), isEmpty);
+    },
   };
 }
 
@@ -165,12 +250,20 @@ export function sagas(scene: Scene): Activity {
     if (scene.chance(0.1)) throw new Error('the step fails');
     return text;
   };
-  const steps = names.map((name, i) => ({
-    name,
-    run: (step: SagaContext<number>) => (step.input === i ? step.abort('refused') : effect(step, name)),
-    compensate: (step: SagaContext<number>) => effect(step, `undo ${step.results[name]}`),
-  }));
-  const define = (keys: Keys) => keys.saga.define('saga', steps, { attemptsMax: 1_000, retryDelayMs: 5 });
+  const define = (keys: Keys, working?: () => Promise<void>) => {
+    const steps = names.map((name, i) => ({
+      name,
+      run: async (step: SagaContext<number>) => {
+        await working?.();
+        return step.input === i ? step.abort('refused') : effect(step, name);
+      },
+      compensate: (step: SagaContext<number>) => effect(step, `undo ${step.results[name]}`),
+    }));
+    return keys.saga.define('saga', steps, { attemptsMax: 1_000, retryDelayMs: 5 });
+  };
+  const workers = new Workers(scene, ({ keys }, options, working) =>
+    define(keys, working).worker({ ...options, concurrency: scene.pick([1, 4]) }),
+  );
   const started = new Map<string, number>();
   const start = async (app: Application): Promise<void> => {
     const [id, saga] = [String(scene.nextId()), app.shared('saga', define)];
@@ -198,9 +291,10 @@ export function sagas(scene: Scene): Activity {
     }
   });
   return {
-    steps: [start, (app) => workBriefly(scene, app, 'run sagas', worker(app.shared('saga', define)))],
-    finish: (keys, session) => {
+    steps: [start, workers.step, (app) => workBriefly(scene, app, 'run sagas', worker(app.shared('saga', define)))],
+    finish: async (keys, session) => {
       const saga = define(keys);
+      await workers.finish(async () => (await saga.summary()).inProgress === 0, start);
       return workUntil(scene, session, worker(saga), async () => {
         for (const [id, input] of started)
           assert.equal((await saga.wait(id)).state, input < names.length ? 'compensated' : 'completed');

@@ -101,12 +101,19 @@ const QUEUES: readonly Scenario[] = [
   }),
   inRounds(`${RECIPES}/outbox.md#outbox`, {
     size: 4,
-    next: ({ variables }) => variables['session'].close(),
-    async check({ history, keys, lines }) {
-      const published = new Set(lines.map(([, id]) => id));
-      const { messages, oldest } = await keys.outbox.open('trip-events').status();
-      // The oldest message may have been published without being acknowledged.
-      expect(published.size + messages - Number(published.has(oldest))).toBe(history.of('trips/t7').length);
+    next: ({ variables }, scene) => scene.sleep(500).then(() => variables['worker'].close()),
+    async check({ history, keys, lines }, scene) {
+      const prefix = 'trip-events/messages/';
+      const added = history.changes.filter(({ key, value }) => key.startsWith(prefix) && value !== undefined);
+      const published = new Set(lines.map(([, id]) => prefix + id));
+      expect(added.map(({ revision }) => revision)).toEqual(history.of('trips/t7').map(({ revision }) => revision));
+      expect(published).toEqual(new Set(added.slice(0, published.size).map(({ key }) => key)));
+      const left = await keys.outbox.open('trip-events').count();
+      expect(published.size + left, 'no message is lost').toBeGreaterThanOrEqual(added.length);
+      expect(
+        scene.processes.some((process) => process.lines.length > 0),
+        'a worker publishes',
+      ).toBe(true);
     },
   }),
   inRounds(`${RECIPES}/outbox.md#sagas`, {

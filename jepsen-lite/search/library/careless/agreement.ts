@@ -172,7 +172,8 @@ export class Agreement {
       ...accepted.filter(({ method }) => method.name.startsWith('ack')).map(({ receiver }) => receiver),
       ...runs.filter(({ name, outcome }) => name === 'handler' && outcome === 'returned').map(({ args }) => args[0]),
     ];
-    const handled = new Set(acknowledged.flatMap((message) => marksIn(JSON.stringify(fieldOf(message, 'value')))));
+    const messages = acknowledged.flatMap((one) => fieldOf(one, 'messages') ?? one);
+    const handled = new Set(messages.flatMap((message) => marksIn(JSON.stringify(fieldOf(message, 'value')))));
     const discarded = accepted.filter(({ method, result }) => method.name === 'discard' && result !== false).length;
     const lost = [...this.#stored].filter(
       ([mark, changes]) =>

@@ -3,7 +3,7 @@
 import type { Session } from '../../../../src/client/index.js';
 import { clientErrors } from '../../../../src/errors.js';
 import type { History } from '../history.js';
-import { type Call, fieldOf, titleOf } from './calls.js';
+import { type Call, fieldOf, optionOf, titleOf } from './calls.js';
 import { PREFIXES } from './values.js';
 
 /** These end a holding once they have succeeded. */
@@ -19,8 +19,8 @@ export function leftBehind(history: History, calls: readonly Call[]): string[] {
     (outcome === 'done' && result !== undefined && !isReleased(result)) ||
     // The session may belong to another client than the closed one.
     fieldOf(result, 'message') === clientErrors.closed().message;
-  // A worker of an ownership group gets its sessions from a callback.
-  if (calls.some(({ method }) => method.name === 'join')) return [];
+  // A worker may get its sessions from a callback.
+  if (calls.some((call) => optionOf(call, 'session') !== undefined)) return [];
   const keys = new Set(history.under('').map(({ key }) => key));
   return [...keys].flatMap((key) => {
     const lease = key.includes(PREFIXES.recipes) ? history.at(key)?.lease : undefined;

@@ -93,11 +93,17 @@ export class Ledger {
     return STORED.flatMap((name) => this.marks.get(args[name]) ?? []).map((mark) => ({ mark }));
   }
 
+  /** Of the jobs with one ID, a queue stores only the first. */
+  #isConditional(call: Call): boolean {
+    const id = optionOf(call, 'id');
+    const isDuplicate = id !== undefined && this.calls.some((other) => other !== call && optionOf(other, 'id') === id);
+    return isDuplicate || CONDITIONAL.includes(call.method.label);
+  }
+
   #direct(call: Call, change: Change, fate: Fate = FATES[call.outcome]): Effect {
     const { label } = call.method;
     const isReasoned = call.result instanceof RpcError ? !call.result.retryable : call.invocations.length > 0;
-    const isUncertain =
-      call.outcome === 'done' ? CONDITIONAL.includes(label) : STORE_FIRST.includes(label) && isReasoned;
+    const isUncertain = call.outcome === 'done' ? this.#isConditional(call) : STORE_FIRST.includes(label) && isReasoned;
     const key = optionOf(call, 'idempotencyKey');
     const isRepetition =
       key !== undefined &&
@@ -138,7 +144,7 @@ export class Ledger {
         ...common,
         change,
         attempt: { object, transaction },
-        fate: CONDITIONAL.includes(call.method.label) ? atMost(fate) : fate,
+        fate: this.#isConditional(call) ? atMost(fate) : fate,
       })),
       ...included.map(({ change }) => ({ ...common, change, fate: atMost(fate) })),
     ];

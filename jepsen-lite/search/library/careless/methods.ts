@@ -19,7 +19,7 @@ export const STORED = ['value', 'info', 'input'];
 
 /** More can go wrong in a write, a callback or a session than in a read. */
 export const isRisky = ({ name: method, takes }: Method): boolean =>
-  method === 'add' ||
+  ['add', 'worker'].includes(method) ||
   Object.entries(takes).some(([name, shape]) => STORED.includes(name) || isSignature(shape) || shape === 'Session');
 
 /** Adds the types in a value of this shape to `types`, and its functions to `functions`. */

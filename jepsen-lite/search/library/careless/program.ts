@@ -77,7 +77,8 @@ export class Program implements Host {
     await scene.overlapping(3, () => this.#takeSteps());
     this.#shares.loss = 0;
     // Workers get the time to finish what has been started.
-    if (this.#calls.some(({ outcome }) => outcome === 'pending')) await scene.sleep(scene.pick([300, 3_000]));
+    if (this.things.has('RecipeWorker') || this.#calls.some(({ outcome }) => outcome === 'pending'))
+      await scene.sleep(scene.pick([300, 3_000]));
     for (const abort of this.#aborts) abort.abort();
     await this.#expectNone(() => this.#pending(hasLimit, 'without faults'));
     await this.#expectNone(() => leftBehind(scene.history, this.#calls));

@@ -1,53 +1,68 @@
 // Transactional outboxes: a message is committed together with the change that it reports, and one consumer at a time
 // delivers the messages in commit order. Deleting a message is the consumer's record of progress.
 
-import type { KeyValue } from '../../../../proto/gen/kv.js';
-import type { CompareInit, RequestOpInit } from '../../../../proto/gen/rpc.js';
-import { queueErrors } from '../../../errors/queue-errors.js';
+import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
 import {
   callback,
   check,
   checkOptions,
+  type Fields,
+  type Kind,
   nonEmptyText,
   refuseOptions,
   session as sessionKind,
   signal,
 } from '../../arguments.js';
 import { jsonText } from '../../bytes.js';
+import { callSafely, reporterOf } from '../../callbacks.js';
 import type { Connection } from '../../connection/connection.js';
+import { skippable } from '../../connection/environment.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { sharingTimeout } from '../../connection/serial.js';
-import { persistently } from '../../connection/timing.js';
+import { pause, withEither } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import type { HeldLock, Locks } from '../../locks/lock.js';
 import { checkAttempt, type StmAttempt } from '../../stm.js';
 import { quoted, type SyncOptions, withSync } from '../../sync.js';
-import { op, when } from '../../txn.js';
+import { op } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
-import { firstEvent } from '../../watch/watcher.js';
-import { recordOf, Space } from '../queue/space.js';
-import { within } from '../queue/waiting.js';
+import { delay } from '../queue/layout.js';
+import { Space } from '../queue/space.js';
+import { RETRY_DELAY_MS_DEFAULT, retryDelayOf } from '../queue/work.js';
 import { readerOf } from '../status/connection-reader.js';
-import { oldestMessages } from './commit-order.js';
+import { RecipeWorker, type WorkerOptions, workerOptions } from '../worker/worker.js';
+import { BATCH_MESSAGES_MAX, Consumer, type Receiver } from './consumer.js';
+import type { OutboxBatch, OutboxMessage } from './message.js';
 import { CONSUMER, MESSAGES, type OutboxStatus, readOutbox } from './status.js';
 
-/** A message that is being delivered. */
-export interface OutboxMessage<T = unknown> {
-  /** The same in every delivery, so that a receiver can drop duplicates. */
-  readonly id: string;
-  readonly value: T;
-  /** The revision of the transaction that added the message. */
-  readonly revision: number;
-  /** The consumer's fencing token. Each later consumer has a larger one. */
-  readonly token: number;
-  /** Aborts when this process stops being the consumer. */
-  readonly signal: AbortSignal;
-  /** Comparisons that hold only while this process is the consumer and the message is not acknowledged. */
-  guards(): CompareInit[];
-  /** The acknowledgement as an operation: `txn().if(...message.guards()).do(message.ackOp(), …)`. */
-  ackOp(): RequestOpInit;
-  /** Acknowledges the message in the commit of `atomically`, which fails with FAILED_PRECONDITION unless `guards` hold. */
-  ackIn(attempt: StmAttempt): void;
+export interface OutboxWorkerOptions extends WorkerOptions {
+  /** The most messages that are acknowledged together, and so may be repeated after a crash. Default and maximum: 64. */
+  readonly batchMax?: number;
+  /** The longest delay before the first retry. It doubles with each attempt, up to 64 times as much. Default: 1,000. */
+  readonly retryDelayMs?: number;
+  /** Called with each error, and with the message's ID if a single message has failed. Default: a process warning. */
+  readonly onError?: (error: unknown, id?: string) => void;
+}
+
+const batchLimit: Kind = {
+  takes: `a whole number from 1 to ${BATCH_MESSAGES_MAX}`,
+  accepts: (value) => Number.isInteger(value) && (value as number) >= 1 && (value as number) <= BATCH_MESSAGES_MAX,
+};
+const outboxWorkerOptions: Fields<OutboxWorkerOptions> = {
+  ...workerOptions,
+  batchMax: batchLimit,
+  retryDelayMs: delay,
+  onError: callback,
+};
+
+type Handler<T> = Pick<Receiver<T>, 'handler' | 'takesBatches'>;
+
+function oneByOne<T>(handler: (message: OutboxMessage<T>) => unknown): Handler<T> {
+  check('handler', handler, callback);
+  return {
+    handler: ({ messages, ...rest }) => handler({ ...messages[0], ...rest } as OutboxMessage<T>),
+    takesBatches: false,
+  };
 }
 
 export class Outboxes {
@@ -127,98 +142,76 @@ export class Outbox<T = unknown> {
   }
 
   /**
-   * Waits until this session is the outbox's only consumer, and then calls `handler` for each message in commit order. A
-   * message is deleted when the handler returns. Resolves after `signal` aborts and the current message is done. Rejects
-   * when the session ends, or with the error that the handler throws; the next consumer then starts with that message.
+   * Calls `handler` for each message in commit order, while this worker is the outbox's only consumer. A message is deleted
+   * after the handler has returned. If it throws, the message is retried with backoff until it succeeds or is discarded.
+   */
+  worker(handler: (message: OutboxMessage<T>) => unknown, options: OutboxWorkerOptions = {}): RecipeWorker {
+    return this.#worker(oneByOne(handler), options);
+  }
+
+  /** Like `worker`, but a call gets several messages if several wait. After a failure, the batches start again with one. */
+  batchWorker(handler: (batch: OutboxBatch<T>) => unknown, options: OutboxWorkerOptions = {}): RecipeWorker {
+    check('handler', handler, callback);
+    return this.#worker({ handler, takesBatches: true }, options);
+  }
+
+  #worker(handler: Handler<T>, options: OutboxWorkerOptions): RecipeWorker {
+    checkOptions(options, outboxWorkerOptions);
+    const space = this.#space;
+    const { batchMax = BATCH_MESSAGES_MAX, retryDelayMs = RETRY_DELAY_MS_DEFAULT, timeoutMs } = options;
+    const onError = options.onError ?? reporterOf(`a message of the outbox ${quoted(space.name)}`);
+    let failing: { readonly id: string | undefined; readonly attempts: number } | undefined;
+    const deliver = async (lock: HeldLock, stop: AbortSignal): Promise<void> => {
+      const failure = await new Consumer(space, lock, { ...handler, batchMax, timeoutMs }, stop).run();
+      // A handler that has lost its lock says nothing about its message, which `onError` might discard.
+      if (failure === undefined || !lock.held) return;
+      const { error, id } = failure;
+      failing = { id, attempts: id !== undefined && id === failing?.id ? failing.attempts + 1 : 1 };
+      callSafely('onError', () => onError(error, id));
+      // The lock makes all workers wait. Its release then fences a handler that has timed out, and lets another worker try.
+      const delayMs = retryDelayOf(space, failing.attempts, retryDelayMs);
+      await withEither(stop, lock.signal, (signal) => pause(skippable(space.environment), delayMs, signal)).catch(
+        () => {},
+      );
+    };
+    return new RecipeWorker(space, options, async (session, stop) => {
+      while (!stop.aborted) await this.#withLock(session, stop, (lock) => deliver(lock, stop));
+    });
+  }
+
+  /**
+   * Like `worker`, under the caller's session and without retries. Resolves after `signal` aborts and the current message
+   * is done. Rejects when the session ends, or with the error that the handler throws; the next consumer then starts with
+   * that message. `batchMax` is 1 by default, so that a crash repeats only the message in progress.
    */
   async consume(
     session: Session,
     handler: (message: OutboxMessage<T>) => unknown,
-    options: { readonly signal?: AbortSignal } & SyncOptions = {},
+    options: { readonly signal?: AbortSignal; readonly batchMax?: number } & SyncOptions = {},
   ): Promise<void> {
     check('session', session, sessionKind);
-    check('handler', handler, callback);
-    checkOptions(options, { signal, onSync: callback });
+    checkOptions(options, { signal, batchMax: batchLimit, onSync: callback });
+    const { signal: stop, batchMax = 1 } = options;
+    const receiver = { ...oneByOne(handler), batchMax, timeoutMs: undefined };
+    const deliver = async (lock: HeldLock): Promise<void> => {
+      const failure = await new Consumer(this.#space, lock, receiver, stop).run();
+      if (failure !== undefined) throw failure.error;
+    };
     const { name, watch } = this.#space;
-    const stop = options.signal === undefined ? {} : { signal: options.signal };
     const resource = `a consumer of ${quoted(name)}`;
-    await withSync(resource, [session.sync, watch.sync], options, () => this.#consume(session, handler, stop));
+    await withSync(resource, [session.sync, watch.sync], options, () => this.#withLock(session, stop, deliver));
   }
 
-  async #consume(
+  async #withLock(
     session: Session,
-    handler: (message: OutboxMessage<T>) => unknown,
-    options: { readonly signal?: AbortSignal },
+    stop: AbortSignal | undefined,
+    action: (lock: HeldLock) => Promise<void>,
   ): Promise<void> {
-    const unlessStopped = (error: unknown): undefined => {
-      if (options.signal?.aborted !== true) throw error;
-    };
-    const lock = await this.#locks.acquire(`${this.#space.name}/${CONSUMER}`, session, options).catch(unlessStopped);
-    if (lock === undefined) return;
-    const read = <R>(action: (stop: AbortSignal) => Promise<R>): Promise<R | undefined> =>
-      within(this.#space.environment, lock.signal, options, action).catch(unlessStopped);
-    try {
-      while (options.signal?.aborted !== true) {
-        for (const { key } of (await read((stop) => this.#waitForMessages(stop))) ?? []) {
-          const kv = await read((stop) => this.#fetch(key, lock, stop));
-          if (kv !== undefined) await this.#deliver(kv, lock, handler);
-        }
-      }
-    } finally {
-      // An error here would hide the reason for stopping. The lock ends with the session at the latest.
-      await lock.release().catch(() => {});
-    }
-  }
-
-  async #waitForMessages(stop: AbortSignal): Promise<readonly KeyValue[]> {
-    const space = this.#space;
-    for (;;) {
-      const { kvs, revision } = await persistently(space.environment, stop, (call) => oldestMessages(space, call));
-      if (kvs.length > 0) return kvs;
-      const from = { startRevision: revision + 1, ignoreDeletes: true, signal: stop };
-      await firstEvent(space.watch.prefix(space.prefix(MESSAGES), from));
-    }
-  }
-
-  /** Reads one value at a time, which bounds memory. The guard keeps a replaced consumer from starting a delivery. */
-  async #fetch(key: Uint8Array, lock: HeldLock, stop: AbortSignal): Promise<KeyValue | undefined> {
-    const { environment, kv, name } = this.#space;
-    const txn = kv.txn().if(lock.guard()).do(op.get(key));
-    const { succeeded, responses } = await persistently(environment, stop, (call) => txn.commit(call));
-    if (!succeeded) throw queueErrors.consumerReplaced(name);
-    return responses[0]?.responseRange?.kvs[0];
-  }
-
-  async #deliver(kv: KeyValue, lock: HeldLock, handler: (message: OutboxMessage<T>) => unknown): Promise<void> {
-    const space = this.#space;
-    const id = space.idOf(MESSAGES, kv);
-    const key = space.key(MESSAGES, id);
-    const guards = (): CompareInit[] => [lock.guard(), when.createRevision(key, '=', kv.createRevision)];
-    const ackOp = (): RequestOpInit => op.txn({ compare: guards(), success: [op.delete(key)] });
-    let isAcknowledged = false;
-    const onCommit = (): void => {
-      isAcknowledged = true;
-    };
-    const ackIn = (attempt: StmAttempt): void => {
-      checkAttempt(attempt, this.#space.connection);
-      attempt.include(() => ({ guard: guards(), op: ackOp(), onCommit }));
-    };
-    const { token, signal: lifetime } = lock;
-    await handler({
-      id,
-      value: recordOf<T>(kv),
-      revision: kv.createRevision,
-      token,
-      signal: lifetime,
-      guards,
-      ackOp,
-      ackIn,
+    const options = stop === undefined ? {} : { signal: stop };
+    const lock = await this.#locks.acquire(`${this.#space.name}/${CONSUMER}`, session, options).catch((error) => {
+      if (stop?.aborted !== true) throw error;
     });
-    if (isAcknowledged) return;
-    const txn = space.kv.txn().if(lock.guard()).do(op.delete(key));
-    const { succeeded } = await within(space.environment, lifetime, {}, (stop) =>
-      persistently(space.environment, stop, (call) => txn.commit(call)),
-    );
-    if (!succeeded) throw queueErrors.consumerReplaced(space.name);
+    // An error of the release would hide the reason for stopping. The lock ends with the session at the latest.
+    if (lock !== undefined) await action(lock).finally(() => lock.release().catch(() => {}));
   }
 }

@@ -29,6 +29,10 @@ export interface RegistryContext {
   readonly connection: Connection;
   readonly kv: Kv;
   readonly watches: Watches;
+  /** @deprecated Ignored. It is part of the released declarations. */
+  readonly leases?: unknown;
+  /** @deprecated Ignored, like `leases`. */
+  readonly open?: unknown;
 }
 
 /** An instance of a service. It stays registered, or registers again, until it is closed. */

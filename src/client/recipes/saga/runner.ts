@@ -13,6 +13,7 @@ import { describeError } from '../queue/layout.js';
 import { retryDelayOf } from '../queue/queue.js';
 import { recordOf, type Space } from '../queue/space.js';
 import { repeatsLastAttempt } from '../queue/suspects.js';
+import { callHandler } from '../worker/worker.js';
 import { doubtPrefix, hasUnknownOutcome, leftInDoubt } from './doubt.js';
 import { afterDoubt, afterFailure, afterSuccess, isActive, type Progress, RECORDS, STUCK } from './progress.js';
 import { type StorableResult, storable } from './result.js';
@@ -28,7 +29,7 @@ export interface SagaContext<Input = unknown> {
   readonly attempt: number;
   /** The same in every attempt of this step or compensation, and different in a later run of the ID. Pass it to external services. */
   readonly idempotencyKey: string;
-  /** Aborts when the session ends. */
+  /** Aborts when the session ends, or the step times out. */
   readonly signal: AbortSignal;
   /** Its writes commit exactly once, together with the saga's progress. A conflict runs the function again. */
   readonly tx: StmAttempt;
@@ -56,6 +57,8 @@ export interface Definition<Input> {
   readonly steps: ReadonlyMap<string, SagaStep<Input>>;
   readonly attemptsMax: number;
   readonly retryDelayMs: number;
+  /** The worker's limit for each call of a step or a compensation. */
+  readonly timeoutMs?: number | undefined;
 }
 
 class Aborted extends Error {}
@@ -184,16 +187,16 @@ export class Runner<Input> {
     attempt: number,
     useTx: () => StmAttempt,
   ): Promise<StorableResult> {
-    const { value: id, signal } = this.#job;
+    const { value: id, signal: lifetime } = this.#job;
     const action = progress.state === 'running' ? 'run' : 'compensate';
     // Sagas of different namespaces may have the same name and ID.
-    const { connection, name: kind } = this.#space;
+    const { connection, environment, name: kind } = this.#space;
     const namespace = percentEncoded(connection.namespace?.prefix ?? Buffer.of());
     const idempotencyKey =
       namespace + [kind, id, step.name, action].map(encodeURIComponent).join('/') + this.#keySuffix;
     // The step gets a copy, so that it sees the same data whether or not the saga was resumed.
     const { input, results } = JSON.parse(JSON.stringify(progress)) as Progress<Input>;
-    const context: SagaContext<Input> = {
+    const contextOf = (signal: AbortSignal): SagaContext<Input> => ({
       id,
       input,
       results,
@@ -204,8 +207,9 @@ export class Runner<Input> {
       get tx() {
         return useTx();
       },
-    };
-    const result = await step[action]?.(context);
+    });
+    const { timeoutMs } = this.#definition;
+    const result = await callHandler(environment, lifetime, timeoutMs, (signal) => step[action]?.(contextOf(signal)));
     const stored = storable(action === 'run' ? result : undefined);
     if (!stored.isComplete) warnOfResult(step, 'was stored without the parts that JSON cannot hold');
     return stored;

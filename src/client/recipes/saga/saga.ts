@@ -16,7 +16,7 @@ import {
   signal,
 } from '../../arguments.js';
 import { jsonCopy } from '../../bytes.js';
-import { reporterOf } from '../../callbacks.js';
+import { callSafely, reporterOf } from '../../callbacks.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { sharingTimeout } from '../../connection/serial.js';
@@ -30,6 +30,7 @@ import { attemptLimit, delay } from '../queue/layout.js';
 import { Queue, RETRY_DELAY_MS_DEFAULT } from '../queue/queue.js';
 import { Space } from '../queue/space.js';
 import { ATTEMPTS_MAX_DEFAULT } from '../queue/stored.js';
+import { concurrency, type RecipeWorker, type WorkerOptions, workerOptions } from '../worker/worker.js';
 import { recordKey, runOps, SagaRecords } from './records.js';
 import { type Definition, Runner, type SagaStep } from './runner.js';
 
@@ -45,6 +46,13 @@ export interface SagaWorkOptions extends SyncOptions {
   readonly signal?: AbortSignal;
   /** Called with the error of each failed attempt, and the saga's ID. Default: a process warning. */
   readonly onError?: (error: unknown, id: string) => void;
+}
+
+export interface SagaWorkerOptions extends WorkerOptions {
+  /** How many sagas the worker runs at once. Default: 1. */
+  readonly concurrency?: number;
+  /** Called with each error, and with the saga's ID if an attempt has failed. Default: a process warning. */
+  readonly onError?: (error: unknown, id?: string) => void;
 }
 
 const stepFields: Fields<SagaStep> = {
@@ -142,13 +150,28 @@ export class Saga<Input = unknown> extends SagaRecords<Input> {
   }
 
   /**
-   * Runs one saga after another, including those of crashed workers. Resolves after `signal` aborts, and rejects when the
-   * session ends. To run several sagas at once, call it several times.
+   * Runs sagas, including those of crashed workers. `timeoutMs` applies to each step and compensation. When the worker
+   * closes, it finishes its current steps, and other workers continue the sagas.
    */
+  worker(options: SagaWorkerOptions = {}): RecipeWorker {
+    checkOptions(options, { ...workerOptions, concurrency, onError: callback });
+    const { timeoutMs, onError = this.#warning(), ...rest } = options;
+    const report = (error: unknown, id?: string): void => void callSafely('onError', () => onError(error, id));
+    const definition = { ...this.#definition, timeoutMs };
+    const run = (job: Job<string>): Promise<void> =>
+      new Runner(this.#space, definition, job).run(worker.stopping, report);
+    const worker = this.#queue.worker(run, { ...rest, onError: (error, job) => report(error, job?.value) });
+    return worker;
+  }
+
+  #warning(): (error: unknown, id?: string) => void {
+    return reporterOf(`a step of the saga ${JSON.stringify(this.#space.name)}`);
+  }
+
+  /** Runs one saga after another under the caller's session. Resolves after `signal` aborts, and rejects when the session ends. */
   async work(session: Session, options: SagaWorkOptions = {}): Promise<void> {
     checkOptions(options, { signal, onError: callback, onSync: callback });
-    const { signal: stop, onSync } = options;
-    const onError = options.onError ?? reporterOf(`a step of the saga ${JSON.stringify(this.#space.name)}`);
+    const { signal: stop, onSync, onError = this.#warning() } = options;
     const run = (job: Job<string>): Promise<void> => new Runner(this.#space, this.#definition, job).run(stop, onError);
     await this.#queue.work(session, run, {
       ...(stop !== undefined && { signal: stop }),

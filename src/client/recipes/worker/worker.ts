@@ -88,6 +88,11 @@ export class RecipeWorker implements AsyncDisposable {
     return this.#supervisor.sync;
   }
 
+  /** Aborts when the worker begins to close. @internal */
+  get stopping(): AbortSignal {
+    return this.#supervisor.signal;
+  }
+
   async #round(watch: Watches, loop: Loop): Promise<void> {
     const { sync, signal: stop } = this.#supervisor;
     const session = await this.#supervisor.open();

@@ -1,0 +1,204 @@
+// Delivers an outbox's messages while its lock is held. Messages that already wait are read and deleted in batches.
+//
+// Invariant: a message is deleted only after or with all earlier ones, so the next consumer repeats no message that
+// precedes an acknowledged one.
+
+import type { KeyValue } from '../../../../proto/gen/kv.js';
+import type { CompareInit, RequestOpInit, ResponseOp } from '../../../../proto/gen/rpc.js';
+import { queueErrors } from '../../../errors/queue-errors.js';
+import { Code, clientErrors, errors, type RpcError } from '../../../errors.js';
+import { persistently } from '../../connection/timing.js';
+import type { HeldLock } from '../../locks/lock.js';
+import { checkAttempt } from '../../stm.js';
+import { op, when } from '../../txn.js';
+import { firstEvent } from '../../watch/watcher.js';
+import { recordOf, type Space } from '../queue/space.js';
+import { within } from '../queue/waiting.js';
+import { callHandler } from '../worker/worker.js';
+import { oldestMessages } from './commit-order.js';
+import type { OutboxBatch } from './message.js';
+import { MESSAGES } from './status.js';
+
+/** Half of the default limit on the operations of a transaction. */
+export const BATCH_MESSAGES_MAX = 64;
+/** The size of a batch whose messages are as large as the largest of the previous batch. */
+const BATCH_BYTES = 1024 * 1024;
+/** A delivery starts within this time after the store has confirmed the lock, and its acknowledgement waits no longer. */
+const BATCH_MS_MAX = 100;
+const DELETES_PER_LIST_MAX = 8;
+
+export interface Receiver<T> {
+  readonly handler: (batch: OutboxBatch<T>) => unknown;
+  /** Otherwise each call gets one message. */
+  readonly takesBatches: boolean;
+  readonly batchMax: number;
+  readonly timeoutMs: number | undefined;
+}
+
+/** The handler has thrown or timed out, or a value is malformed. */
+export interface Failure {
+  readonly error: unknown;
+  /** Undefined if the call had several messages. */
+  readonly id: string | undefined;
+}
+
+/** A server adds up the lengths of nested lists, so a full batch takes only 16 of the operations of the caller's transaction. */
+function nested(ops: readonly RequestOpInit[]): readonly RequestOpInit[] {
+  if (ops.length <= DELETES_PER_LIST_MAX) return ops;
+  return Array.from({ length: Math.ceil(ops.length / DELETES_PER_LIST_MAX) }, (_, i) =>
+    op.txn({ success: ops.slice(i * DELETES_PER_LIST_MAX, (i + 1) * DELETES_PER_LIST_MAX) }),
+  );
+}
+
+export class Consumer<T> {
+  readonly #space: Space;
+  readonly #lock: HeldLock;
+  readonly #receiver: Receiver<T>;
+  readonly #stop: AbortSignal | undefined;
+  /** Messages that the handler has accepted, and that may still exist. Empty when the deliveries of a batch begin. */
+  readonly #unacknowledged = new Set<KeyValue>();
+  /** It starts at 1, so that a message which makes its batch fail ends up alone. */
+  #batchSize = 1;
+  /** How many messages of the current batch the handler has accepted. */
+  #delivered = 0;
+
+  constructor(space: Space, lock: HeldLock, receiver: Receiver<T>, stop: AbortSignal | undefined) {
+    this.#space = space;
+    this.#lock = lock;
+    this.#receiver = receiver;
+    this.#stop = stop;
+  }
+
+  /** Resolves when it is stopped, or at the first failure. Rejects if the lock is lost or a request is refused. */
+  async run(): Promise<Failure | undefined> {
+    while (!this.#isStopped) {
+      const waiting = [...(await this.#read((stop) => this.#waitForMessages(stop)))];
+      while (waiting.length > 0 && !this.#isStopped) {
+        const [batch] = await Promise.all([this.#read((stop) => this.#take(waiting, stop)), this.#acknowledge()]);
+        this.#delivered = 0;
+        const failure = await this.#deliverBatch(batch);
+        if (failure !== undefined) {
+          // An error here would hide that of the handler.
+          await this.#acknowledge().catch(() => {});
+          return failure;
+        }
+        waiting.unshift(...batch.slice(this.#delivered));
+        this.#resize(batch, this.#delivered);
+      }
+      await this.#acknowledge();
+    }
+    return undefined;
+  }
+
+  get #isStopped(): boolean {
+    return this.#stop?.aborted === true;
+  }
+
+  /** Resolves to no messages once the consumer is stopped. */
+  #read(action: (stop: AbortSignal) => Promise<readonly KeyValue[]>): Promise<readonly KeyValue[]> {
+    const options = this.#stop === undefined ? {} : { signal: this.#stop };
+    return within(this.#space.environment, this.#lock.signal, options, action).catch((error: unknown) => {
+      if (!this.#isStopped) throw error;
+      return [];
+    });
+  }
+
+  async #waitForMessages(stop: AbortSignal): Promise<readonly KeyValue[]> {
+    const space = this.#space;
+    for (;;) {
+      const { kvs, revision } = await persistently(space.environment, stop, (call) => oldestMessages(space, call));
+      if (kvs.length > 0) return kvs;
+      const from = { startRevision: revision + 1, ignoreDeletes: true, signal: stop };
+      await firstEvent(space.watch.prefix(space.prefix(MESSAGES), from));
+    }
+  }
+
+  async #commit(ops: readonly RequestOpInit[], stop: AbortSignal): Promise<ResponseOp[]> {
+    const { environment, kv, name } = this.#space;
+    const txn = kv.txn().if(this.#lock.guard());
+    txn.do(...ops);
+    const { succeeded, responses } = await persistently(environment, stop, (call) => txn.commit(call));
+    if (!succeeded) throw queueErrors.consumerReplaced(name);
+    return responses;
+  }
+
+  /** Removes a batch from `waiting`, and reads those of its messages that have not been discarded. */
+  async #take(waiting: KeyValue[], stop: AbortSignal): Promise<KeyValue[]> {
+    const gets = waiting.slice(0, this.#batchSize).map(({ key }) => op.get(key));
+    try {
+      const responses = await this.#commit(gets, stop);
+      waiting.splice(0, gets.length);
+      return responses.flatMap(({ responseRange }) => responseRange?.kvs ?? []);
+    } catch (error) {
+      const isTooLarge = errors.tooManyOps.is(error) || (error as RpcError).code === Code.resourceExhausted;
+      if (gets.length === 1 || !isTooLarge) throw error;
+      this.#batchSize = gets.length >> 1;
+      return this.#take(waiting, stop);
+    }
+  }
+
+  #resize(batch: readonly KeyValue[], delivered: number): void {
+    const inTime = delivered < batch.length ? delivered : Math.max(this.#batchSize, 2 * delivered);
+    const fitting = Math.floor(BATCH_BYTES / Math.max(1, ...batch.map(({ value }) => value.length)));
+    this.#batchSize = Math.max(1, Math.min(inTime, fitting, this.#receiver.batchMax));
+  }
+
+  async #acknowledge(): Promise<void> {
+    const kvs = [...this.#unacknowledged];
+    if (kvs.length === 0) return;
+    const deletes = kvs.map(({ key }) => op.delete(key));
+    await within(this.#space.environment, this.#lock.signal, {}, (stop) => this.#commit(deletes, stop));
+    for (const kv of kvs) this.#unacknowledged.delete(kv);
+  }
+
+  /** Delivers the first messages of `batch`, until its time is up. */
+  async #deliverBatch(batch: readonly KeyValue[]): Promise<Failure | undefined> {
+    if (batch.length === 0 || this.#isStopped) return undefined;
+    if (!this.#lock.held) throw this.#lock.signal.reason ?? clientErrors.sessionTimedOut();
+    if (this.#receiver.takesBatches || batch.length === 1) return this.#deliver(batch);
+    const { environment } = this.#space;
+    const endMs = environment.nowMs() + BATCH_MS_MAX;
+    // If this fails, the acknowledgement after the batch repeats it.
+    const timer = environment.after(BATCH_MS_MAX, () => void this.#acknowledge().catch(() => {}));
+    let failure: Failure | undefined;
+    for (const kv of batch) {
+      failure = await this.#deliver([kv]);
+      if (failure !== undefined || this.#isStopped || !this.#lock.held || environment.nowMs() >= endMs) break;
+    }
+    timer.cancel();
+    return failure;
+  }
+
+  async #deliver(kvs: readonly KeyValue[]): Promise<Failure | undefined> {
+    const [space, lock] = [this.#space, this.#lock];
+    const { handler, timeoutMs } = this.#receiver;
+    const idOf = (kv: KeyValue): string => space.idOf(MESSAGES, kv);
+    const keyOf = (kv: KeyValue): Uint8Array => space.key(MESSAGES, idOf(kv));
+    const first = kvs[0] as KeyValue;
+    const covered = [...this.#unacknowledged, ...kvs];
+    // By the invariant, no message of the call is acknowledged while its first one exists.
+    const guards = (): CompareInit[] => [lock.guard(), when.createRevision(keyOf(first), '=', first.createRevision)];
+    const ackOp = (): RequestOpInit =>
+      op.txn({ compare: guards(), success: nested(covered.map((kv) => op.delete(keyOf(kv)))) });
+    let isAcknowledged = false;
+    const onCommit = (): void => {
+      isAcknowledged = true;
+    };
+    const ackIn: OutboxBatch['ackIn'] = (attempt) => {
+      checkAttempt(attempt, space.connection);
+      attempt.include(() => ({ guard: guards(), op: ackOp(), onCommit }));
+    };
+    try {
+      const messages = kvs.map((kv) => ({ id: idOf(kv), value: recordOf<T>(kv), revision: kv.createRevision }));
+      await callHandler(space.environment, lock.signal, timeoutMs, (signal) =>
+        handler({ messages, token: lock.token, signal, guards, ackOp, ackIn }),
+      );
+    } catch (error) {
+      return { error, id: kvs.length === 1 ? idOf(first) : undefined };
+    }
+    this.#delivered += kvs.length;
+    if (isAcknowledged) this.#unacknowledged.clear();
+    else for (const kv of kvs) this.#unacknowledged.add(kv);
+    return undefined;
+  }
+}
