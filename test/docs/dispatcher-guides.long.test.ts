@@ -5,10 +5,9 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { Client } from '../../src/client/index.js';
+import { freePorts } from '../../src/net/free-ports.js';
 import { startCluster } from '../../src/node/embedded.js';
 import { compile } from '../package/dispatcher.js';
 import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
@@ -31,6 +30,7 @@ beforeAll(async () => {
   mkdirSync(library, { recursive: true });
   symlinkSync(ROOT, join(project, 'node_modules', 'hexkeep'));
   symlinkSync(join(ROOT, 'node_modules'), join(library, 'node_modules'));
+  symlinkSync(join(ROOT, 'node_modules', 'h3-js'), join(project, 'node_modules', 'h3-js'));
   for (const path of ['package.json', 'dist/src', 'dist/proto'])
     cpSync(join(ROOT, path), join(library, path), { recursive: true, filter: (file) => !file.endsWith('.map') });
   const manifest = JSON.parse(readFileSync(join(library, 'package.json'), 'utf8'));
@@ -60,22 +60,37 @@ it('the lines fit on the site', () => {
   expect(files.flatMap(({ code }) => code.split('\n')).filter(({ length }) => length > COLUMNS_MAX)).toEqual([]);
 });
 
-it('the program assigns a ride, and ends on SIGTERM', async () => {
+it('the program has at most 40 lines, and leaves failures to the library', () => {
+  const program = files.flatMap(({ name, code }) => (name.includes('.test.') ? [] : code.split('\n')));
+  expect(program.length).toBeLessThanOrEqual(40);
+  expect(program.filter((line) => /session|guard|token|cache|retry/i.test(line))).toEqual([]);
+});
+
+it('the program assigns a ride, and ends on SIGTERM', { timeout: 60_000 }, async () => {
   await using cluster = await startCluster({ nodes: 1 });
-  using client = new Client({ endpoints: cluster.endpoints });
-  await client.kv.put('cells/north/free/ada', 'ada');
-  const { child, exited } = start(['main.mjs'], { KVCTL_ENDPOINTS: cluster.endpoints.join() });
-  const [address] = await once(createInterface(child.stdout), 'line');
-  const post = async (path: string) => (await fetch(`${address}/rides/${path}`, { method: 'POST' })).text();
-  const responses = [await post('north/1'), await post('north/2'), await post('west/1')];
-  expect(responses).toEqual(['ada', 'no driver', 'not found']);
+  const [port] = await freePorts(1);
+  const { child, exited } = start(['main.mjs'], { KVCTL_ENDPOINTS: cluster.endpoints.join(), PORT: String(port) });
+  const request = async (path: string, method = 'POST'): Promise<string> => {
+    const response = await fetch(`http://127.0.0.1:${port}/${path}`, { method });
+    return `${response.status} ${await response.text()}`.trim();
+  };
+  await expect.poll(() => request('ready', 'GET'), { timeout: 30_000 }).toBe('200');
+  for (const [path, response] of [
+    ['drivers/ada/48.21,16.37', '200'],
+    ['rides/0/-99.9,999.9', '200 no driver'],
+    ['rides/1/48.21,16.37', '200 ada'],
+    ['rides/1/48.21,16.37', '200 ada'],
+    ['rides/2/48.21,16.37', '200 no driver'],
+    ['rides/3/north', '404'],
+  ] as const)
+    expect(await request(path), path).toBe(response);
   child.kill('SIGTERM');
   expect(await Promise.all([exited, text(child.stderr)])).toEqual([0, '']);
 });
 
-it('the tests pass with the guard, and one fails without it', { timeout: 60_000 }, async () => {
-  expect(await runTests('deploy', 'guard')).toEqual([0, expect.stringContaining('# pass 2')]);
-  const file = join(project, 'dispatcher.mjs');
-  writeFileSync(file, readFileSync(file, 'utf8').replace('cell.guard(),', ''));
-  expect(await runTests('guard')).toEqual([1, expect.stringContaining('the old owner assigned bob')]);
+it('the tests pass, and one fails if the driver stays free', { timeout: 60_000 }, async () => {
+  expect(await runTests('deploy', 'failover')).toEqual([0, expect.stringContaining('# pass 2')]);
+  const file = join(project, 'dispatch.mjs');
+  writeFileSync(file, readFileSync(file, 'utf8').replace('free.delete(driver);', ''));
+  expect(await runTests('failover')).toEqual([1, expect.stringContaining("actual: 'ada'")]);
 });

@@ -1,8 +1,8 @@
-// The checks of the README, the first program and the client guide.
+// The checks of the first program and the client guide.
 
 import { expect } from 'vitest';
 import { type Event, type KeyValue, op, type Session, textOf, when } from '../../../src/client/index.js';
-import type { Change, History } from './history.js';
+import type { History } from './history.js';
 import { finishesAgain, inRounds, isRefused, type Round, writesOnce } from './rounds.js';
 import type { Scenario, Scene } from './scene.js';
 import type { SimProcess } from './sim-process.js';
@@ -67,21 +67,6 @@ function checkTickets({ processes, history }: Round): void {
 }
 
 export const CLIENT_GUIDE: readonly Scenario[] = [
-  {
-    program: 'README.md#a-short-program',
-    async run(scene) {
-      scene.supervise({ next: () => {} });
-      changeLimit(scene);
-      await scene.recovery();
-      expectGuarded(scene.history, 'jobs/leader', 'jobs/state');
-      const leader = scene.history.holder('jobs/leader') as Change;
-      expect(scene.history.of('jobs/state').at(-1)?.revision).toBeGreaterThan(leader.revision);
-      // Each start of the program writes the same limit.
-      const isDriven = (value: unknown): boolean => value !== '20';
-      for (const process of scene.processes)
-        expectFollowed(process.lines.map((line) => line[2]).filter(isDriven), limits(scene).filter(isDriven), process);
-    },
-  },
   {
     program: 'docs/guide/getting-started.md#from-a-program',
     async run(scene) {

@@ -30,7 +30,7 @@ it.each(Object.entries(WITH_REAL_PROCESSES))('%s names its programs', (test, pro
 });
 
 // scenarios.long.test.ts runs all programs.
-it.each(SCENARIOS.filter(({ program }) => /dispatcher\.md|ownership\.md#a-/.test(program)))(
+it.each(SCENARIOS.filter(({ program }) => /dispatcher\.md#the-|ownership\.md#a-/.test(program)))(
   '$program keeps its guarantees under faults',
   async (scenario) => {
     const { faults } = await Scene.play(scenario, 1);

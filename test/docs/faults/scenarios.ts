@@ -33,10 +33,7 @@ export const WITHOUT_GUARANTEE: Readonly<Record<string, readonly string[]>> = {
     ...demo('city drivers kept-files map messages options page/city page/main report ring rides screen v8-flags'),
     ...demo('two-regions/report'),
   ],
-  'It is a test itself.': [
-    'docs/guide/recipes/dispatcher.md#test-it',
-    'docs/guide/testing.md#does-every-write-have-a-guard',
-  ],
+  'It is a test itself.': ['docs/guide/recipes/dispatcher.md#test-it', 'docs/guide/testing.md#a-lost-owner'],
   'It stages a demo or checks its result, and ends the demo with an error if it fails.': [
     ...demo('city-run demo faults fleet growth ledger lines main observer proof proxies regions run'),
     ...demo('two-regions/demo two-regions/region-run'),

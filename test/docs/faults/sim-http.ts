@@ -43,10 +43,7 @@ export class SimHttp {
       },
       address: () => ({ port: process.pid }),
       unref: () => server,
-      close: (done: () => void) => {
-        this.#servers.delete(process.pid);
-        process.timers.defer(done);
-      },
+      [Symbol.asyncDispose]: async () => void this.#servers.delete(process.pid),
     });
     return server;
   }
