@@ -125,8 +125,28 @@ describe.each(['etcd', 'hexkeep'] as const)('%s', (kind) => {
         }),
       { onError: (error) => errors.push(error) },
     );
-    await expect.poll(() => outbox.count(), { timeout: 60_000 }).toBe(0);
+    await expect.poll(() => outbox.count(), LONG_WAIT).toBe(0);
     expect([errors, batches.flat(), Math.max(...batches.map(({ length }) => length))]).toEqual([[], numbers, 64]);
+  });
+
+  it.runIf(hasRelease(UNBATCHED_RELEASE))('shares an outbox with a consumer of 0.4.0', async () => {
+    const old = new (await clientOf(UNBATCHED_RELEASE))({ endpoints: cluster.endpoints });
+    onTestFinished(() => old.close());
+    const [ours, theirs] = [client.outbox.open<number>('turns'), old.outbox.open<number>('turns')];
+    const values = Array.from({ length: 60 }, (_, i) => i);
+    for (const i of values) await (i % 2 === 0 ? ours : theirs).add(i);
+    const [seen, stop] = [[] as number[], new AbortController()];
+    // The worker fails in the middle of a batch, until the old consumer has delivered ten messages.
+    await using _ = ours.worker(
+      ({ value }) => (value === 20 ? Promise.reject(new Error('refused')) : seen.push(value)),
+      { retryDelayMs: 10, onError: () => {} },
+    );
+    await expect.poll(() => seen.length, LONG_WAIT).toBe(20);
+    await theirs.consume(await old.lease.session(60), ({ value }) => seen.push(value) === 30 && stop.abort(), {
+      signal: stop.signal,
+    });
+    await expect.poll(() => ours.count(), LONG_WAIT).toBe(0);
+    expect(seen).toEqual(values);
   });
 
   it('resumes a saga after a lost session, and compensates it', async () => {
