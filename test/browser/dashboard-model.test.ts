@@ -7,6 +7,7 @@ import { pauseMsAfter } from '../../ui/model/pacing.js';
 import { type Candidate, lockNameOf, queueOf } from '../../ui/model/queue.js';
 import { align, timeGrid } from '../../ui/model/series.js';
 import { diffOf, formatOf, linesOf } from '../../ui/model/values.js';
+import { assertProperty } from '../support/seeded-property.js';
 
 const latin1 = (bytes: Uint8Array | string): string => Buffer.from(bytes).toString('latin1');
 
@@ -17,7 +18,7 @@ describe('keys as text', () => {
       fc.string({ unit: 'binary' }).map(latin1),
       fc.constantFrom('\\', 'x41'),
     );
-    fc.assert(
+    assertProperty(
       fc.property(fc.array(pieces), (parts) => {
         const url = new URLSearchParams({ key: textOf(parts.join('')) }).toString();
         expect(parseText(new URLSearchParams(url).get('key') ?? '')).toBe(parts.join(''));
@@ -40,7 +41,7 @@ describe('spans', () => {
     const span = fc.record({ start: key, end: fc.option(key, { nil: undefined }) });
     const has = (spans: readonly Span[], one: string): boolean =>
       spans.some(({ start, end }) => start <= one && (end === undefined || one < end));
-    fc.assert(
+    assertProperty(
       fc.property(fc.array(span), span, key, (spans, bounds, one) => {
         expect(has(clip(merge(spans), bounds), one)).toBe(has(spans, one) && has([bounds], one));
       }),
@@ -87,7 +88,7 @@ describe('values', () => {
   });
 
   it('are indented like JSON.stringify does', () => {
-    fc.assert(
+    assertProperty(
       fc.property(fc.array(fc.jsonValue({ maxDepth: 4 })), (value) => {
         expect(linesOf(latin1(JSON.stringify(value)), 'JSON').join('\n')).toBe(JSON.stringify(value, null, 2));
       }),

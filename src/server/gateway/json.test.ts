@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { assertProperty } from '../../../test/support/seeded-property.js';
 import { JSON_DEPTH_MAX, type Json, JsonNumber, readJson } from './json.js';
 import { JsonSplitter } from './json-pieces.js';
 
@@ -25,7 +26,7 @@ const texts = fc
 
 describe('the JSON reader', () => {
   it('reads what JSON.parse reads', () => {
-    fc.assert(
+    assertProperty(
       fc.property(texts, (text) => {
         expect(plain(readJson(text))).toEqual(JSON.parse(text));
       }),
@@ -45,7 +46,7 @@ describe('the JSON reader', () => {
       }
       return outcome(() => JSON.parse(text));
     };
-    fc.assert(
+    assertProperty(
       fc.property(damaged, (text) => {
         expect(outcome(() => plain(readJson(text)))).toEqual(first(text));
       }),
@@ -93,7 +94,7 @@ describe('the JSON reader', () => {
 describe('chunked JSON', () => {
   it('is split at value boundaries, however it is chunked', () => {
     const bodies = fc.tuple(fc.array(texts), fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1 }));
-    fc.assert(
+    assertProperty(
       fc.property(bodies, ([values, sizes]) => {
         const body = Buffer.from(values.join('\n'));
         const pieces = new JsonSplitter();

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { LeaseGrantRequest, PutRequest, RangeRequest, RangeResponse, TxnRequest } from '../../../proto/gen/rpc.js';
+import { assertProperty } from '../../../test/support/seeded-property.js';
 import { Code } from '../../errors.js';
 import { METHODS } from '../method-info.js';
 import { readJson } from './json.js';
@@ -77,7 +78,7 @@ describe('messages and JSON', () => {
     .flatMap(({ path }) => Object.values(messagesOf(path)));
 
   it.each(types.map((type) => [type.name, type] as const))('%s survives a round trip', (_, type) => {
-    fc.assert(
+    assertProperty(
       fc.property(jsonFor(type), (json) => {
         const encoded = encodeJson(type, readJson(JSON.stringify(json)));
         expect(JSON.parse(textOf(type, encoded))).toEqual(kept(type, json));
