@@ -45,7 +45,8 @@ async function load(callers: number, call: (id: string) => Promise<unknown>): Pr
 async function report(run: () => Promise<Record<string, number>>): Promise<void> {
   const all: Record<string, number>[] = [];
   while (all.length < WARM_UP_RUNS + runs) all.push(await run());
-  for (const [title, figure] of Object.entries(medians(all.slice(WARM_UP_RUNS))))
+  const { ranges: _, ...figures } = medians(all.slice(WARM_UP_RUNS));
+  for (const [title, figure] of Object.entries(figures))
     console.log(`| ${title} | ${figure.toLocaleString('en-US', { maximumFractionDigits: figure < 100 ? 2 : 0 })} |`);
 }
 

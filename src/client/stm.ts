@@ -74,6 +74,8 @@ export interface StmPart {
   readonly onCommit?: () => void;
 }
 
+const putOptions = { lease: protective(id), keepLease: flag };
+
 const stmAttempt: Kind = {
   takes: 'the attempt that atomically passes to its function',
   accepts: (value) => typeof (value as { include?: unknown } | null)?.include === 'function',
@@ -337,7 +339,7 @@ export class StmAttempt {
    */
   put(key: Bytes, value: Bytes, options: { readonly lease?: bigint; readonly keepLease?: boolean } = {}): void {
     const bytes = toBytes(key);
-    checkOptions(options, { lease: protective(id), keepLease: flag });
+    checkOptions(options, putOptions);
     if (options.lease !== undefined && options.keepLease === true)
       throw new TypeError('options.lease and options.keepLease are mutually exclusive');
     const name = nameOf(bytes);
@@ -493,7 +495,7 @@ export class StmAttempt {
     const txn = this.#kv
       .txn()
       .do(...ops, ...batch.parts.map((part) => part.op))
-      .else(...verified.map(([{ key }]) => op.get(key, { keysOnly: true })));
+      .else(...verified.map(([{ key }]) => ({ requestRange: { key, keysOnly: true } })));
     if (comparisons.length > 0) txn.if(...comparisons);
     const { succeeded, responses, header } = await txn.commit(this.#options).catch((error: RpcError) => {
       if (!hadNoEffect(error)) this.#unknownOutcome = error;

@@ -123,6 +123,13 @@ export interface PutOpOptions {
   readonly prevKv?: boolean;
 }
 
+const putOptions: Fields<PutOpOptions> = {
+  lease: keyLease,
+  keepLease: protective(flag),
+  keepValue: flag,
+  prevKv: flag,
+};
+
 export interface DeleteOpOptions {
   readonly prevKv?: boolean;
 }
@@ -169,7 +176,7 @@ export const op = {
     rangeOp({ key: toBytes(key), rangeEnd: toBytes(rangeEnd, 'rangeEnd') }, options),
   prefix: (prefix: Bytes, options: RangeSelection = {}): RequestOpInit => rangeOp(prefixRange(prefix), options),
   put: (key: Bytes, value: Bytes, options: PutOpOptions = {}): RequestOpInit => {
-    checkOptions(options, { lease: keyLease, keepLease: protective(flag), keepValue: flag, prevKv: flag });
+    checkOptions(options, putOptions);
     const { lease, keepLease, keepValue, prevKv } = options;
     const put: PutRequestInit = { key: toBytes(key), value: undefined, lease, prevKv };
     if (keepValue === true) put.ignoreValue = true;
