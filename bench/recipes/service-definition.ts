@@ -13,5 +13,6 @@ export const dispatchOf = (client: Client, group: string) =>
         rides.put(ride, driver);
         return driver;
       },
+      driverOf: ({ rides }, ride: string) => rides.get(ride),
     },
   });

@@ -62,10 +62,12 @@ async function oneCell(): Promise<void> {
   const guarded = (id: string) => client.atomically((tx) => assign(tx, id), { guard: lock.guard() });
   const stored = (id: string) => dispatch.at('north').requestRide(id, { id });
   const direct = (id: string) => worker.handle('north', 'requestRide', id, { id });
+  const reading = (id: string) => dispatch.at('north').driverOf(id);
   await report(async () => ({
     'rides per second with guarded transactions, in turn': (await load(1, guarded)).rate,
     [`rides per second with ${CALLERS} callers, through the store`]: (await load(CALLERS, stored)).rate,
     [`rides per second with ${CALLERS} callers of \`worker.handle\``]: (await load(CALLERS, direct)).rate,
+    'calls per second through the store if each reads a `stored` value': (await load(CALLERS, reading)).rate,
     'a lone put, ms': (await load(1, (id) => client.kv.put(`puts/${id}`, id))).ms,
     'a lone call through the store, ms': (await load(1, stored)).ms,
   }));
