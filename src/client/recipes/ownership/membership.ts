@@ -247,9 +247,4 @@ export class Membership {
     if (!session.signal.aborted) commit(connection, leave, session.signal).catch(() => {});
     return this.#ended;
   }
-
-  /** Stops at once without a request. The resources move when the lease expires. */
-  abandon(): void {
-    this.#context.session.abandon();
-  }
 }
