@@ -44,7 +44,8 @@ const NOT_AWAITED =
   'the function of atomically returned before its reads and writes had finished, so its writes are not committed: is an await missing?';
 const ENDED = 'the attempt has ended: use it only inside the function of atomically';
 
-type Included = (options: CallOptions) => StmPart | Promise<StmPart>;
+/** @internal */
+export type Included = (options: CallOptions) => StmPart | Promise<StmPart>;
 type Read = Pick<KeyValue, 'value' | 'modRevision' | 'lease'>;
 
 /** What one commit sends. It may take several requests, and none of them may include a later write. */
@@ -200,6 +201,12 @@ export class StmAttempt {
     return new Set([...this.#outer.#writes.keys(), ...this.#writes.keys()]);
   }
 
+  /** Whether a nested attempt puts a key that an earlier one has deleted. In one commit, it would not be a new key. @internal */
+  get recreatesKey(): boolean {
+    const earlier = this.#outer.#writes;
+    return [...this.#writes].some(([name, { value }]) => value && earlier.has(name) && !earlier.get(name)?.value);
+  }
+
   /** What the commit would count against the server's limits, without the contents of parts. @internal */
   get size(): { readonly operations: number; readonly bytes: number } {
     let [comparisons, bytes] = [this.#reads.size + this.#expected.size + this.#guards.length, 0];
@@ -212,9 +219,13 @@ export class StmAttempt {
 
   /**
    * Runs `action` on an attempt that sees the writes of this one. Its writes join them unless it fails or `signal` aborts. Its
-   * reads are compared either way. Calls must not overlap. @internal
+   * reads are compared either way. Its parts are prepared through `prepare`. Calls must not overlap. @internal
    */
-  async nest<T>(signal: AbortSignal, action: (attempt: StmAttempt) => Promise<T>): Promise<T> {
+  async nest<T>(
+    signal: AbortSignal,
+    prepare: (part: Included) => Promise<StmPart>,
+    action: (attempt: StmAttempt) => Promise<T>,
+  ): Promise<T> {
     signal.throwIfAborted();
     const inner = new StmAttempt(this.#kv, { signal });
     inner.#outer = this;
@@ -229,7 +240,7 @@ export class StmAttempt {
     const result = await unlessAborted(act(), signal);
     for (const [name, write] of inner.#writes)
       this.#write(name, { ...write, lease: write.lease ?? this.#writes.get(name)?.lease });
-    this.#included.push(...inner.#included);
+    for (const part of inner.#included) this.#included.push(() => prepare(part));
     return result;
   }
 

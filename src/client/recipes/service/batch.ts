@@ -8,8 +8,8 @@ import { isRevisionMissing } from '../../atomically.js';
 import { nameOf } from '../../bytes.js';
 import { AttemptCollection } from '../../collection/attempt.js';
 import { Codec } from '../../collection/codec.js';
-import { whenAborted } from '../../connection/timing.js';
-import { StmAttempt } from '../../stm.js';
+import { unlessAborted, whenAborted, withCancellation } from '../../connection/timing.js';
+import { type Included, StmAttempt, type StmPart } from '../../stm.js';
 import { type GroupAccess, resourceId, WRITES_PER_TXN_MAX } from '../ownership/context.js';
 import type { OwnedResource } from '../ownership/owned.js';
 import type { Definition } from './definition.js';
@@ -42,11 +42,20 @@ export interface Call {
   /** The failed commits that had only this call. */
   failedAlone?: number;
   hasRun?: boolean;
+  /** The duration of all its runs so far, during which other calls had to wait. */
+  ranMs?: number;
 }
 
 export const keyOf = (prefix: string, { name }: Call): Uint8Array => Buffer.concat([Buffer.from(prefix), name]);
 
+const methodOf = ({ name }: Call): string => Buffer.from(name).toString().split('/', 1)[0] as string;
+
+/** Discards the writes of a call that has to wait for the next commit. */
+const POSTPONED = Symbol('postponed');
+
 export class Batch {
+  /** The commit was not sent because of a call, whose `failure` is now set. */
+  hasFailedPart = false;
   /** The calls so far. Invariant: no result is used unless `commit` has succeeded. */
   readonly calls: Call[] = [];
   readonly results: Uint8Array[] = [];
@@ -81,8 +90,9 @@ export class Batch {
     const endMs = environment.nowMs() + BATCH_MS_MAX;
     let [before, growthMax] = [0, 0];
     for (const call of waiting) {
-      await this.#add(call);
+      const fits = await this.#add(call);
       this.#resource.signal.throwIfAborted();
+      if (!fits) return;
       const { operations, bytes } = this.#attempt.size;
       [before, growthMax] = [operations, Math.max(growthMax, operations - before)];
       if (operations + growthMax > WRITES_PER_TXN_MAX || bytes > BATCH_BYTES_MAX) return;
@@ -90,38 +100,47 @@ export class Batch {
     }
   }
 
-  async #add(call: Call): Promise<void> {
+  /** Resolves to false if the call has to wait for the next commit. */
+  async #add(call: Call): Promise<boolean> {
     const [attempt, { keys, calls }] = [this.#attempt, this.#memory];
     const [callKey, resultKey] = [keyOf(keys.calls, call), keyOf(keys.results, call)];
     const callName = nameOf(callKey);
     // A direct call also answers a stored one with the same ID.
-    if (attempt.assume(callName, calls.get(callName)) !== undefined) attempt.delete(callKey);
-    else if (call.resolve === undefined) return;
+    const isStored = attempt.assume(callName, calls.get(callName)) !== undefined;
+    if (!isStored && call.resolve === undefined) return true;
     call.hasRun = true;
     this.calls.push(call);
     let result = attempt.assume(nameOf(resultKey), call.earlier);
     if (result === undefined || isFailure(result)) {
       const lease = await this.#serving.expiry.lease(RESULT_SECONDS);
       result = call.failure === undefined ? await this.#run(call) : encodeError(call.failure);
+      if (result === undefined) {
+        this.calls.pop();
+        return false;
+      }
       attempt.put(resultKey, result, { lease });
     }
+    if (isStored) attempt.delete(callKey);
     this.results.push(result);
+    return true;
   }
 
-  async #run(call: Call): Promise<Uint8Array> {
+  async #run(call: Call): Promise<Uint8Array | undefined> {
     const { methods, connection, timeoutMs } = this.#serving;
     const { cell, calls } = this.#memory.keys;
-    const [name = ''] = Buffer.from(call.name).toString().split('/', 1);
+    const name = methodOf(call);
     const [method, request] = [methods.get(name), objectOf<{ input?: unknown }>(call.json)];
     if (method === undefined) return encodeError(serviceErrors.unknownMethod(name, cell));
     if (request === undefined) return encodeError(serviceErrors.malformedCall(keyOf(calls, call).toString()));
     const { signal } = this.#stop;
-    const timer = connection.environment.after(timeoutMs, () => {
+    const [{ ranMs = 0 }, beganMs] = [call, connection.environment.nowMs()];
+    const timer = connection.environment.after(Math.max(0, timeoutMs - ranMs), () => {
       call.failure = serviceErrors.methodTimedOut(name, timeoutMs);
       this.#stop.abort(call.failure);
     });
+    const prepare = (part: Included): Promise<StmPart> => this.#prepare(call, part);
     try {
-      return await this.#attempt.nest(signal, async (tx) => {
+      return await this.#attempt.nest(signal, prepare, async (tx) => {
         const neighbour = (id: string): Promise<object> => tx.asRead(this.#neighbour(tx, id));
         const context = {
           ...this.#collections(tx, this.#memory),
@@ -131,13 +150,31 @@ export class Batch {
           neighbour,
           signal,
         };
-        return encodeValue(await method(context, request.input));
+        const value = await method(context, request.input);
+        if (tx.recreatesKey) throw POSTPONED;
+        return encodeValue(value);
       });
     } catch (error) {
       if (isRevisionMissing(error)) throw error;
-      return encodeError(error);
+      return error === POSTPONED ? undefined : encodeError(error);
     } finally {
       timer.cancel();
+      call.ranMs = ranMs + connection.environment.nowMs() - beganMs;
+    }
+  }
+
+  /** The parts of all calls are prepared together, just before the commit, so that they can share requests. */
+  async #prepare(call: Call, part: Included): Promise<StmPart> {
+    const { connection, timeoutMs } = this.#serving;
+    const timedOut = () => serviceErrors.methodTimedOut(methodOf(call), timeoutMs);
+    try {
+      return await withCancellation(connection.environment, [this.#resource.signal], timeoutMs, timedOut, (signal) =>
+        unlessAborted(Promise.resolve(part({ signal })), signal),
+      );
+    } catch (error) {
+      this.hasFailedPart = true;
+      call.failure = error ?? 'a part has failed';
+      throw error;
     }
   }
 

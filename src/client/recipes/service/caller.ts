@@ -170,9 +170,11 @@ export class Caller {
       success: [op.delete(callKey), op.put(resultKey, withdrawn, { lease })],
       failure: [op.get(resultKey)],
     };
-    const { succeeded, responses } = await this.#commits.add(txn, { signal }, lease);
-    if (succeeded) return withdrawn;
-    const result = responses[0]?.responseRange?.kvs[0];
+    const response = await this.#commits.add(txn, { signal }, lease).catch((refusal: unknown) => {
+      if (!this.#calling.expiry.recoversFrom(refusal)) throw refusal;
+    });
+    if (response?.succeeded) return withdrawn;
+    const result = response?.responses[0]?.responseRange?.kvs[0];
     if (result !== undefined && isFinal(pending, result)) return result.value;
     pending.replaces = result?.modRevision ?? 0;
     return this.#withdraw(pending, error, signal);

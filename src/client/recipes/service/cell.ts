@@ -29,6 +29,11 @@ export class Cell {
   /** The calls of `handle`, each with the function that rejects it. */
   readonly #direct = new Map<Call, (error: RpcError) => void>();
   #isDirectFirst = false;
+  /**
+   * Set from a commit that has met an expired call until no call waits. The oldest calls are then about to expire, and each
+   * that does makes its whole commit conflict.
+   */
+  #isNewestFirst = false;
   #callsMax = WRITES_PER_TXN_MAX;
   /** Failed commits since the last successful one. */
   #failures = 0;
@@ -87,6 +92,7 @@ export class Cell {
 
   #refresh(): void {
     this.#memory.apply(this.#changes.splice(0).flat(), this.#cache.revision);
+    if (this.#memory.calls.size === 0) this.#isNewestFirst = false;
   }
 
   /** The two kinds of call take turns at coming first, so that neither starves the other. */
@@ -94,7 +100,7 @@ export class Cell {
     const { keys, calls } = this.#memory;
     if (this.#isDirectFirst) yield* this.#direct.keys();
     let excess = calls.size - BACKLOG_CALLS_MAX;
-    for (const kv of calls.values()) {
+    for (const kv of this.#isNewestFirst ? [...calls.values()].reverse() : calls.values()) {
       const call = this.#stored.get(kv) ?? { name: kv.key.subarray(Buffer.byteLength(keys.calls)), json: kv.value };
       this.#stored.set(kv, call);
       if (excess-- > 0) call.failure = serviceErrors.backlogFull(keys.cell, BACKLOG_CALLS_MAX);
@@ -110,6 +116,7 @@ export class Cell {
       revision = await batch.commit(this.#waiting(), this.#callsMax);
       if (revision === undefined) return await this.#afterConflict(batch.calls);
     } catch (error) {
+      if (batch.hasFailedPart) return;
       return this.#afterError(batch.calls, error, resource);
     }
     for (const [i, call] of batch.calls.entries()) {
@@ -138,6 +145,8 @@ export class Cell {
       .commit({ signal });
     for (const [i, call] of calls.entries()) call.earlier = responses[i]?.responseRange?.kvs[0];
     await this.#cache.caughtUp(header?.revision ?? 0);
+    const isGone = (call: Call): boolean => this.#cache.get(keyOf(this.#memory.keys.calls, call)) === undefined;
+    this.#isNewestFirst ||= calls.some((call) => call.resolve === undefined && isGone(call));
   }
 
   /** Whatever the outcome was, the next commit succeeds only for calls that still have no result. */
@@ -150,7 +159,7 @@ export class Cell {
     const isGeneral =
       resource.signal.aborted || isTransient(error) || calls.every(({ failure }) => failure !== undefined);
     if (!isGeneral) return this.#isolate(calls, REFUSALS_MAX, error ?? 'the commit has failed');
-    for (const call of calls) call.failure = undefined;
+    for (const call of calls) [call.failure, call.ranMs] = [undefined, 0];
     report(error);
     await backOff(connection, this.#failures++, resource.signal);
   }

@@ -7,6 +7,7 @@ import { check, checkOptions, refuseOptions } from '../../arguments.js';
 import { reporterOf } from '../../callbacks.js';
 import { Codec } from '../../collection/codec.js';
 import { Collection } from '../../collection/collection.js';
+import type { Connection } from '../../connection/connection.js';
 import { NearCache } from '../../watch/near-cache.js';
 import { type GroupAccess, resourceId } from '../ownership/context.js';
 import { type JoinOptions, joinGroup, joinOptions } from '../ownership/join.js';
@@ -24,7 +25,7 @@ import { CellWorker } from './worker.js';
  * TTL of 10 seconds and, except on etcd, a `graceMs` of 250.
  */
 export interface ServeOptions extends Partial<Omit<JoinOptions, 'prepare'>> {
-  /** A method that runs longer fails, and the cell's other calls continue. Default: 5,000. */
+  /** A call whose runs take longer in total fails, and the cell's other calls continue. Default: 5,000. */
   readonly timeoutMs?: number;
 }
 
@@ -45,15 +46,28 @@ const METHOD_TIMEOUT_MS_DEFAULT = 5_000;
 const { prepare: _prepare, ...joinFields } = joinOptions;
 const serveOptions = { ...joinFields, timeoutMs: serviceCallOptions.timeoutMs };
 
+type Shared = Calling & { readonly callers: Map<string, Caller> };
+
+/** The leases and watches of a group outlast the service's object, which a program may define again for every call. */
+const groupsByConnection = new WeakMap<Connection, Map<string, Shared>>();
+
 /** The methods of each cell take effect one at a time, atomically and once. */
 export class Service<Collections extends Schemas = Schemas, M = unknown> {
-  readonly #calling: Calling;
+  readonly #calling: Shared;
   readonly #definition: Definition;
-  readonly #callers = new Map<string, Caller>();
 
   /** @deprecated Not part of the public API. */
   constructor(access: GroupAccess, closed: AbortSignal, definition: Definition) {
-    this.#calling = { ...access, closed, expiry: new Expiry(access.connection, access.layout.group) };
+    const { connection, layout } = access;
+    const groups = groupsByConnection.get(connection) ?? new Map<string, Shared>();
+    groupsByConnection.set(connection, groups);
+    const create = (): Shared => ({
+      ...access,
+      closed,
+      expiry: new Expiry(connection, layout.group),
+      callers: new Map(),
+    });
+    this.#calling = getOrAdd(groups, layout.group, create);
     this.#definition = definition;
   }
 
@@ -72,11 +86,11 @@ export class Service<Collections extends Schemas = Schemas, M = unknown> {
   }
 
   async #call(cell: string, method: string, input: unknown, options?: ServiceCallOptions): Promise<unknown> {
-    const { connection, layout, closed } = this.#calling;
+    const { connection, layout, closed, callers } = this.#calling;
     const request = requestOf(connection.environment, [cell, method], input, options);
     if (closed.aborted) throw clientErrors.closed();
-    const open = (): Caller => new Caller(this.#calling, keysOf(layout, cell), () => this.#callers.delete(cell));
-    return decodeResult(await getOrAdd(this.#callers, cell, open).call(request));
+    const open = (): Caller => new Caller(this.#calling, keysOf(layout, cell), () => callers.delete(cell));
+    return decodeResult(await getOrAdd(callers, cell, open).call(request));
   }
 
   /** Returns the collections of a cell in the store, to read, watch or write them without a call. The owner sees such writes. */

@@ -87,8 +87,8 @@ export class CellCollection<T, Input = T> {
   }
 
   /**
-   * Iterates over pairs of an ID and its value, the oldest first. Those of one commit come in any order. It skips invalid
-   * values, and reports them to the worker's `onError`.
+   * Iterates over pairs of an ID and its value, the oldest first. Those of one commit come in any order, and a value that one
+   * call deletes and puts again keeps its place. It skips invalid values, and reports them to the worker's `onError`.
    */
   *entries(): IterableIterator<[string, T]> {
     for (const [name, bytes] of this.#all()) {
