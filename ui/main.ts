@@ -1,7 +1,7 @@
 // The dashboard's entry point: shows the view that the URL selects, and keeps it and the cluster's status up to date.
 
 import { access } from './api/access.js';
-import { Denied, LoginNeeded, logOut, onLoginNeeded, session, spent } from './api/gateway.js';
+import { Denied, LoginNeeded, logOut, measureCost, onLoginNeeded, session } from './api/gateway.js';
 import { refreshStatus, status, statusEvents } from './api/status.js';
 import { element, h, update } from './components/dom.js';
 import { note } from './components/widgets.js';
@@ -38,6 +38,7 @@ let shown: { readonly view: View; readonly place: HTMLElement } | undefined;
 let shownHash = '';
 let running = new AbortController();
 let isLoggingIn = false;
+let wasLockedOut = false;
 
 function setMenu(isOpen: boolean): void {
   element('#menu').setAttribute('aria-expanded', String(isOpen));
@@ -75,10 +76,12 @@ async function keepShowing(view: View, place: HTMLElement, isNavigation: boolean
     update(element('#failure'));
     update(element('#updated'), `Updated ${clock(Date.now())}`);
   };
+  // The last content would show members as up that have died since.
+  if (status().isLockedOut) return render();
   const { params } = currentUrl();
   let refresh: (() => Promise<void>) | undefined;
   while (!signal.aborted) {
-    const before = { ...spent, ms: performance.now() };
+    const cost = measureCost();
     const statusBefore = status();
     let pauseMs = view.everyMs ?? Number.POSITIVE_INFINITY;
     try {
@@ -93,12 +96,7 @@ async function keepShowing(view: View, place: HTMLElement, isNavigation: boolean
         pauseMs = RETRY_MS;
       }
     }
-    const cost = {
-      requests: spent.requests - before.requests,
-      bytes: spent.bytes - before.bytes,
-      ms: performance.now() - before.ms,
-    };
-    await pause(status() === statusBefore ? Math.max(pauseMs, pauseMsAfter(cost)) : 0, signal);
+    await pause(status() === statusBefore ? Math.max(pauseMs, pauseMsAfter(cost())) : 0, signal);
   }
 }
 
@@ -140,6 +138,14 @@ async function logInAgain(): Promise<void> {
   open();
 }
 
+/** Opens the view again when a lockout begins or ends, which also discards its requests in flight. */
+function followLockout(): void {
+  if (status().isLockedOut === wasLockedOut) return;
+  wasLockedOut = status().isLockedOut;
+  if (wasLockedOut && session() === undefined) void logInAgain();
+  else open();
+}
+
 function setUpControls(): void {
   element('#refresh').addEventListener('click', open);
   element('#skip').addEventListener('click', () => element('h1').focus());
@@ -162,6 +168,7 @@ async function main(): Promise<void> {
   setUpControls();
   showFrame('Hexkeep', undefined);
   statusEvents.addEventListener('change', showHealth);
+  statusEvents.addEventListener('change', followLockout);
   onLoginNeeded(() => void logInAgain());
   await refreshStatus();
   addEventListener('hashchange', open);
@@ -171,8 +178,8 @@ async function main(): Promise<void> {
   const forever = new AbortController().signal;
   for (;;) {
     await pause(STATUS_EVERY_MS, forever);
-    // Without a login every request would fail, and would be recorded in the audit log.
-    if (!isLoggingIn) await refreshStatus();
+    // Without a login every request would fail, and would be recorded in the audit log. But the end of a lockout must show.
+    if (!isLoggingIn || status().isLockedOut) await refreshStatus();
   }
 }
 

@@ -11,6 +11,7 @@ export const DOCTOR_COMMANDS: readonly CommandSpec[] = [
     summary: 'Checks every member, and says what is wrong and what to do',
     description: [
       'It changes nothing and needs no quorum. One reachable endpoint is enough.',
+      'It also checks the ownership groups, queues, outboxes and sagas that it finds.',
       'With authentication enabled it needs the root role.',
       'Exit codes: 0 healthy, 6 warnings, 7 critical problems, 2 no endpoint is reachable, 1 any other failure.',
     ].join('\n'),
@@ -22,6 +23,7 @@ export const DOCTOR_COMMANDS: readonly CommandSpec[] = [
         '',
         'also write logs, settings and metrics to this .tar.gz file, without secrets or values',
       ),
+      new Flag('skip-recipes', 'bool', 'false', 'check only the members, as before maintenance'),
     ],
     refusesProtobuf: true,
     load: async () => (await import('./commands/doctor.js')).doctor,

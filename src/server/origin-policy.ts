@@ -1,9 +1,10 @@
-// What web pages may do with the HTTP endpoints: etcd's --cors and --host-whitelist.
+// What web pages may do with the HTTP endpoints: etcd's --cors and --host-whitelist, and the dashboard's writes.
 
 import type { NodeConfig } from '../config.js';
 import { plain } from '../net/listener/exchange.js';
 import type { HttpRequest, HttpResponse, HttpRoutes } from '../rpc/handlers.js';
 
+const FORBIDDEN = 403;
 const MISDIRECTED = 421;
 const UNKNOWN_HOST =
   'the Host header of this request is not recognized. To prevent DNS rebinding attacks (CVE-2018-5702), this server accepts only the host names in --host-whitelist: add yours, or use TLS\n';
@@ -45,4 +46,17 @@ export function withOriginPolicy(
       },
     ]),
   );
+}
+
+/** A proxy may rewrite Host, but browsers send Sec-Fetch-Site only over TLS and to loopback addresses. */
+const isSameOrigin = ({ headers: { 'sec-fetch-site': site, origin, host } }: HttpRequest): boolean =>
+  site === undefined ? origin === `http://${host}` || origin === `https://${host}` : site === 'same-origin';
+
+/** The dashboard writes through the gateway's transaction, at a path that refuses other origins whatever --cors says. */
+export function dashboardWriteRoute(gateway: HttpRoutes): HttpRoutes {
+  const txn = gateway.get('/v3/kv/txn');
+  if (txn === undefined) return new Map();
+  const route = async (request: HttpRequest): Promise<HttpResponse> =>
+    isSameOrigin(request) ? txn(request) : plain(FORBIDDEN, 'the dashboard accepts writes only from its own origin\n');
+  return new Map([['/ui/txn', route]]);
 }

@@ -16,7 +16,7 @@ import { Health } from './health.js';
 import { createHttpRoutes, createPageRoutes, type MetricsText } from './http.js';
 import { createMethods } from './methods.js';
 import { createOptionsRoute } from './options-route.js';
-import { withOriginPolicy } from './origin-policy.js';
+import { dashboardWriteRoute, withOriginPolicy } from './origin-policy.js';
 import type { RequestObserver } from './request-observer.js';
 import type { UsageReports } from './usage-reports.js';
 
@@ -87,7 +87,7 @@ export async function startServer(
     budget,
     callsMax: callsPerConnectionMax,
   });
-  const served = jsonGateway ? heldRoutes(gateway, health) : [];
+  const served = jsonGateway ? heldRoutes(new Map([...gateway, ...dashboardWriteRoute(gateway)]), health) : [];
   const http = withOriginPolicy(new Map([...plain, ...served, ...createPageRoutes(api, pages)]), config);
 
   const fronts: RpcListener[] = [];

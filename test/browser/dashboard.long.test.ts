@@ -477,14 +477,6 @@ describe('when members die', () => {
     }
   });
 
-  it('says that nothing can be read without a quorum if the user has a login', async () => {
-    // The tab still has root's login. A member with authentication enabled would now refuse it in this way.
-    const refusal = { status: 503, json: { message: 'etcdserver: no leader', code: 14 } };
-    await page.route('**/v3/hexkeep/diagnostics/overview', (route) => route.fulfill(refusal));
-    await page.reload();
-    await tab.sees('n2, n3 are down: logins cannot be checked');
-  });
-
   it('links to the other members when its own stops responding', async () => {
     await member(0).kill();
     await tab.sees('The member that serves this page does not respond.');

@@ -6,6 +6,7 @@ import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { Client } from '../../src/client/index.js';
 import { createSample } from '../kvctl/recipe-sample.js';
 import { Cluster } from '../support/harness/cluster.js';
+import { until } from '../support/harness/wait.js';
 import { launch } from './browser.js';
 import { DashboardPage } from './dashboard-page.js';
 
@@ -54,6 +55,77 @@ it('shows dead letters as text, and stuck sagas', async () => {
   expect((await tab.cells('Dead letters', '"trip":2')).slice(1)).toEqual(['1', MARKUP, '{"trip":2}']);
   await tab.go('recipes?saga=app/billing');
   expect(await tab.cells('Stuck sagas', 't1')).toEqual(['t1', 'charge', 'the bank is down', 'refused']);
+});
+
+it('reports their trouble in the overview and the doctor, with a link to each', async () => {
+  const later = await DashboardPage.open(browser, cluster.endpoints[0] ?? '');
+  await later.sees('The ownership group "app/cells" has 1 resource without an owner.');
+  await later.page.clock.setFixedTime(Date.now() + 600_000);
+  await later.page.getByRole('link', { name: 'what to do' }).click();
+  const outbox = later.page.locator('.finding.warn', { hasText: 'app/events' });
+  expect(await outbox.textContent()).toMatch(/2 undelivered messages, and the oldest is over .*It has no consumer/);
+  await later.expectReadable();
+  await outbox.getByRole('link').click();
+  await later.sees('Oldest message');
+  await later.page.close();
+});
+
+it('shows since when a resource has its owner, and why it has moved until that is compacted', async () => {
+  const group = client.ownership.group('moves');
+  const join = (name: string, zone = 'west', run = (): unknown => undefined) =>
+    group.join({ name, zone, session: () => client.lease.session(600), onError: () => {} }, run);
+  const ownedBy = (name: string) => until(name, async () => (await group.ownerOf('r'))?.name === name);
+  const reasons = async (): Promise<string[]> => {
+    await tab.go('recipes?ownership=moves&resource=r');
+    return tab.rows('Owners').locator('td:last-child').allTextContents();
+  };
+  await group.add(['r']);
+  const hasLeft = async () => (await group.workers()).every(({ name }) => name !== 'anna');
+  const anna = await join('anna', 'west', () => until('anna to leave', hasLeft));
+  await until('the handler', () => anna.owned.length > 0);
+  await join('bert');
+  await anna.leave();
+  await ownedBy('bert');
+  using crashing = new Client({ endpoints: cluster.endpoints });
+  const session = await crashing.lease.session(600);
+  await crashing.ownership.group('moves').join({ name: 'cleo', session: async () => session }, () => {});
+  await group.drain('bert');
+  await ownedBy('cleo');
+  await join(MARKUP);
+  crashing.close();
+  await client.lease.revoke(session.lease);
+  await ownedBy(MARKUP);
+  await join('emil', 'east');
+  await group.add([{ id: 'r', zone: 'east' }]);
+  await ownedBy('emil');
+
+  await tab.go('recipes?ownership=moves');
+  expect((await tab.cells('Resources', 'emil'))[3]).toMatch(/\d\d:\d\d:\d\d$/);
+  await tab.page.getByRole('link', { name: 'why it moved' }).click();
+  await tab.cells('Owners', 'emil');
+  expect(await reasons()).toEqual([
+    `The group was rebalanced, which moved it from ${MARKUP}.`,
+    'The session of cleo ended: it stopped, crashed or was cut off.',
+    'bert was drained.',
+    'anna left the group.',
+    'It is the first owner.',
+  ]);
+  await tab.expectReadable();
+  await client.kv.compact((await client.kv.put('compact', '')).revision);
+  expect(await reasons()).toEqual(['The history has been compacted.']);
+
+  let hasFailed = false;
+  await join('finn', 'north', () => {
+    hasFailed = true;
+    throw new Error('no database');
+  });
+  await group.add([{ id: 'r', zone: 'north' }]);
+  await until(
+    'a move after the failure',
+    async () => hasFailed && ((await group.ownerOf('r'))?.name ?? 'finn') !== 'finn',
+  );
+  await group.drain('finn');
+  await expect.poll(reasons, { timeout: 15_000 }).toContain('Its handler failed on finn: no database');
 });
 
 it('shows a restricted user only the recipes that the user may read in full', async () => {

@@ -40,6 +40,17 @@ test('recipe list finds each recipe, with its main figures', async () => {
   expect((await kvctl('recipe list other/')).stdout).toBe('No recipes were found.\n');
 });
 
+test('the doctor reports their trouble, without any stored text', async () => {
+  const { code, stdout } = await kvctl('doctor');
+  expect(code).toBe(7);
+  expect(stdout).toContain('CRITICAL  The ownership group "app/cells" has 1 resource without an owner.');
+  expect(stdout).toContain('WARNING   The queue "app/receipts" has 3 dead letters. [dead-letters]');
+  expect(stdout).toContain('WARNING   1 saga of "app/billing" could not be compensated. [sagas-stuck]');
+  expect(stdout).toContain('[outbox-lagging]\n  Cause:  It has no consumer.');
+  expect(stdout).not.toMatch(/mail|bank/);
+  expect((await json('doctor --skip-recipes')).checks).not.toContain('dead-letters');
+});
+
 test('the status commands show workers, unowned resources, dead letters and stuck sagas', async () => {
   expect(await json('ownership status app/cells/')).toMatchObject({
     workers: ['anna', 'bert'].map((worker) => ({ worker, state: 'active', load: 20, address: `${worker}:80` })),

@@ -1,4 +1,4 @@
-// What the user may read. The server enforces permissions; the page knows them so that it asks only for what it can get.
+// What the user may read and edit. The server enforces permissions; the page knows them to ask only for what it can get.
 
 import { type Bytes, clip, folderOf, fromBase64, merge, type Span, spanOf, under } from '../model/bytes.js';
 import { cached, call, session } from './gateway.js';
@@ -9,6 +9,8 @@ export interface Access {
   readonly isRoot: boolean;
   /** Sorted and disjoint. */
   readonly readable: readonly Span[];
+  /** Writable, and also readable, which the check of a revision needs. */
+  readonly editable: readonly Span[];
 }
 
 interface Role {
@@ -16,7 +18,7 @@ interface Role {
 }
 
 const AGE_MS_MAX = 30_000;
-const EVERYTHING: Access = { isRoot: true, readable: [under('')] };
+const EVERYTHING: Access = { isRoot: true, readable: [under('')], editable: [under('')] };
 
 export const access: () => Promise<Access> = cached(AGE_MS_MAX, async () => {
   const name = session()?.user;
@@ -24,11 +26,15 @@ export const access: () => Promise<Access> = cached(AGE_MS_MAX, async () => {
   const { roles = [] } = await call<{ readonly roles?: readonly string[] }>('auth/user/get', { name });
   if (roles.includes('root')) return EVERYTHING;
   const granted = await Promise.all(roles.map((role) => call<Role>('auth/role/get', { role })));
-  const spans = granted
-    .flatMap(({ perm = [] }) => perm)
-    .filter(({ permType }) => permType !== 'WRITE')
-    .map(({ key, range_end }) => spanOf(fromBase64(key), fromBase64(range_end)));
-  return { isRoot: false, readable: merge(spans) };
+  const spansExcept = (type: string): Span[] =>
+    merge(
+      granted
+        .flatMap(({ perm = [] }) => perm)
+        .filter(({ permType = 'READ' }) => permType !== type)
+        .map(({ key, range_end }) => spanOf(fromBase64(key), fromBase64(range_end))),
+    );
+  const readable = spansExcept('WRITE');
+  return { isRoot: false, readable, editable: spansExcept('READ').flatMap((span) => clip(readable, span)) };
 });
 
 export const readableUnder = ({ readable }: Access, prefix: Bytes): Span[] => clip(readable, under(prefix));
@@ -40,6 +46,8 @@ export function readsAllUnder(access: Access, prefix: Bytes): boolean {
 }
 
 export const mayRead = ({ readable }: Access, key: Bytes): boolean => clip(readable, spanOf(key, '')).length > 0;
+
+export const mayEdit = ({ editable }: Access, key: Bytes): boolean => clip(editable, spanOf(key, '')).length > 0;
 
 export const readsEverything = ({ readable: [first] }: Access): boolean =>
   first?.start === '' && first.end === undefined;

@@ -1,5 +1,6 @@
 // The Diagnostics service (proto/diagnostics.proto). Samples are fetched in increments and kept here.
 
+import type { Recipe } from '../../src/client/recipes/status/search.js';
 import { num } from '../model/format.js';
 import { cached, call } from './gateway.js';
 
@@ -21,7 +22,11 @@ export interface Finding {
   readonly cause?: string;
   readonly action?: string;
   readonly members?: readonly string[];
+  /** Only in the findings that the page adds. */
+  readonly recipe?: Recipe;
 }
+
+export const isProblem = ({ severity = 'NOTE' }: Finding): boolean => severity !== 'NOTE';
 
 export interface DoctorResponse {
   readonly findings?: readonly Finding[];

@@ -31,6 +31,7 @@ export async function logIn(user: string, password: string): Promise<void> {
 export class LoginNeeded extends Error {}
 export class Denied extends Error {}
 export class Compacted extends Error {}
+export class NoLeader extends Error {}
 /** No response arrived, because of a timeout or a broken connection. */
 export class NoResponse extends Error {}
 
@@ -46,6 +47,7 @@ function errorOf(fullMessage: string, token: string | undefined): Error {
   const message = fullMessage.replace(/^.*?(etcdserver|hexkeep): /, '');
   if (message.endsWith('permission denied')) return new Denied(message);
   if (message.endsWith('has been compacted')) return new Compacted(message);
+  if (message === 'no leader') return new NoLeader(message);
   if (!UNAUTHENTICATED.test(message)) return new Error(message);
   // Do not prompt for a login if the user has logged in since this request was sent.
   if (token === session()?.token) onUnauthenticated();
@@ -53,11 +55,21 @@ function errorOf(fullMessage: string, token: string | undefined): Error {
 }
 
 /** Totals since the page was loaded. Views refresh less often the more they add. */
-export const spent = { requests: 0, bytes: 0 };
+const spent = { requests: 0, bytes: 0 };
 
+/** Returns a function that reports what has been spent since this call. */
+export function measureCost(): () => { readonly requests: number; readonly bytes: number; readonly ms: number } {
+  const { requests, bytes } = spent;
+  const startMs = performance.now();
+  return () => ({ requests: spent.requests - requests, bytes: spent.bytes - bytes, ms: performance.now() - startMs });
+}
+
+/** A relative `path` is under `/v3/`. */
 function post(path: string, body: string, token: string | undefined, signal: AbortSignal): Promise<Response> {
   spent.requests++;
-  return fetch(`/v3/${path}`, {
+  return fetch(path.startsWith('/') ? path : `/v3/${path}`, {
+    // Under the page's own policy, some browsers hide the origin, which the member checks for writes.
+    referrerPolicy: 'same-origin',
     method: 'POST',
     headers: token === undefined ? {} : { authorization: token },
     body,

@@ -1,5 +1,5 @@
-// Reads of keys. They are linearizable while there is a leader. Otherwise they return this member's local state, and
-// the page says so.
+// Reads and writes of keys. Reads are linearizable while there is a leader. Otherwise they return this member's local
+// state, and the page says so.
 
 import { type Bytes, clip, fromBase64, prefixEnd, type Span } from '../model/bytes.js';
 import { num } from '../model/format.js';
@@ -20,6 +20,11 @@ export interface RangeResponse {
   readonly kvs?: readonly KeyValue[];
   readonly count?: string;
   readonly more?: boolean;
+}
+
+interface TxnResponse {
+  readonly succeeded?: boolean;
+  readonly responses?: readonly { readonly response_range?: RangeResponse }[];
 }
 
 /** A request may be sent before the page has noticed that the quorum is lost. */
@@ -47,11 +52,36 @@ export const read = (request: object): Promise<RangeResponse> =>
 /** Reads several ranges at one revision. The server allows 128 by default. */
 export async function readAll(requests: readonly object[]): Promise<RangeResponse[]> {
   if (requests.length === 0) return [];
-  const { responses = [] } = await withFallback<{ responses?: { response_range?: RangeResponse }[] }>(
-    'kv/txn',
-    (serializable) => ({ success: requests.map((request) => ({ request_range: { ...request, serializable } })) }),
-  );
+  const { responses = [] } = await withFallback<TxnResponse>('kv/txn', (serializable) => ({
+    success: requests.map((request) => ({ request_range: { ...request, serializable } })),
+  }));
   return responses.map(({ response_range = {} }) => response_range);
+}
+
+/** Grows with each write of this page, so that views know when what they have read is outdated. */
+export const writes = { count: 0 };
+
+/**
+ * Puts `value`, or deletes the key if that is undefined, provided that the key is still at the version `base`, or is missing
+ * if that is undefined. Otherwise it returns the current version. A put keeps the key's lease.
+ */
+export async function writeIfUnchanged(
+  key: Bytes,
+  value: Bytes | undefined,
+  base: KeyValue | undefined,
+): Promise<{ readonly succeeded: boolean; readonly current: KeyValue | undefined }> {
+  const target = { key: btoa(key) };
+  const write =
+    value === undefined
+      ? { request_delete_range: target }
+      : { request_put: { ...target, value: btoa(value), ignore_lease: base?.lease !== undefined } };
+  writes.count++;
+  const { succeeded = false, responses } = await call<TxnResponse>('/ui/txn', {
+    compare: [{ ...target, target: 'MOD', result: 'EQUAL', mod_revision: base?.mod_revision ?? '0' }],
+    success: [write],
+    failure: [{ request_range: target }],
+  });
+  return { succeeded, current: responses?.[0]?.response_range?.kvs?.[0] };
 }
 
 /** A key, or a folder: all keys that share their path up to the next `/`. */
@@ -108,13 +138,25 @@ export async function list(prefix: Bytes, spans: readonly Span[], from: Bytes): 
   return { entries, next };
 }
 
+interface TimeSample {
+  /** Missing if the revision is older than the cluster's time map. */
+  readonly earliest_ms?: string;
+  readonly latest_ms?: string;
+}
+
+/** The interval in which a revision was written; undefined if that is unknown. */
+export async function sampleOf(revision: string | number | undefined): Promise<TimeSample | undefined> {
+  if (!status().hasLeader) return undefined;
+  const request = call<{ sample?: TimeSample }>(
+    'hexkeep/time/timeof',
+    { revision: String(revision) },
+    QUORUM_TIMEOUT_MS,
+  );
+  return (await request.catch(() => undefined))?.sample;
+}
+
 /** When a revision was written, to within the resolution of the cluster's time map; undefined if that is unknown. */
 export async function timeOf(revision: string | number | undefined): Promise<number | undefined> {
-  interface Response {
-    readonly sample?: { readonly earliest_ms?: string; readonly latest_ms?: string };
-  }
-  if (!status().hasLeader) return undefined;
-  const request = call<Response>('hexkeep/time/timeof', { revision: String(revision) }, QUORUM_TIMEOUT_MS);
-  const { sample } = await request.catch((): Response => ({}));
+  const sample = await sampleOf(revision);
   return sample?.earliest_ms === undefined ? undefined : num(sample.latest_ms);
 }

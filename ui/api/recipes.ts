@@ -1,15 +1,15 @@
 // The reads behind the status of recipes. The client library's own code interprets them.
 
 import type { Page, Range, Reader, Stored } from '../../src/client/recipes/status/reader.js';
-import { type Found, findRecipes } from '../../src/client/recipes/status/search.js';
+import { type Found, findRecipes, READS_MAX } from '../../src/client/recipes/status/search.js';
 import { type Bytes, fromArray, fromBase64, toArray, under, utf8Of } from '../model/bytes.js';
 import { num } from '../model/format.js';
 import { type Access, readableUnder, readsAllUnder } from './access.js';
-import { type KeyValue, rangeOf, read, readAll, timeOf } from './kv.js';
+import { type KeyValue, rangeOf, read, readAll, sampleOf } from './kv.js';
 
 const SCAN_KEYS = 2_000;
 
-const storedOf = ({ key, value, create_revision, mod_revision, lease = '0' }: KeyValue): Stored => ({
+export const storedOf = ({ key, value, create_revision, mod_revision, lease = '0' }: KeyValue): Stored => ({
   key: toArray(fromBase64(key)),
   value: toArray(fromBase64(value)),
   createRevision: num(create_revision),
@@ -42,15 +42,15 @@ export const reader: Reader = {
       span = { ...span, start: `${fromBase64(kvs.at(-1)?.key)}\0` };
     }
   },
-  timeOf,
+  timeOf: (revision) => sampleOf(revision).then((sample) => sample && num(sample.latest_ms)),
   wallMs: () => Date.now(),
 };
 
 /** Finds the recipes under `prefix` whose keys the user may read. */
-export function searchRecipes(access: Access, prefix: Bytes): Promise<Found> {
+export function searchRecipes(access: Access, prefix: Bytes, readsMax = READS_MAX): Promise<Found> {
   const ranges = readableUnder(access, prefix).map(({ start, end = '\0' }) => ({
     key: toArray(start || '\0'),
     rangeEnd: toArray(end),
   }));
-  return findRecipes(reader, toArray(prefix), ranges, (folder) => readsAllUnder(access, folder));
+  return findRecipes(reader, toArray(prefix), ranges, { mayRead: (folder) => readsAllUnder(access, folder), readsMax });
 }

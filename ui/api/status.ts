@@ -1,7 +1,7 @@
 // The cluster's status as seen by the member that serves this page. It is available even without a quorum.
 
 import { hexId, num } from '../model/format.js';
-import { call, type Header, LoginNeeded, NoResponse, session } from './gateway.js';
+import { call, type Header, LoginNeeded, NoLeader, NoResponse, session } from './gateway.js';
 
 export interface Member {
   readonly id: string;
@@ -23,17 +23,17 @@ export interface ClusterStatus {
   readonly problem: string | undefined;
   readonly hasLeader: boolean;
   readonly isAuthEnabled: boolean;
+  /** Authentication is enabled and the member has no quorum, so it refuses every login and token. */
+  readonly isLockedOut: boolean;
   readonly quotaBytes: number;
   readonly members: readonly Member[];
 }
 
-interface MemberList {
-  readonly members?: readonly {
-    readonly ID: string;
-    readonly name?: string;
-    readonly isLearner?: boolean;
-    readonly clientURLs?: readonly string[];
-  }[];
+interface ListedMember {
+  readonly ID: string;
+  readonly name?: string;
+  readonly isLearner?: boolean;
+  readonly clientURLs?: readonly string[];
 }
 
 interface StatusResponse {
@@ -58,6 +58,7 @@ let current: ClusterStatus = {
   problem: undefined,
   hasLeader: true,
   isAuthEnabled: false,
+  isLockedOut: false,
   quotaBytes: 0,
   members: [],
 };
@@ -79,43 +80,65 @@ async function fetchProblem(): Promise<string | undefined> {
   }
 }
 
-type LocalState = Pick<ClusterStatus, 'isAuthEnabled' | 'quotaBytes'> & {
-  readonly disconnectedHexIds: readonly string[];
+type LocalState = Pick<ClusterStatus, 'self' | 'isAuthEnabled' | 'isLockedOut' | 'quotaBytes'> & {
+  /** Whether each peer is connected, by member ID. */
+  readonly peers: ReadonlyMap<string, boolean>;
 };
+
+async function readMetrics(): Promise<Pick<LocalState, 'self' | 'peers'>> {
+  const text = await fetch('/metrics', { signal: AbortSignal.timeout(TIMEOUT_MS) }).then(
+    (response) => response.text(),
+    () => '',
+  );
+  const idOf = (hex = '0'): string => String(BigInt(`0x${hex}`));
+  const self = /^etcd_server_id\{server_id="(\w+)"\}/m.exec(text)?.[1];
+  const peers = [...text.matchAll(/^hexkeep_peer_up\{peer="(\w+)"\} ([01])$/gm)];
+  return { self: self && idOf(self), peers: new Map(peers.map(([, id, up]) => [idOf(id), up === '1'])) };
+}
 
 async function fetchLocalState(): Promise<LocalState> {
   try {
-    const {
-      peers = [],
-      quota_bytes,
-      is_auth_enabled = false,
-    } = await call<Overview>('hexkeep/diagnostics/overview', {}, OVERVIEW_TIMEOUT_MS);
-    const disconnectedHexIds = peers
-      .filter(({ is_connected }) => is_connected !== true)
-      .map(({ member_id }) => hexId(member_id));
-    return { disconnectedHexIds, isAuthEnabled: is_auth_enabled, quotaBytes: num(quota_bytes) };
+    const overview = await call<Overview>('hexkeep/diagnostics/overview', {}, OVERVIEW_TIMEOUT_MS);
+    return {
+      self: current.self,
+      peers: new Map(overview.peers?.map(({ member_id, is_connected = false }) => [member_id, is_connected])),
+      isAuthEnabled: overview.is_auth_enabled ?? false,
+      isLockedOut: false,
+      quotaBytes: num(overview.quota_bytes),
+    };
   } catch (error) {
     if (error instanceof LoginNeeded) throw error;
-    // A member without a quorum cannot check a login, and a corrupt one refuses the request. Both still serve metrics.
-    const text = await fetch('/metrics', { signal: AbortSignal.timeout(TIMEOUT_MS) }).then(
-      (response) => response.text(),
-      () => '',
-    );
-    const disconnectedHexIds = [...text.matchAll(/^hexkeep_peer_up\{peer="(\w+)"\} 0$/gm)].map(([, id = '']) => id);
+    // The request needs a leader only for the check of a login. A corrupt member also refuses it. Both serve metrics.
+    const isLockedOut = error instanceof NoLeader;
+    const wasAuthEnabled = current.self === undefined ? session() !== undefined : current.isAuthEnabled;
     return {
-      disconnectedHexIds,
-      isAuthEnabled: current.self === undefined ? session() !== undefined : current.isAuthEnabled,
+      ...(await readMetrics()),
+      isLockedOut,
+      isAuthEnabled: isLockedOut || wasAuthEnabled,
       quotaBytes: current.quotaBytes,
     };
   }
 }
 
+/** With --auth-protect-status, these requests also fail while logins cannot be checked. */
+const callUnlessLockedOut = <T>(path: string, body: object): Promise<T | undefined> =>
+  call<T>(path, body, TIMEOUT_MS).catch((error) => (error instanceof NoLeader ? undefined : Promise.reject(error)));
+
+/** Stands in for a member's entry in a list that is refused. */
+function rememberedMember(ID: string): ListedMember {
+  const { name = hexId(ID), isLearner = false, url } = current.members.find(({ id }) => id === ID) ?? {};
+  return { ID, name, isLearner, clientURLs: url === undefined ? [] : [url] };
+}
+
 async function load(): Promise<ClusterStatus> {
-  const [{ members = [] }, { header, leader }, { disconnectedHexIds, ...local }] = await Promise.all([
-    call<MemberList>('cluster/member/list', { linearizable: false }, TIMEOUT_MS),
-    call<StatusResponse>('maintenance/status', {}, TIMEOUT_MS),
+  const [list, { header, leader } = {}, { peers, ...local }] = await Promise.all([
+    callUnlessLockedOut<{ readonly members?: readonly ListedMember[] }>('cluster/member/list', { linearizable: false }),
+    callUnlessLockedOut<StatusResponse>('maintenance/status', {}),
     fetchLocalState(),
   ]);
+  const self = header?.member_id ?? local.self;
+  const members = list?.members ?? [self ?? [], ...peers.keys()].flat().map(rememberedMember);
+  const hasLeader = leader !== undefined && !local.isLockedOut;
   // A member has no name until it starts. Such members come last, so that they do not change the others' colours.
   const sorted = members.toSorted(
     (a, b) =>
@@ -123,16 +146,16 @@ async function load(): Promise<ClusterStatus> {
   );
   return {
     ...local,
-    self: header?.member_id,
+    self,
     responds: true,
     needsLogin: false,
-    problem: leader === undefined ? 'no leader' : await fetchProblem(),
-    hasLeader: leader !== undefined,
+    problem: hasLeader ? await fetchProblem() : 'no leader',
+    hasLeader,
     members: sorted.map(({ ID, name, isLearner = false, clientURLs = [] }, index) => ({
       id: ID,
       name: name ?? hexId(ID),
       index,
-      state: name === undefined ? 'not started' : disconnectedHexIds.includes(hexId(ID)) ? 'down' : 'up',
+      state: name === undefined ? 'not started' : peers.get(ID) === false ? 'down' : 'up',
       isLearner,
       url: clientURLs.find((url) => /^https?:\/\//.test(url)),
     })),
@@ -145,7 +168,13 @@ export async function refreshStatus(): Promise<void> {
   const refresh = ++newestRefresh;
   const next = await load().catch((error: Error): ClusterStatus => {
     const needsLogin = error instanceof LoginNeeded;
-    return { ...current, responds: !(error instanceof NoResponse), needsLogin, problem: error.message };
+    return {
+      ...current,
+      responds: !(error instanceof NoResponse),
+      needsLogin,
+      isLockedOut: current.isLockedOut && !needsLogin,
+      problem: error.message,
+    };
   });
   // A request from before a login may finish after one from after it.
   if (refresh !== newestRefresh || JSON.stringify(next) === JSON.stringify(current)) return;

@@ -28,15 +28,21 @@ const PAGE_VERSIONS = 10;
 export const keyAt = async (key: Bytes, revision: number): Promise<KeyValue | undefined> =>
   (await read({ key: btoa(key), revision: String(revision) })).kvs?.[0];
 
+/** The revision of the newest stored deletion of `key` at or before `revision`. It needs a leader. */
+export async function lastDeletionOf(key: Bytes, revision: number): Promise<number | undefined> {
+  const request = { key: btoa(key), revision: String(revision) };
+  const deletion = await call<{ readonly revision?: string }>('hexkeep/time/lastdeletion', request);
+  return num(deletion.revision) || undefined;
+}
+
 /** The newest put or deletion of `key` at or before `revision`. */
 async function changeAt(key: Bytes, revision: number): Promise<Omit<Version, 'timeMs'> | undefined> {
   const { kvs: [kv] = [], header } = await read({ key: btoa(key), revision: String(revision), keys_only: true });
   const readAt = revision || num(header?.revision);
   if (kv !== undefined) return { revision: num(kv.mod_revision), readAt, kv };
   if (!status().hasLeader) return undefined;
-  const request = { key: btoa(key), revision: String(readAt) };
-  const deletion = await call<{ readonly revision?: string }>('hexkeep/time/lastdeletion', request);
-  return deletion.revision === undefined ? undefined : { revision: num(deletion.revision), readAt, kv: undefined };
+  const deletion = await lastDeletionOf(key, readAt);
+  return deletion === undefined ? undefined : { revision: deletion, readAt, kv: undefined };
 }
 
 /** One page of the versions at or before revision `upTo`, or of the newest if that is 0. */

@@ -12,12 +12,14 @@ import {
   parseText,
   type Span,
   textOf,
+  utf8Of,
 } from '../model/bytes.js';
 import { hexId, whole } from '../model/format.js';
 import { go, type Params, urlOf } from '../shell/url.js';
 import { type Child, h } from './dom.js';
 
 const KEY_BYTES_SHOWN = 200;
+const TEXT_BYTES_SHOWN = 200;
 
 export const card = (title: Child, ...children: readonly Child[]): HTMLElement =>
   h('section', { class: 'card' }, title !== undefined && h('h2', {}, title), children);
@@ -67,6 +69,10 @@ export const link = (view: string, params: Params, ...text: readonly Child[]): H
   h('a', { href: urlOf(view, params) }, text);
 
 export const keyText = (key: Bytes): HTMLElement => h('code', {}, excerptOf(key, KEY_BYTES_SHOWN));
+
+/** The beginning of a name or a message that a program has stored. */
+export const storedText = (value: string | undefined): Child =>
+  value ? excerptOf(utf8Of(value.slice(0, TEXT_BYTES_SHOWN + 1)), TEXT_BYTES_SHOWN) : quiet('–');
 
 export const keyLink = (key: Bytes): HTMLElement => link('keys', { key: textOf(key) }, keyText(key));
 

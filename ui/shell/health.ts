@@ -4,6 +4,7 @@ import { type ClusterStatus, type Member, status } from '../api/status.js';
 import { type Child, element, h, update } from '../components/dom.js';
 import { labelOfId } from '../components/member.js';
 import type { Tone } from '../components/widgets.js';
+import { lockoutCard } from './lockout.js';
 
 const areDown = (down: readonly Member[]): string =>
   `${down.map(({ name }) => name).join(', ')} ${down.length === 1 ? 'is' : 'are'} down`;
@@ -47,8 +48,7 @@ function noticeOf({ self, responds, needsLogin, problem, hasLeader, members }: C
   const needed = Math.floor(voters.length / 2) + 1;
   if (voters.length - down.length >= needed) return 'A leader election is in progress; writes wait until it ends.';
   const quorum = `${needed} of the ${voters.length} members are up`;
-  if (status().isAuthEnabled)
-    return `${areDown(down)}: logins cannot be checked, so requests fail and this page is out of date until ${quorum}.`;
+  if (status().isAuthEnabled) return `${areDown(down)}: logins cannot be checked, so requests fail until ${quorum}.`;
   return [
     `${areDown(down)}: writes, locks and elections wait until ${quorum}. `,
     'Serializable reads still work and may be stale, as with ',
@@ -62,5 +62,6 @@ export function showHealth(): void {
   const [text, tone] = stateOf(now);
   update(element('#state'), h('span', { class: `badge ${tone}` }, text));
   update(element('#notice'), noticeOf(now));
+  update(element('#lockout'), now.isLockedOut && now.responds && lockoutCard());
   update(element('#served'), now.self !== undefined && !now.needsLogin && ['Served by ', labelOfId(now.self)]);
 }

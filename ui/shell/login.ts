@@ -1,6 +1,7 @@
 // The login form for clusters with authentication enabled.
 
-import { logIn } from '../api/gateway.js';
+import { logIn, NoLeader } from '../api/gateway.js';
+import { refreshStatus } from '../api/status.js';
 import { h } from '../components/dom.js';
 import { card } from '../components/widgets.js';
 
@@ -13,6 +14,11 @@ export function promptLogin(place: HTMLElement, hasExpired: boolean): Promise<vo
     const onsubmit = (event: Event): void => {
       event.preventDefault();
       logIn(name.value, password.value).then(resolve, (error: Error) => {
+        if (error instanceof NoLeader) {
+          errorLine.textContent = 'Logins cannot be checked without a quorum. Try again when it is back.';
+          void refreshStatus();
+          return;
+        }
         errorLine.textContent = error.message;
         password.value = '';
         password.focus();

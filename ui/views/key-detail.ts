@@ -1,5 +1,6 @@
 // One key: its value, its history, and what each version changed.
 
+import type { Access } from '../api/access.js';
 import { Compacted } from '../api/gateway.js';
 import type { KeyValue } from '../api/kv.js';
 import { keyAt, type Version, type Versions, versionsOf } from '../api/versions.js';
@@ -10,6 +11,7 @@ import { badge, card, facts, footnote, leaseLink, link, note, quiet, tabs, toolb
 import { type Bytes, fromBase64, textOf } from '../model/bytes.js';
 import { moment, num, whole } from '../model/format.js';
 import { type Params, urlOf } from '../shell/url.js';
+import { editButtons } from './key-editor.js';
 
 /** Reading a revision that a compaction has removed is an ordinary outcome here. */
 const orCompacted = (read: Promise<KeyValue | undefined>): Promise<KeyValue | undefined | 'compacted'> =>
@@ -69,7 +71,12 @@ async function difference(key: Bytes, kv: KeyValue | undefined, against: number)
 }
 
 /** `listParams` are the parameters of the list beside the key, which its links keep. */
-export async function keyDetail(key: Bytes, params: URLSearchParams, listParams: Params): Promise<Child> {
+export async function keyDetail(
+  access: Access,
+  key: Bytes,
+  params: URLSearchParams,
+  listParams: Params,
+): Promise<Child> {
   const title = h('code', {}, textOf(key));
   const upTo = revisionIn(params, 'upto');
   const versions = await versionsOf(key, upTo);
@@ -90,6 +97,7 @@ export async function keyDetail(key: Bytes, params: URLSearchParams, listParams:
       urlOf('keys', { ...base, revision: params.get('revision') ?? undefined, show }),
       isDiff === (show !== undefined),
     ] as const;
+  const isNewest = upTo === 0 && selected === versions.versions[0]?.revision;
   const value = fromBase64(kv?.value);
   return card(
     title,
@@ -103,6 +111,7 @@ export async function keyDetail(key: Bytes, params: URLSearchParams, listParams:
     toolbar(
       tabs('Show', [tab('Value', undefined), tab('Difference', 'diff')]),
       kv !== undefined && downloadButton(value, `value-${kv.mod_revision}`),
+      kv !== undefined && isNewest && editButtons(access, kv),
     ),
     isDiff && (await difference(key, kv, against)),
     !isDiff &&

@@ -1,7 +1,7 @@
 // The Keys view: keys as folders, one page at a time, with the selected key beside them.
 
 import { homeOf, mayRead, readableUnder } from '../api/access.js';
-import { type ListedPath, type Listing, list } from '../api/kv.js';
+import { type ListedPath, type Listing, list, writes } from '../api/kv.js';
 import { type Child, h } from '../components/dom.js';
 import { table } from '../components/table.js';
 import {
@@ -21,6 +21,7 @@ import { plural, whole } from '../model/format.js';
 import type { Params } from '../shell/url.js';
 import type { View } from '../shell/view.js';
 import { keyDetail } from './key-detail.js';
+import { createButton } from './key-editor.js';
 
 /** The page that is shown, so that selecting a key does not read it again. */
 let last: { readonly name: string; readonly listing: Listing } | undefined;
@@ -69,7 +70,7 @@ export const keys: View = {
     if (!isNavigation) last = undefined;
 
     const loadListing = async (): Promise<Listing> => {
-      const name = JSON.stringify(base);
+      const name = JSON.stringify([base, writes.count]);
       const listing = last?.name === name ? last.listing : await list(prefix, spans, parseText(from ?? ''));
       last = { name, listing };
       return listing;
@@ -77,7 +78,7 @@ export const keys: View = {
     const loadDetail = async (): Promise<Child> => {
       if (key === undefined) return undefined;
       return mayRead(access, key)
-        ? keyDetail(key, params, base)
+        ? keyDetail(access, key, params, base)
         : card(keyText(key), note('Your roles do not allow you to read this key.'));
     };
     const emptyNote = (): Child => {
@@ -90,7 +91,11 @@ export const keys: View = {
     return async () => {
       const [listing, detail] = await Promise.all([loadListing(), loadDetail()]);
       render(
-        toolbar(breadcrumbs('keys', prefix), searchForm('keys', 'prefix', 'Key prefix', textOf(prefix))),
+        toolbar(
+          breadcrumbs('keys', prefix),
+          searchForm('keys', 'prefix', 'Key prefix', textOf(prefix)),
+          createButton(access, prefix),
+        ),
         scopeNote(access),
         h(
           'div',

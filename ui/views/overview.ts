@@ -6,10 +6,12 @@ import {
   fetchFindings,
   fetchHistory,
   type History,
+  isProblem,
   type Sample,
 } from '../api/diagnostics.js';
 import { cached } from '../api/gateway.js';
 import { fetchPartitions, fetchZones, leaderOf, marginOf, type Partitions } from '../api/partitions.js';
+import { RecipeChecks } from '../api/recipe-checks.js';
 import { type Member, status } from '../api/status.js';
 import { Charts, minutesCovering } from '../components/charts.js';
 import { type Child, h } from '../components/dom.js';
@@ -33,7 +35,7 @@ const newestOf = ({ samples }: History, member: Member): Sample | undefined =>
   member.state === 'up' ? samples.get(member.id)?.at(-1) : undefined;
 
 function attention({ findings = [] }: DoctorResponse): Child {
-  const problems = findings.filter(({ severity }) => severity !== undefined);
+  const problems = findings.filter(isProblem);
   if (problems.length === 0) return undefined;
   const items = problems
     .slice(0, FINDINGS_SHOWN)
@@ -136,6 +138,7 @@ export const overview: View = {
   everyMs: 10_000,
   open({ render, signal, access }) {
     const charts = new Charts(signal);
+    const recipes = new RecipeChecks(access);
     let findings: DoctorResponse = {};
     return async () => {
       const state = JSON.stringify(status());
@@ -148,7 +151,7 @@ export const overview: View = {
       const draw = (): void => {
         const latest = events.slice(-EVENTS_SHOWN).reverse();
         render(
-          attention(findings),
+          attention(recipes.addTo(findings)),
           figures(partitions, history),
           card('Members', memberTable(partitions, history, zones)),
           charts.places(MEASURES.reads, MEASURES.writes, MEASURES.readTail, MEASURES.writeTail),
@@ -161,9 +164,9 @@ export const overview: View = {
       };
       // The checks take longest, so the rest does not wait for them.
       draw();
-      if (!access.isRoot) return;
-      findings = await recentFindings(state);
+      if (access.isRoot) findings = await recentFindings(state);
       draw();
+      recipes.refresh(draw);
     };
   },
 };

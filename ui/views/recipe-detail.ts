@@ -13,6 +13,7 @@ import { DATA } from '../../src/client/recipes/queue/stored.js';
 import { RECORDS } from '../../src/client/recipes/saga/progress.js';
 import { readSagas, type SagaSummary } from '../../src/client/recipes/saga/status.js';
 import { imbalanceOf } from '../../src/client/recipes/status/balance.js';
+import { AGE_MS_WARNING, IMBALANCE_WARNING, LAG_MS_WARNING } from '../../src/client/recipes/status/findings.js';
 import type { Recipe } from '../../src/client/recipes/status/search.js';
 import { reader } from '../api/recipes.js';
 import { type Child, h } from '../components/dom.js';
@@ -28,20 +29,17 @@ import {
   note,
   paged,
   quiet,
+  storedText,
   type Tone,
   tile,
   tiles,
 } from '../components/widgets.js';
-import { excerptOf, textOf, utf8Of } from '../model/bytes.js';
+import { textOf, utf8Of } from '../model/bytes.js';
 import { compact, duration, whole } from '../model/format.js';
+import { ownedSince, ownerHistory } from './owner-history.js';
 
 const PAGE_RESOURCES = 25;
 const DEAD_LETTERS_SHOWN = 20;
-const TEXT_BYTES_SHOWN = 200;
-/** The thresholds of the Prometheus alerts. */
-const AGE_MS_WARNING = 300_000;
-const LAG_MS_WARNING = 60_000;
-const IMBALANCE_WARNING = 1.5;
 
 export interface Figure {
   readonly name: string;
@@ -80,7 +78,7 @@ export const queueFigures = (queue: QueueStatus): Figure[] => [
 export const outboxFigures = (outbox: OutboxStatus): Figure[] => [
   count('Messages', outbox.messages),
   measure('Lag', outbox.lagMs, LAG_MS_WARNING, duration),
-  count('Consumers', outbox.consumers),
+  { ...count('Consumers', outbox.consumers), tone: outbox.consumers === 0 && outbox.messages > 0 ? 'warn' : 'plain' },
 ];
 
 export const sagaFigures = (sagas: SagaSummary): Figure[] => [
@@ -93,8 +91,6 @@ export const sagaFigures = (sagas: SagaSummary): Figure[] => [
 
 export const readGroup = (name: string): Promise<GroupStatus> => readStatus(reader, new Layout(name));
 
-const text = (value: string | undefined): Child =>
-  value ? excerptOf(utf8Of(value.slice(0, TEXT_BYTES_SHOWN + 1)), TEXT_BYTES_SHOWN) : quiet('–');
 const load = (value: number | undefined): Child => (value === undefined ? quiet('–') : compact(value));
 const idLink = (folder: string, id: string): Child =>
   link('keys', { key: textOf(utf8Of(`${folder}/${id}`)) }, keyText(utf8Of(id)));
@@ -112,22 +108,31 @@ async function groupPage(name: string, params: URLSearchParams): Promise<Child> 
   const highest = Math.max(0, ...group.workers.map((worker) => worker.load ?? 0));
   const ordered = group.resources.toSorted((a, b) => +isOwned(a) - +isOwned(b) || (b.load ?? 0) - (a.load ?? 0));
   const { shown, pager } = paged('recipes', params, ordered, PAGE_RESOURCES);
+  const rows = await Promise.all(shown.map(async (one) => ({ ...one, since: await ownedSince(one.owner?.token) })));
+  const selected = params.get('resource');
+  const whyLink = (resource: string): Child =>
+    link('recipes', { ...Object.fromEntries(params), resource }, 'why it moved');
   const tones = { active: 'good', joining: 'plain', draining: 'warn', failing: 'bad' } as const;
   return [
     heading('Ownership group', name, groupFigures(group)),
+    selected !== null && h('div', { id: 'owners', tabindex: -1 }, await ownerHistory(name, selected)),
     card(
       'Workers',
       group.workers.length === 0
         ? note('No worker has joined.')
         : table({ label: 'Workers', keyOf: ({ lease }) => String(lease), isStacked: true }, group.workers, [
-            { name: 'Name', isWide: true, cell: (one) => [text(one.name), one.isCoordinator && quiet(' coordinator')] },
+            {
+              name: 'Name',
+              isWide: true,
+              cell: (one) => [storedText(one.name), one.isCoordinator && quiet(' coordinator')],
+            },
             { name: 'State', cell: ({ state }) => badge(tones[state], state) },
             { name: 'Resources', isNumber: true, cell: ({ resources }) => whole(resources) },
             { name: 'Load', isNumber: true, cell: (one) => load(one.load) },
             highest > 0 && { name: 'Share', isExtra: true, cell: (one) => bar((one.load ?? 0) / highest) },
             { name: 'Weight', isNumber: true, isExtra: true, cell: ({ weight }) => whole(weight) },
-            { name: 'Zone', isExtra: true, cell: ({ zone }) => text(zone) },
-            { name: 'Address', isExtra: true, cell: ({ address }) => text(address) },
+            { name: 'Zone', isExtra: true, cell: ({ zone }) => storedText(zone) },
+            { name: 'Address', isExtra: true, cell: ({ address }) => storedText(address) },
             { name: 'Lease', isExtra: true, cell: ({ lease }) => leaseLink(String(lease)) },
           ]),
       footnote('To move the resources of a worker, run ', command('ownership drain'), '.'),
@@ -135,16 +140,18 @@ async function groupPage(name: string, params: URLSearchParams): Promise<Child> 
     shown.length > 0 &&
       card(
         'Resources: the unowned first, then by load',
-        table({ label: 'Resources', keyOf: ({ id }) => id, isStacked: true }, shown, [
+        table({ label: 'Resources', keyOf: ({ id }) => id, isStacked: true }, rows, [
           { name: 'Resource', isWide: true, cell: ({ id }) => keyText(utf8Of(id)) },
           { name: 'State', cell: (one) => (isOwned(one) ? one.state : badge('bad', one.state)) },
-          { name: 'Worker', cell: ({ owner, worker }) => text(owner?.name ?? worker) },
+          { name: 'Worker', cell: ({ owner, worker }) => storedText(owner?.name ?? worker) },
+          { name: 'Owner since', cell: ({ since }) => since },
+          { name: 'History', cell: (one) => (isOwned(one) ? whyLink(one.id) : quiet('–')) },
           { name: 'Token', isNumber: true, cell: ({ owner }) => owner?.token ?? quiet('–') },
           { name: 'Load', isNumber: true, cell: (one) => load(one.load) },
           shown.some(({ error }) => error !== undefined) && {
             name: 'Error',
             isWide: true,
-            cell: ({ error }) => text(error),
+            cell: ({ error }) => storedText(error),
           },
         ]),
         pager,
@@ -164,8 +171,8 @@ async function queuePage(name: string): Promise<Child> {
         table({ label: 'Dead letters', keyOf: ({ id }) => id, isStacked: true }, letters, [
           { name: 'ID', isWide: true, cell: ({ id }) => idLink(`${name}/${DATA}`, id) },
           { name: 'Attempts', isNumber: true, cell: ({ attempts }) => whole(attempts) },
-          { name: 'Last error', isWide: true, cell: ({ error }) => text(error) },
-          { name: 'Value', isWide: true, cell: ({ value }) => text(JSON.stringify(value)) },
+          { name: 'Last error', isWide: true, cell: ({ error }) => storedText(error) },
+          { name: 'Value', isWide: true, cell: ({ value }) => storedText(JSON.stringify(value)) },
         ]),
         footnote('Fix the cause, and run ', command('queue retry'), ' or ', command('queue discard'), '.'),
       ),
@@ -195,9 +202,9 @@ async function sagaPage(name: string): Promise<Child> {
         stuck > firstStuck.length ? `The first ${firstStuck.length} stuck sagas` : 'Stuck sagas',
         table({ label: 'Stuck sagas', keyOf: ({ id }) => id, isStacked: true }, firstStuck, [
           { name: 'ID', isWide: true, cell: ({ id }) => idLink(`${name}/${RECORDS}`, id) },
-          { name: 'Step', cell: ({ step }) => text(step) },
-          { name: 'Compensation error', isWide: true, cell: ({ compensationError }) => text(compensationError) },
-          { name: 'First error', isWide: true, cell: ({ error }) => text(error) },
+          { name: 'Step', cell: ({ step }) => storedText(step) },
+          { name: 'Compensation error', isWide: true, cell: ({ compensationError }) => storedText(compensationError) },
+          { name: 'First error', isWide: true, cell: ({ error }) => storedText(error) },
         ]),
         footnote('Fix the cause, and run ', command('saga retry'), '.'),
       ),

@@ -108,7 +108,8 @@ export const recipes: View = {
     const kind = (Object.keys(KINDS) as Recipe['kind'][]).find((one) => page.params.has(one));
     const prefix = prefixIn(page.params, homeOf(page.access));
     const content = kind === undefined ? recipeList(page, prefix) : oneRecipe(page, kind);
-    return async () =>
+    let movesFocus = page.isNavigation;
+    return async () => {
       page.render(
         toolbar(
           kind !== undefined && link('recipes', {}, 'All recipes'),
@@ -117,5 +118,9 @@ export const recipes: View = {
         scopeNote(page.access),
         await content(),
       );
+      // The history of a resource appears above the long list in which it was selected.
+      if (movesFocus) document.getElementById('owners')?.focus();
+      movesFocus = false;
+    };
   },
 };

@@ -4,15 +4,17 @@ import { createBundle } from '../doctor/bundle.js';
 import { consult } from '../doctor/consult.js';
 import { outputFile } from '../doctor/output-file.js';
 import { diagnosisJson, diagnosisText, exitCodeOf } from '../doctor/print.js';
+import { withRecipes } from '../doctor/recipe-findings.js';
 import { refuseFormat, SilentExit } from '../exit.js';
 import { fromUtf8, warn, write, writeError } from '../text.js';
 
 export const doctor: Run = async (context) => {
   const { writeOut } = context.global;
   if (writeOut !== 'simple' && writeOut !== 'json') refuseFormat(writeOut);
-  const { bundle } = context.options<{ readonly bundle: string }>();
+  const { bundle, skipRecipes } = context.options<{ readonly bundle: string; readonly skipRecipes: boolean }>();
   const save = bundle === '' ? undefined : outputFile(bundle);
-  const diagnosis = await consult(context);
+  const ofMembers = await consult(context);
+  const diagnosis = skipRecipes ? ofMembers : await withRecipes(ofMembers);
   const { response } = diagnosis;
   const columns = process.stdout.columns || undefined;
   write(

@@ -21,7 +21,7 @@ export interface Found {
 }
 
 const PAGE_KEYS = 250;
-const READS_MAX = 400;
+export const READS_MAX = 400;
 /** A folder is left after this many entries in a row without a recipe. */
 const ENTRIES_MAX = 200;
 
@@ -143,7 +143,7 @@ export async function findRecipes(
   reader: Reader,
   prefix: Uint8Array,
   ranges: readonly Required<Pick<Range, 'key' | 'rangeEnd'>>[],
-  mayRead: (prefix: string) => boolean = () => true,
+  { mayRead = (_prefix: string): boolean => true, readsMax = READS_MAX } = {},
 ): Promise<Found> {
   const search = new Search(reader, textOf(prefix), mayRead);
   const found = (): Found => ({ recipes: search.recipes, skipped: search.skipped.map(bytesOf) });
@@ -152,7 +152,7 @@ export async function findRecipes(
     const [start, end] = [textOf(key), textOf(rangeEnd)];
     if (next < start) next = start;
     for (let more = true; more && (end === '\0' || next < end); search.reads++) {
-      if (search.reads >= READS_MAX) {
+      if (search.reads >= readsMax) {
         search.skipped.push(textOf(prefix));
         return found();
       }

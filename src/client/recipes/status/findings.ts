@@ -1,0 +1,158 @@
+// The doctor's checks of recipes, for kvctl and the dashboard. They have the conditions of the alerts in
+// deploy/prometheus/recipes.rules.yml. An alert also waits for its condition to last, which one reading cannot, so states
+// that normally pass by themselves are only notes.
+
+import { type OutboxStatus, readOutbox } from '../outbox/status.js';
+import { Layout } from '../ownership/layout.js';
+import { type GroupStatus, readStatus } from '../ownership/status.js';
+import { type QueueStatus, readQueue } from '../queue/status.js';
+import { readSagas, type SagaSummary } from '../saga/status.js';
+import { imbalanceOf } from './balance.js';
+import type { Reader } from './reader.js';
+import type { Found, Recipe } from './search.js';
+
+export const AGE_MS_WARNING = 300_000;
+export const LAG_MS_WARNING = 60_000;
+export const IMBALANCE_WARNING = 1.5;
+/** The doctor often runs when the cluster is overloaded, so it reads less than `kvctl recipe list`. */
+export const DOCTOR_READS_MAX = 100;
+const RECIPES_MAX = 100;
+
+/** Named after their alerts. Scripts match on the names. */
+export const RECIPE_CHECKS = [
+  'resources-unowned',
+  'owners-unbalanced',
+  'queue-stalled',
+  'dead-letters',
+  'outbox-lagging',
+  'sagas-stuck',
+] as const;
+
+/** Invariant: the texts contain no stored value or error message, because support bundles include them. */
+export interface RecipeFinding {
+  readonly check: (typeof RECIPE_CHECKS)[number] | 'recipes-unchecked';
+  readonly severity: 'NOTE' | 'WARNING' | 'CRITICAL';
+  readonly summary: string;
+  readonly cause: string;
+  readonly action: string;
+  readonly recipe?: Recipe;
+}
+
+export interface RecipeDiagnosis {
+  readonly findings: readonly RecipeFinding[];
+  /** Empty if there are no recipes, or some could not be checked. */
+  readonly checks: readonly string[];
+}
+
+const count = (amount: number, noun: string): string =>
+  `${amount.toLocaleString('en-US')} ${noun}${amount === 1 ? '' : 's'}`;
+const minutes = (ms: number): string => `over ${count(Math.floor(ms / 60_000), 'minute')}`;
+
+function* checkGroup(name: string, group: GroupStatus): Generator<RecipeFinding> {
+  const { resources, workers, unowned } = group;
+  const states = [...new Set(resources.map(({ state }) => state))].filter((state) => state !== 'owned');
+  if (unowned.length > 0)
+    yield {
+      check: 'resources-unowned',
+      severity: states.every((state) => state === 'acquiring' || state === 'reserved') ? 'NOTE' : 'CRITICAL',
+      summary: `The ownership group ${name} has ${count(unowned.length, 'resource')} without an owner.`,
+      cause: `The group has ${count(workers.length, 'worker')}, and these resources are ${states.join(' or ')}.`,
+      action:
+        'Run kvctl ownership status. Start or undrain workers, fix failing handlers, or delete foreign owner keys.',
+    };
+  const imbalance = imbalanceOf(group) ?? 0;
+  if (imbalance > IMBALANCE_WARNING)
+    yield {
+      check: 'owners-unbalanced',
+      // No move helps if every worker has at most one resource.
+      severity: workers.some((worker) => worker.resources > 1) ? 'WARNING' : 'NOTE',
+      summary: `A worker of the ownership group ${name} has ${imbalance.toFixed(1)} times its share of the load.`,
+      cause:
+        "One resource exceeds a worker's share, the other workers are at their caps, or resources are still moving.",
+      action: 'If it lasts, run kvctl ownership owners. Divide the largest resource, or raise the caps.',
+    };
+}
+
+function* checkWait(subject: string, ageMs = 0): Generator<RecipeFinding> {
+  if (ageMs > AGE_MS_WARNING)
+    yield {
+      check: 'queue-stalled',
+      severity: 'WARNING',
+      summary: `${subject} has waited for a worker for ${minutes(ageMs)}.`,
+      cause: 'No worker is running, there are too few, or their handlers hang.',
+      action: 'Run kvctl queue status twice. Start more workers, or restart those whose active jobs never change.',
+    };
+}
+
+function* checkQueue(name: string, { ageMs, dead }: QueueStatus): Generator<RecipeFinding> {
+  yield* checkWait(`A job of the queue ${name}`, ageMs);
+  if (dead > 0)
+    yield {
+      check: 'dead-letters',
+      severity: 'WARNING',
+      summary: `The queue ${name} has ${count(dead, 'dead letter')}.`,
+      cause: 'These jobs have failed, and have no attempts left.',
+      action:
+        'Read their errors with kvctl queue dead. Fix the cause, and run kvctl queue retry or kvctl queue discard.',
+    };
+}
+
+function* checkOutbox(name: string, { messages, consumers, lagMs = 0 }: OutboxStatus): Generator<RecipeFinding> {
+  const isLagging = lagMs > LAG_MS_WARNING;
+  if (!isLagging && (messages === 0 || consumers > 0)) return;
+  const age = isLagging ? `, and the oldest is ${minutes(lagMs)} old` : '';
+  yield {
+    check: 'outbox-lagging',
+    severity: isLagging ? 'WARNING' : 'NOTE',
+    summary: `The outbox ${name} has ${count(messages, 'undelivered message')}${age}.`,
+    cause: consumers === 0 ? 'It has no consumer.' : 'Its consumer is too slow, or keeps failing with one message.',
+    action:
+      consumers === 0
+        ? 'Start a consumer.'
+        : "Read the consumer's log. Fix the receiver, or skip the message with kvctl outbox discard.",
+  };
+}
+
+function* checkSagas(name: string, { ageMs, stuck }: SagaSummary): Generator<RecipeFinding> {
+  yield* checkWait(`A saga of ${name}`, ageMs);
+  if (stuck > 0)
+    yield {
+      check: 'sagas-stuck',
+      severity: 'WARNING',
+      summary: `${count(stuck, 'saga')} of ${name} could not be compensated.`,
+      cause: 'A compensation has failed, so some effects remain.',
+      action: 'Read the errors with kvctl saga status. Fix the cause, and run kvctl saga retry.',
+    };
+}
+
+async function checkRecipe(reader: Reader, { kind, name }: Recipe): Promise<Iterable<RecipeFinding>> {
+  const quoted = JSON.stringify(name);
+  if (kind === 'ownership') return checkGroup(quoted, await readStatus(reader, new Layout(name)));
+  if (kind === 'queue') return checkQueue(quoted, await readQueue(reader, name));
+  if (kind === 'outbox') return checkOutbox(quoted, await readOutbox(reader, name));
+  return checkSagas(quoted, await readSagas(reader, name));
+}
+
+/** `search` covers all keys. This never rejects, because a failed read must not hide the cluster's own findings. */
+export async function diagnoseRecipes(reader: Reader, search: Promise<Found>): Promise<RecipeDiagnosis> {
+  const findings: RecipeFinding[] = [];
+  let cause = 'The store has more keys or recipes than the doctor searches.';
+  try {
+    const { recipes, skipped } = await search;
+    for (const recipe of recipes.slice(0, RECIPES_MAX))
+      for (const finding of await checkRecipe(reader, recipe)) findings.push({ ...finding, recipe });
+    // Nearly every store has a large folder of plain keys that is skipped, so only a search that ended early is reported.
+    if (recipes.length <= RECIPES_MAX && skipped.every((folder) => folder.length > 0))
+      return { findings, checks: recipes.length === 0 ? [] : RECIPE_CHECKS };
+  } catch (error) {
+    cause = `Reading them took too long or failed: ${(error as Error).message}.`;
+  }
+  findings.push({
+    check: 'recipes-unchecked',
+    severity: 'NOTE',
+    summary: 'Some ownership groups, queues, outboxes or sagas may not have been checked.',
+    cause,
+    action: 'If you use any, run kvctl recipe list with their prefixes.',
+  });
+  return { findings, checks: [] };
+}
