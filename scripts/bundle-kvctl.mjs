@@ -22,7 +22,7 @@ const onlyCommon = {
   resolveId(specifier, importer = '', { kind }) {
     const [from, to] = [basename(importer, '.js'), basename(specifier, '.js')];
     // kvctl passes an environment to every connection, so the default, which loads grpc-js, is never used.
-    if (from === 'connection' && to === 'grpc-environment') return NO_DEFAULT_ENVIRONMENT;
+    if (['connection', 'test-environment'].includes(from) && to === 'grpc-environment') return NO_DEFAULT_ENVIRONMENT;
     if (kind !== 'dynamic-import') return null;
     const isOtherCommand =
       /commands?$/.test(from) && !COMMON_COMMANDS.some((name) => specifier === `./commands/${name}.js`);

@@ -98,6 +98,18 @@ export class LeaseHome {
     return this.#count;
   }
 
+  /** See `Lessor.age`. @internal */
+  age(id: bigint, ms: number): number | undefined {
+    const leading = this.#leading.now;
+    const lease = leading?.deadlines.get(id);
+    if (leading === undefined || lease === undefined) return undefined;
+    const leftMs = lease.deadlineMs - ms - this.#clock.monotonicMs();
+    if (leftMs <= 0) return 0;
+    leading.deadlines.shorten(lease, leftMs);
+    leading.expiry.wake();
+    return leftMs;
+  }
+
   close(): void {
     this.#leading.close();
   }

@@ -300,6 +300,15 @@ class NodeLessor {
     }
   }
 
+  /**
+   * For the test kit: takes `ms` off a lease and returns what is left. If that is 0, the caller must revoke the lease.
+   * Undefined unless this node leads its partition.
+   * @internal
+   */
+  age(id: bigint, ms: number): number | undefined {
+    return this.#homeOf(id).home.age(id, ms);
+  }
+
   async timeToLive(id: bigint, withKeys: boolean): Promise<LeaseTimes> {
     const [left = -1, granted = 0] = await untilDecided<readonly number[]>(this.#runtime, async () => {
       const figures = await this.#homeOf(id).timesToLive.ask(id);

@@ -33,6 +33,10 @@ export class RelayProxy implements ClientProxy {
     this.endpoints = relays.map(({ address }) => address);
   }
 
+  get isConnected(): boolean {
+    return this.#relays.every(({ isRefusing }) => !isRefusing);
+  }
+
   disconnect(): void {
     for (const relay of this.#relays) {
       relay.isRefusing = true;

@@ -3,7 +3,6 @@
 
 import type { NodeConfig } from '../config.js';
 import { removeFolder, temporaryFolder } from '../disk/os/temporary-folder.js';
-import { errors } from '../errors.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { freePorts, releasePorts } from '../net/free-ports.js';
 import { createFront } from '../net/listener/listener.js';
@@ -11,6 +10,8 @@ import { TcpRelay } from '../net/tcp-relay.js';
 import type { RequestObserver } from '../server/request-observer.js';
 import { changeLeaders } from './embedded-leaders.js';
 import { type ClientProxy, RelayProxy } from './embedded-proxy.js';
+import { EmbeddedTime, endLease } from './embedded-time.js';
+import type { Traffic } from './embedded-traffic.js';
 import { type Node, startNode } from './node.js';
 import { createNodeConfig } from './node-config.js';
 import { createRealRuntime } from './real-runtime.js';
@@ -52,6 +53,9 @@ const MINIMUMS: Readonly<Record<Exclude<keyof EmbeddedOptions, 'regions'>, numbe
   electionMs: 10,
 };
 
+/** About 30 years in all, so that due times still fit into the keys of a queue. */
+const SKIPPED_MS_MAX = 1e12;
+
 function check({ regions, ...options }: EmbeddedOptions): void {
   const count = options.nodes ?? regions?.length;
   if (regions !== undefined && !(Array.isArray(regions) && regions.length === count && count > 0))
@@ -71,12 +75,14 @@ export class EmbeddedCluster implements AsyncDisposable {
   /** The reserved ports. The first `close` releases them. */
   readonly #ports: number[];
   readonly #proxies: RelayProxy[] = [];
+  readonly #time = new EmbeddedTime();
   #isClosed = false;
 
   private constructor(slots: readonly NodeSlot[], folder: string, ports: number[]) {
     this.#slots = slots;
     this.#folder = folder;
     this.#ports = ports;
+    this.#time.link(this.endpoints);
   }
 
   /** Resolves when all nodes are serving. Rejects with the error of the first node that fails to start. */
@@ -118,7 +124,7 @@ export class EmbeddedCluster implements AsyncDisposable {
   async start(index: number): Promise<void> {
     const slot = this.#at(index);
     if (this.#isClosed) throw new Error('the cluster is closed');
-    slot.node ??= run(slot, {
+    slot.node ??= run(slot, this.#time.traffic, {
       completed: (call, method) => {
         for (const proxy of this.#proxies) proxy.completed(index, call, method);
       },
@@ -141,6 +147,7 @@ export class EmbeddedCluster implements AsyncDisposable {
       throw new Error('the cluster is closed');
     }
     this.#proxies.push(proxy);
+    this.#time.link(proxy.endpoints, () => proxy.isConnected);
     return proxy;
   }
 
@@ -153,13 +160,21 @@ export class EmbeddedCluster implements AsyncDisposable {
     if (typeof lease !== 'bigint') throw new TypeError('session: give a session, or the ID of its lease as a bigint');
     const [services] = await this.#running();
     if (services === undefined) throw new Error('no node is running');
-    try {
-      await services.lessor.revoke(BigInt.asIntN(64, lease));
-    } catch (error) {
-      if (!errors.leaseNotFound.is(error)) throw error;
-    }
+    await endLease(services, BigInt.asIntN(64, lease));
     // The session may come from another copy of the library, so its class is unknown.
     (session as { gone?: () => void }).gone?.();
+  }
+
+  /**
+   * Skips `ms` milliseconds in one step. Leases that nobody keeps alive lose that much of their TTL, and the keys of expired
+   * ones are deleted when this resolves. For the clients in this process, delayed jobs and the retries of handlers come due.
+   * Live sessions, timeouts and `Date` are not affected. It needs a quorum.
+   */
+  async advanceTime(ms: number): Promise<void> {
+    const leftMs = SKIPPED_MS_MAX - this.#time.skippedMs;
+    if (!Number.isInteger(ms) || ms < 0 || ms > leftMs)
+      throw new RangeError(`ms is ${String(ms)}: give a whole number from 0 to ${leftMs}`);
+    await this.#time.advance(ms, await this.#running());
   }
 
   /** Moves the leadership of every partition to another running node. The cluster may balance them again later. */
@@ -184,6 +199,7 @@ export class EmbeddedCluster implements AsyncDisposable {
   /** Stops all nodes, including those that are still starting, and removes their data. */
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.#time.close();
     for (const proxy of this.#proxies.splice(0)) proxy.close();
     await Promise.all(this.#slots.map((_, index) => this.stop(index)));
     releasePorts(this.#ports.splice(0));
@@ -195,10 +211,14 @@ export class EmbeddedCluster implements AsyncDisposable {
   }
 }
 
-async function run({ config, ended }: NodeSlot, observer: RequestObserver): Promise<Node> {
+async function run({ config, ended }: NodeSlot, traffic: Traffic, observer: RequestObserver): Promise<Node> {
   await ended;
   const runtime = createRealRuntime({ logLevel: 'error', logDestination: 'stderr', unsafeNoFsync: true });
-  return startNode(config, runtime, { createFront, processMetrics: false, requestObservers: [observer] });
+  return startNode(config, runtime, {
+    createFront: (options) => createFront({ ...options, methods: options.methods.map((one) => traffic.observed(one)) }),
+    processMetrics: false,
+    requestObservers: [traffic, observer],
+  });
 }
 
 /** Starts a cluster in this process. Writes are acknowledged without fsync, so a machine crash can lose them. */

@@ -56,8 +56,8 @@ const X509 = 'x509';
 
 /** The client library runs in the user's program, so it must not depend on the server. */
 const CLIENT_MAY_IMPORT = ['proto', 'errors', 'collections', 'replica-balancer', QUEUE];
-/** The only reader of users' files, which the client library shares. It imports only common files. */
-const USER_FILE = 'src/runtime/user-file.js';
+/** The client library shares the only reader of users' files, and the test kit's links. They import only common files. */
+const SHARED_WITH_CLIENT = ['src/runtime/user-file.js', 'src/runtime/test-links.js'];
 
 /**
  * External modules without side effects, which any layer may import. Other modules must be allowed explicitly below.
@@ -180,7 +180,7 @@ export function check(path: string, text: string): string[] {
   const found: string[] = [];
   for (const { specifier, names, line } of imports) {
     const target = posix.join(posix.dirname(path), specifier);
-    if (unit === 'client' && target === USER_FILE) continue;
+    if (unit === 'client' && SHARED_WITH_CLIENT.includes(target)) continue;
     const why = specifier.startsWith('.') ? forbidden(unit, unitOf(target)) : checkModule(unit, specifier, names);
     if (why !== undefined) found.push(`${path}:${line}: imports ${specifier}: ${why}`);
   }

@@ -36,6 +36,7 @@ import { mayWrite } from './requests.js';
 import { waitForShared } from './serial.js';
 import { Spreading } from './spreading.js';
 import { type ClientStream, openStream, type StreamHandlers } from './stream.js';
+import { testEnvironmentFor } from './test-environment.js';
 import { backoffMs, isRefused, untilWoken, whenAborted } from './timing.js';
 import { type ClientTracer, checkTracer, startAttemptSpan } from './tracing.js';
 
@@ -152,14 +153,14 @@ export class EndpointsConnection implements OwnConnection {
     if (typeof options.credentials === 'object') checkCredentials(options.credentials);
     if (options.tracer !== undefined) checkTracer(options.tracer);
     if (options.endpoints.length === 0) throw new TypeError('at least one endpoint is needed');
-    const environment = options.environment ?? grpcEnvironment;
+    const addresses = options.endpoints.map((endpoint) => parseEndpoint(endpoint, options.tls));
+    const environment = options.environment ?? testEnvironmentFor(addresses) ?? grpcEnvironment;
     this.environment = environment;
     const settings = {
       keepaliveTimeMs: options.keepaliveTimeMs ?? 6_000,
       keepaliveTimeoutMs: options.keepaliveTimeoutMs ?? 2_000,
       connectTimeoutMs: options.connectTimeoutMs ?? 5_000,
     };
-    const addresses = options.endpoints.map((endpoint) => parseEndpoint(endpoint, options.tls));
     this.#endpoints = new Endpoints(environment, addresses, settings);
     const { all } = this.#endpoints;
     this.#callTimeoutMs = options.callTimeoutMs ?? CALL_TIMEOUT_MS_DEFAULT;

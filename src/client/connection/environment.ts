@@ -2,6 +2,7 @@
 // (`grpc-environment.ts`), and simulations supply their own.
 
 import type { RpcError } from '../../errors.js';
+import type { TestLink } from '../../runtime/test-links.js';
 import { callback, type Fields, flag, pem, text } from '../arguments.js';
 
 export interface ClientTimer {
@@ -61,6 +62,8 @@ export interface ClientEnvironment {
   defer(fn: () => void): void;
   /** Creates a channel to one server, which connects on first use. `onChange` is called when its state changes. */
   channel(address: string, settings: ChannelSettings, onChange: () => void): Channel;
+  /** Set if the cluster is an embedded one in this process. @internal */
+  readonly testLink?: TestLink;
   /** See the function `skippable`. @internal */
   readonly skippable?: ClientEnvironment;
 }

@@ -103,6 +103,7 @@ export class Session {
     else this.#stopListening = granted.binding?.onEnd('sessions', () => this.#restored());
     this.renewed(sentAtMs, granted.ttlSeconds);
     if (!this.#abort.signal.aborted) keepAlives.add(this);
+    connection.environment.testLink?.sessions.add(this);
   }
 
   /** @internal */

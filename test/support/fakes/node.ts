@@ -189,6 +189,7 @@ export class FakeNode {
     });
     return {
       evictedStubs: 0,
+      age: () => undefined,
       onExpired: () => {},
       minTtlSeconds: 2,
       propose: (group, kind, payload, _leases, timeoutMs, fence = 0) =>

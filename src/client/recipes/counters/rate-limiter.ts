@@ -5,6 +5,7 @@ import { LeaseService } from '../../../../proto/gen/rpc.js';
 import { decodeInteger } from '../../../../proto/integers.js';
 import { clientErrors, errors } from '../../../errors.js';
 import { check, checkOptions } from '../../arguments.js';
+import { skippable } from '../../connection/environment.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { backoffMs, untilWoken } from '../../connection/timing.js';
 import { op, when } from '../../txn.js';
@@ -105,7 +106,7 @@ export class RateLimiter {
       // The next request reports an aborted signal or a closed client.
       if (options.signal?.aborted === true || this.#adder.connection.closed) continue;
       await untilWoken(
-        environment,
+        skippable(environment),
         this.#adder.waiting,
         Math.max(0, Math.min(pauseMs, giveUpMs - environment.nowMs())),
         options.signal,

@@ -1,7 +1,7 @@
 // Paces the resources of one worker whose handlers keep failing. Every attempt writes to the store, and handlers usually
 // fail together, for example with their database. So they wait in a line, and one at a time tests whether the fault is over.
 
-import type { ClientEnvironment, ClientTimer } from '../../connection/environment.js';
+import { type ClientEnvironment, type ClientTimer, skippable } from '../../connection/environment.js';
 import { backoffMs, untilWoken, whenAborted } from '../../connection/timing.js';
 
 /** The pause between two probes doubles from the first of these to the second. */
@@ -26,7 +26,7 @@ export class Retries {
   #releases = 0;
 
   constructor(environment: ClientEnvironment) {
-    this.#environment = environment;
+    this.#environment = skippable(environment);
   }
 
   /** Resolves when the resource may be tried again, or when `signal` aborts. */

@@ -20,7 +20,8 @@ export function readerOf(connection: Connection, options: CallOptions): Reader {
     scan: (prefix) => entriesUnder(kv, prefix, options),
     async timeOf(revision) {
       try {
-        return (await new Times(connection).of(revision, options))?.latestMs;
+        const time = await new Times(connection).of(revision, options);
+        return time && time.latestMs + (connection.environment.testLink?.time.skippedMsBefore(revision) ?? 0);
       } catch (error) {
         if (error instanceof RpcError && error.code === Code.unimplemented) return undefined;
         throw error;

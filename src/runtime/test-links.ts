@@ -1,0 +1,41 @@
+// How the clients in a test's process follow the time that an embedded cluster skips. The application creates its own
+// clients, possibly with another copy of the library, so they find the cluster by its address in a global table.
+
+export interface SkippedTime {
+  /** The sum of all skips. */
+  readonly skippedMs: number;
+  /** The part of it that was skipped before `revision` was written. */
+  skippedMsBefore(revision: number): number;
+  /** Called after each skip. */
+  readonly listeners: Set<() => void>;
+}
+
+export interface LinkedSession {
+  readonly lease: bigint;
+  readonly alive: boolean;
+  gone(): void;
+}
+
+/** Other releases of the library read this, so fields may only be added. */
+export interface TestLink {
+  readonly time: SkippedTime;
+  /** The sessions that were opened through these endpoints, including those that have ended. */
+  readonly sessions: Set<LinkedSession>;
+}
+
+const LINKS = Symbol.for('hexkeep.testLinks');
+const shared = globalThis as { [LINKS]?: Map<string, TestLink> };
+
+/** Undefined unless an embedded cluster of this process listens at `address`. */
+export const testLinkAt = (address: string): TestLink | undefined =>
+  shared[LINKS]?.get(address.replace(/^localhost:/, '127.0.0.1:'));
+
+/** Returns a function that removes the link. */
+export function addTestLink(addresses: readonly string[], link: TestLink): () => void {
+  shared[LINKS] ??= new Map();
+  const links = shared[LINKS];
+  for (const address of addresses) links.set(address, link);
+  return () => {
+    for (const address of addresses) links.delete(address);
+  };
+}
