@@ -27,6 +27,7 @@ export const BENCHMARKS = {
   kubernetes: ['scenarios/kubernetes', 'Kubernetes-shaped load and automatic splits under CPU quotas; needs root'],
   counter: ['recipes/counter', 'many workers that increment one counter, beside etcd'],
   queue: ['recipes/queue', 'many workers that empty one queue, beside etcd'],
+  recipes: ['recipes/rates', 'the rates of a queue and an outbox in one process, beside BullMQ'],
   regions: ['recipes/regions', 'the latencies of a client in the region of its keys, and the takeover of a lock'],
   ownership: ['recipes/ownership', 'the balance of cells, and their takeover when a worker dies, beside etcd'],
   service: [
