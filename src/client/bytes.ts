@@ -76,6 +76,8 @@ interface JsonRules {
   readonly onEmptied?: () => void;
   /** Stores bigints as decimal text, instead of refusing them. */
   readonly hasBigints?: boolean;
+  /** Also refuses what would be read back with another type, such as a Date, an iterator or an Error. */
+  readonly isExact?: boolean;
 }
 
 /**
@@ -85,7 +87,7 @@ interface JsonRules {
 export function jsonText(
   name: string,
   value: unknown,
-  { onEmptied = warnOfEmptied, hasBigints = false }: JsonRules = {},
+  { onEmptied = warnOfEmptied, hasBigints = false, isExact = false }: JsonRules = {},
 ): string {
   if (value === undefined) throw refusal(name, value, { takes: JSON_TAKES });
   return JSON.stringify(value, function (this: Record<string, unknown>, key, converted: unknown) {
@@ -93,7 +95,7 @@ export function jsonText(
     // argument.
     const original = this[key];
     if (typeof original === 'bigint' && hasBigints) return String(original);
-    if (isUnrepresentable(original))
+    if (isUnrepresentable(original) || (isExact && hidesContents(original)))
       throw refusal(key === '' ? name : `${name}: ${key}`, original, { takes: JSON_TAKES });
     if (hidesContents(converted)) onEmptied();
     return converted;

@@ -24,7 +24,11 @@ export const serviceErrors = {
   notOwner: (cell: string): RpcError =>
     new RpcError(Code.unavailable, `this worker does not own ${quoted(cell)}`, true),
   notRun: (code: Code, cell: string): RpcError =>
-    new RpcError(code, `the call ended before an owner of ${quoted(cell)} had completed it, and had no effect`, true),
+    new RpcError(
+      code,
+      `the call ended before an owner of ${quoted(cell)} had completed it, and had no effect: check that a process serves it`,
+      true,
+    ),
   outcomeUnknown: (code: Code, cell: string, id: string): RpcError =>
     new RpcError(code, `the outcome of the call to ${quoted(cell)} is unknown: repeat it with the ID ${quoted(id)}`),
 } as const;

@@ -23,8 +23,10 @@ export interface Schema<T = unknown, Input = T> {
   };
 }
 
-/** Returns a schema that gives values the type `T` without validating them. */
-export const typed = <T>(): Schema<T> => ({ '~standard': { validate: (value) => ({ value: value as T }) } });
+const UNCHECKED: Schema = { '~standard': { validate: (value) => ({ value }) } };
+
+/** Returns a schema that gives values the type `T` without validating them. A put refuses a Date, which would be read as a string. */
+export const typed = <T>(): Schema<T> => UNCHECKED as Schema<T>;
 
 export const schemaKind: Kind = {
   takes: 'a Standard Schema, such as one of zod, or typed<T>()',
@@ -99,7 +101,7 @@ export class Codec<T> {
 
   /** Validates the value as it will be read back, so that no put stores what a get refuses. */
   encode(id: string, value: unknown): { bytes: Uint8Array; decoded: Decoded<T> | Promise<Decoded<T>> } {
-    const bytes = Buffer.from(jsonText('value', value));
+    const bytes = Buffer.from(jsonText('value', value, { isExact: this.#schema === UNCHECKED }));
     return { bytes, decoded: this.decode(id, bytes) };
   }
 }

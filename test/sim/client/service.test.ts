@@ -28,3 +28,23 @@ it('refuses names that would hide something', () =>
     expect(() => cells.service({ state: { a: any }, stored: { a: any }, methods: {} })).toThrow('definition.stored');
     expect(() => dispatchOf(client).at('a/b')).toThrow('cell is');
   }));
+
+it('refuses values that would change their type, and a call from a method', () =>
+  inScene(async ({ client }) => {
+    const service = client.ownership.group('cells').service({
+      state: { times: typed<Date>() },
+      methods: {
+        store: ({ times }, _?: Date) => times.put('now', new Date(0)),
+        list: ({ times }) => times.values(),
+        forward: () => dispatchOf(client).at('south').count(),
+      },
+    });
+    const reported: unknown[] = [];
+    await using _ = await service.serve({ onError: (error) => reported.push(error) });
+    const north = service.at('north');
+    await expect(north.store(new Date(0))).rejects.toThrow('the call: input is 1970');
+    await expect(north.store()).rejects.toThrow('value is 1970');
+    await expect(north.list()).rejects.toThrow('the result: value is');
+    await expect(north.forward()).rejects.toThrow('must not call a service');
+    expect(reported).toEqual(Array(3).fill(expect.any(TypeError)));
+  }));

@@ -16,6 +16,7 @@ import type { Definition } from './definition.js';
 import type { Expiry } from './expiry.js';
 import { Memory } from './memory.js';
 import { encodeError, encodeValue, isFailure, keysOf, objectOf, RESULT_SECONDS } from './protocol.js';
+import { refusingCalls } from './request.js';
 import { CellCollection } from './state.js';
 
 /** A commit takes no more calls beyond this size or age. The default limit of a request is 1.5 MiB. */
@@ -150,12 +151,14 @@ export class Batch {
           neighbour,
           signal,
         };
-        const value = await method(context, request.input);
+        const value = await refusingCalls(() => method(context, request.input));
         if (tx.recreatesKey) throw POSTPONED;
         return encodeValue(value);
       });
     } catch (error) {
       if (isRevisionMissing(error)) throw error;
+      // These are usually bugs, and the caller does not get their stack.
+      if (error instanceof TypeError || error instanceof ReferenceError) this.#serving.report(error);
       return error === POSTPONED ? undefined : encodeError(error);
     } finally {
       timer.cancel();

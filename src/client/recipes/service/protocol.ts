@@ -74,7 +74,8 @@ export function objectOf<T>(bytes: Uint8Array): T | undefined {
 /** A malformed result is not a failure, because its call may have taken effect. */
 export const isFailure = (result: Uint8Array): boolean => Boolean(objectOf<Result>(result)?.error);
 
-export const encodeValue = (value: unknown): Uint8Array => Buffer.from(jsonText('the result', { value }));
+export const encodeValue = (value: unknown): Uint8Array =>
+  Buffer.from(jsonText('the result', { value }, { isExact: true }));
 
 export function encodeError(thrown: unknown, withdrawn?: true): Uint8Array {
   const { name, code } = Object(thrown) as { name?: unknown; code?: unknown };

@@ -35,6 +35,18 @@ export const serviceCallOptions: Fields<ServiceCallOptions> = {
   signal,
 };
 
+let isInMethod = false;
+
+/** Refuses the calls that `method` makes before its first `await`. To find later ones would slow every promise on Node.js 20. */
+export function refusingCalls<T>(method: () => T): T {
+  isInMethod = true;
+  try {
+    return method();
+  } finally {
+    isInMethod = false;
+  }
+}
+
 const randomText = (environment: ClientEnvironment): string => Math.floor(environment.random() * 2 ** 48).toString(36);
 
 export function requestOf(
@@ -43,13 +55,15 @@ export function requestOf(
   input: unknown,
   options: ServiceCallOptions = {},
 ): Request {
+  if (isInMethod)
+    throw new TypeError('a method must not call a service, which is outside its transaction: use neighbour or a queue');
   checkOptions(options, serviceCallOptions);
   const {
     id = randomText(environment) + randomText(environment),
     timeoutMs = CALL_TIMEOUT_MS_DEFAULT,
     signal,
   } = options;
-  const json = Buffer.from(jsonText('the call', { input }));
+  const json = Buffer.from(jsonText('the call', { input }, { isExact: true }));
   if (signal?.aborted === true) throw serviceErrors.notRun(Code.canceled, cell);
   return { id, name: `${method}/${id}`, json, timeoutMs, signal };
 }
