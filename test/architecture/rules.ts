@@ -77,6 +77,7 @@ const LAYER_MODULES: Readonly<Record<string, ReadonlySet<string>>> = {
     'node:events',
     'node:module',
     'node:net',
+    'node:os',
     'node:tls',
   ]),
   [X509]: new Set(['node:crypto', 'node:fs', 'node:net', 'node:path', 'node:tls']),

@@ -55,6 +55,8 @@ export interface ClientEnvironment {
   nowMs(): number;
   /** Returns milliseconds since 1970, for due times that processes share. Default: the system's clock. */
   wallMs?(): number;
+  /** Returns the default name of a service's worker. @internal */
+  processName?(): string;
   /** Returns a uniformly distributed number in [0, 1). Identities are drawn from it, so no two processes may get the same ones. */
   random(): number;
   after(delayMs: number, fn: () => void): ClientTimer;

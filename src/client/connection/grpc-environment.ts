@@ -2,6 +2,7 @@
 // and report failures as RpcErrors.
 
 import { isIP } from 'node:net';
+import { hostname } from 'node:os';
 import { HealthService } from '../../../proto/gen/health.js';
 import { explainTlsError, type RpcError } from '../../errors.js';
 import { NODE_TIMER_MS_MAX, startTimer } from '../../timer.js';
@@ -24,6 +25,7 @@ import { PUSHBACK_TRAILER, statusError } from './status-error.js';
 export const grpcEnvironment: ClientEnvironment & { wallMs(): number } = {
   nowMs: () => performance.now(),
   wallMs: () => Date.now(),
+  processName: () => `${hostname()}-${process.pid}`,
   random: secureRandom,
   after: startTimer,
   defer: (fn) => void setImmediate(fn),

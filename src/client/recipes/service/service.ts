@@ -1,6 +1,5 @@
 // A cell service: methods that run in the owner of each cell, and that any process can call. See docs/design/services.md.
 
-import { hostname } from 'node:os';
 import { getOrAdd } from '../../../collections.js';
 import { clientErrors } from '../../../errors.js';
 import { check, checkOptions, refuseOptions } from '../../arguments.js';
@@ -114,7 +113,7 @@ export class Service<Collections extends Schemas = Schemas, M = unknown> {
     checkOptions(options, serveOptions);
     const { connection, layout, closed } = this.#calling;
     const {
-      name = `${hostname()}-${process.pid}`,
+      name = connection.environment.processName?.() ?? 'worker',
       session = () => Host.of(connection).workerSession(layout.group, closed, GRACE_MS),
       timeoutMs = METHOD_TIMEOUT_MS_DEFAULT,
       ...join
