@@ -10,12 +10,28 @@ const ts = createRequire(import.meta.resolve('@microsoft/api-extractor'))('types
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 const entry = join(root, 'src', 'client', 'index.ts');
+const folder = join(root, 'jepsen-lite', 'search', 'library', 'careless');
+const instancesFile = join(folder, 'instances.ts');
 const { compilerOptions } = JSON.parse(readFileSync(join(root, 'tsconfig.json'), 'utf8'));
-const program = ts.createProgram([entry], ts.convertCompilerOptionsFromJson(compilerOptions, root).options);
+const program = ts.createProgram(
+  [entry, instancesFile],
+  ts.convertCompilerOptionsFromJson(compilerOptions, root).options,
+);
 const checker = program.getTypeChecker();
+const instances = checker.getTypeAtLocation(
+  program.getSourceFile(instancesFile).statements.find(ts.isInterfaceDeclaration),
+);
 
 const PRIMITIVES = ['String', 'Number', 'BigInt', 'Boolean'];
-const WRAPPERS = { Promise: 'promise', AsyncGenerator: 'yields', Array: 'list', ReadonlyArray: 'list' };
+const WRAPPERS = {
+  Promise: 'promise',
+  AsyncGenerator: 'yields',
+  IterableIterator: 'yields',
+  Array: 'list',
+  ReadonlyArray: 'list',
+};
+/** Type aliases whose functions a program calls. */
+const CALLED_ALIASES = ['CellClient', 'MethodContext'];
 const HIDDEN = ts.ModifierFlags.Private | ts.ModifierFlags.Protected;
 
 /** The members of each class and interface of the library that its exports lead to. */
@@ -40,10 +56,15 @@ function membersOf(type) {
 }
 
 function functionOf(signature) {
-  const parameters = signature.parameters.map((parameter) => {
+  // This turns a rest parameter of a tuple type into parameters, which have no declarations.
+  const [expanded] = checker.getExpandedParameters(signature);
+  const parameters = expanded.map((parameter) => {
     const { valueDeclaration: declaration, name } = parameter;
-    const suffix = checker.isOptionalParameter(declaration) ? '?' : '';
-    return [declaration.dotDotDotToken ? `...${name}` : name + suffix, shapeOf(checker.getTypeOfSymbol(parameter))];
+    const isOptional = declaration
+      ? checker.isOptionalParameter(declaration)
+      : ts.getCheckFlags(parameter) & ts.CheckFlags.OptionalParameter;
+    const suffix = isOptional ? '?' : '';
+    return [declaration?.dotDotDotToken ? `...${name}` : name + suffix, shapeOf(checker.getTypeOfSymbol(parameter))];
   });
   return { takes: Object.fromEntries(parameters), returns: shapeOf(signature.getReturnType()) };
 }
@@ -68,6 +89,7 @@ function shapeOf(type) {
   }
   if (flags & (ts.TypeFlags.VoidLike | ts.TypeFlags.Never | ts.TypeFlags.Null)) return 'void';
   if (flags & ts.TypeFlags.BooleanLiteral) return 'boolean';
+  if (flags & ts.TypeFlags.ESSymbol) return 'symbol';
   const primitive = PRIMITIVES.find((name) => flags & ts.TypeFlags[name]);
   if (primitive !== undefined) return primitive.toLowerCase();
   if (type.isLiteral()) return { is: type.value };
@@ -75,6 +97,8 @@ function shapeOf(type) {
   // Of several overloads, the first has the most parameters.
   const [signature] = type.getCallSignatures();
   if (signature !== undefined) return functionOf(signature);
+  if (checker.isTupleType(type)) return { fields: { ...checker.getTypeArguments(type).map(shapeOf) } };
+  if (CALLED_ALIASES.includes(type.aliasSymbol?.name)) return classOf(type.aliasSymbol.name, membersOf(type));
   const [whole] = type.aliasSymbol?.name === 'Pick' ? type.aliasTypeArguments : [];
   if (whole?.isClass()) return classOf(`Picked${whole.symbol.name}`, membersOf(type));
   if (!(symbol?.flags & (ts.SymbolFlags.Class | ts.SymbolFlags.Interface))) return { fields: membersOf(type) };
@@ -84,7 +108,9 @@ function shapeOf(type) {
     // The entry ends the recursion of a type that refers to itself.
     types.set(name, {});
     const kind = symbol.flags & ts.SymbolFlags.Class ? 'class' : 'interface';
-    types.set(name, { kind, members: membersOf(checker.getDeclaredTypeOfSymbol(symbol)) });
+    const instance = instances.getProperty(name);
+    const described = instance ? checker.getTypeOfSymbol(instance) : checker.getDeclaredTypeOfSymbol(symbol);
+    types.set(name, { kind, members: membersOf(described) });
   }
   return name;
 }
@@ -126,7 +152,7 @@ ${lines.join('\n').replace(/"(\w+)":/g, '$1:')}
 };
 `;
 
-const file = join(root, 'jepsen-lite', 'search', 'library', 'careless', 'surface.ts');
+const file = join(folder, 'surface.ts');
 if (!process.argv.includes('--check')) writeFileSync(file, text);
 else if (!existsSync(file) || readFileSync(file, 'utf8') !== text) {
   process.stderr.write(`${file} is out of date: run "npm run generate"\n`);

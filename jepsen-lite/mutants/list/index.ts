@@ -17,6 +17,7 @@ import { queueMutants } from './queue.js';
 import { raceMutants } from './races.js';
 import { regionsMutants } from './regions.js';
 import { segmentsMutants } from './segments.js';
+import { servicesMutants } from './services.js';
 import { stateMutants } from './state.js';
 import { transportMutants } from './transport.js';
 import { usersMutants } from './users.js';
@@ -41,6 +42,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...queueMutants,
   ...countersMutants,
   ...ownershipMutants,
+  ...servicesMutants,
   ...outageMutants,
   ...failoverMutants,
   ...pairsMutants,

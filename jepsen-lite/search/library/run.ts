@@ -20,6 +20,7 @@ import { locks, sessions } from './locks.js';
 import { longLived } from './long-lived.js';
 import { outbox, queue, sagas } from './messages.js';
 import { Scene } from './scene.js';
+import { runServiceSeed } from './services/run.js';
 import { bank, programs } from './transactions.js';
 
 /** The activities of one theme use the same keys or sessions. */
@@ -191,8 +192,9 @@ class Run {
   }
 }
 
-/** Two seeds in three run careless programs, which cost far less than a plan. */
+/** A quarter of the seeds run a service, and a quarter a plan. The others run careless programs, which cost far less. */
 export function runSeed(seed: number, trace?: (line: string) => void, plan?: Plan): Promise<SeedResult> {
+  if (plan === undefined && seed % 4 === 3) return runServiceSeed(seed, trace);
   if (plan === undefined && seed % 3 !== 1) return runCarelessSeed(seed, trace);
   return runPlan(seed, trace, plan ?? planOf(seed));
 }

@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { METHODS } from '../../../jepsen-lite/search/library/careless/methods.js';
 import { runCarelessSeed } from '../../../jepsen-lite/search/library/careless/run.js';
 import { runSeed, THEMES, type Theme } from '../../../jepsen-lite/search/library/run.js';
+import { runServiceSeed } from '../../../jepsen-lite/search/library/services/run.js';
 import { ALL_SEEDS, seeds } from '../../support/seeds.js';
 
 const STEPS = 100;
@@ -37,6 +38,12 @@ it.each(seeds(6))('good and bad deploys leave no resource unserved (seed %i)', a
   expect(operations).toBeGreaterThan(1);
 });
 
+it.each(seeds(10))('the calls of a service are linearizable and take effect once (seed %i)', async (seed) => {
+  const { operations, anomalies } = await runServiceSeed(seed);
+  expect(anomalies).toEqual([]);
+  if (ALL_SEEDS) expect(operations).toBeGreaterThan(40);
+});
+
 it('a seed repeats exactly', async () => {
   const plan = { themes: Object.keys(THEMES) as Theme[], members: 1, partitions: 1, hasFaults: true, steps: 30 };
   const traces: string[][] = [[], []];
@@ -46,18 +53,27 @@ it('a seed repeats exactly', async () => {
 
 it('careless programs call nine methods in ten within 60 seeds, and find no anomaly', async () => {
   const uncalled = new Set(METHODS);
+  // Each of these needs a valid schema or definition, or several earlier calls that fit together.
+  const unsuccessful = new Set(['AttemptCollection.put', 'CellClient.a', 'CellCollection.put', 'CellWorker.handle']);
   for (const seed of seeds(60)) {
     const { anomalies, calls } = await runCarelessSeed(seed);
     expect(anomalies, `seed ${seed}`).toEqual([]);
-    for (const { method } of calls) uncalled.delete(method);
+    for (const { method, outcome } of calls) {
+      uncalled.delete(method);
+      if (outcome === 'done') unsuccessful.delete(method.label);
+    }
   }
-  if (ALL_SEEDS)
-    expect(uncalled.size, [...uncalled].map(({ label }) => label).join(', ')).toBeLessThan(METHODS.length / 10);
+  if (!ALL_SEEDS) return;
+  expect([...unsuccessful]).toEqual([]);
+  expect(uncalled.size, [...uncalled].map(({ label }) => label).join(', ')).toBeLessThan(METHODS.length / 10);
 });
 
-it('a careless seed repeats exactly', async () => {
+it.each([
+  { kind: 'careless', seed: 2 },
+  { kind: 'service', seed: 3 },
+])('a $kind seed repeats exactly', async ({ seed }) => {
   const traces: string[][] = [[], []];
   // The library emits some warnings only once in a process.
-  for (const lines of traces) await runSeed(2, (line) => line.includes(' warning: ') || lines.push(line));
+  for (const lines of traces) await runSeed(seed, (line) => line.includes(' warning: ') || lines.push(line));
   expect(traces[1]).toEqual(traces[0]);
 });

@@ -56,6 +56,7 @@ export class Agreement {
     for (const mark of new Set([...this.#stored.keys(), ...this.#writes.keys()])) this.#checkMark(mark);
     this.#checkSums();
     this.#checkAttempts();
+    this.#checkCommitRevisions();
     this.#checkGuards();
     this.#checkDeletions();
     this.#checkMessages();
@@ -111,6 +112,22 @@ export class Agreement {
       const calls = effects.map(({ call }) => titleOf(call)).join(', ');
       const attempts = new Set(effects.map(({ attempt }) => attempt?.object));
       this.#scene.expect(attempts.size === 1, `${attempts.size} attempts of one transaction were committed: ${calls}`);
+    }
+  }
+
+  #checkCommitRevisions(): void {
+    for (const [mark, [effect, ...others]] of this.#writes) {
+      const { transaction: call, object } = effect?.attempt ?? {};
+      if (typeof call !== 'object' || call.method.name !== 'atomicallyWithRevision' || call.outcome !== 'done')
+        continue;
+      const [change] = this.#stored.get(mark) ?? [];
+      if (change === undefined || others.length > 0) continue;
+      const revision = fieldOf(call.result, 'revision') as number;
+      const commitsEarly = this.#ledger.calls.some(
+        ({ receiver, method }) => receiver === object && method.name === 'commit',
+      );
+      const fits = commitsEarly ? change.revision <= revision : change.revision === revision;
+      this.#scene.expect(fits, `${titleOf(call)} reports revision ${revision}, but has written at ${change.revision}`);
     }
   }
 

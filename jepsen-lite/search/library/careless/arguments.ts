@@ -5,6 +5,7 @@ import type { ConnectionOptions } from '../../../../src/client/index.js';
 import type { Scene } from '../scene.js';
 import { promiseOf } from './calls.js';
 import { GIVEN_TYPES, type Method, STORED } from './methods.js';
+import { SCHEMAS } from './schemas.js';
 import { isSignature, type Members, plainName, type Shape, type Signature } from './shapes.js';
 import { SURFACE } from './surface.js';
 import { PREFIXES, type Values } from './values.js';
@@ -39,6 +40,8 @@ const RARE_OPTIONS = ['credentials', 'tls', 'tracer', 'onAttempt'];
 
 /** The default timeout and retries would outlast most programs and lost responses, and the default delta is not unique. */
 const COMMON_OPTIONS = ['options', 'delta', 'callTimeoutMs', 'attemptsMax', 'retryDelayMs'];
+/** Without these, nothing is validated, and the methods of a service have no collections. */
+const SCHEMA_OPTIONS = ['schema', 'state', 'stored'];
 
 /** Values of the types that are declared outside the library, and that no method returns. */
 export const FOREIGN: Readonly<Record<string, () => unknown>> = {
@@ -81,6 +84,7 @@ export class Arguments {
 
   #shareOf(shape: Shape, name: string): number {
     if (RARE_OPTIONS.includes(name)) return 0.02;
+    if (SCHEMA_OPTIONS.includes(name)) return 0.85;
     // A drawn function mostly returns a used session, with which a worker does nothing.
     if (name === 'session') return 0.15;
     return COMMON_OPTIONS.includes(name) || isSignature(shape) ? 0.75 : this.#supplies.optionShare;
@@ -138,6 +142,8 @@ export class Arguments {
         return name === 'id' ? this.#id(type, values.text(name, method)) : values.text(name, method);
       case 'Uint8Array':
         return values.bytes(name, method);
+      case 'Schema':
+        return scene.pick(SCHEMAS);
       case 'AbortSignal':
         return supplies.signal();
     }

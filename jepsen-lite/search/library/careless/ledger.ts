@@ -5,6 +5,7 @@ import type { RequestOpInit, TxnRequestInit } from '../../../../proto/gen/rpc.js
 import { prefixEnd, RpcError, type Txn } from '../../../../src/client/index.js';
 import { type Call, contentOf, fieldOf, type Invocation, marksIn, optionOf } from './calls.js';
 import { STORED } from './methods.js';
+import { type Target, targetOf } from './targets.js';
 
 export type Fate = 'once' | 'maybe' | 'never';
 
@@ -52,19 +53,26 @@ export function changesOf(ops: unknown, isCertain = true): { change: Change; isC
   });
 }
 
-const attemptOf = ({ method, receiver, args }: Call): unknown =>
-  method.owner === 'StmAttempt' ? receiver : args['attempt'];
-
 export class Ledger {
   /** The mark in each value that has one. */
   readonly marks = new Map<unknown, string>();
   readonly calls: Call[] = [];
   /** What each commit of a `Txn` has sent. The program may add operations later. */
   readonly #requests = new Map<Call, TxnRequestInit>();
+  readonly #targets = new Map<Call, Target>();
 
   add(call: Call): void {
+    this.#targets.set(call, targetOf(call, this.calls));
     this.calls.push(call);
     if (call.method.label === 'Txn.commit') this.#requests.set(call, (call.receiver as Txn).request);
+  }
+
+  #attemptOf(call: Call): unknown {
+    return this.#targets.get(call)?.attempt;
+  }
+
+  #keyOf(call: Call): unknown {
+    return this.#targets.get(call)?.key;
   }
 
   /** Call it once the programs have ended. */
@@ -74,7 +82,7 @@ export class Ledger {
       // Operations and comparisons take effect only through a commit.
       if (call.method.gives.has('RequestOpInit') || call.method.owner === 'when') return [];
       const changes = this.changesIn(call);
-      return attemptOf(call) === undefined
+      return this.#attemptOf(call) === undefined
         ? changes.map((change) => this.#direct(call, change))
         : this.#inAttempt(call, changes);
     });
@@ -88,8 +96,8 @@ export class Ledger {
       return [{ delta: String(args['delta'] ?? 1) }];
     if (method.name.startsWith('delete') && isBytes(args['prefix']))
       return [deletion(textOf(args['prefix']), textOf(prefixEnd(args['prefix'])))];
-    if (method.name.startsWith('delete') && isBytes(args['key']))
-      return [deletion(textOf(args['key']), textOf(args['end']))];
+    if (method.name.startsWith('delete') && isBytes(this.#keyOf(call)))
+      return [deletion(textOf(this.#keyOf(call)), textOf(args['end']))];
     return STORED.flatMap((name) => this.marks.get(args[name]) ?? []).map((mark) => ({ mark }));
   }
 
@@ -101,7 +109,9 @@ export class Ledger {
   }
 
   #direct(call: Call, change: Change, fate: Fate = FATES[call.outcome]): Effect {
-    const { label } = call.method;
+    const { label, owner } = call.method;
+    // The input of a service's method is stored only while the call waits in the store, whatever its outcome.
+    if (owner === 'CellClient' || owner === 'CellWorker') return { change, call, fate: 'maybe', endMs: call.endMs };
     const isReasoned = call.result instanceof RpcError ? !call.result.retryable : call.invocations.length > 0;
     const isUncertain = call.outcome === 'done' ? this.#isConditional(call) : STORE_FIRST.includes(label) && isReasoned;
     const key = optionOf(call, 'idempotencyKey');
@@ -126,14 +136,14 @@ export class Ledger {
   }
 
   #inAttempt(call: Call, changes: readonly Change[]): Effect[] {
-    const object = attemptOf(call);
+    const object = this.#attemptOf(call);
     const isGiven = ({ args: [first] }: Invocation): boolean => first === object || fieldOf(first, 'tx') === object;
     const owner = this.calls.find(({ invocations }) => invocations.some(isGiven));
     const run = owner?.invocations.find(isGiven);
     // The program has passed a promise as the attempt.
     if (owner === undefined || run === undefined) return changes.map((change) => this.#direct(call, change));
     const context = run.args[0] === object ? undefined : run.args[0];
-    const transaction = context === undefined ? owner : `${fieldOf(context, 'idempotencyKey')}`;
+    const transaction = context === undefined ? owner : `${fieldOf(context, 'idempotencyKey') ?? run.id}`;
     const fate =
       call.outcome === 'done' ? this.#fateInAttempt(call, run, context === undefined ? owner : undefined) : 'never';
     const common = { call, endMs: context === undefined ? owner.endMs : Number.POSITIVE_INFINITY };
@@ -152,9 +162,9 @@ export class Ledger {
 
   /** `atomically` is the call that commits the attempt, or undefined if a worker does. */
   #fateInAttempt(call: Call, run: Invocation, atomically: Call | undefined): Fate {
-    const siblings = this.calls.filter((other) => attemptOf(other) === attemptOf(call));
+    const siblings = this.calls.filter((other) => this.#attemptOf(other) === this.#attemptOf(call));
     const isSameKey = (other: Call): boolean =>
-      'key' in call.args && textOf(other.args['key']) === textOf(call.args['key']);
+      this.#keyOf(call) !== undefined && textOf(this.#keyOf(other)) === textOf(this.#keyOf(call));
     const isReplaced = siblings.some((other) => other.id > call.id && other.method.name !== 'get' && isSameKey(other));
     const commit = siblings.find(({ method }) => method.name === 'commit');
     const isLast = run === atomically?.invocations.at(-1) && run.outcome === 'returned';

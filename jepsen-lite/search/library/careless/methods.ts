@@ -19,7 +19,7 @@ export const STORED = ['value', 'info', 'input'];
 
 /** More can go wrong in a write, a callback or a session than in a read. */
 export const isRisky = ({ name: method, takes }: Method): boolean =>
-  ['add', 'worker'].includes(method) ||
+  ['add', 'worker', 'serve'].includes(method) ||
   Object.entries(takes).some(([name, shape]) => STORED.includes(name) || isSignature(shape) || shape === 'Session');
 
 /** Adds the types in a value of this shape to `types`, and its functions to `functions`. */
@@ -79,5 +79,7 @@ export const producersOf = (type: string): Method[] =>
 /** The parts of a client, each with the methods that it leads to. Few programs would finish a saga without such a focus. */
 export const AREAS: readonly (readonly Method[])[] = (() => {
   const roots = collect('library', collect('Client', new Set()));
+  // These are a small share of the parts that lead to them.
+  roots.add('Collection').add('Service');
   return [...roots].map((root) => reachableFrom([root], roots)).filter((methods) => methods.length > 0);
 })();

@@ -20,11 +20,12 @@ import { Values } from './values.js';
 /** After one of these, most calls would fail or start from nothing. */
 const ENDINGS = /^(close|abandon|leave|@dispose|@asyncDispose|new .*Client)$/;
 /** The end of one of these affects the whole program. */
-const VITAL = ['library', 'Client', 'Leases', 'Watches', 'Session'];
+const VITAL = ['library', 'Client', 'Leases', 'Watches', 'Session', 'CellWorker'];
 /** These ignore invalid options, because a refusal would keep what they release. */
 const CLEANUPS = /^(close|release|resign)$/;
 /** Unless they have a timeout or a signal, these may wait for as long as their client is open. */
-const WAITS = /^(acquire|campaign|claim|work|consume|wait|waitFor|caughtUp|drain|observe|observations|@asyncIterator)$/;
+const WAITS =
+  /^(acquire|campaign|claim|work|consume|wait|waitFor|caughtUp|nextChange|drain|observe|observations|@asyncIterator)$/;
 /** How long anything may take without faults. The longest default timeout is that of a router, 30 s. */
 const HANG_MS = 45_000;
 /** The longest chain of calls that leads to an object, as from a client to a saga's step. */
@@ -138,6 +139,12 @@ export class Program implements Host {
     // Few calls would share an object if each of them made a new one.
     const isOpening = typeof returns === 'string' && returns !== owner && SURFACE[returns] !== undefined;
     if (isOpening && this.things.has(returns)) return 0.08;
+    // A later worker would rarely own a cell.
+    if (name === 'serve' && this.things.has('CellWorker')) return 0.08;
+    const isOwner = (worker: unknown): boolean => (worker as library.CellWorker).owned.length > 0;
+    if (owner === 'CellWorker' && !this.things.all(owner).some(isOwner)) return 0.05;
+    // Only a running method has these objects, so defining one service after another does not produce them.
+    if (['MethodContext', 'CellCollection'].includes(owner)) return this.things.has(owner) ? 1 : 0.02;
     return isRisky(method) || owner === 'Txn' || name === 'commit' ? 1 : 0.25;
   }
 
@@ -148,6 +155,9 @@ export class Program implements Host {
     try {
       const receiver = things.pick(method.owner, inHand) as object | undefined;
       if (receiver === undefined) throw new Missing(method.owner);
+      // Without a worker, the calls of a service would only wait.
+      if (method.owner === 'CellClient' && !things.has('CellWorker') && scene.chance(0.9))
+        throw new Missing('CellWorker');
       const invocations: Invocation[] = [];
       const args = this.#drawing(method, inHand, invocations).members(method.takes);
       const start = (): Promise<Call> => this.#call({ method, receiver, args, invocations });

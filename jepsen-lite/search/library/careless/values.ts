@@ -88,6 +88,10 @@ export class Values {
     if (scene.chance(this.#oddShare / 10)) return '';
     if (owner === 'Counters') return this.#recipes + label;
     if (name === 'key' || name === 'home') return PREFIXES.data + scene.random.below(3);
+    // A collection also meets the plain keys, most of whose values are not JSON.
+    if (owner.includes('Collection')) return scene.pick(['a', 'b', '0']);
+    if (name === 'method') return scene.pick(['a', 'a', 'b', 'b', 'unknown']);
+    if (name === 'cell') return scene.pick(['a', 'a', 'b']);
     if (label.startsWith('Regional') || name === 'local') return 'here';
     if (!['name', 'service'].includes(name)) return scene.pick(['a', 'b', 'c']);
     // Two definitions of one saga would run each other's steps.

@@ -1,0 +1,25 @@
+// The validators that programs give to collections. They come from a library such as zod, so they make no calls themselves.
+
+import { type Schema, type SchemaResult, typed } from '../../../../src/client/index.js';
+import { fieldOf } from './calls.js';
+
+const schemaOf = (validate: Schema['~standard']['validate']): Schema => ({ '~standard': { validate } });
+
+const needsContent = (value: unknown): SchemaResult<unknown> =>
+  typeof fieldOf(value, 'content') === 'string'
+    ? { value }
+    : { issues: [{ message: 'expected a string', path: ['content'] }] };
+
+function throwsWithoutContent(value: unknown): SchemaResult<unknown> {
+  if (needsContent(value).issues) throw new Error('the validator has failed');
+  return { value };
+}
+
+export const SCHEMAS: readonly Schema[] = [
+  typed(),
+  typed(),
+  ...[needsContent, throwsWithoutContent].flatMap((validate) => [
+    schemaOf(validate),
+    schemaOf(async (value) => validate(value)),
+  ]),
+];

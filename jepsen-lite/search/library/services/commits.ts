@@ -1,0 +1,166 @@
+// Replays one history of the store. Each commit must come from the cell's owner, and have exactly the effect of running its
+// methods one after another at its revision.
+
+import assert from 'node:assert/strict';
+import { getOrAdd } from '../../../../src/collections.js';
+import type { Change } from '../history.js';
+import { GROUP, OUTBOX, type Records, type Run, type Scan } from './records.js';
+
+/** The iterations of a call may miss a recent plain deletion beyond this many keys. See docs/design/services.md. */
+const COMPARED_KEYS = 32;
+
+export interface Commit {
+  readonly revision: number;
+  readonly hasThrown: boolean;
+}
+
+/** A change, with the number of restores before it. */
+export interface EraChange extends Change {
+  readonly era: number;
+}
+
+interface Version {
+  readonly value: string;
+  readonly createRevision: number;
+}
+
+const isData = ({ key }: Change): boolean => /\/(items|archive)\/./.test(key);
+
+class Replay {
+  readonly commits = new Map<Run, Commit>();
+  readonly #records: Records;
+  readonly #store = new Map<string, Version>();
+  /** The writes of the runs so far in the current commit. */
+  #writes = new Map<string, string | undefined>();
+  /** The result keys of the calls that have taken effect. */
+  readonly #succeeded = new Set<string>();
+  readonly #unusedWrites: Records['outsideWrites'];
+  /** The revision at which a write without a call last deleted each key. */
+  readonly #deletedAt = new Map<string, number>();
+
+  constructor(records: Records) {
+    this.#records = records;
+    this.#unusedWrites = [...records.outsideWrites];
+  }
+
+  apply(revision: number, changes: readonly EraChange[]): void {
+    const runs = changes.flatMap((change) => this.#runIn(change) ?? []).sort((a, b) => a.number - b.number);
+    this.#writes = new Map();
+    const messages = runs.flatMap((run) => this.#replay(run));
+    const added = changes.filter(({ key }) => key.startsWith(`${OUTBOX}/messages/`)).map(({ value }) => value);
+    assert.deepEqual(
+      added.sort(),
+      messages.sort(),
+      `revision ${revision} has other messages than its methods have added`,
+    );
+    const data = changes.filter(isData);
+    if (runs.length === 0) for (const change of data) this.#checkOutside(change);
+    else {
+      const expected = [...this.#writes].filter(([key, value]) => value !== undefined || this.#store.has(key));
+      const actual = data.map(({ key, value }) => [key, value]);
+      assert.deepEqual(
+        actual.sort(),
+        expected.sort(),
+        `revision ${revision} has other writes than its methods have made`,
+      );
+    }
+    for (const { key, value } of changes) {
+      if (value === undefined) this.#store.delete(key);
+      else this.#store.set(key, { value, createRevision: this.#store.get(key)?.createRevision ?? revision });
+    }
+  }
+
+  /** Checks a stored result, and returns its run. The library's own errors have none. */
+  #runIn({ key, value, revision, era }: EraChange): Run | undefined {
+    if (value === undefined || !key.includes('/results/')) return undefined;
+    assert(!this.#succeeded.has(key), `${key} has taken effect, and gets another result at revision ${revision}`);
+    const { value: returned, error } = JSON.parse(value);
+    if (error?.retryable !== undefined) return undefined;
+    const run = this.#records.runs.get(error?.code ?? returned);
+    assert(run !== undefined, `no method has produced ${value} at revision ${revision}`);
+    const { cell, id } = run.call;
+    assert.equal(key, `${GROUP}/${cell}/results/act/${id}`);
+    const owner = this.#store.get(`${GROUP}/${cell}/owner`);
+    assert(
+      owner?.value === run.worker && owner.createRevision === run.token,
+      `${run.worker} has committed revision ${revision} after it had lost ${cell}`,
+    );
+    assert(era === run.era, `run ${run.number} began before a restore, and was committed after it`);
+    assert(!this.commits.has(run), `run ${run.number} was committed twice`);
+    if (error === undefined) this.#succeeded.add(key);
+    this.commits.set(run, { revision, hasThrown: error !== undefined });
+    return run;
+  }
+
+  #valueOf(key: string): string | undefined {
+    return this.#writes.has(key) ? this.#writes.get(key) : this.#store.get(key)?.value;
+  }
+
+  /** Returns the messages that the run adds. */
+  #replay(run: Run): string[] {
+    const before = new Map(this.#writes);
+    const messages: string[] = [];
+    let passed = 0;
+    for (const step of run.steps) {
+      if (step.kind === 'scan') {
+        this.#checkScan(run, step, COMPARED_KEYS - passed);
+        // The method also asks for the size after a complete iteration.
+        passed += step.entries.length * (step.isComplete ? 2 : 1);
+      } else if (step.kind === 'message') messages.push(String(step.value));
+      else if (step.kind === 'write') this.#writes.set(step.key, step.value?.toString());
+      else this.#checkRead(run, step.key, step.value);
+    }
+    if (!this.commits.get(run)?.hasThrown) return messages;
+    this.#writes = before;
+    return [];
+  }
+
+  #checkRead({ number }: Run, key: string, value: number | undefined): void {
+    const actual = this.#valueOf(key);
+    assert(
+      value?.toString() === actual,
+      `run ${number} has read ${key} as ${value}, but it was ${actual} at the commit`,
+    );
+  }
+
+  #checkScan(run: Run, { prefix, entries, isComplete }: Scan, compared: number): void {
+    const { cell, id, isDirect } = run.call;
+    const ageOf = (key: string): number => this.#store.get(key)?.createRevision ?? Number.POSITIVE_INFINITY;
+    const calledAt = isDirect ? 0 : ageOf(`${GROUP}/${cell}/owner/calls/act/${id}`);
+    const unseen = new Set(
+      this.#records.ids.map((one) => prefix + one).filter((key) => this.#valueOf(key) !== undefined),
+    );
+    let newest = 0;
+    for (const [i, [name, value]] of entries.entries()) {
+      const key = prefix + name;
+      if (
+        i >= compared &&
+        !this.#store.has(key) &&
+        (this.#deletedAt.get(key) ?? 0) > calledAt &&
+        !this.#writes.has(key)
+      )
+        continue;
+      this.#checkRead(run, key, value);
+      assert(unseen.delete(key) && ageOf(key) >= newest, `run ${run.number} has passed ${key} out of order`);
+      newest = ageOf(key);
+    }
+    const missed = [...unseen].filter((key) => isComplete || ageOf(key) < newest);
+    assert(missed.length === 0, `an iteration of run ${run.number} has missed ${missed}`);
+  }
+
+  #checkOutside({ key, value, revision }: Change): void {
+    const at = this.#unusedWrites.findIndex((write) => write.key === key && write.value?.toString() === value);
+    assert(at >= 0, `revision ${revision} changes ${key} without a result`);
+    this.#unusedWrites.splice(at, 1);
+    if (value === undefined) this.#deletedAt.set(key, revision);
+  }
+}
+
+/** Returns the runs that the history has committed. Throws at the first anomaly. */
+export function checkCommits(records: Records, history: readonly EraChange[]): ReadonlyMap<Run, Commit> {
+  const revisions = new Map<number, EraChange[]>();
+  for (const change of history) getOrAdd(revisions, change.revision, () => []).push(change);
+  const replay = new Replay(records);
+  for (const [revision, changes] of revisions) replay.apply(revision, changes);
+  return replay.commits;
+}

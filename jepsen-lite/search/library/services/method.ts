@@ -1,0 +1,84 @@
+// The service under test. Its method takes random steps, and records what it has read and written.
+
+import { type CellState, type Keys, type MethodContext, typed } from '../../../../src/client/index.js';
+import type { Scene } from '../scene.js';
+import { archiveOf, type Call, GROUP, itemsOf, OUTBOX, type Records, type Run, type Step } from './records.js';
+
+export const METHOD_TIMEOUT_MS = 300;
+
+const state = { items: typed<number>() };
+const stored = { archive: typed<number>() };
+type Collections = CellState<typeof state, typeof stored>;
+
+/** The process in which the method runs. */
+interface Place {
+  readonly name: string;
+  sleep(ms: number): Promise<void>;
+}
+
+function scan(scene: Scene, cell: string, { items }: Collections): Step {
+  const entriesMax = scene.pick([1, 3, 35, 100, 100]);
+  const entries: [string, number][] = [];
+  for (const entry of items.entries()) if (entries.push(entry) === entriesMax) break;
+  const isComplete = entries.length < entriesMax;
+  if (isComplete) scene.expect(items.size === entries.length, `the size of ${cell} differs from its entries`);
+  return { kind: 'scan', prefix: itemsOf(cell), entries, isComplete };
+}
+
+async function access(
+  scene: Scene,
+  cell: string,
+  { items, archive }: Collections,
+  id: string,
+  isWrite: boolean,
+): Promise<Step> {
+  const [collection, key] = scene.chance(0.8) ? [items, itemsOf(cell) + id] : [archive, archiveOf(cell) + id];
+  if (!isWrite) return { kind: 'read', key, value: await collection.get(id) };
+  const value = scene.chance(0.25) ? undefined : scene.nextId();
+  if (value === undefined) collection.delete(id);
+  else collection.put(id, value);
+  return { kind: 'write', key, value };
+}
+
+export function defineService(scene: Scene, records: Records, keys: Keys, place: Place) {
+  const outbox = keys.outbox.open<number>(OUTBOX);
+  const neighbourShare = scene.pick([0, 0.1, 0.4]);
+
+  const step = async (context: MethodContext<typeof state, typeof stored>, isWrite: boolean): Promise<Step> => {
+    if (isWrite && scene.chance(0.15)) {
+      const value = scene.nextId();
+      outbox.addIn(context.tx, value);
+      return { kind: 'message', value };
+    }
+    const other = scene.chance(neighbourShare) ? scene.pick(records.cells) : undefined;
+    const [cell, collections] = other === undefined ? [context.cell, context] : [other, await context.neighbour(other)];
+    if (!isWrite && scene.chance(0.4)) return scan(scene, cell, collections);
+    return access(scene, cell, collections, scene.pick(records.ids), isWrite);
+  };
+
+  const act = async (context: MethodContext<typeof state, typeof stored>, input: number): Promise<number> => {
+    const call = records.calls.get(input) as Call;
+    const run: Run = {
+      number: scene.nextId(),
+      call,
+      worker: place.name,
+      token: context.token,
+      era: records.era,
+      steps: [],
+    };
+    records.runs.set(run.number, run);
+    const writeShare = scene.pick([0, 0.5, 0.5, 0.8]);
+    for (let steps = 1 + scene.random.below(4); steps > 0; steps--) {
+      if (scene.chance(0.1)) await place.sleep(scene.random.float() * 5);
+      // After a short hang, the method continues beside later calls.
+      if (!records.isCalm && scene.chance(0.005)) await place.sleep(METHOD_TIMEOUT_MS * scene.pick([1, 1.01, 1_000]));
+      run.steps.push(await step(context, scene.chance(writeShare)));
+    }
+    scene.trace?.(`${place.name} has run ${run.number} for call ${input}: ${JSON.stringify(run.steps)}`);
+    if (!records.isCalm && scene.chance(0.12))
+      throw Object.assign(new Error('the method gives up'), { code: run.number });
+    return run.number;
+  };
+
+  return keys.ownership.group(GROUP).service({ state, stored, methods: { act } });
+}

@@ -1,0 +1,42 @@
+// Checks that the commits agree with what the callers were told, and with the order of their calls.
+
+import assert from 'node:assert/strict';
+import type { Commit } from './commits.js';
+import type { Call, Records, Run } from './records.js';
+
+const hasSameId = (a: Call, b: Call): boolean => a.cell === b.cell && a.id === b.id;
+
+/** `commits` are those of the history after `era` restores. Throws at the first anomaly. */
+export function checkOutcomes(records: Records, era: number, commits: ReadonlyMap<Run, Commit>): void {
+  const all = [...records.calls.values()];
+  // The response to a call during a restore may come from either history, or from the unobserved end of the old one.
+  const spansRestore = (call: Call): boolean =>
+    records.restores.some(({ start, end }) => call.start < end && call.end > start);
+  const calls = all.filter((call) => call.era === era && !spansRestore(call));
+  const effective = new Set([...commits].flatMap(([{ call }, { hasThrown }]) => (hasThrown ? [] : call)));
+  const revisionOf = ({ run }: Call): number => (run && commits.get(run)?.revision) ?? 0;
+
+  for (const call of calls) {
+    const { start, run, outcome } = call;
+    assert(
+      outcome !== 'no effect' || !effective.has(call),
+      `call ${start} has taken effect, although its error denies that`,
+    );
+    if (run === undefined) continue;
+    assert(hasSameId(run.call, call), `call ${start} has got the result of call ${run.call.start}`);
+    const commit = commits.get(run);
+    // Of the runs for one ID in one commit, only the last leaves its result in the store.
+    const mayBeReplaced =
+      outcome === 'no effect' && call.isDirect && all.some((other) => other !== call && hasSameId(other, call));
+    if (commit === undefined && mayBeReplaced) continue;
+    assert(commit !== undefined, `call ${start} has got the result of run ${run.number}, which was not committed`);
+    assert(commit.hasThrown === (outcome === 'no effect'), `call ${start} misreports run ${run.number}`);
+    // A repeated call may get an old result, but not an old error.
+    if (run.call !== call && !commit.hasThrown) continue;
+    const overtaken = calls.find((other) => other.end < start && revisionOf(other) >= commit.revision);
+    assert(
+      overtaken === undefined,
+      `call ${start} began after call ${overtaken?.start} had ended, but was not committed after it`,
+    );
+  }
+}

@@ -1,0 +1,83 @@
+// Records the history of the store across restores. Each restore begins a new history with a part of the last one.
+
+import assert from 'node:assert/strict';
+import { SnapshotReader } from '../../../../src/backup/snapshot-file.js';
+import type { Client, Keys } from '../../../../src/client/index.js';
+import { restoreInPlace } from '../../../sim/restore-in-place.js';
+import { changeOf } from '../history.js';
+import type { Scene } from '../scene.js';
+import type { EraChange } from './commits.js';
+import type { Records } from './records.js';
+
+export class Timeline {
+  /** By era. */
+  readonly histories: EraChange[][] = [];
+  readonly #scene: Scene;
+  readonly #records: Records;
+  /** Its machine has no faults. */
+  client: Client;
+
+  constructor(scene: Scene, records: Records) {
+    this.#scene = scene;
+    this.#records = records;
+    this.client = this.#connect();
+    this.#record([], 1).catch(scene.report);
+  }
+
+  get keys(): Keys {
+    const { namespace } = this.#scene;
+    return namespace === '' ? this.client : this.client.namespace(namespace);
+  }
+
+  get #history(): readonly EraChange[] {
+    return this.histories.at(-1) ?? [];
+  }
+
+  #connect(): Client {
+    return this.#scene.cluster.client('observer', { retryWrites: true, callTimeoutMs: 30_000 });
+  }
+
+  async #record(history: EraChange[], startRevision: number): Promise<void> {
+    const era = this.histories.push(history) - 1;
+    for await (const { events } of this.keys.watch.prefix('', { startRevision })) {
+      for (const change of events.map(changeOf)) {
+        this.#scene.trace?.(`revision ${change.revision}: ${change.key} = ${change.value}`);
+        history.push({ ...change, era });
+      }
+    }
+  }
+
+  /** Resolves to a revision after all writes so far, once the history has it. */
+  async catchUp(): Promise<number> {
+    const { revision } = await this.keys.kv.put('mark', '');
+    while ((this.#history.at(-1)?.revision ?? 0) < revision) await this.#scene.sleep(2);
+    return revision;
+  }
+
+  /** Takes a snapshot, and restores it after `meanwhile`. */
+  async restore(meanwhile: () => Promise<unknown>): Promise<void> {
+    const scene = this.#scene;
+    const pieces: Uint8Array[] = [];
+    await this.catchUp();
+    for await (const piece of this.client.maintenance.snapshot()) pieces.push(piece);
+    async function* file(): AsyncGenerator<Uint8Array> {
+      yield* pieces;
+    }
+    const open = (): SnapshotReader => new SnapshotReader('snapshot', file());
+    const revision = (await open().blocks().next()).value?.head?.revision;
+    assert(revision !== undefined);
+    await meanwhile();
+    const start = scene.nextId();
+    await this.catchUp();
+    this.client.close();
+    scene.trace?.(`restore of revision ${revision}`);
+    // Without a bump, the new history uses the revisions of the lost writes again.
+    const bumpRevision = scene.pick([0, 0, 10_000]);
+    await restoreInPlace(scene.cluster, open, { bumpRevision });
+    this.#records.restores.push({ start, end: scene.nextId() });
+    this.client = this.#connect();
+    const kept = this.#history.filter((change) => change.revision <= revision);
+    this.#record(kept, revision + bumpRevision + 1).catch(scene.report);
+    await this.catchUp();
+  }
+}
