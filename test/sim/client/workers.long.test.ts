@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { restoreInPlace } from '../../../jepsen-lite/sim/restore-in-place.js';
 import { SnapshotReader } from '../../../src/backup/snapshot-file.js';
 import {
+  type Client,
   Code,
   type Keys,
   type OutboxMessage,
@@ -79,6 +80,44 @@ describe.each(Object.entries(RECIPES))('the worker of the %s', (_, { add, start 
       await add(client, 'b');
       await sleep(15_000);
       expect(seen).toEqual(['a', 'b']);
+    }));
+
+  it('keeps its session and resumes at once if a handler fails during an outage', () =>
+    inScene(async ({ cluster, client, sleep }) => {
+      const [signals, errors]: [AbortSignal[], unknown[]] = [[], []];
+      const failure = new Error('refused');
+      const failOnce: Handler = (_, signal) =>
+        signals.push(signal) === 1 && sleep(1_500).then(() => Promise.reject(failure));
+      await using _worker = start(client, failOnce, { onError: (error) => errors.push(error) });
+      await add(client, 'a');
+      await sleep(500);
+      for (const name of cluster.names) cluster.crash(name, false);
+      await sleep(40_000);
+      for (const name of cluster.names) await cluster.start(name);
+      await sleep(5_000);
+      expect([signals.length, errors]).toEqual([2, [failure]]);
+    }));
+
+  it('is current only while it may read and write its keys', () =>
+    inScene(async ({ cluster, client, sleep }) => {
+      await client.roles.add('anna');
+      for (const name of ['root', 'anna']) {
+        await client.users.add(name, 'pw');
+        await client.users.grantRole(name, name);
+      }
+      await client.users.enable();
+      const as = (username: string) => cluster.client(username, { credentials: { username, password: 'pw' } });
+      const [root, states]: [Client, string[]] = [as('root'), []];
+      await using worker = start(as('anna').namespace('app/'), () => {}, quiet);
+      worker.sync.onChange(({ state }) => state === states.at(-1) || states.push(state));
+      for (const permission of ['read', 'write', 'readwrite', 'read'] as const) {
+        await sleep(2_000);
+        await root.roles.grant('anna', permission, { prefix: 'app/w/' });
+      }
+      await add(root.namespace('app/'), 'a');
+      await sleep(5_000);
+      expect([states, worker.sync.error?.code]).toEqual([['stale', 'current', 'stale'], Code.permissionDenied]);
+      expect(await root.kv.get('app/w/')).toBeUndefined();
     }));
 
   it('takes over from a dead process long before its TTL', () =>

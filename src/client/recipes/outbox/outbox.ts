@@ -19,7 +19,7 @@ import type { Connection } from '../../connection/connection.js';
 import { skippable } from '../../connection/environment.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { sharingTimeout } from '../../connection/serial.js';
-import { pause, withEither } from '../../connection/timing.js';
+import { pause, persistently, withEither } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import type { HeldLock, Locks } from '../../locks/lock.js';
 import { checkAttempt, type StmAttempt } from '../../stm.js';
@@ -28,6 +28,7 @@ import { op } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
 import { delay } from '../queue/layout.js';
 import { Space } from '../queue/space.js';
+import { within } from '../queue/waiting.js';
 import { RETRY_DELAY_MS_DEFAULT, retryDelayOf } from '../queue/work.js';
 import { readerOf } from '../status/connection-reader.js';
 import { RecipeWorker, type WorkerOptions, workerOptions } from '../worker/worker.js';
@@ -161,7 +162,7 @@ export class Outbox<T = unknown> {
     const { batchMax = BATCH_MESSAGES_MAX, retryDelayMs = RETRY_DELAY_MS_DEFAULT, timeoutMs } = options;
     const onError = options.onError ?? reporterOf(`a message of the outbox ${quoted(space.name)}`);
     let failing: { readonly id: string | undefined; readonly attempts: number } | undefined;
-    const deliver = async (lock: HeldLock, stop: AbortSignal): Promise<void> => {
+    const deliver = async (session: Session, lock: HeldLock, stop: AbortSignal): Promise<void> => {
       const failure = await new Consumer(space, lock, { ...handler, batchMax, timeoutMs }, stop).run();
       // A handler that has lost its lock says nothing about its message, which `onError` might discard.
       if (failure === undefined || !lock.held) return;
@@ -173,9 +174,13 @@ export class Outbox<T = unknown> {
       await withEither(stop, lock.signal, (signal) => pause(skippable(space.environment), delayMs, signal)).catch(
         () => {},
       );
+      // The session cannot ask for the lock again until the release is confirmed, which an outage delays.
+      await within(space.environment, session.signal, { signal: stop }, (signal) =>
+        persistently(space.environment, signal, (call) => lock.release(call)),
+      );
     };
     return new RecipeWorker(space, options, async (session, stop) => {
-      while (!stop.aborted) await this.#withLock(session, stop, (lock) => deliver(lock, stop));
+      while (!stop.aborted) await this.#withLock(session, stop, (lock) => deliver(session, lock, stop));
     });
   }
 

@@ -1,5 +1,6 @@
 // The worker of a queue, an outbox or a saga: it runs the recipe's loop under sessions of its own.
 
+import { KVService } from '../../../../proto/gen/rpc.js';
 import { workerErrors } from '../../../errors/worker.js';
 import { clientErrors } from '../../../errors.js';
 import { type Fields, type Kind, signal } from '../../arguments.js';
@@ -9,6 +10,7 @@ import type { CallOptions } from '../../connection/options.js';
 import { unlessAborted, whenAborted, withCancellation } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import { quoted, type Sync } from '../../sync.js';
+import { op } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
 import { Host } from './host.js';
 import { Supervisor, sessionOpener } from './supervisor.js';
@@ -57,6 +59,14 @@ export async function callHandler<T>(
   );
 }
 
+/**
+ * Rejects unless the client may read and write `key`. It changes nothing: a server also checks the branch that a transaction
+ * does not take.
+ */
+async function checkAccess(connection: Connection, key: string, stop: AbortSignal): Promise<void> {
+  await connection.unary(KVService.txn, { failure: [op.get(key), op.put(key, '')] }, 'read', { signal: stop });
+}
+
 /** Resolves once `stop` has aborted and the handlers have returned. Rejects if the session ends or a request is refused. */
 type Loop = (session: Session, stop: AbortSignal) => Promise<void>;
 
@@ -74,8 +84,11 @@ export class RecipeWorker implements AsyncDisposable {
     const { environment } = connection;
     const { session, onError, signal: closing } = options;
     const host = Host.of(connection);
-    const openSession =
-      session === undefined ? (stop: AbortSignal) => host.workerSession(`${name}/`, stop, GRACE_MS) : () => session();
+    const openSession = async (stop: AbortSignal): Promise<Session> => {
+      // A session needs no permission, and would make the worker current until its first request is refused.
+      await checkAccess(connection, `${name}/`, stop);
+      return session === undefined ? host.workerSession(`${name}/`, stop, GRACE_MS) : session();
+    };
     const resource = `a worker of ${quoted(name)}`;
     this.#supervisor = new Supervisor({ resource, environment, closed: host.closed, openSession, onError }, 'starting');
     if (closing?.aborted === true) this.#supervisor.end(workerErrors.closed());
