@@ -31,7 +31,7 @@ import { Space } from '../queue/space.js';
 import { within } from '../queue/waiting.js';
 import { RETRY_DELAY_MS_DEFAULT, retryDelayOf } from '../queue/work.js';
 import { readerOf } from '../status/connection-reader.js';
-import { RecipeWorker, type WorkerOptions, workerOptions } from '../worker/worker.js';
+import { HANDLER_MS_DEFAULT, RecipeWorker, type WorkerOptions, workerOptions } from '../worker/worker.js';
 import { BATCH_MESSAGES_MAX, Consumer, type Receiver } from './consumer.js';
 import type { OutboxBatch, OutboxMessage } from './message.js';
 import { CONSUMER, MESSAGES, type OutboxStatus, readOutbox } from './status.js';
@@ -159,7 +159,11 @@ export class Outbox<T = unknown> {
   #worker(handler: Handler<T>, options: OutboxWorkerOptions): RecipeWorker {
     checkOptions(options, outboxWorkerOptions);
     const space = this.#space;
-    const { batchMax = BATCH_MESSAGES_MAX, retryDelayMs = RETRY_DELAY_MS_DEFAULT, timeoutMs } = options;
+    const {
+      batchMax = BATCH_MESSAGES_MAX,
+      retryDelayMs = RETRY_DELAY_MS_DEFAULT,
+      timeoutMs = HANDLER_MS_DEFAULT,
+    } = options;
     const onError = options.onError ?? reporterOf(`a message of the outbox ${quoted(space.name)}`);
     let failing: { readonly id: string | undefined; readonly attempts: number } | undefined;
     const deliver = async (session: Session, lock: HeldLock, stop: AbortSignal): Promise<void> => {

@@ -30,7 +30,13 @@ import { attemptLimit, delay } from '../queue/layout.js';
 import { Queue, RETRY_DELAY_MS_DEFAULT } from '../queue/queue.js';
 import { Space } from '../queue/space.js';
 import { ATTEMPTS_MAX_DEFAULT } from '../queue/stored.js';
-import { concurrency, type RecipeWorker, type WorkerOptions, workerOptions } from '../worker/worker.js';
+import {
+  concurrency,
+  HANDLER_MS_DEFAULT,
+  type RecipeWorker,
+  type WorkerOptions,
+  workerOptions,
+} from '../worker/worker.js';
 import { recordKey, runOps, SagaRecords } from './records.js';
 import { type Definition, Runner, type SagaStep } from './runner.js';
 
@@ -155,7 +161,7 @@ export class Saga<Input = unknown> extends SagaRecords<Input> {
    */
   worker(options: SagaWorkerOptions = {}): RecipeWorker {
     checkOptions(options, { ...workerOptions, concurrency, onError: callback });
-    const { timeoutMs, onError = this.#warning(), ...rest } = options;
+    const { timeoutMs = HANDLER_MS_DEFAULT, onError = this.#warning(), ...rest } = options;
     const report = (error: unknown, id?: string): void => void callSafely('onError', () => onError(error, id));
     const definition = { ...this.#definition, timeoutMs };
     const run = (job: Job<string>): Promise<void> =>

@@ -27,6 +27,7 @@ export interface WorkerOptions {
   readonly session?: () => Promise<Session>;
 }
 
+export const HANDLER_MS_DEFAULT = Number.POSITIVE_INFINITY;
 const GRACE_MS = 1_000;
 const CONCURRENCY_MAX = 10_000;
 
@@ -44,6 +45,9 @@ export const workerOptions: Fields<WorkerOptions> = {
 /**
  * Calls `handler` with a signal that aborts with `lifetime` or after `timeoutMs`. At the timeout it rejects with
  * ABORTED, and ignores what the handler does later. DEADLINE_EXCEEDED would pass for an outage, which causes no warning.
+ *
+ * Each call has its own signal, so that the listeners which a handler leaves behind end with it. Only if `timeoutMs` is
+ * undefined, as in `work` and `consume`, does the handler get `lifetime` itself.
  */
 export async function callHandler<T>(
   environment: ClientEnvironment,
@@ -52,6 +56,8 @@ export async function callHandler<T>(
   handler: (signal: AbortSignal) => T | Promise<T>,
 ): Promise<T> {
   if (timeoutMs === undefined) return handler(lifetime);
+  if (!Number.isFinite(timeoutMs))
+    return withCancellation(environment, [lifetime], undefined, clientErrors.canceled, async (own) => handler(own));
   return withCancellation(environment, [], timeoutMs, workerErrors.handlerTimedOut, (timeout) =>
     withCancellation(environment, [lifetime, timeout], undefined, clientErrors.canceled, (either) =>
       unlessAborted(Promise.resolve(handler(either)), timeout),
