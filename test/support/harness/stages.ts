@@ -1,6 +1,7 @@
 // Runs the *.test.ts files in stages, each with new workers. A worker becomes slower with the variety of code that it
 // has run, and its large heap makes every start of a process expensive.
 
+import type { ChildProcess } from 'node:child_process';
 import { relative, sep } from 'node:path';
 import {
   BaseSequencer,
@@ -41,6 +42,9 @@ export class InOrder extends BaseSequencer {
 const stageOf = ({ files }: PoolTask['context']): number =>
   STAGES.findIndex((prefixes) => prefixes.includes(prefixOf(files[0]?.filepath ?? '')));
 
+/** Below vitest's `teardownTimeout`. */
+const EXIT_MS_MAX = 8_000;
+
 class StageWorker extends ForksPoolWorker {
   override readonly name = 'stages';
   #stage = 0;
@@ -48,6 +52,18 @@ class StageWorker extends ForksPoolWorker {
   override send(message: WorkerRequest): void {
     if (message.type === 'run' || message.type === 'collect') this.#stage = stageOf(message.context);
     super.send(message);
+  }
+
+  /**
+   * A worker removes its temporary folders when it gets SIGTERM. vitest sends SIGKILL half a second later, which is too
+   * early on a busy machine.
+   */
+  override stop(): Promise<void> {
+    const child: ChildProcess = this['fork'];
+    const kill = child.kill.bind(child);
+    child.kill = (signal) => signal !== 'SIGKILL' && kill(signal);
+    const hung = setTimeout(kill, EXIT_MS_MAX, 'SIGKILL');
+    return super.stop().finally(() => clearTimeout(hung));
   }
 
   canReuse({ context }: PoolTask): boolean {
