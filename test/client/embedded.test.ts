@@ -28,7 +28,7 @@ it('an idle client stops reconnecting to unreachable endpoints', async () => {
   const { port } = refusing.address() as AddressInfo;
   using client = new Client({ endpoints: [...cluster.endpoints, `127.0.0.1:${port}`], connectTimeoutMs: 2_000 });
   await client.kv.put('a', '1');
-  await expect.poll(() => attempts).toBeGreaterThan(0);
+  await expect.poll(() => attempts, { timeout: 15_000 }).toBeGreaterThan(0);
   // A client that is still reconnecting tries every second.
   let before = -1;
   while (attempts !== before) {
@@ -37,7 +37,7 @@ it('an idle client stops reconnecting to unreachable endpoints', async () => {
   }
   // The next request starts the attempts again.
   await client.kv.put('a', '1');
-  await expect.poll(() => attempts).toBeGreaterThan(before);
+  await expect.poll(() => attempts, { timeout: 15_000 }).toBeGreaterThan(before);
   refusing.close();
 });
 

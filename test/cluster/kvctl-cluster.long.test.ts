@@ -83,7 +83,8 @@ describe('a cluster of three', { timeout: 60_000 }, () => {
 
   it('keeps serving without a killed member, which can be restarted', async () => {
     expect((await kvctl('cluster', 'kill', 'node1')).code).toBe(0);
-    expect(await states()).toEqual({ node1: 'stopped', node2: 'serving', node3: 'serving' });
+    // If node1 was the leader, the others are not healthy until their election ends.
+    await expect.poll(states, { timeout: 20_000 }).toEqual({ node1: 'stopped', node2: 'serving', node3: 'serving' });
     using client = new Client({ endpoints });
     await client.kv.put('a', '2');
     expect((await kvctl('cluster', 'restart', 'node1')).out).toBe('node1 is back\n');

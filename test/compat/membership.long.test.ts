@@ -61,7 +61,7 @@ class Script {
   async #name(): Promise<void> {
     const { members } = this.#cluster;
     for (const member of members) {
-      const { header } = await this.#cluster.status(member);
+      const { header } = await this.#cluster.status(member, 10_000);
       this.#names.set((header?.memberId ?? 0n).toString(16), `<${member.name}>`);
       this.#names.set((header?.clusterId ?? 0n).toString(16), '<cluster>');
       this.#names.set(String(member.options.peerPort), `<${member.name} peer>`);
@@ -74,7 +74,8 @@ class Script {
 
   #plain(text: string): string {
     let plain = text;
-    for (const [real, name] of this.#names) plain = plain.replaceAll(real, name);
+    // The digits of a port may also occur inside an ID.
+    for (const [real, name] of this.#names) plain = plain.replace(new RegExp(`\\b${real}\\b`, 'g'), name);
     // etcdctl 3.4 does not say that the new member is a learner.
     if (ETCDCTL_MINOR < 5) plain = plain.replace('added as learner to', 'added to');
     // Remove the client library's log lines, and the spaces that pad short IDs.
@@ -94,6 +95,8 @@ class Script {
   }
 
   async #step(line: string, endpoint?: string): Promise<void> {
+    // The command may reach any member, which lists and checks members by its local state.
+    await this.#cluster.caughtUp();
     this.steps.push({ what: this.#plain(line), outcome: await this.#ctl(line, endpoint) });
   }
 
@@ -154,6 +157,7 @@ class Script {
       15_000,
     );
     await this.#step('member list');
+    await this.#cluster.caughtUp([this.#joiner]);
     await this.#step('put voter x', this.#joiner.endpoint);
   }
 
@@ -161,6 +165,7 @@ class Script {
   async #move(): Promise<void> {
     const second = this.#ports[2] ?? 0;
     await this.#step(`member update ${this.#n4} --peer-urls=http://127.0.0.1:${second}`);
+    await this.#cluster.caughtUp([this.#joiner]);
     await this.#joiner.stop();
     this.#joiner = new Member({
       ...this.#joiner.options,

@@ -95,6 +95,8 @@ describe('output is byte-identical on one three-member cluster', () => {
   test.each(SAME_BYTES)('%s', async (line) => {
     const args = [`--endpoints=${cluster.endpoints[0]}`, ...line.replace('{lease}', lease).split(' ')];
     const until = line.startsWith('watch') ? /again|value of a/ : undefined;
+    // Otherwise a follower could apply the previous line's entry between the two runs.
+    await cluster.caughtUp();
     const theirs = await run('etcdctl', args, { ...(until && { until }) });
     const ours = await (until ? run('kvctl', args, { until, env }) : resident.run(args, { env }));
     // A lease's remaining TTL changes between the two runs.
@@ -109,7 +111,8 @@ describe('output is byte-identical on one three-member cluster', () => {
   test('behaves like etcdctl when one of several endpoints is down', async () => {
     for (const line of ['endpoint status', 'endpoint hashkv', 'defrag', 'get a']) {
       const endpoints = `--endpoints=${cluster.endpoints[1]},${closedPort.address}`;
-      const args = [endpoints, '--command-timeout=500ms', ...line.split(' ')];
+      // The running member has the same limit, and must finish two defragmentations within it.
+      const args = [endpoints, '--command-timeout=3s', ...line.split(' ')];
       const [theirs, ours] = await Promise.all([run('etcdctl', args), resident.run(args, { env })]);
       expect(shown(ours)).toEqual(shown(theirs));
     }

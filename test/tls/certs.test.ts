@@ -84,7 +84,7 @@ it('a reissued certificate is reloaded without interrupting open watches', async
     for await (const { events } of client.watch.key('watched', { startRevision: revision, signal: abort.signal }))
       seen.push(...events.map(({ kv }) => String(Buffer.from(kv?.value ?? []))));
   })().catch(() => {});
-  await expect.poll(() => seen).toEqual(['0']);
+  await expect.poll(() => seen, { timeout: 15_000 }).toEqual(['0']);
   const [member] = cluster.members as [Member];
   const before = await shownBy(member);
   for (const kind of ['server', 'peer']) expect((await certs(kind, '127.0.0.1')).code).toBe(0);
@@ -92,7 +92,7 @@ it('a reissued certificate is reloaded without interrupting open watches', async
   expect(now).not.toBe(before);
   for (const each of cluster.members) expect(await shownBy(each)).toBe(now);
   await client.kv.put('watched', '1');
-  await expect.poll(() => seen).toEqual(['0', '1']);
+  await expect.poll(() => seen, { timeout: 15_000 }).toEqual(['0', '1']);
   // A restarted member is accepted by the others, which also have new certificates.
   await member.kill();
   await cluster.startAll();

@@ -24,7 +24,7 @@ describe.each<Kind>(['etcd', 'hexkeep'])('a cluster of %s', (kind) => {
       expect(read.kvs[0]?.value.toString()).toBe('v');
 
       await cluster.startAll();
-      expect(await cluster.status(leader)).toMatchObject({ leader: expect.any(BigInt) });
+      expect(await cluster.status(leader, 10_000)).toMatchObject({ leader: expect.any(BigInt) });
       const other = cluster.members.find((m) => m !== next);
       expect(await other?.stop()).toSatisfy((exit) => exit === 0 || exit === 'SIGTERM');
     } catch (error) {

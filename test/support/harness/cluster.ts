@@ -1,7 +1,7 @@
 // A cluster of real etcd or Hexkeep processes on loopback.
 
 import { join } from 'node:path';
-import { MaintenanceService, type StatusResponse } from '../../../proto/gen/rpc.js';
+import { ClusterService, KVService, MaintenanceService, type StatusResponse } from '../../../proto/gen/rpc.js';
 import { freePorts, releasePorts } from '../../../src/net/free-ports.js';
 import { removeFolder, temporaryFolder } from './cleanup.js';
 import { type Kind, Member } from './member.js';
@@ -133,6 +133,17 @@ export class Cluster {
       },
       timeoutMs,
     );
+  }
+
+  /** Waits until `members` serve linearizable reads. Their local state then includes every completed change. */
+  async caughtUp(members = this.members): Promise<void> {
+    const read = async (caller: Caller): Promise<unknown> => {
+      // Hexkeep keeps keys and members in different Raft groups.
+      await caller.unary(KVService.range, { key: Buffer.of(0) });
+      return caller.unary(ClusterService.memberList, { linearizable: true });
+    };
+    for (const member of members)
+      await until(`${member.name} to catch up`, () => read(this.caller(member)).catch(() => false));
   }
 
   /** The tail of each member's log, for failure messages. */
