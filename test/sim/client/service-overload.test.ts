@@ -68,3 +68,22 @@ it('withdraws a call after its leases were revoked', () =>
     for (const id of await scene.client.lease.list()) await scene.client.lease.revoke(id);
     await expect(second).rejects.toMatchObject({ retryable: true });
   }));
+
+it('adds a cell again that was removed between two calls', () =>
+  inScene(async (scene) => {
+    await using worker = await serviceOf(scene).serve();
+    const north = serviceOf(scene).at('north');
+    await north.add('ada');
+    await scene.client.ownership.group('cells').remove(['north']);
+    await scene.sleep(1_000);
+    expect([worker.owned, await north.take()]).toEqual([[], 'ada']);
+  }));
+
+it('answers a call at once although another with its ID has been withdrawn', () =>
+  inScene(async (scene) => {
+    const take = (timeoutMs: number) => serviceOf(scene).at('north').take(undefined, { id: 'a', timeoutMs });
+    const patient = take(10_000);
+    await expect(take(100)).rejects.toMatchObject({ retryable: true });
+    await using _ = await serviceOf(scene).serve();
+    expect(await Promise.race([patient, scene.sleep(1_000)])).toBe('none');
+  }));

@@ -48,3 +48,21 @@ it('refuses values that would change their type, and a call from a method', () =
     await expect(north.forward()).rejects.toThrow('must not call a service');
     expect(reported).toEqual(Array(3).fill(expect.any(TypeError)));
   }));
+
+it('runs a call again if another cell deletes a value that it has only counted', () =>
+  inScene(async ({ client, sleep }) => {
+    const service = client.ownership.group('cells').service({
+      state: { free: typed<number>() },
+      methods: {
+        fill({ free }) {
+          for (let id = 10; id < 50; id++) free.put(String(id), id);
+        },
+        count: ({ free: { size } }) => sleep(1_000).then(() => size),
+        takeLast: async ({ neighbour }) => (await neighbour('north')).free.delete('49'),
+      },
+    });
+    await using _ = await service.serve();
+    await Promise.all([service.at('north').fill(), service.at('south').fill()]);
+    const taken = sleep(300).then(() => service.at('south').takeLast());
+    expect([await service.at('north').count(), await taken]).toEqual([39, true]);
+  }));

@@ -1,0 +1,27 @@
+import { expect, it } from 'vitest';
+import { Codec, typed } from '../../collection/codec.js';
+import type { Kv } from '../../kv.js';
+import { StmAttempt } from '../../stm.js';
+import { Layout } from '../ownership/layout.js';
+import { Memory } from './memory.js';
+import { keysOf } from './protocol.js';
+import { CellCollection } from './state.js';
+
+const keys = keysOf(new Layout('cells'), 'north');
+const codec = new Codec(`${keys.state}free/`, typed<number>());
+
+it.each([
+  [10_000, 1],
+  [16, 2 ** 20],
+])('a cell with %i values of %i bytes takes no more until one is deleted', (length, bytes) => {
+  const stored = { value: Buffer.alloc(bytes), createRevision: 1, modRevision: 1, version: 1, lease: 0n };
+  const kvs = Array.from({ length }, (_, id) => ({ ...stored, key: Buffer.from(codec.keyOf(String(id))) }));
+  const memory = new Memory(keys, kvs, 1);
+  const free = new CellCollection(new StmAttempt({} as Kv, {}), memory, codec, () => {});
+  expect(() => free.put('new', 1)).toThrow('the state of "north" has reached 10000 values or 16 MiB');
+  free.put('1', 7);
+  memory.apply([{ key: Buffer.from(codec.keyOf('0')), kv: undefined }], 2);
+  free.put('new', 8);
+  expect([free.get('1'), free.get('new'), free.size]).toEqual([7, 8, length]);
+  expect([free.delete('new'), free.delete('new')]).toEqual([true, false]);
+});
