@@ -80,7 +80,8 @@ const sourceUnsupported = (): Error =>
 /** Every step is idempotent, so it is retried like a read. */
 function step(connection: Connection, request: RejoinRequestInit, signal: AbortSignal): Promise<RejoinResponse> {
   const timeoutMs = limits.rejoinStepTimeoutMs + 2 * limits.requestTimeoutMs;
-  return connection.unary(StandbyService.rejoin, request, 'read', { signal, timeoutMs, runsLong: true });
+  const options = { signal, timeoutMs, runsLong: true };
+  return connection.unary(StandbyService.rejoin, { ...request, savesSnapshot: true }, 'read', options);
 }
 
 async function* lostChanges(

@@ -358,6 +358,7 @@ export interface RejoinRequest {
   saved: LostRevisions | undefined;
   sourceUrls: string[];
   force: boolean;
+  savesSnapshot: boolean;
 }
 
 /** RejoinRequest as input to the encoder: omitted fields have their zero value. */
@@ -366,19 +367,21 @@ export interface RejoinRequestInit {
   saved?: LostRevisionsInit | undefined;
   sourceUrls?: readonly string[] | undefined;
   force?: boolean | undefined;
+  savesSnapshot?: boolean | undefined;
 }
 
 export const RejoinRequest: Codec<RejoinRequest, RejoinRequestInit> = {
   name: 'hexkeep.standby.v1.RejoinRequest',
-  fields: { list: () => KeyCursor, saved: () => LostRevisions, sourceUrls: ['string'], force: 'bool' },
+  fields: { list: () => KeyCursor, saved: () => LostRevisions, sourceUrls: ['string'], force: 'bool', savesSnapshot: 'bool' },
   empty(): RejoinRequest {
-    return { list: undefined, saved: undefined, sourceUrls: [], force: false };
+    return { list: undefined, saved: undefined, sourceUrls: [], force: false, savesSnapshot: false };
   },
   encodeTo(m: RejoinRequestInit, w: Writer): Writer {
     if (m.list !== undefined) KeyCursor.encodeTo(m.list, w.uint32(10).fork()).ldelim();
     if (m.saved !== undefined) LostRevisions.encodeTo(m.saved, w.uint32(18).fork()).ldelim();
     if (m.sourceUrls !== undefined) for (const v of m.sourceUrls) w.uint32(26).string(v);
     if (m.force === true) w.uint32(32).bool(m.force);
+    if (m.savesSnapshot === true) w.uint32(40).bool(m.savesSnapshot);
     return w;
   },
   encode(m: RejoinRequestInit): Uint8Array {
@@ -405,8 +408,11 @@ export const RejoinRequest: Codec<RejoinRequest, RejoinRequestInit> = {
         case 32:
           m.force = r.bool();
           break;
+        case 40:
+          m.savesSnapshot = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.RejoinRequest');

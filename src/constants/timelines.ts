@@ -26,6 +26,8 @@ export const timelineLimits = {
   refusedHistoriesMax: fixed(16, NO_BRANCH),
   /** How long a starting member waits for their responses before it serves. */
   counterpartWaitMsMax: fixed(2_000, TIMEOUT),
+  /** How long a forced promotion waits for a running source to stop. With the wait above, it fits in a request's timeout. */
+  promotionConfirmMsMax: fixed(5_000, TIMEOUT),
   /** The timeout of an exchange of roles, and the pause between routine ones. */
   exchangeTimeoutMs: fixed(10_000, TIMEOUT),
   counterpartRefreshMs: fixed(10_000, NO_BRANCH),

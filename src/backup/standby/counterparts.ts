@@ -49,6 +49,9 @@ const isOutage = (error: unknown): boolean =>
 
 const isAt = (source: StandbySource, { urls }: Counterpart): boolean => urls.some((url) => source.urls.includes(url));
 
+const leadsElsewhere = ({ urls }: StandbySource): RpcError =>
+  errors.standbyRejected(`${urls.join()} leads to another cluster`);
+
 async function withControl<T>(
   source: StandbySource,
   { clusterId }: Counterpart,
@@ -184,14 +187,19 @@ export class Counterparts implements SourceFinder {
       return exchanged?.role;
     } catch (error) {
       if (isOutage(error)) throw error;
-      const described = await describe(source, known, signal);
-      if (described === undefined || !this.#failover.hasEpochs) return undefined;
-      const role = describedRole(described, known, this.#failover.role.cluster);
-      // Only the stored URLs show that another cluster has taken the place of the known one.
-      if (role.cluster !== known && !isAt(source, known)) throw error;
-      await this.#learnFromResponse(role);
+      const role = await this.#describedAt(source, known, signal);
+      if (role !== undefined) await this.#learnFromResponse(role);
       return role;
     }
+  }
+
+  async #describedAt(source: StandbySource, known: Counterpart, signal: AbortSignal): Promise<Role | undefined> {
+    const described = await describe(source, known, signal);
+    if (described === undefined || !this.#failover.hasEpochs) return undefined;
+    const role = describedRole(described, known, this.#failover.role.cluster);
+    // Only the stored URLs show that another cluster has taken the place of the known one.
+    if (role.cluster !== known && !isAt(source, known)) throw leadsElsewhere(source);
+    return role;
   }
 
   /** Tries every way to `known`. `use` resolves to the role of the cluster that it finds. */
@@ -200,7 +208,7 @@ export class Counterparts implements SourceFinder {
       const role = await use(source);
       const isKnown = role === undefined ? isAt(source, known) : leadsTo(known, role.cluster) && !this.#isSelf(role);
       if (isKnown || known.urls.length === 0) return { role };
-      throw errors.standbyRejected(`${source.urls.join()} leads to another cluster`);
+      throw leadsElsewhere(source);
     });
     return Promise.any(attempts).catch(({ errors: [first] }: AggregateError) => {
       throw first ?? errors.standbyRejected('this member cannot connect to other clusters');
@@ -218,17 +226,26 @@ export class Counterparts implements SourceFinder {
   }
 
   /** Resolves to undefined if `work` fails, or takes more than a short time. */
-  async #briefly<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T | undefined> {
+  async #briefly<T>(
+    work: (signal: AbortSignal) => Promise<T>,
+    waitMs = limits.counterpartWaitMsMax,
+  ): Promise<T | undefined> {
     const stop = new AbortController();
-    const result = await within(work(stop.signal), limits.counterpartWaitMsMax, this.#runtime.timers).catch(() => {});
+    const result = await within(work(stop.signal), waitMs, this.#runtime.timers).catch(() => {});
     stop.abort();
     return result ?? undefined;
   }
 
-  /** Exchanges roles now with the cluster that this one follows, or has taken over from. Undefined if it is unreachable. */
-  meetSource(): Promise<Meeting | undefined> {
+  /** Exchanges roles now with the cluster that this one follows, or has taken over from. Undefined if that fails. */
+  meetSource(waitMs?: number): Promise<Meeting | undefined> {
     const known = this.#source;
-    return this.#briefly((signal) => this.#reach(known, (source) => this.#meetAt(source, known, signal)));
+    return this.#briefly((signal) => this.#reach(known, (source) => this.#meetAt(source, known, signal)), waitMs);
+  }
+
+  /** Unlike an exchange, this needs no login, leader or log entry there, so a busy cluster responds too. */
+  reachesSource(): Promise<boolean> {
+    const known = this.#source;
+    return this.#briefly((signal) => this.#reach(known, (way) => this.#describedAt(way, known, signal))).then(Boolean);
   }
 
   /** X7: whether `other` has the cluster ID of a counterpart, but runs on a copy of that one's volumes. */

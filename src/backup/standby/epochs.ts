@@ -4,7 +4,16 @@ import { type DescribeResponse, Standing } from '../../../proto/gen/hexkeep.js';
 import { ClusterRole, Counterpart, FailoverState } from '../../../proto/gen/standby.js';
 import { isLaterHistory, outranks } from '../../../proto/identity.js';
 import { limits } from '../../limits.js';
-import { describesAsOwn, hasMetStandby, isDetached, isSameCluster, leadsTo, othersIn, sharesUrl } from './pairs.js';
+import {
+  describesAsOwn,
+  hasMetStandby,
+  isDetached,
+  isFromRestore,
+  isSameCluster,
+  leadsTo,
+  othersIn,
+  sharesUrl,
+} from './pairs.js';
 
 export interface Role extends ClusterRole {
   readonly cluster: Counterpart;
@@ -24,7 +33,6 @@ export function describedRole(described: DescribeResponse, known: Counterpart, o
   // Release 0.4.0 does not describe its pair, so only the stored cluster itself counts. [compat:peer]
   const isPaired = standing === Standing.UNKNOWN ? isKnown : describesAsOwn(described, own);
   const hasPair = standing === Standing.PAIRED || (standing === Standing.UNKNOWN && epoch > 0);
-  const isRestored = standing === Standing.RESTORED;
   return {
     ...ClusterRole.empty(),
     cluster: isKnown ? known : { ...known, clusterId, incarnationId },
@@ -34,7 +42,8 @@ export function describedRole(described: DescribeResponse, known: Counterpart, o
       epoch,
       superseded,
       counterpart: hasPair ? (isPaired ? own : Counterpart.empty()) : undefined,
-      standbys: isPaired && isRestored ? [{ ...Counterpart.empty(), clusterId: own.clusterId }] : [],
+      standbys:
+        isPaired && standing === Standing.RESTORED ? [{ ...Counterpart.empty(), clusterId: own.clusterId }] : [],
       detached: standing === Standing.DETACHED,
     },
   };
@@ -49,14 +58,13 @@ export const isPrimary = ({ isReadOnly, state }: Role): boolean => !isReadOnly |
 /** Whether `a` follows `b`, or has taken over from it. */
 export const comesFrom = (a: Role, b: Role): boolean => isSameCluster(a.state.counterpart, b.cluster);
 
-/** Whether `a` counts `b` to its pair. `b` may have been recovered, restored or copied since. */
-const names = (a: Role, b: Role): boolean =>
-  othersIn(a.state).some((one) => one.clusterId === b.cluster.clusterId || sharesUrl(one, b.cluster));
-
-/** Like `names`, also for a restore of a snapshot that names only the cluster which `b` has followed. */
+/**
+ * Whether `a` counts `b` to its pair. `b` may have been recovered, restored or copied since, and the snapshot from which
+ * `a` was restored may name only the cluster that `b` has followed.
+ */
 const claims = (a: Role, b: Role): boolean =>
-  names(a, b) ||
-  a.state.standbys.some((one) => one.urls.length === 0 && one.clusterId === b.state.counterpart?.clusterId);
+  othersIn(a.state).some((one) => one.clusterId === b.cluster.clusterId || sharesUrl(one, b.cluster)) ||
+  a.state.standbys.some((one) => isFromRestore(one) && one.clusterId === b.state.counterpart?.clusterId);
 
 /** X3: only a cluster of the same pair can stop another one. The caller has ruled out that `a` is a copy. */
 export function supersedes(a: Role, b: Role): boolean {

@@ -25,7 +25,12 @@ export const leadsTo = (known: Counterpart | undefined, cluster: Counterpart): b
 export const othersIn = ({ standbys, counterpart }: FailoverState): readonly Counterpart[] =>
   counterpart === undefined ? standbys : [...standbys, counterpart];
 
-export const hasMetStandby = ({ standbys }: FailoverState): boolean => standbys.some(({ urls }) => urls.length > 0);
+/** Whether a restore has added this entry of `standbys`, and not an exchange of roles. */
+export const isFromRestore = ({ urls }: Counterpart): boolean => urls.length === 0;
+
+export const isRestored = ({ standbys }: FailoverState): boolean => standbys.some(isFromRestore);
+
+export const hasMetStandby = ({ standbys }: FailoverState): boolean => !standbys.every(isFromRestore);
 
 export const isDetached = (state: FailoverState): boolean => state.detached && !hasMetStandby(state);
 
@@ -44,7 +49,7 @@ export function standingOf({ standby: { failover, phase }, abandoned, clusterVer
   if (failover.counterpart !== undefined || hasMetStandby(failover)) return Standing.PAIRED;
   if (phase !== StandbyPhase.none || !isEnabled({ clusterVersion }, features.failoverEpochs)) return Standing.UNKNOWN;
   // The skipped revisions are all that shows a restore by release 0.4.0. [compat:data]
-  return failover.standbys.length + abandoned.ranges.length > 0 ? Standing.RESTORED : Standing.UNPAIRED;
+  return isRestored(failover) || abandoned.ranges.length > 0 ? Standing.RESTORED : Standing.UNPAIRED;
 }
 
 /** Describe needs no login, so it does not show the URLs themselves. */

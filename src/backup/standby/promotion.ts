@@ -5,6 +5,7 @@ import { EventType } from '../../../proto/gen/kv.js';
 import type { FailoverState, StandbyPromoteRequest, StandbyPromoteResponseInit } from '../../../proto/gen/standby.js';
 import { toName } from '../../bytes.js';
 import { errors, messageOf } from '../../errors.js';
+import { limits } from '../../limits.js';
 import { ttlSecondsOf } from '../../mvcc/format/snapshot-lease.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import type { Runtime } from '../../runtime/ports.js';
@@ -115,12 +116,18 @@ export async function detachServing({ failover, counterparts }: Paired): Promise
 const STOP_IT = 'Stop it, or run "kvctl standby rejoin --source" there.';
 const NEVER_STOPS = 'It will not stop by itself, so make sure that no client uses it again.';
 
-function sourceReport({ counterpart }: FailoverState, met: Meeting | undefined): [source: string, text: string] {
+function sourceReport(
+  { counterpart }: FailoverState,
+  met: Meeting | undefined,
+  isReached: boolean,
+): [source: string, text: string] {
   if (met === undefined) {
     const later = counterpart?.urls.length
       ? 'Keep clients away from it until "kvctl standby status" there reports the state superseded.'
       : NEVER_STOPS;
-    return ['unreachable', `The source could not be reached, and may still serve. ${later}`];
+    return isReached
+      ? ['unconfirmed', `The source runs, but has not confirmed the promotion, and may still serve. ${later}`]
+      : ['unreachable', `The source could not be reached, and may still serve. ${later}`];
   }
   if (met.role === undefined)
     return ['serving', `The source still runs, and has not learned of the promotion. ${NEVER_STOPS}`];
@@ -129,14 +136,16 @@ function sourceReport({ counterpart }: FailoverState, met: Meeting | undefined):
     : ['stopped', 'The source has stopped serving.'];
 }
 
-/** Tells the source of a promotion, and adds what it does now. Without `asks`, it has just failed to respond. */
+/** Tells the source of a promotion, and adds what it does now. This cluster already serves, so a busy source gets time. */
 export async function verified(
   { failover, counterparts }: Paired,
   done: StandbyPromoteResponseInit,
-  asks = true,
+  wasReached?: boolean,
 ): Promise<StandbyPromoteResponseInit> {
   if (failover.state.detached) return { ...done, warning: done.alreadyPromoted ? IS_DETACHED : done.warning };
-  const [source, text] = sourceReport(failover.state, asks ? await counterparts.meetSource() : undefined);
+  const isReached = wasReached ?? (await counterparts.reachesSource());
+  const met = isReached ? await counterparts.meetSource(limits.promotionConfirmMsMax) : undefined;
+  const [source, text] = sourceReport(failover.state, met, isReached);
   return { ...done, source, warning: `${done.warning ?? ''} ${text}`.trimStart() };
 }
 

@@ -3,14 +3,12 @@
 import { type EventInit, EventType } from '../../../proto/gen/kv.js';
 import {
   ClusterRole,
-  type FailoverState,
   type KeyCursor,
   type LostRevisions,
   type RejoinRequest,
   type RejoinResponseInit,
   SwitchoverStep,
 } from '../../../proto/gen/standby.js';
-import type { ClusterIdentity } from '../../../proto/identity.js';
 import { Code, errors, messageOf, type RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
@@ -23,7 +21,7 @@ import { comesFrom, isPrimary, type Role, roleOf, supersededState } from './epoc
 import type { Failover } from './failover.js';
 import type { Follower } from './follower.js';
 import { bytesOf, copyOf, isSame, ownKeysAt, readKeyPage, tombstoneOf } from './key-pages.js';
-import { isDetached, isSameCluster, leadsTo, othersIn } from './pairs.js';
+import { isDetached, isRestored, isSameCluster, leadsTo, othersIn } from './pairs.js';
 import { DETACHED_COPY } from './promotion.js';
 import { Reload, type ReloadSource } from './reload.js';
 
@@ -40,7 +38,7 @@ function checkSource(own: Role, source: Role, hasEpochs: boolean, force: boolean
   if (isSameCluster(own.cluster, source.cluster)) throw refusal('--source leads to this cluster, or to a copy of it');
   if (!isPrimary(source) && (isPrimary(own) || source.state.superseded || comesFrom(source, own)))
     throw refusal('the cluster at --source does not serve. Name the one that does, or promote that one first');
-  const doubt = force || own.state.detached ? undefined : doubtAbout(own, source, hasEpochs);
+  const doubt = force || isDetached(own.state) ? undefined : doubtAbout(own, source, hasEpochs);
   if (doubt !== undefined)
     throw refusal(`the cluster at --source ${doubt}. If --endpoints and --source are right, add --force`);
 }
@@ -50,25 +48,28 @@ function doubtAbout(own: Role, { state, cluster }: Role, hasEpochs: boolean): st
   const pair = othersIn(own.state);
   if (isPrimary(own)) {
     if (!hasEpochs) return 'does not report its role, and this one serves';
-    if (state.detached) return 'is a detached copy, and this one serves';
+    if (isDetached(state)) return 'is a detached copy, and this one serves';
     if (pair.length > 0 && othersIn(state).length === 0) return 'is new or has been emptied, and this one serves';
   }
   // A lost primary would take this cluster's epoch, and could then stop its successor.
-  const isRestored = state.standbys.some(({ urls }) => urls.length === 0);
-  if (state.epoch >= own.state.epoch || isRestored || pair.some((one) => leadsTo(one, cluster))) return undefined;
+  if (state.epoch >= own.state.epoch || isRestored(state) || pair.some((one) => leadsTo(one, cluster)))
+    return undefined;
   return `is in epoch ${state.epoch}, and has missed the promotion in epoch ${own.state.epoch}`;
 }
 
 /**
  * Every cluster that needs a reload first becomes superseded, so that it neither serves nor copies.
  *
- * Invariant: it then changes no key until a caller has confirmed that it has saved exactly `#lost`.
+ * Invariant: it then changes no key until a caller has confirmed that it has saved exactly `#lost`. Only kvctl 0.4.0
+ * need not confirm, for a standby that is merely behind.
  */
 export class Rejoin {
   readonly #services: StandbyServices;
   readonly #access: CounterpartAccess;
   readonly #leader: Leader;
   readonly #store: MvccStore;
+  /** Belongs to the newest request. */
+  #step = new AbortController();
 
   constructor(services: StandbyServices, access: CounterpartAccess, leader: Leader) {
     this.#services = services;
@@ -92,21 +93,35 @@ export class Rejoin {
     return this.#store.standby.phase === StandbyPhase.loading;
   }
 
-  async serve({ list, saved, sourceUrls, force }: RejoinRequest): Promise<RejoinResponseInit> {
+  /** The request of an interrupted command may still wait for its source. It must not undo the operator's next command. */
+  cancelStep(): void {
+    this.#step.abort(refusal('a later rejoin or promotion has replaced this command'));
+    this.#step = new AbortController();
+  }
+
+  async serve({ list, saved, sourceUrls, force, savesSnapshot }: RejoinRequest): Promise<RejoinResponseInit> {
     const { failover, counterparts, follower } = this.#leader;
+    this.cancelStep();
+    const step = this.#step.signal;
     if (isPrimary(failover.role)) await counterparts.askAgain();
-    if (sourceUrls.length > 0) await this.#bind(sourceUrls, force);
+    if (sourceUrls.length > 0) await this.#bind(sourceUrls, force, step);
     if (isDetached(failover.state)) throw refusal(DETACHED_COPY);
     if (isPrimary(failover.role))
       throw refusal(
         `this cluster serves in epoch ${failover.state.epoch}, and knows of no later promotion. Check --endpoints. To stop this cluster and replace its data, name the other one with --source`,
       );
     if (list !== undefined) return this.#withinTimeout((source) => this.#listCompacted(source, list));
-    if (sourceUrls.length === 0 && !failover.state.superseded && (await this.#isBehind()))
-      await this.#supersede(() => ({ ...failover.state, superseded: true, forkRevision: this.#store.revision }));
+    const isBehind = sourceUrls.length === 0 && !failover.state.superseded && (await this.#isBehind());
+    if (isBehind)
+      await this.#change(step, () => {
+        if (isPrimary(failover.role)) throw refusal('this cluster has just been promoted');
+        return failover.record({ superseded: true, forkRevision: this.#store.revision });
+      });
     // A demotion knows its final revision only when it is complete, and a last batch may still be on its way.
     await follower.copier.idle();
     await follower.copier.roles.align();
+    // kvctl 0.4.0 would demand a file, and save only an empty list in it. [compat:peer]
+    if (isBehind && !savesSnapshot) await this.#begin(this.#lost);
     if (failover.state.superseded && (saved !== undefined || this.#isLoading)) await this.#begin(saved);
     return { lost: this.#lost, isLoading: this.#isLoading, sourceUrls };
   }
@@ -135,7 +150,7 @@ export class Rejoin {
   }
 
   /** Makes the cluster at `urls` the source, unless this cluster can continue with it as it is. */
-  async #bind(urls: string[], force: boolean): Promise<void> {
+  async #bind(urls: string[], force: boolean, step: AbortSignal): Promise<void> {
     const { failover, counterparts, follower } = this.#leader;
     const { status, role } = await this.#timed((signal) => this.#probe(urls, signal));
     const { clusterId, incarnation: incarnationId = 0n } = status;
@@ -146,21 +161,22 @@ export class Rejoin {
     const { standby } = this.#store;
     const isBound = !isPrimary(failover.role) && standby.source === clusterId && standby.incarnation === incarnationId;
     if (isBound) {
-      await failover.exclusively(() => failover.record({ counterpart: other.cluster }));
+      await this.#change(step, () => failover.record({ counterpart: other.cluster }));
       if (failover.state.superseded) return;
       const isStuck = await this.#isBehind().catch((error) => follower.copier.hasDiverged || Promise.reject(error));
       // Only a load makes the source accept a copy of its standby's volumes.
       if (!isStuck && !counterparts.isCopy) return;
     }
-    await this.#supersede(
-      (own) => ({
+    await this.#change(step, () => {
+      const own = failover.role;
+      const state = {
         ...supersededState(own, other),
         epoch: Math.max(own.state.epoch, other.state.epoch),
         hasServed: own.state.hasServed || isPrimary(own),
         forkRevision: 0,
-      }),
-      other.cluster,
-    );
+      };
+      return follower.copier.roles.demote({ source: other.cluster, failover: state });
+    });
   }
 
   /** etcd and clusters below version 9 have no role. */
@@ -174,14 +190,10 @@ export class Rejoin {
     return { status, role: (await Promise.resolve(probe).finally(() => control?.close()))?.role };
   }
 
-  /** Without `source`, the standby keeps its own. */
-  #supersede(stateAfter: (own: Role) => FailoverState, source?: ClusterIdentity): Promise<void> {
-    const { failover, follower } = this.#leader;
-    return failover.exclusively(async () => {
-      if (source === undefined && isPrimary(failover.role)) throw refusal('this cluster has just been promoted');
-      const state = stateAfter(failover.role);
-      if (source === undefined) await failover.record(state);
-      else await follower.copier.roles.demote({ source, failover: state });
+  #change(step: AbortSignal, change: () => Promise<unknown>): Promise<unknown> {
+    return this.#leader.failover.exclusively(async () => {
+      step.throwIfAborted();
+      return change();
     });
   }
 

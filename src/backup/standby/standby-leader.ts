@@ -174,6 +174,7 @@ export class StandbyLeader {
   /** A repeated request joins the one in progress. */
   async promote(request: StandbyPromoteRequest): Promise<StandbyPromoteResponseInit> {
     const intent = intentOf(request);
+    this.rejoin.cancelStep();
     this.#promotion ??= {
       intent,
       done: this.#promote(request).finally(() => {
@@ -200,6 +201,7 @@ export class StandbyLeader {
       return request.force ? verified(this, repeated) : repeated;
     }
     await this.#checkPromotable(request);
+    const reaching = request.force && !request.detach && this.counterparts.reachesSource();
     // The source may know of a later epoch, or that this cluster is only a copy. A switchover asks it anyway.
     const met = request.detach || request.switchover ? undefined : await this.counterparts.meetSource();
     if (met !== undefined && this.counterparts.isCopy) throw errors.standbyRejected(`not promoted: ${IS_COPY}`);
@@ -214,7 +216,9 @@ export class StandbyLeader {
         : promoteWhenCaughtUp(this, request, runtime));
     const warning = hasDiverged ? `${DIVERGED}. ${done.warning}` : (done.warning ?? '');
     runtime.logger.warn({ revision: done.revision, warning }, 'standby: promoted; accepting writes');
-    return request.force ? verified(this, { ...done, warning }, met !== undefined) : { ...done, warning };
+    return request.force
+      ? verified(this, { ...done, warning }, met !== undefined || (await reaching))
+      : { ...done, warning };
   }
 
   async #checkPromotable(request: StandbyPromoteRequest): Promise<void> {

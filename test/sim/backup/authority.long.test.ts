@@ -288,3 +288,18 @@ it('starts a former primary with a root password as a standby, while its source 
     await scene.powerOn(first);
     expect((await operatorOf(first).call(AuthService.authStatus, {}, 'read')).enabled).toBe(false);
   }));
+
+it.for([
+  [3_000, 'stopped'],
+  [20_000, 'unconfirmed'],
+] as const)(
+  'reports a source that needs %i ms for an exchange as %s, and does not wait to serve',
+  ([delayMs, source]) =>
+    withStandby(async (scene, _, second) => {
+      scene.around = (_step, send) => scene.sleep(delayMs).then(send);
+      const promoted = promote(second, FORCE);
+      await scene.sleep(2_200);
+      await serves(second);
+      expect(await promoted).toMatchObject({ source });
+    }),
+);

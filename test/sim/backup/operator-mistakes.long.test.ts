@@ -234,3 +234,42 @@ it('does not carry the epoch of a promotion to the lost primary through a second
     await scene.becomes(first, 'superseded');
     expect(await scene.regional().kv.getText('eu/ride')).toBe('real');
   }));
+
+it('protects a detached copy that has a standby of its own like any other primary', () =>
+  withStandby(async (scene, first, second) => {
+    await promote(second, { ...FORCE, detach: true });
+    await scene.startStandby(thirdCluster(scene), second);
+    scene.empty(first);
+    await scene.powerOn(first);
+    await expect(rejoinAt(second, first)).rejects.toThrow('has been emptied');
+    await put(second, 'eu/ride');
+  }));
+
+it('keeps serving after a promotion, although an earlier rejoin still gets a response from its source', () =>
+  withStandby(async (scene, first, second) => {
+    scene.around = async (step, send) => {
+      const response = await send();
+      if (step === SwitchoverStep.PROBE) await scene.sleep(1_000);
+      return response;
+    };
+    const earlier = rejoinAt(second, first).catch(String);
+    await scene.sleep(200);
+    await promote(second, FORCE);
+    expect(await earlier).toContain('has replaced this command');
+    await put(second, 'eu/ride');
+  }));
+
+it('reloads a standby behind a compaction at the first request of kvctl 0.4.0, but no superseded cluster', () =>
+  withStandby(async (scene, first, second) => {
+    const firstStep = (cluster: SimCluster) => operatorOf(cluster).call(StandbyService.rejoin, {}, 'read');
+    const { kv } = operatorOf(first);
+    scene.powerOff(second);
+    await put(first, 'eu/ride');
+    await kv.compact((await kv.put('eu/ride', '')).revision);
+    await scene.powerOn(second);
+    expect(await firstStep(second)).toMatchObject({ lost: undefined, isLoading: true });
+    await scene.becomes(second, 'following');
+    expect(await keysOf(second)).toEqual(['eu/ride']);
+    await promote(second, FORCE);
+    expect(await firstStep(first)).toMatchObject({ lost: expect.anything(), isLoading: false });
+  }));
