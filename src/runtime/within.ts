@@ -8,3 +8,13 @@ export function within<T>(promise: Promise<T>, timeoutMs: number, timers: Pick<T
     promise.then(resolve, reject).finally(() => timer.cancel());
   });
 }
+
+/** Like `within`, and aborts the signal of `work` once the result is known. */
+export function runWithin<T>(
+  work: (signal: AbortSignal) => Promise<T>,
+  timeoutMs: number,
+  timers: Pick<Timers, 'after'>,
+): Promise<T> {
+  const stop = new AbortController();
+  return within(work(stop.signal), timeoutMs, timers).finally(() => stop.abort());
+}

@@ -15,7 +15,7 @@ import { limits } from '../../limits.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { retryPauses } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
-import { within } from '../../runtime/within.js';
+import { runWithin } from '../../runtime/within.js';
 import { comesFrom, describedRole, hasHandedOver, isPrimary, type Role, roleOf } from './epochs.js';
 import type { Failover } from './failover.js';
 import type { SourceFinder, StandbySource } from './follower.js';
@@ -226,14 +226,8 @@ export class Counterparts implements SourceFinder {
   }
 
   /** Resolves to undefined if `work` fails, or takes more than a short time. */
-  async #briefly<T>(
-    work: (signal: AbortSignal) => Promise<T>,
-    waitMs = limits.counterpartWaitMsMax,
-  ): Promise<T | undefined> {
-    const stop = new AbortController();
-    const result = await within(work(stop.signal), waitMs, this.#runtime.timers).catch(() => {});
-    stop.abort();
-    return result ?? undefined;
+  #briefly<T>(work: (signal: AbortSignal) => Promise<T>, waitMs = limits.counterpartWaitMsMax): Promise<T | undefined> {
+    return runWithin(work, waitMs, this.#runtime.timers).catch(() => undefined);
   }
 
   /** Exchanges roles now with the cluster that this one follows, or has taken over from. Undefined if that fails. */

@@ -9,7 +9,7 @@ import { limits } from '../../limits.js';
 import { ttlSecondsOf } from '../../mvcc/format/snapshot-lease.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import type { Runtime } from '../../runtime/ports.js';
-import { within } from '../../runtime/within.js';
+import { runWithin } from '../../runtime/within.js';
 import type { ChangeSource } from '../changes/source.js';
 import { type AutomaticContinuation, automaticContinuation } from '../continuation.js';
 import type { Counterparts, Meeting } from './counterparts.js';
@@ -159,18 +159,12 @@ export async function promoteWhenCaughtUp(
   runtime: Runtime,
 ): Promise<StandbyPromoteResponseInit> {
   const check = new CatchUp(follower, request, runtime);
-  const stop = new AbortController();
-  const checking = follower.withControl(stop.signal, (...connected) => check.run(...connected, stop.signal));
-  let activity: string | undefined;
-  try {
-    activity = await within(checking, promotionTimeoutMs(request), runtime.timers);
-  } catch (error) {
+  const run = (signal: AbortSignal) => follower.withControl(signal, (...connected) => check.run(...connected, signal));
+  const activity = await runWithin(run, promotionTimeoutMs(request), runtime.timers).catch((error: unknown) => {
     throw errors.standbyRejected(
       `not promoted: ${check.missing} (${messageOf(error)}). If the source is gone for good, use --force, which ${possibleLoss(follower)} Add --mark-compacted if its clients keep running${check.fenceNote}`,
     );
-  } finally {
-    stop.abort();
-  }
+  });
   if (activity !== undefined)
     throw errors.standbyRejected(
       `not promoted: ${activity}. Stop its clients first, or use "kvctl standby switchover" if it is a Hexkeep cluster${check.fenceNote}`,

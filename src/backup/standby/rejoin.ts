@@ -13,7 +13,7 @@ import { Code, errors, messageOf, type RpcError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
-import { within } from '../../runtime/within.js';
+import { runWithin } from '../../runtime/within.js';
 import type { SourceStatus } from '../changes/source.js';
 import type { StandbyServices } from './copier.js';
 import type { CounterpartAccess, Counterparts } from './counterparts.js';
@@ -251,15 +251,10 @@ export class Rejoin {
     return this.#timed((signal) => this.#withSource(signal, (source) => use(source, signal)));
   }
 
-  async #timed<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    const stop = new AbortController();
-    try {
-      return await within(work(stop.signal), limits.rejoinStepTimeoutMs, this.#services.runtime.timers);
-    } catch (error) {
+  #timed<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    return runWithin(work, limits.rejoinStepTimeoutMs, this.#services.runtime.timers).catch((error: unknown) => {
       throw refusal(`a request to the source failed (${messageOf(error)})`);
-    } finally {
-      stop.abort();
-    }
+    });
   }
 
   #withSource<T>(signal: AbortSignal, use: (source: ReloadSource) => Promise<T>): Promise<T> {
