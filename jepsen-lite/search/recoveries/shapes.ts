@@ -12,7 +12,7 @@ import { Site } from './site.js';
  * - `large`: see large-shape.ts.
  * - `unreplicated`: three members have one partition each, and one of them may be lost.
  */
-const SHAPES = { small: 88, partitioned: 7, large: 0.7, unreplicated: 4.3 };
+const SHAPES = { small: 75, partitioned: 20, large: 0.7, unreplicated: 4.3 };
 const STANDBY_SHARE = 0.85;
 const GROWS = { partitions: 0, grows: true };
 
