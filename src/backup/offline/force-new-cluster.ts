@@ -170,13 +170,13 @@ class Forcing {
           {},
           'rebuilding the partitions; this drops idempotency records, alarms and auth tokens',
         );
-        await this.#stage(data, skipped.until);
+        await this.#stage(data, skipped?.until ?? data.revision);
       }
     } finally {
       await data.close();
     }
     const targets = isInPlace ? [...found.values()].map(({ state }) => state) : [...this.#staged.values()];
-    if (isInPlace && skipped.until > skipped.after) await skipRevisions(system.state, targets, skipped);
+    if (isInPlace && skipped !== undefined) await skipRevisions(system.state, targets, skipped);
     for (const state of targets.filter(({ appliedIndex }) => appliedIndex > 0)) {
       const isSystem = state.group % STAGING === system.group;
       await makeSoleMember(state, isSystem ? system.state : undefined, this.#identity);
@@ -186,16 +186,17 @@ class Forcing {
   }
 
   /** The revisions that the new cluster skips. A standby skips none, because its source's next changes need them. */
-  #skippedIn({ revision, system }: SurvivingData): AbandonedRange {
-    if (system.standby.isReadOnly) return { after: revision, until: revision };
+  #skippedIn({ revision, system }: SurvivingData): AbandonedRange | undefined {
+    if (system.standby.isReadOnly) return undefined;
     const { forcingBump = 0, forcingFloor = 0 } = this.#identity;
-    const until = forcingFloor > revision ? forcingFloor : revision + forcingBump;
-    const message =
-      until > revision
-        ? 'the skipped revisions count as compacted, so running clients read their keys again'
-        : 'lost revisions and their fencing tokens will be issued again, and watches that saw them will miss changes; restart all clients. --force-new-cluster-bump-revision=auto prevents this';
+    // An interrupted attempt may have reached the floor. A bump on top would pass the revisions of the next recovery.
+    const until = forcingFloor >= revision ? forcingFloor : revision + forcingBump;
+    const skips = until > revision || until === forcingFloor;
+    const message = skips
+      ? 'the skipped revisions count as compacted, so running clients read their keys again'
+      : 'lost revisions and their fencing tokens will be issued again, and watches that saw them will miss changes; restart all clients. --force-new-cluster-bump-revision=auto prevents this';
     this.#runtime.logger.warn({ revision, continuesAt: until }, message);
-    return { after: revision, until };
+    return skips ? { after: revision, until } : undefined;
   }
 
   /** Whether the state can be used as it is. Replicas of several partitions may end at different moments. */

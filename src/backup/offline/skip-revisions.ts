@@ -7,7 +7,7 @@ import type { GroupState } from '../../storage/storage-types.js';
 
 /**
  * `states` includes `system`, which is written first. If a crash interrupts this, the next attempt therefore starts at
- * `range.until`, and adds a range that continues this one.
+ * `range.until`, with a range that continues this one or is empty.
  */
 export async function skipRevisions(
   system: GroupState,
@@ -17,7 +17,7 @@ export async function skipRevisions(
   for (const state of new Set([system, ...states])) {
     const batch = state.batch();
     putCounters(batch, { ...getCounters(state), revision: range.until, revisionBound: range.until });
-    if (state === system) {
+    if (state === system && range.until > range.after) {
       const abandoned = new AbandonedRevisions();
       abandoned.load(state);
       abandoned.store(batch, [...abandoned.ranges, range]);

@@ -208,6 +208,8 @@ export class StandbyLeader {
     // The exchange completes a switchover that the source has decided.
     if (!store.standby.isReadOnly) return { revision: store.revision };
     follower.stop();
+    // A recovered source is not copied any more, but the new tokens must be above its own.
+    follower.sourceRevision = Math.max(follower.sourceRevision, met?.role?.revision ?? 0);
     const { hasDiverged } = follower.copier;
     const done = await (request.force
       ? promoteByForce(this, request, checkedClock.wallMs())

@@ -303,3 +303,11 @@ it.for([
       expect(await promoted).toMatchObject({ source });
     }),
 );
+
+it('continues above a source that it reaches, also if a restore has put that ahead of the clock', () =>
+  withStandby(async (scene, first, second) => {
+    const continueAt = 1e14;
+    await restoreInPlace(first, await saveSnapshot(first), { continueAt });
+    await scene.powerOn(first);
+    expect((await promote(second, { ...FORCE, bumpByClock: true })).revision).toBeGreaterThan(continueAt);
+  }));
