@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import { type GroupHandle, type LeaderHandler, type Leadership, PeerMethod } from '../multiraft/group-handle.js';
@@ -275,6 +275,16 @@ describe('the sequencer client', () => {
     system.callLeader = callLeader;
     while (!revisions.hasSequencer) await settled();
     expect(await revisions.current()).toBe(1);
+  });
+
+  it('refuses an allocation at a standby for good, and still serves the read in its batch', async () => {
+    const { lead, group, system, revisions } = requester();
+    vi.spyOn(group.store.standby, 'isReadOnly', 'get').mockReturnValue(true);
+    Object.assign(system, { reader: { closedRevision: async () => 7 } });
+    lead(3);
+    const [write, read] = [revisions.take(1), revisions.current()];
+    await expect(write).rejects.toSatisfy(errors.standbyReadOnly.is);
+    expect(await read).toBe(7);
   });
 
   it('does not wait for a node that is no longer the leader', async () => {

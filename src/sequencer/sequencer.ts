@@ -182,7 +182,8 @@ export class Sequencer {
     const newest = packNumbers(Math.max(copied, system.store.revisionBound));
     for (const { count, resolve, reject } of batch) {
       if (count === 0) resolve(newest);
-      else reject(errors.noLeader());
+      // After noLeader, the member would retry until its timeout, and the reads of a switchover would queue behind that.
+      else reject(errors.standbyReadOnly());
     }
   }
 
@@ -332,8 +333,9 @@ export class Revisions {
         // I11: retry if the sequencer has taken over meanwhile, since other partitions may have higher revisions.
         if (this.#soleNumberer === first) return revision;
       } catch (error) {
-        // After a leader change it is safe to retry with the new leader.
-        if (!errors.leaderChanged.is(error) || attempt === ATTEMPTS_MAX) throw error;
+        // After a leader change it is safe to retry with the new leader. A standby refuses a batch only for its writes.
+        const mayRetry = errors.leaderChanged.is(error) || errors.standbyReadOnly.is(error);
+        if (!mayRetry || attempt === ATTEMPTS_MAX) throw error;
       }
     }
   }
