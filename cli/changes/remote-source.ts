@@ -7,6 +7,7 @@ import { type Connection, EndpointsConnection } from '../../src/client/connectio
 import type { ConnectionOptions } from '../../src/client/connection/options.js';
 import { pause, whenAborted } from '../../src/client/connection/timing.js';
 import { Code, clientErrors, errors, RpcError, recognise } from '../../src/errors.js';
+import { untilAborted } from '../../src/runtime/until-aborted.js';
 
 export type SourceIdentity = Pick<SourceStatus, 'clusterId' | 'incarnation'>;
 
@@ -59,8 +60,19 @@ class RemoteSource implements ChangeSource {
   }
 
   /** A snapshot cannot continue on another member, so the caller must start again after a failure. */
-  async *base(given: AbortSignal): AsyncGenerator<SnapshotBlock, void, void> {
-    const signal = AbortSignal.any([given, this.#closing.signal]);
+  base(given: AbortSignal): AsyncGenerator<SnapshotBlock, void, void> {
+    return untilAborted([given, this.#closing.signal], (signal) => this.#base(signal));
+  }
+
+  follow(
+    from: number,
+    given: AbortSignal,
+    beforeResume?: () => Promise<unknown>,
+  ): AsyncGenerator<ChangeBatch, void, void> {
+    return untilAborted([given, this.#closing.signal], (signal) => this.#follow(from, signal, beforeResume));
+  }
+
+  async *#base(signal: AbortSignal): AsyncGenerator<SnapshotBlock, void, void> {
     await this.status(signal);
     // The member may first have to fetch partitions from others, so there is no limit on silence.
     for await (const bytes of this.#messages(ChangesService.base, { ...this.#identity, ...this.#options }, signal)) {
@@ -68,12 +80,11 @@ class RemoteSource implements ChangeSource {
     }
   }
 
-  async *follow(
+  async *#follow(
     from: number,
-    given: AbortSignal,
+    signal: AbortSignal,
     beforeResume?: () => Promise<unknown>,
   ): AsyncGenerator<ChangeBatch, void, void> {
-    const signal = AbortSignal.any([given, this.#closing.signal]);
     let after = from;
     for (let failures = 0; !signal.aborted; ) {
       try {

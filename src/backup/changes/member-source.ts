@@ -10,6 +10,7 @@ import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import { usersForSnapshot } from '../../mvcc/tables/user-table.js';
 import { isUnavailable, retry } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
+import { untilAborted } from '../../runtime/until-aborted.js';
 import { newestRevision } from '../../txn/read-snapshots.js';
 import { VERSION } from '../../version.js';
 import { cut, type Moment } from '../cluster-snapshot.js';
@@ -40,25 +41,10 @@ const UNAVAILABLE_MS_MAX = 2 * limits.requestTimeoutMs;
 export function memberSource(services: Services, { skipsUnreachable }: SourceOptions = {}): ChangeSource {
   const reachability = skipsUnreachable === true ? new Reachability(services) : undefined;
   const closing = new AbortController();
-  // Node keeps a signal of `AbortSignal.any` for as long as it has a listener, and with it every crashed member of a simulation.
-  async function* untilClosed<T>(
-    given: AbortSignal,
-    stream: (signal: AbortSignal) => AsyncGenerator<T, void, void>,
-  ): AsyncGenerator<T, void, void> {
-    const either = new AbortController();
-    const abort = (): void => either.abort();
-    const signals = [given, closing.signal];
-    for (const signal of signals) signal.addEventListener('abort', abort);
-    if (signals.some(({ aborted }) => aborted)) abort();
-    try {
-      yield* stream(either.signal);
-    } finally {
-      for (const signal of signals) signal.removeEventListener('abort', abort);
-    }
-  }
   return {
-    base: (given) => untilClosed(given, (signal) => base(services, reachability, signal)),
-    follow: (after, given) => untilClosed(given, (signal) => follow(services, reachability, after, signal)),
+    base: (given) => untilAborted([given, closing.signal], (signal) => base(services, reachability, signal)),
+    follow: (after, given) =>
+      untilAborted([given, closing.signal], (signal) => follow(services, reachability, after, signal)),
     status: (_, skips) => status(services, skips),
     close: async () => closing.abort(),
   };
