@@ -88,6 +88,8 @@ class Run {
     await this.#goBack(scene.pick(shape === 'small' ? [2, 2, 3] : [1, 2]));
     apps.close();
     cluster.closeClients();
+    // The probes log in whenever there are credentials.
+    if (!cluster.requiresLogin) cluster.credentials = undefined;
     // The large shape has had its outages, and a full disk would explain NOSPACE.
     if (shape !== 'large') await surviveLastingFault(availability, this.#trace, LASTING_FAULT_SHARE);
   }
