@@ -113,6 +113,7 @@ folders:
       guides: { minutes: 3, guards: [src/backup, cli/changes, docs/guide] }
       kubernetes: { minutes: 2 }
       offline: { minutes: 2 }
+      pair-upgrade: { minutes: 1, guards: [src/backup/standby, cli/changes] }
       rescue: { minutes: 2, guards: [src/backup/rescue, src/disk] }
       s3: { minutes: 1, guards: [src/backup/repository, src/net/s3] }
       shapes: { minutes: 15, parts: 3 }

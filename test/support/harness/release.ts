@@ -22,6 +22,9 @@ export const SECOND_RELEASE = '34bdfbb2';
 /** Release 0.3.0. */
 export const LAST_RELEASE = '294a4baa';
 
+/** Release 0.4.0, the first whose pairs of clusters have epochs. */
+export const EPOCHS_RELEASE = '005e41fd';
+
 const run = promisify(execFile);
 
 /** Whether the repository contains `commit`. False in a shallow clone. */
