@@ -19,7 +19,8 @@ async function exposeRival(pair: Pair): Promise<void> {
 export function recoveryOfActive(pair: Pair, archive: Archive): Way {
   const { active, other, epochs } = pair;
   // docs/guide/concepts.md: on volumes from before a promotion, it would rank below the cluster that it has replaced.
-  const way = archive.drawWayBack(active, true, other.mayServe ? epochs.get(active) : 0);
+  // An earlier restore may have lowered its own epoch.
+  const way = archive.drawWayBack(active, true, other.mayServe ? Math.max(...epochs.values()) : 0);
   const run = async (): Promise<void> => {
     pair.disturb();
     pair.goBack(active, way.epoch);
