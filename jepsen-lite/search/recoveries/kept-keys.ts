@@ -8,8 +8,8 @@ import type { Scene } from '../library/scene.js';
 import { EVERYTHING } from '../model/history.js';
 import type { Site } from './site.js';
 
-/** Rides, fares, and the writes of stock clients. */
-const PERMANENT = /^[a-z/]+\/\d+$/;
+/** Rides, fares, and the writes of stock clients. The lease ID in a lock's key can be all digits too, but is longer. */
+const PERMANENT = /^[a-z/]+\/\d{1,6}$/;
 /** Time for the member that gets a serializable read to catch up. */
 const CATCH_UP_MS = 3_000;
 
