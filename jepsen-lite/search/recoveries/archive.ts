@@ -31,7 +31,7 @@ export class Archive {
 
   /**
    * Each returns to its point, however often that has been used. `mustServe`: the cluster is in use. Volumes from before
-   * `epochMin` are not drawn.
+   * `epochMin` are not drawn, nor those of a drill for a cluster in use, which would refuse the pair's clients.
    */
   drawWayBack(site: Site, mustServe: boolean, epochMin = 0): WayBack {
     const [scene, shape] = [this.#scene, this.#shape];
@@ -52,7 +52,9 @@ export class Archive {
       ways.push(way('a restore from the directories', site.epoch, fromDirectories));
     const force = (): Promise<void> => forceNewCluster(scene, site);
     if (shape === 'small') ways.push(way('a forced cluster', site.epoch, force));
-    const copies = this.#volumes.get(site)?.filter(({ epoch }) => epoch >= epochMin) ?? [];
+    const copies =
+      this.#volumes.get(site)?.filter(({ epoch, wasDetached }) => epoch >= epochMin && !(mustServe && wasDetached)) ??
+      [];
     if (copies.length === 0) return scene.pick(ways);
     const volumes = scene.pick(copies);
     const onVolumes = (name: string, start: Way['run']): WayBack =>

@@ -36,6 +36,7 @@ export function recoveryOfOther(pair: Pair, archive: Archive): Way {
     pair.disturb();
     pair.goBack(pair.other, epoch);
     await run();
+    if (pair.other.isDetached) pair.otherIs = 'independent';
     await exposeRival(pair);
   });
 }

@@ -46,6 +46,8 @@ export async function rescue(site: Site): Promise<SavedData> {
 /** Leaves the members switched off. */
 export function rollBack(site: Site, volumes: Volumes): void {
   site.switchOff();
+  // A member refuses to start with that flag on data of its own.
+  if (!volumes.hadStandbyOf) site.standbyOf = undefined;
   for (const [name, volume] of volumes.disks) site.machine(name).disk.restore(volume);
 }
 

@@ -25,6 +25,8 @@ export interface Volumes {
   readonly disks: ReadonlyMap<string, DiskSnapshot>;
   readonly epoch: number;
   readonly wasWritable: boolean;
+  readonly wasDetached: boolean;
+  readonly hadStandbyOf: boolean;
 }
 
 export const wallMsAt = (site: Site): number => site.machine('operator').runtime().clock.wallMs();
@@ -33,6 +35,8 @@ export const copyVolumes = (site: Site): Volumes => ({
   disks: new Map(site.names.map((name) => [name, site.machine(name).disk.snapshot()])),
   epoch: site.epoch,
   wasWritable: site.isWritable,
+  wasDetached: site.isDetached,
+  hadStandbyOf: site.standbyOf !== undefined,
 });
 
 /** Saves a snapshot, and ends the backup if there is one. No ride may be written meanwhile. */

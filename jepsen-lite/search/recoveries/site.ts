@@ -101,6 +101,10 @@ export class Site extends SimCluster {
     return this.isUp ? this.isWritable : this.#wasWritable;
   }
 
+  get isDetached(): boolean {
+    return this.#system?.standby.failover.detached === true;
+  }
+
   get isLoading(): boolean {
     return this.#system?.standby.phase === StandbyPhase.loading;
   }
