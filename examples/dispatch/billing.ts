@@ -8,7 +8,7 @@ import {
   op,
   type Saga,
   type SagaContext,
-  type Session,
+  type StmAttempt,
   textOf,
   when,
 } from '../../src/client/index.js';
@@ -34,6 +34,11 @@ type Step = SagaContext<readonly Fare[]>;
 
 /** The fares whose drivers have not been paid. */
 const unpaid = ({ input, results }: Step): readonly Fare[] => (results['payout'] as Fare[] | undefined) ?? input;
+
+/** Makes a ride's fare due, in the transaction that completes the ride. */
+export function makeDue(tx: StmAttempt, district: string, { ride, fareCents }: Fare): void {
+  tx.put(tagged(district, DUE) + ride, JSON.stringify({ ride, fareCents }));
+}
 
 export class Billing {
   readonly #city: Keys;
@@ -70,11 +75,6 @@ export class Billing {
     );
   }
 
-  /** Returns the operation that makes a ride's fare due, for the transaction that completes the ride. */
-  startOp({ ride, fareCents }: Fare): ReturnType<typeof op.put> {
-    return op.put(this.#due + ride, JSON.stringify({ ride, fareCents }));
-  }
-
   /** Moves due fares into a new saga. Resolves to whether more are due. */
   async startBatch(): Promise<boolean> {
     const { kv } = this.#city;
@@ -92,18 +92,11 @@ export class Billing {
     return more;
   }
 
-  /** Starts and runs sagas in the background until `signal` aborts, which it must do when the session ends. */
-  work(session: Session, signal = session.signal): void {
-    const onError = this.#onError;
-    const start = async (): Promise<void> => {
-      // The random pause keeps the districts from billing at the same moment.
-      while (!signal.aborted)
-        if (!(await this.startBatch().catch(onError))) await pause(BATCH_EVERY_MS * (0.5 + Math.random()));
-    };
-    const run = async (): Promise<void> => {
-      for (; !signal.aborted; await pause(RETRY_MS)) await this.#saga.work(session, { signal, onError }).catch(onError);
-    };
-    void start();
-    void run();
+  /** Starts and runs sagas until `isLeader` returns false. */
+  async workWhile(isLeader: () => boolean): Promise<void> {
+    await using _worker = this.#saga.worker({ onError: this.#onError });
+    // The random pause keeps the districts from billing at the same moment.
+    while (isLeader())
+      if (!(await this.startBatch().catch(this.#onError))) await pause(BATCH_EVERY_MS * (0.5 + Math.random()));
   }
 }

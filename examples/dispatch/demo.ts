@@ -213,7 +213,7 @@ export class Demo {
       `${this.#sum(({ observer }) => observer.rides - observer.assigned)} waiting`,
       `${this.#sum(({ drivers }) => drivers.busy)} of ${this.#sum(({ drivers }) => drivers.count)} drivers busy`,
       `${this.#sum(({ fleet }) => fleet.running.length)} dispatchers`,
-      `${this.#sum(({ fleet }) => fleet.refused)} stale writes refused`,
+      `${this.#sum(({ fleet }) => fleet.refused)} stale calls stopped`,
     ].join(' · ');
   }
 

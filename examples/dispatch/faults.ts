@@ -84,7 +84,7 @@ async function killDispatcher(scene: Scene): Promise<void> {
 async function pauseDispatcher(scene: Scene): Promise<void> {
   const name = pickDispatcher(scene);
   if (name === undefined) return;
-  // The dispatcher is sent rides until its lease expires, and attempts stale writes for them when it resumes.
+  // The dispatcher is sent rides until its lease expires, and tries to assign them when it resumes.
   const cells = scene.observer.faultAt(name, 'dispatcher paused');
   scene.fleet.signal(name, 'SIGSTOP');
   scene.say(`paused ${name} for ${AWAY_MS / 1_000} s: ${cells} cells without a leader`);
@@ -94,7 +94,7 @@ async function pauseDispatcher(scene: Scene): Promise<void> {
   scene.fleet.signal(name, 'SIGCONT');
   await pause(1_000);
   scene.observer.backSince(name, backMs);
-  scene.say(`${name} resumed; ${scene.fleet.refused - refused} of its writes were stale and were refused`);
+  scene.say(`${name} resumed; ${scene.fleet.refused - refused} of its calls were stale and were stopped`);
 }
 
 /** Partitions a dispatcher from the cluster. It still receives the drivers' reports. */

@@ -44,11 +44,11 @@ export class Fleet {
   readonly #ended: FleetOptions['ended'];
   readonly #processes = new Map<string, Member>();
   #stopped = false;
-  /** The number of writes by former leaders that the cluster has rejected. */
+  /** The number of calls that failed because their dispatcher had lost the cell. */
   refused = 0;
   /** How often two cells chose the same driver. */
   contended = 0;
-  /** The milliseconds that each assignment's transaction took. */
+  /** The milliseconds that each assignment's call took. */
   readonly writeTimes: number[] = [];
   /** Those of `writeTimes` that overlapped no fault. */
   readonly writeTimesOutsideFaults: number[] = [];

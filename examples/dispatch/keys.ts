@@ -1,13 +1,14 @@
 // The key layout of the demo. {D} is the hash tag of a district.
-//   cells/.group/...              the ownership group of the dispatchers
-//   cells/{D}CELL/owner           the leader of a cell
-//   cells/{D}CELL/assigned/RIDE   the assignment of a ride, written by the cell's leader with its fencing token
-//   cells/{D}CELL/finished/RIDE   the completion of a ride, written in the same way, possibly by a later leader
-//   rides/{D}CELL/RIDE            a ride request
-//   drivers/{D}DRIVER             the current ride of a busy driver, whose ID has the tag of its home district
-//   {D}billing/due/RIDE           the fare of a completed ride that is not in a saga yet
-//   {D}billing/sagas/...          the billing sagas
-//   {D}billing/ledger/RIDE/ENTRY  the charge, payout or refund of a ride
+//   cells/.group/...                     the ownership group of the dispatchers
+//   cells/{D}CELL/owner                  the leader of a cell
+//   cells/{D}CELL/stored/assigned/RIDE   the assignment of a ride, written by the cell's leader with its fencing token
+//   cells/{D}CELL/stored/finished/RIDE   the completion of a ride, written in the same way, possibly by a later leader
+//   cells/{D}CELL/results/...            the results of calls, by which the service recognises a repeated one
+//   rides/{D}CELL/RIDE                   a ride request
+//   drivers/{D}DRIVER                    the current ride of a busy driver, whose ID has the tag of its home district
+//   {D}billing/due/RIDE                  the fare of a completed ride that is not in a saga yet
+//   {D}billing/sagas/...                 the billing sagas
+//   {D}billing/ledger/RIDE/ENTRY         the charge, payout or refund of a ride
 // With two cities, each has these keys under its own prefix, such as `vienna/`.
 // All transactions of a ride stay in one partition, unless its driver comes from another district.
 
@@ -32,8 +33,8 @@ export const ownerKey = (cell: string): string => `${cellPrefix(cell)}owner`;
 /** Like `BILLING`, this needs the tag of the ride's district. */
 export const ledgerKey = (ride: string, entry: LedgerEntryKind): string => `${LEDGER}${ride}/${entry}`;
 export const rideKey = (cell: string, ride: string): string => `rides/${resourceOf(cell)}/${ride}`;
-export const assignedKey = (cell: string, ride: string): string => `${cellPrefix(cell)}assigned/${ride}`;
-export const finishedKey = (cell: string, ride: string): string => `${cellPrefix(cell)}finished/${ride}`;
+export const assignedKey = (cell: string, ride: string): string => `${cellPrefix(cell)}stored/assigned/${ride}`;
+export const finishedKey = (cell: string, ride: string): string => `${cellPrefix(cell)}stored/finished/${ride}`;
 export const driverKey = (driver: string): string => `drivers/${driver}`;
 
 /**
@@ -68,13 +69,16 @@ const OF_CELL: ReadonlySet<string> = new Set(['leader', 'assigned', 'finished'])
 
 /** Parses a key. Returns undefined if it is not one of the demo's keys. */
 export function placeOf(key: Uint8Array): Place | undefined {
-  const [first = '', name = '', second = '', id = ''] = Buffer.from(key).toString('utf8').split('/');
+  const [first = '', name = '', second = '', id = ''] = Buffer.from(key)
+    .toString('utf8')
+    .replace('/stored/', '/')
+    .split('/');
   const cell = untagged(name);
   if (cell === '.group') return undefined;
   if (first === 'rides') return { kind: 'ride', cell, id: second };
   if (first === 'drivers') return { kind: 'driver', cell: '', id: name };
   if (untagged(first) === 'billing' && cell === 'ledger') return { kind: id as LedgerEntryKind, cell: '', id: second };
-  if (first === GROUP && second === 'owner') return { kind: 'leader', cell, id };
+  if (first === GROUP && second === 'owner' && id === '') return { kind: 'leader', cell, id };
   if (first === GROUP && OF_CELL.has(second)) return { kind: second as Place['kind'], cell, id };
   return undefined;
 }

@@ -41,16 +41,10 @@ export type FromDispatcher =
   | { readonly type: 'ready' }
   /** The dispatcher has a new session. `lease` is its ID in hex. */
   | { readonly type: 'session'; readonly lease: string }
-  /** The cluster rejected a write because the dispatcher had lost the cell. */
-  | {
-      readonly type: 'refused';
-      readonly dispatcher: string;
-      readonly cell: string;
-      readonly ride: string;
-      readonly token: number;
-    }
-  /** The dispatcher has assigned a ride, with a transaction that took this long. */
+  /** The dispatcher accepted a call, and then found that it had lost the cell. */
+  | { readonly type: 'refused' }
+  /** The dispatcher has assigned a ride, with a call that took this long. */
   | { readonly type: 'assigned'; readonly writeMs: number; readonly isAcrossDistricts: boolean }
-  /** The dispatcher of another cell assigned this driver first. */
-  | { readonly type: 'taken'; readonly driver: string }
+  /** The dispatcher of another cell assigned a driver first. */
+  | { readonly type: 'taken' }
   | { readonly type: 'trouble'; readonly text: string };

@@ -8,8 +8,8 @@ const cells = cityCells(500);
 const ride = rideStream(7, new Set(cells)).next().value;
 const { cell } = ride;
 const asked = `rides/${cell}/${ride.id}`;
-const assigned = `cells/${cell}/assigned/${ride.id}`;
-const finished = `cells/${cell}/finished/${ride.id}`;
+const assigned = `cells/${cell}/stored/assigned/${ride.id}`;
+const finished = `cells/${cell}/stored/finished/${ride.id}`;
 
 /** Builds a history. Each call gets its own revision, with versions as the cluster would assign them. */
 class History {

@@ -45,7 +45,7 @@ export function report(
     { 'rides requested': proof.rides },
     { 'rides assigned': proof.assigned },
     { 'wait for an assignment': spread(waits) },
-    { "an assignment's transaction": spread(fleet.writeTimes) },
+    { "an assignment's read and commit": spread(fleet.writeTimes) },
     { 'the same, outside faults': spread(fleet.writeTimesOutsideFaults) },
     { 'drivers from another district': fleet.acrossDistricts },
     { 'rides delayed by over a second': waits.filter((wait) => wait > DELAYED_MS).length },
@@ -53,7 +53,7 @@ export function report(
     { 'drivers chosen by two cells at once': fleet.contended },
     { 'cells per dispatcher at the end': `${Math.min(...led)} to ${Math.max(...led)}` },
     { 'leader changes': proof.leaderChanges },
-    { 'stale writes refused': fleet.refused },
+    { 'calls of former leaders stopped': fleet.refused },
     { 'events in the history': proof.events },
   );
   if (billing !== undefined) rides.push({ 'drivers paid': billing.paid }, { 'riders refunded': billing.refunded });

@@ -6,14 +6,14 @@ import { RideRouter, serveRides } from './routing.js';
 const place = { latitude: 48.2, longitude: 16.4 };
 const ride: Ride = { id: 'ride-1', cell: 'cell', pickup: place, dropOff: place };
 
-it("posts a ride with its leader's token, and fails the attempt if the leader refuses it", async () => {
+it('posts a ride to its leader, and fails the attempt if the leader refuses it', async () => {
   const received: string[] = [];
-  const address = await serveRides(async ({ ride, token }) => received.push(`${ride.id} ${token}`) > 1);
+  const address = await serveRides(async ({ id }) => received.push(id) > 1);
   const send: OwnerRouter['send'] = async (_, deliver) =>
     deliver({ name: 'a', address, token: 5 }, new AbortController().signal);
   const router = new RideRouter({ send, close: () => {} });
   await expect(router.send(ride)).rejects.toThrow('status 421');
   await router.send(ride);
   router.close();
-  expect(received).toEqual(['ride-1 5', 'ride-1 5']);
+  expect(received).toEqual(['ride-1', 'ride-1']);
 });

@@ -12,20 +12,14 @@ import type { Ride } from './rides.js';
 const ASSIGNED = 204;
 const BAD_REQUEST = 400;
 const MISDIRECTED = 421;
-/** The demo's own waits end a run that has stalled long before this. */
-const RIDE_TIMEOUT_MS = 3_600_000;
-
-export interface RoutedRide {
-  readonly ride: Ride;
-  /** The token of the leader that the sender has looked up. */
-  readonly token: number;
-}
+/** A service recognises a repeated call for five minutes. The demo's own waits end a stalled run long before this. */
+const RIDE_TIMEOUT_MS = 240_000;
 
 /** Listens on a loopback port, and resolves to its address. `assign` resolves to whether the ride has a driver. */
-export async function serveRides(assign: (routed: RoutedRide) => Promise<boolean>): Promise<string> {
+export async function serveRides(assign: (ride: Ride) => Promise<boolean>): Promise<string> {
   const server = createServer(async (incoming, response) => {
     response.statusCode = await json(incoming)
-      .then((routed) => assign(routed as RoutedRide))
+      .then((ride) => assign(ride as Ride))
       .then(
         (isAssigned) => (isAssigned ? ASSIGNED : MISDIRECTED),
         () => BAD_REQUEST,
@@ -47,18 +41,18 @@ export class RideRouter {
 
   /** Resolves when the ride is assigned. */
   send(ride: Ride): Promise<void> {
-    const post = ({ address, token }: Owner, signal: AbortSignal) => this.#post(address, { ride, token }, signal);
+    const post = ({ address }: Owner, signal: AbortSignal) => this.#post(address, ride, signal);
     return this.#router.send(resourceOf(ride.cell), post, { timeoutMs: RIDE_TIMEOUT_MS });
   }
 
-  #post(address: string, routed: RoutedRide, signal: AbortSignal): Promise<void> {
+  #post(address: string, ride: Ride, signal: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
       request(address, { method: 'POST', agent: this.#agent, signal }, (response) => {
         if (response.resume().statusCode === ASSIGNED) resolve();
         else reject(new Error(`the leader responded with status ${response.statusCode}`));
       })
         .on('error', reject)
-        .end(JSON.stringify(routed));
+        .end(JSON.stringify(ride));
     });
   }
 

@@ -4,19 +4,13 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { LOADING_TIMEOUT_MS } from '../../../cli/kvctl/cluster/local-cluster.js';
 import { SHARED_COUNTER } from '../../../cli/kvctl/cluster/local-regions.js';
-import {
-  jsonOf,
-  type MergeableCounter,
-  type OwnershipGroup,
-  op,
-  type RegionalClient,
-  when,
-} from '../../../src/client/index.js';
+import { jsonOf, type MergeableCounter, type OwnershipGroup, type RegionalClient } from '../../../src/client/index.js';
 import { pause, startTimer } from '../../../src/timer.js';
 import { retried, settles, waitFor } from '../waiting.js';
 import { connect } from './access.js';
-import { type Assignment, assignedOf, FARE, groupOf, ridesOf } from './keys.js';
+import { type Assignment, assignedOf, FARE, groupOf } from './keys.js';
 import type { Shared } from './report.js';
+import { dispatchOf } from './service.js';
 
 const CELLS = Array.from({ length: 12 }, (_, i) => `c${i}`);
 const DISPATCHERS = ['first', 'second'];
@@ -87,14 +81,15 @@ export class RegionRun {
   }
 
   async #requestRides(): Promise<void> {
+    const dispatch = dispatchOf(this.client.local);
     for (; this.#isRequesting; await pause(RIDE_EVERY_MS)) {
       const [ride, cell] = [`r${this.rides}`, CELLS[this.rides++ % CELLS.length] as string];
       const startMs = performance.now();
-      // An attempt that timed out may have stored the ride, which must not return after its assignment.
-      const isNew = when.missing(assignedOf(this.name) + ride);
-      const put = op.put(ridesOf(this.name, cell) + ride, ride);
-      await retried('storing a ride', () => this.client.kv.txn().if(isNew).do(put).commit());
-      this.writeMs[this.link].push(performance.now() - startMs);
+      // A cell that waits for a new owner must not delay the rides of the others.
+      retried('requesting a ride', () => dispatch.at(cell).assign(ride, { id: ride })).then(
+        () => this.writeMs[this.link].push(performance.now() - startMs),
+        this.#note,
+      );
     }
   }
 

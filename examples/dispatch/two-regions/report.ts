@@ -30,8 +30,8 @@ export function describe(report: RegionReport): string {
   const { region, rides, assignedPerSecond, writeMs, takeoverMs, whileCut, afterwards, problems } = report;
   const lines = [
     `${rides} rides; at least ${Math.min(...assignedPerSecond)} assigned in every second of the cut`,
-    `writes while connected: ${latencies(writeMs.connected)}`,
-    `writes while cut: ${latencies(writeMs.cut)}`,
+    `assignments while connected: ${latencies(writeMs.connected)}`,
+    `assignments while cut: ${latencies(writeMs.cut)}`,
     `the killed dispatcher was replaced after ${takeoverMs.toFixed(0)} ms`,
     `at the end of the cut: ${shared(whileCut)}`,
     `afterwards: ${shared(afterwards)}`,

@@ -9,7 +9,8 @@ import { audit } from '../../../examples/dispatch/ledger.js';
 import type { Positions, Start } from '../../../examples/dispatch/messages.js';
 import { prove } from '../../../examples/dispatch/proof.js';
 import { type Ride, rideStream } from '../../../examples/dispatch/rides.js';
-import { assignedOf, FARE, groupOf, ridesOf } from '../../../examples/dispatch/two-regions/keys.js';
+import { assignedOf, FARE, groupOf } from '../../../examples/dispatch/two-regions/keys.js';
+import { dispatchOf } from '../../../examples/dispatch/two-regions/service.js';
 import { op, RpcError, when } from '../../../src/client/index.js';
 import { type Change, History } from './history.js';
 import { finishesAgain, inRounds } from './rounds.js';
@@ -216,20 +217,14 @@ const regionalDispatcher: Scenario = {
     const { client, history } = scene;
     const layout = JSON.stringify({ local: 'eu', regions: { eu: { prefixes: ['eu/', 'config/'] } } });
     const requested: string[] = [];
+    const dispatch = dispatchOf({ name: 'eu', ownership: client.ownership });
     await client.kv.putJson(FARE, 7);
     await client.ownership.group(groupOf('eu')).add(CELLS);
     scene.supervise({ given: ({ machine }) => ({ argv: [machine.name, 'layout'], files: { layout } }) });
     scene.drive(1_000, (number) => {
       const [ride, cell] = [`r${number}`, scene.pick(CELLS) as string];
-      const put = op.put(ridesOf('eu', cell) + ride, ride);
       requested.push(ride);
-      return persistently(scene, () =>
-        client.kv
-          .txn()
-          .if(when.missing(assignedOf('eu') + ride))
-          .do(put)
-          .commit(),
-      );
+      return persistently(scene, () => dispatch.at(cell).assign(ride, { id: ride }));
     });
     await scene.recovery();
     expect(
@@ -238,7 +233,7 @@ const regionalDispatcher: Scenario = {
         .changes.map(({ key }) => key)
         .sort(),
     ).toEqual(requested.sort());
-    expect(history.under('eu/rides/').at().size).toBe(0);
+    expect([...history.at().keys()].filter((key) => key.includes('/calls/'))).toEqual([]);
   },
 };
 
@@ -290,8 +285,8 @@ const demoDispatcher: Scenario = {
           .commit(),
       );
       await persistently(scene, () =>
-        router.send(resourceOf(ride.cell), async ({ address, token }, signal) => {
-          const { ok } = await fetchFrom(scene, address, { body: JSON.stringify({ ride, token }), signal });
+        router.send(resourceOf(ride.cell), async ({ address }, signal) => {
+          const { ok } = await fetchFrom(scene, address, { body: JSON.stringify(ride), signal });
           if (!ok) throw new Error('the ride is not assigned');
         }),
       );
