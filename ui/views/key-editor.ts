@@ -39,6 +39,10 @@ class KeyEditor {
     this.#key.readOnly = base !== undefined;
     this.#value.value = this.#isEscaped ? textOf(value) : (decode(value) ?? '');
     this.#dialog.addEventListener('close', () => this.#dialog.remove());
+    // Escape during a write would hide its outcome.
+    this.#dialog.addEventListener('cancel', (event) => {
+      if (this.#dialog.querySelector('button:disabled') !== null) event.preventDefault();
+    });
     document.body.append(this.#dialog);
     this.#dialog.showModal();
   }
@@ -124,9 +128,11 @@ class KeyEditor {
       this.edit('This key already exists, so it was left as it is.');
       return;
     }
+    const losesLease = current === undefined && this.#base?.lease !== undefined;
+    const advice = losesLease ? 'It had a lease, and would now be created without one.' : 'Review your change again.';
     this.#base = current;
     const change = current === undefined ? 'deleted' : 'changed';
-    const problem = `The key has been ${change} since you opened it, so it was left as it is. Review your change again.`;
+    const problem = `The key has been ${change} since you opened it, so it was left as it is. ${advice}`;
     if (value === undefined) this.confirm(key, value, problem);
     else this.edit(problem);
   }
