@@ -198,19 +198,21 @@ describe.each(Object.entries(RECIPES))('the worker of the %s', (_, { add, start 
     }));
 });
 
-it.each(['outbox', 'saga'])('the worker of the %s forgets the listeners of a handler that has returned', (kind) =>
-  inScene(async ({ client, sleep }) => {
-    const { add, start } = RECIPES[kind] as Recipe;
-    const aborted: unknown[] = [];
-    const worker = start(client, (value, signal) => {
-      signal.addEventListener('abort', () => aborted.push(value));
-      return value === 'b' && hang();
-    });
-    for (const value of ['a', 'b']) await add(client, value);
-    await sleep(500);
-    await worker.close({ timeoutMs: 500 });
-    expect(aborted).toEqual(['b']);
-  }),
+it.each(['queue', 'outbox', 'saga'])(
+  'the worker of the %s forgets the listeners of a handler that has returned',
+  (kind) =>
+    inScene(async ({ client, sleep }) => {
+      const { add, start } = RECIPES[kind] as Recipe;
+      const aborted: unknown[] = [];
+      const worker = start(client, (value, signal) => {
+        signal.addEventListener('abort', () => aborted.push(value));
+        return value === 'b' && hang();
+      });
+      for (const value of ['a', 'b']) await add(client, value);
+      await sleep(500);
+      await worker.close({ timeoutMs: 500 });
+      expect(aborted).toEqual(['b']);
+    }),
 );
 
 it('a saga worker runs sagas concurrently, and a step that keeps timing out is in doubt', () =>

@@ -23,7 +23,7 @@ import { quoted, type SyncOptions, withSync } from '../../sync.js';
 import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
 import { readerOf } from '../status/connection-reader.js';
-import { concurrency, RecipeWorker, type WorkerOptions, workerOptions } from '../worker/worker.js';
+import { concurrency, HANDLER_MS_DEFAULT, RecipeWorker, type WorkerOptions, workerOptions } from '../worker/worker.js';
 import { type Commits, commit, sharedCommits } from './batcher.js';
 import { leaseForId } from './id-leases.js';
 import { Job } from './job.js';
@@ -233,7 +233,7 @@ export class Queue<T = unknown> {
     checkOptions(options, queueWorkerOptions);
     const { concurrency: loops = 1, onError: report = this.#warning() } = options;
     const onError = (error: unknown, job: Job<T>): void => callSafely('onError', () => report(error, job));
-    const handling = { ...options, handler, onError };
+    const handling = { ...options, handler, onError, timeoutMs: options.timeoutMs ?? HANDLER_MS_DEFAULT };
     return new RecipeWorker(this.#space, options, (session, closing) =>
       runLoops(this.#space.environment, loops, closing, (stop, place) =>
         work(this.#line, session, stop, handling, place),
