@@ -23,6 +23,9 @@ export async function endLease({ lessor }: NodeServices, lease: bigint): Promise
   }
 }
 
+/** Lists the nodes that run now. One may start, and become a leader, during a skip. */
+type Running = () => Promise<readonly NodeServices[]>;
+
 export class EmbeddedTime implements SkippedTime {
   readonly listeners = new Set<() => void>();
   readonly traffic = new Traffic();
@@ -44,9 +47,8 @@ export class EmbeddedTime implements SkippedTime {
     this.#links.push({ sessions, isConnected, remove: addTestLink(endpoints, { time: this, sessions }) });
   }
 
-  /** `nodes` are the running ones. */
-  async advance(ms: number, nodes: readonly NodeServices[]): Promise<void> {
-    const [node] = nodes;
+  async advance(ms: number, running: Running): Promise<void> {
+    const [node] = await running();
     if (node === undefined) throw new Error('no node is running');
     // A worker whose handler has just failed must begin its backoff before the skip.
     await this.traffic.quiet();
@@ -54,16 +56,16 @@ export class EmbeddedTime implements SkippedTime {
     // A listed lease may be for a session whose client has not received it yet.
     await this.traffic.quiet();
     const revision = await withGroupsInUse(node, (groups) => newestRevision(groups, node.revisions));
-    for (const lease of leases) if (!this.#isKeptAlive(lease)) await this.#age(lease, ms, node, nodes);
+    for (const lease of leases) if (!this.#isKeptAlive(lease)) await this.#age(lease, ms, node, running);
     this.#skips.push({ revision, totalMs: this.skippedMs + ms });
     for (const listener of this.listeners) listener();
     await this.traffic.quiet();
   }
 
-  async #age(lease: bigint, ms: number, node: NodeServices, nodes: readonly NodeServices[]): Promise<void> {
+  async #age(lease: bigint, ms: number, node: NodeServices, running: Running): Promise<void> {
     // Only the leader has the deadline, and there may be an election.
     while ((await node.lessor.timeToLive(lease, false)).ttlSeconds >= 0) {
-      const leftMs = nodes.flatMap(({ lessor }) => lessor.age(lease, ms) ?? []);
+      const leftMs = (await running()).flatMap(({ lessor }) => lessor.age(lease, ms) ?? []);
       if (leftMs.length === 0) continue;
       if (Math.min(...leftMs) > 0) return;
       // As in real time, a session ends before its locks are passed on.

@@ -174,7 +174,7 @@ export class EmbeddedCluster implements AsyncDisposable {
     const leftMs = SKIPPED_MS_MAX - this.#time.skippedMs;
     if (!Number.isInteger(ms) || ms < 0 || ms > leftMs)
       throw new RangeError(`ms is ${String(ms)}: give a whole number from 0 to ${leftMs}`);
-    await this.#time.advance(ms, await this.#running());
+    await this.#time.advance(ms, () => this.#running());
   }
 
   /** Moves the leadership of every partition to another running node. The cluster may balance them again later. */
