@@ -180,6 +180,8 @@ const SIGNATURES: Readonly<Record<string, Readonly<Record<string, Signature>>>> 
   client: {
     namespace: [['prefix', 'notEmpty', 'a']],
     atomically: [['action', 'callback', () => 1], { ...call, attemptsMax: 'whole' }],
+    atomicallyWithRevision: [['action', 'callback', () => 1], { ...call, attemptsMax: 'whole' }],
+    collection: [['prefix', 'name', 'a']],
     snapshotThenWatch: [prefix, { signal: 'nothing' }],
     cache: [prefix, call],
     close: [],
