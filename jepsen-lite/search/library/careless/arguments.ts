@@ -85,6 +85,8 @@ export class Arguments {
   #shareOf(shape: Shape, name: string): number {
     if (RARE_OPTIONS.includes(name)) return 0.02;
     if (SCHEMA_OPTIONS.includes(name)) return 0.85;
+    // It turns one request into several, each of which can fail.
+    if (name === 'ttlSeconds') return 0.6;
     // A drawn function mostly returns a used session, with which a worker does nothing.
     if (name === 'session') return 0.15;
     return COMMON_OPTIONS.includes(name) || isSignature(shape) ? 0.75 : this.#supplies.optionShare;

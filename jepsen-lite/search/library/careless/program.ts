@@ -36,6 +36,9 @@ const NEW_CLIENT = METHODS.find(({ name }) => name === 'new Client') as Method;
 const KV_METHODS = METHODS.filter(({ owner }) => owner === 'Kv');
 /** Each area occurs once, and once more for each of its risky methods. */
 const WEIGHTED_AREAS = AREAS.flatMap((area) => [area, ...area.filter(isRisky).map(() => area)]);
+/** Few programs get as far as a compensation, so sagas keep a share of them however many areas there are. */
+const SAGA_AREAS = AREAS.filter(([first]) => first?.owner === 'Sagas');
+const SAGA_SHARE = 0.15;
 
 const hasLimit = (call: Call): boolean =>
   !WAITS.test(call.method.name) || optionOf(call, 'signal') !== undefined || Number(optionOf(call, 'timeoutMs')) > 0;
@@ -60,7 +63,8 @@ export class Program implements Host {
     this.things = new Things(scene);
     this.throwShare = scene.pick([0.15, 0.4]);
     this.#ledger = ledger;
-    this.#focus = Array.from({ length: scene.pick([1, 1, 1, 2]) }, () => scene.pick(WEIGHTED_AREAS)).flat();
+    const areas = scene.chance(SAGA_SHARE) ? SAGA_AREAS : WEIGHTED_AREAS;
+    this.#focus = Array.from({ length: scene.pick([1, 1, 1, 2]) }, () => scene.pick(areas)).flat();
     this.#shares = {
       option: scene.pick([0.1, 0.2, 0.35]),
       mistake: scene.pick([0, 0.01, 0.05]),
