@@ -72,7 +72,7 @@ it('keeps dispatching in both regions while the link is cut for a minute', async
     expect(numbers(pattern).map(holds), String(pattern)).toEqual([true, true]);
   inBoth(/at least (\d+) assigned in every second/g, (rides) => rides > 0);
   inBoth(/replaced after (\d+) ms/g, (ms) => ms < 1_000);
-  // A write that waits for the other region takes at least the round trip of 80 ms.
+  // An assignment that waits for the other region takes at least the round trip of 80 ms.
   inBoth(/while connected: p50 ([\d.]+)/g, (ms) => ms < 40);
   inBoth(/while cut: p50 ([\d.]+)/g, (ms) => ms < 40);
   // The cut was real: neither region knew of the other's 40 new drivers, and only eu had the new fare.
