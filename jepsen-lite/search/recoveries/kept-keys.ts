@@ -4,6 +4,7 @@
 import { KVService } from '../../../proto/gen/rpc.js';
 import type { SnapshotSource } from '../../../src/backup/snapshot-source.js';
 import { textOf } from '../../../src/client/index.js';
+import { errors } from '../../../src/errors.js';
 import type { Scene } from '../library/scene.js';
 import { EVERYTHING } from '../model/history.js';
 import type { Site } from './site.js';
@@ -14,8 +15,12 @@ const PERMANENT = /^[a-z/]+\/\d{1,6}$/;
 const CATCH_UP_MS = 3_000;
 
 export async function permanentKeysAt(site: Site): Promise<Set<string>> {
-  const request = { ...EVERYTHING, keysOnly: true, serializable: !site.isWritable };
-  const { kvs } = await site.command((client) => client.call(KVService.range, request, 'read'));
+  const read = (serializable: boolean) =>
+    site.command((client) => client.call(KVService.range, { ...EVERYTHING, keysOnly: true, serializable }, 'read'));
+  // A former primary may learn of the promotion during the read.
+  const { kvs } = await read(!site.isWritable).catch((error: unknown) =>
+    errors.switchedOver.is(error) ? read(true) : Promise.reject(error),
+  );
   return new Set(kvs.map(({ key }) => textOf(key)).filter((key) => PERMANENT.test(key)));
 }
 
