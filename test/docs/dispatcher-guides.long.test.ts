@@ -1,5 +1,5 @@
-// Runs the complete dispatcher and its tests as the guides show them. The project has its own copy of the library as
-// `hexkeep-client`, so it shares no class with `hexkeep/embedded`.
+// Runs the first cell service, the complete dispatcher and its tests as the guides show them. The project has its own copy of
+// the library as `hexkeep-client`, so it shares no class with `hexkeep/embedded`.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,11 +16,12 @@ import { ROOT } from '../support/harness/paths.js';
 /** The site cuts off longer lines. */
 const COLUMNS_MAX = 85;
 
-const files = ['docs/guide/recipes/dispatcher.md', 'docs/guide/testing.md'].flatMap((page) =>
-  [...readFileSync(join(ROOT, page), 'utf8').matchAll(/^```ts\n\/\/ (\S+\.mts)\n(.*?)^```$/gms)].map(
+const filesOf = (page: string) =>
+  [...readFileSync(join(ROOT, 'docs/guide', page), 'utf8').matchAll(/^```ts\n\/\/ (\S+\.mts)\n(.*?)^```$/gms)].map(
     ([, name = '', code = '']) => ({ name, code }),
-  ),
-);
+  );
+
+const files = ['getting-started.md', 'recipes/dispatcher.md', 'testing.md'].flatMap(filesOf);
 
 let project: string;
 
@@ -60,8 +61,34 @@ it('the lines fit on the site', () => {
   expect(files.flatMap(({ code }) => code.split('\n')).filter(({ length }) => length > COLUMNS_MAX)).toEqual([]);
 });
 
+it('the first service keeps its driver when the owner is killed, and ends on SIGINT', { timeout: 60_000 }, async () => {
+  await using cluster = await startCluster({ nodes: 1 });
+  const env = { KVCTL_ENDPOINTS: cluster.endpoints.join() };
+  const serve = async () => {
+    const worker = start(['worker.mjs'], env);
+    expect(String(await once(worker.child.stdout, 'data'))).toBe(`worker-${worker.child.pid} is serving\n`);
+    return worker;
+  };
+  const call = async (...args: string[]): Promise<string> => {
+    const { child, exited } = start(['call.mjs', ...args], env);
+    const [output, errors, code] = await Promise.all([text(child.stdout), text(child.stderr), exited]);
+    expect([errors, code]).toEqual(['', 0]);
+    return output;
+  };
+  const owner = await serve();
+  await call('ada');
+  const other = await serve();
+  owner.child.kill('SIGKILL');
+  await owner.exited;
+  expect([await call(), await call()]).toEqual(['ada\n', 'no driver\n']);
+  other.child.kill('SIGINT');
+  expect(await Promise.all([other.exited, text(other.child.stderr)])).toEqual([0, '']);
+});
+
 it('the program has at most 40 lines, and leaves failures to the library', () => {
-  const program = files.flatMap(({ name, code }) => (name.includes('.test.') ? [] : code.split('\n')));
+  const program = filesOf('recipes/dispatcher.md').flatMap(({ name, code }) =>
+    name.includes('.test.') ? [] : code.split('\n'),
+  );
   expect(program.length).toBeLessThanOrEqual(40);
   expect(program.filter((line) => /session|guard|token|cache|retry/i.test(line))).toEqual([]);
 });

@@ -1,21 +1,15 @@
-// The checks of the first program and the client guide.
+// The checks of the client guide, and of the lower-level calls in the reference.
 
 import { expect } from 'vitest';
 import { type Event, type KeyValue, op, type Session, textOf, when } from '../../../src/client/index.js';
-import type { History } from './history.js';
-import { finishesAgain, inRounds, isRefused, type Round, writesOnce } from './rounds.js';
+import { inRounds, isRefused, type Round, writesOnce } from './rounds.js';
 import type { Scenario, Scene } from './scene.js';
 import type { SimProcess } from './sim-process.js';
 
 const GUIDE = 'docs/guide/client.md';
+const DETAILS = 'docs/reference/library-details.md';
 const SEATS = 3;
 const PERMITS = 4;
-
-/** Each holder of `lock` writes `key` at most once, so a write that ignores its guard finds no holder or one that has written. */
-function expectGuarded(history: History, lock: string, key: string): void {
-  const holders = history.of(key).map(({ revision }) => history.holder(lock, revision)?.key);
-  expect(holders, `the holders of ${lock} at the writes of ${key}`).toEqual([...new Set(holders)].filter(Boolean));
-}
 
 /** A process that began to follow `values` has shown each one since then, and all of them if it is still running. */
 function expectFollowed(shown: readonly string[], values: readonly unknown[], { isAlive, pid }: SimProcess): void {
@@ -67,19 +61,6 @@ function checkTickets({ processes, history }: Round): void {
 }
 
 export const CLIENT_GUIDE: readonly Scenario[] = [
-  {
-    program: 'docs/guide/getting-started.md#from-a-program',
-    async run(scene) {
-      scene.supervise({ machines: 3, next: () => {} });
-      await finishesAgain(scene);
-      expectGuarded(scene.history, 'locks/report', 'report');
-      const writers = scene.history
-        .of('report')
-        .map(({ revision }) => scene.history.holder('locks/report', revision)?.lease);
-      for (const { variables } of scene.processes.filter(({ hasFinished }) => hasFinished))
-        expect(writers.includes(variables['session'].lease)).toBe(variables['succeeded']);
-    },
-  },
   inRounds(`${GUIDE}#keys-and-values`, {
     check({ history, finished, processes }) {
       const [put, deletion] = history.of('seen/driver-7');
@@ -98,7 +79,7 @@ export const CLIENT_GUIDE: readonly Scenario[] = [
     },
   }),
   inRounds(`${GUIDE}#keys-and-values:3`, { check: writesOnce({ 'my-app/config': 'x' }) }),
-  inRounds(`${GUIDE}#transactions`, {
+  inRounds(`${DETAILS}#conditional-transactions`, {
     size: 3,
     async given({ kv }) {
       await kv.txn().if(when.missing('flight')).do(op.put('flight', ''), op.put('seat/7', 'free')).commit();
@@ -111,7 +92,7 @@ export const CLIENT_GUIDE: readonly Scenario[] = [
       expect(finished.length === processes.length ? [1] : [0, taken]).toContain(winners);
     },
   }),
-  inRounds(`${GUIDE}#transactions:2`, {
+  inRounds(`${GUIDE}#transactions`, {
     size: SEATS + 2,
     throws: 'sold out',
     given: ({ kv }) =>
@@ -135,7 +116,7 @@ export const CLIENT_GUIDE: readonly Scenario[] = [
     },
   }),
   {
-    program: `${GUIDE}#watches`,
+    program: `${DETAILS}#watches`,
     async run(scene) {
       await scene.client.kv.put('config/limit', '20');
       scene.supervise({ given: (process) => ({ client: process.client() }) });
@@ -153,7 +134,7 @@ export const CLIENT_GUIDE: readonly Scenario[] = [
       expect(scene.alive.map(({ lines }) => lines.length > 0)).toEqual([true, true]);
     },
   },
-  inRounds(`${GUIDE}#watches:2`, {
+  inRounds(`${GUIDE}#watches`, {
     check(round) {
       writesOnce({ 'config/limit': '30' })(round);
       for (const { variables } of round.finished)
@@ -173,9 +154,9 @@ export const CLIENT_GUIDE: readonly Scenario[] = [
       expect(known).toEqual(Array(2).fill(['current', limits(scene).at(-1)]));
     },
   },
-  ...['leases-and-sessions', 'fast-takeover', 'sessions-that-rely-on-guards'].map((id) =>
-    sessionScenario(`${GUIDE}#${id}`),
-  ),
+  sessionScenario(`${GUIDE}#leases-and-sessions`),
+  sessionScenario(`${DETAILS}#fast-takeover`),
+  sessionScenario(`${DETAILS}#sessions-that-rely-on-guards`),
   inRounds(`${GUIDE}#locks-and-elections`, {
     size: 6,
     machines: 3,
@@ -185,8 +166,7 @@ export const CLIENT_GUIDE: readonly Scenario[] = [
         const writer = processes.find(({ pid }) => String(pid) === value) as SimProcess;
         expect(history.holder('locks/daily', revision)?.lease).toBe(sessions.get(writer)?.lease);
       }
-      for (const { pid, variables } of finished)
-        expect(writes.filter(({ value }) => value === String(pid))).toHaveLength(Number(variables['succeeded']));
+      for (const { pid } of finished) expect(writes.filter(({ value }) => value === String(pid))).toHaveLength(1);
     },
   }),
   {
@@ -220,6 +200,12 @@ export const CLIENT_GUIDE: readonly Scenario[] = [
     check: ({ history }) => expect([...history.at().values()].filter(({ lease }) => lease !== 0n)).toEqual([]),
   }),
   inRounds(`${GUIDE}#errors-and-retries`, {
+    check({ history, finished, lines }) {
+      expect(history.changes).toEqual([]);
+      expect(lines).toEqual(finished.map(() => ['no seat is left']));
+    },
+  }),
+  inRounds(`${GUIDE}#errors-and-retries:2`, {
     size: Number.POSITIVE_INFINITY,
     check({ history }, scene) {
       expect(history.of('orders/12').length).toBeGreaterThan(0);

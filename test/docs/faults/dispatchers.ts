@@ -136,7 +136,7 @@ const completeDispatcher: Scenario = {
 };
 
 const readmeDispatcher: Scenario = {
-  program: 'README.md#a-short-program',
+  program: 'README.md#a-dispatcher-in-a-few-lines',
   async run(scene) {
     scene.supervise({ next: () => {} });
     await finishesAgain(scene);
@@ -151,6 +151,36 @@ const readmeDispatcher: Scenario = {
       scene.processes.length,
     ];
     expect(counts, 'each ride needs a call that has added its driver').toEqual(counts.toSorted((a, b) => a - b));
+  },
+};
+
+/** The test's own handle of the service that the page defines. Its methods run in the page's workers. */
+const northOf = ({ client }: Scene) =>
+  client.ownership
+    .group('city')
+    .service({ methods: { addDriver: (_, _driver: string) => {}, requestRide: (): string => '' } })
+    .at('north');
+
+const firstWorker: Scenario = {
+  program: 'docs/guide/getting-started.md#a-cell-service:2',
+  async run(scene) {
+    const north = northOf(scene);
+    const [added, rides]: [string[], string[]] = [[], []];
+    const request = async (id: string): Promise<string> => {
+      const driver = await persistently(scene, () => north.requestRide(undefined, { id }));
+      if (driver !== NO_DRIVER) rides.push(driver);
+      return driver;
+    };
+    scene.supervise({ next: () => {} });
+    scene.drive(1_000, (number) => {
+      const id = `driver-${number}`;
+      added.push(id);
+      return persistently(scene, () => north.addDriver(id, { id }));
+    });
+    scene.drive(1_500, (number) => request(`ride-${number}`));
+    await scene.recovery();
+    for (let i = 0, driver = ''; driver !== NO_DRIVER; i++) driver = await request(`last-${i}`);
+    expect(rides.sort(), 'each driver gets one ride').toEqual(added.sort());
   },
 };
 
@@ -302,6 +332,7 @@ const demoDispatcher: Scenario = {
 
 export const DISPATCHERS = [
   readmeDispatcher,
+  firstWorker,
   completeDispatcher,
   borrowing,
   shortDispatcher,

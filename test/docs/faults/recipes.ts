@@ -3,8 +3,10 @@
 import { expect } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { Code, type QueueCounts, RpcError, textOf } from '../../../src/client/index.js';
+import type { Variables } from './program.js';
 import { finishesAgain, inRounds, type Round, writesOnce } from './rounds.js';
 import type { Scenario } from './scene.js';
+import type { SimProcess } from './sim-process.js';
 
 const RECIPES = 'docs/guide/recipes';
 
@@ -12,6 +14,12 @@ const jobsIn = ({ ready, delayed, active, dead }: QueueCounts): number => ready 
 
 /** The lines of a round, as they would be printed. */
 const printed = ({ lines }: Round): string[] => lines.map((line) => line.join(' '));
+
+/** Sends SIGTERM half a second after the program has begun to wait for it. */
+async function terminatedSoon(_: unknown, process: SimProcess): Promise<Variables> {
+  process.events.once('newListener', () => process.timers.after(500, () => process.events.emit('SIGTERM')));
+  return {};
+}
 
 async function checkSaga(round: Round): Promise<void> {
   const { history, keys, finished } = round;
@@ -68,40 +76,47 @@ const COUNTERS: readonly Scenario[] = [
 ];
 
 const QUEUES: readonly Scenario[] = [
-  inRounds(`${RECIPES}/queue.md#work-queue`, {
+  inRounds('docs/reference/library-details.md#work-under-your-own-session', {
     async check(round) {
       const sent = new Set(printed(round).map((line) => line.split(',')[0]));
-      const left = jobsIn(await round.keys.queue.open('receipts').counts());
+      const left = jobsIn(await round.keys.queue.open('mails').counts());
       expect(left).toBeLessThanOrEqual(2);
       if (sent.size > 0) expect(sent.size + left, 'no job is lost').toBeGreaterThanOrEqual(2);
     },
   }),
   {
-    program: `${RECIPES}/queue.md#workers`,
+    program: `${RECIPES}/queue.md#work-queue`,
     async run(scene) {
-      const queue = scene.client.queue.open<number>('reminders');
-      const enqueued: number[] = [];
+      const queue = scene.client.queue.open<{ trip: string }>('receipts');
+      const enqueued = ['t1'];
       scene.supervise({ given: (process) => ({ client: process.client() }), next: () => {} });
-      scene.drive(1_000, (number) => queue.enqueue(number).then(() => enqueued.push(number)));
+      scene.drive(1_000, (number) => queue.enqueue({ trip: `#${number}` }).then(() => enqueued.push(`#${number}`)));
       await scene.recovery();
       const handled = scene.processes.flatMap(({ lines }) => lines.flat());
-      for await (const { value } of queue.deadLetters()) handled.push(value);
-      expect(enqueued.filter((number) => !handled.includes(number))).toEqual([]);
+      for await (const { value } of queue.deadLetters()) handled.push(value?.trip);
+      expect(enqueued.filter((trip) => !handled.includes(trip))).toEqual([]);
       expect(await queue.counts()).toMatchObject({ ready: 0, delayed: 0, active: 0 });
-      expect(scene.processes.flatMap(({ error }) => error ?? [])).toEqual([]);
+      const own = scene.history.changes.filter(({ value }) => value === '{"trip":"t1"}');
+      expect(own, 'the jobs with the ID that every process enqueues').toHaveLength(1);
+      const working = scene.processes.filter(({ lines }) => lines.length > 0);
+      expect(working.flatMap(({ error }) => error ?? [])).toEqual([]);
     },
   },
   inRounds(`${RECIPES}/queue.md#acknowledging-in-your-transaction`, {
     size: 4,
-    async check({ history, keys, finished }) {
+    given: terminatedSoon,
+    async check({ history, keys }, scene) {
       const paid = Number(history.at().get('balances/ada')?.value ?? 0) / 12;
       expect(paid + jobsIn(await keys.queue.open('payouts').counts())).toBe(history.of('trips/t1').length);
-      expect(paid).toBeGreaterThanOrEqual(finished.length);
+      expect(
+        scene.history.changes.some(({ key }) => key.endsWith('balances/ada')),
+        'a worker pays',
+      ).toBe(true);
     },
   }),
   inRounds(`${RECIPES}/outbox.md#outbox`, {
     size: 4,
-    next: ({ variables }, scene) => scene.sleep(500).then(() => variables['worker'].close()),
+    given: terminatedSoon,
     async check({ history, keys, lines }, scene) {
       const prefix = 'trip-events/messages/';
       const added = history.changes.filter(({ key, value }) => key.startsWith(prefix) && value !== undefined);

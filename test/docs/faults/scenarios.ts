@@ -23,11 +23,11 @@ export const WITHOUT_GUARANTEE: Readonly<Record<string, readonly string[]>> = {
   'It shows how to connect, or how to start a member.': [
     'docs/guide/client.md#connect',
     'docs/guide/client.md#encryption-and-users',
-    'docs/guide/client.md#encryption-and-users:2',
     'docs/guide/client.md#tracing',
     'docs/reference/library-details.md#plain-grpc',
     'docs/reference/server.md#start-a-member',
   ],
+  'It makes one call of a service whose worker runs under faults.': ['docs/guide/getting-started.md#a-cell-service:3'],
   'It does not use the store.': [
     'docs/guide/client.md#fencing',
     ...demo('city drivers kept-files map messages options page/city page/main report ring rides screen v8-flags'),
