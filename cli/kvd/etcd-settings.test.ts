@@ -2,7 +2,8 @@
 
 import { describe, expect, it } from 'vitest';
 import { securityWarnings, toLogSettings, toNodeConfig } from './config.js';
-import { parseArguments, parseConfigFile, parseEnvironment, type Settings, type Warn } from './settings.js';
+import { parseConfigFile } from './config-file.js';
+import { parseArguments, parseEnvironment, type Settings, type Warn } from './settings.js';
 
 function load(parse: (warn: Warn) => Settings) {
   const warnings: string[] = [];

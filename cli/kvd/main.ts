@@ -28,7 +28,7 @@ import { joinSettingsOf, withInitialCluster } from './join-settings.js';
 import { FULL_BYTES, memoryLimitOf, sizesFor, warnOfArenas } from './memory-limit.js';
 import { checkResolvedOwnUrls } from './own-urls.js';
 import { rootPasswordOf } from './root-password.js';
-import { parseArguments, parseConfigFile, parseEnvironment, type Settings, type Warn } from './settings.js';
+import { parseArguments, parseEnvironment, type Settings, type Warn } from './settings.js';
 import { clusterAt, standbySourceOf } from './standby-source.js';
 import { notifyReady } from './systemd.js';
 import { slowThresholdsOf, tracingOf } from './tracing-settings.js';
@@ -37,11 +37,13 @@ import { slowThresholdsOf, tracingOf } from './tracing-settings.js';
 const OK = 0;
 const FAILED = 1;
 
-const readConfigFile = (path: string, warn: Warn): Settings =>
-  parseConfigFile(path, readUserFile('configuration file', path).text(), warn);
+async function readConfigFile(path: string, warn: Warn): Promise<Settings> {
+  const { parseConfigFile } = await import('./config-file.js');
+  return parseConfigFile(path, readUserFile('configuration file', path).text(), warn);
+}
 
 /** Merges the sources of settings. Flags override environment variables; a configuration file replaces both. */
-function mergeSettings(flags: Settings, env: NodeJS.ProcessEnv, warn: Warn): Settings {
+async function mergeSettings(flags: Settings, env: NodeJS.ProcessEnv, warn: Warn): Promise<Settings> {
   const path = flags.get('config-file') || env['ETCD_CONFIG_FILE'];
   if (path !== undefined && path !== '') {
     if (flags.size > 1) warn(`all flags but --config-file are ignored: ${path} is the configuration`);
@@ -188,7 +190,7 @@ export async function main(args: readonly string[], env: NodeJS.ProcessEnv): Pro
       process.stdout.write(versionText(isInstalledAsEtcd(process.argv[1])));
       return OK;
     }
-    const settings = expandPaths(mergeSettings(flags, env, warn), env['HOME'], warn);
+    const settings = expandPaths(await mergeSettings(flags, env, warn), env['HOME'], warn);
     debug = settings.get('log-level') === 'debug';
     const crash = (error: unknown): void => {
       process.stderr.write(fatalLine(error, debug));

@@ -2,9 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { ConfigError } from '../../src/errors.js';
 import { EXAMPLE, RELEASES } from '../../test/support/fakes/etcd-flags.js';
 import { toLogSettings, toNodeConfig } from './config.js';
+import { parseConfigFile } from './config-file.js';
 import { FLAGS, findFlag } from './flags.js';
 import { helpText, versionText } from './help.js';
-import { parseArguments, parseConfigFile, parseEnvironment } from './settings.js';
+import { parseArguments, parseEnvironment } from './settings.js';
 
 const given = (args: string[]) => Object.fromEntries(parseArguments(args).settings);
 const file = (text: string) => Object.fromEntries(parseConfigFile('k.yml', text));
