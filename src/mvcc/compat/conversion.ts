@@ -10,7 +10,7 @@ import { invariant } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { StateBatch, StateGeneration } from '../../storage/storage-types.js';
 import { getDeferredDeletions } from '../format/deferred-deletions.js';
-import { batches, firstOf, unpinnedBatches } from '../format/feed.js';
+import { batches, firstOf, isEmpty, unpinnedBatches } from '../format/feed.js';
 import {
   type Counters,
   getCounters,
@@ -47,6 +47,7 @@ export async function hasRecords(disk: StateGeneration): Promise<boolean> {
  * CorruptionError, or with the reason of `signal`.
  */
 export async function convertToSegments(disk: StateGeneration, signal?: AbortSignal): Promise<void> {
+  if (await isEmpty(disk)) return removeUnusedFiles(disk);
   await removeUnusedLayout(disk);
   if (hasSegments(disk) || !(await hasRecords(disk))) return;
   const builder = new StateBuilder(disk);
@@ -129,6 +130,11 @@ export async function removeUnusedLayout(disk: StateGeneration): Promise<void> {
       await disk.write(batch);
     }
   }
+  await removeUnusedFiles(disk);
+}
+
+/** Removes the block files of a state that has no segments. */
+async function removeUnusedFiles(disk: StateGeneration): Promise<void> {
   const files = hasSegments(disk) ? [] : await disk.files.list();
   if (files.length === 0) return;
   await disk.sync();

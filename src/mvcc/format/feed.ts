@@ -98,6 +98,9 @@ export class Feed<T> {
   }
 }
 
+/** Whether the view has no records. Most partitions of a small cluster are unused, and one scan then replaces a dozen. */
+export const isEmpty = async (view: View): Promise<boolean> => (await firstOf(view, { keysOnly: true })) === undefined;
+
 /** The first record that a scan of the range would return. */
 export async function firstOf(view: View, range: KeyRange): Promise<StatePair | undefined> {
   return (await firstBatch(view, range, 1))[0];

@@ -3,7 +3,7 @@ import type { KeyRange } from '../../runtime/ports.js';
 import type { GroupState, StateBatch, StateGeneration } from '../../storage/storage-types.js';
 import type { BaseState } from '../eval/write-txn.js';
 import { getDeferredDeletions, putDeferredDeletions } from '../format/deferred-deletions.js';
-import { batches, type View } from '../format/feed.js';
+import { batches, isEmpty, type View } from '../format/feed.js';
 import {
   attachmentRange,
   type Current,
@@ -223,26 +223,29 @@ export interface Tables {
   readonly buckets: KeyBuckets;
 }
 
+const NO_RECORDS: View = { iterate: () => ({ nextMany: async () => [], close: async () => {} }) };
+
 /** Loads the tables into new objects, so that the live tables keep serving until loading is complete. */
 export async function loadTables(state: GroupState): Promise<Tables> {
   const disk = state.hold();
   const history = await openHistory(disk);
+  const view = (await isEmpty(disk)) ? NO_RECORDS : disk;
   const [leases, txns, idempotency] = [new LeaseTable(), new TxnTable(), new IdempotencyTable()];
-  await each(disk, leaseRange, (key, value) => leases.loaded(key, value));
-  await each(disk, stubRange, (key, value) => leases.loadedStub(key, value));
+  await each(view, leaseRange, (key, value) => leases.loaded(key, value));
+  await each(view, stubRange, (key, value) => leases.loadedStub(key, value));
   const pending = getDeferredDeletions(disk).map((record) => new PendingDeletion(record, () => new LeaseKeys()));
   for await (const keys of history.unlinked(pending.map(({ record }) => record)))
     for (const [at, name, previous] of keys) pending[at]?.addUnlinked(name, previous);
   const deletedKeys = new Map(pending.flatMap(({ leaseKeys }) => [...leaseKeys]));
-  await each(disk, attachmentRange, (key) => {
+  await each(view, attachmentRange, (key) => {
     const deleted = deletedKeys.get(leaseOfKey(key));
     if (deleted === undefined) leases.loadedKey(leaseOfKey(key), keyOfAttachment(key));
     else deleted.add(toName(keyOfAttachment(key)));
   });
-  await each(disk, txnRange, (key, value) => txns.loaded(nameOfTxnKey(key), value));
-  await each(disk, idempotencyRecordRange, (key, value) => idempotency.loaded(nameOfIdempotencyRecordKey(key), value));
+  await each(view, txnRange, (key, value) => txns.loaded(nameOfTxnKey(key), value));
+  await each(view, idempotencyRecordRange, (key, value) => idempotency.loaded(nameOfIdempotencyRecordKey(key), value));
   const deletions = new PendingDeletions(pending);
-  const buckets = new KeyBuckets(getCounters(disk).keyCount, await readBuckets(disk), hasBucketCounts(disk));
+  const buckets = new KeyBuckets(getCounters(disk).keyCount, await readBuckets(view), hasBucketCounts(disk));
   return { disk, history, leases, txns, idempotency, deletions, buckets };
 }
 
