@@ -21,6 +21,7 @@ const READERS: Readonly<Record<string, readonly string[]>> = {
   ],
   "the operating system's files, or standard input": [
     'src/runtime/cpu-quota.ts',
+    'src/runtime/open-file-limit.ts',
     'src/runtime/process-memory.ts',
     'src/runtime/event-loop.ts',
     'src/x509/system-store.ts',

@@ -4,7 +4,7 @@
 // LevelDB maps at most 1,000 files in a process (util/env_posix.cc), and the binding cannot change that number. So a
 // database of 1,000 links to one tiny table takes all of them. It stays open, and its folder is removed at once.
 
-import { appendFileSync, linkSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, linkSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, unlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isMainThread } from 'node:worker_threads';
@@ -18,18 +18,26 @@ const LEVELDB_MAPPINGS = 1_000;
 /** Both builds of this package share one LevelDB. */
 const HOLDER = Symbol.for('hexkeep.leveldb.mappings');
 
-const twoByteVarint = (value: number): number[] => [(value & 0x7f) | 0x80, value >> 7];
+const HEADER_BYTES = 7;
+const twoByteVarint = (value: number): number => (value & 0x7f) | 0x80 | ((value >> 7) << 8);
 const keyOf = (number: number): Buffer => Buffer.of(number >> 8, number & 0xff);
 
 /** A manifest record that adds tables of one key each to the last level, which is never compacted. */
 function recordOf(numbers: readonly number[], size: number): Buffer {
-  const fields = numbers.flatMap((number) => {
-    const key = [10, ...keyOf(number), 1, 0, 0, 0, 0, 0, 0, 0];
-    return [7, 6, ...twoByteVarint(number), ...twoByteVarint(size), ...key, ...key];
+  // The tag, the level, the table's number and size, and its first and last key, each with its length, type and sequence.
+  const key = [10, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0];
+  const table = Buffer.from([7, 6, 0, 0, 0, 0, ...key, ...key]);
+  table.writeUInt16LE(twoByteVarint(size), 4);
+  const record = Buffer.alloc(HEADER_BYTES + numbers.length * table.length);
+  numbers.forEach((number, index) => {
+    table.writeUInt16LE(twoByteVarint(number), 2);
+    table.writeUInt16BE(number, 7);
+    table.writeUInt16BE(number, 7 + key.length);
+    record.set(table, HEADER_BYTES + index * table.length);
   });
-  const record = Buffer.from([0, 0, 0, 0, 0, 0, 1, ...fields]);
+  record.writeUInt16LE(record.length - HEADER_BYTES, 4);
+  record[6] = 1;
   record.writeUInt32LE(masked(crc32c(record.subarray(6))));
-  record.writeUInt16LE(fields.length, 4);
   return record;
 }
 
@@ -45,13 +53,15 @@ async function takeMappings(parent: string): Promise<object> {
     for (const number of numbers) linkSync(`${folder}/${tableName(table.number)}`, `${folder}/${tableName(number)}`);
     appendFileSync(join(folder, readFileSync(join(folder, 'CURRENT'), 'utf8').trim()), recordOf(numbers, table.size));
     await db.open();
-    for (const number of numbers) db.getSync(keyOf(number));
+    await db.getMany(numbers.map(keyOf));
     return db;
   } catch (error) {
     await db.close();
     throw error;
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    // A recursive removal would first examine each file.
+    for (const name of readdirSync(folder)) unlinkSync(`${folder}/${name}`);
+    rmdirSync(folder);
   }
 }
 
