@@ -5,20 +5,13 @@ import { setFlagsFromString } from 'node:v8';
 import { processorShare } from '../../src/runtime/cpu-quota.js';
 import { hasFewCores, isPoolSizeSet, lowerHelperPriority } from './v8-helpers.js';
 
-/**
- * Fraction of V8's default threshold for optimising a function. With the default, a new server needs thousands of
- * writes to warm up, each up to four times as expensive. With a lower fraction, functions are optimised before their
- * argument types are known. V8 12 counts a function's calls instead of its executed bytecode.
- */
-const THRESHOLD_FRACTION = 1 / 4;
-
-/**
- * Node.js 24 also has Maglev, which compiles warm code at a fraction of TurboFan's cost, so it keeps the default threshold.
- * A higher one makes a new member cheaper, but code that runs once for each batch of requests then stays slow for long.
- */
+/** Node.js 24 also has Maglev, which compiles warm code at a fraction of TurboFan's cost. */
 const hasMaglev = (v8: string): boolean => Number.parseInt(v8, 10) >= 13;
 
-/** Returns the V8 flag that sets the optimisation threshold to `part` times its default. */
+/**
+ * Returns the V8 flag that sets the optimisation threshold to `part` times its default. V8 12 counts a function's calls
+ * instead of its executed bytecode.
+ */
 export const compilation = (v8: string, part = 1): string =>
   Number.parseInt(v8, 10) < 12
     ? `--interrupt-budget=${Math.round(67_584 * part)}`
@@ -30,12 +23,40 @@ export const compilation = (v8: string, part = 1): string =>
  */
 export const SHORT_RUN_OPTION: string = compilation(process.versions.v8, 12);
 
+/** The optimisation threshold, as a multiple of V8's default, once the process has used this much CPU time. */
+export type Stage = readonly [fromCpuSeconds: number, part: number];
+const STAGE_POLL_MS = 250;
+
 /**
- * CPU time after which hot code is optimised and a CPU-limited process returns to the default threshold. Otherwise
- * colder code would be compiled for many more minutes, using a tenth of the event loop's CPU quota.
+ * Optimising a request path takes more CPU time than thousands of requests do. Without spare cores, a new member would
+ * fall behind its clients for seconds, so it begins with only the hottest functions.
  */
-const WARM_AFTER_US = 8_000_000;
-const WARM_POLL_MS = 5_000;
+const COLD: readonly Stage[] = [
+  [0, 4],
+  [2, 1],
+];
+
+/**
+ * Without Maglev and with the default threshold, code that runs once for each batch of requests stays slow for long. With
+ * less than a quarter of it, functions are optimised before their argument types are known.
+ */
+const EAGER_PART = 1 / 4;
+const EAGER_AFTER_COLD: Stage = [3, EAGER_PART];
+
+/**
+ * Hot code is optimised by now. Colder code would be compiled for many more minutes, using a tenth of a CPU-limited
+ * event loop's quota.
+ */
+const WARM: Stage = [8, 1];
+
+/** `share` is the process's CPU quota as a fraction of one core. */
+const isCpuScarce = (share: number, cores: number): boolean => share < 1 || hasFewCores(cores);
+
+/** The thresholds of a member's life, in order. */
+export function stagesFor(v8: string, share: number, cores: number): readonly Stage[] {
+  if (!isCpuScarce(share, cores)) return [[0, hasMaglev(v8) ? 1 : EAGER_PART]];
+  return hasMaglev(v8) ? COLD : [...COLD, EAGER_AFTER_COLD, ...(share < 1 ? [WARM] : [])];
+}
 
 /**
  * Heap growth that triggers a full garbage collection. Under a CPU limit V8 would allow only 10%. Each collection takes
@@ -55,11 +76,10 @@ const NO_PARALLEL_PAUSES = ['--no-parallel-scavenge', '--no-parallel-compaction'
  */
 const NO_CONCURRENT_SWEEPING = ['--no-concurrent-sweeping', '--no-concurrent-array-buffer-sweeping'];
 
-/** Returns the V8 flags. `share` is the process's CPU quota as a fraction of one core. */
-export const flagsFor = (v8: string, share: number, cores: number): readonly string[] => [
-  compilation(v8, hasMaglev(v8) ? 1 : THRESHOLD_FRACTION),
+/** Returns the V8 flags for garbage collection. */
+export const flagsFor = (share: number, cores: number): readonly string[] => [
   HEAP_GROWTH,
-  ...(share < 1 || hasFewCores(cores) ? NO_PARALLEL_PAUSES : []),
+  ...(isCpuScarce(share, cores) ? NO_PARALLEL_PAUSES : []),
   ...(share < 1 ? NO_CONCURRENT_SWEEPING : []),
 ];
 
@@ -73,15 +93,22 @@ export function setUnlessGiven(flags: readonly string[]): void {
   for (const flag of unlessGiven(flags, process.execArgv)) setFlagsFromString(flag);
 }
 
+/** Calls `setThreshold` for each stage when the process reaches it. */
+export function followStages([next, ...later]: readonly Stage[], setThreshold: (part: number) => void): void {
+  if (next === undefined) return;
+  const { user, system } = process.cpuUsage();
+  if (user + system < next[0] * 1e6) {
+    setTimeout(followStages, STAGE_POLL_MS, [next, ...later], setThreshold).unref();
+    return;
+  }
+  setThreshold(next[1]);
+  followStages(later, setThreshold);
+}
+
 /** Applies the settings to this process. None of them needs an option on Node's command line. */
 export function setV8Flags(): void {
-  const [share, cores] = [processorShare(), availableParallelism()];
-  setUnlessGiven(flagsFor(process.versions.v8, share, cores));
+  const [{ v8 }, share, cores] = [process.versions, processorShare(), availableParallelism()];
+  setUnlessGiven(flagsFor(share, cores));
+  followStages(stagesFor(v8, share, cores), (part) => setUnlessGiven([compilation(v8, part)]));
   if (!isPoolSizeSet(process.execArgv, process.env['NODE_OPTIONS'])) lowerHelperPriority(cores);
-  if (share === 1 || hasMaglev(process.versions.v8)) return;
-  const timer = setInterval(() => {
-    if (process.cpuUsage().user < WARM_AFTER_US) return;
-    clearInterval(timer);
-    setUnlessGiven([compilation(process.versions.v8)]);
-  }, WARM_POLL_MS).unref();
 }
