@@ -14,6 +14,7 @@ export const BENCHMARKS = {
   'scale-out': ['scale-out', 'how much more a cluster serves and holds when it has more members'],
   operations: ['operations', 'the cost of one-shot operations, such as a fill, a snapshot or a compaction'],
   scaling: ['scaling', 'those operations with ten times the keys, and a mass deletion in a 256 MiB heap'],
+  'new-cluster': ['scenarios/new-cluster', 'the CPU time of a start and the latency of the first puts, beside etcd'],
   million: ['scenarios/million', 'fill time, start time, memory and disk use of a member with a million keys'],
   counts: ['scenarios/counts', 'the cost of a page with its count among a million UUID keys, also after a crash'],
   'big-range': ['scenarios/big-range', 'the latency of small requests while one client reads 100 MB'],
