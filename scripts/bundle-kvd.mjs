@@ -40,3 +40,8 @@ export const bundle = loadBundle(fileURLToPath(new URL('bundle.js', import.meta.
 export const { main } = bundle.exports;
 `,
 );
+
+// kvd.cjs starts the server through this file, so that Node does not have to initialise its loader for ES modules.
+const launcher = await rolldown({ input: join('dist', 'cli', 'kvd.js'), platform: 'node' });
+await launcher.write({ file: join('dist', 'cli', 'kvd', 'launcher.cjs'), format: 'cjs', strict: true });
+await launcher.close();

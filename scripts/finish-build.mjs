@@ -34,7 +34,7 @@ for (const signal of ['SIGTERM', 'SIGINT']) {
 }
 for (const signal of ['SIGUSR1', 'SIGUSR2']) process.on(signal, () => {});
 if (!require('node:tty').isatty(2)) process.on('SIGHUP', () => {});
-import('./kvd.js');
+require('./kvd/launcher.cjs');
 `;
 writeFileSync(join('dist', 'cli', 'kvd.cjs'), first);
 for (const file of [...Object.values(bin), join('dist', 'cli', 'kvd.js')]) if (existsSync(file)) chmodSync(file, 0o755);
