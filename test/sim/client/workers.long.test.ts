@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { restoreInPlace } from '../../../jepsen-lite/sim/restore-in-place.js';
+import { AlarmAction, AlarmType, MaintenanceService } from '../../../proto/gen/rpc.js';
 import { SnapshotReader } from '../../../src/backup/snapshot-file.js';
 import {
   type Client,
@@ -118,6 +119,21 @@ describe.each(Object.entries(RECIPES))('the worker of the %s', (_, { add, start 
       await sleep(5_000);
       expect([states, worker.sync.error?.code]).toEqual([['stale', 'current', 'stale'], Code.permissionDenied]);
       expect(await root.kv.get('app/w/')).toBeUndefined();
+    }));
+
+  it('is stale while the store is full, and starts when it has space again', () =>
+    inScene(async ({ client, sleep }) => {
+      await add(client, 'a');
+      const alarm = { alarm: AlarmType.NOSPACE, memberID: 1n };
+      await client.call(MaintenanceService.alarm, { ...alarm, action: AlarmAction.ACTIVATE }, 'write');
+      const [seen, states]: [unknown[], Set<string>] = [[], new Set()];
+      await using worker = start(client, (value) => seen.push(value), quiet);
+      worker.sync.onChange(({ state }) => states.add(state));
+      await sleep(3_000);
+      expect([seen, [...states], worker.sync.error?.code]).toEqual([[], ['stale'], Code.resourceExhausted]);
+      await client.maintenance.disarm(alarm);
+      await sleep(3_000);
+      expect([seen, worker.sync.state]).toEqual([['a'], 'current']);
     }));
 
   it('takes over from a dead process long before its TTL', () =>

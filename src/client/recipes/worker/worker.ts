@@ -67,7 +67,7 @@ export async function callHandler<T>(
 
 /**
  * Rejects unless the client may read and write `key`. It changes nothing: a server also checks the branch that a transaction
- * does not take.
+ * does not take. A full store refuses it too, as it would refuse the worker's lease and claims.
  */
 async function checkAccess(connection: Connection, key: string, stop: AbortSignal): Promise<void> {
   await connection.unary(KVService.txn, { failure: [op.get(key), op.put(key, '')] }, 'read', { signal: stop });
