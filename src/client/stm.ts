@@ -24,6 +24,7 @@ import { type CallOptions, callOptions } from './connection/options.js';
 import { hadNoEffect, unlessAborted, withEither } from './connection/timing.js';
 import { resolveGuard } from './guard.js';
 import type { Kv } from './kv.js';
+import { dependOnOrder } from './part-order.js';
 import { op, when } from './txn.js';
 import { warnOnce } from './warnings.js';
 
@@ -191,7 +192,7 @@ export class StmAttempt {
     return cached?.value;
   }
 
-  /** Adds a comparison to the commit, once for each `name`. @internal */
+  /** Adds a comparison of a range to the commit, once for each `name`. @internal */
   expect(name: string, comparison: () => CompareInit): void {
     getOrAdd(this.#outer.#expected, name, comparison);
   }
@@ -421,12 +422,18 @@ export class StmAttempt {
       if (this.#uncommitted.has(name) && !this.#outer.#reads.has(name)) throw error;
   }
 
-  /** A guard does not see the writes of earlier nested attempts, and later ones do not see what a part writes. */
-  #dependsOnOrder({ guard, op: { requestPut, requestAdd, requestDeleteRange } }: StmPart): boolean {
-    const key = (requestPut ?? requestAdd)?.key;
-    return (
-      guard !== undefined || requestDeleteRange !== undefined || (key !== undefined && this.#reads.has(nameOf(key)))
-    );
+  /** Whether the nested attempts need separate commits. A guard that fails would also fail the other attempts. */
+  #dependsOnOrder(parts: readonly StmPart[]): boolean {
+    if (parts.some(({ guard }) => guard !== undefined)) return true;
+    const ranges = [...this.#expected.values()].map(({ key = Buffer.of(), rangeEnd = Buffer.of() }) => ({
+      from: nameOf(key),
+      to: nameOf(rangeEnd),
+    }));
+    const operations = parts.map((part) => part.op);
+    return dependOnOrder(this.#connection as Connection, operations, {
+      hasRead: (name) => this.#reads.has(name) || ranges.some(({ from, to }) => from <= name && name < to),
+      hasWritten: (name) => this.#writes.has(name),
+    });
   }
 
   async #commit(): Promise<boolean> {
@@ -438,7 +445,7 @@ export class StmAttempt {
     for (const validate of this.#required) await validate();
     const writes = new Map(this.#uncommitted);
     this.#refuseUnreadWrites();
-    if (this.#nested > 1 && parts.some((part) => this.#dependsOnOrder(part))) return false;
+    if (this.#nested > 1 && this.#dependsOnOrder(parts)) return false;
     const guards = [...this.#guards, ...parts.flatMap(({ guard = [] }) => guard)];
     this.#warnsOfWrite = this.#phase !== 'running';
     // An attempt without writes cannot conflict, because all its reads saw one revision.

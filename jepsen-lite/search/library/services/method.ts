@@ -1,6 +1,13 @@
 // The service under test. Its method takes random steps, and records what it has read and written.
 
-import { type CellState, type Keys, type MethodContext, typed } from '../../../../src/client/index.js';
+import {
+  type CellState,
+  type Keys,
+  type MethodContext,
+  op,
+  type StmAttempt,
+  typed,
+} from '../../../../src/client/index.js';
 import type { Scene } from '../scene.js';
 import { archiveOf, type Call, GROUP, itemsOf, OUTBOX, type Records, type Run, type Step } from './records.js';
 
@@ -40,6 +47,15 @@ async function access(
   return { kind: 'write', key, value };
 }
 
+/** Must be the last step of a run, whose own reads would not see it. The server refuses a second write of one key. */
+function writeInPart(scene: Scene, tx: StmAttempt, key: string, { steps }: Run): void {
+  if (steps.some((step) => step.kind === 'write' && step.key === key)) return;
+  const value = scene.nextId();
+  const put = op.put(key, String(value));
+  tx.include(() => ({ op: scene.chance(0.5) ? put : op.txn({ success: [put] }) }));
+  steps.push({ kind: 'write', key, value });
+}
+
 export function defineService(scene: Scene, records: Records, keys: Keys, place: Place) {
   const outbox = keys.outbox.open<number>(OUTBOX);
   const neighbourShare = scene.pick([0, 0.1, 0.4]);
@@ -74,6 +90,8 @@ export function defineService(scene: Scene, records: Records, keys: Keys, place:
       if (!records.isCalm && scene.chance(0.005)) await place.sleep(METHOD_TIMEOUT_MS * scene.pick([1, 1.01, 1_000]));
       run.steps.push(await step(context, scene.chance(writeShare)));
     }
+    if (scene.chance(0.15))
+      writeInPart(scene, context.tx, scene.pick([itemsOf, archiveOf])(context.cell) + scene.pick(records.ids), run);
     scene.trace?.(`${place.name} has run ${run.number} for call ${input}: ${JSON.stringify(run.steps)}`);
     if (!records.isCalm && scene.chance(0.12))
       throw Object.assign(new Error('the method gives up'), { code: run.number });
