@@ -95,7 +95,10 @@ export class Cell {
     if (this.#memory.calls.size === 0) this.#isNewestFirst = false;
   }
 
-  /** The two kinds of call take turns at coming first, so that neither starves the other. */
+  /**
+   * The two kinds of call take turns at coming first, so that neither starves the other. A turn ends when a commit succeeds, or
+   * fails with a single call. If every failure ended it, the other kind's successes would undo the narrowing.
+   */
   *#waiting(): Generator<Call> {
     const { keys, calls } = this.#memory;
     if (this.#isDirectFirst) yield* this.#direct.keys();
@@ -116,7 +119,8 @@ export class Cell {
       revision = await batch.commit(this.#waiting(), this.#callsMax);
       if (revision === undefined) return await this.#afterConflict(batch.calls);
     } catch (error) {
-      if (batch.hasFailedPart) return;
+      // Without narrowing, each next commit could take in a new call whose part fails.
+      if (batch.hasFailedPart) return this.#narrow(batch.calls);
       return this.#afterError(batch.calls, error, resource);
     }
     for (const [i, call] of batch.calls.entries()) {
@@ -164,9 +168,15 @@ export class Cell {
     await backOff(connection, this.#failures++, resource.signal);
   }
 
-  /** Narrows the next commit, until the call that makes it fail is alone. After `failuresMax` such commits, that call fails. */
-  #isolate(calls: readonly Call[], failuresMax: number, error: unknown): void {
+  /** Halves the next commit, until the call that makes it fail is alone. The other kind of call then comes first. */
+  #narrow(calls: readonly Call[]): void {
     this.#callsMax = Math.ceil(calls.length / 2);
+    if (calls.length === 1) this.#isDirectFirst = calls[0]?.resolve === undefined;
+  }
+
+  /** Narrows the next commit. A call that has failed alone `failuresMax` times gets `error` as its result. */
+  #isolate(calls: readonly Call[], failuresMax: number, error: unknown): void {
+    this.#narrow(calls);
     const [call] = calls;
     if (call === undefined || calls.length > 1) return;
     call.failedAlone = (call.failedAlone ?? 0) + 1;
