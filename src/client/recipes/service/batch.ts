@@ -3,12 +3,13 @@
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { getOrAdd } from '../../../collections.js';
 import { serviceErrors } from '../../../errors/service.js';
+import type { RpcError } from '../../../errors.js';
 import { check } from '../../arguments.js';
 import { isRevisionMissing } from '../../atomically.js';
 import { nameOf } from '../../bytes.js';
 import { AttemptCollection } from '../../collection/attempt.js';
 import { Codec } from '../../collection/codec.js';
-import { unlessAborted, whenAborted, withCancellation } from '../../connection/timing.js';
+import { unlessAborted, withCancellation } from '../../connection/timing.js';
 import { type Included, StmAttempt, type StmPart } from '../../stm.js';
 import { type GroupAccess, resourceId, WRITES_PER_TXN_MAX } from '../ownership/context.js';
 import type { OwnedResource } from '../ownership/owned.js';
@@ -64,8 +65,8 @@ export class Batch {
   readonly #memory: Memory;
   readonly #resource: OwnedResource;
   readonly #attempt: StmAttempt;
-  /** Ends the running method, after which the batch takes no more calls. */
-  readonly #stop = new AbortController();
+  /** The batch then takes no more calls, because the timeout may have cancelled a read in `#neighbours`. */
+  #hasTimedOut = false;
   readonly #neighbours = new Map<string, Promise<Memory>>();
 
   /** `memory` must not change until `commit` has ended. */
@@ -78,9 +79,7 @@ export class Batch {
 
   /** Runs as many calls as fit. Resolves to the revision that memory must reach, or to undefined after a conflict. */
   async commit(waiting: Iterable<Call>, callsMax: number): Promise<number | undefined> {
-    const { signal } = this.#resource;
-    const stopListening = whenAborted(signal, () => this.#stop.abort(signal.reason));
-    const fill = (): Promise<void> => this.#fill(waiting, callsMax).finally(stopListening);
+    const fill = (): Promise<void> => this.#fill(waiting, callsMax);
     if ((await this.#attempt.run(this.#serving.connection, fill)) === undefined) return undefined;
     const watched = nameOf(Buffer.from(this.#memory.keys.owner));
     return [...this.#attempt.written].some((name) => name.startsWith(watched)) ? this.#attempt.revision : 0;
@@ -97,7 +96,7 @@ export class Batch {
       const { operations, bytes } = this.#attempt.size;
       [before, growthMax] = [operations, Math.max(growthMax, operations - before)];
       if (operations + growthMax > WRITES_PER_TXN_MAX || bytes > BATCH_BYTES_MAX) return;
-      if (this.calls.length >= callsMax || this.#stop.signal.aborted || environment.nowMs() >= endMs) return;
+      if (this.calls.length >= callsMax || this.#hasTimedOut || environment.nowMs() >= endMs) return;
     }
   }
 
@@ -133,45 +132,40 @@ export class Batch {
     const [method, request] = [methods.get(name), objectOf<{ input?: unknown }>(call.json)];
     if (method === undefined) return encodeError(serviceErrors.unknownMethod(name, cell));
     if (request === undefined) return encodeError(serviceErrors.malformedCall(keyOf(calls, call).toString()));
-    const { signal } = this.#stop;
     const [{ ranMs = 0 }, beganMs] = [call, connection.environment.nowMs()];
-    const timer = connection.environment.after(Math.max(0, timeoutMs - ranMs), () => {
-      call.failure = serviceErrors.methodTimedOut(name, timeoutMs);
-      this.#stop.abort(call.failure);
-    });
     const prepare = (part: Included): Promise<StmPart> => this.#prepare(call, part);
+    const act = async (tx: StmAttempt, signal: AbortSignal): Promise<Uint8Array> => {
+      const neighbour = (id: string): Promise<object> => tx.asRead(this.#neighbour(tx, id, signal));
+      const context = {
+        ...this.#collections(tx, this.#memory),
+        cell,
+        token: this.#resource.token,
+        tx,
+        neighbour,
+        signal,
+      };
+      const value = await refusingCalls(() => method(context, request.input));
+      if (tx.recreatesKey) throw POSTPONED;
+      return encodeValue(value);
+    };
     try {
-      return await this.#attempt.nest(signal, prepare, async (tx) => {
-        const neighbour = (id: string): Promise<object> => tx.asRead(this.#neighbour(tx, id));
-        const context = {
-          ...this.#collections(tx, this.#memory),
-          cell,
-          token: this.#resource.token,
-          tx,
-          neighbour,
-          signal,
-        };
-        const value = await refusingCalls(() => method(context, request.input));
-        if (tx.recreatesKey) throw POSTPONED;
-        return encodeValue(value);
-      });
+      return await this.#within(call, Math.max(0, timeoutMs - ranMs), (signal) =>
+        this.#attempt.nest(signal, prepare, (tx) => act(tx, signal)),
+      );
     } catch (error) {
       if (isRevisionMissing(error)) throw error;
       // These are usually bugs, and the caller does not get their stack.
       if (error instanceof TypeError || error instanceof ReferenceError) this.#serving.report(error);
       return error === POSTPONED ? undefined : encodeError(error);
     } finally {
-      timer.cancel();
       call.ranMs = ranMs + connection.environment.nowMs() - beganMs;
     }
   }
 
   /** The parts of all calls are prepared together, just before the commit, so that they can share requests. */
   async #prepare(call: Call, part: Included): Promise<StmPart> {
-    const { connection, timeoutMs } = this.#serving;
-    const timedOut = () => serviceErrors.methodTimedOut(methodOf(call), timeoutMs);
     try {
-      return await withCancellation(connection.environment, [this.#resource.signal], timeoutMs, timedOut, (signal) =>
+      return await this.#within(call, this.#serving.timeoutMs, (signal) =>
         unlessAborted(Promise.resolve(part({ signal })), signal),
       );
     } catch (error) {
@@ -179,6 +173,17 @@ export class Batch {
       call.failure = error ?? 'a part has failed';
       throw error;
     }
+  }
+
+  /** Runs `action` with a signal of its own, which aborts if the cell is lost or `leftMs` pass before it has ended. */
+  #within<T>(call: Call, leftMs: number, action: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    const { connection, timeoutMs } = this.#serving;
+    const timedOut = (): RpcError => {
+      const error = serviceErrors.methodTimedOut(methodOf(call), timeoutMs);
+      [call.failure, this.#hasTimedOut] = [error, true];
+      return error;
+    };
+    return withCancellation(connection.environment, [this.#resource.signal], leftMs, timedOut, action);
   }
 
   #collections(tx: StmAttempt, memory: Memory): object {
@@ -191,12 +196,12 @@ export class Batch {
     return all;
   }
 
-  async #neighbour(tx: StmAttempt, cell: string): Promise<object> {
+  async #neighbour(tx: StmAttempt, cell: string, signal: AbortSignal): Promise<object> {
     check('cell', cell, resourceId);
     const load = async (): Promise<Memory> => {
       if (cell === this.#memory.keys.cell) return this.#memory;
       const keys = keysOf(this.#serving.layout, cell);
-      const { kvs, header } = await this.#serving.kv.prefix(keys.state, { signal: this.#stop.signal });
+      const { kvs, header } = await this.#serving.kv.prefix(keys.state, { signal });
       return new Memory(keys, kvs, header?.revision ?? 0);
     };
     return this.#collections(tx, await getOrAdd(this.#neighbours, cell, load));
