@@ -33,6 +33,10 @@ interface RangeInit {
   readonly rangeEnd?: Uint8Array | undefined;
 }
 
+/** The key that the server stores for `key`, for places that a namespace does not translate. */
+export const storedKey = ({ namespace }: Connection, key: Bytes): Uint8Array =>
+  Buffer.concat([namespace?.prefix ?? Buffer.of(), toBytes(key)]);
+
 /** Translates requests and responses for one prefix. */
 class Prefix {
   readonly #prefix: Uint8Array;

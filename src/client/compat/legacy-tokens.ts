@@ -1,8 +1,9 @@
 // Workers of protocol 1 do not publish their tokens, so a directory watches the owner key of each of their resources.
 
 import { whenAborted } from '../connection/timing.js';
-import { backOff, type GroupAccess } from '../recipes/ownership/context.js';
+import type { GroupAccess } from '../recipes/ownership/context.js';
 import { workerIdOf } from '../recipes/ownership/layout.js';
+import { backOff } from '../recipes/worker/back-off.js';
 import { NearCache } from '../watch/near-cache.js';
 
 /** The reads that are in flight at once. */

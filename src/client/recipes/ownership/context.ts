@@ -4,7 +4,6 @@ import { KVService, type TxnRequestInit, type TxnResponse } from '../../../../pr
 import { type Kind, keySegment } from '../../arguments.js';
 import type { Connection } from '../../connection/connection.js';
 import { grpcEnvironment } from '../../connection/grpc-environment.js';
-import { backoffMs, pause } from '../../connection/timing.js';
 import type { Kv } from '../../kv.js';
 import type { Session } from '../../lease/session.js';
 import type { Watches } from '../../watch/watch.js';
@@ -33,13 +32,6 @@ export interface Context extends GroupAccess {
 export const WRITES_PER_TXN_MAX = 120;
 /** A nested transaction counts against the same limit as its parent, so a list of them must leave space. */
 export const NESTED_PER_TXN_MAX = 60;
-
-const RETRY_MS_MIN = 20;
-const RETRY_MS_MAX = 1_000;
-
-/** Waits before the retry after `failures` consecutive failures. Resolves early when `signal` aborts. */
-export const backOff = ({ environment }: Connection, failures: number, signal: AbortSignal): Promise<void> =>
-  pause(environment, backoffMs(environment, failures, RETRY_MS_MIN, RETRY_MS_MAX), signal).catch(() => {});
 
 /** The time of day only aligns load reports and shortens reservations, so a wrong clock cannot affect safety. */
 export const wallMsOf = ({ environment }: Connection): number => environment.wallMs?.() ?? grpcEnvironment.wallMs();

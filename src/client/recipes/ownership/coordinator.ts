@@ -7,7 +7,8 @@ import { errors } from '../../../errors.js';
 import { untilWoken } from '../../connection/timing.js';
 import { when } from '../../txn.js';
 import { type CacheChange, NearCache } from '../../watch/near-cache.js';
-import { backOff, type Context, commit, wallMsOf } from './context.js';
+import { backOff } from '../worker/back-off.js';
+import { type Context, commit, wallMsOf } from './context.js';
 import { Planner } from './planner.js';
 
 /** A worker's key and its create revision. */

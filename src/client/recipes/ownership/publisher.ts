@@ -3,7 +3,8 @@
 
 import { op, when } from '../../txn.js';
 import type { NearCache } from '../../watch/near-cache.js';
-import { backOff, type Context, commit, NESTED_PER_TXN_MAX } from './context.js';
+import { backOff } from '../worker/back-off.js';
+import { type Context, commit, NESTED_PER_TXN_MAX } from './context.js';
 
 interface Entry {
   readonly cache: NearCache;

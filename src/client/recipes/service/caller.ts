@@ -15,8 +15,9 @@ import {
   withCancellation,
 } from '../../connection/timing.js';
 import { op, when } from '../../txn.js';
-import { backOff, commit, type GroupAccess } from '../ownership/context.js';
+import { commit, type GroupAccess } from '../ownership/context.js';
 import { type Commits, sharedCommits } from '../queue/batcher.js';
+import { backOff } from '../worker/back-off.js';
 import type { Expiry } from './expiry.js';
 import { type CellKeys, encodeError, objectOf, RESULT_SECONDS, type Request, type Result } from './protocol.js';
 import { Results } from './results.js';

@@ -5,6 +5,7 @@ import { errors } from '../../../errors.js';
 import type { Connection } from '../../connection/connection.js';
 import { skippable } from '../../connection/environment.js';
 import { withHome } from '../../lease/lease.js';
+import { storedKey } from '../../namespace.js';
 
 /** How long a lease takes new keys. */
 const SHARED_SECONDS = 20;
@@ -21,7 +22,7 @@ export class Expiry {
   /** The leases are kept in the regions of the key `home`. */
   constructor(connection: Connection, home: string) {
     this.#connection = connection;
-    this.#home = Buffer.concat([connection.namespace?.prefix ?? Buffer.of(), Buffer.from(home)]);
+    this.#home = storedKey(connection, home);
   }
 
   /** Resolves to a lease for one more key. It lasts for `seconds`, and at most 30 seconds longer. */

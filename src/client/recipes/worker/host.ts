@@ -1,10 +1,11 @@
 // What the workers and registrations of one client or namespace share: their leases, and their end when it closes.
 
 import { Code, type RpcError } from '../../../errors.js';
-import { type Bytes, toBytes } from '../../bytes.js';
+import type { Bytes } from '../../bytes.js';
 import type { Connection } from '../../connection/connection.js';
 import { Leases } from '../../lease/lease.js';
 import type { Session } from '../../lease/session.js';
+import { storedKey } from '../../namespace.js';
 
 const hosts = new WeakMap<Connection, Host>();
 
@@ -30,7 +31,7 @@ export class Host {
    * placement rule covers `key`, the lease is kept in its regions too.
    */
   session(key: Bytes, signal: AbortSignal, graceMs?: number, ttlSeconds?: number): Promise<Session> {
-    const home = Buffer.concat([this.#connection.namespace?.prefix ?? Buffer.of(), toBytes(key)]);
+    const home = storedKey(this.#connection, key);
     return this.#leases.session(ttlSeconds, { guarded: true, home, signal, ...(graceMs !== undefined && { graceMs }) });
   }
 

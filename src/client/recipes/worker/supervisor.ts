@@ -6,9 +6,10 @@ import { reporterOf } from '../../callbacks.js';
 import type { ClientEnvironment } from '../../connection/environment.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { waitForShared } from '../../connection/serial.js';
-import { backoffMs, pause, whenAborted } from '../../connection/timing.js';
+import { whenAborted } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import { SyncTracker } from '../../sync.js';
+import { backOff } from './back-off.js';
 
 export const sessionOpener: Kind = {
   ...callback,
@@ -29,8 +30,6 @@ export interface Supervised {
 const CLOSE_MS_DEFAULT = 10_000;
 /** The part of the deadline of `close` that is kept for revoking the lease, but at most half of it. */
 const REVOKE_MS = 1_000;
-const RETRY_MS_MIN = 20;
-const RETRY_MS_MAX = 1_000;
 /** A round that fails after this long starts a new series of failures. */
 const STABLE_MS = 30_000;
 
@@ -90,8 +89,7 @@ export class Supervisor {
       } catch (error) {
         this.interrupted(error);
         if (environment.nowMs() - beganMs >= STABLE_MS) failures = 0;
-        const pauseMs = backoffMs(environment, failures++, RETRY_MS_MIN, RETRY_MS_MAX);
-        await pause(environment, pauseMs, this.signal).catch(() => {});
+        await backOff(this.#work, failures++, this.signal);
       }
     }
   }
