@@ -124,6 +124,10 @@ export class StmAttempt {
   /** A read has needed no request, so `#reading` does not show whether its caller has finished. */
   #hasReadLocally = false;
   readonly #writes = new Map<string, Write>();
+  /** Invariant: the size of the keys and values in `#writes`. */
+  #writtenBytes = 0;
+  /** Invariant: the keys in `#writes` that keep their lease and are not in `#reads`. Each needs a comparison. */
+  readonly #unknownLeases = new Set<string>();
   /** Invariant: these writes, and `#included`, have not taken effect, unless `#unknownOutcome` is set. */
   readonly #uncommitted = new Map<string, Write>();
   readonly #included: Included[] = [];
@@ -210,12 +214,8 @@ export class StmAttempt {
 
   /** What the commit would count against the server's limits, without the contents of parts. @internal */
   get size(): { readonly operations: number; readonly bytes: number } {
-    let [comparisons, bytes] = [this.#reads.size + this.#expected.size + this.#guards.length, 0];
-    for (const [name, { value, lease }] of this.#writes) {
-      bytes += name.length + (value?.length ?? 0);
-      if (lease === undefined && !this.#reads.has(name)) comparisons++;
-    }
-    return { operations: Math.max(comparisons, this.#writes.size + this.#included.length), bytes };
+    const comparisons = this.#reads.size + this.#unknownLeases.size + this.#expected.size + this.#guards.length;
+    return { operations: Math.max(comparisons, this.#writes.size + this.#included.length), bytes: this.#writtenBytes };
   }
 
   /**
@@ -340,7 +340,10 @@ export class StmAttempt {
     const isInSnapshot =
       readAt === outer.#revision || (readAt > outer.#revision && kv !== undefined && kv.modRevision <= outer.#revision);
     if (!isInSnapshot) await this.#read(key, name, own);
-    else if (!outer.#reads.has(name)) outer.#reads.set(name, kv);
+    else if (!outer.#reads.has(name)) {
+      outer.#reads.set(name, kv);
+      outer.#unknownLeases.delete(name);
+    }
   }
 
   /**
@@ -376,6 +379,9 @@ export class StmAttempt {
       if (uses.reads === 0 && uses.readsBeforeWrite > 1) warnOnce('HEXKEEP_LOST_UPDATE', LOST_UPDATE);
       [uses.reads, uses.readsBeforeWrite] = [0, uses.reads];
     }
+    this.#writtenBytes += bytesOf(write) - bytesOf(this.#writes.get(name));
+    if (write.lease === undefined && !this.#reads.has(name)) this.#unknownLeases.add(name);
+    else this.#unknownLeases.delete(name);
     this.#writes.set(name, write);
     this.#uncommitted.set(name, write);
     this.#changes++;
@@ -552,5 +558,7 @@ function operationOf({ key, value, lease }: Write, currentLease: bigint): Reques
   if (value === undefined) return op.delete(key);
   return op.put(key, value, lease ? { lease } : { keepLease: lease === undefined && currentLease !== 0n });
 }
+
+const bytesOf = (write: Write | undefined): number => (write?.key.length ?? 0) + (write?.value?.length ?? 0);
 
 const isDenied = (error: unknown): boolean => error instanceof RpcError && error.code === Code.permissionDenied;
