@@ -161,7 +161,9 @@ export async function runServiceSeed(seed: number, trace?: (line: string) => voi
   const random = new SimRandom(seed);
   const [members, partitions] = [random.float() < 0.75 ? 1 : 3, random.float() < 0.7 ? 1 : 2];
   const cluster = new SimCluster(seed, members, { partitions });
-  const scene = new Scene(cluster, random.float() < 0.85, trace);
+  // Closing the clients rejects the calls that killed processes have left, which is no part of the run.
+  let isOver = false;
+  const scene = new Scene(cluster, random.float() < 0.85, trace && ((line) => isOver || trace(line)));
   trace?.(JSON.stringify({ members, partitions, hasFaults: scene.hasFaults }));
   try {
     await cluster.startAll();
@@ -172,6 +174,7 @@ export async function runServiceSeed(seed: number, trace?: (line: string) => voi
     }
     return { operations: scene.operations, anomalies: [...cluster.failures, ...scene.anomalies] };
   } finally {
+    isOver = true;
     cluster.closeClients();
   }
 }
