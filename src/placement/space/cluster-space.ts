@@ -45,6 +45,11 @@ const NOBODY: readonly NodeId[] = [];
 export class ClusterSpace {
   readonly reports: SpaceReports;
   readonly #options: ClusterSpaceOptions;
+  /**
+   * The system group and the partitions with a replica here, which each write adds up. Most partitions are in reserve or
+   * elsewhere. Invariant: a group's `isHere` changes only together with a call of its `onMoved` listeners.
+   */
+  #hosted: readonly GroupHandle[] = [];
   /** How many more bytes this member may admit for a peer on the strength of a report. */
   readonly #credits = new WeakMap<SpaceReport, { bytes: number }>();
   /** The results of `canHoldAll` in this event-loop tick. */
@@ -53,6 +58,12 @@ export class ClusterSpace {
   constructor(options: ClusterSpaceOptions) {
     this.#options = options;
     this.reports = new SpaceReports(options);
+    const { groups } = this.reports;
+    const listHosted = (): void => {
+      this.#hosted = groups.filter((group) => group.isHere || group === options.router.system);
+    };
+    for (const group of groups) group.onMoved(listHosted);
+    listHosted();
   }
 
   /** The input of the space rule. `fallback` has the sizes of partitions that no member reports. */
@@ -135,7 +146,7 @@ export class ClusterSpace {
    */
   doubtful(bytes: number, groups: readonly GroupHandle[]): readonly NodeId[] {
     const { self } = this.#options;
-    const isNearQuota = bytes >= quotaBytesLeft(this.reports.groups);
+    const isNearQuota = bytes >= quotaBytesLeft(this.#hosted);
     let found = isNearQuota && groups.some(({ id }) => this.#isPlaced(self, id)) ? [self] : NOBODY;
     for (const id of this.#votersOf(groups)) {
       const credit = id === self ? undefined : this.#creditFor(id);
