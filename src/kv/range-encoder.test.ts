@@ -47,7 +47,10 @@ async function encode(
 describe('a range response', () => {
   it.each([
     ['no keys', 0, 0],
+    ['one empty value', 1, 0],
+    ['one value of 20 kB', 1, 20_000],
     ['a few keys', 10, 100],
+    ['a few keys, and more to come', 11, 100],
     ['many keys', 30_000, 20],
     ['long values', 5, 1_000_000],
   ])('with %s matches the generated codec, over gRPC and as JSON', async (_what, count, valueBytes) => {

@@ -1,9 +1,10 @@
 // Encodes responses with their headers. A large response is returned in pieces, and never concatenated.
 
-import { DeleteRangeResponse, RangeResponse, ResponseHeader, TxnResponse } from '../../proto/gen/rpc.js';
+import type { KeyValue } from '../../proto/gen/kv.js';
+import { DeleteRangeResponse, type RangeResponse, ResponseHeader, TxnResponse } from '../../proto/gen/rpc.js';
 import { type Codec, encodeMessage } from '../../proto/wire.js';
 import { limits } from '../limits.js';
-import { writeVarint } from '../mvcc/format/encode-kv.js';
+import { fieldBytes, KvsTag, kvBytes, numberBytes, writeKv, writeNumber } from '../mvcc/format/encode-kv.js';
 import {
   bytesOfPieces,
   isLongTxn,
@@ -22,8 +23,10 @@ type Message = Uint8Array | LongMessage;
 /** An encoded response, or a promise of one. */
 export type Encoded = Message | Promise<Message>;
 
-/** Two IDs of at most ten bytes and two numbers of at most eight, each with its tag. */
-const HEADER_BYTES_MAX = 2 * 11 + 2 * 9;
+/** The tags of a response's header, of its numbers, and of `RangeResponse.more` and `count`. */
+const Tag = { header: 0x0a, revision: 0x18, term: 0x20, more: 0x18, count: 0x20 } as const;
+
+const addField = (sum: number, bytes: number): number => sum + fieldBytes(bytes);
 
 /** The transport returns the memory of a response as it sends it. */
 const releaseNothing = (): void => {};
@@ -107,22 +110,22 @@ export class ResponseEncoder {
 
   /** Encodes a complete message that contains only the header (field 1). */
   message(revision: number): Buffer {
+    return this.#withHeader(revision, 0);
+  }
+
+  /** Allocates a message and writes its header. The caller must fill the last `bodyBytes`. */
+  #withHeader(revision: number, bodyBytes: number): Buffer {
     this.#learn(revision);
-    const out = Buffer.allocUnsafe(2 + HEADER_BYTES_MAX);
-    out.set(this.#identity, 2);
-    let at = 2 + this.#identity.length;
-    if (revision > 0) {
-      out[at++] = 0x18;
-      at = writeVarint(out, at, revision);
-    }
     const { term } = this;
-    if (term > 0) {
-      out[at++] = 0x20;
-      at = writeVarint(out, at, term);
-    }
-    out[0] = 0x0a;
-    out[1] = at - 2;
-    return out.subarray(0, at);
+    const identity = this.#identity;
+    // Two IDs and two numbers take at most 40 bytes, so their length takes one.
+    const headerBytes = identity.length + numberBytes(revision) + numberBytes(term);
+    const out = Buffer.allocUnsafe(2 + headerBytes + bodyBytes);
+    out[0] = Tag.header;
+    out[1] = headerBytes;
+    out.set(identity, 2);
+    writeNumber(out, writeNumber(out, 2 + identity.length, Tag.revision, revision), Tag.term, term);
+    return out;
   }
 
   /** Encodes `response` with a new header. `response.header` is ignored. */
@@ -130,15 +133,26 @@ export class ResponseEncoder {
     const header = this.message(revision);
     const body = response.header === undefined ? response : { ...response, header: undefined };
     return encodeMessage(body, (fields, writer) =>
-      codec.encodeTo(fields, writer.uint32(0x0a).bytes(header.subarray(2))),
+      codec.encodeTo(fields, writer.uint32(Tag.header).bytes(header.subarray(2))),
     );
   }
 
   range(response: LongRange, revision: number, context: CallContext): Encoded {
     if (response.encoded !== undefined) return messageOf(piecesOfRange({ ...response, header: this.header(revision) }));
-    if (isShort(response)) return this.encode(RangeResponse, response, revision);
+    if (isShort(response)) return this.#shortRange(response, revision);
     const encoding = new RangeEncoder(this.#timers, context).encode(async () => response);
     return encoding.then((encoded) => this.range(encoded, revision, context));
+  }
+
+  /** Writes a range straight into its final buffer. The generated codec would copy each value twice. */
+  #shortRange({ kvs, more, count }: RangeResponse, revision: number): Buffer {
+    const sizes = kvs.map(kvBytes);
+    const bodyBytes = sizes.reduce(addField, numberBytes(Number(more)) + numberBytes(count));
+    const out = this.#withHeader(revision, bodyBytes);
+    let at = out.length - bodyBytes;
+    for (let i = 0; i < kvs.length; i++) at = writeKv(out, at, KvsTag.range, kvs[i] as KeyValue, sizes[i] as number);
+    writeNumber(out, writeNumber(out, at, Tag.more, Number(more)), Tag.count, count);
+    return out;
   }
 
   deletion(response: LongDeletion, revision: number): Message {

@@ -26,7 +26,7 @@ export function varintBytes(value: number): number {
 }
 
 /** Encoded size of a numeric field, including its tag. A zero is omitted. */
-const numberBytes = (value: number): number => (value === 0 ? 0 : 1 + varintBytes(value));
+export const numberBytes = (value: number): number => (value === 0 ? 0 : 1 + varintBytes(value));
 const bytesBytes = ({ length }: Uint8Array): number => (length === 0 ? 0 : 1 + varintBytes(length) + length);
 
 /** Encoded size of the lease field: a tag, and the ID's two's complement at seven bits per byte. */
@@ -37,7 +37,8 @@ export function leaseBytes(lease: bigint): number {
   return bytes;
 }
 
-function writeNumber(out: Buffer, at: number, tag: number, value: number): number {
+/** Writes a numeric field unless it is zero. Returns the offset after it. */
+export function writeNumber(out: Buffer, at: number, tag: number, value: number): number {
   if (value === 0) return at;
   out[at] = tag;
   return writeVarint(out, at + 1, value);
