@@ -47,6 +47,7 @@ class Replica {
       store: this.store,
       now: () => 0,
       schedule: () => {},
+      scheduleOutput: () => {},
       retryLater: () => {},
     });
   }

@@ -72,6 +72,8 @@ export class Group implements GroupHandle {
   #openWork: OpenWork | undefined;
   #leadership: Leadership = { term: 0, leader: NO_NODE, isLeader: false, ready: false };
   #closed = false;
+  /** True while `turn` hands commands and reads to the core, just before it takes the core's output. */
+  #isFeedingCore = false;
   /**
    * True while the replicas differ without a majority. They could evaluate a client's write differently, and the receiver
    * of a snapshot would break the tie with a mere copy, so there are neither.
@@ -110,7 +112,7 @@ export class Group implements GroupHandle {
       const outcome = parts.raft.propose(data);
       if (outcome.ok) spans?.appended(data, outcome.firstIndex, term);
       // Not after a refusal: requeued commands wait for a timer, and scheduling now would cause a busy loop.
-      if (outcome.ok) host.schedule(this);
+      if (outcome.ok) this.#scheduleOutput();
       return outcome;
     };
     const after = host.runtime.timers.after.bind(host.runtime.timers);
@@ -131,7 +133,11 @@ export class Group implements GroupHandle {
       retryLater: retryTimer(host.runtime.timers, () => host.schedule(this)),
     };
     this.#proposer = new Proposer({ ...replica, proposals: this.proposals, rounds, append, isHere: () => this.isHere });
-    this.reads = new GroupReads({ ...replica, openWork: () => this.#openWork });
+    this.reads = new GroupReads({
+      ...replica,
+      openWork: () => this.#openWork,
+      scheduleOutput: () => this.#scheduleOutput(),
+    });
     this.closed = this.reads.closed;
     this.#quiescence = new Quiescence({
       group: parts.id,
@@ -309,6 +315,11 @@ export class Group implements GroupHandle {
     if (core || this.proposals.hasUnplaced || this.reads.wantsRound) this.#host.schedule(this);
   }
 
+  /** Schedules a pass for new output of the core, unless the running pass is about to take it. */
+  #scheduleOutput(): void {
+    if (!this.#isFeedingCore) this.#host.schedule(this);
+  }
+
   /** Called once per heartbeat interval, before its tick, unless the group is quiescent. */
   beat(): void {
     this.#quiescence.beat();
@@ -374,8 +385,10 @@ export class Group implements GroupHandle {
   /** Does all of this replica's pending work synchronously. Asynchronous work calls `schedule` when it completes. */
   turn(): void {
     if (this.#closed || this.#ready.installer.busy) return;
+    this.#isFeedingCore = true;
     if (this.proposals.hasUnplaced) this.#proposer.place();
     this.reads.turn();
+    this.#isFeedingCore = false;
     const moreToCome = this.assigner?.hasRequestInFlight === true;
     while (this.#raft.hasReady() && !this.#ready.installer.busy) this.#ready.handle(this.#raft.ready(moreToCome));
     this.#updateLeadership();

@@ -80,7 +80,7 @@ it('confirmState resolves once the commit index of its quorum round is applied',
   const requested: number[] = [];
   const store = { appliedIndex: 7, appliedTerm: 1, revision: 0 };
   const raft = { readIndex: (context: number) => ({ ok: requested.push(context) > 0 }) };
-  const reads = new GroupReads({ store, raft, schedule() {} } as unknown as GroupReadsHost);
+  const reads = new GroupReads({ store, raft, scheduleOutput() {}, schedule() {} } as unknown as GroupReadsHost);
   const confirm = (index: number) => {
     const state = track(reads.confirmState());
     reads.ended({ readStates: [{ context: requested.at(-1), index }], readsDropped: [] } as unknown as Ready);
@@ -112,7 +112,7 @@ it.each([
     assigner: { whenSettled: () => false },
     seen: { revision },
     openWork() {},
-    schedule() {},
+    scheduleOutput() {},
   } as unknown as GroupReadsHost);
   const points: unknown[] = [];
   reads.closeRevision({ made: (point) => points.push(point), failed: () => points.push('failed') });

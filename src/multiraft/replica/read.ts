@@ -195,6 +195,8 @@ export interface GroupReadsHost {
   /** Monotonic ms. */
   now(): number;
   schedule(): void;
+  /** Like `schedule`, if the only new work is output of the Raft core. */
+  scheduleOutput(): void;
   retryLater(): void;
 }
 
@@ -419,12 +421,17 @@ export class GroupReads extends Reads {
     const context = this.#nextRound++;
     if (!this.#host.raft.readIndex(context).ok) return false;
     this.#rounds.set(context, round);
-    this.#host.schedule();
+    this.#host.scheduleOutput();
     return true;
   }
 
   /** Completes the rounds that the Raft core has confirmed or dropped. */
   ended(rd: Ready): void {
+    if (this.#rounds.size > 0) this.#endRounds(rd);
+    if (this.wantsRound) this.#host.schedule();
+  }
+
+  #endRounds(rd: Ready): void {
     for (const { context, index } of rd.readStates) {
       const round = this.#rounds.get(context);
       this.#rounds.delete(context);
@@ -435,7 +442,6 @@ export class GroupReads extends Reads {
       this.#rounds.delete(context);
       round?.dropped();
     }
-    if (this.wantsRound) this.#host.schedule();
   }
 
   override applied(index: number, term: number): void {
