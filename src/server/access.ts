@@ -14,7 +14,7 @@ import { nextTick } from '../runtime/sleep.js';
 import type { Caller } from './caller.js';
 import type { MethodInfo } from './method-info.js';
 import { DelegatingContext } from './passed-context.js';
-import type { LeaseUse } from './request-keys.js';
+import { type LeaseUse, none } from './request-keys.js';
 
 const ACCESS_ERRORS: readonly ErrorKind[] = [
   errors.permissionDenied,
@@ -187,28 +187,15 @@ export class Access implements OpenCalls {
 
   // ---- unary calls ----
 
-  run<Req, Res>(
-    method: MethodInfo<Req>,
-    request: Req,
+  run<Res>(
+    method: MethodInfo<unknown>,
+    request: unknown,
     context: CallContext,
     who: Principal | undefined,
-    handler: UnaryHandler<Req, Res>,
+    handler: UnaryHandler<unknown, Res>,
   ): UnaryResult<Res> {
-    const leases = who === undefined || who.isRoot ? [] : method.leases(request);
-    const isAllowed = (): boolean => {
-      if (!this.#auth.enabled) return true;
-      const now = who && this.#auth.now(who);
-      return now !== undefined && allows(now, method, request) && (leases.length === 0 || now.keeps(who as Principal));
-    };
-    const reauthorize = (): Principal => {
-      if (who === undefined) throw errors.userEmpty();
-      const now = this.#auth.now(who);
-      if (now === undefined) throw errors.invalidAuthToken();
-      // Principals are replaced whenever the user table changes, so an identical one needs no new check.
-      if (now !== who && !allows(now, method, request)) throw errors.permissionDenied();
-      return now;
-    };
-    const call = new RunningCall(context, who?.user.name, isAllowed, reauthorize);
+    const leases = who === undefined || who.isRoot ? none() : method.leases(request);
+    const call = new RunningCall(context, { auth: this.#auth, method, request, who, usesLeases: leases.length > 0 });
     const leaseCheck = who === undefined || leases.length === 0 ? undefined : this.#mayUse(who, leases);
     const result =
       leaseCheck === undefined
@@ -328,25 +315,50 @@ export function allows<Req>(who: Principal, method: MethodInfo<Req>, request: Re
   return method.keys(request).every(({ access, key, rangeEnd }) => who.may(access, key, rangeEnd));
 }
 
+/** What a call was admitted for. */
+interface Admission {
+  readonly auth: NodeServices['auth'];
+  readonly method: MethodInfo<unknown>;
+  readonly request: unknown;
+  readonly who: Principal | undefined;
+  /** Whether the call also needs the permissions for the keys of leases. */
+  readonly usesLeases: boolean;
+}
+
 /**
  * The context of a call whose permission may be revoked while it runs. The handler sees the revocation as a
  * cancellation.
  */
 class RunningCall extends DelegatingContext implements CallContext, Reauthorizable {
   readonly user: string | undefined;
-  readonly isAllowed: () => boolean;
-  readonly reauthorize: () => Principal;
+  readonly #admission: Admission;
   readonly #cancels: ((byCaller: boolean) => void)[] = [];
   #isRefused = false;
   #tookEffect = false;
   #hasEnded = false;
   #endWaiters: (() => void)[] | undefined;
 
-  constructor(context: CallContext, user: string | undefined, isAllowed: () => boolean, reauthorize: () => Principal) {
+  constructor(context: CallContext, admission: Admission) {
     super(context);
-    this.reauthorize = reauthorize;
-    this.user = user;
-    this.isAllowed = isAllowed;
+    this.user = admission.who?.user.name;
+    this.#admission = admission;
+  }
+
+  isAllowed(): boolean {
+    const { auth, method, request, who, usesLeases } = this.#admission;
+    if (!auth.enabled) return true;
+    const now = who && auth.now(who);
+    return now !== undefined && allows(now, method, request) && (!usesLeases || now.keeps(who as Principal));
+  }
+
+  reauthorize(): Principal {
+    const { auth, method, request, who } = this.#admission;
+    if (who === undefined) throw errors.userEmpty();
+    const now = auth.now(who);
+    if (now === undefined) throw errors.invalidAuthToken();
+    // Principals are replaced whenever the user table changes, so an identical one needs no new check.
+    if (now !== who && !allows(now, method, request)) throw errors.permissionDenied();
+    return now;
   }
 
   /** Resolves when the call has succeeded or failed. */

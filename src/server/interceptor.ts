@@ -52,6 +52,8 @@ export class Interceptor {
   /** Undefined if the audit log is disabled. */
   readonly #audit: Audit | undefined;
   readonly #observers: RequestObserver[] = [];
+  /** Those of them that have `started`. */
+  readonly #startObservers: RequestObserver[] = [];
   /** Charges calls to the memory budget. It applies to the methods that are created after it is set. */
   metering: { meter(method: RpcMethod): RpcMethod } | undefined;
 
@@ -131,6 +133,7 @@ export class Interceptor {
   /** Adds an observer of all unary requests and range streams. */
   observe(observer: RequestObserver): void {
     this.#observers.push(observer);
+    if (observer.started !== undefined) this.#startObservers.push(observer);
   }
 
   // ---- a descriptor from proto/gen, and its handler behind the request chain ----
@@ -231,7 +234,7 @@ export class Interceptor {
 
   #started(call: CallRecord, method: MethodInfo<unknown>): void {
     call.startedMs = this.#services.runtime.clock.monotonicMs();
-    for (const observer of this.#observers) observer.started?.(call, method);
+    for (const observer of this.#startObservers) observer.started?.(call, method);
   }
 
   #checkingStream(next: RpcMethod & { kind: 'serverStream' }, method: MethodInfo<unknown>): typeof next.handler {

@@ -116,11 +116,8 @@ export class Serving {
 
   /** Throws the error with which this member refuses a request, or a message of a stream. */
   checkRequest<Req>(method: MethodInfo<Req>, request: Req, caller: Caller): void {
-    const { router, disks } = this.#services;
-    const refusal =
-      this.#methodRefusal(method) ??
-      switchoverRefusal(router.system, method, request) ??
-      this.#incarnation.refusalOf(caller);
+    const { disks } = this.#services;
+    const refusal = this.#stateRefusal(method, request) ?? this.#incarnation.refusalOf(caller);
     if (refusal !== undefined) throw refusal;
     if (!method.acceptsStaleData(request)) {
       if (disks.isLeftBehind && needsCurrentData(method)) throw errors.memberDiskFull();
@@ -135,6 +132,16 @@ export class Serving {
     const refusal = this.#methodRefusal(method);
     if (refusal !== undefined) throw refusal;
     if (this.isLearner) throw learnerRefusal(method, caller);
+  }
+
+  /** The refusals of the states from "not joined" to "superseded". */
+  #stateRefusal<Req>(method: MethodInfo<Req>, request: Req): Error | undefined {
+    const { system } = this.#services.router;
+    const { alarms, standby } = system.store;
+    // Each of these states implies one of four conditions, so other requests skip the detailed checks.
+    if (this.#health.hasJoined && alarms.length === 0 && !standby.isReadOnly && !isLoading(this.#services))
+      return undefined;
+    return this.#methodRefusal(method) ?? switchoverRefusal(system, method, request);
   }
 
   /** The refusals that do not depend on the request or its caller. */

@@ -119,11 +119,14 @@ class NodeRouter implements Router {
   }
 
   get inUse(): readonly GroupHandle[] {
-    if (this.#inUse !== undefined) return this.#inUse;
+    this.#inUse ??= this.#listInUse();
+    return this.#inUse;
+  }
+
+  #listInUse(): readonly GroupHandle[] {
     const { view } = this.routes;
     const used = new Set(this.#isSinglePartition ? [FIRST_PARTITION] : [...view.leaseHomes, ...view.holdersSince(0)]);
-    this.#inUse = this.groups.filter((_, i) => used.has(i + FIRST_PARTITION));
-    return this.#inUse;
+    return this.groups.filter((_, i) => used.has(i + FIRST_PARTITION));
   }
 
   get main(): GroupHandle {
