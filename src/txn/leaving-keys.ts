@@ -108,8 +108,9 @@ export class LeavingKeys {
   }
 
   #onEvents({ events }: RevisionEvents): void {
-    const [move, changed, ahead] = [this.#move, this.#changed, this.#ahead];
+    const move = this.#move;
     if (move === undefined) return;
+    const [changed, ahead] = [this.#changed, this.#ahead];
     if (this.#group.leadership.isLeader) for (const event of events) this.#weigh(move, event);
     if (changed === undefined) return;
     for (const { kv } of events) if (ahead === undefined || isWithin(ahead, kv.key)) changed.add(toName(kv.key));

@@ -15,9 +15,10 @@ export function checkMessage(m: Message, raft: Receiver): void {
 }
 
 function flawOf(m: Message, raft: Receiver): string | undefined {
-  if (m.term < raft.term) return undefined;
-  if (m.term > raft.term + limits.termSkipMax) return 'would use up the terms';
-  const isCurrent = m.term === raft.term;
+  const { term } = raft;
+  if (m.term < term) return undefined;
+  if (m.term > term + limits.termSkipMax) return 'would use up the terms';
+  const isCurrent = m.term === term;
   switch (m.type) {
     case MessageType.appendResponse: {
       const isBeyond = isCurrent && raft.role === 'leader' && Math.max(m.index, m.rejectHint) > raft.lastIndex;
@@ -26,7 +27,7 @@ function flawOf(m: Message, raft: Receiver): string | undefined {
     case MessageType.append:
     case MessageType.heartbeat:
     case MessageType.snapshot:
-      if (isCurrent && raft.leader !== NO_NODE && raft.leader !== m.from) return 'shows two leaders in one term';
+      if (isCurrent && raft.leader !== m.from && raft.leader !== NO_NODE) return 'shows two leaders in one term';
       return m.type === MessageType.snapshot ? flawOfSnapshot(m) : flawOfEntries(m);
     default:
       return undefined;

@@ -16,6 +16,8 @@ export interface EntryTimes {
 
 /** A ring of the times at which a log index advanced. Invariant: indexes increase from the oldest batch to the newest. */
 class Advances {
+  /** The index of the newest batch, or `#forgotten` if there is none. */
+  index: number;
   readonly #indexes = new Float64Array(BATCHES_MAX);
   readonly #times = new Float64Array(BATCHES_MAX);
   /** The batches are numbered from `#first` up to but excluding `#end`. */
@@ -26,10 +28,7 @@ class Advances {
 
   constructor(forgotten: number) {
     this.#forgotten = forgotten;
-  }
-
-  get index(): number {
-    return this.#end === this.#first ? this.#forgotten : this.#indexOf(this.#end - 1);
+    this.index = forgotten;
   }
 
   /**
@@ -38,6 +37,7 @@ class Advances {
    */
   add(index: number, nowMs: number, appliedIndex: number): void {
     if (index <= this.index) return;
+    this.index = index;
     if (this.#end - this.#first === BATCHES_MAX) {
       const oldest = this.#indexOf(this.#first);
       if (oldest > appliedIndex) {
@@ -56,10 +56,12 @@ class Advances {
     if (index > this.index) return;
     const batch = this.#search(this.#indexes, index);
     this.#forgotten = Math.min(this.#forgotten, index - 1);
-    if (batch === this.#end) return;
-    const before = batch === this.#first ? this.#forgotten : this.#indexOf(batch - 1);
-    this.#indexes[batch % BATCHES_MAX] = index - 1;
-    this.#end = before < index - 1 ? batch + 1 : batch;
+    if (batch < this.#end) {
+      const before = batch === this.#first ? this.#forgotten : this.#indexOf(batch - 1);
+      this.#indexes[batch % BATCHES_MAX] = index - 1;
+      this.#end = before < index - 1 ? batch + 1 : batch;
+    }
+    this.index = this.#end === this.#first ? this.#forgotten : this.#indexOf(this.#end - 1);
   }
 
   timeOf(index: number): number {

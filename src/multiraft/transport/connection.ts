@@ -42,7 +42,11 @@ export class Connection {
 
   #receive(bytes: Uint8Array): void {
     if (this.#reason !== undefined) return;
-    this.guard(() => this.onFrame(decodeFrame(bytes), bytes.length));
+    try {
+      this.onFrame(decodeFrame(bytes), bytes.length);
+    } catch (error) {
+      this.closeMalformed(error);
+    }
   }
 
   /** Handles input of the peer. An error costs the peer its stream, and never reaches the event loop. */

@@ -270,8 +270,11 @@ export class Peer {
       const { group, traces } = wire;
       this.#events.raft({ group, message: fromWire(this.id, this.#self, wire), quiet: 0, traces });
     }
-    for (const beat of heartbeatsOf(frame, this.id, this.#self)) this.#events.raft(beat);
-    for (const beat of heartbeatAcksOf(frame, this.id, this.#self)) this.#events.raft(beat);
+    // Most frames have one kind of message, and even an empty loop allocates until V8 has optimised it.
+    if (frame.heartbeats.length > 0)
+      for (const beat of heartbeatsOf(frame, this.id, this.#self)) this.#events.raft(beat);
+    if (frame.heartbeatAcks.length > 0)
+      for (const beat of heartbeatAcksOf(frame, this.id, this.#self)) this.#events.raft(beat);
     for (const call of frame.calls) this.#events.call(this.id, call);
     for (const { id, code, error, body, retryAfterMs } of frame.replies) {
       const onResponse = this.#pending.get(id)?.onResponse;

@@ -48,8 +48,11 @@ export function decodeFrame(bytes: Uint8Array): Frame {
 export function heartbeatsOf({ heartbeats: all }: Frame, from: NodeId, to: NodeId): GroupMessage[] {
   const beats: GroupMessage[] = [];
   for (let at = 0; at < all.length; at += HEARTBEAT_NUMBERS) {
-    const [group, term, commit] = [all[at] as number, all[at + 1] as number, all[at + 2] as number];
-    const [context, quiet] = [all[at + 3] as number, all[at + 4] as number];
+    const group = all[at] as number;
+    const term = all[at + 1] as number;
+    const commit = all[at + 2] as number;
+    const context = all[at + 3] as number;
+    const quiet = all[at + 4] as number;
     beats.push({ group, quiet, message: message(MessageType.heartbeat, to, term, { from, commit, context }) });
   }
   return beats;
@@ -58,8 +61,10 @@ export function heartbeatsOf({ heartbeats: all }: Frame, from: NodeId, to: NodeI
 export function heartbeatAcksOf({ heartbeatAcks: all }: Frame, from: NodeId, to: NodeId): GroupMessage[] {
   const beats: GroupMessage[] = [];
   for (let at = 0; at < all.length; at += HEARTBEAT_ACK_NUMBERS) {
-    const [group, term] = [all[at] as number, all[at + 1] as number];
-    const [context, quiet] = [all[at + 2] as number, all[at + 3] as number];
+    const group = all[at] as number;
+    const term = all[at + 1] as number;
+    const context = all[at + 2] as number;
+    const quiet = all[at + 3] as number;
     beats.push({ group, quiet, message: message(MessageType.heartbeatResponse, to, term, { from, context }) });
   }
   return beats;

@@ -77,7 +77,8 @@ export class BackgroundWork {
   }
 
   #maintenance(): Maintenance {
-    const [memory, writes] = [this.#memory, this.#writes];
+    const memory = this.#memory;
+    const writes = this.#writes;
     const { counters, history } = memory;
     return {
       counters,

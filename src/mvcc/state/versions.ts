@@ -429,7 +429,8 @@ export class Versions {
   /** Makes a change visible, and adds it to the history. `write` later stores the key's current version. */
   record(change: KeyChange, batch: StateBatch, counters: Counters, leases: Attachments): void {
     const { type, name, sub, kv, old, came, moved } = change;
-    const [revision, isPut] = [sinceOf(change), type === 'put'];
+    const revision = sinceOf(change);
+    const isPut = type === 'put';
     counters.sizeBytes += changeBytes(change);
     if (moved === true && !isPut)
       counters.movedBytes =

@@ -203,7 +203,7 @@ export class FrameReader {
 
 /** Total size of the frame that starts at `at`. Its header must be complete. */
 function sizeAt(bytes: Buffer, at: number): number {
-  const length = bytes.readUIntBE(at, 3);
+  const length = ((bytes[at] as number) << 16) | ((bytes[at + 1] as number) << 8) | (bytes[at + 2] as number);
   if (length > FRAME_BYTES_MAX) throw new ConnectionError(H2Code.frameSizeError, 'frame too large');
   return FRAME_HEADER_BYTES + length;
 }

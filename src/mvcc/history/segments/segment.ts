@@ -114,7 +114,8 @@ export class Segment {
   // ---- writing ----
 
   add(change: Change & Position, previous: ChangeRef | undefined): void {
-    const [writer, { revision, sub }] = [this.#writer as BlockWriter, change];
+    const writer = this.#writer as BlockWriter;
+    const { revision, sub } = change;
     const isNext = revision > this.lastRevision || (revision === this.lastRevision && sub > this.#lastSub);
     if (!isNext) invariant(false, `the change ${revision}.${sub} is stored out of order`);
     const bytes = changeBytes(change);
