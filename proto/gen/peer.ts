@@ -1599,6 +1599,7 @@ export interface Hello {
   logVersion: number;
   features: number;
   resumption: Resumption | undefined;
+  uptimeMs: number;
   upgradeFinishAfterMs: number;
 }
 
@@ -1614,14 +1615,15 @@ export interface HelloInit {
   logVersion?: number | undefined;
   features?: number | undefined;
   resumption?: ResumptionInit | undefined;
+  uptimeMs?: number | undefined;
   upgradeFinishAfterMs?: number | undefined;
 }
 
 export const Hello: Codec<Hello, HelloInit> = {
   name: 'hexkeep.peer.v1.Hello',
-  fields: { clusterId: 'bigint', memberId: 'bigint', toMemberId: 'bigint', protocolVersion: 'number', serverVersion: 'string', partitions: 'number', startedMs: 'number', logVersion: 'number', features: 'number', resumption: () => Resumption, upgradeFinishAfterMs: 'number' },
+  fields: { clusterId: 'bigint', memberId: 'bigint', toMemberId: 'bigint', protocolVersion: 'number', serverVersion: 'string', partitions: 'number', startedMs: 'number', logVersion: 'number', features: 'number', resumption: () => Resumption, uptimeMs: 'number', upgradeFinishAfterMs: 'number' },
   empty(): Hello {
-    return { clusterId: 0n, memberId: 0n, toMemberId: 0n, protocolVersion: 0, serverVersion: '', partitions: 0, startedMs: 0, logVersion: 0, features: 0, resumption: undefined, upgradeFinishAfterMs: 0 };
+    return { clusterId: 0n, memberId: 0n, toMemberId: 0n, protocolVersion: 0, serverVersion: '', partitions: 0, startedMs: 0, logVersion: 0, features: 0, resumption: undefined, uptimeMs: 0, upgradeFinishAfterMs: 0 };
   },
   encodeTo(m: HelloInit, w: Writer): Writer {
     if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(8).uint64(fromUnsigned(m.clusterId));
@@ -1634,6 +1636,7 @@ export const Hello: Codec<Hello, HelloInit> = {
     if (m.logVersion !== undefined && m.logVersion !== 0) w.uint32(64).uint32(m.logVersion);
     if (m.features !== undefined && m.features !== 0) w.uint32(72).uint32(m.features);
     if (m.resumption !== undefined) Resumption.encodeTo(m.resumption, w.uint32(82).fork()).ldelim();
+    if (m.uptimeMs !== undefined && m.uptimeMs !== 0) writeNumber(w.uint32(88), m.uptimeMs);
     if (m.upgradeFinishAfterMs !== undefined && m.upgradeFinishAfterMs !== 0) writeNumber(w.uint32(160), m.upgradeFinishAfterMs);
     return w;
   },
@@ -1679,11 +1682,14 @@ export const Hello: Codec<Hello, HelloInit> = {
         case 82:
           m.resumption = Resumption.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 88:
+          m.uptimeMs = readUint64(r);
+          break;
         case 160:
           m.upgradeFinishAfterMs = readUint64(r);
           break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,20]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,20]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.Hello');

@@ -1,6 +1,6 @@
 // Limits of the comparison of replicas and the scrub. Use them through src/limits.ts.
 
-import { fixed, local, NO_BRANCH, REAL_IO, SAFETY, SETTING, TIMEOUT } from './declare.js';
+import { fixed, local, NO_BRANCH, POLICY, REAL_IO, SAFETY, SETTING, TIMEOUT } from './declare.js';
 import { MiB } from './units.js';
 
 export const hashCheckLimits = {
@@ -12,6 +12,8 @@ export const hashCheckLimits = {
   /** Pause after an inconclusive comparison of replicas' state hashes; it doubles up to the maximum. */
   hashCheckRetryMsMin: local(2_000, [200, 1_000]),
   hashCheckRetryMsMax: local(600_000, [2_000, 5_000]),
+  /** How long routine comparisons wait at most while replicas are cold. */
+  hashCheckColdWaitMsMax: fixed(30_000, POLICY),
   /** Minimum time between the comparisons that contradictory revisions start. */
   hashCheckDoubtMs: local(60_000, [2_000, 10_000]),
   /** Hash mismatches without a majority, while a connected voter has no hash, before the tie's alarm is raised. */

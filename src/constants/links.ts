@@ -1,4 +1,4 @@
-// Limits for broken links between members, and for the probation after a fault (docs/design/operation.md).
+// Limits for broken links between members, and for the time after a fault or a start (docs/design/operation.md).
 // Use them through src/limits.ts.
 
 import { fixed, POLICY, TIMEOUT } from './declare.js';
@@ -14,4 +14,6 @@ export const linkLimits = {
    */
   probationElectionsMin: fixed(30, POLICY),
   probationElectionsMax: fixed(960, POLICY),
+  /** How long a member counts as cold after its start. V8 compiles the request path during a few thousand requests. */
+  coldAfterStartMs: fixed(10_000, POLICY),
 } as const;

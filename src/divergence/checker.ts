@@ -1,5 +1,5 @@
 // Schedules comparisons of a group's replicas. Each member compares after it starts; the leader also compares after
-// compactions and periodically (docs/design/operation.md).
+// compactions and periodically. These routine comparisons wait while a replica is cold (docs/design/operation.md).
 
 import { StateHashRequest, StateHashResponse } from '../../proto/gen/divergence.js';
 import type { AlarmMember } from '../../proto/gen/rpc.js';
@@ -9,6 +9,7 @@ import { type GroupHandle, PeerMethod } from '../multiraft/group-handle.js';
 import type { Jobs } from '../multiraft/jobs.js';
 import { hasTieAlarm, tiedGroupOf, tieMarkOf } from '../mvcc/apply/corrupt-alarm.js';
 import type { Router } from '../placement/routing/router-types.js';
+import { membersOf } from '../raft/conf-change.js';
 import { AGAIN, backoffMs } from '../runtime/retry.js';
 import { sleep } from '../runtime/sleep.js';
 import { Comparison, type ComparisonHost } from './comparison.js';
@@ -32,6 +33,10 @@ interface Schedule {
    * result.
    */
   isOwed: boolean;
+  /** The comparison that is owed is no routine, and does not wait for cold replicas. */
+  isPressing: boolean;
+  /** Since when replicas have been cold, or down in between, without a comparison. */
+  coldSinceMs: number | undefined;
   notBeforeMs: number;
   /** Counts the retries for the backoff. */
   retries: number;
@@ -43,6 +48,11 @@ interface Schedule {
 
 const hasReplica = ({ isHere, store }: GroupHandle): boolean => isHere && store.appliedIndex > 0;
 
+function press(schedule: Schedule): void {
+  schedule.isOwed = true;
+  schedule.isPressing = true;
+}
+
 export class DivergenceChecker implements CheckCounters {
   readonly results = { match: 0, mismatch: 0, inconclusive: 0 };
   readonly #host: ComparisonHost;
@@ -50,6 +60,11 @@ export class DivergenceChecker implements CheckCounters {
   readonly #atStart: boolean | undefined;
   readonly #periodMs: number;
   readonly #afterCompactionMs: number;
+  readonly #coldWaitMsMax: number;
+  /** Whether this member started with the empty state of a new cluster, which needs no comparison. */
+  readonly #isFounding: boolean;
+  /** Monotonic time at which this member had caught up, and began to serve. */
+  #joinedMs = Number.POSITIVE_INFINITY;
   readonly #hasher: Hasher;
   readonly #comparison: Comparison;
   readonly #schedules = new Map<GroupHandle, Schedule>();
@@ -66,6 +81,10 @@ export class DivergenceChecker implements CheckCounters {
     this.#atStart = config.initialCorruptCheck;
     this.#periodMs = config.corruptCheckMs ?? limits.corruptCheckMsDefault;
     this.#afterCompactionMs = config.compactHashCheckMs ?? limits.compactHashCheckMsDefault;
+    const intervalsMs = [this.#periodMs, this.#afterCompactionMs].filter((ms) => ms > 0);
+    this.#coldWaitMsMax = Math.min(limits.hashCheckColdWaitMsMax, ...intervalsMs);
+    const { store } = router.system;
+    this.#isFounding = store.appliedIndex === 0 && store.confState.voters.length > 0;
     this.#hasher = new Hasher(host.self, host.runtime);
     this.#comparison = new Comparison(host, router.system, this.#hasher);
     for (const group of new Set([router.system, ...router.groups])) {
@@ -88,8 +107,13 @@ export class DivergenceChecker implements CheckCounters {
    */
   async start(jobs: Jobs): Promise<void> {
     this.#alarms = this.#router.system.store.alarms;
-    for (const group of this.#groups) this.#scheduleOf(group).isOwed = this.#atStart !== false;
+    for (const group of this.#groups) {
+      const schedule = this.#scheduleOf(group);
+      schedule.isOwed = this.#atStart ?? !this.#isFounding;
+      schedule.isPressing = this.#atStart === true;
+    }
     if (this.#atStart === true) await this.#checkBeforeServing();
+    this.#joinedMs = this.#nowMs;
     jobs.onEveryMember('corruption-check', limits.hashCheckPollMs, async () => {
       await this.#disarmObsolete();
       await this.#checkDue(false);
@@ -116,6 +140,8 @@ export class DivergenceChecker implements CheckCounters {
       comparedMs: this.#nowMs,
       compactRevision: group.store.compactRevision,
       isOwed: false,
+      isPressing: false,
+      coldSinceMs: undefined,
       notBeforeMs: Number.NEGATIVE_INFINITY,
       retries: 0,
       undecided: 0,
@@ -130,6 +156,7 @@ export class DivergenceChecker implements CheckCounters {
     // If this replica becomes the leader, it continues the schedule instead of starting over.
     const schedule = this.#scheduleOf(group);
     schedule.comparedMs = this.#nowMs;
+    schedule.coldSinceMs = undefined;
     schedule.compactRevision = Math.max(schedule.compactRevision, request.compactRevision);
     return StateHashResponse.encode(await this.#hasher.hash(group, request));
   }
@@ -160,6 +187,7 @@ export class DivergenceChecker implements CheckCounters {
       for (const group of this.#groups) {
         const schedule = this.#scheduleOf(group);
         schedule.isOwed ||= group.leadership.isLeader;
+        schedule.isPressing = schedule.isOwed;
         schedule.notBeforeMs = Number.NEGATIVE_INFINITY;
       }
     }
@@ -167,13 +195,27 @@ export class DivergenceChecker implements CheckCounters {
     const { contradictions } = this.#host.seen;
     if (isEnabled && contradictions > this.#doubt.count && this.#nowMs - this.#doubt.atMs >= limits.hashCheckDoubtMs) {
       this.#doubt = { count: contradictions, atMs: this.#nowMs };
-      for (const group of this.#groups) this.#scheduleOf(group).isOwed = true;
+      for (const group of this.#groups) press(this.#scheduleOf(group));
     }
     for (const group of this.#groups) {
       const schedule = this.#scheduleOf(group);
       if (group.leadership.isLeader && this.#isTied(group)) this.#followTie(group, schedule);
-      if (!this.#isClosed && this.#isDue(group, schedule)) await this.#check(group, schedule, isUrgent);
+      const coldMs = this.#followCold(group, schedule);
+      if (!this.#isClosed && this.#isDue(group, schedule, coldMs)) await this.#check(group, schedule, isUrgent);
     }
+  }
+
+  /** Returns for how long cold replicas have put off the group's comparisons; undefined if none is cold now. */
+  #followCold({ store }: GroupHandle, schedule: Schedule): number | undefined {
+    const host = this.#host;
+    const peers = [...membersOf(store.confState)].filter((id) => id !== host.self);
+    // A start can take longer than a member counts as cold, and only clients warm up the request path.
+    if (this.#nowMs - this.#joinedMs < limits.coldAfterStartMs || peers.some((id) => host.coldSeconds(id) > 0)) {
+      schedule.coldSinceMs ??= this.#nowMs;
+      return this.#nowMs - schedule.coldSinceMs;
+    }
+    if (peers.every((id) => host.peer(id)?.up)) schedule.coldSinceMs = undefined;
+    return undefined;
   }
 
   #isTied({ id }: GroupHandle): boolean {
@@ -183,7 +225,7 @@ export class DivergenceChecker implements CheckCounters {
   /** The leader compares a tied group with growing pauses, and at once when a voter arrives or leaves. */
   #followTie({ store }: GroupHandle, schedule: Schedule): void {
     const witnesses = store.confState.voters.map((id) => `${id} ${this.#host.peer(id)?.upSinceMs}`).join();
-    schedule.isOwed = true;
+    press(schedule);
     if (witnesses === schedule.witnesses) return;
     schedule.witnesses = witnesses;
     schedule.notBeforeMs = Number.NEGATIVE_INFINITY;
@@ -201,11 +243,14 @@ export class DivergenceChecker implements CheckCounters {
     }
   }
 
-  #isDue(group: GroupHandle, schedule: Schedule): boolean {
+  #isDue(group: GroupHandle, schedule: Schedule, coldMs: number | undefined): boolean {
     const { leadership, store } = group;
     if (!hasReplica(group) || this.#nowMs < schedule.notBeforeMs) return false;
+    if (coldMs !== undefined && coldMs < this.#coldWaitMsMax && !schedule.isPressing) return false;
     if (schedule.isOwed) return true;
     if (!leadership.isLeader) return false;
+    // A member that keeps restarting never gets to its own comparison.
+    if (this.#atStart === undefined && (coldMs ?? 0) >= limits.hashCheckColdWaitMsMax) return true;
     const hasPassed = (intervalMs: number): boolean =>
       intervalMs > 0 && this.#nowMs - schedule.comparedMs >= intervalMs;
     // A compaction removes nothing from an idle partition that an earlier compaction has already passed.
@@ -221,7 +266,9 @@ export class DivergenceChecker implements CheckCounters {
     this.results[verdict.kind === 'match' || verdict.kind === 'inconclusive' ? verdict.kind : 'mismatch']++;
     const isSettled = await this.#handleVerdict(group, verdict, schedule);
     schedule.comparedMs = this.#nowMs;
+    schedule.coldSinceMs = undefined;
     schedule.isOwed = !isSettled;
+    schedule.isPressing = !isSettled && (schedule.isPressing || verdict.kind !== 'inconclusive');
     if (isSettled) schedule.undecided = 0;
     const isTied = this.#isTied(group);
     if (!isTied && verdict.kind !== 'inconclusive') schedule.retries = 0;

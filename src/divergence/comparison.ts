@@ -16,7 +16,7 @@ import type { Hasher } from './hasher.js';
 import { HASH_FORMAT, NO_HASHES } from './state-hash.js';
 import { judge, type Verdict } from './verdict.js';
 
-export type ComparisonHost = Pick<MultiRaft, 'self' | 'runtime' | 'peer' | 'seen'>;
+export type ComparisonHost = Pick<MultiRaft, 'self' | 'runtime' | 'peer' | 'seen' | 'coldSeconds'>;
 
 const INCONCLUSIVE: Verdict = { kind: 'inconclusive' };
 

@@ -236,6 +236,17 @@ export class MultiRaft implements GroupHost<Group> {
     return peer?.up === true ? peer.liveness : undefined;
   }
 
+  /**
+   * S14: the seconds for which this node or a peer remains cold after its start, rounded up. It is 0 for a warm member
+   * and for one that is not connected.
+   */
+  coldSeconds(node: NodeId): number {
+    const peer = this.peer(node);
+    if (node !== this.self && peer?.up !== true) return 0;
+    const uptimeMs = this.runtime.clock.monotonicMs() - (peer ?? this.transport).runsSinceMs;
+    return Math.max(0, Math.ceil((limits.coldAfterStartMs - uptimeMs) / 1_000));
+  }
+
   /** L5: whether `node` is outside the region that a placement rule or the sequencer's pin prefers for the leader. */
   isOutsideLeaderRegion(group: number, node: NodeId): boolean {
     const store = this.#groups.get(SYSTEM_GROUP)?.store;

@@ -2,11 +2,12 @@ import { describe, expect, it } from 'vitest';
 import { isFirstToCampaign, ticksUntilCampaign } from './election-order.js';
 
 const voters = [10n, 20n, 30n];
-const candidacy = (group: number, self: bigint, down: readonly bigint[] = []) => ({
+const candidacy = (group: number, self: bigint, down: readonly bigint[] = [], cold: readonly bigint[] = []) => ({
   group,
   self,
   voters,
   isUp: (id: bigint) => !down.includes(id),
+  isCold: (id: bigint) => cold.includes(id),
 });
 
 describe('the first voter to campaign', () => {
@@ -37,6 +38,13 @@ describe('when the stream to the leader breaks', () => {
     for (const [self, expected] of Object.entries(ticks)) {
       expect(ticksUntilCampaign(candidacy(group, BigInt(self), [leader]))).toBe(expected);
     }
+  });
+
+  it('cold voters take the last turns, and no turn stays empty', () => {
+    const ticks = (...cold: bigint[]) => [20n, 30n].map((self) => ticksUntilCampaign(candidacy(0, self, [10n], cold)));
+    expect(ticks(20n)).toEqual([3, 1]);
+    expect(ticks(30n)).toEqual([1, 3]);
+    expect(ticks(20n, 30n)).toEqual([1, 3]);
   });
 
   it('disconnected voters are skipped, and a non-voter has no delay', () => {

@@ -8,6 +8,8 @@ export interface Candidacy {
   readonly self: NodeId;
   readonly voters: readonly NodeId[];
   isUp(peer: NodeId): boolean;
+  /** S14: whether this node or a connected peer has just started. */
+  isCold(node: NodeId): boolean;
 }
 
 /** Ticks between the campaigns of two consecutive voters: enough for the first to request votes. */
@@ -15,12 +17,19 @@ const TURN_TICKS = 2;
 
 /**
  * Returns the ticks until this node campaigns after the leader's stream broke. Connected voters campaign in sequence,
- * because with random timeouts alone some of many groups would split the vote.
+ * because with random timeouts alone some of many groups would split the vote. Cold voters take the last turns.
  */
-export function ticksUntilCampaign({ group, self, voters, isUp }: Candidacy): number {
+export function ticksUntilCampaign({ group, self, voters, isUp, isCold }: Candidacy): number {
   const first = voters.length === 0 ? 0 : group % voters.length;
   const inTurn = [...voters.slice(first), ...voters.slice(0, first)].filter((id) => id === self || isUp(id));
+  inTurn.sort((a, b) => Number(isCold(a)) - Number(isCold(b)));
   return 1 + TURN_TICKS * Math.max(0, inTurn.indexOf(self));
+}
+
+/** Whether some of the connected voters are cold, and others are not. */
+export function hasWarmAndCold({ self, voters, isUp, isCold }: Candidacy): boolean {
+  const connected = voters.filter((id) => id === self || isUp(id));
+  return connected.some(isCold) && !connected.every(isCold);
 }
 
 /**

@@ -6,6 +6,7 @@ const SOUND: Candidate = {
   id: 1n,
   diskFlags: DiskState.sound,
   slowSyncMs: 0,
+  coldSeconds: 0,
   isReplicating: true,
   missingEntries: 0,
   declines: false,
@@ -29,6 +30,9 @@ const WORST_FIRST: readonly Partial<Candidate>[] = [
   { isNewlyConnected: true },
   { isOutsideRegion: true },
   { unreliableLinks: 1 },
+  { missingEntries: 1_000 },
+  { coldSeconds: 9 },
+  { coldSeconds: 1 },
   { missingEntries: 1 },
   { load: 1 },
   {},
@@ -71,4 +75,16 @@ it.each<[Partial<Candidate>, refusedFor: Reason[]]>([
   const leader = { cutLinks: 1, unreliableLinks: 1, slowSyncMs: 300 };
   const isRefused = (reason: Reason): boolean => successor(reason, leader, [{ ...SOUND, ...fault }]) === undefined;
   expect(reasons.filter(isRefused)).toEqual(refusedFor);
+});
+
+it.each([
+  { leader: 0, candidate: 1, qualifies: false },
+  { leader: 4, candidate: 8, qualifies: false },
+  { leader: 4, candidate: 5, qualifies: true },
+  { leader: 4, candidate: 0, qualifies: true },
+])('S14: balances from a leader that is cold for $leader s to a member that is for $candidate s: $qualifies', (row) => {
+  const leader = { ...SOUND, coldSeconds: row.leader };
+  const candidates = [{ ...SOUND, coldSeconds: row.candidate }];
+  expect(successor('balancing', leader, candidates) !== undefined).toBe(row.qualifies);
+  expect(successor('shutdown', leader, candidates)).toBe(1n);
 });

@@ -32,6 +32,8 @@ export interface Condition {
   readonly unreliableLinks: number;
   /** The duration of its log writes; 0 unless they take a large part of an election timeout. */
   readonly slowSyncMs: number;
+  /** S14: the seconds until it counts as warm after its start. */
+  readonly coldSeconds: number;
 }
 
 /** What a leader knows about a voter or spare voter that is connected and responds. */
@@ -63,15 +65,23 @@ export interface Candidate extends Condition {
  */
 const FAILED_TRANSFERS_MAX = { balancing: 1, brokenLink: 2 } as const;
 
+/** S14: a warm member that lacks more entries is no better than a cold one, because the transfer could time out. */
+const MISSING_ENTRIES_FEW = 256;
+
+/** S14: members that have started together are equally cold, so the leaders of a new cluster are balanced at once. */
+const isColder = ({ coldSeconds }: Condition, leader: Condition): boolean =>
+  coldSeconds > (leader.coldSeconds === 0 ? 0 : leader.coldSeconds + 1);
+
 /** Who may get a group, for each reason. A leader that has to go accepts a worse successor than one that could stay. */
 const QUALIFIES: Readonly<Record<Reason, (candidate: Candidate, leader: Condition) => boolean>> = {
-  // S2, S11, S12: nothing is urgent, so the target must be without fault, and its disk and links as good as the leader's.
+  // S2, S11, S12, S14: nothing is urgent, so the target must be without fault, and its disk and links as good as the leader's.
   balancing: (candidate, leader) =>
     candidate.isReplicating &&
     // A spare voter gets entries in batches, and catches up during its promotion.
     (candidate.missingEntries === 0 || candidate.isSpare) &&
     !candidate.declines &&
     !candidate.isNewlyConnected &&
+    !isColder(candidate, leader) &&
     !candidate.isOutsideRegion &&
     candidate.failedTransfers <= FAILED_TRANSFERS_MAX.balancing &&
     candidate.slowSyncMs <= leader.slowSyncMs &&
@@ -103,8 +113,10 @@ const ORDER: readonly ((candidate: Candidate) => number | boolean)[] = [
   ({ isNewlyConnected }) => isNewlyConnected,
   ({ isOutsideRegion }) => isOutsideRegion,
   ({ unreliableLinks }) => unreliableLinks,
-  // Will the transfer be quick?
+  // Will the transfer be quick, and the new leader too?
   ({ isSpare }) => isSpare,
+  ({ missingEntries }) => Math.max(missingEntries, MISSING_ENTRIES_FEW),
+  ({ coldSeconds }) => coldSeconds,
   ({ missingEntries }) => missingEntries,
   // Will the work be spread evenly?
   ({ load }) => load,

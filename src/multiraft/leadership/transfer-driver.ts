@@ -39,6 +39,7 @@ export interface TransferHost {
   readonly spareVoters?: Pick<SpareVoters, 'of'> | undefined;
   readonly runtime: Pick<Runtime, 'logger'>;
   liveness(node: NodeId): Liveness | undefined;
+  coldSeconds(node: NodeId): number;
   isOutsideLeaderRegion(group: number, node: NodeId): boolean;
 }
 
@@ -182,6 +183,7 @@ export class TransferDriver {
       cutLinks: links.cuts(node),
       unreliableLinks: links.unreliableLinks(node),
       slowSyncMs: syncMsOf(disks.stateOf(node) ?? 0),
+      coldSeconds: this.#host.coldSeconds(node),
     };
   }
 

@@ -22,6 +22,7 @@ export interface GroupHost<G extends GroupHandle> extends LeaderClientHost {
   readonly leaving: boolean;
   readonly spareVoters?: SpareVoters | undefined;
   readonly transfers: Pick<TransferDriver, 'handOver'>;
+  coldSeconds(node: NodeId): number;
   schedule(group: G): void;
   needsTicks(group: G, needed: boolean): void;
   fail(error: unknown): void;

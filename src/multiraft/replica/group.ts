@@ -21,7 +21,7 @@ import {
 } from '../../raft/raft-types.js';
 import { beginWait } from '../../rpc/call-record.js';
 import { type GroupHandle, type Leadership, type OpenWork, PeerMethod } from '../group-handle.js';
-import { ticksUntilCampaign } from '../leadership/election-order.js';
+import { hasWarmAndCold, ticksUntilCampaign } from '../leadership/election-order.js';
 import { FirstElection } from '../leadership/first-election.js';
 import type { Reason } from '../leadership/ranking.js';
 import { transferLeadership } from '../leadership/transfer.js';
@@ -343,9 +343,15 @@ export class Group implements GroupHandle {
   }
 
   peerDown(id: NodeId): void {
-    this.#raft.peerLost(id, this.#host.hostsMany ? ticksUntilCampaign(this.firstElection.candidacy) : 0);
+    this.#raft.peerLost(id, this.#campaignTicks);
     this.#raft.reportUnreachable(id);
     this.#host.schedule(this);
+  }
+
+  /** A node with one group campaigns after a few random ticks (0), unless warm voters must precede cold ones. */
+  get #campaignTicks(): number {
+    const { candidacy } = this.firstElection;
+    return this.#host.hostsMany || hasWarmAndCold(candidacy) ? ticksUntilCampaign(candidacy) : 0;
   }
 
   /** Throws RangeError unless `receive` can take the message. */

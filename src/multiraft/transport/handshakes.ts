@@ -45,6 +45,8 @@ export interface HandshakeOptions {
 export class Handshakes {
   readonly self: NodeId;
   readonly clusterId: bigint;
+  /** Monotonic time at which this node started. */
+  readonly runsSinceMs: number;
   admission: Admission | undefined;
   /** Members that do not support this cluster version are refused. */
   clusterVersion = OLDEST_CLUSTER_VERSION;
@@ -62,6 +64,7 @@ export class Handshakes {
     const { self, clusterId, partitions, grows = false, runtime, keepsPromises } = options;
     this.self = self;
     this.clusterId = clusterId;
+    this.runsSinceMs = runtime.clock.monotonicMs();
     this.#partitions = partitions;
     this.#protocolVersion = grows ? GROWING_PROTOCOL_VERSION : PROTOCOL_VERSION;
     this.#runtime = runtime;
@@ -88,6 +91,7 @@ export class Handshakes {
       partitions: this.#partitions,
       logVersion: NEWEST_CLUSTER_VERSION,
       resumption,
+      uptimeMs: 1 + Math.round(this.#runtime.clock.monotonicMs() - this.runsSinceMs),
       ...this.#settings,
     };
     connection.send({ hello, lineage: this.admission?.describe(to) });
@@ -113,7 +117,12 @@ export class Handshakes {
 
   #record(peer: Peer, hello: Hello, { lineage }: Frame): void {
     peer.lineage = lineage;
-    if (peer.startedMs !== hello.startedMs) peer.firstSeenMs = this.#runtime.clock.monotonicMs();
+    const { clock } = this.#runtime;
+    if (peer.startedMs !== hello.startedMs) peer.firstSeenMs = clock.monotonicMs();
+    peer.reportsUptime = hello.uptimeMs > 0;
+    // Release 0.4.0 and earlier report only the time of their start. [compat:peer]
+    const uptimeMs = peer.reportsUptime ? hello.uptimeMs - 1 : clock.wallMs() - hello.startedMs;
+    peer.runsSinceMs = Math.min(peer.firstSeenMs, clock.monotonicMs() - uptimeMs);
     peer.startedMs = hello.startedMs;
     peer.release = hello.serverVersion;
     peer.finishAfterMs = hello.upgradeFinishAfterMs;

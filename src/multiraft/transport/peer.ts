@@ -71,6 +71,9 @@ export class Peer {
   startedMs = 0;
   /** Monotonic time at which the peer's current process first connected. */
   firstSeenMs = 0;
+  /** Monotonic time at which the peer's current process started. Unless it `reportsUptime`, wall clocks estimate it. */
+  runsSinceMs = Number.NEGATIVE_INFINITY;
+  reportsUptime = false;
   /** The peer's last report of its wall clock, and the monotonic time at which that arrived. */
   wall: { readonly wallMs: number; readonly atMs: number } | undefined;
   /** The peer's release, and the newest cluster version that it supports, when it last connected. */

@@ -81,6 +81,11 @@ export class Transport {
     }
   }
 
+  /** Monotonic time at which this node started, as its peers learn it. */
+  get runsSinceMs(): number {
+    return this.#handshakes.runsSinceMs;
+  }
+
   get admission(): Admission | undefined {
     return this.#handshakes.admission;
   }

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { AlarmType } from '../../../proto/gen/rpc.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { readRepairRecord } from '../../../src/data-directory/repair-record.js';
+import { limits } from '../../../src/limits.js';
 import { isCorrupt } from '../../../src/server/serving.js';
 import { KEY, Scenario } from './scenario.js';
 
@@ -78,7 +79,7 @@ describe('a corrupt follower', () => {
     const bad = followerOf(cluster);
     await cluster.setOnDisk(bad, 'evil');
     await cluster.restart(bad);
-    await cluster.untilAlarm(bad, 3_000);
+    await cluster.untilAlarm(bad, limits.coldAfterStartMs + 3_000);
     expect(cluster.alarmsAt(bad)).toEqual([cluster.servicesOf(bad).memberId]);
   });
 

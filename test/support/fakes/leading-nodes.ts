@@ -109,6 +109,7 @@ export class Nodes {
         cuts,
         unreliableLinks: cuts,
       },
+      coldSeconds: () => 0,
       disks: { stateOf: () => 0 },
       hostsMany: true,
       isAnyLinkCongested: false,
