@@ -24,6 +24,10 @@ export const BENCHMARKS = {
   recovery: ['scenarios/recovery', "a backup's lag and its effect on writes, and the time of a restore"],
   restore: ['scenarios/restore', 'the rate and memory of a restore, and the write rate that a standby keeps up with'],
   grow: ['scenarios/grow', 'failed requests and pauses while a cluster grows to five members and shrinks'],
+  'rolling-restart': [
+    'scenarios/rolling-restart',
+    'latency and failed requests while each member restarts in turn, beside etcd',
+  ],
   split: ['scenarios/split', 'the rate at which a split moves keys, and the latency of puts meanwhile'],
   kubernetes: ['scenarios/kubernetes', 'Kubernetes-shaped load and automatic splits under CPU quotas; needs root'],
   counter: ['recipes/counter', 'many workers that increment one counter, beside etcd'],

@@ -1,7 +1,7 @@
 // Generates load with etcd's Go client, on many connections with mutual TLS and a token. bench/load/go-load.ts drives it.
 //
 // It reads its settings and then commands from standard input, and responds to each. All are lines of JSON. Any failed
-// request or wrong response ends it with exit code 1.
+// request or wrong response ends it with exit code 1, except under the load of steady.go.
 package main
 
 import (
@@ -39,6 +39,7 @@ type command struct {
 	Name               string
 	Seconds, PerSecond float64
 	Keys, Watchers     int
+	ValueBytes         int
 }
 
 type sample struct {
@@ -46,6 +47,8 @@ type sample struct {
 	P50Ms      float64 `json:"p50Ms"`
 	P99Ms      float64 `json:"p99Ms"`
 	Operations int     `json:"operations"`
+	SlowestMs  float64 `json:"slowestMs,omitempty"`
+	Failed     int     `json:"failed,omitempty"`
 }
 
 func check(err error) {
@@ -80,6 +83,9 @@ func forEach(count, goroutines int, work func(i int)) {
 }
 
 func connect(s settings) []*client {
+	if s.Ca == "" {
+		return connectToAll(s)
+	}
 	certificate, err := tls.X509KeyPair([]byte(s.Cert), []byte(s.Key))
 	check(err)
 	roots := x509.NewCertPool()
@@ -105,7 +111,7 @@ func summarize(latencies [][]time.Duration, elapsed time.Duration) sample {
 	}
 	sort.Slice(all, func(a, b int) bool { return all[a] < all[b] })
 	ms := func(percent int) float64 { return 1000 * all[len(all)*percent/100].Seconds() }
-	return sample{float64(len(all)) / elapsed.Seconds(), ms(50), ms(99), len(all)}
+	return sample{PerSecond: float64(len(all)) / elapsed.Seconds(), P50Ms: ms(50), P99Ms: ms(99), Operations: len(all)}
 }
 
 func put(c *client, key string, value []byte) {
@@ -211,6 +217,7 @@ func main() {
 	clients := connect(s)
 	check(output.Encode(sample{}))
 	var watchers *fanOut
+	var load *steady
 	for input.More() {
 		var cmd command
 		var result sample
@@ -224,6 +231,10 @@ func main() {
 			watchers = watch(clients, cmd.Watchers)
 		case "publish":
 			result = watchers.publish(clients[0], cmd)
+		case "begin":
+			load = begin(clients, cmd)
+		case "end":
+			result = load.end()
 		default:
 			check(fmt.Errorf("unknown command %q", cmd.Name))
 		}

@@ -27,22 +27,33 @@ export function goProgram(folder: string): GoProgram {
   }
 }
 
-/** The first message. The certificates and the key are in PEM. */
-interface Settings {
+/** The first message. Each of the `connections` is a client with all endpoints, without TLS. */
+interface PlainSettings {
   readonly endpoints: readonly string[];
+  readonly connections: number;
+}
+
+/** The first message, for clients that have one endpoint each. The certificates and the key are in PEM. */
+interface Settings extends PlainSettings {
   readonly ca: string;
   readonly cert: string;
   readonly key: string;
   readonly token: string;
-  readonly connections: number;
 }
 
 export type GoCommand =
   | { readonly name: 'put' | 'get'; readonly seconds: number; readonly keys: number }
   | { readonly name: 'watch'; readonly watchers: number }
-  | { readonly name: 'publish'; readonly seconds: number; readonly perSecond: number };
+  | { readonly name: 'publish'; readonly seconds: number; readonly perSecond: number }
+  /** Starts an open loop of puts, and responds at once. `end` stops it, and responds with its figures. */
+  | { readonly name: 'begin'; readonly perSecond: number; readonly keys: number; readonly valueBytes: number }
+  | { readonly name: 'end' };
 
-type Figures = Readonly<Record<'perSecond' | 'p50Ms' | 'p99Ms' | 'operations', number>>;
+type Figures = Readonly<Record<'perSecond' | 'p50Ms' | 'p99Ms' | 'operations', number>> & {
+  /** Only for `end`, and absent if they are 0. */
+  readonly slowestMs?: number;
+  readonly failed?: number;
+};
 
 /** A running generator. It keeps its connections between commands. */
 export class GoLoad {
@@ -66,7 +77,7 @@ export class GoLoad {
     return this.#child.pid;
   }
 
-  async send(message: Settings | GoCommand): Promise<Figures> {
+  async send(message: PlainSettings | Settings | GoCommand): Promise<Figures> {
     this.#child.stdin.write(`${JSON.stringify(message)}\n`);
     const line = await this.#lines.next();
     if (line.done !== true) return JSON.parse(line.value) as Figures;
