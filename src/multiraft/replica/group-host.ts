@@ -1,5 +1,6 @@
 // What a replica needs from the node that runs it. MultiRaft (host.ts) implements it.
 
+import type { NodeId } from '../../raft/raft-types.js';
 import type { DiskPolicy } from '../disk-policy.js';
 import type { GroupHandle } from '../group-handle.js';
 import type { SpareVoters } from '../leadership/spare-voters.js';
