@@ -117,7 +117,7 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
   [POLICY]: [
     'replica-balancer.ts IDLE_HEDGE_MS',
     'multiraft/leadership/leader-balancer.ts',
-    'multiraft/leadership/ranking.ts MISSING_ENTRIES_FEW',
+    'multiraft/leadership/ranking.ts WARM_MISSING_ENTRIES_MAX',
     'placement/space/relief.ts GAIN_MIN',
     'placement/splits/division.ts',
     'placement/splits/growth-planner.ts',

@@ -32,7 +32,7 @@ const WORST_FIRST: readonly Partial<Candidate>[] = [
   { unreliableLinks: 1 },
   { missingEntries: 1_000 },
   { coldSeconds: 9 },
-  { coldSeconds: 1 },
+  { coldSeconds: 2 },
   { missingEntries: 1 },
   { load: 1 },
   {},
@@ -72,13 +72,13 @@ it.each<[Partial<Candidate>, refusedFor: Reason[]]>([
   [{ isSpare: true, missingEntries: 1 }, ['shutdown', 'removal', 'moveLeader', 'unfit']],
 ])('a leader with one cut link refuses a candidate with %o only for %j', (fault, refusedFor) => {
   const reasons: Reason[] = ['balancing', 'brokenLink', 'shutdown', 'removal', 'moveLeader', 'unfit'];
-  const leader = { cutLinks: 1, unreliableLinks: 1, slowSyncMs: 300 };
+  const leader = { cutLinks: 1, unreliableLinks: 1, slowSyncMs: 300, coldSeconds: 0 };
   const isRefused = (reason: Reason): boolean => successor(reason, leader, [{ ...SOUND, ...fault }]) === undefined;
   expect(reasons.filter(isRefused)).toEqual(refusedFor);
 });
 
 it.each([
-  { leader: 0, candidate: 1, qualifies: false },
+  { leader: 0, candidate: 2, qualifies: false },
   { leader: 4, candidate: 8, qualifies: false },
   { leader: 4, candidate: 5, qualifies: true },
   { leader: 4, candidate: 0, qualifies: true },
@@ -87,4 +87,9 @@ it.each([
   const candidates = [{ ...SOUND, coldSeconds: row.candidate }];
   expect(successor('balancing', leader, candidates) !== undefined).toBe(row.qualifies);
   expect(successor('shutdown', leader, candidates)).toBe(1n);
+});
+
+it('S14: goes by load among members that have started together', () => {
+  const first = { ...SOUND, coldSeconds: 4, load: 1 };
+  expect(successor('shutdown', SOUND, [first, { ...SOUND, id: 2n, coldSeconds: 5 }])).toBe(2n);
 });

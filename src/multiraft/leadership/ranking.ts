@@ -66,11 +66,10 @@ export interface Candidate extends Condition {
 const FAILED_TRANSFERS_MAX = { balancing: 1, brokenLink: 2 } as const;
 
 /** S14: a warm member that lacks more entries is no better than a cold one, because the transfer could time out. */
-const MISSING_ENTRIES_FEW = 256;
+const WARM_MISSING_ENTRIES_MAX = 256;
 
-/** S14: members that have started together are equally cold, so the leaders of a new cluster are balanced at once. */
-const isColder = ({ coldSeconds }: Condition, leader: Condition): boolean =>
-  coldSeconds > (leader.coldSeconds === 0 ? 0 : leader.coldSeconds + 1);
+/** S14: one second does not count, so that groups still spread over members that have started together. */
+const isColder = ({ coldSeconds }: Condition, thanSeconds: number): boolean => coldSeconds > thanSeconds + 1;
 
 /** Who may get a group, for each reason. A leader that has to go accepts a worse successor than one that could stay. */
 const QUALIFIES: Readonly<Record<Reason, (candidate: Candidate, leader: Condition) => boolean>> = {
@@ -81,7 +80,7 @@ const QUALIFIES: Readonly<Record<Reason, (candidate: Candidate, leader: Conditio
     (candidate.missingEntries === 0 || candidate.isSpare) &&
     !candidate.declines &&
     !candidate.isNewlyConnected &&
-    !isColder(candidate, leader) &&
+    !isColder(candidate, leader.coldSeconds) &&
     !candidate.isOutsideRegion &&
     candidate.failedTransfers <= FAILED_TRANSFERS_MAX.balancing &&
     candidate.slowSyncMs <= leader.slowSyncMs &&
@@ -115,7 +114,7 @@ const ORDER: readonly ((candidate: Candidate) => number | boolean)[] = [
   ({ unreliableLinks }) => unreliableLinks,
   // Will the transfer be quick, and the new leader too?
   ({ isSpare }) => isSpare,
-  ({ missingEntries }) => Math.max(missingEntries, MISSING_ENTRIES_FEW),
+  ({ missingEntries }) => Math.max(missingEntries, WARM_MISSING_ENTRIES_MAX),
   ({ coldSeconds }) => coldSeconds,
   ({ missingEntries }) => missingEntries,
   // Will the work be spread evenly?
@@ -133,5 +132,7 @@ function compare(a: Candidate, b: Candidate): number {
 
 /** The best candidate that qualifies; undefined if none does, and the leader then keeps the group for now. */
 export function successor(reason: Reason, leader: Condition, candidates: readonly Candidate[]): NodeId | undefined {
-  return candidates.filter((candidate) => QUALIFIES[reason](candidate, leader)).sort(compare)[0]?.id;
+  const qualified = candidates.filter((candidate) => QUALIFIES[reason](candidate, leader));
+  const least = Math.min(...qualified.map(({ coldSeconds }) => coldSeconds));
+  return qualified.map((one) => (isColder(one, least) ? one : { ...one, coldSeconds: least })).sort(compare)[0]?.id;
 }

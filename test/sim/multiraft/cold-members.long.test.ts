@@ -51,7 +51,7 @@ describe.each<[string, Partial<NodeConfig>]>([
 
     it('and then of the other, the one that has run longer gets the groups', async () => {
       const { cluster, leader, leaders, cold: first, warm: second } = await restarted();
-      await cluster.world.advance(1_500);
+      await cluster.world.advance(2_500);
       await cluster.restart(second);
       await cluster.world.advance(CONNECTED_MS);
       await cluster.wait(cluster.node(leader)!.stop());
@@ -87,5 +87,5 @@ it('balancing gives a restarted member its share once it is warm', async () => {
   await cluster.world.advance(FAILOVER_MS_MAX);
   await cluster.restart(cold);
   await cluster.world.until('it leads', 20_000, () => cluster.leadsAnything(cold), 50);
-  expect(cluster.world.nowMs - startMs).toBeGreaterThan(limits.coldAfterStartMs);
+  expect(cluster.world.nowMs - startMs).toBeGreaterThan(limits.coldAfterStartMs - 1_000);
 });
