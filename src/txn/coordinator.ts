@@ -71,9 +71,13 @@ export class Transactions {
       return found;
     };
     const leading = new WhileLeading(system, (term) => new Coordinator(term, { ...options, groupOf }));
-    system.setLeaderHandler(PeerMethod.txnExecute, async (body) =>
-      TxnAnswer.encode(await leading.get().execute(TxnExecute.decode(body))),
-    );
+    system.setLeaderHandler(PeerMethod.txnExecute, async (body) => {
+      const request = TxnExecute.decode(body);
+      // A peer's input must not reach the invariant of `groupOf`.
+      const unknown = request.groups.find((id) => !groups.some((group) => group.id === id));
+      if (unknown !== undefined) throw errors.unknownGroup(unknown);
+      return TxnAnswer.encode(await leading.get().execute(request));
+    });
     system.setLeaderHandler(PeerMethod.txnQuery, async (body) => leading.get().query(TxnQuery.decode(body)));
     this.#roles = [...participants, leading];
     this.#leading = leading;
