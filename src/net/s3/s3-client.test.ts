@@ -101,6 +101,39 @@ describe('the S3 client', () => {
     expect(moved.requests).toHaveLength(1);
   });
 
+  it.each([
+    [408, ''],
+    [429, ''],
+    [499, 'ClientDisconnected'],
+    [502, ''],
+    [400, 'RequestTimeout'],
+    [400, 'RequestTimeoutException'],
+    [400, 'IncompleteBody'],
+    [400, 'BadDigest'],
+    [400, 'XAmzContentSHA256Mismatch'],
+    [400, 'ThrottlingException'],
+    [400, 'BandwidthLimitExceeded'],
+    [400, 'LimitExceededException'],
+    [400, 'PriorRequestNotComplete'],
+    [409, 'OperationAborted'],
+    [409, 'ConditionalRequestConflict'],
+  ])('repeats a request after HTTP %i %s', async (status, code) => {
+    const responses = [refusal(status, code), OK];
+    const { client } = clientOf(() => responses.shift() as HttpResponse);
+    expect(await client.send({ method: 'PUT', key: 'a' }, signal)).toBe(OK);
+  });
+
+  it.each([
+    [400, 'InvalidArgument'],
+    [404, 'NoSuchBucket'],
+    [409, 'InvalidBucketState'],
+    [412, 'PreconditionFailed'],
+  ])('fails at once after HTTP %i %s', async (status, code) => {
+    const { client, requests } = clientOf(() => refusal(status, code));
+    await expect(client.send(GET, signal)).rejects.toThrow(code);
+    expect(requests).toHaveLength(1);
+  });
+
   it.each([1, 12])('makes %i attempts if that is configured', async (attemptsMax) => {
     const { client, requests } = clientOf(() => refusal(500, 'InternalError'), { attemptsMax });
     await expect(client.send(GET, signal)).rejects.toThrow('InternalError');

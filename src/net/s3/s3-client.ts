@@ -41,8 +41,13 @@ const THROTTLED_MS_MAX = 5 * 60_000;
 const FAILING_MS_MAX = 30_000;
 /** The same until the first request has succeeded, so that a wrong endpoint is reported at once. */
 const FIRST_CONTACT_MS_MAX = 300;
-/** MinIO's codes are SlowDownRead and SlowDownWrite. */
-const THROTTLING = /^(SlowDown|Throttl|RequestThrottled|TooManyRequests|RequestLimitExceeded)/;
+/** The throttling codes of the AWS SDKs. MinIO's are SlowDownRead and SlowDownWrite. */
+const THROTTLING = /^SlowDown|Throttl|^TooManyRequests|^(Request|Bandwidth)?LimitExceeded|^PriorRequestNotComplete/;
+/** The server or a proxy gave up waiting for the request. 499 is nginx's status for that, which MinIO also sends. */
+const TIMEOUT_STATUSES: ReadonlySet<number> = new Set([408, 499]);
+/** A timeout, a body that was cut off or damaged on the way, and a conflict with a request that is still in progress. */
+const TRANSIENT =
+  /^(RequestTimeout|IncompleteBody|BadDigest|XAmzContentSHA256Mismatch|OperationAborted|ConditionalRequestConflict)/;
 /** A refused request is signed again if the server's clock differs by this much, as in the AWS SDKs. */
 const SKEW_MS_MIN = 4 * 60_000;
 const PAUSE_MS_MIN = 100;
@@ -115,7 +120,7 @@ export class S3Client {
     return this.#signing.clockOffsetMs;
   }
 
-  /** Rejects with StoreError. Throttling, server errors and lost connections are retried first. */
+  /** Rejects with StoreError. Throttling, server errors, timeouts and lost connections are retried first. */
   async send(request: S3Request, signal: AbortSignal): Promise<HttpResponse> {
     const { endpoint, bucket, timers, attemptsMax } = this.#options;
     const what = `${request.method} s3://${bucket}/${request.key} at ${endpoint.origin}`;
@@ -157,7 +162,8 @@ export class S3Client {
         const region = status >= 301 && status < 400 ? regionIn(response, xml) : undefined;
         if (region !== undefined) problem += ` (the bucket is in ${region}: use the endpoint of that region)`;
         isThrottled = status === 429 || THROTTLING.test(code);
-        const isTransient = isThrottled || status < 300 || status >= 500 || code === 'RequestTimeout';
+        const isServerError = status < 300 || status >= 500;
+        const isTransient = isThrottled || isServerError || TIMEOUT_STATUSES.has(status) || TRANSIENT.test(code);
         if (!isTransient) throw new StoreError(`${what} failed: ${problem}`);
       }
       const kind = isThrottled ? 'throttled' : 'failing';
