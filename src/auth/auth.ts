@@ -10,6 +10,7 @@ import type { GroupHandle } from '../multiraft/group-handle.js';
 import { type Requester, SERVER } from '../multiraft/requester.js';
 import { withCaller } from '../mvcc/apply/authorization.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
+import { StandbyPhase } from '../mvcc/tables/standby-table.js';
 import { encodeUserChange, holdsAlready, UserAction, type UserTableView } from '../mvcc/tables/user-table.js';
 import type { NodeId } from '../raft/raft-types.js';
 import type { CallContext } from '../rpc/handlers.js';
@@ -67,6 +68,8 @@ export interface Reauthorizable {
 export class Auth {
   /** Whether authentication is enabled. Callers are identified and checked only if it is. */
   enabled = false;
+  /** Whether the member was started with --auth-root-password-file. */
+  isRequired = false;
   /** Counts the permitted leases that streams have dropped from their full caches. */
   evictedLeaseChecks = 0;
   readonly #options: AuthOptions;
@@ -106,6 +109,13 @@ export class Auth {
 
   get evictedTokens(): number {
     return this.#tokens.evictions;
+  }
+
+  /** Authentication is required, but this is a new standby that cannot check a login before it has its source's users. */
+  get awaitsUsers(): boolean {
+    if (!this.isRequired || this.enabled) return false;
+    const { phase, failover } = this.#options.system.store.standby;
+    return phase === StandbyPhase.loading && !failover.reloads;
   }
 
   /** Registers the RPCs in flight on this node. A second call replaces the first. */

@@ -413,8 +413,15 @@ class RunningNode implements Node {
     await checks.start(services.jobs);
     // A standby has its source's users and refuses changes to them, whichever flags it has.
     const isDone = (): boolean => isStopping() || system.store.standby.isReadOnly;
-    if (this.#deps.rootPassword !== undefined)
+    if (this.#deps.rootPassword !== undefined) {
+      services.auth.isRequired = true;
       await ensureAuthentication(this.#deps.rootPassword, services.auth, runtime, isDone);
+      if (!isStopping() && !services.auth.enabled)
+        runtime.logger.warn(
+          {},
+          "--auth-root-password-file: a standby copies its source's users and cannot enable authentication",
+        );
+    }
     if (this.#data.passwordReset !== undefined) await applyPasswordReset(this.#data.passwordReset, services);
     if (this.#stopping !== undefined || this.#server === undefined) return;
     health.joined();

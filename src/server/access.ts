@@ -91,11 +91,12 @@ export class Access implements OpenCalls {
   }
 
   /**
-   * Returns the authenticated caller, or undefined if the request needs no authentication. Throws an access error, or
-   * noLeader if this member's authorization lease has expired.
+   * Returns the authenticated caller, or undefined if the request needs no authentication. Throws an access error,
+   * noLeader if this member's authorization lease has expired, or standbyLoading if there are no users to check yet.
    */
   authorize<Req>(method: MethodInfo<Req>, request: Req, caller: Caller, known?: Principal): Principal | undefined {
     const auth = this.#auth;
+    if (auth.awaitsUsers && !this.#isServedWithoutUsers(method, request)) throw errors.standbyLoading();
     if (!auth.enabled || method.callersOf(request, this.#protectsStatus) === 'everybody') return undefined;
     auth.checkPermit();
     const who = known === undefined ? this.#identify(caller) : auth.now(known);
@@ -104,6 +105,12 @@ export class Access implements OpenCalls {
     if (known !== undefined && method.verb === 'renew') auth.useToken(caller);
     if (!allows(who, method, request)) throw errors.permissionDenied();
     return who;
+  }
+
+  /** Besides the public requests, this is the standby's status, which says why it has not loaded its source. */
+  #isServedWithoutUsers<Req>(method: MethodInfo<Req>, request: Req): boolean {
+    if (method.standby === 'evenLoading') return !method.isWrite(request);
+    return method.callersOf(request, this.#protectsStatus) === 'everybody';
   }
 
   /** Returns a promise to await before `authorize`, if the request needs the authorization lease and that has just expired. */
