@@ -3,6 +3,7 @@
 
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { SLAB_BYTES } from '../../proto/buffers.js';
 import { setUnlessGiven } from './v8-flags.js';
 
 const CHECK_MS = 10;
@@ -49,6 +50,8 @@ function youngGrowthFactor(limitBytes: number): number {
 
 /** Collects garbage whenever it exceeds `garbageBytesMax`, for as long as the process runs. */
 export function limitGarbage(limitBytes: number): void {
+  // Each small buffer that is still in use retains a slab of this size, which no budget counts.
+  Buffer.poolSize = SLAB_BYTES;
   setFlagsFromString('--expose-gc');
   // Otherwise dead buffers would still count after a collection.
   setFlagsFromString('--no-concurrent-array-buffer-sweeping');

@@ -1,6 +1,7 @@
 // Converts keys and values between bytes, text and JSON. A conversion that would lose data throws instead.
 
 import { types } from 'node:util';
+import { unpooled } from '../../proto/buffers.js';
 import { prefixEnd as endOfPrefix } from '../../proto/slots.js';
 import { check, bytes as isBytes, refusal } from './arguments.js';
 import { warnOnce } from './warnings.js';
@@ -20,6 +21,9 @@ export function toBytes(value: Bytes, name = 'key'): Uint8Array {
     typeof value === 'string' ? 'a string without lone surrogates, or bytes' : 'a string or bytes (a Uint8Array)';
   throw refusal(name, value, { takes });
 }
+
+/** Like `toBytes`, for an argument that a long-lived object keeps. */
+export const keptBytes = (value: Bytes, name = 'key'): Uint8Array => unpooled(toBytes(value, name));
 
 /** Returns the exclusive end of the range of all keys that start with the given prefix. */
 export function prefixEnd(text: Bytes): Uint8Array {

@@ -5,6 +5,7 @@
 // is sent, and namespaces do not prefix that key. A second property holds the binding of the holder's session, because a
 // restore can bring the key back with its token, or give that token to another holder.
 
+import { unpooled } from '../../proto/buffers.js';
 import {
   type CompareInit,
   CompareResult,
@@ -24,7 +25,7 @@ type Anchored = Uint8Array & { readonly [ABSOLUTE]?: Uint8Array; readonly [BINDI
  * Attaches to `key` its absolute form, which includes the namespace `prefix` (undefined: no namespace). Returns `key`.
  */
 export function anchorKey(key: Uint8Array, prefix: Uint8Array | undefined): Uint8Array {
-  const absolute = Buffer.concat(prefix === undefined ? [key] : [prefix, key]);
+  const absolute = unpooled(prefix === undefined ? key : Buffer.concat([prefix, key]));
   Object.defineProperty(absolute, ABSOLUTE, { value: absolute });
   return Object.defineProperty(key, ABSOLUTE, { value: absolute });
 }

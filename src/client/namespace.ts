@@ -20,7 +20,7 @@ import {
   WatchService,
 } from '../../proto/gen/rpc.js';
 import type { MethodDescriptor } from '../../proto/wire.js';
-import { type Bytes, prefixEnd, toBytes } from './bytes.js';
+import { type Bytes, keptBytes, prefixEnd, toBytes } from './bytes.js';
 import type { Connection } from './connection/connection.js';
 import type { ClientEnvironment } from './connection/environment.js';
 import type { CallKind, UnaryOptions } from './connection/options.js';
@@ -42,7 +42,7 @@ class Prefix {
   readonly #prefix: Uint8Array;
 
   constructor(prefix: Bytes) {
-    this.#prefix = toBytes(prefix, 'prefix');
+    this.#prefix = keptBytes(prefix, 'prefix');
     if (this.#prefix.length === 0) throw new TypeError('a namespace needs a prefix, such as "app/"');
   }
 
@@ -157,7 +157,7 @@ export class NamespacedConnection implements Connection {
     this.#prefix = new Prefix(prefix);
     this.#translations = translations(this.#prefix);
     const outer = base.namespace ?? { root: base, prefix: Buffer.of() };
-    this.namespace = { root: outer.root, prefix: Buffer.concat([outer.prefix, toBytes(prefix)]) };
+    this.namespace = { root: outer.root, prefix: keptBytes(Buffer.concat([outer.prefix, toBytes(prefix)])) };
   }
 
   get environment(): ClientEnvironment {

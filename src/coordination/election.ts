@@ -1,5 +1,6 @@
 // The v3electionpb.Election service. The leader is the candidate key under `<name>/` with the lowest create revision.
 
+import { unpooled } from '../../proto/buffers.js';
 import type { KeyValue } from '../../proto/gen/kv.js';
 import type { LeaderKey } from '../../proto/gen/v3election.js';
 import { Code, errors, RpcError } from '../errors.js';
@@ -104,7 +105,7 @@ const storeFor = (services: CoordinationServices, signal: CallerSignal): Observe
     }
   },
   events: ({ key, rangeEnd = Buffer.alloc(0) }, startRevision) =>
-    new Events(services, { key: Buffer.from(key), rangeEnd, startRevision }, signal),
+    new Events(services, { key: unpooled(key), rangeEnd: unpooled(rangeEnd), startRevision }, signal),
 });
 
 /** An in-process watch as an async iterator. A delete event is yielded as undefined. */

@@ -1,9 +1,9 @@
 // Finds a candidate's position among the keys of its queue.
 
+import { unpooled } from '../../proto/buffers.js';
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { firstIndex } from '../collections.js';
 import type { View } from '../lock-queue/turn.js';
-import { own } from '../mvcc/state-machine-types.js';
 
 /** Every waiter retains one, so its size must not depend on the length of the queue. `ahead` has only the newest. */
 export interface Position extends View {
@@ -12,7 +12,7 @@ export interface Position extends View {
 }
 
 /** A key from another member is a view of that member's whole response. */
-const copyOf = (kv: KeyValue): KeyValue => ({ ...kv, key: own(kv.key), value: own(kv.value) });
+const copyOf = (kv: KeyValue): KeyValue => ({ ...kv, key: unpooled(kv.key), value: unpooled(kv.value) });
 
 export function positionIn(kvs: readonly KeyValue[], createRevision: number): Position {
   let newest: KeyValue | undefined;

@@ -1,5 +1,6 @@
 // The server side of the candidate queue (src/lock-queue), used by requests to the Lock and Election services.
 
+import { unpooled } from '../../proto/buffers.js';
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
@@ -255,7 +256,7 @@ export class Place implements QueueStore<Position> {
         how();
       };
       const subscription = this.#queue.services.watch.subscribe(
-        { key: Buffer.from(key), rangeEnd, startRevision: 0 },
+        { key: unpooled(key), rangeEnd: unpooled(rangeEnd), startRevision: 0 },
         {
           event: (_revision, { type }) => {
             if (type === 'delete' || !ignorePuts) settle(resolve);

@@ -1,6 +1,7 @@
 // Which candidates may hold a lock, semaphore or leadership at the same time, and how their keys are named. Keys are
 // `<name>/<lease ID in hex>`, as in etcd's client and services, so all of these compete in the same queue.
 
+import { unpooled } from '../../proto/buffers.js';
 import { prefixEnd } from '../../proto/slots.js';
 import { EMPTY } from '../../proto/wire.js';
 import { errors } from '../errors.js';
@@ -29,17 +30,17 @@ export type Watched = Pick<KeyRange, 'key'> & Partial<KeyRange>;
 const SLASH = 0x2f;
 
 /** The prefix of all candidate keys for `name`. */
-export const candidatePrefix = (name: Uint8Array): Buffer => Buffer.concat([name, Buffer.of(SLASH)]);
+export const candidatePrefix = (name: Uint8Array): Buffer => unpooled(Buffer.concat([name, Buffer.of(SLASH)]));
 
 /** All keys that begin with `prefix`, which ends with `/`. */
 export const candidatesUnder = (prefix: Uint8Array): KeyRange => ({
   key: prefix,
-  rangeEnd: prefixEnd(prefix) as Buffer,
+  rangeEnd: unpooled(prefixEnd(prefix) as Buffer),
 });
 
 /** The lease ID is written like Go's %x: lower-case hex without leading zeros, with a minus sign if it is negative. */
 export const candidateKey = (prefix: Uint8Array, { mark }: Admission, lease: bigint): Buffer =>
-  Buffer.concat([prefix, Buffer.from(`${mark}${lease.toString(16)}`, 'latin1')]);
+  unpooled(Buffer.concat([prefix, Buffer.from(`${mark}${lease.toString(16)}`, 'latin1')]));
 
 /** Sorts after every hex digit, so readers' keys come after all other candidate keys of a name. */
 const SHARED = 'r';

@@ -1,5 +1,6 @@
 // The inputs and outputs of a group's replicated state machine.
 
+import { BufferPool } from '../../proto/buffers.js';
 import type { KeyValue } from '../../proto/gen/kv.js';
 import type { AlarmMember, DeleteRangeResponse, PutResponse, TxnResponse } from '../../proto/gen/rpc.js';
 import { EMPTY } from '../../proto/wire.js';
@@ -151,8 +152,10 @@ export interface Command {
   readonly payload: Uint8Array;
 }
 
-/** Copies `bytes`. A slice of a log entry would keep the whole entry in memory. */
-export const own = (bytes: Uint8Array): Uint8Array => (bytes.length === 0 ? EMPTY : Buffer.from(bytes));
+const versions = new BufferPool();
+
+/** Copies a key or value of a new version. A slice of a log entry would keep the whole entry in memory. */
+export const own = (bytes: Uint8Array): Uint8Array => (bytes.length === 0 ? EMPTY : versions.copy(bytes));
 
 /** The version that a put creates, given the key's previous version. */
 export function nextVersion(

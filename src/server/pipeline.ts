@@ -1,5 +1,6 @@
 // hexkeep.v1.Pipeline: batches many unary calls into the messages of one stream.
 
+import { unpooled } from '../../proto/buffers.js';
 import {
   PipelinedAnswer,
   type PipelinedAnswerInit,
@@ -233,7 +234,7 @@ class Pipeline {
   ): Promise<void> | undefined {
     if (gate === undefined) return undefined;
     // Copy the request, so that a long-running call does not keep the whole batch's buffer alive.
-    if (isBulk !== true) call.raw = Buffer.from(call.raw);
+    if (isBulk !== true) call.raw = unpooled(call.raw);
     let bytes = limits.callOverheadBytes + call.raw.length + gate.measure(call, call.raw);
     for (const { name, value } of metadata) bytes += METADATA_ENTRY_BYTES + name.length + value.length;
     return call.memory?.reserve(bytes);

@@ -1,6 +1,7 @@
 // The watches of one client stream. Watch IDs, the order of created, canceled and event responses, and progress follow
 // etcd's Watch service.
 
+import { unpooled } from '../../proto/buffers.js';
 import { FilterType, type WatchCreateRequest, type WatchRequest } from '../../proto/gen/rpc.js';
 import { errors, type RpcError } from '../errors.js';
 import { limits } from '../limits.js';
@@ -291,8 +292,8 @@ export class Stream implements Receiver {
       return this.#sink.isShortagePassing?.() === true ? this.#giveUp(refusal) : this.#refuse(refusal.message);
     }
     // Copy the keys, because the originals would keep the whole request in memory.
-    const key = request.key.length === 0 ? Buffer.of(0) : Buffer.from(request.key);
-    const feed = this.#host.feedFor(key, Buffer.from(request.rangeEnd), startRevision, this.without);
+    const key = request.key.length === 0 ? Buffer.of(0) : unpooled(request.key);
+    const feed = this.#host.feedFor(key, unpooled(request.rangeEnd), startRevision, this.without);
     const watcher = new Watcher(request.watchId === 0 ? this.#assignId() : request.watchId, feed, this, {
       span,
       startRevision: startRevision > 0 ? startRevision : feed.present + 1,

@@ -3,6 +3,7 @@
 
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
+import { unpooled } from '../../../proto/buffers.js';
 import { HealthService } from '../../../proto/gen/health.js';
 import { explainTlsError, type RpcError } from '../../errors.js';
 import { NODE_TIMER_MS_MAX, startTimer } from '../../timer.js';
@@ -51,7 +52,8 @@ function toGrpc(metadata: CallMetadata): grpc.Metadata {
 }
 
 const view = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-const asBuffer = (bytes: Buffer): Buffer => bytes;
+/** grpc-js assembles a small message in Node's pool. Decoded keys and values are views of it, which caches and callers keep. */
+const received = (bytes: Buffer): Buffer => (2 * bytes.length < bytes.buffer.byteLength ? unpooled(bytes) : bytes);
 
 function toRpcError(error: grpc.ServiceError): RpcError {
   // An error that grpc-js throws itself may have no metadata.
@@ -173,7 +175,7 @@ class GrpcChannel implements Channel {
     const call = this.#client.makeUnaryRequest(
       path,
       view,
-      asBuffer,
+      received,
       request,
       metadata === undefined ? emptyMetadata : toGrpc(metadata),
       { deadline },
@@ -196,7 +198,7 @@ class GrpcChannel implements Channel {
     const call: grpc.ClientDuplexStream<Uint8Array, Buffer> = this.#client.makeBidiStreamRequest(
       path,
       view,
-      asBuffer,
+      received,
       toGrpc(needsLeader ? { ...metadata, ...LEADER_METADATA } : metadata),
     );
     let ended = false;

@@ -8,7 +8,7 @@ import { explainForeignKey } from '../../lock-queue/foreign-key.js';
 import { type ObservedStore, observe, type Sighting } from '../../lock-queue/observe.js';
 import { foundBy, write } from '../../lock-queue/place.js';
 import { signal as abortSignal, callback, checkOptions } from '../arguments.js';
-import { type Bytes, toBytes } from '../bytes.js';
+import { type Bytes, keptBytes, toBytes } from '../bytes.js';
 import { withCallerStack } from '../caller-stack.js';
 import type { Connection } from '../connection/connection.js';
 import { type CallOptions, callOptions } from '../connection/options.js';
@@ -41,7 +41,12 @@ export class Elections {
    */
   async campaign(name: Bytes, value: Bytes, session: Session, options: WaitOptions = {}): Promise<Leadership> {
     checkWaiter(session, options, waitOptions);
-    const candidacy = { name: toBytes(name, 'name'), value: toBytes(value, 'value'), session, admission: exclusive };
+    const candidacy = {
+      name: keptBytes(name, 'name'),
+      value: keptBytes(value, 'value'),
+      session,
+      admission: exclusive,
+    };
     return patiently(this.#connection.environment, session, options, async (signal) => {
       const entry = await this.#candidates.enter(candidacy, signal, options);
       const leadership = new Leadership(this.#connection, this.#candidates, entry, session);

@@ -2,7 +2,7 @@
 
 import { type Admission, exclusive, PERMITS_MAX, permits, shared } from '../../lock-queue/candidate.js';
 import { check, type Fields, flag, type Kind } from '../arguments.js';
-import { type Bytes, toBytes } from '../bytes.js';
+import { type Bytes, keptBytes } from '../bytes.js';
 import type { CallOptions } from '../connection/options.js';
 import type { Session } from '../lease/session.js';
 import type { Candidates } from './candidates.js';
@@ -105,7 +105,7 @@ function hold(
   mayWait = true,
 ): Promise<HeldLock | undefined> {
   return patiently(candidates.environment, session, options, async (signal) => {
-    const candidacy = { name: toBytes(name, 'name'), value: admission.value, session, admission };
+    const candidacy = { name: keptBytes(name, 'name'), value: admission.value, session, admission };
     const entry = await (mayWait
       ? candidates.enter(candidacy, signal, options)
       : candidates.tryEnter(candidacy, signal, options));

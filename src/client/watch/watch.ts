@@ -1,13 +1,8 @@
 // Multiplexes all watches of a client over one stream. If the stream is lost, it is reopened and each watch resumes
 // after the last revision that it delivered completely, so no event is lost or repeated.
 
-import {
-  FilterType,
-  type WatchCreateRequestInit,
-  type WatchRequestInit,
-  type WatchResponse,
-  WatchService,
-} from '../../../proto/gen/rpc.js';
+import { unpooled } from '../../../proto/buffers.js';
+import { FilterType, type WatchRequestInit, type WatchResponse, WatchService } from '../../../proto/gen/rpc.js';
 import { clientErrors } from '../../errors.js';
 import { signal as abortSignal, checkOptions, type Fields, flag, wholeNumber } from '../arguments.js';
 import { type Bytes, prefixRange, toBytes } from '../bytes.js';
@@ -123,7 +118,7 @@ export class Watches {
     return this.#add({ key: toBytes(key), rangeEnd: toBytes(end, 'end') }, options);
   }
 
-  #add(range: WatchCreateRequestInit, options: WatchOptions): Watcher {
+  #add(range: { key: Uint8Array; rangeEnd?: Uint8Array }, options: WatchOptions): Watcher {
     checkOptions(options, watchOptions);
     if (this.#closed) throw clientErrors.closed();
     this.#connection.checkWatch?.(range);
@@ -131,7 +126,8 @@ export class Watches {
     if (options.ignorePuts === true) filters.push(FilterType.NOPUT);
     if (options.ignoreDeletes === true) filters.push(FilterType.NODELETE);
     const { startRevision, prevKv, progressNotify, signal } = options;
-    const request = { ...range, startRevision, prevKv, progressNotify, filters, fragment: true };
+    const keys = { key: unpooled(range.key), rangeEnd: range.rangeEnd && unpooled(range.rangeEnd) };
+    const request = { ...keys, startRevision, prevKv, progressNotify, filters, fragment: true };
     const watcher = new Watcher(this.#owner, request);
     if (signal?.aborted === true) {
       watcher.finish('closed');

@@ -3,6 +3,7 @@
 // (the auth revision that it was authorized under), the next bit is set and [fence f64 LE] directly precedes the
 // payload.
 
+import { BufferPool } from '../../../proto/buffers.js';
 import { LeaseGrantRequest } from '../../../proto/gen/rpc.js';
 import { asBuffer } from '../../bytes.js';
 import { invariant } from '../../errors.js';
@@ -13,6 +14,9 @@ import { isBulkKind, isKnownKind, isOrdered } from './command-table.js';
 const COMMAND_HEAD_BYTES = 17;
 const STAMPED = 0x80;
 const FENCED = 0x40;
+
+/** A leader caches its log entries, and counts only their lengths against the cache's limit. */
+const entries = new BufferPool();
 
 /** A command that no member has proposed, and that no request waits for. */
 export const unrequestedCommand = (kind: CommandKind, payload: Uint8Array): Buffer =>
@@ -26,7 +30,7 @@ export function encodeCommand(
   fence = 0,
 ): Buffer {
   const headBytes = fence === 0 ? COMMAND_HEAD_BYTES : COMMAND_HEAD_BYTES + 8;
-  const out = Buffer.allocUnsafe(headBytes + payload.length);
+  const out = entries.allocate(headBytes + payload.length);
   out[0] = fence === 0 ? kind : kind | FENCED;
   out.writeBigUInt64LE(origin, 1);
   out.writeDoubleLE(request, 9);
@@ -45,7 +49,7 @@ export const isBulk = (data: Uint8Array): boolean => isBulkKind((data[0] as numb
 
 /** Returns a copy of an encoded command with `revision` added to its header. */
 export function stamp(data: Uint8Array, revision: number): Buffer {
-  const out = Buffer.allocUnsafe(data.length + 8);
+  const out = entries.allocate(data.length + 8);
   out.set(data.subarray(0, COMMAND_HEAD_BYTES));
   out[0] = (data[0] as number) | STAMPED;
   out.writeDoubleLE(revision, COMMAND_HEAD_BYTES);

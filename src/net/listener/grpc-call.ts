@@ -1,5 +1,6 @@
 // One gRPC call on an HTTP/2 stream: its context, request and response messages, and final status.
 
+import { unpooled } from '../../../proto/buffers.js';
 import { Code, errors, isOverloaded, type RpcError, statusOfError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { CallRecord } from '../../rpc/call-record.js';
@@ -406,7 +407,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
       this.#gotMessage = true;
       // A call that may be long-lived copies its request, so that it does not retain the whole read buffer.
       const isBrief = method.kind === 'unary' && method.isBulk === true;
-      this.raw = isBrief || message.length === message.buffer.byteLength ? message : Buffer.from(message);
+      this.raw = isBrief || message.length === message.buffer.byteLength ? message : unpooled(message);
     }
   }
 

@@ -1,5 +1,6 @@
 // Encodes the header and trailer blocks of responses.
 
+import { unpooled } from '../../../proto/buffers.js';
 import { type RpcError, truncated } from '../../errors.js';
 import { type Header, integer, lengthPrefixed, literal, TABLE_BYTES_DEFAULT } from '../http2/hpack.js';
 
@@ -91,7 +92,7 @@ export class ResponseBlocks {
       return this.#withSizeUpdate(Buffer.concat([status, CONTENT_TYPE_INDEXED]));
     }
     const block = Buffer.concat([status, this.#indexOf(this.#contentType)]);
-    if (this.#inserted === 2) this.#headBlock = block;
+    if (this.#inserted === 2) this.#headBlock = unpooled(block);
     return this.#withSizeUpdate(block);
   }
 
@@ -104,7 +105,7 @@ export class ResponseBlocks {
       return this.#withSizeUpdate(OK_INDEXED);
     }
     const block = this.#indexOf(this.#ok);
-    if (this.#inserted === 2) this.#okBlock = block;
+    if (this.#inserted === 2) this.#okBlock = unpooled(block);
     return this.#withSizeUpdate(block);
   }
 

@@ -1,5 +1,6 @@
 // A shared counter, and a sequence of unique numbers on top of it.
 
+import { unpooled } from '../../../../proto/buffers.js';
 import { decodeInteger } from '../../../../proto/integers.js';
 import { errors } from '../../../errors.js';
 import { check, checkOptions, type Fields, protective, refuseOptions, wholeNumber } from '../../arguments.js';
@@ -27,7 +28,7 @@ export class Counter {
   /** @deprecated Not part of the public API. */
   constructor(adder: Adder, key: Uint8Array) {
     this.#adder = adder;
-    this.#key = key;
+    this.#key = unpooled(key);
   }
 
   /**

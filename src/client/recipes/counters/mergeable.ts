@@ -1,5 +1,6 @@
 // A PN-counter: each process counts locally and stores its own cumulative tally, and the value is the sum of all tallies.
 
+import { unpooled } from '../../../../proto/buffers.js';
 import { KVService, type TxnRequestInit } from '../../../../proto/gen/rpc.js';
 import { afterEffect, clientErrors } from '../../../errors.js';
 import { check, refuseOptions, wholeNumber } from '../../arguments.js';
@@ -69,7 +70,7 @@ export class MergeableCounter implements AsyncDisposable {
   /** @deprecated Not part of the public API. */
   constructor(connection: Connection, prefix: Uint8Array, options: MergeableCounterOptions, onClosed: () => void) {
     this.#connection = connection;
-    this.#prefix = prefix;
+    this.#prefix = unpooled(prefix);
     this.#onClosed = onClosed;
     void this.#syncRegularly(options);
   }

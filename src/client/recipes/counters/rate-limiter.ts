@@ -1,6 +1,7 @@
 // A rate limiter that all processes share. A window is the lifetime of a lease, so no client's clock matters.
 
 import { createHash } from 'node:crypto';
+import { unpooled } from '../../../../proto/buffers.js';
 import { LeaseService } from '../../../../proto/gen/rpc.js';
 import { decodeInteger } from '../../../../proto/integers.js';
 import { clientErrors, errors } from '../../../errors.js';
@@ -55,7 +56,7 @@ export class RateLimiter {
   /** @deprecated Not part of the public API. */
   constructor(adder: Adder, key: Uint8Array, { limit, windowSeconds }: RateLimiterOptions) {
     this.#adder = adder;
-    this.#key = key;
+    this.#key = unpooled(key);
     this.#lease = leaseOf(adder.connection.namespace?.prefix, key);
     this.#limit = limit;
     this.#windowSeconds = windowSeconds;

@@ -1,5 +1,6 @@
 // The instances of a service, as a list that a watch keeps up to date.
 
+import { unpooled } from '../../../../proto/buffers.js';
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { callback, check, refuseOptions } from '../../arguments.js';
 import { jsonOf, textOf } from '../../bytes.js';
@@ -37,7 +38,7 @@ export class InstanceList<T = unknown> implements Disposable {
 
   /** @deprecated Not part of the public API. */
   constructor(prefix: Uint8Array, cache: NearCache) {
-    this.#prefix = prefix;
+    this.#prefix = unpooled(prefix);
     this.#cache = cache;
     cache.onChange(() => {
       this.#instances = undefined;

@@ -1,5 +1,6 @@
 // Keeps one instance's key in the store: after a lost session, and after the key was deleted.
 
+import { unpooled } from '../../../../proto/buffers.js';
 import { afterEffect, clientErrors, errors } from '../../../errors.js';
 import { cleanupOptions, refuseOptions } from '../../arguments.js';
 import { jsonText } from '../../bytes.js';
@@ -48,10 +49,10 @@ export class Registration<T = unknown> implements AsyncDisposable {
 
   private constructor(context: RegistryContext, key: Uint8Array, info: T, options: RegisterOptions) {
     this.#context = context;
-    this.#key = key;
+    this.#key = unpooled(key);
     const { environment } = context.connection;
     this.#writes = new Serial(environment);
-    this.#value = Buffer.from(jsonText('info', info));
+    this.#value = unpooled(Buffer.from(jsonText('info', info)));
     const { ttlSeconds, graceMs, onError } = options;
     const host = Host.of(context.connection);
     const resource = `the registration ${quoted(key)}`;
@@ -99,7 +100,7 @@ export class Registration<T = unknown> implements AsyncDisposable {
    * the background.
    */
   async update(info: T): Promise<boolean> {
-    this.#value = Buffer.from(jsonText('info', info));
+    this.#value = unpooled(Buffer.from(jsonText('info', info)));
     try {
       await this.#write(false);
       return this.registered;
