@@ -124,9 +124,9 @@ describe('the S3 client', () => {
   });
 
   it.each([
-    [400, 'InvalidArgument'],
+    [400, 'EntityTooSmall'],
     [404, 'NoSuchBucket'],
-    [409, 'InvalidBucketState'],
+    [409, 'BucketNotEmpty'],
     [412, 'PreconditionFailed'],
   ])('fails at once after HTTP %i %s', async (status, code) => {
     const { client, requests } = clientOf(() => refusal(status, code));
