@@ -11,6 +11,7 @@ import { createdAt, leave, write } from '../lock-queue/place.js';
 import { SERVER } from '../multiraft/requester.js';
 import type { Subscription, SubscriptionRange } from '../watch/hub.js';
 import { type CallerSignal, type CoordinationServices, withEtcdErrorCodes } from './dependencies.js';
+import { copyOf } from './position.js';
 import { Queue, sessionLease } from './queue.js';
 import { commit, firstCreated, readNewestUnder, snapshotUnder } from './queue-store.js';
 
@@ -97,7 +98,7 @@ const storeFor = (services: CoordinationServices, signal: CallerSignal): Observe
     const { revision } = snapshot;
     try {
       const kv = await firstCreated(snapshot, prefix);
-      return kv === undefined ? revision : { kv, revision };
+      return kv === undefined ? revision : { kv: copyOf(kv), revision };
     } catch (error) {
       // The revision was compacted during the read. The caller retries at a newer one.
       if (error instanceof RpcError && error.code === Code.outOfRange) return undefined;

@@ -11,8 +11,8 @@ export interface Position extends View {
   readonly oldest: KeyValue | undefined;
 }
 
-/** A key from another member is a view of that member's whole response. */
-const copyOf = (kv: KeyValue): KeyValue => ({ ...kv, key: unpooled(kv.key), value: unpooled(kv.value) });
+/** For a key that a waiter or an observer keeps. The original is a view of a whole response, or of a slab. */
+export const copyOf = (kv: KeyValue): KeyValue => ({ ...kv, key: unpooled(kv.key), value: unpooled(kv.value) });
 
 export function positionIn(kvs: readonly KeyValue[], createRevision: number): Position {
   let newest: KeyValue | undefined;

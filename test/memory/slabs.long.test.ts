@@ -1,15 +1,18 @@
-// Long-lived objects of the client library and of embedded members retain no slab of Node's buffer pool.
+// Long-lived objects of the client library and of an embedded member retain no slab of Node's buffer pool.
 
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
+import { SLAB_BYTES } from '../../proto/buffers.js';
+import { stamp, unrequestedCommand } from '../../src/mvcc/format/command.js';
+import { CommandKind } from '../../src/mvcc/state-machine-types.js';
 import { ROOT } from '../support/harness/paths.js';
 
 const built = (path: string): string => JSON.stringify(pathToFileURL(join(ROOT, 'dist', path)));
 
-/** Creates objects of each kind, with a slab of garbage between any two, and prints the KiB of buffers that each retains. */
+/** Creates objects of each kind, each while a new slab is in use, and prints the share of these slabs that is retained. */
 const SCRIPT = `
   import { setTimeout as sleep } from 'node:timers/promises';
   import { Client } from ${built('src/client/index.js')};
@@ -18,11 +21,10 @@ const SCRIPT = `
 
   Buffer.poolSize = 64 * 1024;
   const COUNT = 40;
-  const cluster = await startCluster({ nodes: 3, electionMs: 2_000 });
-  // The leader keeps log entries in memory for a member that is down.
-  await cluster.stop(2);
-  const client = new Client({ endpoints: cluster.endpoints.slice(0, 2), callTimeoutMs: 60_000 });
-  const elections = new Election(cluster.endpoints[0], grpc.credentials.createInsecure());
+  const cluster = await startCluster({ nodes: 1, electionMs: 2_000 });
+  const client = new Client({ endpoints: cluster.endpoints, callTimeoutMs: 60_000 });
+  // grpc-js would keep each request for a retry.
+  const elections = new Election(cluster.endpoints[0], grpc.credentials.createInsecure(), { 'grpc.enable_retries': 0 });
   const [session, other] = [await client.lease.session(600), await client.lease.session(600)];
   await client.cache('cached/');
   const names = Array.from({ length: COUNT }, (_, i) => Buffer.from('election' + i));
@@ -34,31 +36,40 @@ const SCRIPT = `
     lock: (i) => client.lock.acquire('lock' + i, session),
     waiter: (i) => void client.lock.acquire('lock' + i, other).catch(() => {}),
     leadership: (i) => client.election.campaign('election' + i, 'value', session),
-    observer: (i) => elections.observe({ name: names[i] }).resume(),
+    observer: (i) => elections.observe({ name: names[i] }).on('error', () => {}).resume(),
     registration: (i) => client.registry.register('service', 'instance' + i, {}),
   };
-  async function retainedBytes() {
-    for (let i = 0; i < 2; i++) await sleep(50).then(() => gc());
-    return process.memoryUsage().arrayBuffers;
-  }
   globalThis.kept = [];
   const result = {};
   for (const [kind, create] of Object.entries(kinds)) {
-    const before = await retainedBytes();
+    const slabs = [];
     for (let i = 0; i < COUNT; i++) {
+      for (const { buffer } = Buffer.allocUnsafe(1); Buffer.allocUnsafe(512).buffer === buffer; );
+      slabs.push(new WeakRef(Buffer.allocUnsafe(1).buffer));
       kept.push(await create(i));
       await client.kv.get('absent');
-      for (let j = 0; j < 64; j++) Buffer.allocUnsafe(1024);
     }
-    result[kind] = Math.round(((await retainedBytes()) - before) / COUNT / 1024);
+    await sleep(50);
+    gc();
+    result[kind] = slabs.filter((slab) => slab.deref() !== undefined).length / COUNT;
   }
   console.log(JSON.stringify(result));
   await cluster.close();
   process.exit(0);`;
 
-it('no kind of object retains more than a quarter of a slab', async () => {
+it('no kind of object retains the slab that was in use when it was created', { timeout: 300_000 }, async () => {
   const { stdout } = await promisify(execFile)(process.execPath, ['--expose-gc', '--input-type=module', '-e', SCRIPT]);
-  const retainedKiB = Object.entries(JSON.parse(stdout) as Record<string, number>);
-  expect(retainedKiB).toHaveLength(9);
-  expect(retainedKiB.filter(([, kiB]) => kiB > 16)).toEqual([]);
+  const retained = Object.entries(JSON.parse(stdout) as Record<string, number>);
+  expect(retained).toHaveLength(9);
+  // Up to about ten slabs remain whatever the count, for the cached encodings of events and the last message of a stream.
+  expect(retained.filter(([, share]) => share > 0.5)).toEqual([]);
+});
+
+it('the log entries that a leader caches share their slabs', () => {
+  const entries = Array.from({ length: 20 }, (_, revision) => {
+    for (let i = 0; i < 64; i++) Buffer.allocUnsafe(1024);
+    return stamp(unrequestedCommand(CommandKind.put, Buffer.alloc(10)), revision);
+  });
+  const slabs = [...new Set(entries.map(({ buffer }) => buffer))];
+  expect(slabs.reduce((sum, { byteLength }) => sum + byteLength, 0)).toBeLessThanOrEqual(2 * SLAB_BYTES);
 });

@@ -49,7 +49,7 @@ export class Registration<T = unknown> implements AsyncDisposable {
 
   private constructor(context: RegistryContext, key: Uint8Array, info: T, options: RegisterOptions) {
     this.#context = context;
-    this.#key = unpooled(key);
+    this.#key = key;
     const { environment } = context.connection;
     this.#writes = new Serial(environment);
     this.#value = unpooled(Buffer.from(jsonText('info', info)));

@@ -1,5 +1,6 @@
 // The entry point of the service registry (docs/guide/recipes/registry.md). An instance is the leased key `SERVICE/ID`.
 
+import { unpooled } from '../../../../proto/buffers.js';
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { callback, check, checkOptions, type Fields, keySegment, milliseconds, prefixName } from '../../arguments.js';
 import { type Bytes, toBytes } from '../../bytes.js';
@@ -43,7 +44,8 @@ export class Registry {
   async register<T>(service: string, id: string, info: T, options: RegisterOptions = {}): Promise<Registration<T>> {
     check('id', id, keySegment);
     checkOptions(options, registerOptions);
-    return Registration.open(this.#context, Buffer.concat([prefixOf(service), toBytes(id, 'id')]), info, options);
+    const key = unpooled(Buffer.concat([prefixOf(service), toBytes(id, 'id')]));
+    return Registration.open(this.#context, key, info, options);
   }
 
   /**
