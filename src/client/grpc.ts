@@ -1,6 +1,7 @@
 // Plain @grpc/grpc-js clients for all services, etcd's and Hexkeep's own. They do not retry or select endpoints: each
 // call sends one request.
 
+import { unpooled } from '../../proto/buffers.js';
 import { AuthService } from '../../proto/gen/auth.js';
 import { ChangesService } from '../../proto/gen/changes.js';
 import { DiagnosticsService } from '../../proto/gen/diagnostics.js';
@@ -103,7 +104,9 @@ const definitionOf = ({ path, request, response, requestStream, responseStream }
   responseStream,
   requestSerialize: (message: unknown): Buffer => {
     checkMessage('request', message, request);
-    return asBuffer(request.encode(path === KVService.txn.path ? resolveGuards(message as TxnRequestInit) : message));
+    // grpc-js keeps the first request of a stream for as long as that is open.
+    const keep = responseStream ? unpooled : asBuffer;
+    return keep(request.encode(path === KVService.txn.path ? resolveGuards(message as TxnRequestInit) : message));
   },
   requestDeserialize: (bytes: Buffer): unknown => request.decode(bytes),
   responseSerialize: (message: unknown): Buffer => asBuffer(response.encode(message)),

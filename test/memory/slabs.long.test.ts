@@ -23,8 +23,7 @@ const SCRIPT = `
   const COUNT = 40;
   const cluster = await startCluster({ nodes: 1, electionMs: 2_000 });
   const client = new Client({ endpoints: cluster.endpoints, callTimeoutMs: 60_000 });
-  // grpc-js would keep each request for a retry.
-  const elections = new Election(cluster.endpoints[0], grpc.credentials.createInsecure(), { 'grpc.enable_retries': 0 });
+  const elections = new Election(cluster.endpoints[0], grpc.credentials.createInsecure());
   const [session, other] = [await client.lease.session(600), await client.lease.session(600)];
   await client.cache('cached/');
   const names = Array.from({ length: COUNT }, (_, i) => Buffer.from('election' + i));
@@ -49,8 +48,7 @@ const SCRIPT = `
       kept.push(await create(i));
       await client.kv.get('absent');
     }
-    await sleep(50);
-    gc();
+    for (let i = 0; i < 2; i++) await sleep(50).then(() => gc());
     result[kind] = slabs.filter((slab) => slab.deref() !== undefined).length / COUNT;
   }
   console.log(JSON.stringify(result));
@@ -61,8 +59,8 @@ it('no kind of object retains the slab that was in use when it was created', { t
   const { stdout } = await promisify(execFile)(process.execPath, ['--expose-gc', '--input-type=module', '-e', SCRIPT]);
   const retained = Object.entries(JSON.parse(stdout) as Record<string, number>);
   expect(retained).toHaveLength(9);
-  // Up to about ten slabs remain whatever the count, for the cached encodings of events and the last message of a stream.
-  expect(retained.filter(([, share]) => share > 0.5)).toEqual([]);
+  // A holder retains every slab. A few remain for the cached encodings of events, and for frames that grpc-js has sent.
+  expect(retained.filter(([, share]) => share > 0.75)).toEqual([]);
 });
 
 it('the log entries that a leader caches share their slabs', () => {
