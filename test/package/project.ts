@@ -27,10 +27,10 @@ const RESOLUTIONS = [
 ] as const;
 
 /** Creates the folder `project` and installs the package in it. Resolves to npm's output. */
-export function install(project: string, source: string): Promise<string> {
+export function install(project: string, source: string, ...flags: string[]): Promise<string> {
   mkdirSync(project);
   writeFileSync(join(project, 'package.json'), '{ "private": true }');
-  return output(project, 'npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', source);
+  return output(project, 'npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', ...flags, source);
 }
 
 export async function expectCompiles(project: string, code: string): Promise<void> {

@@ -144,7 +144,9 @@ describe('the package', () => {
 
   it('installs and works from a git URL', async () => {
     const project = join(folder, 'git');
-    expect(await install(project, `git+file://${await newRepository('source')}`)).not.toMatch(/warn/i);
+    const url = `git+file://${await newRepository('source')}`;
+    // npm 12 refuses a git URL without this flag.
+    expect(await install(project, url, '--allow-git=all')).not.toMatch(/warn/i);
     await expectUsable(project);
   });
 
