@@ -120,8 +120,10 @@ function* checkSagas(name: string, { ageMs, stuck }: SagaSummary): Generator<Rec
       check: 'sagas-stuck',
       severity: 'WARNING',
       summary: `${count(stuck, 'saga')} of ${name} could not be compensated.`,
-      cause: 'A compensation has failed, so some effects remain.',
-      action: 'Read the errors with kvctl saga status. Fix the cause, and run kvctl saga retry.',
+      cause: "A compensation has failed, or a step's outcome is unknown, so some effects may remain.",
+      action:
+        'Read the errors with kvctl saga status. Undo a step that may have taken effect yourself, because a retry skips it. ' +
+        'Fix any other cause, and run kvctl saga retry.',
     };
 }
 
