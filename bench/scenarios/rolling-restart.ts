@@ -19,6 +19,8 @@ const KEYS = 10_000;
 const VALUE_BYTES = 1_024;
 const START_MS = 120_000;
 const HEALTH_POLL_MS = 100;
+/** Transfers ignore the last second for which a member is cold. */
+const WARM_UP_SECONDS = limits.coldAfterStartMs / 1_000 - 1;
 
 interface Options {
   readonly runs: number;
@@ -35,7 +37,7 @@ const options = benchmark('rolling-restart')
   .option('--runs <n>', 'runs for each server; the medians are reported', whole, 1)
   .option('--rate <n>', 'puts of 1 kB a second', positive, 1_000)
   .option('--clients <n>', 'clients, each with a connection to every member', whole, 10)
-  .option('--warm-up <seconds>', 'length of the load before the restarts', positive, limits.coldAfterStartMs / 1_000)
+  .option('--warm-up <seconds>', 'length of the load before the restarts', positive, WARM_UP_SECONDS)
   .option('--pause <seconds>', 'wait after a member is healthy, in which clients return to it', positive, 1.5)
   .option('--partitions <counts>', 'partition counts to measure Hexkeep with (default: automatic)', counts, [])
   .option('--against <folder>', 'also measure the build in this folder, for comparison', serverIn)
@@ -71,9 +73,13 @@ const termOf = async (cluster: Cluster): Promise<number> =>
 /** The leader goes first, so that every run has the same order, and leadership has to move at least twice. */
 async function restartAll(cluster: Cluster, leader: Member): Promise<void> {
   for (const member of new Set([leader, ...cluster.members])) {
+    const stopMs = performance.now();
     await member.stop();
+    const startMs = performance.now();
     member.start();
     await until(`${member.name} to be healthy`, () => isHealthy(member), START_MS, HEALTH_POLL_MS);
+    const [stopping, starting] = [startMs - stopMs, performance.now() - startMs].map(formatNumber);
+    note(`${member.name} stopped in ${stopping} ms, and was healthy ${starting} ms later`);
     await sleep(options.pause * 1_000);
   }
 }
