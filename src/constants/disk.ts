@@ -59,6 +59,10 @@ export const diskLimits = {
    * before it opens, and a larger one in scrub rounds of this size.
    */
   unverifiedReadBytes: fixed(64 * MiB, REAL_IO),
+  /** LevelDB is reopened when its manifest is this much longer than twice its length at the last opening. */
+  manifestGrowthBytes: fixed(512 * KiB, REAL_IO),
+  /** How long new writes, and then new scans, wait for the running ones to end before that is postponed. */
+  reopenWaitMs: fixed(50, REAL_IO),
   /** The share of the open-file limit that the scrub may use. */
   scrubOpenShareMax: fixed(1 / 16, REAL_IO),
 } as const;

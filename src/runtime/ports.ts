@@ -208,7 +208,7 @@ export interface StoreOptions {
   readonly staggered?: boolean;
   /**
    * Turns on background checksum verification of the store's files. Once that has found damage, this is called
-   * repeatedly until the store is closed.
+   * repeatedly until the store is closed. It is also called if the store has failed in other background work.
    */
   readonly onDamage?: (error: Error) => void;
 }

@@ -37,7 +37,7 @@ it('copies keys and values when they are added', async () => {
 });
 
 it('reuses a native batch without its earlier records', async () => {
-  const created = vi.spyOn(db, 'batch');
+  const created = vi.spyOn(db as unknown as { _chainedBatch(): unknown }, '_chainedBatch');
   const [first, second] = [batch(), batch()];
   first.put(b('a'), b('1'));
   await first.write({ sync: true });

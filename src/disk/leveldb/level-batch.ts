@@ -1,7 +1,8 @@
 // Write batches of one LevelDB.
 //
 // They call the methods that classic-level implements for abstract-level (`_put`, `_del`, `_write`, `_clear`). The public
-// ones build an options object for each record, which costs more than the binding's work, and cannot reuse a batch.
+// ones build an options object for each record, which costs more than the binding's work, and cannot reuse a batch or
+// keep it while LevelDB is reopened.
 // level-batch.test.ts checks what this file assumes about them.
 
 import { asBuffer } from '../../bytes.js';
@@ -37,7 +38,7 @@ export class NativeBatches {
   }
 
   take(): NativeBatch {
-    return this.#idle.pop() ?? (this.db.batch() as unknown as NativeBatch);
+    return this.#idle.pop() ?? (this.db as unknown as { _chainedBatch(): NativeBatch })._chainedBatch();
   }
 
   /** Writes a batch of `bytes` bytes. The caller must not use it afterwards. */

@@ -28,13 +28,15 @@ import { levelReadError } from '../os/unreadable-files.js';
 import { LevelFiles } from './background-io.js';
 import { cutsOf, type LevelTable, tablesIn, unusedKeyIn } from './defragment.js';
 import { FrozenView } from './frozen-view.js';
+import { Gate } from './gate.js';
 import { LevelBatch, NativeBatches, type Pace } from './level-batch.js';
 import { checkReplay, protectLogs, releaseLogs } from './log-replay.js';
 import { lookUp } from './lookup.js';
 import { cachedTablesMax } from './open-tables.js';
 import { type Db, withSnapshot } from './pinned.js';
 import { checkedScan, ReadCheck } from './read-check.js';
-import { scanOf } from './scan.js';
+import { Reopening } from './reopening.js';
+import { copyOf, scanOf } from './scan.js';
 import { LevelScrub, scrubbedOpenMax, type UnverifiedTables } from './scrub.js';
 import { StoreWrites } from './write-order.js';
 
@@ -149,6 +151,9 @@ class LevelStore implements OrderedStore {
   readonly #scrub: LevelScrub;
   /** Undefined without a scrub. All tables have then been verified at the start. */
   readonly #check: ReadCheck | undefined;
+  /** Undefined without a scrub: such a store is open only for a short time. */
+  readonly #reopening: Reopening | undefined;
+  readonly #gates = { reads: new Gate(), writes: new Gate() };
   readonly #isPatient: boolean;
   readonly #reserve: ReserveOf;
   /** The `getMany` calls in flight. Their iterators keep tables on disk. */
@@ -177,7 +182,7 @@ class LevelStore implements OrderedStore {
       folder: path,
       liveTables: () => {
         this.#check?.follow();
-        return this.#tables();
+        return db.status === 'open' ? this.#tables() : (this.#check?.listedTables ?? []);
       },
       missingFile: () => this.#check?.missingFile(),
       openTablesMax: scrubbedOpenMax(),
@@ -187,22 +192,38 @@ class LevelStore implements OrderedStore {
     });
     if (onDamage === undefined) return;
     this.#check = new ReadCheck(db, this.#scrub);
+    this.#reopening = new Reopening({
+      db,
+      sync,
+      check: this.#check,
+      ...this.#gates,
+      flush: () => this.#merge(NO_KEY, NO_KEY, []),
+      isClosing: () => this.#closing !== undefined,
+      onFailure: onDamage,
+    });
     this.#written();
     this.#scrub.start();
   }
 
   getSync(key: Uint8Array): Uint8Array | undefined {
+    return this.#getSync(key);
+  }
+
+  readonly #getSync = (key: Uint8Array, snapshot?: AbstractSnapshot): Uint8Array | undefined => {
     try {
-      const value = this.#db.getSync(asBuffer(key));
+      if (this.#db.status !== 'open' && this.#check !== undefined) return this.#check.lookUp(asBuffer(key));
+      const value = this.#db.getSync(asBuffer(key), (snapshot && { snapshot }) as never) as Buffer | undefined;
       this.#check?.key(asBuffer(key));
       return value;
     } catch (error) {
       throw levelReadError(this.path, error);
     }
-  }
+  };
 
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
-    const lookup = lookUp(this.#db, keys, this.#check)
+    const copies = keys.map((key) => Buffer.from(key));
+    const lookup = this.#gates.reads
+      .run(() => lookUp(this.#db, copies, this.#check))
       .catch((error: unknown) => {
         this.#refuseIfClosing();
         throw levelReadError(this.path, error);
@@ -220,13 +241,16 @@ class LevelStore implements OrderedStore {
   /** A write waits for space before LevelDB sees it, because LevelDB accepts no further write after one has failed. */
   readonly #pace: Pace = (write, bytes) => {
     const start = this.#isPatient ? () => backgroundWrites.run(write) : write;
-    return (this.#reserve()?.admit(bytes, start) ?? start()).then(this.#written, this.#writeFailed);
+    const admitted = (): Promise<void> => this.#reserve()?.admit(bytes, start) ?? start();
+    return this.#gates.writes.run(admitted).then(this.#written, this.#writeFailed);
   };
 
   /** Under heavy writes a table may live for less than a round of the scrub. */
   readonly #written = (): void => {
     try {
-      if (this.#closing === undefined) this.#check?.follow();
+      if (this.#closing !== undefined) return;
+      this.#check?.follow();
+      this.#reopening?.startIfDue();
     } catch (error) {
       // The write has succeeded, and the next read follows the manifest first.
       if (!isFailedRead(error)) throw error;
@@ -242,18 +266,22 @@ class LevelStore implements OrderedStore {
     throw isFailedRead(explained) && this.#check?.isInUse(path) ? explained : error;
   };
 
-  iterate(range: KeyRange): StoreIterator {
-    return checkedScan(scanOf(this.#db, range), range, this.#check);
+  iterate(given: KeyRange): StoreIterator {
+    const { reads } = this.#gates;
+    const range = reads.isOpen ? given : copyOf(given);
+    const { use, close } = reads.hold(() => checkedScan(scanOf(this.#db, range), range, this.#check));
+    return { nextMany: (count) => use((scan) => scan.nextMany(count)), close };
   }
 
   snapshot(preload: readonly Uint8Array[] = [], fence?: Uint8Array): StoreSnapshot {
-    return new FrozenView(this.path, this.#db, preload, this.#check, fence);
+    const source = { db: this.#db, reads: this.#gates.reads, check: this.#check, getSync: this.#getSync };
+    return new FrozenView(source, preload, fence);
   }
 
   clear(gte: Uint8Array, lt: Uint8Array): Promise<void> {
     this.#files.written();
     const start = (snapshot: AbstractSnapshot) => this.#db.clear({ gte: asBuffer(gte), lt: asBuffer(lt), snapshot });
-    const clear = () => this.#writes.unsynced(() => withSnapshot(this.#db, start));
+    const clear = () => this.#gates.writes.run(() => this.#writes.unsynced(() => withSnapshot(this.#db, start)));
     return (this.#isPatient ? longWork.run(clear) : clear()).catch(this.#writeFailed);
   }
 
@@ -290,10 +318,14 @@ class LevelStore implements OrderedStore {
     }
   }
 
-  /** Deletes `unusedKeys`, flushes the memtable and merges [from, to] into the last level. */
   async #compact(from: Buffer, to: Buffer, unusedKeys: readonly Buffer[]): Promise<void> {
     // On a full disk, a defragmentation is how an operator gets space back.
     await this.#reserve()?.release(SLICE_BYTES);
+    await this.#merge(from, to, unusedKeys);
+  }
+
+  /** Deletes `unusedKeys`, flushes the memtable and merges [from, to] into the last level. */
+  async #merge(from: Buffer, to: Buffer, unusedKeys: readonly Buffer[]): Promise<void> {
     // The compaction makes LevelDB start a new log. The previous one must not be empty: start-check.ts treats an empty
     // log that is followed by another as one that has lost its records.
     await this.#delete(unusedKeys.length > 0 ? unusedKeys : [NO_KEY]);
@@ -326,7 +358,8 @@ class LevelStore implements OrderedStore {
   }
 
   approximateBytes(gte: Uint8Array, lt: Uint8Array): Promise<number> {
-    return this.#db.approximateSize(asBuffer(gte), asBuffer(lt));
+    const [from, to] = [Buffer.from(gte), Buffer.from(lt)];
+    return this.#gates.reads.run(() => this.#db.approximateSize(from, to));
   }
 
   /** A running compaction stops after its current slice, and rejects. */

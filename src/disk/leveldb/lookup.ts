@@ -44,12 +44,11 @@ async function read(iterator: RawIterator, run: Run, found: Map<string, Buffer>)
   }
 }
 
-/** Resolves to the values that the keys had at the time of the call, in the order of `keys`. */
-export async function lookUp(db: Db, keys: readonly Uint8Array[], check?: ReadCheck): Promise<(Buffer | undefined)[]> {
-  const copies = keys.map((key) => Buffer.from(key));
+/** Resolves to the values that the keys had at the time of the call, in the order of `keys`, which must not change. */
+export async function lookUp(db: Db, keys: readonly Buffer[], check?: ReadCheck): Promise<(Buffer | undefined)[]> {
   const found = new Map<string, Buffer>();
-  const opened = withSnapshot(db, (snapshot) => runsOf(copies).map((run) => [run, open(db, run, snapshot)] as const));
+  const opened = withSnapshot(db, (snapshot) => runsOf(keys).map((run) => [run, open(db, run, snapshot)] as const));
   await Promise.all(opened.map(([run, iterator]) => iterator.use((raw) => read(raw, run, found))));
   for (const [run] of opened) await check?.range(run[0], lastOf(run));
-  return copies.map((key) => found.get(toName(key)));
+  return keys.map((key) => found.get(toName(key)));
 }

@@ -4,10 +4,13 @@ import { closeSync, fstatSync, openSync, readFileSync, readSync, statSync } from
 import { dirname, join } from 'node:path';
 import { systemCodeOf } from '../../runtime/io-errors.js';
 import { noteReadError } from '../os/unreadable-files.js';
+import { readRecords } from './log-format.js';
 import { applyEdit, emptyManifest, type ListedTable, records } from './manifest.js';
 import { damaged } from './table-format.js';
 
 const PROBE = Buffer.alloc(1);
+
+const currentIn = (folder: string): string => join(folder, readFileSync(join(folder, 'CURRENT'), 'utf8').trim());
 
 export class ManifestTail {
   readonly #file: string;
@@ -17,8 +20,28 @@ export class ManifestTail {
   #end = 0;
 
   constructor(folder: string) {
-    this.#file = join(folder, readFileSync(join(folder, 'CURRENT'), 'utf8').trim());
+    this.#file = currentIn(folder);
     this.#fd = openSync(this.#file, 'r');
+  }
+
+  /** The length of the records that have been read. */
+  get bytes(): number {
+    return this.#end;
+  }
+
+  get tables(): ListedTable[] {
+    return [...this.#manifest.tables.values()];
+  }
+
+  /** Whether LevelDB has begun another manifest. This one is then complete. */
+  isReplaced(): boolean {
+    return currentIn(dirname(this.#file)) !== this.#file;
+  }
+
+  /** Throws CorruptionError unless the records that have been read are still intact. */
+  verify(): void {
+    const { end } = readRecords(readFileSync(this.#file));
+    if (end < this.#end) throw damaged(this.#file, end, 'a record is damaged or missing');
   }
 
   /** The tables that were added since the last call, even if they were removed again. Throws CorruptionError. */

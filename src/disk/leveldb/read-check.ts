@@ -19,7 +19,20 @@ import { type ListedTable, tableName } from './manifest.js';
 import { ManifestTail } from './manifest-tail.js';
 import type { Db } from './pinned.js';
 import type { LevelScrub, Tracked } from './scrub.js';
-import { damaged, endOf, type Handle, READ_BYTES, runsOf, verification, verify, verifyRun } from './table-format.js';
+import {
+  block,
+  damaged,
+  endOf,
+  entriesIn,
+  type Handle,
+  READ_BYTES,
+  runsOf,
+  sequenceOf,
+  type TableEntry,
+  verification,
+  verify,
+  verifyRun,
+} from './table-format.js';
 import { bloomHash, TableIndex } from './table-index.js';
 
 interface Table extends ListedTable {
@@ -34,7 +47,9 @@ const SCRATCH = Buffer.allocUnsafeSlow(READ_BYTES);
 export class ReadCheck {
   readonly #db: Db;
   readonly #scrub: LevelScrub;
-  readonly #manifest: ManifestTail;
+  #manifest: ManifestTail;
+  /** Set from before LevelDB is closed for a reopening until its new manifest is followed. */
+  #expectsManifest = false;
   readonly #tables = new Map<number, Table>();
   /** The same tables, as few sorted lists in which no two overlap. */
   #layers: Table[][] = [];
@@ -53,7 +68,42 @@ export class ReadCheck {
   /** Hands new tables to the scrub, which must open them before LevelDB deletes them. Throws CorruptionError. */
   follow(): void {
     if (this.#isClosed) throw errors.stopped();
-    const added = this.#manifest.added();
+    const isReplaced = this.#expectsManifest && this.#manifest.isReplaced();
+    this.#add(this.#manifest.added());
+    if (!isReplaced) return;
+    const old = this.#manifest;
+    this.#manifest = new ManifestTail(this.#db.location);
+    this.#expectsManifest = false;
+    old.close();
+    this.#add(this.#manifest.added());
+  }
+
+  get manifestBytes(): number {
+    return this.#manifest.bytes;
+  }
+
+  /** The tables in use, as of the last `follow`. */
+  get listedTables(): ListedTable[] {
+    return this.#manifest.tables;
+  }
+
+  /** LevelDB would skip zeroed records of its manifest, and delete their tables. Throws CorruptionError. */
+  verifyManifest(): void {
+    this.follow();
+    this.#manifest.verify();
+  }
+
+  expectNewManifest(): void {
+    this.#expectsManifest = true;
+  }
+
+  /** LevelDB now reads each index and filter again, so they are verified again. */
+  reopened(): void {
+    this.#indexes.clear();
+    this.follow();
+  }
+
+  #add(added: readonly ListedTable[]): void {
     if (added.length === 0) return;
     for (const table of added) {
       if (this.#tables.has(table.number)) continue;
@@ -109,7 +159,7 @@ export class ReadCheck {
 
   missingFile(): string | undefined {
     this.follow();
-    return this.#manifest.missingFile();
+    return this.#expectsManifest ? undefined : this.#manifest.missingFile();
   }
 
   isInUse(file: string): boolean {
@@ -141,6 +191,28 @@ export class ReadCheck {
         this.#failed(table, error);
       }
     }
+  }
+
+  /** Reads a key without LevelDB, from its tables alone. Throws CorruptionError. */
+  lookUp(key: Buffer): Buffer | undefined {
+    const [name, hash] = [toName(key), bloomHash(key)];
+    let newest: TableEntry | undefined;
+    for (const table of this.#overlapping(name, name)) {
+      // A replaced table may have a put whose deletion a compaction has dropped.
+      if (!this.#manifest.lists(table.number)) continue;
+      try {
+        const index = this.#indexOf(table);
+        const handle = index.handle(index.find(key));
+        if (!index.mayHave(handle, hash)) continue;
+        const body = block(table.file, handle.offset, Buffer.from(read(table, handle.offset, endOf(handle))));
+        const entry = entriesIn(body).find((one) => one.name === name);
+        if (entry !== undefined && (newest === undefined || sequenceOf(entry) > sequenceOf(newest))) newest = entry;
+      } catch (error) {
+        this.#failed(table, error);
+        return this.lookUp(key);
+      }
+    }
+    return newest?.isPut ? Buffer.from(newest.value) : undefined;
   }
 
   /** Checks a scan of [first, last]. An undefined bound is open. Rejects with CorruptionError. */
@@ -180,7 +252,7 @@ export class ReadCheck {
     // keeps the bytes that are verified here. A table without room for such a key is verified at each read.
     const missing = `${table.first}\0\0\0\0unused`;
     if (missing >= table.last) return load();
-    this.#db.getSync(fromName(missing));
+    if (this.#db.status === 'open') this.#db.getSync(fromName(missing));
     if (this.#indexes.size >= limits.checkedIndexesMax)
       this.#indexes.delete(this.#indexes.keys().next().value as Table);
     const index = load();

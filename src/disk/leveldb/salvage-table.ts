@@ -4,27 +4,21 @@ import { crc32c } from '@node-rs/crc32';
 import { CorruptionError } from '../../errors.js';
 import type { LostRecords } from '../../runtime/ports.js';
 import { masked } from './log-format.js';
-import { KEY_TAIL_BYTES, type ListedTable, varint } from './manifest.js';
-import { block, blockHandle, endOf, FOOTER_BYTES, type Handle, indexesIn, TRAILER_BYTES } from './table-format.js';
+import type { ListedTable } from './manifest.js';
+import {
+  block,
+  blockHandle,
+  endOf,
+  entriesIn,
+  FOOTER_BYTES,
+  type Handle,
+  indexesIn,
+  TRAILER_BYTES,
+} from './table-format.js';
 
 /** A put, or without a value a deletion. The key is in the form of `toName`. */
 export type Operation = readonly [key: string, value: Buffer | undefined];
 export type TablePart = Operation[] | LostRecords;
-
-function entriesIn(body: Buffer): { name: string; isPut: boolean; value: Buffer }[] {
-  const entries = [];
-  const end = body.length - 4 - 4 * body.readUInt32LE(body.length - 4);
-  for (let at = 0, key = ''; at < end; ) {
-    const [shared, a] = varint(body, at);
-    const [keyBytes, b] = varint(body, a);
-    const [valueBytes, c] = varint(body, b);
-    key = key.slice(0, shared) + body.toString('latin1', c, c + keyBytes);
-    at = c + keyBytes + valueBytes;
-    const value = body.subarray(c + keyBytes, at);
-    entries.push({ name: key.slice(0, -KEY_TAIL_BYTES), isPut: key.at(-KEY_TAIL_BYTES) !== '\0', value });
-  }
-  return entries;
-}
 
 /** Returns undefined if `read` finds damage. */
 export function unlessDamaged<T>(read: () => T): T | undefined {

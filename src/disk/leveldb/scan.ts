@@ -15,6 +15,13 @@ function boundOf(inclusive: Uint8Array | undefined, exclusive: Uint8Array | unde
   return exclusive && { key: Buffer.from(exclusive), inclusive: false };
 }
 
+const KEYS_OF_RANGE = ['gte', 'gt', 'lte', 'lt', 'fence'] as const;
+
+export function copyOf(range: KeyRange): KeyRange {
+  const keys = KEYS_OF_RANGE.flatMap((name) => (range[name] === undefined ? [] : [[name, Buffer.from(range[name])]]));
+  return { ...range, ...Object.fromEntries(keys) };
+}
+
 type Read = (from: Bound | undefined, count: number) => Promise<LevelPair[]>;
 
 /** A scan of one range. It remembers its position, because its iterator does not. */

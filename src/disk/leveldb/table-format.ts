@@ -9,7 +9,7 @@ import { uncompressSync } from 'snappy';
 import { CorruptionError, DAMAGE_REMEDY } from '../../errors.js';
 import { noteReadError } from '../os/unreadable-files.js';
 import { masked } from './log-format.js';
-import { varint } from './manifest.js';
+import { KEY_TAIL_BYTES, varint } from './manifest.js';
 
 export const FOOTER_BYTES = 48;
 const TABLE_MAGIC = Buffer.from('57fb808b247547db', 'hex');
@@ -179,3 +179,30 @@ export function listedIn(file: string, offset: number, body: Buffer): Handle[] {
     throw damaged(file, offset, `the index of the table cannot be read (${(error as Error).message})`);
   }
 }
+
+export interface TableEntry {
+  /** The key, in the form of `toName`. */
+  readonly name: string;
+  readonly isPut: boolean;
+  /** The type and the sequence number, as LevelDB appends them to the key. */
+  readonly tail: string;
+  readonly value: Buffer;
+}
+
+/** The entries of an uncompressed block in their order: by key, and the newest version of a key first. */
+export function entriesIn(body: Buffer): TableEntry[] {
+  const entries = [];
+  const end = body.length - 4 - 4 * body.readUInt32LE(body.length - 4);
+  for (let at = 0, key = ''; at < end; ) {
+    const [shared, a] = varint(body, at);
+    const [keyBytes, b] = varint(body, a);
+    const [valueBytes, c] = varint(body, b);
+    key = key.slice(0, shared) + body.toString('latin1', c, c + keyBytes);
+    at = c + keyBytes + valueBytes;
+    const [name, tail] = [key.slice(0, -KEY_TAIL_BYTES), key.slice(-KEY_TAIL_BYTES)];
+    entries.push({ name, isPut: tail[0] !== '\0', tail, value: body.subarray(c + keyBytes, at) });
+  }
+  return entries;
+}
+
+export const sequenceOf = ({ tail }: TableEntry): bigint => Buffer.from(tail, 'latin1').readBigUInt64LE() >> 8n;

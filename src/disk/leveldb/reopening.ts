@@ -1,0 +1,107 @@
+// Bounds a LevelDB's manifest and its info log. Both grow with every flush and compaction, and LevelDB starts new ones only
+// when it is opened. So a store reopens its LevelDB while it serves.
+//
+// Invariant: no write takes effect from the last flush until every deferred read has its iterator. So the tables have all
+// records for a synchronous read, which cannot wait, and a deferred read sees the state at the moment of its call.
+
+import { CorruptionError } from '../../errors.js';
+import { limits } from '../../limits.js';
+import { explainOpenFailure, failedRead } from '../../runtime/io-errors.js';
+import { syncFolder } from '../os/sync.js';
+import { longWork } from '../os/thread-pool.js';
+import type { Gate } from './gate.js';
+import type { Db } from './pinned.js';
+import type { ReadCheck } from './read-check.js';
+
+export interface ReopeningOptions {
+  readonly db: Db;
+  readonly sync: boolean;
+  readonly check: ReadCheck;
+  readonly reads: Gate;
+  readonly writes: Gate;
+  /** Moves the records of all completed writes into tables, without passing the gates. */
+  readonly flush: () => Promise<void>;
+  readonly isClosing: () => boolean;
+  /** Called if the manifest is damaged, or LevelDB stays closed. */
+  readonly onFailure: (error: Error) => void;
+}
+
+/** After an attempt has been given up, the manifest grows by this share of its limit before the next one. */
+const RETRY_SHARE = 1 / 16;
+
+export class Reopening {
+  readonly #options: ReopeningOptions;
+  /** The manifest's length at which the next attempt is due. Undefined until a new manifest has been measured. */
+  #dueBytes: number | undefined;
+  #isRunning = false;
+
+  constructor(options: ReopeningOptions) {
+    this.#options = options;
+  }
+
+  /** Call it after the check has followed the manifest. */
+  startIfDue(): void {
+    if (this.#isRunning) return;
+    const { check, onFailure } = this.#options;
+    // A new manifest lists all tables, so the work of reopening stays in proportion to LevelDB's own.
+    this.#dueBytes ??= 2 * check.manifestBytes + limits.manifestGrowthBytes;
+    if (check.manifestBytes < this.#dueBytes) return;
+    this.#isRunning = true;
+    // The lane also keeps manual compactions out.
+    void longWork
+      .run(() => this.#attempt())
+      .catch((error: unknown) => {
+        // Any other error has left LevelDB open, and the next write reports it if it lasts.
+        if (error instanceof CorruptionError) onFailure(error);
+        return false;
+      })
+      .then((isReopened) => {
+        this.#dueBytes = isReopened ? undefined : check.manifestBytes + RETRY_SHARE * limits.manifestGrowthBytes;
+        this.#isRunning = false;
+      });
+  }
+
+  /** Gives up if a write or a read lasts long, such as the view of a snapshot. */
+  async #attempt(): Promise<boolean> {
+    const { check, reads, writes, flush, isClosing } = this.#options;
+    // This leaves little for the flush during which writes wait.
+    await flush();
+    try {
+      if (!(await writes.shut(limits.reopenWaitMs))) return false;
+      await flush();
+      check.verifyManifest();
+      if (!(await reads.shut(limits.reopenWaitMs)) || isClosing()) return false;
+      await this.#reopen();
+      return true;
+    } finally {
+      reads.open();
+      writes.open();
+    }
+  }
+
+  /** LevelDB's log has no record that matters, so this needs none of the protection of log-replay.ts. */
+  async #reopen(): Promise<void> {
+    const { db, sync, check, reads, writes, isClosing, onFailure } = this.#options;
+    try {
+      check.expectNewManifest();
+      await db.close();
+      if (isClosing()) return;
+      await db.open({ createIfMissing: false });
+      check.reopened();
+      reads.open();
+      // LevelDB does not sync the rename of CURRENT.
+      if (sync) await syncFolder(db.location);
+    } catch (error) {
+      if (isClosing()) return;
+      const cause = error instanceof CorruptionError ? error : explainOpenFailure(db.location, error);
+      // After a failed read the node opens its stores as at a start, which also waits for space.
+      const failure =
+        cause instanceof CorruptionError
+          ? cause
+          : failedRead(db.location, 'EIO', `LevelDB could not be reopened (${cause.message})`);
+      onFailure(failure);
+      reads.open(failure);
+      writes.open(failure);
+    }
+  }
+}
