@@ -20,16 +20,20 @@ export class SimClock implements Clock {
   }
 
   set rate(rate: number) {
-    this.#baseMs = this.monotonicMs();
+    this.#baseMs = this.#elapsedMs();
     this.#sinceMs = this.#world.nowMs;
     this.#rate = rate;
   }
 
-  monotonicMs(): number {
+  #elapsedMs(): number {
     return this.#baseMs + (this.#world.nowMs - this.#sinceMs) * this.#rate;
   }
 
+  monotonicMs(): number {
+    return this.#world.uptimeMs + this.#elapsedMs();
+  }
+
   wallMs(): number {
-    return this.#world.epochMs + this.monotonicMs() + this.wallOffsetMs;
+    return this.#world.epochMs + this.#elapsedMs() + this.wallOffsetMs;
   }
 }

@@ -23,6 +23,8 @@ export class SimWorld {
   readonly random: SimRandom;
   /** What a correct wall clock reads at the start of the simulation. */
   epochMs = 0;
+  /** What the monotonic clocks read at the start of the simulation. */
+  uptimeMs = 0;
   /** The number of machines that have been created. */
   machines = 0;
   readonly #seed: number;

@@ -16,6 +16,7 @@ import { SimRandom } from '../runtime/random.js';
 import { RECIPE_WORKLOADS } from '../workloads/index.js';
 import { REGIONS_CLUSTER, regions } from '../workloads/regions.js';
 import { restore } from '../workloads/restore.js';
+import { drawAge } from './ageing.js';
 import { tightPlacement } from './plan-limits.js';
 import { FEATURES, type Feature, type Plan, type PlanOptions } from './plan-types.js';
 import { recipeWorkloads, withJoining } from './recipes-plan.js';
@@ -32,6 +33,7 @@ const VOLUMES_EVERY_MS = 1_500;
 const UPKEEP_SEED = 0x75706b70;
 const UPKEEP_EVERY_MS = 1_500;
 const UPGRADE_SEED = 0x75706772;
+const AGE_SEED = 0x61676564;
 const RECIPES_AT_ONCE = 2;
 /** 1 January 2026. Wall clocks start here, so that they stay positive after a step back. */
 const EPOCH_MS = 1_767_225_600_000;
@@ -51,6 +53,7 @@ const SHARES: Readonly<Record<Feature, number>> = {
   volumes: 0.3,
   upgrade: 0.3,
   partial: 0.35,
+  aged: 0.2,
 };
 
 /** An operator who replaces members needs --initial-cluster, and the operations choose the cluster's shape. */
@@ -117,6 +120,7 @@ export function withFeatures(seed: number, options: PlanOptions, build: (options
       ...(needsUpkeep ? upkeepFaults(plan, hasUsers) : []),
     ],
     epochMs: EPOCH_MS,
+    ...(on.has('aged') && { age: drawAge(new SimRandom(seed ^ AGE_SEED)) }),
     ...(hasUsers && { tokens: on.has('jwt') ? 'jwt' : 'simple' }),
   };
 }
@@ -167,6 +171,7 @@ export function featuresOf(plan: Plan): string[] {
     volumes: hasFault(plan, VOLUME_FAULTS),
     upgrade: plan.upgradeAtMs !== undefined,
     partial: hasFault(plan, PARTIAL_FAULTS),
+    aged: plan.age !== undefined,
   };
   return Object.entries(has).flatMap(([name, isOn]) => (isOn ? [name] : []));
 }

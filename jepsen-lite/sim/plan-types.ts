@@ -1,6 +1,7 @@
 // The plan of a simulated run, and the options that override parts of it.
 
 import type { Fault, FaultKind } from '../nemesis/types.js';
+import type { Age } from './ageing.js';
 import type { TightLimits } from './tight-limits.js';
 
 export interface Plan {
@@ -27,6 +28,8 @@ export interface Plan {
   readonly tokens?: 'simple' | 'jwt';
   /** What the wall clocks read at the start, in ms since 1970; default: 0. */
   readonly epochMs?: number;
+  /** The cluster starts with the counters, the uptime and the former members of an old one; default: no. */
+  readonly age?: Age;
   /** Server limits that are tighter than in production; default: none. */
   readonly limits?: TightLimits;
   /** The local limits of each member, which override `limits`; default: none. */
@@ -60,6 +63,7 @@ export const FEATURES = {
   volumes: 'members restart on older snapshots of their volumes, and other nodes on clones of them',
   upgrade: 'the cluster starts at the version of 0.2.0, and finishes its upgrade during the faults',
   partial: 'narrow, stalled and broken links, repeated resets, one-sided dialling, slow syncs and slow event loops',
+  aged: 'Raft indexes, terms, revisions and uptimes start just below 2^31 or 2^32, with up to 2,000 former members',
 } as const;
 export type Feature = keyof typeof FEATURES;
 

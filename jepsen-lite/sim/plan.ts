@@ -193,6 +193,10 @@ export function parsePlan(value: unknown): Plan {
     throw new RangeError('invalid plan: "tokens" is neither "simple" nor "jwt"');
   if (!Number.isFinite(plan.epochMs ?? 0)) throw new RangeError('invalid plan: "epochMs" is not a number');
   if (!Number.isFinite(plan.upgradeAtMs ?? 0)) throw new RangeError('invalid plan: "upgradeAtMs" is not a number');
+  const { age } = plan;
+  for (const field of age === undefined ? [] : (['index', 'term', 'revision', 'uptimeMs', 'formerMembers'] as const)) {
+    if (!Number.isSafeInteger(age?.[field])) throw new RangeError(`invalid plan: "age.${field}" is not an integer`);
+  }
   if (!Array.isArray(plan.memberLimits ?? [])) throw new RangeError('invalid plan: "memberLimits" is not a list');
   for (const limits of [plan.limits, ...(plan.memberLimits ?? [])]) checkLimits(limits ?? {});
   for (const name of workloads) workloadNamed(name);

@@ -14,6 +14,7 @@ import { Driver } from '../workloads/driver.js';
 import { workloadNamed } from '../workloads/index.js';
 import { settled } from '../workloads/operate.js';
 import { regions } from '../workloads/regions.js';
+import { ageCluster } from './ageing.js';
 import { checkJwts, enableAuthentication, JWT_CONFIG } from './authentication.js';
 import { SimCluster } from './cluster.js';
 import { surviveLastingFault } from './lasting-fault.js';
@@ -129,6 +130,7 @@ class SimRun {
     };
     this.#cluster = new SimCluster(plan.seed, founders, config, this.#trace?.clusterEvents);
     this.#cluster.world.epochMs = plan.epochMs ?? 0;
+    this.#cluster.world.uptimeMs = plan.age?.uptimeMs ?? 0;
     this.#cluster.followsReplacements = plan.faults.some(({ kind }) => kind === 'replaceChain' || kind === 'emptyDisk');
     this.#cluster.pipelining = plan.pipelining ?? false;
     this.#cluster.routing = plan.routing ?? false;
@@ -164,6 +166,10 @@ class SimRun {
     for (const name of this.#cluster.names) void this.#cluster.start(name);
     if (joining !== undefined) await joining.disturbFounding();
     await world.until('the cluster starts', START_MS, () => this.#isWhole());
+    if (this.#plan.age !== undefined) {
+      await ageCluster(this.#cluster, this.#plan.age);
+      await world.until('the aged cluster starts', START_MS, () => this.#isWhole());
+    }
     if (this.#plan.tokens !== undefined) await enableAuthentication(this.#cluster);
     if (this.#plan.grownFromOne === true) await this.#grow();
     this.#beginMs = world.nowMs;
