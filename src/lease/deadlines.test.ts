@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { seeded } from '../../test/support/fakes/scheduler.js';
 import { seeds } from '../../test/support/seeds.js';
 import { limits } from '../limits.js';
-import { DeadlineHeap, Deadlines, type HeapItem } from './deadlines.js';
+import { DeadlineHeap, Deadlines, type HeapItem, type LeaseDeadline } from './deadlines.js';
 
 describe('DeadlineHeap', () => {
   it('agrees with sorting, under pushes, updates and removals', () => {
@@ -51,4 +51,20 @@ it('takeDue examines a bounded number of renewed leases at a time', () => {
   nowMs = 11_000;
   expect([deadlines.takeDue(nowMs, 5), deadlines.nextCheckMs]).toEqual([[], nowMs]);
   expect(deadlines.takeDue(nowMs, 5)).toMatchObject([{ id: 0n }]);
+});
+
+it.each([1, 2 ** 21 - 1, 2 ** 21, 2 ** 32 + 5])('numbers the renewals of a lease consecutively in term %i', (term) => {
+  const numbersIn = (number: number): number[] => {
+    const deadlines = new Deadlines(number, { monotonicMs: () => 0, wallMs: () => 0 });
+    deadlines.add(1n, 5, false);
+    const lease = deadlines.get(1n) as LeaseDeadline;
+    return [1, 2, 3].map(() => {
+      deadlines.renew(lease, 0);
+      expect(deadlines.isInherited(lease)).toBe(false);
+      return lease.renewed;
+    });
+  };
+  const [numbers, next] = [numbersIn(term), numbersIn(term + 1)];
+  expect(numbers.map((number) => number - (numbers[0] as number))).toEqual([0, 1, 2]);
+  expect(new Set([...numbers, ...next]).size).toBe(6);
 });

@@ -86,7 +86,7 @@ export interface LeaseDeadline extends HeapItem {
   deadlineMs: number;
   /** Number of keep-alives that are waiting for leadership confirmation. */
   renewals: number;
-  /** Sequence number of the latest acknowledged keep-alive. It increases across leader terms. */
+  /** Sequence number of the latest acknowledged keep-alive. Each leader term has its own numbers. */
   renewed: number;
   /**
    * The value of `renewed` when the lease was granted. Undefined if it was granted in an earlier term, whose leader may
@@ -104,6 +104,8 @@ export interface LeaseDeadline extends HeapItem {
 
 /** Sequence numbers available per term: enough to renew a lease 100 times a second for a year. */
 const RENEWALS_PER_TERM = 2 ** 32;
+/** The numbers repeat after this many terms. From 2^53 on, a renewal would not change its lease's number. */
+const NUMBERED_TERMS = 2 ** 53 / RENEWALS_PER_TERM;
 
 export class Deadlines {
   readonly #clock: Clock;
@@ -117,7 +119,7 @@ export class Deadlines {
 
   constructor(term: number, clock: Clock) {
     this.#clock = clock;
-    this.#firstNumber = term * RENEWALS_PER_TERM;
+    this.#firstNumber = (term % NUMBERED_TERMS) * RENEWALS_PER_TERM;
   }
 
   get(id: bigint): LeaseDeadline | undefined {
