@@ -6,8 +6,8 @@ import { KiB, MiB } from './units.js';
 export const replicationLimits = {
   /** Total bytes of the entries in one append message, and of the commands in one request that forwards them. */
   appendBytesMax: local(1 * MiB, [100, 2_000]),
-  /** Raft: how far the term of a message may exceed that of its receiver. */
-  termSkipMax: fixed(2 ** 31, SAFETY),
+  /** Raft: how far the term of a message may exceed that of its receiver, which is 0 for a new replica. */
+  termSkipMax: fixed(2 ** 33, SAFETY),
   /** Raft: append messages in flight to one follower. */
   inflightAppendsMax: local(256, [1, 4]),
   inflightAppendBytesMax: local(16 * MiB, [200, 5_000]),

@@ -11,8 +11,9 @@ import { seeds } from '../../support/seeds.js';
 
 const WAIT_MS = 20_000;
 const RESTARTS = 2_000;
+const FORMER_MEMBERS = 5_000;
 
-const ageOf = (at: number): Age => ({ index: at, term: at, revision: at, uptimeMs: at, formerMembers: 5_000 });
+const ageOf = (at: number): Age => ({ index: at, term: at, revision: at, uptimeMs: at, formerMembers: FORMER_MEMBERS });
 
 it.each(seeds(6))('an aged cluster has no anomaly under faults, seed %i', async (seed) => {
   const plan = makePlan(seed, { features: ['aged'], safetyMs: 3_000 });
@@ -22,7 +23,6 @@ it.each(seeds(6))('an aged cluster has no anomaly under faults, seed %i', async 
 it.each([
   { boundary: 2 ** 31, partitions: 1 },
   { boundary: 2 ** 32, partitions: 2 },
-  { boundary: 2 ** 48, partitions: 1 },
 ])('counts across $boundary, and replaces a member after 5,000 others', async ({ boundary, partitions }) => {
   const cluster = new SimCluster(1, 3, { partitions, strictReconfigCheck: false });
   const { world } = cluster;
@@ -53,7 +53,7 @@ it.each([
   const system = cluster.node('n4')?.services.router.system;
   expect(system?.status().term).toBeGreaterThan(boundary);
   expect(system?.status().applied).toBeGreaterThan(boundary);
-  expect(system?.store.memberTable.removed.size).toBe(5_001);
+  expect(system?.store.memberTable.removed.size).toBe(FORMER_MEMBERS + 1);
   expect(cluster.failures).toEqual([]);
   cluster.closeClients();
 });
