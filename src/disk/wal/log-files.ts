@@ -4,7 +4,8 @@
 export interface LogFile {
   readonly path: string;
   readonly length: number;
-  read(at: number, bytes: number): Buffer;
+  /** The result may use the memory of `spare`, an earlier result. */
+  read(at: number, bytes: number, spare?: Buffer): Buffer;
   /** With `sync` everything written to this file so far is on stable storage when `done` is called without an error. */
   write(at: number, data: Uint8Array, sync: boolean, done: (error: Error | undefined) => void): void;
   sync(): Promise<void>;

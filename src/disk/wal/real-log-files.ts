@@ -188,9 +188,9 @@ class RealLogFile implements LogFile {
     this.#synced = undefined;
   }
 
-  read(at: number, bytes: number): Buffer {
+  read(at: number, bytes: number, spare?: Buffer): Buffer {
     const file = this.#descriptor(false);
-    const buffer = Buffer.allocUnsafeSlow(bytes);
+    const buffer = spare?.length === bytes ? spare : Buffer.allocUnsafeSlow(bytes);
     let read = 0;
     while (read < bytes) {
       const more = readSync(file, buffer, read, bytes - read, at + read);

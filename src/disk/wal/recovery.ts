@@ -38,8 +38,8 @@ interface Content {
 const follows = (batch: Batch, before: End): boolean =>
   batch.number === before.number + 1 && batch.previous === before.checksum;
 
-function contentOf(file: LogFile): Content {
-  const buffer = file.read(0, file.length);
+function contentOf(file: LogFile, spare?: Buffer): Content {
+  const buffer = file.read(0, file.length, spare);
   const batches: Batch[] = [];
   let bytes = 0;
   for (;;) {
@@ -115,14 +115,18 @@ function lastOf(files: LogFile[]): Content | undefined {
 }
 
 /**
- * Yields the log files from the newest one that satisfies `isFirst` up to `newest`. It is lazy, so they are not all in
- * memory at once.
+ * Yields the log files from the newest one that satisfies `isFirst` up to `newest`. A content is valid until the next
+ * one is read into the same memory, which spares a long log page faults and garbage collections.
  */
 function* chainTo(newest: Content, older: readonly LogFile[], isFirst: (file: LogFile) => boolean) {
   if (!isFirst(newest.file)) {
     let at = older.findLastIndex(isFirst);
     while (at > 0 && contentOf(older[at] as LogFile).batches.length === 0) at--;
-    for (const file of older.slice(Math.max(0, at))) yield contentOf(file);
+    let content: Content | undefined;
+    for (const file of older.slice(Math.max(0, at))) {
+      content = contentOf(file, content?.buffer);
+      yield content;
+    }
   }
   yield newest;
 }
