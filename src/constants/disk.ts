@@ -63,6 +63,8 @@ export const diskLimits = {
   manifestGrowthBytes: fixed(512 * KiB, REAL_IO),
   /** How long new writes, and then new scans, wait for the running ones to end before that is postponed. */
   reopenWaitMs: fixed(50, REAL_IO),
+  /** How long writes wait for the flush before that. */
+  reopenFlushMs: fixed(500, REAL_IO),
   /** The share of the open-file limit that the scrub may use. */
   scrubOpenShareMax: fixed(1 / 16, REAL_IO),
 } as const;

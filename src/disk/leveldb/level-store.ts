@@ -134,6 +134,8 @@ export async function refuseIfOpen(path: string): Promise<void> {
 
 /** The empty key, which no store uses. */
 const NO_KEY = Buffer.alloc(0);
+/** No table reaches this key, so a compaction of it only flushes the memtable. One of NO_KEY also merges tables. */
+const LAST_KEY = Buffer.alloc(16, 0xff);
 /** Appending this byte to a key gives its immediate successor. */
 const ZERO = Buffer.alloc(1);
 
@@ -197,7 +199,7 @@ class LevelStore implements OrderedStore {
       sync,
       check: this.#check,
       ...this.#gates,
-      flush: () => this.#merge(NO_KEY, NO_KEY, []),
+      flush: () => this.#merge(LAST_KEY, LAST_KEY, []),
       isClosing: () => this.#closing !== undefined,
       onFailure: onDamage,
     });

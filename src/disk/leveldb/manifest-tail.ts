@@ -10,6 +10,7 @@ import { damaged } from './table-format.js';
 
 const PROBE = Buffer.alloc(1);
 
+const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? -1;
 const currentIn = (folder: string): string => join(folder, readFileSync(join(folder, 'CURRENT'), 'utf8').trim());
 
 export class ManifestTail {
@@ -31,6 +32,16 @@ export class ManifestTail {
 
   get tables(): ListedTable[] {
     return [...this.#manifest.tables.values()];
+  }
+
+  /** The oldest log that has records which are in no table. */
+  get #log(): string {
+    return join(dirname(this.#file), `${String(this.#manifest.log).padStart(6, '0')}.log`);
+  }
+
+  /** The length of the oldest log that has not been flushed, or -1 if it is missing. */
+  get logBytes(): number {
+    return sizeOf(this.#log);
   }
 
   /** Whether LevelDB has begun another manifest. This one is then complete. */
@@ -64,12 +75,7 @@ export class ManifestTail {
 
   /** The first file besides the tables that the next start would find missing or truncated. */
   missingFile(): string | undefined {
-    const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? -1;
-    const folder = dirname(this.#file);
-    const [current, log] = [
-      join(folder, 'CURRENT'),
-      join(folder, `${String(this.#manifest.log).padStart(6, '0')}.log`),
-    ];
+    const [current, log] = [join(dirname(this.#file), 'CURRENT'), this.#log];
     // LevelDB extends the manifest before it deletes a log, so the log is checked first.
     const [logBytes, manifestBytes] = [sizeOf(log), sizeOf(this.#file)];
     if (manifestBytes < this.#end) return this.#file;

@@ -82,6 +82,11 @@ export class ReadCheck {
     return this.#manifest.bytes;
   }
 
+  /** The length of the oldest log that has not been flushed, as of the last `follow`. */
+  get logBytes(): number {
+    return this.#manifest.logBytes;
+  }
+
   /** The tables in use, as of the last `follow`. */
   get listedTables(): ListedTable[] {
     return this.#manifest.tables;

@@ -164,3 +164,53 @@ it('can be closed while LevelDB is being opened', async () => {
   await (await new RealDisk(false).openStore(folder)).close();
   expect(failures).toEqual([]);
 });
+
+/** Calls `fn` in place of each flush, which it may pass on to LevelDB. */
+function onFlush(fn: (flush: () => Promise<void>) => Promise<void>): void {
+  const level = ClassicLevel.prototype as unknown as {
+    compactRange(this: ClassicLevel, ...range: Buffer[]): Promise<void>;
+  };
+  const { compactRange } = level;
+  vi.spyOn(level, 'compactRange').mockImplementation(function (this: ClassicLevel, ...range) {
+    return fn(() => compactRange.apply(this, range));
+  });
+}
+
+it('stays open while flushes fail without an error, as they do without a descriptor for the next log', async () => {
+  const { write, manifest } = await opened();
+  const first = manifest();
+  let flushes = 0;
+  onFlush((flush) => (++flushes <= 6 ? Promise.resolve() : flush()));
+  while (flushes < 6) await write();
+  expect(manifest()).toBe(first);
+  while (manifest() === first) await write();
+});
+
+it('lets writes continue if the second flush waits for a long compaction, and stays open', async () => {
+  vi.spyOn(limits, 'reopenFlushMs', 'get').mockReturnValue(1);
+  vi.spyOn(limits, 'reopenWaitMs', 'get').mockReturnValue(60_000);
+  const { write, manifest } = await opened();
+  const first = manifest();
+  let [flushes, finish] = [0, (): void => {}];
+  let manifestAtRetry: string | undefined;
+  onFlush(async (flush) => {
+    if (++flushes === 2) await new Promise<void>((resolve) => (finish = resolve));
+    if (flushes === 3) manifestAtRetry = manifest();
+    await flush();
+  });
+  while (flushes < 2) await write();
+  await write();
+  finish();
+  while (manifestAtRetry === undefined) await write();
+  expect(manifestAtRetry).toBe(first);
+});
+
+it('does not flush while a view stays open', async () => {
+  vi.spyOn(limits, 'reopenWaitMs', 'get').mockReturnValue(1);
+  const { store, write, manifest } = await opened();
+  const [view, flushed] = [store.snapshot(), vi.fn((flush: () => Promise<void>) => flush())];
+  onFlush(flushed);
+  while (statSync(manifest()).size < 4 * GROWTH_BYTES) await write();
+  await view.close();
+  expect(flushed).not.toHaveBeenCalled();
+});

@@ -7,6 +7,7 @@
 import { CorruptionError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { explainOpenFailure, failedRead } from '../../runtime/io-errors.js';
+import { startTimer } from '../../timer.js';
 import { syncFolder } from '../os/sync.js';
 import { longWork } from '../os/thread-pool.js';
 import type { Gate } from './gate.js';
@@ -19,7 +20,10 @@ export interface ReopeningOptions {
   readonly check: ReadCheck;
   readonly reads: Gate;
   readonly writes: Gate;
-  /** Moves the records of all completed writes into tables, without passing the gates. */
+  /**
+   * Moves the records of all completed writes into tables, without passing the gates, and then deletes the empty key.
+   * LevelDB skips the flush in silence if it cannot create its next log.
+   */
   readonly flush: () => Promise<void>;
   readonly isClosing: () => boolean;
   /** Called if the manifest is damaged, or LevelDB stays closed. */
@@ -28,6 +32,9 @@ export interface ReopeningOptions {
 
 /** After an attempt has been given up, the manifest grows by this share of its limit before the next one. */
 const RETRY_SHARE = 1 / 16;
+
+/** A log with only the deletion of the empty key: the headers of its record and batch, a type and a length. */
+const FLUSHED_LOG_BYTES = 7 + 12 + 2;
 
 export class Reopening {
   readonly #options: ReopeningOptions;
@@ -61,15 +68,21 @@ export class Reopening {
       });
   }
 
-  /** Gives up if a write or a read lasts long, such as the view of a snapshot. */
+  /** Gives up if a write, a compaction or a read lasts long, such as the view of a snapshot. */
   async #attempt(): Promise<boolean> {
     const { check, reads, writes, flush, isClosing } = this.#options;
+    // Writes must not wait for an attempt that a long read dooms.
+    if (!(await reads.shut(limits.reopenWaitMs).finally(() => reads.open()))) return false;
     // This leaves little for the flush during which writes wait.
     await flush();
     try {
       if (!(await writes.shut(limits.reopenWaitMs))) return false;
-      await flush();
+      // LevelDB first finishes a running compaction, which can take seconds.
+      const impatience = startTimer(limits.reopenFlushMs, () => writes.open());
+      await flush().finally(() => impatience.cancel());
+      if (writes.isOpen) return false;
       check.verifyManifest();
+      if (check.logBytes !== FLUSHED_LOG_BYTES) return false;
       if (!(await reads.shut(limits.reopenWaitMs)) || isClosing()) return false;
       await this.#reopen();
       return true;
