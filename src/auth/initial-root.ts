@@ -1,8 +1,9 @@
 // Enables authentication before a member serves its first client (--auth-root-password-file).
 
 import { errors, messageOf, RpcError } from '../errors.js';
+import type { StandbyView } from '../mvcc/tables/standby-table.js';
 import { ROOT, UserAction } from '../mvcc/tables/user-table.js';
-import type { Runtime } from '../runtime/ports.js';
+import type { Logger, Runtime } from '../runtime/ports.js';
 import { retry, retryPauses } from '../runtime/retry.js';
 import type { Auth } from './auth.js';
 
@@ -44,4 +45,21 @@ export async function ensureAuthentication(
   };
   const retries = (error: unknown): boolean => error instanceof RpcError;
   await retry(runtime, { pauseMs: retryPauses.unreachableMs, retries, onRetry }, attempt, { until: isStopping });
+}
+
+/** Warns once if this is a standby whose source turns out to have no login, so that the flag does not protect it. */
+export function warnOfOpenStandby(auth: Auth, standby: StandbyView, logger: Logger): void {
+  let isKnown = false;
+  const check = (): void => {
+    if (isKnown || auth.awaitsUsers) return;
+    isKnown = true;
+    if (!auth.enabled)
+      logger.warn(
+        {},
+        "--auth-root-password-file: authentication is disabled, because a standby copies its source's users; " +
+          'enable it at the source',
+      );
+  };
+  standby.onChange(check);
+  check();
 }

@@ -2,7 +2,7 @@
 
 import type { MemberAnswerInit, MemberQuery, PeerLineage } from '../../proto/gen/peer.js';
 import { FIRST_PARTITION, SYSTEM_GROUP } from '../../proto/slots.js';
-import { ensureAuthentication } from '../auth/initial-root.js';
+import { ensureAuthentication, warnOfOpenStandby } from '../auth/initial-root.js';
 import { MemberBackup, type MemberBackupSettings } from '../backup/continuous/member-backup.js';
 import { forceIfRequested } from '../backup/offline/force-new-cluster.js';
 import { applyPasswordReset } from '../backup/offline/password-reset.js';
@@ -416,11 +416,7 @@ class RunningNode implements Node {
     if (this.#deps.rootPassword !== undefined) {
       services.auth.isRequired = true;
       await ensureAuthentication(this.#deps.rootPassword, services.auth, runtime, isDone);
-      if (!isStopping() && !services.auth.enabled)
-        runtime.logger.warn(
-          {},
-          "--auth-root-password-file: a standby copies its source's users and cannot enable authentication",
-        );
+      if (!isStopping()) warnOfOpenStandby(services.auth, system.store.standby, runtime.logger);
     }
     if (this.#data.passwordReset !== undefined) await applyPasswordReset(this.#data.passwordReset, services);
     if (this.#stopping !== undefined || this.#server === undefined) return;

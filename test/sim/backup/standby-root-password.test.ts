@@ -14,24 +14,38 @@ import { operatorOf, statusOf, type TwoSites, withStandby } from './two-sites.js
 const credentials = { username: 'root', password: 'secret' };
 const rootAt = (cluster: SimCluster) => cluster.client('root', { credentials, callTimeoutMs: 60_000 });
 
-/** Gives the source a login and stops it, and starts an empty standby. */
-async function startWithoutSource(scene: TwoSites, source: SimCluster, standby: SimCluster): Promise<void> {
+/** Gives the source a login and stops it, and starts an empty standby. Returns the standby's warnings about its flag. */
+async function startWithoutSource(
+  scene: TwoSites,
+  source: SimCluster,
+  standby: SimCluster,
+  hasLogin = true,
+): Promise<string[]> {
   const operator = operatorOf(source);
   await operator.kv.put('ride', 'real');
   await operator.users.add('root', credentials.password);
   await operator.users.grantRole('root', 'root');
-  await operator.call(AuthService.authEnable, {}, 'write');
+  if (hasLogin) await operator.call(AuthService.authEnable, {}, 'write');
   scene.powerOff(source);
   scene.empty(standby);
   const connectionOptions: SimCluster['connectionOptions'] = (name, options) =>
     source.connectionOptions(name, { ...options, credentials });
+  const warnings: string[] = [];
+  const warn = (_: object, message: string): void => {
+    if (message.startsWith('--auth-root-password-file')) warnings.push(message);
+  };
   standby.startNode = (config, runtime, deps) =>
-    startNode(config, runtime, {
-      ...deps,
-      standbyOf: sourceAt({ connectionOptions }, runtime),
-      rootPassword: credentials.password,
-    });
+    startNode(
+      config,
+      { ...runtime, logger: Object.assign(Object.create(runtime.logger), { warn }) },
+      {
+        ...deps,
+        standbyOf: sourceAt({ connectionOptions }, runtime),
+        rootPassword: credentials.password,
+      },
+    );
   await scene.powerOn(standby);
+  return warnings;
 }
 
 it('a new standby starts, and answers only public requests and its status until it has users', () =>
@@ -64,3 +78,13 @@ it('a standby that has loaded its source restarts without it, and requires a log
     expect(String((await rootAt(standby).kv.get('ride'))?.value)).toBe('real');
     await expect(operatorOf(standby).kv.get('ride')).rejects.toThrow(errors.userEmpty().message);
   }));
+
+it.for([true, false])('a standby warns once it knows that it has no login; its source has one: %s', (hasLogin) =>
+  withStandby(async (scene, source, standby) => {
+    const warnings = await startWithoutSource(scene, source, standby, hasLogin);
+    expect(warnings).toEqual([]);
+    await scene.powerOn(source);
+    await scene.sleep(15_000);
+    expect(warnings).toEqual(hasLogin ? [] : [expect.stringContaining('enable it at the source')]);
+  }),
+);
