@@ -65,7 +65,6 @@ export const FIXED_CONSTANTS: Readonly<Record<string, readonly string[]>> = {
     'disk/encryption/sealer.ts KEY_BYTES TAG_BYTES NONCE_BYTES',
     'disk/random-access-file.ts',
     'disk/wal/batch.ts',
-    'kv/responses.ts HEADER_BYTES_MAX',
     'lease/lease-messages.ts',
     'mvcc/format/command.ts',
     'mvcc/format/lease-checkpoints.ts',
