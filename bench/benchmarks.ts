@@ -15,6 +15,10 @@ export const BENCHMARKS = {
   operations: ['operations', 'the cost of one-shot operations, such as a fill, a snapshot or a compaction'],
   scaling: ['scaling', 'those operations with ten times the keys, and a mass deletion in a 256 MiB heap'],
   'new-cluster': ['scenarios/new-cluster', 'the CPU time of a start and the latency of the first puts, beside etcd'],
+  'aged-start': [
+    'scenarios/aged-start',
+    'the start of a member after many writes, and of a new one with the same keys',
+  ],
   million: ['scenarios/million', 'fill time, start time, memory and disk use of a member with a million keys'],
   counts: ['scenarios/counts', 'the cost of a page with its count among a million UUID keys, also after a crash'],
   'big-range': ['scenarios/big-range', 'the latency of small requests while one client reads 100 MB'],

@@ -41,8 +41,8 @@ async function isHealthy({ endpoint }: Member): Promise<boolean> {
 }
 
 /** Waits as an operator's script does. */
-export const untilHealthy = (member: Member): Promise<unknown> =>
-  until(`${member.name} to be healthy`, () => isHealthy(member), START_MS, HEALTH_POLL_MS);
+export const untilHealthy = (member: Member, pollMs = HEALTH_POLL_MS): Promise<unknown> =>
+  until(`${member.name} to be healthy`, () => isHealthy(member), START_MS, pollMs);
 
 const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
 

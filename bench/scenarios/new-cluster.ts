@@ -61,7 +61,7 @@ async function run(server: Server): Promise<Record<string, number>> {
   await using cluster = await Cluster.create(clusterOptions(server));
   const startMs = performance.now();
   for (const member of cluster.members) member.start();
-  await Promise.all(cluster.members.map(untilHealthy));
+  await Promise.all(cluster.members.map((member) => untilHealthy(member)));
   const threads = cluster.pids.flatMap((pid) => [...threadsCpuUs(pid).values()]);
   return {
     'start ms': performance.now() - startMs,
