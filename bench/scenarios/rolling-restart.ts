@@ -43,7 +43,7 @@ const options = withSideBySide(benchmark('rolling-restart'))
 
 /** The term that the status reports. It also counts an election that nobody has won. */
 const termOf = async (cluster: Cluster): Promise<number> =>
-  Number((await cluster.status(await cluster.leader(), START_MS)).raftTerm);
+  Number((await cluster.status(await cluster.leader(START_MS), START_MS)).raftTerm);
 
 /** The leader goes first, so that every run has the same order, and leadership has to move at least twice. */
 async function restartAll(cluster: Cluster, leader: Member): Promise<void> {
@@ -68,8 +68,8 @@ async function run(server: Server, program: GoProgram): Promise<Figures> {
     await load.send({ endpoints: cluster.endpoints, connections: options.clients });
     await load.send(begin);
     await sleep(options.warmUp * 1_000);
-    const [leader, term] = [await cluster.leader(), await termOf(cluster)];
     await load.send({ name: 'end' });
+    const [leader, term] = [await cluster.leader(START_MS), await termOf(cluster)];
 
     await load.send(begin);
     const startMs = performance.now();
