@@ -72,8 +72,8 @@ describe.each(['the build', 'a member'])('a cache that %s has written', (writer)
     expect(loadBundle(file)).toMatchObject({ exports: { value: 1 }, isCached: true });
   });
 
-  it('is writable only by its owner, whatever the umask', () => {
-    const before = process.umask(0);
+  it.each([0, 0o077])('is readable by all and writable only by its owner (umask %i)', (umask) => {
+    const before = process.umask(umask);
     onTestFinished(() => void process.umask(before));
     expect(statSync(cached().cache).mode & 0o777).toBe(0o644);
   });

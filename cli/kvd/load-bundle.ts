@@ -4,7 +4,7 @@
 // build writes one for its version of Node.js. A member that cannot use that one, as in the npm package, writes its own
 // if the folder is writable. Node's compile cache would need a folder that nothing else protects.
 
-import { closeSync, openSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { closeSync, fchmodSync, openSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -55,6 +55,8 @@ function write({ path, seed }: CacheFile, script: Script): void {
   // This fails before the expensive step if the folder is read-only, or if another member has just begun.
   const file = openSync(path, 'wx', OWNER_WRITES);
   try {
+    // Root's umask must not hide the cache from the service's user.
+    fchmodSync(file, OWNER_WRITES);
     const [code, checksum] = [script.createCachedData(), Buffer.alloc(CHECKSUM_BYTES)];
     checksum.writeUInt32LE(crc32(code, seed));
     writeFileSync(file, Buffer.concat([code, checksum]));
