@@ -171,11 +171,18 @@ export class DivergenceChecker implements CheckCounters {
       const { isOwed, undecided } = this.#scheduleOf(group);
       return hasReplica(group) && isOwed && !this.#isTied(group) && (undecided > 0 || this.#nowMs < deadlineMs);
     };
+    // Without a voter that is only about to connect, this member's damage would tie its group and stop its writes.
+    if (!this.#groups.every((group) => this.#areVotersUp(group)))
+      await sleep(this.#host.runtime.timers, limits.hashCheckPollMs);
     await this.#checkDue(true);
     while (!this.#isClosed && this.#groups.some(isOpen)) {
       await sleep(this.#host.runtime.timers, limits.hashCheckPollMs);
       await this.#checkDue(true);
     }
+  }
+
+  #areVotersUp({ store }: GroupHandle): boolean {
+    return store.confState.voters.every((id) => id === this.#host.self || this.#host.peer(id)?.up);
   }
 
   /** Runs the comparisons that are due, one group at a time. Never rejects. */
@@ -288,9 +295,8 @@ export class DivergenceChecker implements CheckCounters {
     if (this.#isTied(group)) return true;
     // A connected voter may break the tie in the next comparison, without any write being refused. One that is down
     // could return or be replaced meanwhile, and get a snapshot of either side.
-    const areAllUp = group.store.confState.voters.every((id) => id === this.#host.self || this.#host.peer(id)?.up);
     schedule.undecided = Math.min(schedule.undecided + 1, limits.hashCheckUndecidedMax);
-    if (areAllUp && !verdict.isFinal && schedule.undecided < limits.hashCheckUndecidedMax) return false;
+    if (this.#areVotersUp(group) && !verdict.isFinal && schedule.undecided < limits.hashCheckUndecidedMax) return false;
     return this.#comparison.raiseAlarm(group, tie);
   }
 }
