@@ -84,7 +84,7 @@ it('background writes occupy two threads, and other writes still get one', async
   const patient = await Promise.all([open(true), open(true), open(true), open(true)]);
   const log = await open(false);
   const batch = { _del: () => {}, _clear: () => {}, _write: () => gate.wait(), close: async () => {} };
-  vi.spyOn(ClassicLevel.prototype, 'batch').mockImplementation((() => batch) as never);
+  vi.spyOn(ClassicLevel.prototype as unknown as { _chainedBatch(): object }, '_chainedBatch').mockReturnValue(batch);
   const written = patient.map((store, i) => {
     const one = store.batch();
     one.del(FIRST);
