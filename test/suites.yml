@@ -128,7 +128,7 @@ folders:
       deployed-members: { minutes: 1, guards: [deploy, docker-compose.yml] }
       first-release: { minutes: 2 }
       image: { minutes: 3, guards: [Dockerfile] }
-      last-release: { minutes: 4 }
+      last-release: { minutes: 5 }
       package: { minutes: 6, guards: [package.json, package-lock.json, scripts/release] }
       runtimes: { minutes: 0.5, guards: [src/client/connection] }
       upgrade: { minutes: 1 }

@@ -1,4 +1,4 @@
-// Upgrades a cluster from each of the last two releases under load, rolls it back, and upgrades it again.
+// Upgrades a cluster from each release since 0.2.0 under load, rolls it back, and upgrades it again.
 
 import { beforeAll, describe, expect, it } from 'vitest';
 import { UpgradeService } from '../../proto/gen/upgrade.js';
@@ -10,7 +10,7 @@ import { Load } from '../faults/load.js';
 import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
 import { KVD } from '../support/harness/paths.js';
-import { hasRelease, kvdOf, LAST_RELEASE, SECOND_RELEASE } from '../support/harness/release.js';
+import { EPOCHS_RELEASE, hasRelease, kvdOf, LAST_RELEASE, SECOND_RELEASE } from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
 import { returnBySnapshot } from './return-by-snapshot.js';
 import { upgradeWithUsers } from './upgrade-with-users.js';
@@ -24,6 +24,7 @@ const VALUE_BYTES = 5_000;
 const RELEASES = [
   { release: '0.2.0', commit: SECOND_RELEASE, version: 7 },
   { release: '0.3.0', commit: LAST_RELEASE, version: 8 },
+  { release: '0.4.0', commit: EPOCHS_RELEASE, version: 9 },
 ];
 
 describe.skipIf(!hasRelease(SECOND_RELEASE)).each(RELEASES)('a cluster of $release', ({ release, commit, version }) => {
@@ -33,7 +34,10 @@ describe.skipIf(!hasRelease(SECOND_RELEASE)).each(RELEASES)('a cluster of $relea
     released = await kvdOf(commit);
   }, 120_000);
 
-  it('can be rolled back until the upgrade is finished, and from a snapshot afterwards', async () => {
+  const hasNewVersion = version < NEWEST_CLUSTER_VERSION;
+  const when = hasNewVersion ? 'until the upgrade is finished, and from a snapshot afterwards' : 'at any time';
+
+  it(`can be rolled back ${when}`, async () => {
     await using cluster = await Cluster.start({ kind: 'hexkeep', kvd: released, flags: ['--partitions=3'] });
     using client = new Client({ endpoints: cluster.endpoints });
     const { id: lease } = await client.lease.grant(600);
@@ -65,7 +69,7 @@ describe.skipIf(!hasRelease(SECOND_RELEASE)).each(RELEASES)('a cluster of $relea
     try {
       await restart(first, KVD);
       const refusal = `runs release ${release}, which supports cluster versions up to ${version}`;
-      await expect(finish()).rejects.toThrow(refusal);
+      if (hasNewVersion) await expect(finish()).rejects.toThrow(refusal);
       for (const member of cluster.members.slice(1)) await restart(member, KVD);
       for (const kvd of [released, KVD]) for (const member of cluster.members) await restart(member, kvd);
       await finish();
@@ -80,7 +84,12 @@ describe.skipIf(!hasRelease(SECOND_RELEASE)).each(RELEASES)('a cluster of $relea
 
     const contents = ({ kv }: Client) => Promise.all(KEYS.map((key) => kv.get(key)));
     const before = await contents(client);
-    await returnBySnapshot(cluster, released);
+    if (hasNewVersion) await returnBySnapshot(cluster, released);
+    else {
+      await Promise.all(cluster.members.map((member) => member.stop()));
+      for (const member of cluster.members) member.kvd = released;
+      await cluster.startAll();
+    }
     using restored = new Client({ endpoints: cluster.endpoints });
     expect(await contents(restored)).toEqual(before);
   }, 300_000);
