@@ -52,7 +52,7 @@ function read({ path, seed }: CacheFile, bundle: string): Buffer | undefined {
 /** A reader of a partly written file finds a wrong checksum, so members that start together need no lock. */
 function write({ path, seed }: CacheFile, script: Script): void {
   rmSync(path, { force: true });
-  // This fails before the expensive step if the folder is read-only, or if another member has just begun.
+  // This fails before the expensive step if the folder is read-only. It never follows a link.
   const file = openSync(path, 'wx', OWNER_WRITES);
   try {
     // Root's umask must not hide the cache from the service's user.

@@ -96,9 +96,8 @@ export class SagaRecords<Input = unknown> {
    * Deletes the record of a saga, which frees its ID. Resolves to false if there is none, it is still in progress, or
    * it is not in the given `state`. Pass the state that you have seen, because the ID may have run again since.
    *
-   * A saga that is started again gets new idempotency keys, provided that this process and the workers run 0.2.0 or
-   * later. For this, each of the first 100,000 calls leaves a small key, and so is refused while a quota is full. After
-   * that number, a worker of 0.1.0 derives other keys for every new saga.
+   * A saga that is started again gets new idempotency keys. For this, each of the first 100,000 calls leaves a small
+   * key, and so is refused while a quota is full.
    */
   async forget(id: string, options: CallOptions & { readonly state?: SagaState | undefined } = {}): Promise<boolean> {
     checkOptions(options, { ...callOptions, state: protective(oneOf('completed', 'compensated', 'stuck')) });

@@ -18,7 +18,7 @@ export interface SagaSummary<Input = unknown> {
   readonly idleWorkers: number;
   /** How long the oldest saga that could run has waited for a worker; 0 if none waits. Undefined if unknown. */
   readonly ageMs: number | undefined;
-  /** The first stuck sagas. `list` finds all, including those that a worker of a release before 0.2.0 has left. */
+  /** The first stuck sagas. `list` finds all. */
   readonly firstStuck: readonly SagaStatus<Input>[];
 }
 
