@@ -75,7 +75,7 @@ export async function rejoin(connection: Connection, options: RejoinOptions): Pr
 }
 
 const sourceUnsupported = (): Error =>
-  errors.standbyRejected('not rejoined: --source needs a release after 0.4.0 on every member of this cluster');
+  errors.standbyRejected('not rejoined: --source needs Hexkeep 0.5.0 or later on every member of this cluster');
 
 /** Every step is idempotent, so it is retried like a read. */
 function step(connection: Connection, request: RejoinRequestInit, signal: AbortSignal): Promise<RejoinResponse> {

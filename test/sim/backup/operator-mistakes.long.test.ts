@@ -194,7 +194,7 @@ it('saves a standby of release 0.4.0 before the first step, which would begin it
     const status = { ...StandbyStatus.empty(), state: 'following', problem: 'the source has compacted' };
     const unary = vi.spyOn(connection, 'unary').mockResolvedValue(status);
     const saveSnapshot = (): Promise<void> => Promise.reject(new Error('disk full'));
-    await expect(rejoin(connection, { saveSnapshot, source: ['http://n1:2379'] })).rejects.toThrow('after 0.4.0');
+    await expect(rejoin(connection, { saveSnapshot, source: ['http://n1:2379'] })).rejects.toThrow('0.5.0 or later');
     await expect(rejoin(connection, { saveSnapshot })).rejects.toThrow('disk full');
     expect(unary.mock.calls.map(([method]) => method)).toEqual([StandbyService.status, StandbyService.status]);
     connection.close();
