@@ -37,6 +37,8 @@ async function main(): Promise<void> {
       const subjects: Subject[] = [];
       try {
         for (const server of some) subjects.push(await start(row, server, options, into));
+        // A cluster that was idle during the others' warm-up is up to a third slower for its next seconds.
+        if (subjects.length > 1) await alternate(subjects, Math.ceil(options.warmUp / options.seconds), () => {});
         await alternate(subjects, turns, found);
       } finally {
         await Promise.all(subjects.map((subject) => subject.close()));
