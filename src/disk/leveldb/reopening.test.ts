@@ -1,5 +1,6 @@
 import { cpSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { ClassicLevel } from 'classic-level';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
@@ -205,12 +206,30 @@ it('lets writes continue if the second flush waits for a long compaction, and st
   expect(manifestAtRetry).toBe(first);
 });
 
-it('does not flush while a view stays open', async () => {
-  vi.spyOn(limits, 'reopenWaitMs', 'get').mockReturnValue(1);
-  const { store, write, manifest } = await opened();
-  const [view, flushed] = [store.snapshot(), vi.fn((flush: () => Promise<void>) => flush())];
-  onFlush(flushed);
-  while (statSync(manifest()).size < 4 * GROWTH_BYTES) await write();
-  await view.close();
-  expect(flushed).not.toHaveBeenCalled();
-});
+it.each(seeds(10))(
+  'reads see the moment of their call beside writes, views and failed flushes, seed %i',
+  async (seed) => {
+    const { store, model, failures, write, manifest } = await opened(seed);
+    const random = new SimRandom(seed);
+    onFlush((flush) => (random.below(4) === 0 ? Promise.resolve() : flush()));
+    const manifests = new Set<string>();
+    const checks: Promise<boolean>[] = [];
+    // The first view outlasts several attempts. Later ones come and go.
+    let view: ReturnType<OrderedStore['snapshot']> | undefined = store.snapshot();
+    while (manifests.size < 3) {
+      await write();
+      manifests.add(manifest());
+      if (random.below(3) > 0) continue;
+      const expected = new Map(model);
+      checks.push(readAll(store).then((reads) => reads.every((read) => isDeepStrictEqual(read, expected))));
+      if (random.below(2) === 0) await checks.at(-1);
+      const isDue = manifests.size > 1 || statSync(manifest()).size > 2 * GROWTH_BYTES;
+      if (!isDue || random.below(4) > 0) continue;
+      await view?.close();
+      view = random.below(3) === 0 ? store.snapshot() : undefined;
+    }
+    await view?.close();
+    expect((await Promise.all(checks)).filter((isRight) => !isRight)).toEqual([]);
+    expect(failures).toEqual([]);
+  },
+);

@@ -71,8 +71,6 @@ export class Reopening {
   /** Gives up if a write, a compaction or a read lasts long, such as the view of a snapshot. */
   async #attempt(): Promise<boolean> {
     const { check, reads, writes, flush, isClosing } = this.#options;
-    // Writes must not wait for an attempt that a long read dooms.
-    if (!(await reads.shut(limits.reopenWaitMs).finally(() => reads.open()))) return false;
     // This leaves little for the flush during which writes wait.
     await flush();
     try {
@@ -83,6 +81,7 @@ export class Reopening {
       if (writes.isOpen) return false;
       check.verifyManifest();
       if (check.logBytes !== FLUSHED_LOG_BYTES) return false;
+      // Only here may reads be deferred, because no write can pass them.
       if (!(await reads.shut(limits.reopenWaitMs)) || isClosing()) return false;
       await this.#reopen();
       return true;
