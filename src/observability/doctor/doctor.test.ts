@@ -386,7 +386,7 @@ const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
     'two versions',
     { report: { 3: { version: '1.1.0' } } },
     ['warning version-skew'],
-    '1.0.0 on n1 and n2; 1.1.0 on n3',
+    '1.0.0 on n1 and n2; 1.1.0 on n3. Upgrade the remaining members.',
   ],
   [
     'a member that cannot convert its data',

@@ -225,7 +225,10 @@ function unfinishedUpgrade(reports: Evidence['reports']): Problem[] {
 export const versionSkew: Check = ({ reports }) => {
   const versions = differences(reports.map(({ name, version }) => [name, version] as const));
   if (versions === undefined) return unfinishedUpgrade(reports);
-  const action = 'Upgrade the remaining members, then run "kvctl upgrade finish". Some features stay off until then.';
+  const hasNewFeatures = reports.some((report) => report.clusterVersion < report.newestClusterVersion);
+  const action = hasNewFeatures
+    ? 'Upgrade the remaining members, then run "kvctl upgrade finish". Some features stay off until then.'
+    : 'Upgrade the remaining members.';
   return [
     {
       severity: Severity.WARNING,

@@ -248,7 +248,7 @@ export const backupDiverged: Check = ({ reports }) =>
       summary: 'The cluster has gone back to an earlier state, and its backup has started a new history.',
       cause: `${durationText(ageMs)} ago, ${report.name} found that the cluster lacks changes that the backup holds. Usually its volumes were rolled back.`,
       action:
-        'Restart the clients, because revisions and fencing tokens are being issued again. "kvctl backup list" shows the older history, which has the lost changes.',
+        'Revisions and fencing tokens are being issued again, so recover the cluster and restart the clients. "kvctl backup list" shows the older history, which has the lost changes.',
       members: [report],
     };
   });
