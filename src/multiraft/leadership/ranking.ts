@@ -45,6 +45,8 @@ export interface Candidate extends Condition {
   readonly isReplicating: boolean;
   /** Committed entries that it has not acknowledged. The group's writes wait while a target catches up. */
   readonly missingEntries: number;
+  /** The link to it has recently been too slow for the data, so even a few missing entries may take seconds. */
+  readonly hasBacklog: boolean;
   /** It is about to stop, has a CORRUPT alarm, or has a disk that is bad or on probation. */
   readonly declines: boolean;
   /** Transfers to it that have failed in a row; 0 once its probation is over (transfer-backoff.ts). */
@@ -115,6 +117,7 @@ const ORDER: readonly ((candidate: Candidate) => number | boolean)[] = [
   // Will the transfer be quick, and the new leader too?
   ({ isSpare }) => isSpare,
   ({ missingEntries }) => Math.max(missingEntries, WARM_MISSING_ENTRIES_MAX),
+  ({ missingEntries, hasBacklog }) => hasBacklog && missingEntries > 0,
   ({ coldSeconds }) => coldSeconds,
   ({ missingEntries }) => missingEntries,
   // Will the work be spread evenly?

@@ -40,6 +40,7 @@ export interface TransferHost {
   readonly runtime: Pick<Runtime, 'logger'>;
   liveness(node: NodeId): Liveness | undefined;
   coldSeconds(node: NodeId): number;
+  peer(node: NodeId): { readonly stream: { readonly hasBacklog: boolean } | undefined } | undefined;
   isOutsideLeaderRegion(group: number, node: NodeId): boolean;
 }
 
@@ -168,6 +169,7 @@ export class TransferDriver {
       diskFlags: liveness.disk & DISK_FLAGS,
       isReplicating: progress.state === 'replicate',
       missingEntries: Math.max(0, status.commit - progress.match),
+      hasBacklog: host.peer(node)?.stream?.hasBacklog === true,
       declines: liveness.leaving,
       failedTransfers: this.#backoff.failuresOf(node),
       isNewlyConnected: host.hostsMany && liveness.liveTicks < steadyTicks,

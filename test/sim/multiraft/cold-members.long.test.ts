@@ -1,6 +1,8 @@
 // A member that has just started leads only if no warm one can (S14 of docs/design/rules.md).
 
 import { describe, expect, it } from 'vitest';
+import { shapeLinks } from '../../../jepsen-lite/nemesis/partial.js';
+import { Dice } from '../../../jepsen-lite/search/model/profile.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { limits } from '../../../src/limits.js';
 import { Scenario } from '../divergence/scenario.js';
@@ -77,6 +79,20 @@ describe.each<[string, Partial<NodeConfig>]>([
     expect(cluster.keyLeader).toBe(cold);
     cluster.closeClients();
   });
+});
+
+it('a leader that stops prefers a cold member to one that lacks seconds of data on a narrow link', async () => {
+  const { cluster, leader, followers, leaders } = await begin({ partitions: 1 });
+  const [warm, cold] = followers;
+  await cluster.restart(cold);
+  shapeLinks(cluster, [[leader, warm]], { bytesPerSecond: 100_000 });
+  const [{ kv }, dice] = [cluster.via(leader), new Dice(1)];
+  const value = () => Buffer.alloc(20_000).map(() => dice.below(256));
+  for (let i = 0; i < 60; i++) await cluster.wait(kv.put(`large/${i}`, value()));
+  await cluster.world.advance(3_000);
+  cluster.closeClients();
+  await cluster.wait(cluster.node(leader)!.stop());
+  expect(leaders()).toEqual([cold]);
 });
 
 it('balancing gives a restarted member its share once it is warm', async () => {

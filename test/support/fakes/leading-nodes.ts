@@ -110,6 +110,7 @@ export class Nodes {
         unreliableLinks: cuts,
       },
       coldSeconds: () => 0,
+      peer: () => undefined,
       disks: { stateOf: () => 0 },
       hostsMany: true,
       isAnyLinkCongested: false,
