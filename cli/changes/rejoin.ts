@@ -33,6 +33,8 @@ export interface RejoinOptions {
   readonly source?: readonly string[];
   /** Accepts a source that suggests a confusion of the two clusters. */
   readonly force?: boolean;
+  /** Called before a cluster that serves is stopped. If it throws, the cluster keeps serving. */
+  beforeStop?(): void;
   /** Must store the whole snapshot file durably: the cluster discards its data once this resolves. */
   saveSnapshot(file: AsyncIterable<Uint8Array>): Promise<void>;
   /** Gets the changes that the source seems to lack. Only the snapshot is certain to have them all. */
@@ -55,6 +57,7 @@ export async function rejoin(connection: Connection, options: RejoinOptions): Pr
   const saveSnapshot = (): Promise<void> =>
     options.saveSnapshot(encodeSnapshot(sourceOver(connection).base(signal), SnapshotFormat.withMovedKeys));
   const status = await connection.unary(StandbyService.status, {}, 'read', { signal });
+  if (source.length > 0 && (status.state === 'none' || status.state === 'promoted')) options.beforeStop?.();
   // Release 0.4.0 would begin to reload such a standby in the first step. [compat:peer]
   if (status.state === 'following' && !status.savesBeforeRejoin) {
     if (source.length > 0) throw sourceUnsupported();

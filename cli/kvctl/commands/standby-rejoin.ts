@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { access, constants } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { sealFile } from '../../../src/disk/encryption/sealed-file.js';
@@ -65,13 +66,18 @@ export const standbyRejoin: Run = async (context, [given = '']) => {
         `the history up to revision ${compactRevision} is compacted, so the file has only each key's last change of that period`,
       );
   };
+  // No interrupted attempt can have written the file, because the cluster has not stopped yet.
+  const beforeStop = (): void => {
+    if (file !== '' && existsSync(file))
+      throw new ExitError(Exit.error, `${given} exists: name a new file. The cluster still serves`);
+  };
   const onLoading = (): void =>
     writeError('Comparing the keys with the source; this continues if kvctl is interrupted\n');
   try {
     // The first step may stop a cluster that serves or copies, so a wrong path must fail before it.
     if (source.length > 0 || file !== '' || flags.snapshotDir !== '')
       for (const path of [folder, ...(file === '' ? [] : [dirname(file)])]) await access(`${path}/`, constants.W_OK);
-    const options = { source, force, saveSnapshot, save, onLoading, onProblem: warn, signal };
+    const options = { source, force, beforeStop, saveSnapshot, save, onLoading, onProblem: warn, signal };
     const { wasFollowing, revision } = await rejoin(connection, options);
     if (isJson) writeLine(JSON.stringify({ already_following: wasFollowing, revision, saved, snapshot }));
     else if (wasFollowing) writeLine('The cluster already follows its source, so nothing was changed');
