@@ -12,6 +12,7 @@ import {
   RECIPE_CHECKS,
 } from '../../../src/client/recipes/status/findings.js';
 import { findRecipes } from '../../../src/client/recipes/status/search.js';
+import { errors } from '../../../src/errors.js';
 import { inScene, type Scene } from './recipe-scene.js';
 
 async function findingsOf(
@@ -72,4 +73,10 @@ it('says so if its search ends early or a read fails', () =>
   inScene(async ({ cluster }) => {
     expect(await findingsOf(cluster, { readsMax: 0 })).toEqual(['NOTE recipes-unchecked']);
     expect(await findingsOf(cluster, { signal: AbortSignal.abort() })).toEqual(['NOTE recipes-unchecked']);
+  }));
+
+it('reports nothing at a cluster that sends its clients to the other one of its pair', () =>
+  inScene(async ({ cluster }) => {
+    const reader = readerOf(cluster.connection('main'), {});
+    expect(await diagnoseRecipes(reader, Promise.reject(errors.switchedOver()))).toEqual({ findings: [], checks: [] });
   }));

@@ -2,6 +2,7 @@
 // deploy/prometheus/recipes.rules.yml. An alert also waits for its condition to last, which one reading cannot, so states
 // that normally pass by themselves are only notes.
 
+import { errors } from '../../../errors.js';
 import { type OutboxStatus, readOutbox } from '../outbox/status.js';
 import { Layout } from '../ownership/layout.js';
 import { type GroupStatus, readStatus } from '../ownership/status.js';
@@ -147,6 +148,8 @@ export async function diagnoseRecipes(reader: Reader, search: Promise<Found>): P
     if (recipes.length <= RECIPES_MAX && skipped.every((folder) => folder.length > 0))
       return { findings, checks: recipes.length === 0 ? [] : RECIPE_CHECKS };
   } catch (error) {
+    // The workers use the other cluster of the pair.
+    if (errors.switchedOver.is(error)) return { findings: [], checks: [] };
     cause = `Reading them took too long or failed: ${(error as Error).message}.`;
   }
   findings.push({
