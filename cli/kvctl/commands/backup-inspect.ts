@@ -81,7 +81,7 @@ const catalogJson = (catalog: Catalog) => ({
 
 const catalogLines = (catalog: Catalog): string[] => [
   `History ${catalog.history}`,
-  ...(catalog.hasDiverged ? ['  ended       the cluster was rolled back, and a new history began'] : []),
+  ...(catalog.hasDiverged ? ['  ended       the cluster was rolled back or rejoined, and a new history began'] : []),
   ...(catalog.ranges.length === 0 ? ['  restorable  nothing: no full snapshot has been completed'] : []),
   ...restorable(catalog).map(({ from, to }) => `  restorable  ${pointText(from)} to ${pointText(to)}`),
   ...incomplete(catalog).map((one) => `  INCOMPLETE  ${incompleteText(one)}`),
