@@ -254,7 +254,8 @@ it('sets up a standby, switches over and back, promotes it by force, and brings 
   expect(await shell.run('kvctl standby rejoin --snapshot-dir=missing 2>&1', 1)).toContain('could not save');
   await shell.run('kvctl standby rejoin --source=http://127.0.0.1:2379 --endpoints=127.0.0.1:3379', 1);
   await shell.run('kvctl standby rejoin --source=http://127.0.0.1:3379 --snapshot-dir=missing', 1);
-  const reused = 'echo old >used && kvctl standby rejoin used --source=http://127.0.0.1:3379 2>&1';
+  writeFileSync(join(shell.folder, 'used'), 'old\n');
+  const reused = 'kvctl standby rejoin used --source=http://127.0.0.1:3379 2>&1';
   expect(await shell.run(reused, 1)).toContain('used exists: name a new file. The cluster still serves');
   expect(await shell.run(GET)).toBe('0');
   await shell.run('kvctl standby rejoin --source=http://127.0.0.1:3379');
