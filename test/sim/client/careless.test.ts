@@ -31,8 +31,11 @@ it('every argument can be drawn', () => {
   expect(METHODS.flatMap(({ needs }) => [...needs]).filter((type) => !canDraw(type))).toEqual([]);
 });
 
-it.each(seeds([3, 11, 12]))('the store agrees with what the programs of seed %i were told', async (seed) => {
-  const { operations, anomalies } = await runCarelessSeed(seed);
-  expect(anomalies).toEqual([]);
-  if (ALL_SEEDS) expect(operations).toBeGreaterThan(300);
-});
+it.each(seeds([3, 11, 12], { regressions: [225] }))(
+  'the store agrees with what the programs of seed %i were told',
+  async (seed) => {
+    const { operations, anomalies } = await runCarelessSeed(seed);
+    expect(anomalies).toEqual([]);
+    if (ALL_SEEDS) expect(operations).toBeGreaterThan(300);
+  },
+);

@@ -14,8 +14,15 @@ function checkSaga(scene: Scene, calls: readonly Call[], definition: Call, { id,
   const wasRetried = calls.some(
     ({ method, args, result }) => method.name === 'retry' && args['id'] === id && result !== false,
   );
-  const isAborted = ({ result }: Invocation): boolean =>
+  const threwAbort = ({ result }: Invocation): boolean =>
     calls.some((call) => call.method.name === 'abort' && call.result === result);
+  // A function that the step has passed to `tx.include` runs after the step has returned, and may abort it too.
+  const isAborted = (run: Invocation): boolean =>
+    threwAbort(run) ||
+    calls.some(
+      ({ method, receiver, invocations }) =>
+        method.name === 'include' && receiver === (run.args[0] as SagaContext).tx && invocations.some(threwAbort),
+    );
   for (const [i, step] of steps.entries()) {
     const own = runs.filter(({ holder }) => holder === (step as object));
     const hasReturned = (name: string): boolean => own.some((run) => run.name === name && run.outcome === 'returned');
