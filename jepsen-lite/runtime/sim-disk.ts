@@ -72,6 +72,13 @@ export interface DiskSnapshot {
   readonly logs: ReadonlyMap<string, ReadonlySet<SimSegmentData>>;
 }
 
+/** The contents of several disks on one. Their paths must differ. */
+export const combined = (disks: readonly DiskSnapshot[]): DiskSnapshot => ({
+  files: new Map(disks.flatMap(({ files }) => [...files])),
+  stores: new Map(disks.flatMap(({ stores }) => [...stores])),
+  logs: new Map(disks.flatMap(({ logs }) => [...logs])),
+});
+
 const copyOf = ({ files, stores, logs }: DiskSnapshot) => ({
   files: new Map(files),
   stores: new Map([...stores].map(([path, file]) => [path, file.copy()])),

@@ -7,7 +7,8 @@ import { withStoppedMembers } from '../../../src/backup/offline/stopped-members.
 import type { Loss, Rescue } from '../../../src/backup/rescue/rescue.js';
 import { toName } from '../../../src/bytes.js';
 import { batches } from '../../../src/mvcc/format/feed.js';
-import type { Disk, OrderedStore, Salvage } from '../../../src/runtime/ports.js';
+import type { Disk, OrderedStore, Runtime, Salvage } from '../../../src/runtime/ports.js';
+import { combined } from '../../runtime/sim-disk.js';
 import { peerUrlOf } from '../../sim/cluster.js';
 import { restoreInPlace } from '../../sim/restore-in-place.js';
 import type { Dice } from '../model/profile.js';
@@ -46,19 +47,23 @@ async function inflict(
   store.files.salvageBlocks = async (file) => salvaged.get(file) ?? [];
 }
 
-/** The disks of all members, mounted on one machine. The data of a member is in the folder with its name. */
-function mountDisks({ cluster, dice }: Scene, damage: Damage): Disk {
-  const diskOf = (path: string): Disk => cluster.machine(path.split('/')[1] || 'rescuer').disk;
+/**
+ * Copies the data of each member to the folder with its name on one machine. On the members' own disks, the rescue would
+ * get another member's limits with each response.
+ */
+function copyDisks({ cluster, dice }: Scene, damage: Damage): Runtime {
+  const machine = cluster.machine('rescuer');
+  machine.disk.restore(combined(cluster.names.map((name) => cluster.machine(name).disk.snapshot())));
+  const runtime = machine.runtime();
+  const { disk } = runtime;
   const openStore: Disk['openStore'] = async (path, options) => {
-    const store = await diskOf(path).openStore(path, options);
+    const store = await disk.openStore(path, options);
     if (options?.salvage !== undefined) await inflict(damage, store, options.salvage, dice);
     return store;
   };
-  const forwarded =
-    (method: string | symbol) =>
-    (path: string, ...rest: unknown[]): unknown =>
-      Reflect.get(diskOf(path), method)?.call(diskOf(path), path, ...rest);
-  return new Proxy({} as Disk, { get: (_, method) => (method === 'openStore' ? openStore : forwarded(method)) });
+  const get = (_: Disk, method: string | symbol): unknown =>
+    method === 'openStore' ? openStore : Reflect.get(disk, method)?.bind(disk);
+  return { ...runtime, disk: new Proxy(disk, { get }) };
 }
 
 function covers(loss: Loss, name: string): boolean {
@@ -73,7 +78,7 @@ export async function rescue(scene: Scene): Promise<void> {
   if (dice.chance(0.5)) await Promise.all(names.map((name) => scene.stop(name)));
   for (const name of names) cluster.crash(name);
   const copies = names.map((name) => ({ dataDir: `/${name}`, original: name, damage: 'found' as const }));
-  const runtime = { ...cluster.machine('rescuer').runtime(), disk: mountDisks(scene, damage) };
+  const runtime = copyDisks(scene, damage);
   const saved: SnapshotBlock[] = [];
   const losses = await withStoppedMembers(copies, undefined, runtime, async (_, rescued) => {
     for await (const block of (rescued as Rescue).blocks()) saved.push(block);

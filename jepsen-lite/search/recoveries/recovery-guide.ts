@@ -4,6 +4,7 @@ import { buffer } from 'node:stream/consumers';
 import { automaticContinuation, REVISION_MARGIN } from '../../../src/backup/continuation.js';
 import { withStoppedMembers } from '../../../src/backup/offline/stopped-members.js';
 import { encodeSnapshot } from '../../../src/backup/snapshot-file.js';
+import { combined } from '../../runtime/sim-disk.js';
 import { restoreInPlace } from '../../sim/restore-in-place.js';
 import { openFile } from '../../sim/saved-data.js';
 import type { Scene } from '../library/scene.js';
@@ -31,11 +32,7 @@ export async function rescue(site: Site): Promise<SavedData> {
   site.switchOff();
   const volumes = [...copyVolumes(site).disks.values()];
   const machine = site.machine('rescuer');
-  machine.disk.restore({
-    files: new Map(volumes.flatMap(({ files }) => [...files])),
-    stores: new Map(volumes.flatMap(({ stores }) => [...stores])),
-    logs: new Map(volumes.flatMap(({ logs }) => [...logs])),
-  });
+  machine.disk.restore(combined(volumes));
   const copies = site.names.map((name) => ({ dataDir: `/${name}`, original: name }));
   return withStoppedMembers(copies, undefined, machine.runtime(), async (data) => {
     const open = openFile(await buffer(encodeSnapshot(data.blocks(), data.format)));
