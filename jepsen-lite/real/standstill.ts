@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { sleep } from './wait.js';
 
 /** Limit on time without progress. Elections, reconnects, snapshots and process starts all take less. */
-const STILL_MS_MAX = 30_000;
+export const STILL_MS_MAX = 30_000;
 /** Default limit on total time, for a cluster that keeps changing but never settles. */
 const MOVING_MS_MAX = 300_000;
 /** Minimum fraction of wall-clock time that counts, so that a permanently starved cluster still times out. */
