@@ -20,7 +20,7 @@ export type GroupState = {
   readonly tokens?: { readonly [resource: string]: { readonly [source: string]: number | null } };
 };
 
-const FUNCTIONS = new Set(['acquire', 'release', 'lost', 'write', 'lookup', 'count', 'waste', 'unsettled', 'final']);
+const FUNCTIONS = new Set(['acquire', 'release', 'lost', 'write', 'lookup', 'count', 'waste', 'final']);
 
 /** Returns the anomalies of a group that should be at rest. */
 export function problemsOf({
@@ -55,7 +55,6 @@ export function problemsOf({
  * {resource, token}. `write` {resource, token} is guarded, and returns its revision. `final` observes a `GroupState`.
  * `lookup` observes a directory's {resource, token, address}, which an `acquire` must have had as well. `count` observes
  * a worker's {owned, resourcesMax}, and `waste` a preparation {resource, why} that the library should have avoided.
- * `unsettled` observes a `GroupState` whose problems may still end, and is not checked.
  *
  * `exclusion` also checks that two handlers never overlap, which holds unless processes pause or clocks drift too far.
  */

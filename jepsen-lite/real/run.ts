@@ -5,7 +5,7 @@ import type { FaultKind } from '../nemesis/types.js';
 import type { RunResult, WorkloadResult } from '../report/types.js';
 import { SimRandom } from '../runtime/random.js';
 import { Driver } from '../workloads/driver.js';
-import type { Workload } from '../workloads/types.js';
+import { FINISH_MS, type Workload } from '../workloads/types.js';
 import { type ComposeOptions, runningTarget } from './compose.js';
 import { type PlannedFault, REAL_FAULTS, type RealFaultKind } from './faults.js';
 import { localTarget } from './local-target.js';
@@ -22,7 +22,6 @@ import { Clients, realWorld } from './world.js';
 const START_MS = 30_000;
 /** Time limit for the last operations, counting only time in which no process was starved of CPU. */
 const LAST_CALLS_MS = 30_000;
-const FINISH_MS = 90_000;
 const PROBE_MS = 1_000;
 const PROGRESS_EVERY_MS = 250;
 const FAULT_PAUSE_MS = 1_500;
@@ -349,7 +348,10 @@ class RealRun {
     await this.#waitUntil(listsAlarms, () => 'the alarms cannot be listed');
   }
 
-  /** Records a failure if `promise` rejects or takes too long. */
+  /**
+   * Records a failure if `promise` rejects or takes too long. Any successful response counts as progress, because a
+   * workload that waits for a backoff or an expiry records no operations.
+   */
   async #waitForEnd(what: string, limitMs: number, promise: Promise<unknown>): Promise<void> {
     let isOver = false;
     void promise
@@ -359,7 +361,7 @@ class RealRun {
       });
     const why = await waitWhileProgressing({
       holds: () => isOver,
-      state: () => `${this.#operations}`,
+      state: () => `${this.#clients.responses}`,
       pids: () => this.#pids,
       limitMs,
     });

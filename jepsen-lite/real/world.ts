@@ -17,6 +17,7 @@ export class Clients {
   readonly #clients: Pick<Client, 'close'>[] = [];
   readonly #machines = new Set<string>();
   #isClosed = false;
+  #responses = 0;
 
   constructor(target: Target) {
     this.#target = target;
@@ -24,6 +25,11 @@ export class Clients {
 
   get machines(): readonly string[] {
     return [...this.#machines];
+  }
+
+  /** The number of successful responses so far, including those to requests that no history records. */
+  get responses(): number {
+    return this.#responses;
   }
 
   client(machine: string, options: Partial<ConnectionOptions> = {}): Client {
@@ -45,6 +51,9 @@ export class Clients {
       callTimeoutMs: CLIENT_CALL_MS,
       // No retries, so that checkers also see writes with unknown outcomes.
       retryWrites: false,
+      onAttempt: () => (error) => {
+        if (error === undefined) this.#responses++;
+      },
       ...this.#target.access(machine),
       ...options,
     });

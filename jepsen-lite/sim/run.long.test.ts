@@ -12,7 +12,6 @@ import {
   TRANSIENT_FAULTS,
   VOLUME_FAULTS,
 } from '../nemesis/types.js';
-import { STILL_MS_MAX } from '../real/standstill.js';
 import { WORKLOADS } from '../workloads/index.js';
 import { makePlan, type Plan } from './plan.js';
 import { runPlan } from './run.js';
@@ -78,16 +77,6 @@ describe('a simulated run', () => {
     const [one, four] = [await traceOf(1, 1), await traceOf(8, 4)];
     expect([await traceOf(1, 1), await traceOf(8, 4)]).toEqual([one, four]);
     expect(one).not.toBe(four);
-  });
-
-  it('records operations while the ownership workload waits for the end of a crash loop', async () => {
-    const result = await runPlan(makePlan(29, { workloads: ['ownership'], nodes: 3, partitions: 1 }));
-    expect(summarize(result).anomalies).toEqual([]);
-    const history = result.workloads[0]?.history ?? [];
-    const waitsMs = history.filter(({ f }) => f === 'unsettled').map(({ timeNs }) => timeNs / 1e6);
-    expect(Math.max(...waitsMs) - Math.min(...waitsMs)).toBeGreaterThan(STILL_MS_MAX);
-    const gapsMs = history.slice(1).map(({ timeNs }, i) => (timeNs - (history[i]?.timeNs ?? 0)) / 1e6);
-    expect(Math.max(...gapsMs)).toBeLessThan(STILL_MS_MAX);
   });
 
   it.each(WORKLOADS.map((w) => w.name))('performs the operations of the workload %s', async (name) => {

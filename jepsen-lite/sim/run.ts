@@ -14,6 +14,7 @@ import { Driver } from '../workloads/driver.js';
 import { workloadNamed } from '../workloads/index.js';
 import { settled } from '../workloads/operate.js';
 import { regions } from '../workloads/regions.js';
+import { FINISH_MS } from '../workloads/types.js';
 import { ageCluster } from './ageing.js';
 import { checkJwts, enableAuthentication, JWT_CONFIG } from './authentication.js';
 import { SimCluster } from './cluster.js';
@@ -32,7 +33,6 @@ const START_MS = 20_000;
 /** Time to recover after healing, including elections, reconnects and snapshots. */
 const HEAL_MS = 20_000;
 const LAST_CALLS_MS = 30_000;
-const FINISH_MS = 90_000;
 const HASH_MS = 20_000;
 /** Time to grow to five members or to replace fifteen; each change may wait 5 s for a healthy cluster. */
 const CHANGES_MS = 200_000;

@@ -242,8 +242,6 @@ export const ownership = workload(
         const deadlineMs = world.nowMs() + restMs + (mayLoop ? STEADY_MS : 0);
         let state = await settled(world, read);
         while (problemsOf(state).length > 0 && world.nowMs() < deadlineMs) {
-          // A run with real processes reports a stuck cluster if no operation is recorded for a long time.
-          observed(world, OBSERVING, 'unsettled', state);
           await world.sleep(POLL_MS);
           state = await settled(world, read);
         }

@@ -6,6 +6,9 @@ import type { Recorder } from '../history/recorder.js';
 import type { History } from '../history/types.js';
 import type { FaultKind } from '../nemesis/types.js';
 
+/** The time limit for `finish`. It exceeds every workload's own deadlines, so that a workload reports what is missing. */
+export const FINISH_MS = 150_000;
+
 export interface Random {
   /** Uniform in [0, 1). */
   float(): number;
@@ -54,7 +57,7 @@ export interface WorkloadRun {
   prepare(): Promise<void>;
   /** Performs and records one operation of a worker. Never rejects because of a response from the cluster. */
   step(worker: Worker): Promise<void>;
-  /** Runs after the cluster has healed: does the final reads and closes open resources. Must finish in bounded time. */
+  /** Runs after the cluster has healed: does the final reads and closes open resources. Must end within `FINISH_MS`. */
   finish(): Promise<void>;
   /** Checks the history that this workload recorded. */
   check(history: History): Verdict[];

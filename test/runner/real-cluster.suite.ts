@@ -3,7 +3,10 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { RealCluster } from '../../jepsen-lite/real/cluster.js';
 import { namespacesAvailable } from '../../jepsen-lite/real/network/namespaces.js';
 import { type Observed, Observer } from '../../jepsen-lite/real/observer.js';
+import { runReal } from '../../jepsen-lite/real/run.js';
+import { STILL_MS_MAX } from '../../jepsen-lite/real/standstill.js';
 import { becomes } from '../../jepsen-lite/real/wait.js';
+import { workload } from '../../jepsen-lite/workloads/operate.js';
 import { grpcEnvironment } from '../../src/client/connection/grpc-environment.js';
 import { Client } from '../../src/client/index.js';
 
@@ -118,3 +121,18 @@ describe.each(kinds)('a cluster on a network of %s', (network) => {
     expect(o.changes.some((x) => x.node === 'n1' && x.role === 'down')).toBe(true);
   });
 });
+
+it('does not report a stuck cluster while a workload polls without recording operations', async () => {
+  const waiting = workload('waiting', 'polls after the faults', 1, (world, [client]) => ({
+    step: async () => {},
+    async finish() {
+      const endMs = world.nowMs() + STILL_MS_MAX * 1.2;
+      for (; world.nowMs() < endMs; await world.sleep(500)) await client.kv.get('x');
+    },
+    check: () => [],
+  }));
+  const run = { clusterKind: 'processes', nodes: 1, network: 'proxies', seed: 1, seconds: 1, faults: [] } as const;
+  const { failures, runMs } = await runReal({ ...run, workloads: [waiting] });
+  expect(failures).toEqual([]);
+  expect(runMs).toBeGreaterThan(STILL_MS_MAX);
+}, 90_000);

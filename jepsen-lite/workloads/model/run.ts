@@ -12,7 +12,7 @@ import type { Worker, WorkloadRun, World } from '../types.js';
 import { LibraryTarget, type Shape } from './library-target.js';
 import { PrefixObserver } from './observer.js';
 
-/** Shorter than the time that a run gives `finish`, so that the model reports what is missing. */
+/** Shorter than `FINISH_MS`, so that the model reports what is missing. */
 const SETTLE_MS = 60_000;
 
 export class ModelRun implements WorkloadRun {
