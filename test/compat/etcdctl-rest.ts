@@ -26,37 +26,46 @@ async function watching(session: Session, args: readonly string[]): Promise<Runn
   return watch;
 }
 
-/** Performs the writes, then watches from the first write's revision until `last` appears in the output. */
-const watchBack = (name: string, args: readonly string[], writes: readonly string[], last: string | RegExp): Step => ({
+/** Performs the writes, then watches from the first write's revision until the output ends with `last`. */
+const watchBack = (name: string, args: readonly string[], writes: readonly string[], last: RegExp): Step => ({
   name: `watch: ${name}`,
   run: async (session) => {
     const from = (await revision(session)) + 1;
     for (const write of writes) await etcdctl(session, write.split(' '));
     const watch = new Running(session, ['watch', `--rev=${from}`, ...args]);
-    await watch.sees(last);
+    await watch.printsLast(last);
     return watch.stop();
   },
 });
 
 const WRITES = ['put w/a 1', 'put w/b 1', 'put w/a 2', 'del w/a', 'put w/end end'];
+/** How each output format ends its event for the last of `WRITES`. */
+const LAST_WRITE = { simple: /w\/end\nend\n/, json: /ZW5k.*\n/, fields: /"Value" : "end"\n"Lease" : 0\n/ };
+const DELETION = /DELETE\n.+\n\n/;
+const LOCK_KEY = /m\d\/[0-9a-f]+\n\n/;
 
 const watches: readonly Step[] = [
-  ...['simple', 'json', 'fields'].map((format) =>
-    watchBack(`history, ${format}`, ['w/', '--prefix', '-w', format], WRITES, format === 'json' ? 'ZW5k' : 'w/end'),
+  ...Object.entries(LAST_WRITE).map(([format, last]) =>
+    watchBack(`history, ${format}`, ['w/', '--prefix', '-w', format], WRITES, last),
   ),
-  watchBack('one key', ['w/a'], WRITES.slice(0, 4), 'DELETE'),
-  watchBack('a range', ['w/a', 'w/c'], WRITES.slice(0, 4), 'DELETE'),
-  watchBack('prev-kv', ['w/', '--prefix', '--prev-kv'], WRITES, 'w/end'),
-  watchBack('prev-kv, json', ['w/', '--prefix', '--prev-kv', '-w', 'json'], WRITES, 'ZW5k'),
-  watchBack('from another member', ['w/', '--prefix', '--command-timeout=9s'], WRITES, 'w/end'),
-  watchBack('with a command', ['w/b', '--', 'sh', '-c', 'echo $ETCD_WATCH_EVENT_TYPE $ETCD_WATCH_KEY'], WRITES, 'PUT'),
+  watchBack('one key', ['w/a'], WRITES.slice(0, 4), DELETION),
+  watchBack('a range', ['w/a', 'w/c'], WRITES.slice(0, 4), DELETION),
+  watchBack('prev-kv', ['w/', '--prefix', '--prev-kv'], WRITES, /(w\/end\nend\n){2}/),
+  watchBack('prev-kv, json', ['w/', '--prefix', '--prev-kv', '-w', 'json'], WRITES, LAST_WRITE.json),
+  watchBack('from another member', ['w/', '--prefix', '--command-timeout=9s'], WRITES, LAST_WRITE.simple),
+  watchBack(
+    'with a command',
+    ['w/b', '--', 'sh', '-c', 'echo $ETCD_WATCH_EVENT_TYPE $ETCD_WATCH_KEY'],
+    WRITES,
+    /"PUT" "w\/b"\n/,
+  ),
   {
     name: 'watch: live',
     run: async (session) => {
       const watch = await watching(session, ['live/', '--prefix']);
       await etcdctl(session, ['put', 'live/1', 'x']);
       await etcdctl(session, ['del', 'live/1'], { member: 1 });
-      await watch.sees('DELETE');
+      await watch.printsLast(DELETION);
       return watch.stop();
     },
   },
@@ -69,8 +78,7 @@ const watches: readonly Step[] = [
       const watch = new Running(session, ['watch', '-i', `--endpoints=${endpoint}`]);
       watch.type(`watch w/b --rev=${from}\n`);
       watch.type(`watch w/end --rev=${from}\n`);
-      await watch.sees('w/end');
-      await watch.sees('w/b');
+      await watch.printsLast(/(PUT\n.+\n.+\n){2}/);
       const { code, out } = await watch.stop();
       return { code, lines: out.split('\n').sort() };
     },
@@ -83,7 +91,7 @@ const watches: readonly Step[] = [
       const at = (await revision(session)) + 3;
       const watch = await watching(session, ['w/f', `--rev=${at}`]);
       for (const value of ['1', '2', '3', '4']) await etcdctl(session, ['put', 'w/f', value]);
-      await watch.sees('\n4');
+      await watch.printsLast(/\n4\n/);
       return watch.stop();
     },
   },
@@ -137,7 +145,7 @@ const leases: readonly Step[] = [
     name: 'lease keep-alive goes on',
     run: async (session) => {
       const keep = new Running(session, ['lease', 'keep-alive', session.get<string>('leaseA')]);
-      await keep.sees('keepalived with TTL(100)');
+      await keep.printsLast(/keepalived with TTL\(100\)\n/);
       return keep.stop();
     },
   },
@@ -160,7 +168,7 @@ const leases: readonly Step[] = [
     name: 'an expired lease deletes its key',
     run: async (session) => {
       const watch = new Running(session, ['watch', 'l/short', `--rev=${await revision(session)}`]);
-      await watch.sees('DELETE');
+      await watch.printsLast(DELETION);
       return { watch: await watch.stop(), get: await etcdctl(session, ['get', 'l/short', '-w', 'json']) };
     },
   },
@@ -177,7 +185,7 @@ const locks: readonly Step[] = [
     name: 'lock held until a signal',
     run: async (session) => {
       const lock = new Running(session, ['lock', 'm2']);
-      await lock.sees('m2/');
+      await lock.printsLast(LOCK_KEY);
       const held = await etcdctl(session, ['get', 'm2/', '--prefix', '-w', 'fields']);
       const answer = await lock.stop();
       return { held, answer, after: await etcdctl(session, ['get', 'm2/', '--prefix']) };
@@ -187,12 +195,12 @@ const locks: readonly Step[] = [
     name: 'lock: the second waits for the first',
     run: async (session) => {
       const first = new Running(session, ['lock', 'm3', '--ttl=20']);
-      await first.sees('m3/');
+      await first.printsLast(LOCK_KEY);
       const second = new Running(session, ['lock', 'm3'], { member: 1 });
       await sleep(SILENCE_MS);
       const before = second.out;
       const one = await first.stop();
-      await second.sees('m3/');
+      await second.printsLast(LOCK_KEY);
       return { before, one, two: await second.stop() };
     },
   },
@@ -202,15 +210,15 @@ const locks: readonly Step[] = [
     name: 'elect, observe, resign',
     run: async (session) => {
       const leader = new Running(session, ['elect', 'e1', 'first']);
-      await leader.sees('first');
+      await leader.printsLast(/first\n/);
       const observer = new Running(session, ['elect', '-l', 'e1'], { member: 2 });
-      await observer.sees('first');
+      await observer.printsLast(/first\n/);
       const next = new Running(session, ['elect', 'e1', 'second'], { member: 1 });
       await sleep(SILENCE_MS);
       const waiting = next.out;
       const one = await leader.stop();
-      await next.sees('second');
-      await observer.sees('second');
+      await next.printsLast(/second\n/);
+      await observer.printsLast(/second\n/);
       const answers: Answer[] = [one, await next.stop(), await observer.stop()];
       return { waiting, answers };
     },

@@ -56,10 +56,15 @@ export class Running {
     this.#write(text);
   }
 
-  /** Waits until the command's output contains `text`. */
-  async sees(text: string | RegExp, timeoutMs = 8_000): Promise<void> {
-    const found = (): boolean => (typeof text === 'string' ? this.out.includes(text) : text.test(this.out));
-    await until(`"${text}" in:\n${this.out}\n${this.err}`, found, timeoutMs);
+  /**
+   * Waits until the command's output ends with `ending`. etcdctl writes each line separately, so stopping it after a
+   * match in the middle of a response could cut off the rest.
+   */
+  async printsLast(ending: RegExp, timeoutMs = 8_000): Promise<void> {
+    const atEnd = new RegExp(`(?:${ending.source})$`);
+    await until(`output that ends with ${ending}`, () => atEnd.test(this.out), timeoutMs).catch((error: Error) => {
+      throw new Error(`${error.message}\n${this.out}\n${this.err}`);
+    });
   }
 
   async answer(): Promise<Answer> {
