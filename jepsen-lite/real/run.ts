@@ -349,8 +349,8 @@ class RealRun {
   }
 
   /**
-   * Records a failure if `promise` rejects or takes too long. Any successful response counts as progress, because a
-   * workload that waits for a backoff or an expiry records no operations.
+   * Records a failure if `promise` rejects or takes too long. Any successful unary request counts as progress,
+   * because a workload that waits for a backoff or an expiry records no operations.
    */
   async #waitForEnd(what: string, limitMs: number, promise: Promise<unknown>): Promise<void> {
     let isOver = false;

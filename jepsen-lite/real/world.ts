@@ -27,7 +27,7 @@ export class Clients {
     return [...this.#machines];
   }
 
-  /** The number of successful responses so far, including those to requests that no history records. */
+  /** The number of successful unary requests so far, including those that no history records. */
   get responses(): number {
     return this.#responses;
   }

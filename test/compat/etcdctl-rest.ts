@@ -78,7 +78,8 @@ const watches: readonly Step[] = [
       const watch = new Running(session, ['watch', '-i', `--endpoints=${endpoint}`]);
       watch.type(`watch w/b --rev=${from}\n`);
       watch.type(`watch w/end --rev=${from}\n`);
-      await watch.printsLast(/(PUT\n.+\n.+\n){2}/);
+      // The lines of the two watches may interleave.
+      await watch.printsLast(/(.+\n){6}/);
       const { code, out } = await watch.stop();
       return { code, lines: out.split('\n').sort() };
     },
