@@ -70,7 +70,7 @@ function moduleOf({ code }: Block): string {
   const lines = code.split('\n');
   const isImport = (line: string): boolean => line.startsWith('import ');
   const own = lines.filter(isImport);
-  const names = own.length > 0 ? own : ["import { Client, Fence, op, textOf, typed, when } from 'hexkeep';"];
+  const names = own.length > 0 ? own : ["import { Client, Fence, op, textOf, when } from 'hexkeep';"];
   const body = lines.filter((line) => !isImport(line)).join('\n');
   const reads = body.includes('readFileSync') ? ["import { readFileSync } from './files.js';"] : [];
   return `${[...names, ...reads].join('\n')}
@@ -91,7 +91,7 @@ beforeAll(async () => {
   folder = temporaryFolder('guide');
   const write = (file: string, text: string): void => writeFileSync(join(folder, file), text);
   mkdirSync(join(folder, 'node_modules'));
-  symlinkSync(ROOT, join(folder, 'node_modules', 'hexkeep'));
+  for (const name of ['hexkeep', 'hexkeep-client']) symlinkSync(ROOT, join(folder, 'node_modules', name));
   for (const name of ['@types', 'zod'])
     symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name));
   write('package.json', JSON.stringify({ type: 'module' }));
