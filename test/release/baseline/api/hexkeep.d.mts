@@ -46,11 +46,11 @@ declare interface Admission {
     readonly beside: number;
     counts(prefix: Uint8Array): KeyRange;
 }
-declare interface AlarmMember {
+export declare interface AlarmMember {
     memberID: bigint;
     alarm: AlarmType;
 }
-declare const AlarmMember: Codec<AlarmMember, AlarmMemberInit>;
+export declare const AlarmMember: Codec<AlarmMember, AlarmMemberInit>;
 declare interface AlarmMemberInit {
     memberID?: bigint | undefined;
     alarm?: AlarmType | undefined;
@@ -83,6 +83,21 @@ export declare interface Attempt {
     readonly method: string;
     readonly endpoint: string;
 }
+export declare class AttemptCollection<T, Input = T> {
+    #private;
+    constructor(attempt: StmAttempt, connection: Connection, codec: Codec_2<T>);
+    get(id: string): Promise<T | undefined>;
+    put(id: string, value: Input, options?: {
+        readonly lease?: bigint;
+        readonly keepLease?: boolean;
+    }): void;
+    delete(id: string): void;
+}
+declare class Batcher<Item, Result> {
+    #private;
+    constructor(environment: ClientEnvironment, send: Send<Item, Result>);
+    add(item: Item, options: CallOptions, lease?: bigint): Promise<Result>;
+}
 export declare type Bytes = string | Uint8Array;
 export declare interface CacheChange {
     readonly key: Uint8Array;
@@ -105,6 +120,61 @@ declare interface Candidate {
     readonly token: number;
 }
 declare type Candidates = any;
+declare class Cell {
+    #private;
+    private constructor();
+    static load(serving: Serving, { id, signal }: UpcomingResource): Promise<Cell>;
+    handle(request: Request_2): Promise<Uint8Array>;
+    serve(resource: OwnedResource): Promise<void>;
+}
+export declare type CellClient<M> = {
+    readonly [Name in keyof M]: M[Name] extends (context: never, ...input: infer Rest) => infer Value ? (...args: [
+    ] extends Rest ? [
+        input?: Rest[0],
+        options?: ServiceCallOptions
+    ] : [
+        input: Rest[0],
+        options?: ServiceCallOptions
+    ]) => Promise<Awaited<Value>> : never;
+};
+export declare class CellCollection<T, Input = T> {
+    #private;
+    constructor(attempt: StmAttempt, memory: Memory, codec: Codec_2<T>, report: (error: unknown) => void);
+    get(id: string): T | undefined;
+    has(id: string): boolean;
+    put(id: string, value: Input): void;
+    delete(id: string): boolean;
+    get size(): number;
+    entries(): IterableIterator<[
+        string,
+        T
+    ]>;
+    values(): IterableIterator<T>;
+}
+declare interface CellKeys {
+    readonly cell: string;
+    readonly owner: string;
+    readonly calls: string;
+    readonly state: string;
+    readonly stored: string;
+    readonly results: string;
+}
+export declare type CellState<State extends Schemas, Stored extends Schemas> = {
+    readonly [Name in keyof State]: CellCollection<Output<State[Name]>, Input<State[Name]>>;
+} & {
+    readonly [Name in keyof Stored]: AttemptCollection<Output<Stored[Name]>, Input<Stored[Name]>>;
+};
+export declare class CellWorker implements AsyncDisposable {
+    #private;
+    readonly sync: Sync;
+    constructor(environment: ClientEnvironment, worker: OwnershipWorker<Cell>);
+    get owned(): string[];
+    handle(cell: string, method: string, input: unknown, options: ServiceCallOptions & {
+        readonly id: string;
+    }): Promise<unknown>;
+    close(options?: CallOptions): Promise<void>;
+    [Symbol.asyncDispose](): Promise<void>;
+}
 export declare type Certificates = Pick<TlsOptions, "ca" | "cert" | "key">;
 export declare interface Channel {
     connect(): boolean;
@@ -133,10 +203,12 @@ export declare interface ChannelStreamHandlers {
 }
 declare class Claim {
     #private;
+    readonly space: Space;
     readonly session: Session;
     readonly job: Claimed;
-    outcome: "acknowledged" | "returned" | undefined;
-    constructor(space: Space, session: Session, job: Claimed);
+    outcome: Outcome | undefined;
+    endAsRequested: (() => Promise<void>) | undefined;
+    constructor(space: Space, session: Session, job: Claimed, acks: Commits);
     guard(): CompareInit;
     isHeld(): Promise<boolean>;
     ackOp(): RequestOpInit;
@@ -247,7 +319,97 @@ declare interface Codec<T, I = T> extends AnyCodec {
     decode(bytes: Uint8Array): T;
     decodeFrom(r: Reader, end: number): T;
 }
-declare interface CompareInit {
+declare class Codec_2<T> {
+    #private;
+    readonly prefix: string;
+    constructor(prefix: string, schema: Schema<T, unknown>);
+    keyOf(id: string): string;
+    idOf(key: Uint8Array): string;
+    decode(id: string, bytes: Uint8Array): Decoded<T> | Promise<Decoded<T>>;
+    encode(id: string, value: unknown): {
+        bytes: Uint8Array;
+        decoded: Decoded<T> | Promise<Decoded<T>>;
+    };
+}
+export declare class Collection<T, Input = T> {
+    #private;
+    constructor(access: CollectionAccess, codec: Codec_2<T>);
+    get prefix(): string;
+    get(id: string, options?: CollectionReadOptions): Promise<T | undefined>;
+    put(id: string, value: Input, options?: Omit<PutOptions, "keepValue" | "prevKv">): Promise<{
+        revision: number;
+    }>;
+    delete(id: string, options?: WriteOptions): Promise<{
+        revision: number;
+        deleted: number;
+    }>;
+    scan(options?: CollectionScanOptions): AsyncGenerator<{
+        id: string;
+        value: T;
+    }>;
+    in(attempt: StmAttempt): AttemptCollection<T, Input>;
+    watch(options?: Pick<WatchOptions, "startRevision" | "signal">): CollectionWatcher<T>;
+    cache(options?: CacheOptions): Promise<CollectionCache<T>>;
+}
+declare interface CollectionAccess {
+    readonly connection: Connection;
+    readonly kv: Kv;
+    readonly watches: Watches;
+    readonly cache: (prefix: Bytes, options: CacheOptions) => Promise<NearCache>;
+}
+export declare class CollectionCache<T> implements Disposable {
+    #private;
+    readonly sync: Sync;
+    private constructor();
+    get size(): number;
+    get(id: string): T | undefined;
+    values(): IterableIterator<T>;
+    entries(): IterableIterator<[
+        string,
+        T
+    ]>;
+    caughtUp(revision: number, options?: CallOptions): Promise<void>;
+    onChange(fn: (changes: readonly CollectionChange<T>[]) => void): () => void;
+    nextChange(options?: CallOptions): Promise<readonly CollectionChange<T>[]>;
+    close(): void;
+    [Symbol.dispose](): void;
+}
+export declare type CollectionChange<T> = {
+    readonly type: "put";
+    readonly id: string;
+    readonly value: T;
+    readonly error?: undefined;
+} | {
+    readonly type: "delete";
+    readonly id: string;
+    readonly value?: undefined;
+    readonly error?: undefined;
+} | {
+    readonly type: "invalid";
+    readonly id: string;
+    readonly value?: undefined;
+    readonly error: InvalidValueError;
+};
+export declare interface CollectionReadOptions extends ReadOptions {
+    readonly revision?: number;
+}
+export declare interface CollectionScanOptions extends CollectionReadOptions {
+    readonly onError?: (error: InvalidValueError) => void;
+}
+export declare class CollectionWatcher<T> {
+    #private;
+    readonly ready: Promise<void>;
+    readonly sync: Sync;
+    constructor(watcher: Watcher, codec: Codec_2<T>);
+    close(): void;
+    [Symbol.dispose](): void;
+    [Symbol.asyncIterator](): AsyncGenerator<{
+        revision: number;
+        changes: readonly CollectionChange<T>[];
+    }>;
+}
+declare type Commits = Batcher<TxnRequestInit, TxnResponse>;
+export declare interface CompareInit {
     result?: CompareResult | undefined;
     target?: CompareTarget | undefined;
     key?: Uint8Array | undefined;
@@ -335,12 +497,25 @@ export declare interface DeadLetter<T = unknown> {
     readonly attempts: number;
     readonly error: string | undefined;
 }
+declare type Decoded<T> = {
+    readonly value: T;
+    readonly error?: undefined;
+} | {
+    readonly value?: undefined;
+    readonly error: InvalidValueError;
+};
 declare interface Definition<Input> {
     readonly steps: ReadonlyMap<string, SagaStep<Input>>;
     readonly attemptsMax: number;
     readonly retryDelayMs: number;
+    readonly timeoutMs?: number | undefined;
 }
-declare interface DeleteOpOptions {
+declare interface Definition_2 {
+    readonly state: ReadonlyMap<string, Schema>;
+    readonly stored: ReadonlyMap<string, Schema>;
+    readonly methods: ReadonlyMap<string, (context: object, input: unknown) => unknown>;
+}
+export declare interface DeleteOpOptions {
     readonly prevKv?: boolean;
 }
 export declare interface DeleteOptions extends WriteOptions {
@@ -351,12 +526,12 @@ declare interface DeleteRangeRequestInit {
     rangeEnd?: Uint8Array | undefined;
     prevKv?: boolean | undefined;
 }
-declare interface DeleteRangeResponse {
+export declare interface DeleteRangeResponse {
     header: ResponseHeader | undefined;
     deleted: number;
     prevKvs: KeyValue[];
 }
-declare const DeleteRangeResponse: Codec<DeleteRangeResponse, DeleteRangeResponseInit>;
+export declare const DeleteRangeResponse: Codec<DeleteRangeResponse, DeleteRangeResponseInit>;
 declare interface DeleteRangeResponseInit {
     header?: ResponseHeaderInit | undefined;
     deleted?: number | undefined;
@@ -384,6 +559,7 @@ export declare class Elections {
     }>;
 }
 export declare interface EnqueueOptions extends CallOptions {
+    readonly id?: string;
     readonly delayMs?: number;
     readonly attemptsMax?: number;
 }
@@ -404,6 +580,12 @@ export declare const EventType: {
     readonly DELETE: 1;
 };
 export declare type EventType = (typeof EventType)[keyof typeof EventType];
+declare class Expiry {
+    #private;
+    constructor(connection: Connection, home: string);
+    lease(seconds: number): Promise<bigint>;
+    recoversFrom(error: unknown): boolean;
+}
 export declare interface FailOptions extends CallOptions {
     readonly delayMs?: number;
     readonly retry?: boolean;
@@ -433,8 +615,6 @@ export declare interface Followed {
     readonly watch: Watcher;
 }
 export declare const FROM_KEY: Uint8Array;
-declare function getOp(key: Bytes, options?: RangeSelection): RequestOpInit;
-declare function getOp(key: Bytes): RequestOpInit;
 export declare interface GetOptions extends ReadOptions {
     readonly revision?: number;
     readonly serializable?: boolean;
@@ -447,7 +627,7 @@ declare interface Granted {
     readonly isAdopted?: boolean;
     readonly isGuarded?: boolean | undefined;
 }
-declare interface GrantOptions extends CallOptions {
+export declare interface GrantOptions extends CallOptions {
     readonly home?: Bytes;
 }
 declare interface GroupAccess {
@@ -480,13 +660,13 @@ declare interface Handling {
     readonly run: (resource: OwnedResource, prepared: unknown) => unknown;
     readonly handoverTimeoutMs: number;
 }
-declare interface HashKVResponse {
+export declare interface HashKVResponse {
     header: ResponseHeader | undefined;
     hash: number;
     compactRevision: number;
     hashRevision: number;
 }
-declare const HashKVResponse: Codec<HashKVResponse, HashKVResponseInit>;
+export declare const HashKVResponse: Codec<HashKVResponse, HashKVResponseInit>;
 declare interface HashKVResponseInit {
     header?: ResponseHeaderInit | undefined;
     hash?: number | undefined;
@@ -508,6 +688,7 @@ export declare class HeldLock extends Held {
     release(options?: CallOptions): Promise<void>;
     [Symbol.asyncDispose](): Promise<void>;
 }
+declare type Input<S extends Schema> = NonNullable<S["~standard"]["types"]>["input"];
 export declare interface Instance<T = unknown> {
     readonly id: string;
     readonly info: T;
@@ -524,6 +705,11 @@ export declare class InstanceList<T = unknown> implements Disposable {
     close(): void;
     [Symbol.dispose](): void;
 }
+export declare class InvalidValueError extends TypeError {
+    readonly name = "InvalidValueError";
+    readonly key: string;
+    constructor(key: string, reason: string, cause: unknown);
+}
 export declare class Job<T = unknown> {
     #private;
     readonly id: string;
@@ -532,7 +718,7 @@ export declare class Job<T = unknown> {
     readonly lastError: string | undefined;
     readonly token: number;
     readonly signal: AbortSignal;
-    constructor(claim: Claim, value: T);
+    constructor(claim: Claim, value: T, signal?: AbortSignal);
     guard(): CompareInit;
     ack(options?: CallOptions): Promise<void>;
     ackOp(): RequestOpInit;
@@ -564,8 +750,10 @@ export declare function jsonOf<T = unknown>(bytes: Uint8Array): T;
 declare class KeepAlives {
     #private;
     constructor(connection: Connection, openStream: RenewalLine);
+    get size(): number;
     add(lease: KeptLease): void;
     remove(lease: KeptLease): void;
+    hasRenewalInFlight(lease: KeptLease, beforeMs: number): boolean;
     close(): void;
 }
 declare interface KeptLease {
@@ -597,6 +785,11 @@ export declare class Keys {
     constructor(connection: Connection);
     namespace(prefix: Bytes): Keys;
     atomically<T>(action: (attempt: StmAttempt) => Promise<T> | T, options?: StmOptions): Promise<T>;
+    atomicallyWithRevision<T>(action: (attempt: StmAttempt) => Promise<T> | T, options?: StmOptions): Promise<{
+        result: T;
+        revision: number;
+    }>;
+    collection<T = unknown, Input = T>(prefix: string, schema?: Schema<T, Input>): Collection<T, Input>;
     snapshotThenWatch(prefix: Bytes, options?: {
         readonly signal?: AbortSignal;
     }): Promise<Followed>;
@@ -695,12 +888,12 @@ export declare class Leadership extends Held {
     resign(options?: CallOptions): Promise<void>;
     [Symbol.asyncDispose](): Promise<void>;
 }
-declare interface LeaseKeepAliveResponse {
+export declare interface LeaseKeepAliveResponse {
     header: ResponseHeader | undefined;
     ID: bigint;
     TTL: number;
 }
-declare const LeaseKeepAliveResponse: Codec<LeaseKeepAliveResponse, LeaseKeepAliveResponseInit>;
+export declare const LeaseKeepAliveResponse: Codec<LeaseKeepAliveResponse, LeaseKeepAliveResponseInit>;
 declare interface LeaseKeepAliveResponseInit {
     header?: ResponseHeaderInit | undefined;
     ID?: bigint | undefined;
@@ -748,6 +941,7 @@ export declare class Locks {
     acquire(name: Bytes, session: Session, options?: LockOptions): Promise<HeldLock>;
     tryAcquire(name: Bytes, session: Session, options?: LockOptions): Promise<HeldLock | undefined>;
 }
+declare type Loop = (session: Session, stop: AbortSignal) => Promise<void>;
 export declare class Maintenance {
     #private;
     constructor(connection: Connection);
@@ -763,14 +957,14 @@ export declare class Maintenance {
         readonly signal?: AbortSignal;
     }): AsyncGenerator<Uint8Array>;
 }
-declare interface Member {
+export declare interface Member {
     ID: bigint;
     name: string;
     peerURLs: string[];
     clientURLs: string[];
     isLearner: boolean;
 }
-declare const Member: Codec<Member, MemberInit>;
+export declare const Member: Codec<Member, MemberInit>;
 declare interface MemberInit {
     ID?: bigint | undefined;
     name?: string | undefined;
@@ -782,6 +976,17 @@ declare interface MemberSettings extends Handling, Offer {
     readonly joinDelayMs: number;
     readonly loadEveryMs: number;
     readonly successionMsMax?: number | undefined;
+}
+declare class Memory {
+    #private;
+    readonly keys: CellKeys;
+    revision: number;
+    values: number;
+    bytes: number;
+    constructor(keys: CellKeys, kvs: Iterable<KeyValue>, revision: number);
+    get calls(): Table;
+    table(prefix: string): Table;
+    apply(changes: readonly CacheChange[], revision: number): void;
 }
 export declare class MergeableCounter implements AsyncDisposable {
     #private;
@@ -817,6 +1022,13 @@ declare class Meter {
     } | undefined;
     restart(): void;
 }
+export declare type MethodContext<State extends Schemas, Stored extends Schemas> = CellState<State, Stored> & {
+    readonly cell: string;
+    readonly token: number;
+    readonly tx: StmAttempt;
+    readonly neighbour: (cell: string) => Promise<CellState<State, Stored>>;
+    readonly signal: AbortSignal;
+};
 declare interface MethodDescriptor<Req, ReqInit, Res, ResInit> {
     readonly path: string;
     readonly request: Codec<Req, ReqInit>;
@@ -824,6 +1036,11 @@ declare interface MethodDescriptor<Req, ReqInit, Res, ResInit> {
     readonly requestStream: boolean;
     readonly responseStream: boolean;
 }
+export declare class MethodError extends Error {
+    readonly code: string | number | undefined;
+    constructor(name: string, message: string, code: string | number | undefined);
+}
+declare type Methods<State extends Schemas, Stored extends Schemas> = Readonly<Record<string, (context: MethodContext<State, Stored>, input: never) => unknown>>;
 export declare class NearCache implements Disposable {
     #private;
     private constructor();
@@ -836,6 +1053,7 @@ export declare class NearCache implements Disposable {
     values(): IterableIterator<KeyValue>;
     caughtUp(revision: number, options?: CallOptions): Promise<void>;
     onChange(fn: (changes: readonly CacheChange[]) => void): () => void;
+    nextChange(options?: CallOptions): Promise<readonly CacheChange[]>;
     close(): void;
     [Symbol.dispose](): void;
 }
@@ -848,7 +1066,10 @@ declare interface Offer extends Traits {
     readonly prepareTimeoutMs?: number | undefined;
 }
 export declare const op: {
-    get: typeof getOp;
+    get: {
+        (key: Bytes, options?: RangeSelection): RequestOpInit;
+        (key: Bytes): RequestOpInit;
+    };
     range: (key: Bytes, rangeEnd: Bytes, options?: RangeSelection) => RequestOpInit;
     prefix: (prefix: Bytes, options?: RangeSelection) => RequestOpInit;
     put: (key: Bytes, value: Bytes, options?: PutOpOptions) => RequestOpInit;
@@ -868,9 +1089,15 @@ export declare class Outbox<T = unknown> {
     count(options?: CallOptions): Promise<number>;
     status(options?: CallOptions): Promise<OutboxStatus>;
     discard(id: string, options?: CallOptions): Promise<boolean>;
+    worker(handler: (message: OutboxMessage<T>) => unknown, options?: OutboxWorkerOptions): RecipeWorker;
+    batchWorker(handler: (batch: OutboxBatch<T>) => unknown, options?: OutboxWorkerOptions): RecipeWorker;
     consume(session: Session, handler: (message: OutboxMessage<T>) => unknown, options?: {
         readonly signal?: AbortSignal;
+        readonly batchMax?: number;
     } & SyncOptions): Promise<void>;
+}
+export declare interface OutboxBatch<T = unknown> extends Omit<OutboxMessage<T>, "id" | "value" | "revision"> {
+    readonly messages: readonly Pick<OutboxMessage<T>, "id" | "value" | "revision">[];
 }
 export declare class Outboxes {
     #private;
@@ -893,6 +1120,13 @@ export declare interface OutboxStatus {
     readonly consumers: number;
     readonly oldest: string | undefined;
 }
+export declare interface OutboxWorkerOptions extends WorkerOptions {
+    readonly batchMax?: number;
+    readonly retryDelayMs?: number;
+    readonly onError?: (error: unknown, id?: string) => void;
+}
+declare type Outcome = "acknowledged" | "returned";
+declare type Output<S extends Schema> = NonNullable<S["~standard"]["types"]>["output"];
 export declare class OwnedResource<Prepared = unknown> {
     #private;
     readonly id: string;
@@ -944,6 +1178,7 @@ export declare class OwnershipGroup {
     add(resources: readonly (string | ResourceSpec)[], options?: CallOptions): Promise<void>;
     remove(ids: readonly string[], options?: CallOptions): Promise<void>;
     join<Prepared = undefined>(options: JoinOptions<Prepared>, run: (resource: OwnedResource<Prepared>, prepared: Prepared) => unknown): Promise<OwnershipWorker<Prepared>>;
+    service<M, State extends Schemas = Record<never, never>, Stored extends Schemas = Record<never, never>>(definition: ServiceDefinition<State, Stored, M>): Service<State & Stored, M>;
     drain(name: string, options?: CallOptions): Promise<void>;
     undrain(name: string, options?: CallOptions): Promise<void>;
     status(options?: CallOptions): Promise<GroupStatus>;
@@ -970,6 +1205,7 @@ export declare class OwnershipWorker<Prepared = unknown> {
     get(id: string): OwnedResource<Prepared> | undefined;
     drain(options?: CallOptions): Promise<void>;
     leave(): Promise<void>;
+    close(options?: CallOptions): Promise<void>;
     [Symbol.asyncDispose](): Promise<void>;
 }
 export declare interface OwnerWaitOptions extends CallOptions {
@@ -986,7 +1222,7 @@ declare interface PermissionInit {
     key?: Uint8Array | undefined;
     rangeEnd?: Uint8Array | undefined;
 }
-export declare type PermissionKind = keyof typeof TYPES;
+export declare type PermissionKind = "read" | "write" | "readwrite";
 declare interface Place extends Wish {
     readonly prefix: Uint8Array;
     readonly key: Uint8Array;
@@ -1024,7 +1260,7 @@ export declare function prefixRange(prefix: Bytes): {
     key: Uint8Array;
     rangeEnd: Uint8Array;
 };
-declare interface PutOpOptions {
+export declare interface PutOpOptions {
     readonly lease?: bigint;
     readonly keepLease?: boolean;
     readonly keepValue?: boolean;
@@ -1045,11 +1281,11 @@ declare interface PutRequestInit {
     ignoreValue?: boolean | undefined;
     ignoreLease?: boolean | undefined;
 }
-declare interface PutResponse {
+export declare interface PutResponse {
     header: ResponseHeader | undefined;
     prevKv: KeyValue | undefined;
 }
-declare const PutResponse: Codec<PutResponse, PutResponseInit>;
+export declare const PutResponse: Codec<PutResponse, PutResponseInit>;
 declare interface PutResponseInit {
     header?: ResponseHeaderInit | undefined;
     prevKv?: KeyValueInit | undefined;
@@ -1063,6 +1299,7 @@ export declare class Queue<T = unknown> {
     claim(session: Session, options?: CallOptions): Promise<Job<T>>;
     tryClaim(session: Session, options?: CallOptions): Promise<Job<T> | undefined>;
     work(session: Session, handler: (job: Job<T>) => unknown, options?: WorkOptions<T>): Promise<void>;
+    worker(handler: (job: Job<T>) => unknown, options?: QueueWorkerOptions<T>): RecipeWorker;
     counts(options?: CallOptions): Promise<QueueCounts>;
     status(options?: CallOptions): Promise<QueueStatus>;
     deadLetters(options?: CallOptions): AsyncGenerator<DeadLetter<T>>;
@@ -1084,10 +1321,14 @@ export declare interface QueueStatus extends QueueCounts {
     readonly idleWorkers: number;
     readonly ageMs: number | undefined;
 }
+export declare interface QueueWorkerOptions<T = unknown> extends WorkerOptions, Pick<WorkOptions, "retryDelayMs"> {
+    readonly concurrency?: number;
+    readonly onError?: (error: unknown, job?: Job<T>) => void;
+}
 export declare interface RangeOptions extends GetOptions {
     readonly limit?: number;
     readonly countOnly?: boolean;
-    readonly sortBy?: keyof typeof SortTarget;
+    readonly sortBy?: "KEY" | "VERSION" | "CREATE" | "MOD" | "VALUE";
     readonly order?: "ascend" | "descend";
     readonly minModRevision?: number;
     readonly maxModRevision?: number;
@@ -1109,20 +1350,20 @@ declare interface RangeRequestInit {
     minCreateRevision?: number | undefined;
     maxCreateRevision?: number | undefined;
 }
-declare interface RangeResponse {
+export declare interface RangeResponse {
     header: ResponseHeader | undefined;
     kvs: KeyValue[];
     more: boolean;
     count: number;
 }
-declare const RangeResponse: Codec<RangeResponse, RangeResponseInit>;
+export declare const RangeResponse: Codec<RangeResponse, RangeResponseInit>;
 declare interface RangeResponseInit {
     header?: ResponseHeaderInit | undefined;
     kvs?: readonly KeyValueInit[] | undefined;
     more?: boolean | undefined;
     count?: number | undefined;
 }
-declare type RangeSelection = Omit<RangeOptions, keyof ReadOptions>;
+export declare type RangeSelection = Omit<RangeOptions, keyof ReadOptions>;
 export declare class RateLimiter {
     #private;
     constructor(adder: Adder, key: Uint8Array, { limit, windowSeconds }: RateLimiterOptions);
@@ -1137,6 +1378,19 @@ declare const Reader: typeof protobuf_2.Reader;
 declare type Reader = protobuf_2.Reader;
 export declare interface ReadOptions extends CallOptions {
     readonly maxStalenessMs?: number;
+}
+export declare class RecipeWorker implements AsyncDisposable {
+    #private;
+    constructor({ connection, watch, name }: {
+        readonly connection: Connection;
+        readonly watch: Watches;
+        readonly name: string;
+    }, options: WorkerOptions & {
+        readonly onError?: ((error: unknown) => void) | undefined;
+    }, loop: Loop);
+    get sync(): Sync;
+    close(options?: CallOptions): Promise<void>;
+    [Symbol.asyncDispose](): Promise<void>;
 }
 export declare class Region extends Keys {
     #private;
@@ -1207,10 +1461,8 @@ declare interface RegistryContext {
     readonly connection: Connection;
     readonly kv: Kv;
     readonly watches: Watches;
-    readonly leases: Leases;
-    readonly open: Set<{
-        abandon(): void;
-    }>;
+    readonly leases?: unknown;
+    readonly open?: unknown;
 }
 declare interface RenewalHandlers {
     readonly onAnswer: (lease: bigint, ttlSeconds: number) => void;
@@ -1223,7 +1475,14 @@ declare interface RenewalStream {
     isFar?(): boolean;
     leave(): void;
 }
-declare interface RequestOpInit {
+declare interface Request_2 {
+    readonly id: string;
+    readonly name: string;
+    readonly json: Uint8Array;
+    readonly timeoutMs: number;
+    readonly signal: AbortSignal | undefined;
+}
+export declare interface RequestOpInit {
     requestRange?: RangeRequestInit | undefined;
     requestPut?: PutRequestInit | undefined;
     requestDeleteRange?: DeleteRangeRequestInit | undefined;
@@ -1246,27 +1505,27 @@ export declare interface ResourceStatus {
     readonly load: number | undefined;
     readonly error: string | undefined;
 }
-declare interface ResponseHeader {
+export declare interface ResponseHeader {
     clusterId: bigint;
     memberId: bigint;
     revision: number;
     raftTerm: number;
 }
-declare const ResponseHeader: Codec<ResponseHeader, ResponseHeaderInit>;
+export declare const ResponseHeader: Codec<ResponseHeader, ResponseHeaderInit>;
 declare interface ResponseHeaderInit {
     clusterId?: bigint | undefined;
     memberId?: bigint | undefined;
     revision?: number | undefined;
     raftTerm?: number | undefined;
 }
-declare interface ResponseOp {
+export declare interface ResponseOp {
     responseRange: RangeResponse | undefined;
     responsePut: PutResponse | undefined;
     responseDeleteRange: DeleteRangeResponse | undefined;
     responseTxn: TxnResponse | undefined;
     responseAdd: AddResponse | undefined;
 }
-declare const ResponseOp: Codec<ResponseOp, ResponseOpInit>;
+export declare const ResponseOp: Codec<ResponseOp, ResponseOpInit>;
 declare interface ResponseOpInit {
     responseRange?: RangeResponseInit | undefined;
     responsePut?: PutResponseInit | undefined;
@@ -1298,6 +1557,7 @@ export declare class Saga<Input = unknown> extends SagaRecords<Input> {
     start(id: string, input: Input, options?: CallOptions): Promise<boolean>;
     startOp(id: string, input: Input, options?: CallOptions): Promise<RequestOpInit>;
     startIn(attempt: StmAttempt, id: string, input: Input): void;
+    worker(options?: SagaWorkerOptions): RecipeWorker;
     work(session: Session, options?: SagaWorkOptions): Promise<void>;
 }
 export declare interface SagaContext<Input = unknown> {
@@ -1356,16 +1616,42 @@ export declare interface SagaSummary<Input = unknown> {
     readonly ageMs: number | undefined;
     readonly firstStuck: readonly SagaStatus<Input>[];
 }
+export declare interface SagaWorkerOptions extends WorkerOptions {
+    readonly concurrency?: number;
+    readonly onError?: (error: unknown, id?: string) => void;
+}
 export declare interface SagaWorkOptions extends SyncOptions {
     readonly signal?: AbortSignal;
     readonly onError?: (error: unknown, id: string) => void;
 }
+export declare interface Schema<T = unknown, Input = T> {
+    readonly "~standard": {
+        readonly validate: (value: unknown) => SchemaResult<T> | Promise<SchemaResult<T>>;
+        readonly types?: {
+            readonly input: Input;
+            readonly output: T;
+        } | undefined;
+    };
+}
+export declare type SchemaResult<T> = {
+    readonly value: T;
+    readonly issues?: undefined;
+} | {
+    readonly issues: readonly {
+        readonly message: string;
+        readonly path?: readonly (PropertyKey | {
+            readonly key: PropertyKey;
+        })[] | undefined;
+    }[];
+};
+declare type Schemas = Readonly<Record<string, Schema>>;
 export declare class Semaphores {
     #private;
     constructor(candidates: Candidates);
     acquire(name: Bytes, count: number, session: Session, options?: WaitOptions): Promise<HeldLock>;
     tryAcquire(name: Bytes, count: number, session: Session, options?: WaitOptions): Promise<HeldLock | undefined>;
 }
+declare type Send<Item, Result> = (items: readonly Item[], options: CallOptions) => Promise<readonly Result[]>;
 export declare interface SendOptions extends CallOptions {
     readonly shouldRepeat?: (error: unknown) => boolean;
 }
@@ -1384,6 +1670,33 @@ export declare interface SequencerStatus {
         readonly region: string;
     } | undefined;
 }
+export declare interface ServeOptions extends Partial<Omit<JoinOptions, "prepare">> {
+    readonly timeoutMs?: number;
+}
+export declare class Service<Collections extends Schemas = Schemas, M = unknown> {
+    #private;
+    constructor(access: GroupAccess, closed: AbortSignal, definition: Definition_2);
+    at(cell: string): CellClient<M>;
+    collections(cell: string): {
+        readonly [Name in keyof Collections]: Collection<Output<Collections[Name]>, Input<Collections[Name]>>;
+    };
+    serve(options?: ServeOptions): Promise<CellWorker>;
+}
+export declare interface ServiceCallOptions {
+    readonly id?: string;
+    readonly timeoutMs?: number;
+    readonly signal?: AbortSignal;
+}
+export declare interface ServiceDefinition<State extends Schemas = Schemas, Stored extends Schemas = Schemas, M = Methods<State, Stored>> {
+    readonly state?: State;
+    readonly stored?: Stored;
+    readonly methods: M & Methods<State, Stored>;
+}
+declare interface Serving extends GroupAccess, Definition_2 {
+    readonly expiry: Expiry;
+    readonly timeoutMs: number;
+    readonly report: (error: unknown) => void;
+}
 export declare class Session {
     #private;
     readonly lease: bigint;
@@ -1400,7 +1713,7 @@ export declare class Session {
     abandon(): void;
     [Symbol.asyncDispose](): Promise<void>;
 }
-declare interface SessionOptions extends GrantOptions {
+export declare interface SessionOptions extends GrantOptions {
     readonly lease?: bigint;
     readonly graceMs?: number;
     readonly guarded?: boolean;
@@ -1420,6 +1733,7 @@ declare const SortTarget: {
 };
 declare type SortTarget = (typeof SortTarget)[keyof typeof SortTarget];
 declare class Space {
+    #private;
     readonly name: string;
     readonly connection: Connection;
     readonly environment: ClientEnvironment;
@@ -1444,7 +1758,7 @@ declare interface StatusDetailsInit {
     clusterVersion?: number | undefined;
     newestClusterVersion?: number | undefined;
 }
-declare interface StatusResponse {
+export declare interface StatusResponse {
     header: ResponseHeader | undefined;
     version: string;
     dbSize: number;
@@ -1460,7 +1774,7 @@ declare interface StatusResponse {
     downgradeInfo: DowngradeInfo | undefined;
     details: StatusDetails | undefined;
 }
-declare const StatusResponse: Codec<StatusResponse, StatusResponseInit>;
+export declare const StatusResponse: Codec<StatusResponse, StatusResponseInit>;
 declare interface StatusResponseInit {
     header?: ResponseHeaderInit | undefined;
     version?: string | undefined;
@@ -1519,6 +1833,7 @@ export declare interface SyncStatus {
     readonly state: SyncState;
     readonly error: RpcError | undefined;
 }
+declare type Table = ReadonlyMap<string, KeyValue>;
 export declare function textOf(bytes: Uint8Array): string;
 export declare class Times {
     #private;
@@ -1553,17 +1868,17 @@ export declare class Txn {
     get request(): TxnRequestInit;
     commit(options?: ReadOptions & WriteOptions): Promise<TxnResponse>;
 }
-declare interface TxnRequestInit {
+export declare interface TxnRequestInit {
     compare?: readonly CompareInit[] | undefined;
     success?: readonly RequestOpInit[] | undefined;
     failure?: readonly RequestOpInit[] | undefined;
 }
-declare interface TxnResponse {
+export declare interface TxnResponse {
     header: ResponseHeader | undefined;
     succeeded: boolean;
     responses: ResponseOp[];
 }
-declare const TxnResponse: Codec<TxnResponse, TxnResponseInit>;
+export declare const TxnResponse: Codec<TxnResponse, TxnResponseInit>;
 declare interface TxnResponseInit {
     header?: ResponseHeaderInit | undefined;
     succeeded?: boolean | undefined;
@@ -1575,11 +1890,7 @@ declare const Type: {
     readonly READWRITE: 2;
 };
 declare type Type = (typeof Type)[keyof typeof Type];
-declare const TYPES: {
-    readonly read: 0;
-    readonly write: 1;
-    readonly readwrite: 2;
-};
+export declare const typed: <T>() => Schema<T>;
 declare interface UnaryOptions extends WriteOptions {
     readonly metadata?: CallMetadata | undefined;
 }
@@ -1707,6 +2018,11 @@ declare interface Wish {
     readonly value: Uint8Array;
     readonly session: Session;
     readonly admission: Admission;
+}
+export declare interface WorkerOptions {
+    readonly timeoutMs?: number;
+    readonly signal?: AbortSignal;
+    readonly session?: () => Promise<Session>;
 }
 declare interface WorkerSettings extends Handling, Traits, Partial<Omit<MemberSettings, keyof Handling | keyof Traits>> {
     readonly session: () => Promise<Session>;

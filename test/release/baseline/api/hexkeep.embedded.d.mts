@@ -15,6 +15,7 @@ export declare class EmbeddedCluster implements AsyncDisposable {
     endSession(session: bigint | {
         readonly lease: bigint;
     }): Promise<void>;
+    advanceTime(ms: number): Promise<void>;
     changeLeader(): Promise<void>;
     close(): Promise<void>;
     [Symbol.asyncDispose](): Promise<void>;

@@ -637,12 +637,16 @@ declare interface ChangesStatus {
     clusterId: bigint;
     incarnationId: bigint;
     revision: number;
+    reloadedRevision: number;
+    recoveredRevision: number;
 }
 declare const ChangesStatus: Codec<ChangesStatus, ChangesStatusInit>;
 declare interface ChangesStatusInit {
     clusterId?: bigint | undefined;
     incarnationId?: bigint | undefined;
     revision?: number | undefined;
+    reloadedRevision?: number | undefined;
+    recoveredRevision?: number | undefined;
 }
 export declare const Cluster: ServiceClientConstructor<{
     readonly memberAdd: {
@@ -704,6 +708,7 @@ declare interface ClusterRole {
     isReadOnly: boolean;
     revision: number;
     clientIncarnationId: bigint;
+    isLoading: boolean;
 }
 declare const ClusterRole: Codec<ClusterRole, ClusterRoleInit>;
 declare interface ClusterRoleInit {
@@ -712,6 +717,7 @@ declare interface ClusterRoleInit {
     isReadOnly?: boolean | undefined;
     revision?: number | undefined;
     clientIncarnationId?: bigint | undefined;
+    isLoading?: boolean | undefined;
 }
 declare interface Codec<T, I = T> extends AnyCodec {
     empty(): T;
@@ -863,6 +869,10 @@ declare interface DescribeResponse {
     epoch: number;
     followedClusterId: bigint;
     superseded: boolean;
+    standing: Standing;
+    urlHashes: number[];
+    pairClusterIds: bigint[];
+    pairUrlHashes: number[];
 }
 declare const DescribeResponse: Codec<DescribeResponse, DescribeResponseInit>;
 declare interface DescribeResponseInit {
@@ -878,6 +888,10 @@ declare interface DescribeResponseInit {
     epoch?: number | undefined;
     followedClusterId?: bigint | undefined;
     superseded?: boolean | undefined;
+    standing?: Standing | undefined;
+    urlHashes?: readonly number[] | undefined;
+    pairClusterIds?: readonly bigint[] | undefined;
+    pairUrlHashes?: readonly number[] | undefined;
 }
 export declare const Diagnostics: ServiceClientConstructor<{
     readonly doctor: {
@@ -1099,11 +1113,13 @@ declare interface ExchangeRequestInit {
 declare interface ExchangeResponse {
     role: ClusterRole | undefined;
     followProblem: string;
+    isCopy: boolean;
 }
 declare const ExchangeResponse: Codec<ExchangeResponse, ExchangeResponseInit>;
 declare interface ExchangeResponseInit {
     role?: ClusterRoleInit | undefined;
     followProblem?: string | undefined;
+    isCopy?: boolean | undefined;
 }
 declare interface FailoverState {
     epoch: number;
@@ -1857,12 +1873,14 @@ declare interface LostRevisions {
     after: number;
     upTo: number;
     compactRevision: number;
+    role: number;
 }
 declare const LostRevisions: Codec<LostRevisions, LostRevisionsInit>;
 declare interface LostRevisionsInit {
     after?: number | undefined;
     upTo?: number | undefined;
     compactRevision?: number | undefined;
+    role?: number | undefined;
 }
 export declare const Maintenance: ServiceClientConstructor<{
     readonly alarm: {
@@ -2886,17 +2904,24 @@ declare type RecoveryPhase = (typeof RecoveryPhase)[keyof typeof RecoveryPhase];
 declare interface RejoinRequest {
     list: KeyCursor | undefined;
     saved: LostRevisions | undefined;
+    sourceUrls: string[];
+    force: boolean;
+    savesSnapshot: boolean;
 }
 declare const RejoinRequest: Codec<RejoinRequest, RejoinRequestInit>;
 declare interface RejoinRequestInit {
     list?: KeyCursorInit | undefined;
     saved?: LostRevisionsInit | undefined;
+    sourceUrls?: readonly string[] | undefined;
+    force?: boolean | undefined;
+    savesSnapshot?: boolean | undefined;
 }
 declare interface RejoinResponse {
     lost: LostRevisions | undefined;
     events: Event_2[];
     next: KeyCursor | undefined;
     isLoading: boolean;
+    sourceUrls: string[];
 }
 declare const RejoinResponse: Codec<RejoinResponse, RejoinResponseInit>;
 declare interface RejoinResponseInit {
@@ -2904,6 +2929,7 @@ declare interface RejoinResponseInit {
     events?: readonly EventInit[] | undefined;
     next?: KeyCursorInit | undefined;
     isLoading?: boolean | undefined;
+    sourceUrls?: readonly string[] | undefined;
 }
 declare interface RepairReport {
     completed: number;
@@ -3608,6 +3634,7 @@ declare interface StandbyPromoteResponse {
     epoch: number;
     swapped: boolean;
     pauseMs: number;
+    source: string;
 }
 declare const StandbyPromoteResponse: Codec<StandbyPromoteResponse, StandbyPromoteResponseInit>;
 declare interface StandbyPromoteResponseInit {
@@ -3617,15 +3644,18 @@ declare interface StandbyPromoteResponseInit {
     epoch?: number | undefined;
     swapped?: boolean | undefined;
     pauseMs?: number | undefined;
+    source?: string | undefined;
 }
 declare interface StandbyReport {
     problem: string;
     obstacle: string;
+    conflict: string;
 }
 declare const StandbyReport: Codec<StandbyReport, StandbyReportInit>;
 declare interface StandbyReportInit {
     problem?: string | undefined;
     obstacle?: string | undefined;
+    conflict?: string | undefined;
 }
 declare interface StandbyStatus {
     state: string;
@@ -3640,6 +3670,8 @@ declare interface StandbyStatus {
     epoch: number;
     obstacle: string;
     warning: string;
+    savesBeforeRejoin: boolean;
+    conflict: string;
 }
 declare const StandbyStatus: Codec<StandbyStatus, StandbyStatusInit>;
 declare interface StandbyStatusInit {
@@ -3655,12 +3687,22 @@ declare interface StandbyStatusInit {
     epoch?: number | undefined;
     obstacle?: string | undefined;
     warning?: string | undefined;
+    savesBeforeRejoin?: boolean | undefined;
+    conflict?: string | undefined;
 }
 declare interface StandbyStatusRequest {
 }
 declare const StandbyStatusRequest: Codec<StandbyStatusRequest, StandbyStatusRequestInit>;
 declare interface StandbyStatusRequestInit {
 }
+declare const Standing: {
+    readonly UNKNOWN: 0;
+    readonly UNPAIRED: 1;
+    readonly RESTORED: 2;
+    readonly PAIRED: 3;
+    readonly DETACHED: 4;
+};
+declare type Standing = (typeof Standing)[keyof typeof Standing];
 declare interface StatusDetails {
     release: string;
     clusterVersion: number;
