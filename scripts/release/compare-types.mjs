@@ -188,8 +188,9 @@ export class Comparison {
 
   #properties(oldType, nowType, creator, path) {
     const checker = this.#checker;
-    const publicOf = (type) =>
-      new Map(type.getProperties().flatMap((s) => (isPrivate(s) ? [] : [[checker.symbolToString(s), s]])));
+    // The compiler prints a quoted name with the quotes of its declaration, which differ in the baseline.
+    const nameOf = (symbol) => checker.symbolToString(symbol).replace(/^'(.*)'$/, '"$1"');
+    const publicOf = (type) => new Map(type.getProperties().flatMap((s) => (isPrivate(s) ? [] : [[nameOf(s), s]])));
     const [released, current] = [publicOf(oldType), publicOf(nowType)];
     const found = [];
     for (const [name, old] of released) {

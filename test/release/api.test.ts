@@ -47,6 +47,7 @@ const BREAKING: readonly Change[] = [
 
 const COMPATIBLE: readonly Change[] = [
   ['', 'function added(): void'],
+  ['function quoted(o: { "~a": 1 }): void', "function quoted(o: { '~a': 1 }): void"],
   ['function optional(): void', 'function optional(a?: 1): 1'],
   ['function wide(a: 1): 1 | 2', 'function wide(a: 1 | 2): 1'],
   ['function result(o: { a: 1 }): { a: 1 }', 'function result(o: { a?: 1; b?: 1 }): { a: 1; b: 1 }'],
