@@ -1,13 +1,19 @@
-// Builds the previous two releases from the repository's history, and runs Node.js with the given arguments and with
-// HEXKEEP_PREVIOUS_RELEASE set to those builds. The builds are kept, so that a replay starts at once.
+// Builds the releases beside which this one runs from the repository's history, and runs Node.js with the given
+// arguments and with HEXKEEP_PREVIOUS_RELEASE set to those builds. The builds are kept, so that a replay starts at once.
 // It needs `npm run build`.
 
 import { spawn } from 'node:child_process';
 import { delimiter } from 'node:path';
-import { cachedBuild, LAST_RELEASE, SECOND_RELEASE } from '../dist/test/support/harness/release.js';
+import {
+  cachedBuild,
+  RELEASE_0_2,
+  RELEASE_0_3,
+  RELEASE_0_4,
+  RELEASE_0_5,
+} from '../dist/test/support/harness/release.js';
 
 /** jepsen-lite/search/scale/previous-release.ts must describe each of them. */
-const COMMITS = [SECOND_RELEASE, LAST_RELEASE];
+const COMMITS = [RELEASE_0_2, RELEASE_0_3, RELEASE_0_4, RELEASE_0_5];
 
 const builds = await Promise.all(COMMITS.map(cachedBuild));
 const env = { ...process.env, HEXKEEP_PREVIOUS_RELEASE: builds.join(delimiter) };

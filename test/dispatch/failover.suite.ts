@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFailed } from 'vitest';
 import { outputOf } from '../kvctl/run.js';
 import type { Member } from '../support/harness/member.js';
-import { cachedBuild, hasRelease, LAST_RELEASE } from '../support/harness/release.js';
+import { cachedBuild, hasRelease, RELEASE_0_3 } from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
 import { Region, startAll } from './operations/region.js';
 import { Rides, ridesIn, WAIT_MS } from './operations/rides.js';
@@ -100,8 +100,8 @@ it('accounts for every ride after ten switchovers, and a forced promotion and a 
   expect(await allKeys()).toEqual(keys);
 });
 
-it.skipIf(!hasRelease(LAST_RELEASE))('is followed by clients of 0.3.0, also in the failback of its guide', async () => {
-  const release = await cachedBuild(LAST_RELEASE);
+it.skipIf(!hasRelease(RELEASE_0_3))('is followed by clients of 0.3.0, also in the failback of its guide', async () => {
+  const release = await cachedBuild(RELEASE_0_3);
   await using region = await Region.create();
   onTestFailed(() => void process.stderr.write(region.logs()));
   await region.found();

@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Client, type OwnedResource, op } from '../../src/client/index.js';
 import { Cluster } from '../support/harness/cluster.js';
-import { cachedBuild, FIRST_RELEASE, hasRelease } from '../support/harness/release.js';
+import { cachedBuild, hasRelease, RELEASE_0_1 } from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
 
 /** More than fit into one transaction, so that every kind of batch reaches its largest size. */
@@ -52,10 +52,10 @@ it.each(['etcd', 'hexkeep'] as const)('balances, hands over, takes over and fenc
   expect([await group.workers(), await group.ownerOf('c0'), errors]).toEqual([[], undefined, []]);
 });
 
-describe.runIf(hasRelease(FIRST_RELEASE))('workers of release 0.1.0', () => {
+describe.runIf(hasRelease(RELEASE_0_1))('workers of release 0.1.0', () => {
   let Released: typeof Client;
   beforeAll(async () => {
-    const folder = await cachedBuild(FIRST_RELEASE);
+    const folder = await cachedBuild(RELEASE_0_1);
     ({ Client: Released } = await import(pathToFileURL(joinPath(folder, 'dist', 'src', 'client', 'index.js')).href));
   }, BUILD_MS);
 

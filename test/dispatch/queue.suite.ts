@@ -3,11 +3,8 @@
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Client, Code, type Job, textOf } from '../../src/client/index.js';
 import { Cluster } from '../support/harness/cluster.js';
-import { clientOf, hasRelease } from '../support/harness/release.js';
+import { clientOf, hasRelease, RELEASE_0_4 } from '../support/harness/release.js';
 import { LONG_WAIT } from '../support/harness/wait.js';
-
-/** Release 0.4.0, whose workers claim one job in each request. */
-const UNBATCHED_RELEASE = '005e41fd';
 
 describe.each(['etcd', 'hexkeep'] as const)('%s', (kind) => {
   let cluster: Cluster;
@@ -55,8 +52,8 @@ describe.each(['etcd', 'hexkeep'] as const)('%s', (kind) => {
     expect([ids.size, handled.sort()]).toEqual([200, [...ids].sort()]);
   });
 
-  it.runIf(hasRelease(UNBATCHED_RELEASE))('shares a queue with the producers and workers of 0.4.0', async () => {
-    const old = new (await clientOf(UNBATCHED_RELEASE))({ endpoints: cluster.endpoints });
+  it.runIf(hasRelease(RELEASE_0_4))('shares a queue with the producers and workers of 0.4.0', async () => {
+    const old = new (await clientOf(RELEASE_0_4))({ endpoints: cluster.endpoints });
     onTestFinished(() => old.close());
     const [ours, theirs] = [client.queue.open<number>('mixed'), old.queue.open<number>('mixed')];
     const [byUs, byThem, stop] = [[] as number[], [] as number[], new AbortController()];
@@ -129,8 +126,8 @@ describe.each(['etcd', 'hexkeep'] as const)('%s', (kind) => {
     expect([errors, batches.flat(), Math.max(...batches.map(({ length }) => length))]).toEqual([[], numbers, 64]);
   });
 
-  it.runIf(hasRelease(UNBATCHED_RELEASE))('shares an outbox with a consumer of 0.4.0', async () => {
-    const old = new (await clientOf(UNBATCHED_RELEASE))({ endpoints: cluster.endpoints });
+  it.runIf(hasRelease(RELEASE_0_4))('shares an outbox with a consumer of 0.4.0', async () => {
+    const old = new (await clientOf(RELEASE_0_4))({ endpoints: cluster.endpoints });
     onTestFinished(() => old.close());
     const [ours, theirs] = [client.outbox.open<number>('turns'), old.outbox.open<number>('turns')];
     const values = Array.from({ length: 60 }, (_, i) => i);

@@ -6,10 +6,10 @@ import { Cluster } from '../support/harness/cluster.js';
 import { Collector } from '../support/harness/collector.js';
 import type { Member } from '../support/harness/member.js';
 import { KVD } from '../support/harness/paths.js';
-import { hasRelease, kvdOf, SECOND_RELEASE } from '../support/harness/release.js';
+import { hasRelease, kvdOf, RELEASE_0_2 } from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
 
-it.runIf(hasRelease(SECOND_RELEASE))(
+it.runIf(hasRelease(RELEASE_0_2))(
   'traces requests in a cluster with released members',
   { timeout: 180_000 },
   async () => {
@@ -18,7 +18,7 @@ it.runIf(hasRelease(SECOND_RELEASE))(
     await using cluster = await Cluster.start({
       kind: 'hexkeep',
       flags,
-      kvd: await kvdOf(SECOND_RELEASE),
+      kvd: await kvdOf(RELEASE_0_2),
     });
     const [upgraded, released, third] = cluster.members as [Member, Member, Member];
     await upgraded.stop();

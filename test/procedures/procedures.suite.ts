@@ -3,7 +3,7 @@
 
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { requireProgram } from '../support/harness/programs.js';
-import { hasRelease, kvdOf, PREVIOUS_RELEASE } from '../support/harness/release.js';
+import { hasRelease, kvdOf, PRE_RELEASE } from '../support/harness/release.js';
 import { DISK_SCENARIOS } from './disks.js';
 import { MEMBERSHIP_SCENARIOS } from './membership.js';
 import { runScenario } from './run.js';
@@ -32,11 +32,11 @@ describe('Hexkeep is no worse than etcd', () => {
   }
 });
 
-describe.skipIf(!hasRelease(PREVIOUS_RELEASE))(`from release ${PREVIOUS_RELEASE}`, () => {
+describe.skipIf(!hasRelease(PRE_RELEASE))(`from release ${PRE_RELEASE}`, () => {
   let kvd: string;
 
   beforeAll(async () => {
-    kvd = await kvdOf(PREVIOUS_RELEASE);
+    kvd = await kvdOf(PRE_RELEASE);
   }, 120_000);
 
   for (const scenario of UPGRADE_SCENARIOS) {

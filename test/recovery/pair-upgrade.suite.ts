@@ -8,7 +8,7 @@ import { RegionalClient, textOf } from '../../src/client/index.js';
 import { Cluster } from '../support/harness/cluster.js';
 import { KVD, ROOT } from '../support/harness/paths.js';
 import { cleanEnvironment } from '../support/harness/programs.js';
-import { cachedBuild, EPOCHS_RELEASE, hasRelease, kvdOf } from '../support/harness/release.js';
+import { cachedBuild, hasRelease, kvdOf, RELEASE_0_4 } from '../support/harness/release.js';
 
 const POLL = { timeout: 30_000, interval: 200 };
 
@@ -26,9 +26,9 @@ async function upgrade(cluster: Cluster): Promise<void> {
   await cluster.startAll();
 }
 
-it.skipIf(!hasRelease(EPOCHS_RELEASE)).each(['standby', 'source'])('upgrades the %s first', async (side) => {
-  const release = await cachedBuild(EPOCHS_RELEASE);
-  const options = { kind: 'hexkeep', size: 1, kvd: await kvdOf(EPOCHS_RELEASE) } as const;
+it.skipIf(!hasRelease(RELEASE_0_4)).each(['standby', 'source'])('upgrades the %s first', async (side) => {
+  const release = await cachedBuild(RELEASE_0_4);
+  const options = { kind: 'hexkeep', size: 1, kvd: await kvdOf(RELEASE_0_4) } as const;
   await using source = await Cluster.start(options);
   await using standby = await Cluster.start({ ...options, flags: [`--standby-of=http://${source.endpoints[0]}`] });
   onTestFailed(() => void process.stderr.write(source.logs() + standby.logs()));

@@ -7,18 +7,18 @@ import { OLDEST_CLUSTER_VERSION } from '../../src/features.js';
 import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
 import { KVD } from '../support/harness/paths.js';
-import { FIRST_RELEASE, hasRelease, kvdOf, LAST_RELEASE } from '../support/harness/release.js';
+import { hasRelease, kvdOf, RELEASE_0_1, RELEASE_0_3 } from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
 import { expectRefused, restartWith, underLoad } from './old-cluster.js';
 import { kvctlOf, returnBySnapshot } from './return-by-snapshot.js';
 
-describe.skipIf(!hasRelease(FIRST_RELEASE))(`a default cluster of release ${FIRST_RELEASE}`, () => {
+describe.skipIf(!hasRelease(RELEASE_0_1))(`a default cluster of release ${RELEASE_0_1}`, () => {
   let released: string;
   let between: string;
 
   beforeAll(async () => {
-    released = await kvdOf(FIRST_RELEASE);
-    between = await kvdOf(LAST_RELEASE);
+    released = await kvdOf(RELEASE_0_1);
+    between = await kvdOf(RELEASE_0_3);
   }, 240_000);
 
   it('refuses a rolling upgrade, and is upgraded after a stop of all members, of which one returns later', async () => {

@@ -10,7 +10,7 @@ import { Load } from '../faults/load.js';
 import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
 import { KVD } from '../support/harness/paths.js';
-import { EPOCHS_RELEASE, hasRelease, kvdOf, LAST_RELEASE, SECOND_RELEASE } from '../support/harness/release.js';
+import { hasRelease, kvdOf, RELEASE_0_2, RELEASE_0_3, RELEASE_0_4 } from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
 import { returnBySnapshot } from './return-by-snapshot.js';
 import { upgradeWithUsers } from './upgrade-with-users.js';
@@ -22,12 +22,12 @@ const WRITE_PAUSE_MS = 25;
 const KEYS = ['a/x', 'b/x', 'c/x', 'd/x'];
 const VALUE_BYTES = 5_000;
 const RELEASES = [
-  { release: '0.2.0', commit: SECOND_RELEASE, version: 7 },
-  { release: '0.3.0', commit: LAST_RELEASE, version: 8 },
-  { release: '0.4.0', commit: EPOCHS_RELEASE, version: 9 },
+  { release: '0.2.0', commit: RELEASE_0_2, version: 7 },
+  { release: '0.3.0', commit: RELEASE_0_3, version: 8 },
+  { release: '0.4.0', commit: RELEASE_0_4, version: 9 },
 ];
 
-describe.skipIf(!hasRelease(SECOND_RELEASE)).each(RELEASES)('a cluster of $release', ({ release, commit, version }) => {
+describe.skipIf(!hasRelease(RELEASE_0_2)).each(RELEASES)('a cluster of $release', ({ release, commit, version }) => {
   let released: string;
 
   beforeAll(async () => {

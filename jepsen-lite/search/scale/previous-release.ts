@@ -1,4 +1,4 @@
-// The previous two releases: what their members understand, and their own code on the simulator's ports.
+// The releases beside which this one runs: what their members understand, and their own code on the simulator's ports.
 
 import { delimiter, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -22,7 +22,7 @@ export interface PreviousRelease {
 
 const span = (first: number, last: number): number[] => Array.from({ length: last - first + 1 }, (_, i) => first + i);
 
-const OLDER: PreviousRelease = {
+const V0_2: PreviousRelease = {
   name: '0.2.0',
   clusterVersion: 7,
   methods: new Set(
@@ -39,13 +39,25 @@ const OLDER: PreviousRelease = {
   }),
 };
 
-const NEWER: PreviousRelease = {
+const V0_3: PreviousRelease = {
   name: '0.3.0',
   clusterVersion: 8,
-  methods: new Set([...OLDER.methods, 46, 73, 74, 78, 108]),
-  commands: new Set([...OLDER.commands, 45, 46]),
+  methods: new Set([...V0_2.methods, 46, 73, 74, 78, 108]),
+  commands: new Set([...V0_2.commands, 45, 46]),
   withoutKnownBugs: (profile) => ({ ...profile, omitsUnusedLeases: true, omitsDeletedPuts: true }),
 };
+
+const V0_4: PreviousRelease = {
+  name: '0.4.0',
+  clusterVersion: 9,
+  methods: new Set([...V0_3.methods, 115, 117, 118, 122, 130, 131].filter((method) => method !== 107)),
+  commands: new Set([...V0_3.commands, 58, 59, 60]),
+  withoutKnownBugs: (profile) => ({ ...profile, omitsDeletedPuts: true }),
+};
+
+const V0_5: PreviousRelease = { ...V0_4, name: '0.5.0', withoutKnownBugs: (profile) => profile };
+
+const RELEASES = [V0_2, V0_3, V0_4, V0_5];
 
 /** The simulator tells by an error's class why a member has stopped, and each release has its own classes. */
 function adopt<T extends Error | undefined>(error: T): T {
@@ -60,12 +72,14 @@ function adopt<T extends Error | undefined>(error: T): T {
 export async function loadPreviousRelease(seed: number): Promise<PreviousRelease> {
   const folders = (process.env['HEXKEEP_PREVIOUS_RELEASE'] ?? '').split(delimiter);
   const folder = folders[seed % folders.length];
-  if (!folder) return OLDER;
+  if (!folder) return V0_2;
   const load = <T>(file: string): Promise<T> => import(pathToFileURL(resolve(folder, 'dist', file)).href);
   const { VERSION: version } = await load<{ VERSION: string }>('src/version.js');
-  const release = [OLDER, NEWER].find(({ name }) => name === version);
-  if (release === undefined)
-    throw new Error(`HEXKEEP_PREVIOUS_RELEASE: ${folder} has release ${version}, not ${OLDER.name} or ${NEWER.name}`);
+  const release = RELEASES.find(({ name }) => name === version);
+  if (release === undefined) {
+    const known = RELEASES.map(({ name }) => name).join(', ');
+    throw new Error(`HEXKEEP_PREVIOUS_RELEASE: ${folder} has release ${version}, which is none of ${known}`);
+  }
   const server = await load<{ startNode: SimCluster['startNode'] }>('src/node/node.js');
   const simulator = await load<{ simListener: typeof simListener }>('jepsen-lite/sim/listener.js');
   const previous = await load<{ limits: object }>('src/limits.js');

@@ -7,23 +7,15 @@ import { promisify } from 'node:util';
 import type { Client } from '../../../src/client/index.js';
 import { ROOT } from './paths.js';
 
-/**
- * The last release that runs Raft groups for empty, reserved partitions and has no random cluster instance ID
- * (incarnation).
- */
-export const PREVIOUS_RELEASE = '36151dd';
+/** A commit before 0.1.0, which runs Raft groups for empty, reserved partitions and has no incarnation. */
+export const PRE_RELEASE = '36151dd';
 
-/** Release 0.1.0, to which a cluster can return until its upgrade is finished. */
-export const FIRST_RELEASE = 'a2d589eb';
-
-/** Release 0.2.0, to which a cluster can return until its upgrade is finished. */
-export const SECOND_RELEASE = '34bdfbb2';
-
-/** Release 0.3.0. */
-export const LAST_RELEASE = '294a4baa';
-
-/** Release 0.4.0, the first whose pairs of clusters have epochs. */
-export const EPOCHS_RELEASE = '005e41fd';
+// The commit of each release.
+export const RELEASE_0_1 = 'a2d589eb';
+export const RELEASE_0_2 = '34bdfbb2';
+export const RELEASE_0_3 = '294a4baa';
+export const RELEASE_0_4 = '005e41fd';
+export const RELEASE_0_5 = '07d16ae0';
 
 const run = promisify(execFile);
 
