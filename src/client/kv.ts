@@ -3,6 +3,7 @@
 import type { KeyValue } from '../../proto/gen/kv.js';
 import { KVService, type RangeRequestInit, type RangeResponse } from '../../proto/gen/rpc.js';
 import { clientErrors, errors } from '../errors.js';
+import { isErrorOf } from '../value-kinds.js';
 import {
   check,
   checkOptions,
@@ -79,7 +80,7 @@ function decoded<T>(kv: KeyValue | undefined, decode: (value: Uint8Array) => T):
     return decode(kv.value);
   } catch (cause) {
     const message = `the value of "${Buffer.from(kv.key).toString()}" cannot be decoded: ${(cause as Error).message}`;
-    throw cause instanceof SyntaxError ? new SyntaxError(message, { cause }) : new TypeError(message, { cause });
+    throw isErrorOf(SyntaxError, cause) ? new SyntaxError(message, { cause }) : new TypeError(message, { cause });
   }
 }
 

@@ -30,6 +30,7 @@ import { onBehalfOf } from '../rpc/call-record.js';
 import type { CallContext } from '../rpc/handlers.js';
 import { ReadRetries } from '../txn/read-retries.js';
 import { atNewest, closedIn, LINEARIZABLE, type ReadSnapshot, ReadSnapshots } from '../txn/read-snapshots.js';
+import { isPromise } from '../value-kinds.js';
 import { isSerializable } from './evaluate-read-txn.js';
 import { ForwardedGets } from './forwarded-gets.js';
 import type { NodeServices } from './node-services.js';
@@ -105,7 +106,7 @@ export class Reads {
   #serve(read: ReadRequest): Encoded {
     try {
       const response = this.#attempt(read);
-      return response instanceof Promise ? response.catch((error: unknown) => this.#retry(read, error)) : response;
+      return isPromise(response) ? response.catch((error: unknown) => this.#retry(read, error)) : response;
     } catch (error) {
       return this.#retry(read, error);
     }
@@ -113,7 +114,7 @@ export class Reads {
 
   #attempt(read: ReadRequest): Encoded {
     const source = this.#fixRevision(read);
-    return source instanceof Promise ? source.then((fixed) => this.#admit(read, fixed)) : this.#admit(read, source);
+    return isPromise(source) ? source.then((fixed) => this.#admit(read, fixed)) : this.#admit(read, source);
   }
 
   /** Attempts the read until it succeeds, or fails for a reason that another attempt would not remove. */
@@ -281,7 +282,7 @@ export class Reads {
     const { revision } = source;
     if (revision !== undefined) this.#validate(read, source, revision);
     const fetched = source.fetchKeys(read, this.#services.runtime.timers);
-    if (!(fetched instanceof Promise)) return this.#charge(read, source, fetched);
+    if (!isPromise(fetched)) return this.#charge(read, source, fetched);
     return fetched.then((found) => {
       if (found === undefined) return startOver(read, source);
       if (revision === undefined) this.#validate(read, source, found.revision);

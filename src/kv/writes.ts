@@ -37,6 +37,7 @@ import { onBehalfOf } from '../rpc/call-record.js';
 import type { CallContext } from '../rpc/handlers.js';
 import { highestRequestedRevision } from '../txn/evaluation.js';
 import { type Touched, throttleWrite } from '../txn/move-throttle.js';
+import { isPromise } from '../value-kinds.js';
 import { isReadOnly } from './evaluate-read-txn.js';
 import type { NodeServices } from './node-services.js';
 import type { Reads } from './reads.js';
@@ -372,7 +373,7 @@ export function rerouted<Req>(
     };
     try {
       const answer = handle(request, context);
-      return answer instanceof Promise ? answer.catch(again) : answer;
+      return isPromise(answer) ? answer.catch(again) : answer;
     } catch (error) {
       return again(error);
     }

@@ -42,6 +42,7 @@ import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import type { Timer, Timers } from '../runtime/ports.js';
 import { type TickQueue, tickBudgetOf } from '../runtime/tick-budget.js';
+import { isPromise } from '../value-kinds.js';
 import { onBehalfOf } from './call-record.js';
 import { FairQueue, type Ticket, WHOLE_WEIGHT } from './fair-queue.js';
 import type { CallContext } from './handlers.js';
@@ -330,7 +331,7 @@ export class AdmissionQueue {
       result = work();
       return result;
     } finally {
-      if (result instanceof Promise) this.#endAfter(request, result);
+      if (isPromise(result)) this.#endAfter(request, result);
       else {
         if (request.class.isPaced) this.#starts.ended();
         this.#end(request);

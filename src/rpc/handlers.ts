@@ -5,6 +5,7 @@ import type { Codec } from '../../proto/wire.js';
 import type { Keepalive, TlsConfig } from '../config.js';
 import { errors } from '../errors.js';
 import type { Logger } from '../runtime/ports.js';
+import { isBytes } from '../value-kinds.js';
 import type { CallRecord } from './call-record.js';
 import type { MemoryBudget, MemoryHold } from './memory-budget.js';
 
@@ -152,7 +153,7 @@ type MethodOfKind =
 
 /** Encodes a handler's response into a single buffer. */
 export function encodeRpcResponse({ response }: RpcMethod, answer: unknown): Uint8Array {
-  if (answer instanceof Uint8Array) return answer;
+  if (isBytes(answer)) return answer;
   if (!(answer instanceof LongMessage)) return response.encode(answer);
   answer.release();
   return Buffer.concat(answer.pieces, answer.bytes);

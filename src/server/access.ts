@@ -11,6 +11,7 @@ import type { LeaseOwner } from '../mvcc/state-machine-types.js';
 import { PassingMap } from '../passing-map.js';
 import { type Answer, type CallContext, LongMessage, type UnaryHandler, type UnaryResult } from '../rpc/handlers.js';
 import { nextTick } from '../runtime/sleep.js';
+import { isPromise } from '../value-kinds.js';
 import type { Caller } from './caller.js';
 import type { MethodInfo } from './method-info.js';
 import { DelegatingContext } from './passed-context.js';
@@ -212,7 +213,7 @@ export class Access implements OpenCalls {
             call.check();
             return handler(request, call);
           });
-    if (!(result instanceof Promise)) return result;
+    if (!isPromise(result)) return result;
     const id = ++this.#lastCall;
     this.#calls.set(id, call);
     return result.then(
@@ -254,7 +255,7 @@ export class Access implements OpenCalls {
    */
   readonly trackAnonymousCall = <Res>(result: UnaryResult<Res>): UnaryResult<Res> => {
     // With authentication enabled, only requests that need no login reach this function.
-    if (!(result instanceof Promise) || this.#auth.enabled) return result;
+    if (!isPromise(result) || this.#auth.enabled) return result;
     this.#anonymousCalls++;
     return result.then(this.#onAnonymousResponse, this.#onAnonymousError) as Promise<Answer<Res>>;
   };

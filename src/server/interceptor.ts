@@ -20,6 +20,7 @@ import type {
 } from '../rpc/handlers.js';
 import { sleep } from '../runtime/sleep.js';
 import { within } from '../runtime/within.js';
+import { isPromise } from '../value-kinds.js';
 import { Access, allows } from './access.js';
 import type { Audit } from './audit/audit.js';
 import type { Caller } from './caller.js';
@@ -228,7 +229,7 @@ export class Interceptor {
       }
       if (who === undefined && !method.waits) return trackAnonymous(run(message, context));
       const result = this.#access.run(method, message, context, who, run);
-      return method.waits && result instanceof Promise ? result.then(this.#serving.unlessQuarantined) : result;
+      return method.waits && isPromise(result) ? result.then(this.#serving.unlessQuarantined) : result;
     };
   }
 

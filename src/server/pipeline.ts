@@ -25,6 +25,7 @@ import {
 } from '../rpc/handlers.js';
 import type { MemoryHold } from '../rpc/memory-budget.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
+import { isPromise } from '../value-kinds.js';
 
 type UnaryMethod = Extract<RpcMethod, { kind: 'unary' }>;
 
@@ -207,7 +208,7 @@ class Pipeline {
     };
     const run = (): void => {
       const result = method.handler(decodeRequest(method, call.raw), call);
-      if (result instanceof Promise) result.then(succeed).catch(fail);
+      if (isPromise(result)) result.then(succeed).catch(fail);
       else succeed(result);
     };
     try {

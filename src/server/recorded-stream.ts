@@ -4,6 +4,7 @@ import { Code, statusOfError } from '../errors.js';
 import type { CallRecord } from '../rpc/call-record.js';
 import type { CallContext, ServerStream } from '../rpc/handlers.js';
 import type { Clock } from '../runtime/ports.js';
+import { isBytes } from '../value-kinds.js';
 import { encodedBytes } from './memory/message-size.js';
 
 export class RecordedStream implements ServerStream<unknown> {
@@ -25,7 +26,7 @@ export class RecordedStream implements ServerStream<unknown> {
   }
 
   send(response: unknown): boolean {
-    this.#responseBytes += response instanceof Uint8Array ? response.length : encodedBytes(response);
+    this.#responseBytes += isBytes(response) ? response.length : encodedBytes(response);
     const hasSpace = this.#out.send(response);
     if (!hasSpace) this.#blockedSinceMs ??= this.#clock.monotonicMs();
     return hasSpace;

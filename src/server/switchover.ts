@@ -8,6 +8,7 @@ import { hasSwitchedOver, isDemoted, mayHaveSwitchedOver } from '../multiraft/sw
 import { isSwitchedOver } from '../mvcc/apply/corrupt-alarm.js';
 import type { Router } from '../placement/routing/router-types.js';
 import type { CallContext } from '../rpc/handlers.js';
+import { isPromise } from '../value-kinds.js';
 import type { MethodInfo } from './method-info.js';
 
 const isAlwaysServed = (method: MethodInfo<never>): boolean => method.isServedWithoutData || method.isStatus;
@@ -52,7 +53,7 @@ export function unlessSwitchedOver<Req, Res>(
   };
   return (request, context) => {
     const result = handle(request, context);
-    return result instanceof Promise
+    return isPromise(result)
       ? result.then((response) => checked(request, context, response))
       : checked(request, context, result);
   };

@@ -5,6 +5,7 @@ import { errors, InvariantViolation } from '../errors.js';
 import { limits } from '../limits.js';
 import type { Clock, DiskLog, Runtime, Timers } from '../runtime/ports.js';
 import { coalesced } from '../runtime/serial.js';
+import { isError } from '../value-kinds.js';
 import { CleaningPace, STEP_BYTES } from './cleaning-pace.js';
 import { takeOver } from './compat/log-migration.js';
 import { EntryCache } from './entry-cache.js';
@@ -263,7 +264,7 @@ export class LogStore implements WriteProgress {
 
   /** After a failed sync the content of the disk is unknown, so no further write is acknowledged. */
   #fail(error: unknown): void {
-    this.#failure = error instanceof Error ? error : new InvariantViolation(String(error));
+    this.#failure = isError(error) ? error : new InvariantViolation(String(error));
     this.#queue = [];
     this.#interrupt?.(this.#failure);
     this.#onFailure?.(this.#failure);

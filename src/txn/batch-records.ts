@@ -10,6 +10,7 @@ import { rangeContains } from '../mvcc/format/key-range.js';
 import { CommandKind } from '../mvcc/state-machine-types.js';
 import { withoutResponse } from '../mvcc/tables/idempotency-records.js';
 import type { Routes } from '../placement/routing/router-types.js';
+import { isError } from '../value-kinds.js';
 import type { WaitingTxn } from './batch-types.js';
 import type { BatchResult } from './evaluation.js';
 import { dependsOnMove } from './move-throttle.js';
@@ -47,7 +48,7 @@ export function idempotencyRecordsOf(
   const answers: DecidedAnswer[] = [];
   const records = new Map<number, DecidedAnswer[]>();
   for (const { txn, outcome } of outcomes) {
-    if (txn.once === undefined || txn.once.hasCommitted === true || outcome instanceof Error) continue;
+    if (txn.once === undefined || txn.once.hasCommitted === true || isError(outcome)) continue;
     const { id, fingerprint } = txn.once;
     // I4: if a retry reaches the coordinator at every stage of the pending key move, the move need not copy the record.
     const copied = view.table.moving && !dependsOnMove(view, spansOf(txn.request)) ? view.table.version : 0;

@@ -46,6 +46,7 @@ export const COMMON = [
   'config',
   'terminal-text',
   'text-file',
+  'value-kinds',
 ] as const;
 
 /** Outside the stack: the candidate queue for locks and elections, shared by the server and the client library. */
@@ -55,7 +56,7 @@ const QUEUE = 'lock-queue';
 const X509 = 'x509';
 
 /** The client library runs in the user's program, so it must not depend on the server. */
-const CLIENT_MAY_IMPORT = ['proto', 'errors', 'collections', 'replica-balancer', QUEUE];
+const CLIENT_MAY_IMPORT = ['proto', 'errors', 'collections', 'replica-balancer', 'value-kinds', QUEUE];
 /** The client library shares the only reader of users' files, and the test kit's links. They import only common files. */
 const SHARED_WITH_CLIENT = ['src/runtime/user-file.js', 'src/runtime/test-links.js'];
 
@@ -141,7 +142,7 @@ export function forbidden(from: string, to: string): string | undefined {
   if (from === 'client')
     return isOneOf(CLIENT_MAY_IMPORT, to)
       ? undefined
-      : 'client/ imports collections, replica-balancer, lock-queue, proto and errors only';
+      : 'client/ imports collections, replica-balancer, value-kinds, lock-queue, proto and errors only';
   if (from === QUEUE) return isOneOf(['proto', 'errors'], to) ? undefined : 'lock-queue/ imports proto and errors only';
   if (isOneOf(COMMON, from)) return isOneOf(COMMON, to) ? undefined : 'a common file imports common files only';
   if (to === 'proto' || isOneOf(COMMON, to)) return undefined;

@@ -35,6 +35,7 @@ import { LockedDirectory } from '../../storage/locked-directory.js';
 import { Stamps } from '../../storage/stamps.js';
 import type { GroupLog, GroupState } from '../../storage/storage-types.js';
 import { openStores } from '../../storage/stores.js';
+import { isErrorOf } from '../../value-kinds.js';
 import { FORMAT_WITH_LEVEL_LOG, identityFileIn, writeFormat } from '../member-identity.js';
 
 const READ_BYTES = 1024 * 1024;
@@ -238,7 +239,7 @@ async function readFormat(
   try {
     record = { ...JSON.parse(decodeJsonFile(file, (await disk.readFile(file)) ?? Buffer.alloc(0))) };
   } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error;
+    if (!isErrorOf(SyntaxError, error)) throw error;
   }
   const { format, grows, origin, lineage } = record;
   if (typeof format !== 'number') throw new CorruptionError(file, 0, 'not a readable identity record', DAMAGE_REMEDY);

@@ -3,6 +3,7 @@
 import { toName } from '../../bytes.js';
 import { limits } from '../../limits.js';
 import type { KeyRange, StoreIterator } from '../../runtime/ports.js';
+import { isPromise } from '../../value-kinds.js';
 import type { MemtableChange, Table } from './memtable.js';
 import type { Pages } from './page-cache.js';
 import type { TreeIterator } from './tree-iterator.js';
@@ -73,7 +74,7 @@ export class MergedIterator implements StoreIterator {
     for (let bytes = 0; out.length < most && bytes < limits.encryptedReadBytes; ) {
       if (this.#at === this.#read.length && !this.#isTreeDone) await this.#readTree(most - out.length);
       const next = this.#next() ?? this.#changed();
-      const pair = next instanceof Promise ? await next : next;
+      const pair = isPromise(next) ? await next : next;
       if (pair === undefined) break;
       if (pair === REMOVED) continue;
       out.push(pair);

@@ -2,6 +2,7 @@
 
 import { Holders } from '../../runtime/holders.js';
 import { startTimer } from '../../timer.js';
+import { isPromise } from '../../value-kinds.js';
 
 /** An iterator or a view that may not exist yet. */
 export interface Held<T> {
@@ -54,12 +55,12 @@ export class Gate {
     const user = {};
     const resource = this.#enter(user, create);
     // Its error belongs to the reads, of which there may be none.
-    const created = resource instanceof Promise ? resource.catch(() => undefined) : resource;
+    const created = isPromise(resource) ? resource.catch(() => undefined) : resource;
     return {
-      use: (read) => (resource instanceof Promise ? resource.then(read) : read(resource)),
+      use: (read) => (isPromise(resource) ? resource.then(read) : read(resource)),
       close: async () => {
         try {
-          await (created instanceof Promise ? await created : created)?.close();
+          await (isPromise(created) ? await created : created)?.close();
         } finally {
           this.#users.release(user);
         }

@@ -14,6 +14,7 @@ import {
   type ServerStream,
 } from '../../rpc/handlers.js';
 import { isMemoryRefusal, type MemoryHold } from '../../rpc/memory-budget.js';
+import { isPromise } from '../../value-kinds.js';
 import { MESSAGE_HEADER_BYTES } from '../http2/messages.js';
 import { Stream, type StreamConnection } from './http2-stream.js';
 import type { RequestHead } from './request-headers.js';
@@ -154,7 +155,7 @@ export class Call extends Stream implements CallContext, ServerStream<unknown>, 
     if (method.kind !== 'unary') return;
     try {
       const result = method.handler(decodeRequest(this.method, this.raw), this);
-      if (result instanceof Promise) {
+      if (isPromise(result)) {
         this.memory.retain();
         result.then(this.#resolved, this.#rejected);
       } else this.#succeed(result);

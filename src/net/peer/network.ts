@@ -8,6 +8,7 @@ import { ConfigError, explainTlsError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { every } from '../../runtime/intervals.js';
 import type { Link, Listener, Logger, Network, Timer } from '../../runtime/ports.js';
+import { isErrorOf } from '../../value-kinds.js';
 import type { AssemblyBudget } from '../http2/messages.js';
 import { LISTEN_BACKLOG } from '../listen-queue.js';
 import { connectionsOfProcess } from '../listener/connection-limit.js';
@@ -106,7 +107,7 @@ async function listenAt(address: string, serve: (socket: Socket) => void): Promi
 
 /** If a name has several addresses, Node reports their errors in an AggregateError that has no message of its own. */
 const whyNotConnected = (error: Error): string =>
-  error instanceof AggregateError ? error.errors.map(whyNotConnected).join('; ') : error.message;
+  isErrorOf(AggregateError, error) ? error.errors.map(whyNotConnected).join('; ') : error.message;
 
 export class GrpcNetwork implements Network {
   readonly #silenceMs: number;

@@ -5,6 +5,7 @@ import { Code, statusOfError } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { FailedAfterWrite } from '../../kv/serve-write-reads.js';
 import type { RecordFile } from '../../runtime/ports.js';
+import { isPromise } from '../../value-kinds.js';
 import { isAccessError } from '../access.js';
 import type { Caller } from '../caller.js';
 import type { MethodInfo } from '../method-info.js';
@@ -99,7 +100,7 @@ export class Audit {
       failed(error, false);
       throw error;
     }
-    if (result instanceof Promise) result.then(succeeded, failed);
+    if (isPromise(result)) result.then(succeeded, failed);
     else succeeded(result);
     return result;
   }

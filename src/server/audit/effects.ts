@@ -6,12 +6,13 @@ import { type Codec, EMPTY } from '../../../proto/wire.js';
 import { FailedAfterWrite } from '../../kv/serve-write-reads.js';
 import { decodeDeletion, decodeTxn } from '../../mvcc/format/long-responses.js';
 import { LongMessage } from '../../rpc/handlers.js';
+import { isBytes } from '../../value-kinds.js';
 import type { Deletion, Effects, Span } from './record.js';
 
 /** Decodes a handler's response, which may be an object, encoded bytes, or encoded bytes in several pieces. */
 export function decoded<Res>(codec: Pick<Codec<Res, never>, 'decode'>, response: unknown): Res {
   if (response instanceof LongMessage) return codec.decode(Buffer.concat(response.pieces));
-  return response instanceof Uint8Array ? codec.decode(response) : (response as Res);
+  return isBytes(response) ? codec.decode(response) : (response as Res);
 }
 
 const deletionOf = ({ key, rangeEnd }: Span, count: number): Deletion[] =>

@@ -6,6 +6,7 @@ import { prefixEnd } from '../../../proto/slots.js';
 import { CODE_NAMES } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { isSingle, isToLast } from '../../mvcc/format/key-range.js';
+import { isBytes } from '../../value-kinds.js';
 import type { KeyRange } from '../request-keys.js';
 import type { Verb } from '../verbs.js';
 
@@ -118,7 +119,7 @@ const isLimit = (request: unknown): request is { readonly limit: Fields } =>
 
 /** Describes the permission that a request grants or revokes, if any. */
 function permissionOf({ perm, role, key, rangeEnd }: Fields): object | undefined {
-  const span = (perm ?? (typeof role === 'string' && key instanceof Uint8Array ? { key, rangeEnd } : undefined)) as
+  const span = (perm ?? (typeof role === 'string' && isBytes(key) ? { key, rangeEnd } : undefined)) as
     | (Span & { readonly permType?: number })
     | undefined;
   if (span === undefined) return undefined;

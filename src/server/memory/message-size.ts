@@ -2,6 +2,7 @@
 
 import { DeleteRangeRequest, PutRequest, TxnRequest } from '../../../proto/gen/rpc.js';
 import { type AnyCodec, type Codec, type Field, Reader } from '../../../proto/wire.js';
+import { isBytes } from '../../value-kinds.js';
 
 /** Heap bytes of a decoded message, of a Buffer that views its bytes, and of a string or list element without its content. */
 const OBJECT_BYTES = 192;
@@ -100,7 +101,7 @@ function walk(codec: AnyCodec, reader: Reader, end: number, depth: number, found
 
 /** Estimates the encoded length of a response. */
 export function encodedBytes(value: unknown): number {
-  if (typeof value === 'string' || value instanceof Uint8Array) return value.length + 4;
+  if (typeof value === 'string' || isBytes(value)) return value.length + 4;
   if (typeof value !== 'object' || value === null) return 8;
   let bytes = 4;
   for (const part of Array.isArray(value) ? value : Object.values(value)) bytes += encodedBytes(part);

@@ -3,6 +3,7 @@
 import { limits } from '../../limits.js';
 import type { CallContext, ServerStream } from '../../rpc/handlers.js';
 import type { MemoryHold } from '../../rpc/memory-budget.js';
+import { isBytes } from '../../value-kinds.js';
 import { encodedBytes } from './message-size.js';
 
 /** While a response waits for memory, the handler sees backpressure. Responses keep their order. */
@@ -40,7 +41,7 @@ export class MeteredStream implements ServerStream<unknown> {
       this.#queue.push(response);
       return false;
     }
-    const bytes = response instanceof Uint8Array ? 0 : encodedBytes(response);
+    const bytes = isBytes(response) ? 0 : encodedBytes(response);
     if (bytes <= limits.largeMessageBytes) return this.#out.send(response);
     const granted = this.#memory.grow(bytes);
     if (granted === undefined) return this.#pass(response, bytes);

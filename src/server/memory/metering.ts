@@ -11,6 +11,7 @@ import { previousKeysOf } from '../../mvcc/eval/response-reads.js';
 import { type AdmissionQueue, admissionQueueOf } from '../../rpc/admission-queue.js';
 import { type CallContext, LongMessage, type RpcMethod, type ServerStream } from '../../rpc/handlers.js';
 import type { MemoryBudget, MemoryHold } from '../../rpc/memory-budget.js';
+import { isBytes, isPromise } from '../../value-kinds.js';
 import type { Api } from '../api.js';
 import { type MethodInfo, methodInfo } from '../method-info.js';
 import { DelegatingContext } from '../passed-context.js';
@@ -150,10 +151,10 @@ function chargingResponse(info: MethodInfo<never>, handler: Handler): Handler {
     const { memory } = context;
     if (memory === undefined || info.isWrite(request)) return result;
     const charge = (response: unknown): unknown => {
-      const bytes = response instanceof Uint8Array || response instanceof LongMessage ? 0 : encodedBytes(response);
+      const bytes = isBytes(response) || response instanceof LongMessage ? 0 : encodedBytes(response);
       return (bytes > limits.largeMessageBytes ? memory.grow(bytes)?.then(() => response) : undefined) ?? response;
     };
-    return result instanceof Promise ? result.then(charge) : charge(result);
+    return isPromise(result) ? result.then(charge) : charge(result);
   };
 }
 

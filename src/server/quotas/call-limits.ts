@@ -9,6 +9,7 @@ import { hostOf, plainAddress } from '../../config.js';
 import { errors } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import type { UnaryHandler } from '../../rpc/handlers.js';
+import { isPromise } from '../../value-kinds.js';
 import type { Caller } from '../caller.js';
 import type { MethodInfo } from '../method-info.js';
 import { Unconfirmed } from '../unconfirmed.js';
@@ -116,7 +117,7 @@ export class CallLimits {
         return result;
       } finally {
         this.#held = undefined;
-        if (held.length > 0 && result instanceof Promise) result.then(release, release);
+        if (held.length > 0 && isPromise(result)) result.then(release, release);
         else release();
       }
     };

@@ -8,6 +8,7 @@ import { fromName, toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
 import { NO_END } from '../../mvcc/format/key-range.js';
 import type { CallContext, RpcMethod, ServerStream, ServerStreamHandler } from '../../rpc/handlers.js';
+import { isBytes } from '../../value-kinds.js';
 import type { Api } from '../api.js';
 import { InterceptedStream } from '../intercepted-streams.js';
 import { encodedBytes } from '../memory/message-size.js';
@@ -47,7 +48,7 @@ export function countingRangeStream<Res>(
     let messages = 0;
     const counted: ServerStream<Res> = {
       send: (response) => {
-        const bytes = response instanceof Uint8Array ? response.length : encodedBytes(response);
+        const bytes = isBytes(response) ? response.length : encodedBytes(response);
         usage.observer.rangeSent(client, request, bytes, messages++ === 0);
         return out.send(response);
       },

@@ -4,6 +4,7 @@ import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { getOrAdd } from '../../../collections.js';
 import { serviceErrors } from '../../../errors/service.js';
 import type { RpcError } from '../../../errors.js';
+import { isErrorOf } from '../../../value-kinds.js';
 import { check } from '../../arguments.js';
 import { isRevisionMissing } from '../../atomically.js';
 import { nameOf } from '../../bytes.js';
@@ -155,7 +156,7 @@ export class Batch {
     } catch (error) {
       if (isRevisionMissing(error)) throw error;
       // These are usually bugs, and the caller does not get their stack.
-      if (error instanceof TypeError || error instanceof ReferenceError) this.#serving.report(error);
+      if (isErrorOf(TypeError, error) || isErrorOf(ReferenceError, error)) this.#serving.report(error);
       return error === POSTPONED ? undefined : encodeError(error);
     } finally {
       call.ranMs = ranMs + connection.environment.nowMs() - beganMs;
