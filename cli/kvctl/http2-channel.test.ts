@@ -126,7 +126,8 @@ describe.each([
   });
 
   test('connects to a server that starts later', async () => {
-    await once(server.close(), 'close');
+    // The `close` of an HTTP/2 server returns nothing in Node.js 24.
+    await new Promise((closed) => server.close(closed));
     await until(() => !channel.connect() && channel.isUnreachable);
     expect(await channel.trouble?.()).toContain('ECONNREFUSED');
     server.listen(port, '127.0.0.1');
