@@ -1,7 +1,8 @@
 // Builds the package after `npm ci` in a checkout, or when another project installs it from git. Without the
 // development dependencies (`npm ci --omit=dev`) there is no compiler, so any existing build is kept.
 //
-// With --if-changed, as before `npm start` and `npm test`, it builds only if a source has changed since its last build.
+// With --if-changed, as before `npm start` and `npm test`, it builds only if a source or Node.js has changed since its
+// last build.
 //
 // This runs as `postprepare` because npm warns users who install a package that has a `prepare` script.
 import { spawnSync } from 'node:child_process';
@@ -17,11 +18,11 @@ const STAMP = join('dist', 'sources.sha256');
 
 /**
  * Hashes the names, sizes and times of the sources. A hash of their contents would miss a change that was built by other
- * means and then reverted.
+ * means and then reverted. The server's code cache is valid only for the Node.js that has built it.
  */
 function fingerprint() {
   const inside = (folder) => readdirSync(folder, { recursive: true }).map((name) => join(folder, name));
-  const hash = createHash('sha256');
+  const hash = createHash('sha256').update(`${process.version} ${process.platform} ${process.arch}\n`);
   for (const path of [...FILES, ...FOLDERS.filter(existsSync).flatMap(inside)].sort()) {
     const stat = statSync(path, { throwIfNoEntry: false });
     if (stat?.isFile() && !path.endsWith('.test.ts')) hash.update(`${path} ${stat.size} ${stat.mtimeMs}\n`);

@@ -11,7 +11,7 @@ const { scripts } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
   scripts: Record<'postprepare' | 'prestart', string>;
 };
 
-it('builds before `npm start` only if the build is missing, has failed, or is older than a source', {
+it('builds before `npm start` only if the build is missing, has failed, or is outdated', {
   timeout: 60_000,
 }, () => {
   const folder = temporaryFolder('first-run');
@@ -22,9 +22,9 @@ it('builds before `npm start` only if the build is missing, has failed, or is ol
   const build = 'mkdir -p dist && touch built && test ! -e broken && if test -e b.ts; then mv b.ts src; fi';
   writeFileSync(at('package.json'), JSON.stringify({ scripts: { build } }));
   writeFileSync(at('src/a.ts'), 'one');
-  const run = (hook: keyof typeof scripts): string => {
+  const run = (hook: keyof typeof scripts, env = process.env): string => {
     rmSync(at('built'), { force: true });
-    const { status } = spawnSync(scripts[hook], { cwd: folder, shell: true });
+    const { status } = spawnSync(scripts[hook], { cwd: folder, shell: true, env });
     return status !== 0 ? 'failed' : existsSync(at('built')) ? 'built' : 'kept';
   };
 
@@ -33,6 +33,9 @@ it('builds before `npm start` only if the build is missing, has failed, or is ol
   expect([run('prestart'), run('prestart')]).toEqual(['built', 'kept']);
   rmSync(at('src/a.ts'));
   expect(run('prestart')).toBe('built');
+  writeFileSync(at('other-node.cjs'), "Object.defineProperty(process, 'version', { value: 'v22.99.0' });");
+  const otherNode = { ...process.env, NODE_OPTIONS: '--require ./other-node.cjs' };
+  expect([run('prestart', otherNode), run('prestart', otherNode), run('prestart')]).toEqual(['built', 'kept', 'built']);
   rmSync(at('dist'), { recursive: true });
   expect(run('prestart')).toBe('built');
   writeFileSync(at('broken'), '');
