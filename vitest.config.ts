@@ -1,6 +1,9 @@
 import { defineConfig } from 'vitest/config';
 import { SHORT_RUN_OPTION } from './cli/kvd/v8-flags.js';
+import { hideShellSettings } from './test/support/harness/shell-settings.js';
 import { InOrder, workersByStage } from './test/support/harness/stages.js';
+
+hideShellSettings(process.env);
 
 export default defineConfig({
   test: {

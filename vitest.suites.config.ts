@@ -2,6 +2,9 @@
 
 import { defineConfig } from 'vitest/config';
 import { isolatedWorkers } from './test/programs/isolated-worker.js';
+import { hideShellSettingsExceptForDownloads } from './test/support/harness/shell-settings.js';
+
+hideShellSettingsExceptForDownloads(process.env);
 
 /** Every step of a suite has its own deadline; this one only ends a hang. */
 const HANG_MS = 900_000;
