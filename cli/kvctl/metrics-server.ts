@@ -1,9 +1,8 @@
 // The /metrics endpoint of a long-running command.
 
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { createServer, type RequestListener } from 'node:http';
 import type { Registry } from 'prom-client';
+import { listenOnTcp } from '../../src/net/tcp-listen.js';
 import { refuse } from './exit.js';
 import { errorText } from './rpc-error.js';
 import { inline, warn } from './text.js';
@@ -31,16 +30,19 @@ export async function serveMetrics(
     }
   };
   let collecting: Promise<string | undefined> | undefined;
-  const server = createServer(async (request, response) => {
+  const respond: RequestListener = async (request, response) => {
     if (request.url?.split('?')[0] !== '/metrics') return void response.writeHead(404).end();
     collecting ??= collect().finally(() => (collecting = undefined));
     const page = await collecting;
     if (page === undefined) response.writeHead(503).end("the metrics cannot be read; see kvctl's output\n");
     else response.writeHead(200, { 'content-type': registry.contentType }).end(page);
-  });
-  await once(server.listen(Number(port), host), 'listening');
+  };
+  const address = `${host.includes(':') ? `[${host}]` : host}:${port}`;
+  const bound = await listenOnTcp(address, { createServer: () => createServer(respond), warn });
   return {
-    url: url.replace(/\d+\/?$/, `${(server.address() as AddressInfo).port}/metrics`),
-    close: () => server.close().closeAllConnections(),
+    url: url.replace(/\d+\/?$/, `${bound.port}/metrics`),
+    close() {
+      for (const server of bound.servers) server.close().closeAllConnections();
+    },
   };
 }

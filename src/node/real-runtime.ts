@@ -1,6 +1,6 @@
 // Assembles a `Runtime` from the real clock, timers, random numbers, disk, network and logger.
 
-import type { NodeConfig } from '../config.js';
+import { addressOf, type NodeConfig } from '../config.js';
 import { RealDisk } from '../disk/real-disk.js';
 import { GrpcNetwork } from '../net/peer/network.js';
 import { TlsIdentity } from '../net/tls/credentials.js';
@@ -29,6 +29,11 @@ export interface RealRuntimeOptions {
    * @internal
    */
   readonly peerTls?: TlsIdentity | undefined;
+  /**
+   * The addresses at which the member listens for peers.
+   * @internal
+   */
+  readonly peerAddresses?: readonly string[];
   /** Disables all syncs. Acknowledged writes are lost if the machine crashes. */
   readonly unsafeNoFsync?: boolean;
 }
@@ -51,6 +56,7 @@ export function createRealRuntime(options: RealRuntimeOptions): Runtime {
       silenceMs: options.electionMs,
       isProxied: options.isProxied,
       tls: options.peerTls && { identity: options.peerTls, logger },
+      listening: { listed: options.peerAddresses, warn: (message) => logger.warn({}, message) },
     }),
     logger,
     workload,
@@ -58,7 +64,7 @@ export function createRealRuntime(options: RealRuntimeOptions): Runtime {
 }
 
 /** The options of a runtime that a node's configuration does not determine. */
-export type RuntimeOptions = Omit<RealRuntimeOptions, 'electionMs' | 'peerTls' | 'unsafeNoFsync'>;
+export type RuntimeOptions = Omit<RealRuntimeOptions, 'electionMs' | 'peerTls' | 'peerAddresses' | 'unsafeNoFsync'>;
 
 /** Creates a real runtime that matches `config`. Rejects with ConfigError if the peer TLS files are unusable. */
 export async function openRuntime(config: NodeConfig, options: RuntimeOptions): Promise<Runtime> {
@@ -66,6 +72,7 @@ export async function openRuntime(config: NodeConfig, options: RuntimeOptions): 
     ...options,
     electionMs: config.electionMs,
     peerTls: config.peerTls && (await TlsIdentity.open(config.peerTls)),
+    peerAddresses: config.listenPeerUrls.map(addressOf),
     unsafeNoFsync: config.unsafeNoFsync,
   });
 }

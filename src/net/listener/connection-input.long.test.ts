@@ -15,11 +15,11 @@ import type { Logger } from '../../runtime/ports.js';
 import { realTimers } from '../../runtime/real.js';
 import { TickBudget, tickBudgetOf } from '../../runtime/tick-budget.js';
 import { FrameType, frame, PREFACE } from '../http2/frames.js';
+import { splitAddress } from '../tcp-listen.js';
 import { TlsIdentity } from '../tls/credentials.js';
 import { OpenHandshakes } from '../tls/open-handshakes.js';
 import { createTlsAcceptor } from '../tls/tls-acceptor.js';
 import { readRequests } from './connection-input.js';
-import { splitAddress } from './listener.js';
 
 const HELLO = Buffer.concat([PREFACE, frame(FrameType.settings, 0, 0, Buffer.alloc(0))]);
 const logger: Logger = { debug() {}, info() {}, warn() {}, error() {}, child: () => logger };

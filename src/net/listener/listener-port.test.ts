@@ -8,8 +8,9 @@ import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import { call, client, failure, serve, served, unary } from '../../../test/support/listener.js';
 import { MemoryBudget } from '../../rpc/memory-budget.js';
 import { realTimers } from '../../runtime/real.js';
+import { splitAddress } from '../tcp-listen.js';
 import { createHttpAcceptor } from './http1.js';
-import { createFront, splitAddress } from './listener.js';
+import { createFront } from './listener.js';
 
 describe('one port, two protocols', () => {
   it('serves clients with any HPACK table size, even when the size changes', async () => {

@@ -12,7 +12,7 @@ import { call, client, failure, raw, serve, served, unary } from '../../../test/
 import type { TlsConfig } from '../../config.js';
 import type { CallContext, ClientStream, RpcMethod, ServerStream } from '../../rpc/handlers.js';
 import type { Logger } from '../../runtime/ports.js';
-import { splitAddress } from './listener.js';
+import { splitAddress } from '../tcp-listen.js';
 
 let authority: TestAuthority;
 /** A CA that neither side trusts. */

@@ -11,7 +11,7 @@ import type { Timer } from '../../runtime/ports.js';
 import { processMemory } from '../../runtime/process-memory.js';
 import { realTimers } from '../../runtime/real.js';
 import { tickBudgetOf } from '../../runtime/tick-budget.js';
-import { LISTEN_BACKLOG } from '../listen-queue.js';
+import { listenOnTcp, type TcpListenOptions } from '../tcp-listen.js';
 import { TlsIdentity } from '../tls/credentials.js';
 import { createTlsAcceptor, type TlsAcceptor } from '../tls/tls-acceptor.js';
 import { listenOnUnixSocket } from '../unix-socket.js';
@@ -41,14 +41,6 @@ const FIRST_BYTES_TIMEOUT_MS = 60_000;
 const KEEP_ALIVE_MS = 60_000;
 /** Time allowed at shutdown for the final responses to reach clients. */
 const LINGER_MS = 200;
-
-/** Splits `host:port`, `[v6]:port`. Throws ConfigError. */
-export function splitAddress(address: string): { host: string; port: number } {
-  const match = /^(?:\[([^\]]+)\]|([^:]*)):(\d{1,5})$/.exec(address);
-  const port = Number(match?.[3]);
-  if (match === null || port > 65_535) throw new ConfigError(`${address} is not an address: write host:port`);
-  return { host: match[1] ?? match[2] ?? '', port };
-}
 
 /**
  * Detects the protocol from the first bytes. `take` is called with the socket paused and this function's event
@@ -81,21 +73,24 @@ function sniff(socket: Socket, timeoutMs: number, take: (isHttp2: boolean, head:
   socket.on('data', onData);
 }
 
-function listen(server: Server, address: string): Promise<string> {
+/** Returns the servers, and the address with the port that they got. Rejects with ConfigError. */
+async function listen(
+  address: string,
+  options: TcpListenOptions,
+): Promise<{ readonly servers: readonly Server[]; readonly bound: string }> {
   const path = socketPathOf(address);
-  if (path !== undefined) return listenOnUnixSocket(server, path).then(() => address);
-  const { host, port } = splitAddress(address);
-  return new Promise((resolve, reject) => {
-    // This handler stays attached after startup, so that a failed accept does not crash the process.
-    server.on('error', (error: NodeJS.ErrnoException) => {
-      reject(new ConfigError(listenError(address, error), { cause: error }));
-    });
-    server.listen({ host: host === '' ? '::' : host, port, backlog: LISTEN_BACKLOG }, () => {
-      const bound = server.address();
-      const actual = bound !== null && typeof bound === 'object' ? bound.port : port;
-      resolve(`${host.includes(':') ? `[${host}]` : host}:${actual}`);
-    });
-  });
+  if (path !== undefined) {
+    const server = options.createServer();
+    await listenOnUnixSocket(server, path);
+    return { servers: [server], bound: address };
+  }
+  try {
+    const { servers, port } = await listenOnTcp(address, options);
+    return { servers, bound: address.replace(/\d+$/, String(port)) };
+  } catch (cause) {
+    if (cause instanceof ConfigError) throw cause;
+    throw new ConfigError(listenError(address, cause as NodeJS.ErrnoException), { cause });
+  }
 }
 
 function listenError(address: string, error: NodeJS.ErrnoException): string {
@@ -105,6 +100,7 @@ function listenError(address: string, error: NodeJS.ErrnoException): string {
     case 'EACCES':
       return `cannot listen on ${address}: permission denied; choose a port above 1023 or run with permission to bind it`;
     case 'EADDRNOTAVAIL':
+    case 'EAFNOSUPPORT':
       return `cannot listen on ${address}: this machine has no such address; listen on one of its own or on 0.0.0.0`;
     default:
       return `cannot listen on ${address}: ${error.message}`;
@@ -158,16 +154,17 @@ export async function createFront(
       take(isHttp2, head);
     });
   };
-  const accept = (socket: Socket, caller?: Caller): void =>
-    detectProtocol(socket, (isHttp2, head) => {
-      served.add(socket);
-      socket.once('close', () => {
-        served.delete(socket);
-        if (served.size === 0) onEmpty?.();
-      });
-      socket.setKeepAlive(true, KEEP_ALIVE_MS);
-      (isHttp2 ? http2 : http).accept(socket, head, caller);
+  const serveDetected = (socket: Socket, isHttp2: boolean, head: Buffer, caller?: Caller): void => {
+    served.add(socket);
+    socket.once('close', () => {
+      served.delete(socket);
+      if (served.size === 0) onEmpty?.();
     });
+    socket.setKeepAlive(true, KEEP_ALIVE_MS);
+    (isHttp2 ? http2 : http).accept(socket, head, caller);
+  };
+  const accept = (socket: Socket, caller?: Caller): void =>
+    detectProtocol(socket, (isHttp2, head) => serveDetected(socket, isHttp2, head, caller));
   const rejectConnection = (socket: Socket, reason: string, status: string): void =>
     refused.add(socket, () => sniff(socket, 0, (isHttp2) => refuse(socket, isHttp2, reason, status)));
   const tlsAcceptor = await openTlsAcceptor(options, (socket, caller) => {
@@ -198,9 +195,10 @@ export async function createFront(
     undecided.add(socket);
     readClientHello(socket, head, ticks.handshakes, begin);
   };
-  const acceptTls = (socket: Socket, isProbe: boolean): void =>
+  const acceptTls = (socket: Socket, isProbe: boolean, allowsPlain: boolean): void =>
     detectProtocol(socket, (isHttp2, head) => {
       if (head[0] === TLS_HANDSHAKE) beginHandshake(socket, head, isProbe);
+      else if (allowsPlain) serveDetected(socket, isHttp2, head);
       else
         refused.add(socket, () => {
           if (isHttp2) grpc.accept(socket, head, { refusal: TLS_REQUIRED });
@@ -211,11 +209,22 @@ export async function createFront(
     for (const server of servers) server.close();
   };
   const addresses: string[] = [];
+  const warn = (message: string): void => options.logger?.warn({}, message);
+  // As in etcd, an address that is listed with and without TLS has one listener, which serves both.
+  const withBoth = options.listen
+    .filter((address) => isSecure(address) && !address.endsWith(':0'))
+    .map(hostAndPort)
+    .filter((address) => options.listen.includes(address));
   try {
     for (const address of options.listen) {
+      if (withBoth.includes(address)) {
+        addresses.push(address);
+        continue;
+      }
       const isProbe = options.probeAddresses?.includes(address) ?? false;
-      const serve = isSecure(address) ? (socket: Socket) => acceptTls(socket, isProbe) : accept;
-      const server = createServer({ noDelay: true, pauseOnConnect: false }, (socket) => {
+      const allowsPlain = withBoth.includes(hostAndPort(address));
+      const serve = isSecure(address) ? (socket: Socket) => acceptTls(socket, isProbe, allowsPlain) : accept;
+      const onSocket = (socket: Socket): void => {
         ticks.accepted();
         if (connections.admit(socket, isProbe)) serve(socket);
         // No error can be sent before the TLS handshake.
@@ -226,9 +235,14 @@ export async function createFront(
             `this member has ${connections.max} connections, which is its limit`,
             '503 Service Unavailable',
           );
+      };
+      const listening = await listen(hostAndPort(address), {
+        createServer: () => createServer({ noDelay: true, pauseOnConnect: false }, onSocket),
+        listed: options.listen,
+        warn,
       });
-      servers.push(server);
-      addresses.push(await listen(server, hostAndPort(address)));
+      servers.push(...listening.servers);
+      addresses.push(listening.bound);
     }
   } catch (error) {
     stopListening();

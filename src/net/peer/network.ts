@@ -1,8 +1,7 @@
 // Node-to-node streams over gRPC (hexkeep.peer.v1.Peer/Exchange), with frames as raw bytes. Each stream has its own
 // connection.
 
-import { lookup } from 'node:dns/promises';
-import { connect, createServer, isIP, type Server, type Socket } from 'node:net';
+import { connect, createServer, type Server, type Socket } from 'node:net';
 import { hostAndPort, hostOf, isSecure, socketHostOf, socketPathOf } from '../../config.js';
 import { ConfigError, explainTlsError } from '../../errors.js';
 import { limits } from '../../limits.js';
@@ -10,8 +9,8 @@ import { every } from '../../runtime/intervals.js';
 import type { Link, Listener, Logger, Network, Timer } from '../../runtime/ports.js';
 import { isErrorOf } from '../../value-kinds.js';
 import type { AssemblyBudget } from '../http2/messages.js';
-import { LISTEN_BACKLOG } from '../listen-queue.js';
 import { connectionsOfProcess } from '../listener/connection-limit.js';
+import { listenOnTcp, type TcpListenOptions } from '../tcp-listen.js';
 import type { TlsIdentity } from '../tls/credentials.js';
 import { secureToPeer } from '../tls/dial.js';
 import { createTlsAcceptor, RefusalLog, type TlsAcceptor } from '../tls/tls-acceptor.js';
@@ -46,6 +45,8 @@ const isNetworkFailure = ({ code = '', syscall }: Failure): boolean =>
 const listenError = (address: string, { message }: Error): ConfigError =>
   new ConfigError(`cannot listen on ${address} for peers (${message}): free the port or choose another`);
 
+type Listening = Pick<TcpListenOptions, 'listed' | 'warn'>;
+
 export interface NetworkOptions {
   /** How long a peer may be silent before its connection counts as dead. Set to the election timeout. */
   readonly silenceMs?: number | undefined;
@@ -53,6 +54,8 @@ export interface NetworkOptions {
   readonly isProxied?: boolean | undefined;
   /** The certificates that members use to authenticate each other at `https://` addresses. */
   readonly tls?: PeerTls | undefined;
+  /** The member's peer addresses, and where to report one that is served only in part. */
+  readonly listening?: Listening | undefined;
 }
 
 export interface PeerTls {
@@ -62,47 +65,23 @@ export interface PeerTls {
 
 const portOf = (address: string): number => Number(address.slice(address.lastIndexOf(':') + 1));
 
-/** Error codes that mean that this machine lacks the address or its address family. */
-const ABSENT = ['EADDRNOTAVAIL', 'EAFNOSUPPORT'];
-
-/**
- * Listens on every address that the host name resolves to. Addresses that this machine lacks are skipped, unless it
- * lacks all of them.
- */
-async function listenAt(address: string, serve: (socket: Socket) => void): Promise<Server[]> {
+async function listenAt(
+  address: string,
+  listening: Listening,
+  serve: (socket: Socket) => void,
+): Promise<readonly Server[]> {
   const connections = connectionsOfProcess();
   const onSocket = (socket: Socket): void => (connections.admitPeer(socket) ? serve(socket) : void socket.destroy());
-  const path = socketPathOf(address);
-  if (path !== undefined) {
-    const server = createServer(onSocket);
-    server.maxConnections = CONNECTIONS_MAX;
-    await listenOnUnixSocket(server, path);
-    return [server];
-  }
-  const host = hostOf(address);
-  const hosts = isIP(host) === 0 ? (await lookup(host, { all: true })).map((found) => found.address) : [host];
-  const servers: Server[] = [];
-  let missing: Error | undefined;
-  for (const one of new Set(hosts)) {
+  const newServer = (): Server => {
     const server = createServer({ noDelay: true }, onSocket);
     server.maxConnections = CONNECTIONS_MAX;
-    try {
-      await new Promise<void>((resolve, reject) => {
-        // This error listener stays attached, so that a failed accept does not end the process.
-        server.on('error', reject);
-        server.listen({ host: one, port: portOf(address), backlog: LISTEN_BACKLOG }, resolve);
-      });
-      servers.push(server);
-    } catch (error) {
-      if (!ABSENT.includes((error as NodeJS.ErrnoException).code ?? '')) {
-        for (const other of servers) other.close();
-        throw error;
-      }
-      missing = error as Error;
-    }
-  }
-  if (servers.length === 0) throw missing ?? new Error(`${host} has no address`);
-  return servers;
+    return server;
+  };
+  const path = socketPathOf(address);
+  if (path === undefined) return (await listenOnTcp(address, { ...listening, createServer: newServer })).servers;
+  const server = newServer();
+  await listenOnUnixSocket(server, path);
+  return [server];
 }
 
 /** If a name has several addresses, Node reports their errors in an AggregateError that has no message of its own. */
@@ -113,6 +92,7 @@ export class GrpcNetwork implements Network {
   readonly #silenceMs: number;
   readonly #isProxied: boolean;
   readonly #tls: PeerTls | undefined;
+  readonly #listening: Listening;
   /** Logs TLS failures of outgoing connections. */
   readonly #refused: RefusalLog | undefined;
   /** The addresses whose latest TLS connection was closed without a response. */
@@ -123,10 +103,11 @@ export class GrpcNetwork implements Network {
   readonly #hosts = new HostAddresses();
   #livenessTimer: Timer | undefined;
 
-  constructor({ silenceMs = SILENCE_MS_MIN, isProxied = false, tls }: NetworkOptions = {}) {
+  constructor({ silenceMs = SILENCE_MS_MIN, isProxied = false, tls, listening = {} }: NetworkOptions = {}) {
     this.#silenceMs = Math.max(SILENCE_MS_MIN, silenceMs);
     this.#isProxied = isProxied;
     this.#tls = tls;
+    this.#listening = listening;
     this.#refused = tls && new RefusalLog(tls.logger, 'TLS connection to a peer failed');
   }
 
@@ -157,10 +138,11 @@ export class GrpcNetwork implements Network {
       });
     };
     const acceptor = isSecure(address) ? this.#tlsAcceptor(address, serve) : undefined;
-    let servers: Server[];
+    let servers: readonly Server[];
     try {
       servers = await listenAt(
         hostAndPort(address),
+        this.#listening,
         acceptor === undefined ? serve : (socket) => acceptor.accept(socket),
       );
     } catch (error) {
