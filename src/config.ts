@@ -272,18 +272,27 @@ export const hostOf = (address: string): string =>
 /** Converts an IPv4-mapped IPv6 address to plain IPv4. */
 export const plainAddress = (address: string): string => address.replace(/^::ffff:(?=\d+\.)/i, '');
 
+/** The zone of an IPv6 address in a URL, as in `http://[fe80::1%25eth0]:2380`. Node's URLs cannot have one. */
+const ZONE = /%25[^\]\s]+(?=\]:\d+\/?$)/;
+
+export const hasZone = (url: string): boolean => ZONE.test(url);
+
+/** Whether the URL names a Unix socket, an IP address or a possible host name. */
+export const hasValidHost = (url: string): boolean =>
+  socketPathOf(url) !== undefined || URL.canParse(url.replace(ZONE, ''));
+
 /**
  * Converts a URL to `host:port`, prefixed with `https://` if it uses TLS. A Unix socket URL is returned unchanged.
- * Throws ConfigError.
+ * Throws ConfigError, but not for an invalid host: the member list may have one, and only connections to it must fail.
  */
 export function addressOf(url: string): string {
   if (socketPathOf(url) !== undefined) return url;
-  let parsed: URL;
-  try {
-    parsed = new URL(url);
-  } catch {
-    throw new ConfigError(`"${url}" is not a URL: write http://HOST:PORT`);
+  if (!URL.canParse(url)) {
+    const [, address] = /^(?:http:\/\/|(?=https:\/\/))(.+:\d+)\/?$/s.exec(url) ?? [];
+    if (address === undefined) throw new ConfigError(`"${url}" is not a URL: write http://HOST:PORT`);
+    return address.replace('%25', '%');
   }
+  const parsed = new URL(url);
   const secure = parsed.protocol === 'https:';
   const port = parsed.port === '' ? (secure ? '443' : '80') : parsed.port;
   return `${secure ? SECURE : ''}${parsed.hostname}:${port}`;

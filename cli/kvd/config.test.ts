@@ -8,6 +8,24 @@ import { parseArguments } from './settings.js';
 
 const config = (...args: string[]) => toNodeConfig(parseArguments(args).settings);
 
+describe('the advertised peer URLs', () => {
+  const cluster = ['--name=a', '--initial-cluster=a=http://10.0.0.1:2390,ab=http://10.0.0.2:2390'];
+
+  it('default to the entry in --initial-cluster if the member listens on 0.0.0.0', () => {
+    expect(config(...cluster, '--listen-peer-urls=http://0.0.0.0:2390').advertisePeerUrls).toEqual([
+      'http://10.0.0.1:2390',
+    ]);
+    expect(() => config(...cluster, '--listen-peer-urls=http://10.0.0.1:2390')).toThrow('but missing from');
+  });
+
+  it.each([
+    ['--initial-advertise-peer-urls=http://10.0.0.256:2380'],
+    ['--initial-cluster=default=http://localhost:2380,b=http://fd00::1:2380'],
+  ])('must have valid hosts: %s', (flag) => {
+    expect(() => config(flag)).toThrow(`${flag.split('=')[0]}: invalid host in URL`);
+  });
+});
+
 describe('toNodeConfig', () => {
   it("has etcd's defaults", () => {
     expect(config()).toEqual({

@@ -21,7 +21,7 @@ import { checkOwnUrls } from './own-urls.js';
 import { noWarnings, type Settings, type Warn } from './settings.js';
 import { snapshotFormatOf } from './snapshot-format.js';
 import { tlsOf, tlsWarnings } from './tls.js';
-import { checkBindUrls, parseUrls } from './urls.js';
+import { checkBindUrls, checkHosts, isPeerUrl, parseUrls } from './urls.js';
 import { zoneOf } from './zone.js';
 
 const ELECTION_MS_MAX = 50_000;
@@ -126,7 +126,7 @@ export function toNodeConfig(
   if (read.has('listen-client-urls') && !read.has('advertise-client-urls')) {
     throw new ConfigError('--advertise-client-urls is required when --listen-client-urls is set explicitly');
   }
-  const advertisePeerUrls = requiredUrls(read, 'initial-advertise-peer-urls');
+  const advertisePeerUrls = advertisedPeerUrls(read, name, listenPeerUrls);
   const dataDir = dataDirOf(settings.get('data-dir'), name, hasData);
   const initialCluster = hasData(dataDir)
     ? membersOnRestart(read, name, advertisePeerUrls)
@@ -326,11 +326,29 @@ function membersOnRestart(read: Reader, name: string, advertisePeerUrls: readonl
   }
 }
 
+/**
+ * For a member that listens on 0.0.0.0, etcd replaces the default with the address of the machine's default route, and
+ * starts only if --initial-cluster lists that. The member's entry there gives the same URL.
+ */
+function advertisedPeerUrls(read: Reader, name: string, [firstListenUrl = '']: readonly string[]): string[] {
+  const flag = 'initial-advertise-peer-urls';
+  const urls = requiredUrls(read, flag);
+  if (urls.join() !== flagByName.get(flag)?.default || !firstListenUrl.includes('//0.0.0.0:')) return urls;
+  const own = read
+    .text('initial-cluster')
+    .split(',')
+    .map((pair) => pair.trim())
+    .filter((pair) => pair.startsWith(`${name}=`))
+    .map((pair) => pair.slice(name.length + 1));
+  return own.length > 0 && own.every(isPeerUrl) ? parseUrls(flag, own.join()) : urls;
+}
+
 /** Parses --initial-cluster (`name=URL,name=URL`). A repeated name gives that member several URLs. */
 function members(read: Reader, name: string, advertisePeerUrls: readonly string[]): InitialMember[] {
   // By default the cluster consists of this member alone. As in etcd, the same holds if the flag has its default value
   // but --name differs.
   const isLeftover = name !== 'default' && read.text('initial-cluster') === flagByName.get('initial-cluster')?.default;
+  checkHosts('initial-advertise-peer-urls', advertisePeerUrls);
   if (!read.has('initial-cluster') || isLeftover) return [{ name, peerUrls: advertisePeerUrls }];
   const byName = new Map<string, string[]>();
   for (const part of read.text('initial-cluster').split(',')) {
@@ -350,6 +368,7 @@ function members(read: Reader, name: string, advertisePeerUrls: readonly string[
 
 function checkMembers(all: readonly InitialMember[], name: string, advertised: readonly string[]): void {
   const urls = all.flatMap((member) => member.peerUrls);
+  checkHosts('initial-cluster', urls);
   const twice = urls.find((url, i) => urls.indexOf(url) !== i);
   if (twice !== undefined) throw new ConfigError(`--initial-cluster has the URL ${twice} twice`);
   const own = all.find((member) => member.name === name);

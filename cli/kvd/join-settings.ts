@@ -1,6 +1,6 @@
 // Converts the flags of automatic membership and DNS discovery to settings.
 
-import { isSecure, type NodeConfig } from '../../src/config.js';
+import { hasValidHost, isSecure, type NodeConfig } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
 import { type JoinSettings, ordinalOf, type Seeds } from '../../src/membership/automatic/settings.js';
 import { type Dns, resolveSeeds, SYSTEM_DNS, srvPeerUrls } from '../../src/net/peer/seeds.js';
@@ -150,7 +150,7 @@ function seedsOf(settings: Settings, { listenPeerUrls }: NodeConfig, dns: Dns): 
   const given = parseUrls('join', textIn(settings, 'join'));
   const hasSrv = textIn(settings, 'discovery-srv') !== '';
   if (given.length === 0 && !hasSrv) throw new ConfigError('--join needs at least one URL');
-  const invalid = given.find((url) => url.startsWith('http') && !URL.canParse(url));
+  const invalid = given.find((url) => !hasValidHost(url));
   if (invalid !== undefined) throw new ConfigError(`--join: not a URL, write http://HOST:PORT: ${invalid}`);
   const family = listenPeerUrls.every((url) => url.includes('[')) ? 6 : 4;
   return async () => {

@@ -1,7 +1,7 @@
 // URLs on the command line, checked as etcd checks them.
 
 import { isIP } from 'node:net';
-import { hostOf, socketPathOf } from '../../src/config.js';
+import { hasValidHost, hostOf, socketPathOf } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
 
 /** Splits a comma-separated list and validates each URL. Empty text gives an empty list. */
@@ -34,6 +34,21 @@ export function checkUrl(flag: string, text: string): string {
   if (rest !== '' && rest !== '/') return fail('URL must not contain a path');
   if (hostOf(host) === '') return fail('URL has no host, write an IP address (0.0.0.0 for all)');
   return `${scheme}://${host}`;
+}
+
+/** Whether `checkUrl` accepts the text, and a peer could dial it. */
+export function isPeerUrl(text: string): boolean {
+  try {
+    return hasValidHost(checkUrl('', text));
+  } catch {
+    return false;
+  }
+}
+
+/** Throws ConfigError if a host can be neither a name nor an IP address. */
+export function checkHosts(flag: string, urls: readonly string[]): void {
+  const invalid = urls.find((url) => !hasValidHost(url));
+  if (invalid !== undefined) throw new ConfigError(`--${flag}: invalid host in URL: ${invalid}`);
 }
 
 /**

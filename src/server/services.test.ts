@@ -163,6 +163,10 @@ describe('Cluster', () => {
     ['ftp://a:1'],
     ['unix://'],
     ['http://a:99999'],
+    ['http://10.0.0.256:2380'],
+    ['http://fd00::1:2380'],
+    ['http://a b:2380'],
+    ['http://[fe80::1%25eth0]:2380'],
     ['http://a:1', 'http://a:1'],
   ])('refuses the peer URLs %s', async (...peerURLs) => {
     const refusal = '3 etcdserver: given member URLs are invalid';

@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { ClusterService, Member } from '../../../proto/gen/rpc.js';
+import { hasValidHost, hasZone } from '../../config.js';
 import { errors } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
@@ -23,13 +24,14 @@ export function listMembers(services: Pick<NodeServices, 'router'>): Member[] {
 
 /**
  * Returns the peer URLs sorted as in etcd. Throws invalidMemberUrls if the list is empty or has an invalid or duplicate
- * URL.
+ * URL. Members of 0.5.0 and earlier stop at a URL with a zone, so it is valid only if the list has one already.
  */
-function checkedUrls(urls: readonly string[]): string[] {
+function checkedUrls(urls: readonly string[], members: readonly Member[]): string[] {
+  const allowsZones = members.some(({ peerURLs }) => peerURLs.some(hasZone));
   const valid = (text: string): boolean => {
     if (/^unixs?:\/\/[^\s,?#\0]*[^\s,?#\0/]$/.test(text)) return true;
     const match = /^https?:\/\/([^/?#@]+):(\d{1,5})\/?$/.exec(text);
-    return match !== null && Number(match[2]) <= 65_535;
+    return match !== null && Number(match[2]) <= 65_535 && hasValidHost(text) && (allowsZones || !hasZone(text));
   };
   if (urls.length === 0 || !urls.every(valid) || new Set(urls).size < urls.length) throw errors.invalidMemberUrls();
   return urls.map((url) => url.replace(/\/$/, '')).sort();
@@ -59,7 +61,7 @@ export function createClusterMethods(api: Api): RpcMethod[] {
       return now();
     }),
     interceptor.unary(ClusterService.memberAdd, async ({ peerURLs, isLearner }, context) => {
-      const urls = checkedUrls(peerURLs);
+      const urls = checkedUrls(peerURLs, now().members);
       const member = { ...Member.empty(), ID: newMemberId(services, urls), peerURLs: urls, isLearner };
       await membership.add(member, auth.callerOf(context));
       return { ...now(), member };
@@ -69,7 +71,7 @@ export function createClusterMethods(api: Api): RpcMethod[] {
       return now();
     }),
     interceptor.unary(ClusterService.memberUpdate, async ({ ID, peerURLs }, context) => {
-      await membership.update(ID, checkedUrls(peerURLs), auth.callerOf(context));
+      await membership.update(ID, checkedUrls(peerURLs, now().members), auth.callerOf(context));
       return now();
     }),
     interceptor.unary(ClusterService.memberPromote, async ({ ID }, context) => {
