@@ -1,11 +1,11 @@
 // The context in which a command runs: its flags, its clients and its printer.
 
 import type { MethodDescriptor } from '../../proto/wire.js';
-import { hostOf, isLoopback } from '../../src/client/connection/address.js';
 import type { Connection } from '../../src/client/connection/connection.js';
 import type { ClientEnvironment } from '../../src/client/connection/environment.js';
 import { cleanEndpoints } from '../../src/client/connection/flags.js';
 import type { CallKind, ConnectionOptions, UnaryOptions } from '../../src/client/connection/options.js';
+import { mayUseProxy } from '../../src/client/connection/proxy.js';
 import type { Client, Credentials, Session, TlsOptions } from '../../src/client/index.js';
 import { errors } from '../../src/errors.js';
 import { startTimer } from '../../src/timer.js';
@@ -37,10 +37,8 @@ interface CallSettings extends Pick<UnaryOptions, 'metadata' | 'runsLong' | 'tim
   readonly text?: (reason: string) => string;
 }
 
-/** grpc-js reads these variables, and decides whether the proxy applies. */
-const mayUseProxy = (endpoint: string): boolean =>
-  ['grpc_proxy', 'https_proxy', 'http_proxy'].some((name) => process.env[name]) &&
-  !isLoopback(hostOf(endpoint.replace(/^https?:\/\//, '')));
+/** Only grpc-js can connect through a proxy. */
+const needsProxy = (endpoint: string): boolean => mayUseProxy(endpoint.replace(/^https?:\/\/|\/$/g, ''));
 
 async function lightEnvironment(needsTls: boolean): Promise<ClientEnvironment> {
   const tls = needsTls ? await import('../../src/client/connection/tls.js') : undefined;
@@ -102,7 +100,7 @@ export class Context {
     await this.#check();
     const { EndpointsConnection } = await import('../../src/client/connection/connection.js');
     const all = endpoints ?? (await this.endpoints());
-    const settings = await this.#settings(all, this.global.commandTimeout, !all.some(mayUseProxy));
+    const settings = await this.#settings(all, this.global.commandTimeout, !all.some(needsProxy));
     return this.#keep(() => new EndpointsConnection(settings));
   }
 

@@ -3,7 +3,7 @@
 
 import { type ClientHttp2Session, type OutgoingHttpHeaders, connect as openSession } from 'node:http2';
 import { connect, type Socket } from 'node:net';
-import { hostOf } from '../../src/client/connection/address.js';
+import { hostOf, withoutZone } from '../../src/client/connection/address.js';
 import type {
   CallMetadata,
   CancellableCall,
@@ -18,6 +18,7 @@ import { secureRandom } from '../../src/client/connection/random.js';
 import { NO_CONNECTION, statusError } from '../../src/client/connection/status-error.js';
 import type { createSecurer, Securer } from '../../src/client/connection/tls.js';
 import { Code, type RpcError } from '../../src/errors.js';
+import { lookupBothFamilies } from '../../src/net/lookup.js';
 import { backoffMs } from '../../src/runtime/retry.js';
 import { startTimer } from '../../src/timer.js';
 import { type Http2Call, startCall } from './http2-call.js';
@@ -99,7 +100,13 @@ class Http2Channel implements Channel {
     const port = Number(address.slice(address.lastIndexOf(':') + 1));
     const socket = isLocal
       ? connect({ path: address.slice('unix:'.length) })
-      : connect({ host: hostOf(address), port, noDelay: true, autoSelectFamilyAttemptTimeout: ADDRESS_TIMEOUT_MS });
+      : connect({
+          host: hostOf(address),
+          port,
+          noDelay: true,
+          lookup: lookupBothFamilies,
+          autoSelectFamilyAttemptTimeout: ADDRESS_TIMEOUT_MS,
+        });
     this.#sockets.add(socket);
     return new Promise((resolve, reject) => {
       const fail = (error: Error): void => {
@@ -107,7 +114,7 @@ class Http2Channel implements Channel {
         socket.destroy();
       };
       const start = (transport: Socket): void => {
-        const origin = `${this.#secure === undefined ? 'http' : 'https'}://${isLocal ? 'localhost' : address}`;
+        const origin = `${this.#secure === undefined ? 'http' : 'https'}://${isLocal ? 'localhost' : withoutZone(address)}`;
         const session = openSession(origin, {
           createConnection: () => transport,
           settings: { enablePush: false, initialWindowSize: WINDOW_BYTES },

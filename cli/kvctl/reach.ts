@@ -8,6 +8,7 @@ import type { TlsOptions } from '../../src/client/index.js';
 import { socketHostOf } from '../../src/config.js';
 import { REPAIRING, UPGRADING, WAITING_FOR_READS, WAITING_FOR_SPACE } from '../../src/errors/waiting-reasons.js';
 import { errors, explainTlsError } from '../../src/errors.js';
+import { lookupBothFamilies } from '../../src/net/lookup.js';
 import { groupText, listText } from '../../src/observability/doctor/wording.js';
 
 /** Timeout of one probe. It adds to the run time of a command that has already failed. */
@@ -64,7 +65,8 @@ export function httpGetter(
 ): HttpGet {
   const [, host = '', port = ''] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
   const socketPath = address.startsWith('unix:') ? address.slice('unix:'.length) : undefined;
-  const target = socketPath === undefined ? { host, port: Number(port) } : { path: socketPath };
+  const target =
+    socketPath === undefined ? { host, port: Number(port), lookup: lookupBothFamilies } : { path: socketPath };
   const name = socketPath === undefined ? host : socketHostOf(socketPath);
   return (path) =>
     new Promise((resolve, reject) => {

@@ -57,8 +57,8 @@ const X509 = 'x509';
 
 /** The client library runs in the user's program, so it must not depend on the server. */
 const CLIENT_MAY_IMPORT = ['proto', 'errors', 'collections', 'replica-balancer', 'value-kinds', QUEUE];
-/** The client library shares the only reader of users' files, and the test kit's links. They import only common files. */
-const SHARED_WITH_CLIENT = ['src/runtime/user-file.js', 'src/runtime/test-links.js'];
+/** The client library shares the reader of users' files, the test kit's links and NO_PROXY. They import only common files. */
+const SHARED_WITH_CLIENT = ['src/runtime/user-file.js', 'src/runtime/test-links.js', 'src/runtime/no-proxy.js'];
 
 /**
  * External modules without side effects, which any layer may import. Other modules must be allowed explicitly below.

@@ -6,6 +6,9 @@ export const hostOf = (address: string): string =>
     ? address.replace(/^unix:(?:.*\/)?|:\d+$/g, '')
     : address.slice(0, address.lastIndexOf(':')).replace(/^\[(.*)\]$/, '$1');
 
+/** Removes the zone from an IPv6 address such as `[fe80::1%eth0]:2379`, because Node's URLs cannot have one. */
+export const withoutZone = (address: string): string => address.replace(/^(\[[^%\]]*)%[^\]]*/, '$1');
+
 /** Loopback hosts bypass a proxy that is set in the environment, as they do in Go. */
 export const isLoopback = (host: string): boolean =>
   host === 'localhost' || host === '::1' || /^127\.\d+\.\d+\.\d+$/.test(host);

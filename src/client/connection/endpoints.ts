@@ -181,9 +181,12 @@ export function parseEndpoint(endpoint: string, tls?: TlsOptions): EndpointAddre
   // `unix:2379` is a host and a port.
   const [, secure, path] = /^unix(s?):(?:\/\/|(?!\d+\/?$|\/\/))(.*[^/])\/?$/.exec(endpoint) ?? [];
   if (path !== undefined) return { address: `unix:${path}`, tls: secure === 's' ? (tls ?? {}) : undefined };
-  const match = /^(?:(https?):\/\/)?([^/\s]+:\d+)\/?$/.exec(endpoint);
-  if (match?.[2] === undefined)
+  const match = /^(?:(https?):\/\/)?([^/\s]*):(\d+)\/?$/.exec(endpoint);
+  if (match === null)
     throw new TypeError(`endpoint "${endpoint}" is not HOST:PORT, http://HOST:PORT or https://HOST:PORT`);
-  const [, scheme, address] = match;
+  const [, scheme, written = '', port] = match;
+  // As in Go, an empty host is this machine, and a URL escapes the percent sign before the zone of an IPv6 address.
+  const host = scheme === undefined ? written : written.replace(/^(\[[^%]*)%25(?!\])/, '$1%');
+  const address = `${host || 'localhost'}:${port}`;
   return { address, tls: scheme === 'https' ? (tls ?? {}) : scheme === 'http' ? undefined : tls };
 }

@@ -7,7 +7,7 @@ import { unpooled } from '../../../proto/buffers.js';
 import { HealthService } from '../../../proto/gen/health.js';
 import { explainTlsError, type RpcError } from '../../errors.js';
 import { NODE_TIMER_MS_MAX, startTimer } from '../../timer.js';
-import { hostOf, isLoopback } from './address.js';
+import { hostOf, withoutZone } from './address.js';
 import type {
   CallMetadata,
   CancellableCall,
@@ -19,6 +19,7 @@ import type {
 } from './environment.js';
 import { createCredentials } from './grpc-credentials.js';
 import { grpc } from './grpc-js.js';
+import { mayUseProxy } from './proxy.js';
 import { secureRandom } from './random.js';
 import { closeWhenSilent } from './silence.js';
 import { PUSHBACK_TRAILER, statusError } from './status-error.js';
@@ -84,6 +85,13 @@ const channelOptions = (settings: ChannelSettings): grpc.ChannelOptions => ({
   'grpc.use_local_subchannel_pool': 1,
 });
 
+/**
+ * grpc-js makes a URL of a target's first address, which therefore cannot have a zone. Without its zone a link-local
+ * address fails at once, and grpc-js goes on to the second.
+ */
+const targetOf = (address: string): string =>
+  withoutZone(address) === address ? address : `ipv6:${withoutZone(address)},${address}`;
+
 /** A connection attempt continues for this long after the last waiting request has timed out. */
 const CONNECT_LINGER_MS = 1_000;
 
@@ -111,9 +119,9 @@ class GrpcChannel implements Channel {
 
   get #client(): grpc.Client {
     if (this.#instance === undefined) {
-      this.#instance = new grpc.Client(this.#address, this.#credentials, {
+      this.#instance = new grpc.Client(targetOf(this.#address), this.#credentials, {
         ...channelOptions(this.#settings),
-        'grpc.enable_http_proxy': isLoopback(hostOf(this.#address)) ? 0 : 1,
+        'grpc.enable_http_proxy': mayUseProxy(this.#address) ? 1 : 0,
         'grpc.ssl_target_name_override': isIP(this.#serverName) === 0 ? this.#serverName : PLACEHOLDER_SNI,
       });
       this.#follow();

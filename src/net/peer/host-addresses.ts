@@ -5,12 +5,15 @@ import dns, { type LookupAddress, type LookupOptions } from 'node:dns';
 import type { LookupFunction } from 'node:net';
 import { limits } from '../../limits.js';
 import { startTimer } from '../../timer.js';
+import { BOTH_FAMILIES } from '../lookup.js';
 
 export type Resolve = (host: string, options: LookupOptions) => Promise<LookupAddress[]>;
 
 const resolveBySystem: Resolve = (host, options) =>
   new Promise((resolve, reject) =>
-    dns.lookup(host, { ...options, all: true }, (error, found) => (error ? reject(error) : resolve(found))),
+    dns.lookup(host, { ...options, ...BOTH_FAMILIES, all: true }, (error, found) =>
+      error ? reject(error) : resolve(found),
+    ),
   );
 
 interface Host {

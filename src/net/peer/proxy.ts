@@ -2,7 +2,8 @@
 // `no_proxy` lists the hosts that bypass it.
 
 import { request } from 'node:http';
-import { BlockList, isIP, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
+import { isWithin } from '../../runtime/no-proxy.js';
 import type { Environment } from '../../x509/system-store.js';
 import type { Attempt } from './outbound.js';
 
@@ -10,18 +11,6 @@ import type { Attempt } from './outbound.js';
 function isExcepted(host: string, exceptions: string): boolean {
   const parts = exceptions.split(',').map((part) => part.trim());
   return parts.some((part) => part !== '' && (host.endsWith(part) || isWithin(host, part)));
-}
-
-/** Whether `host` is an address in the CIDR range `network`. False if either is something else. */
-export function isWithin(host: string, network: string): boolean {
-  const [address = '', bits = ''] = network.split('/');
-  const family = isIP(address);
-  if (family === 0 || family !== isIP(host) || !/^\d{1,3}$/.test(bits) || Number(bits) > (family === 4 ? 32 : 128))
-    return false;
-  const type = family === 4 ? 'ipv4' : 'ipv6';
-  const list = new BlockList();
-  list.addSubnet(address, Number(bits), type);
-  return list.check(host, type);
 }
 
 /**

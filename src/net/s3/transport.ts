@@ -3,8 +3,8 @@
 import { type Agent, request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { ConfigError } from '../../errors.js';
+import { isListedInNoProxy } from '../../runtime/no-proxy.js';
 import type { Environment } from '../../x509/system-store.js';
-import { isWithin } from '../peer/proxy.js';
 
 export interface HttpRequest {
   readonly url: string;
@@ -25,15 +25,10 @@ const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;
 /** A proxy would take these for its own machine. */
 const LOCAL_HOSTS = ['localhost', '127.0.0.1', '::1'];
 
-/** An entry of NO_PROXY is `*`, a CIDR range, or a host with its subdomains and an optional port. */
 function bypassesProxy(url: URL, env: Environment): boolean {
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
   const port = url.port || (url.protocol === 'https:' ? '443' : '80');
-  const names = [host, url.hostname, `${url.hostname}:${port}`];
-  const entries = (env['no_proxy'] || env['NO_PROXY'] || '').toLowerCase().match(/[^\s,]+/g) ?? [];
-  const matches = (entry: string): boolean =>
-    entry === '*' || isWithin(host, entry) || names.some((name) => `.${name}`.endsWith(entry.replace(/^\*?\.?/, '.')));
-  return LOCAL_HOSTS.includes(host) || entries.some(matches);
+  return LOCAL_HOSTS.includes(host) || isListedInNoProxy(host, port, env);
 }
 
 /** Returns undefined for a direct connection. Throws a ConfigError that omits the URL, which may have a password. */
