@@ -81,7 +81,7 @@ test('a program that ignores SIGTERM is killed, with its children', async () => 
 });
 
 test('one interrupt ends the program and its children, and releases the lock', async () => {
-  const outcome = await lock('stop', '', 'echo runs; sleep 60; echo late', { until: /runs/ });
+  const outcome = await lock('stop', '', 'echo runs; sleep 60; echo late', { until: /runs\n/ });
   expect(outcome).toEqual({ code: 130, stdout: 'runs\n', stderr: 'Error: signal: interrupt\n' });
   expect(await client.lease.list()).toEqual([]);
 });

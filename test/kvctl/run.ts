@@ -18,9 +18,12 @@ export type Tool = 'etcdctl' | 'kvctl';
 export interface RunOptions {
   readonly stdin?: string;
   readonly env?: Readonly<Record<string, string>>;
-  /** For a long-running command: sends SIGINT once standard output matches this pattern. */
+  /**
+   * For a long-running command: sends SIGINT once standard output ends with this pattern. etcdctl writes each line
+   * separately, so stopping it after a match in the middle of a response could cut off the rest.
+   */
   readonly until?: RegExp;
-  /** Like `until`, but for standard error. */
+  /** Sends SIGINT once standard error contains this pattern. */
   readonly untilError?: RegExp;
   /** The command gets SIGINT when this aborts. */
   readonly signal?: AbortSignal;
@@ -55,6 +58,7 @@ export function run(tool: Tool, args: readonly string[], options: RunOptions = {
     let stderr = '';
     const timer = options.isLasting ? undefined : setTimeout(() => child.kill('SIGKILL'), RUN_MS_MAX);
     options.signal?.addEventListener('abort', () => child.kill('SIGINT'));
+    const ending = options.until && new RegExp(`(?:${options.until.source})$`, options.until.flags);
     let isInterrupted = false;
     const interruptAt = (pattern: RegExp | undefined, text: string): void => {
       if (isInterrupted || pattern?.test(text) !== true) return;
@@ -63,7 +67,7 @@ export function run(tool: Tool, args: readonly string[], options: RunOptions = {
     };
     child.stdout.on('data', (chunk: Buffer) => {
       stdout += chunk.toString('latin1');
-      interruptAt(options.until, stdout);
+      interruptAt(ending, stdout);
     });
     child.stderr.on('data', (chunk: Buffer) => {
       stderr += chunk.toString('latin1');

@@ -55,7 +55,7 @@ test('--rev=0 is the latest revision', async () => {
 test('changes --from-revision=0 starts with the next change', async () => {
   await client.kv.put('feed', 'old');
   let outcome: Outcome | undefined;
-  void run('kvctl', wordsOf('changes feed --from-revision=0'), { until: /"put".*\n/ }).then((ended) => {
+  void run('kvctl', wordsOf('changes feed --from-revision=0'), { until: /"put".*\n/s }).then((ended) => {
     outcome = ended;
   });
   const { stdout } = await until('a change', () => client.kv.put('feed', 'new').then(() => outcome), 20_000, 100);

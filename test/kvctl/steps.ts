@@ -248,7 +248,7 @@ const coordination: Step[] = [
   step('lock'),
   step('lock l1', { until: /\n.*\n/ }),
   step('lock l1 -w json', { until: /\n/ }),
-  step('lock l1 -w fields', { until: /Count/ }),
+  step('lock l1 -w fields', { until: /"Count" : \d+\n/ }),
   step('lock l1 -w bogus'),
   step('lock l1 echo hello'),
   step('lock l1 --ttl=5 true'),
@@ -265,13 +265,13 @@ const coordination: Step[] = [
   step('elect a b c'),
   step('elect e1 p1', { until: /\n.*\n/ }),
   step('elect e1 p1 -w json', { until: /\n/ }),
-  step('elect e1 p1 -w fields', { until: /Count/ }),
+  step('elect e1 p1 -w fields', { until: /"Count" : \d+\n/ }),
   // A candidate's key has a lease; kvctl does not report other keys as leaders.
   step('lease grant 600', { capture: { candidate: /lease (\w+)/ } }),
   step('put e2/{candidate} proposal --lease={candidate}'),
   step('elect -l e2', { until: /\n.*\n/ }),
   step('elect --listen e2 -w json', { until: /\n/ }),
-  step('elect --listen e2 -w fields', { until: /Count/ }),
+  step('elect --listen e2 -w fields', { until: /"Count" : \d+\n/ }),
 ];
 
 const upkeep: Step[] = [
