@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
 import { Cluster } from '../support/harness/cluster.js';
 import { ROOT } from '../support/harness/paths.js';
+import { LONG_WAIT } from '../support/harness/wait.js';
 import { BLOCKS, type Block } from './blocks.js';
 
 const examples = BLOCKS.filter(({ language }) => language === 'ts')
@@ -46,20 +47,31 @@ export function readFileSync(file: string, encoding?: 'utf8'): string | undefine
 }
 `;
 
-/** An example that never ends, such as a watch, passes if it runs for this long without an error. */
+/** The IDs of the examples that never end. All others must finish. */
+const ENDLESS: readonly string[] = [
+  'docs/guide/client.md#locks-and-elections:2',
+  'docs/guide/recipes/outbox.md#outbox',
+  'docs/guide/recipes/queue.md#work-queue',
+  'docs/guide/recipes/queue.md#acknowledging-in-your-transaction',
+  'docs/reference/library-details.md#watches',
+];
+/** An endless example passes if it runs for this long without an error. It goes on beside the following ones. */
 const RUN_MS = 1_000;
 
 const MAIN = `
+import { setTimeout } from 'node:timers/promises';
 import { client } from './context.js';
 
 let failed = false;
-for (const [place, file] of JSON.parse(process.env.EXAMPLES!) as [string, string][]) {
-  const { run } = await import(file);
-  const over = new Promise((resolve) => setTimeout(resolve, ${RUN_MS}));
-  await Promise.race([run(), over]).catch((error: Error) => {
+for (const [id, file, isEndless] of JSON.parse(process.env.EXAMPLES!) as [string, string, boolean][]) {
+  const fail = (problem: unknown): void => {
     failed = true;
-    console.error(place, error);
-  });
+    console.error(id, problem);
+  };
+  const { run } = await import(file);
+  const ended = run().then(() => isEndless && fail('has finished, but is listed in ENDLESS'), fail);
+  const over = setTimeout(isEndless ? ${RUN_MS} : ${LONG_WAIT.timeout}, 'running');
+  if ((await Promise.race([ended, over])) === 'running' && !isEndless) fail('hangs, or must be listed in ENDLESS');
 }
 client.close();
 process.exit(failed ? 1 : 0);
@@ -117,14 +129,15 @@ it('compiles', { timeout: 60_000 }, () => {
   expect([places, status]).toEqual(['', 0]);
 });
 
-it('runs, and prints what the pages say', { timeout: 120_000 }, async () => {
+it('runs, and prints what the pages say', { timeout: 600_000 }, async () => {
+  expect(examples.map(({ id }) => id)).toEqual(expect.arrayContaining([...ENDLESS]));
   const env = {
     ...process.env,
     // An example that is cut off may leave temporary files behind.
     TMPDIR: folder,
     ENDPOINTS: cluster.endpoints.join(','),
     KVCTL_ENDPOINTS: cluster.endpoints.join(','),
-    EXAMPLES: JSON.stringify(examples.map(({ place }, i) => [place, `./example-${i}.js`])),
+    EXAMPLES: JSON.stringify(examples.map(({ id }, i) => [id, `./example-${i}.js`, ENDLESS.includes(id)])),
   };
   const child = spawn(process.execPath, [join(folder, 'out', 'main.js')], { env, stdio: ['ignore', 'pipe', 'pipe'] });
   track(child);
