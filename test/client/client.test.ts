@@ -2,12 +2,13 @@
 // Needs: etcd, etcdctl
 
 import { getEventListeners, once } from 'node:events';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { PartitionsService } from '../../proto/gen/hexkeep.js';
 import {
   type Attempt,
   Client,
   Code,
+  type ConnectionOptions,
   op,
   type RpcError,
   type WatchBatch,
@@ -19,7 +20,7 @@ import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
 import { requireProgram } from '../support/harness/programs.js';
 import { refusing } from '../support/harness/refusing.js';
-import { sleep, until } from '../support/harness/wait.js';
+import { until } from '../support/harness/wait.js';
 import { testGuards } from './guards.js';
 import { testKeys } from './keys.js';
 import { rejection, testLocks } from './locks.js';
@@ -250,9 +251,10 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
       expect((await rejection(client.lease.revoke(id))).code).toBe(Code.notFound);
     });
 
-    test('a session outlives its TTL, and aborts when its lease is revoked', async () => {
-      const session = await client.lease.session(2);
-      await sleep(3_500);
+    test('a session is renewed, and aborts when its lease is revoked', async () => {
+      const session = await client.lease.session(9);
+      const renewed = vi.spyOn(session, 'renewed');
+      await until('a renewal', () => renewed.mock.calls.length > 0);
       expect(session.alive).toBe(true);
       await Promise.all([once(session.signal, 'abort'), client.lease.revoke(session.lease)]);
       expect((session.signal.reason as RpcError).code).toBe(Code.notFound);
@@ -318,8 +320,17 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
   });
 
   describe('member failures', () => {
+    /** A client, and the number of its attempts of the KV service at an endpoint so far. */
+    function counting(options: ConnectionOptions): { own: Client; attemptsAt(address: string): number } {
+      const attempts: Attempt[] = [];
+      const own = new Client({ ...options, onAttempt: (attempt) => void attempts.push(attempt) });
+      const attemptsAt = (address: string): number =>
+        attempts.filter(({ method, endpoint }) => endpoint === address && method.includes('.KV/')).length;
+      return { own, attemptsAt };
+    }
+
     test('requests, watches, sessions and locks continue without losses or duplicates', async () => {
-      const own = new Client({ endpoints: cluster.endpoints });
+      const { own, attemptsAt } = counting({ endpoints: cluster.endpoints });
       // Election time depends on the machine, so the session relies on the server instead of its own clock.
       const session = await own.lease.session(5, { guarded: true });
       const lock = await own.lock.acquire('survivor', session);
@@ -327,11 +338,18 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
       await watch.ready;
       const total = 120;
       const seen = take(watch, total);
-      const slowest = { ms: 0 };
+      let attemptsBeforeKill = 0;
       for (let i = 0; i < total; i++) {
-        if (i % 40 === 20) await cluster.members[Math.floor(i / 40)]!.kill();
-        if (i % 40 === 35) await cluster.startAll();
-        const startedMs = Date.now();
+        const victim = cluster.members[Math.floor(i / 40)] as Member;
+        if (i % 40 === 20) {
+          attemptsBeforeKill = attemptsAt(victim.endpoint);
+          await victim.kill();
+        }
+        if (i % 40 === 35) {
+          // The client does not try the dead member for each of the 15 writes.
+          expect(attemptsAt(victim.endpoint) - attemptsBeforeKill).toBeLessThan(5);
+          await cluster.startAll();
+        }
         // The comparison makes a retry safe whether or not the first attempt was applied.
         for (;;) {
           const put = own.kv
@@ -342,17 +360,15 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
           if (!(done instanceof Error)) break;
           expect([Code.unavailable, Code.deadlineExceeded]).toContain(done.code);
         }
-        slowest.ms = Math.max(slowest.ms, Date.now() - startedMs);
       }
       expect(await seen).toEqual(Array.from({ length: total }, (_, i) => `put log/${i}=${i}`));
       expect(lock.held).toBe(true);
-      expect(slowest.ms).toBeLessThan(8_000);
       await session.close();
       own.close();
-    }, 60_000);
+    });
 
-    test('a hanging member delays one read by at most half of its timeout', async () => {
-      const own = new Client({ endpoints: cluster.endpoints, callTimeoutMs: 2_000 });
+    test('a hanging member delays at most one read, and fails none', async () => {
+      const { own, attemptsAt } = counting({ endpoints: cluster.endpoints, callTimeoutMs: 6_000 });
       // The read is serializable, because a linearizable one would wait for an election if the paused member is the
       // leader.
       const read = (): Promise<unknown> => own.kv.get('a', { serializable: true });
@@ -360,27 +376,25 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
       const [hanging] = cluster.members as [Member, ...Member[]];
       hanging.pause();
       try {
-        const startedMs = Date.now();
+        const before = attemptsAt(hanging.endpoint);
         for (let i = 0; i < 12; i++) await read();
-        expect(Date.now() - startedMs).toBeLessThan(1_900);
+        expect(attemptsAt(hanging.endpoint) - before).toBeLessThanOrEqual(1);
       } finally {
         hanging.resume();
         own.close();
       }
     });
 
-    test('a session ends before its TTL when no member responds', async () => {
+    // test/sim/lease/session-survival.test.ts checks that it ends before its TTL.
+    test('a session ends when no member responds', async () => {
       const own = new Client({ endpoints: cluster.endpoints });
       // The TTL must outlast an election, which the previous test's pause can cause. etcd needs up to 2 s for one.
       const session = await own.lease.session(5);
       const lock = await own.lock.acquire('lost', session);
-      await sleep(2_000);
       expect(lock.held).toBe(true);
-      const pausedMs = performance.now();
       for (const member of cluster.members) member.pause();
       try {
         await once(lock.signal, 'abort');
-        expect(performance.now() - pausedMs).toBeLessThan(5_000);
         expect([lock.held, session.alive]).toEqual([false, false]);
         expect((session.signal.reason as RpcError).message).toBe('the lease could not be renewed in time');
       } finally {
@@ -389,13 +403,13 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
       }
     });
 
-    test('an unreachable endpoint adds little delay', async () => {
+    test('an unreachable endpoint gets at most one attempt', async () => {
       const nobody = await refusing();
-      const own = new Client({ endpoints: [nobody.address, ...cluster.endpoints] });
-      const startedMs = Date.now();
+      const { own, attemptsAt } = counting({ endpoints: [nobody.address, ...cluster.endpoints] });
       // A linearizable read could wait for an election, because the previous test has paused all members.
       for (let i = 0; i < 20; i++) await own.kv.get('a', { serializable: true });
-      expect(Date.now() - startedMs).toBeLessThan(2_000);
+      expect(attemptsAt(nobody.address)).toBeLessThanOrEqual(1);
+      expect(cluster.endpoints.reduce((sum, endpoint) => sum + attemptsAt(endpoint), 0)).toBeGreaterThanOrEqual(20);
       own.close();
       nobody.close();
     });

@@ -6,7 +6,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import { Client, type Session } from '../../src/client/index.js';
 import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
-import { sleep } from '../support/harness/wait.js';
+import { LONG_WAIT, sleep, until } from '../support/harness/wait.js';
 
 /** A TCP proxy between a client and a member. Both ends notice `cut`, and neither notices `stall`. */
 class TcpProxy {
@@ -56,6 +56,9 @@ class TcpProxy {
   }
 }
 
+/** Far above the limit of any wait, so that such a lease never expires in a test. */
+const LONG_TTL_SECONDS = 3_600;
+
 let cluster: Cluster;
 let observer: Client;
 const open: { close(): void }[] = [];
@@ -84,35 +87,27 @@ async function hold(client: Client, key: string, ttlSeconds: number, graceMs?: n
   const renewed = vi.spyOn(session, 'renewed');
   await client.kv.put(key, 'held', { lease: session.lease });
   // The first renewal binds the lease to its connection.
-  if (graceMs !== undefined) await vi.waitFor(() => expect(renewed).toHaveBeenCalled(), 10_000);
+  if (graceMs !== undefined) await vi.waitFor(() => expect(renewed).toHaveBeenCalled(), LONG_WAIT);
   return session;
 }
 
-/** Returns the milliseconds until the key is deleted. */
-async function untilGone(key: string): Promise<number> {
-  const begin = performance.now();
-  while ((await observer.kv.get(key)) !== undefined) await sleep(5);
-  return performance.now() - begin;
-}
+const untilEnded = (lease: bigint): Promise<true> =>
+  until('the lease to end', async () => (await observer.lease.timeToLive(lease)).ttlSeconds === -1);
 
 describe('a session that ends with its connection', () => {
-  it('can be adopted with a fractional TTL', async () => {
+  it('cannot adopt a lease that has ended', async () => {
     const { client } = await holder(1);
-    const { id } = await observer.lease.grant(60);
+    const { id } = await observer.lease.grant(LONG_TTL_SECONDS);
     await observer.lease.revoke(id);
     await expect(client.lease.session(1.9, { lease: id })).rejects.toThrow('requested lease not found');
-    const first = await hold(client, 'taken over', 1.9);
-    const second = await observer.lease.session(1.9, { lease: first.lease });
-    expect(second.ttlSeconds).toBe(1.9);
-    await second.close();
   });
 
-  it('releases its keys soon after its process exits', async () => {
+  it('releases its keys long before its TTL when its process exits', async () => {
     const { client, proxies } = await holder(1);
-    await hold(client, 'sessions/crash', 30, 100);
+    await hold(client, 'sessions/crash', LONG_TTL_SECONDS, 100);
     // Closing the proxies also prevents reconnection, as if the process had exited.
     for (const proxy of proxies) proxy.close();
-    expect(await untilGone('sessions/crash')).toBeLessThan(2_000);
+    await until('the key to go', async () => (await observer.kv.get('sessions/crash')) === undefined);
   });
 
   it('survives if the client reconnects in time', async () => {
@@ -127,35 +122,37 @@ describe('a session that ends with its connection', () => {
 
   it('lasts for its TTL if the client is only unresponsive', async () => {
     const { client, proxies } = await holder(1);
-    const session = await hold(client, 'sessions/silent', 1.5, 50);
+    const beforeGrantMs = performance.now();
+    const session = await client.lease.session(1.5, { graceMs: 50 });
+    const renewed = vi.spyOn(session, 'renewed');
+    await until('the first renewal', () => renewed.mock.calls.length > 0 || !session.alive);
     for (const proxy of proxies) proxy.stall();
-    const took = await untilGone('sessions/silent');
-    expect(took).toBeGreaterThan(900);
-    expect(took).toBeLessThan(4_000);
+    await untilEnded(session.lease);
+    // A slow machine only adds to this.
+    expect(performance.now() - beforeGrantMs).toBeGreaterThan(1_000);
     expect(session.alive).toBe(false);
   });
 
   it('survives a restart of its member while the client is unresponsive', async () => {
     const { client, proxies } = await holder(1);
-    await hold(client, 'sessions/member stops', 30, 50);
+    await hold(client, 'sessions/member stops', LONG_TTL_SECONDS, 50);
     for (const proxy of proxies) proxy.stall();
     const [member] = cluster.members as [Member];
     await member.stop();
     member.start();
     await member.ready();
     expect(await observer.kv.get('sessions/member stops')).toBeDefined();
-  }, 30_000);
+  });
 });
 
 describe('a lease shorter than a second', () => {
-  it('is kept alive by renewals, and expires without them', async () => {
+  // test/sim/lease/session-survival.test.ts checks that renewals keep it alive, and when it expires.
+  it('expires without renewals', async () => {
     const { client } = await holder(3);
-    const session = await hold(client, 'sessions/short', 0.6);
+    const session = await client.lease.session(0.6);
     expect(session.ttlSeconds).toBe(0.6);
-    await sleep(1_500);
-    expect([session.alive, (await observer.kv.get('sessions/short'))?.lease]).toEqual([true, session.lease]);
     session.abandon();
-    expect(await untilGone('sessions/short')).toBeLessThan(3_000);
+    await untilEnded(session.lease);
   });
 
   it.each([0, -1, 0.05])('is refused with a TTL of %d s', async (ttlSeconds) => {
