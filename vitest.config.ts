@@ -2,6 +2,10 @@ import { defineConfig } from 'vitest/config';
 import { SHORT_RUN_OPTION } from './cli/kvd/v8-flags.js';
 import { hideShellSettings } from './test/support/harness/shell-settings.js';
 import { InOrder, workersByStage } from './test/support/harness/stages.js';
+import { LONG_WAIT } from './test/support/harness/wait.js';
+
+/** Above the limit of a wait, whose failure says more than that of its test. */
+const HANG_MS = 1.5 * LONG_WAIT.timeout;
 
 hideShellSettings(process.env);
 
@@ -16,9 +20,9 @@ export default defineConfig({
       'jepsen-lite/**/*.test.ts',
       'test/**/*.test.ts',
     ],
-    testTimeout: 30_000,
+    testTimeout: HANG_MS,
     // Hooks start clusters and remove their data directories.
-    hookTimeout: 30_000,
+    hookTimeout: HANG_MS,
     // One more than two cores, because tests with real members mostly wait.
     maxWorkers: 3,
     // Simulations produce much short-lived garbage.

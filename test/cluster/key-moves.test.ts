@@ -6,12 +6,11 @@ import { KVService } from '../../proto/gen/rpc.js';
 import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
 import type { Caller } from '../support/harness/rpc.js';
-import { until } from '../support/harness/wait.js';
+import { LONG_WAIT, until } from '../support/harness/wait.js';
 
 /** Enough keys that moving them to another partition takes dozens of batches, with pauses between them. */
 const KEYS = 2_000;
 const PUTS_PER_TXN = 100;
-const WAIT_MS = 30_000;
 
 let cluster: Cluster;
 let caller: Caller;
@@ -21,7 +20,7 @@ beforeAll(async () => {
   caller = cluster.caller(cluster.members[0] as Member);
   for (let first = 0; first < KEYS; first += PUTS_PER_TXN) {
     const keys = Array.from({ length: PUTS_PER_TXN }, (_, i) => Buffer.from(`k${first + i}/at`));
-    await caller.unary(KVService.txn, { success: keys.map((key) => ({ requestPut: { key } })) }, WAIT_MS);
+    await caller.unary(KVService.txn, { success: keys.map((key) => ({ requestPut: { key } })) }, LONG_WAIT.timeout);
   }
 }, 60_000);
 
@@ -37,14 +36,14 @@ async function metrics(): Promise<Record<string, number>> {
 const listed = async (): Promise<KeyMove | undefined> => (await caller.unary(PartitionsService.list, {})).keyMove;
 
 async function follow(kind: string, move: Omit<KeyMove, 'keysMoved'>): Promise<void> {
-  await until('the first keys', async () => ((await listed())?.keysMoved ?? 0) > 0, WAIT_MS, 5);
+  await until('the first keys', async () => ((await listed())?.keysMoved ?? 0) > 0, LONG_WAIT.timeout, 5);
   const [list, ring, figures] = await Promise.all([listed(), caller.unary(PartitionsService.ring, {}), metrics()]);
   expect([list, ring.keyMove]).toMatchObject([move, move]);
   expect(Object.keys(figures).filter((name) => name.startsWith('key_move_'))).toEqual([
     `key_move_under_way{kind="${kind}"}`,
     'key_move_keys',
   ]);
-  await until('the last keys', async () => (await listed()) === undefined, WAIT_MS);
+  await until('the last keys', async () => (await listed()) === undefined);
 }
 
 it('splits, merges and rule changes appear in the partition list, the ring and the metrics', {
@@ -52,7 +51,7 @@ it('splits, merges and rule changes appear in the partition list, the ring and t
 }, async () => {
   expect([await listed(), await metrics()]).toEqual([undefined, { 'group_slots{group="1"}': 16_384 }]);
 
-  await caller.unary(PartitionsService.split, { from: 1, to: 2, noWait: true }, WAIT_MS);
+  await caller.unary(PartitionsService.split, { from: 1, to: 2, noWait: true }, LONG_WAIT.timeout);
   await follow('split', { from: 1, to: 2, all: false });
   expect(await metrics()).toEqual({
     'group_slots{group="1"}': 8_192,
@@ -60,8 +59,8 @@ it('splits, merges and rule changes appear in the partition list, the ring and t
     'key_moves_seen_total{kind="split"}': 1,
   });
 
-  await caller.unary(RoutingService.add, { rule: { prefix: Buffer.from('cells/'), segments: 1 } }, WAIT_MS);
-  await caller.unary(PartitionsService.merge, { from: 2, into: 1, noWait: true }, WAIT_MS);
+  await caller.unary(RoutingService.add, { rule: { prefix: Buffer.from('cells/'), segments: 1 } }, LONG_WAIT.timeout);
+  await caller.unary(PartitionsService.merge, { from: 2, into: 1, noWait: true }, LONG_WAIT.timeout);
   await follow('merge', { from: 2, to: 1, all: true });
   expect(await metrics()).toEqual({
     'group_slots{group="1"}': 16_384,

@@ -60,9 +60,9 @@ export class Running {
    * Waits until the command's output ends with `ending`. etcdctl writes each line separately, so stopping it after a
    * match in the middle of a response could cut off the rest.
    */
-  async printsLast(ending: RegExp, timeoutMs = 8_000): Promise<void> {
+  async printsLast(ending: RegExp): Promise<void> {
     const atEnd = new RegExp(`(?:${ending.source})$`);
-    await until(`output that ends with ${ending}`, () => atEnd.test(this.out), timeoutMs).catch((error: Error) => {
+    await until(`output that ends with ${ending}`, () => atEnd.test(this.out)).catch((error: Error) => {
       throw new Error(`${error.message}\n${this.out}\n${this.err}`);
     });
   }

@@ -6,9 +6,9 @@ import { expect, it, onTestFailed } from 'vitest';
 import { outputOf } from '../kvctl/run.js';
 import type { Member } from '../support/harness/member.js';
 import { cachedBuild, hasRelease, RELEASE_0_3 } from '../support/harness/release.js';
-import { until } from '../support/harness/wait.js';
+import { LONG_WAIT, until } from '../support/harness/wait.js';
 import { Region, startAll } from './operations/region.js';
-import { Rides, ridesIn, WAIT_MS } from './operations/rides.js';
+import { Rides, ridesIn } from './operations/rides.js';
 
 const SWITCHOVERS = 10;
 /** By the number of the switchover, the sites whose leaders are killed while the source is paused. */
@@ -24,7 +24,12 @@ const killAll = (members: readonly Member[]): Promise<unknown> => Promise.all(me
 async function switchOverWithKills(region: Region, victims: readonly Member[]): Promise<void> {
   const logs = region.serving.members.map((member) => ({ member, from: member.log.length }));
   const first = region.run(region.other, 'standby', 'switchover');
-  await until('the pause', () => logs.some(({ member, from }) => PAUSED.test(member.log.slice(from))), WAIT_MS, 1);
+  await until(
+    'the pause',
+    () => logs.some(({ member, from }) => PAUSED.test(member.log.slice(from))),
+    LONG_WAIT.timeout,
+    1,
+  );
   await killAll(victims);
   const [{ stdout, stderr }] = await Promise.all([first, startAll(victims)]);
   console.log(`with ${victims.map(({ name }) => name)} killed: ${(stdout + stderr).trim()}`);
@@ -40,7 +45,7 @@ async function loseServingSite(region: Region, rides: Rides): Promise<void> {
   await killAll(region.serving.members);
   await startAll(region.other.members);
   const revision = await region.promoteByForce();
-  await until('new owners', () => [...sink.tokens.values()].every((token) => token > revision), WAIT_MS);
+  await until('new owners', () => [...sink.tokens.values()].every((token) => token > revision));
   await rides.untilShared();
   await rides.untilMore('the forced promotion');
   sink.toleratesLoss = false;

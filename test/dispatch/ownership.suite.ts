@@ -10,7 +10,6 @@ import { until } from '../support/harness/wait.js';
 
 /** More than fit into one transaction, so that every kind of batch reaches its largest size. */
 const CELLS = Array.from({ length: 300 }, (_, i) => `c${i}`);
-const WAIT_MS = 30_000;
 const BUILD_MS = 180_000;
 
 it.each(['etcd', 'hexkeep'] as const)('balances, hands over, takes over and fences on %s', async (kind) => {
@@ -30,24 +29,24 @@ it.each(['etcd', 'hexkeep'] as const)('balances, hands over, takes over and fenc
 
   await group.add(CELLS);
   const a = await join(crashing, 'a', 4);
-  await until('a owns every cell', () => a.owned.length === CELLS.length, WAIT_MS);
+  await until('a owns every cell', () => a.owned.length === CELLS.length);
   const [b, c] = [await join(client, 'b', 30), await join(client, 'c', 30)];
   const counts = (): number[] => [a, b, c].map(({ owned }) => owned.length);
   const isShared = (): boolean => counts().reduce((x, y) => x + y) === CELLS.length && Math.min(...counts()) >= 98;
-  await until('the shares are equal', isShared, WAIT_MS);
+  await until('the shares are equal', isShared);
 
   // The coordinator crashes, and its standby reassigns the cells after the history has been compacted.
   const stale = acquired.findLast(({ id, held }) => held && a.owned.includes(id)) as OwnedResource;
   await client.kv.compact((await client.kv.put('other', '')).revision);
   crashing.close();
-  await until('b and c have taken over', () => b.owned.length + c.owned.length === CELLS.length, WAIT_MS);
+  await until('b and c have taken over', () => b.owned.length + c.owned.length === CELLS.length);
   const current = acquired.findLast(({ id }) => id === stale.id) as OwnedResource;
   expect([await write(stale), await write(current)]).toEqual([false, true]);
   expect((await group.ownerOf(stale.id))?.token).toBe(current.token);
 
   await b.leave();
   await group.remove(CELLS.slice(1));
-  await until('c owns the last cell', () => c.owned.join() === CELLS[0], WAIT_MS);
+  await until('c owns the last cell', () => c.owned.join() === CELLS[0]);
   await c.leave();
   expect([await group.workers(), await group.ownerOf('c0'), errors]).toEqual([[], undefined, []]);
 });
@@ -82,7 +81,7 @@ describe.runIf(hasRelease(RELEASE_0_1))('workers of release 0.1.0', () => {
     const share = async (...counts: number[]): Promise<void> => {
       const isRouted = ([name, { owned }]: [string, { owned: string[] }], i: number): boolean =>
         owned.length === counts[i] && owned.every((id) => directory.lookup(id)?.name === name);
-      await until(`the workers own ${counts}`, () => Object.entries(workers).every(isRouted), WAIT_MS);
+      await until(`the workers own ${counts}`, () => Object.entries(workers).every(isRouted));
       for (const id of cells) expect(directory.lookup(id)).toMatchObject((await group.ownerOf(id)) as object);
       expect((await group.status()).resources.map(({ owner }) => owner)).toEqual(
         cells.map((id) => directory.lookup(id)),

@@ -6,9 +6,7 @@ import { expect, it } from 'vitest';
 import { RegionalClient } from '../../src/client/index.js';
 import { run } from '../kvctl/run.js';
 import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
-import { sleep, until } from '../support/harness/wait.js';
-
-const WAIT_MS = 30_000;
+import { LONG_WAIT, sleep, until } from '../support/harness/wait.js';
 
 it('starts two regions with kvctl, cuts and heals their link, and stops them', async () => {
   const folder = temporaryFolder('regions');
@@ -26,7 +24,7 @@ it('starts two regions with kvctl, cuts and heals their link, and stops them', a
     const startMs = performance.now();
     await us.kv.put('config/fare', '10');
     expect(performance.now() - startMs).toBeGreaterThan(80);
-    await until('the fare is mirrored', async () => (await us.kv.getText('config/fare')) === '10', WAIT_MS);
+    await until('the fare is mirrored', async () => (await us.kv.getText('config/fare')) === '10');
 
     expect((await cluster('cut')).stdout).toBe('the link between the regions is cut\n');
     expect((await cluster('status')).stdout).toMatch(
@@ -37,7 +35,7 @@ it('starts two regions with kvctl, cuts and heals their link, and stops them', a
     await sleep(500);
     expect(await us.kv.getText('config/fare')).toBe('10');
     await cluster('heal');
-    await until('the mirror catches up', async () => (await us.kv.getText('config/fare')) === '12', WAIT_MS);
+    await until('the mirror catches up', async () => (await us.kv.getText('config/fare')) === '12');
     expect((await cluster('kill', 'node1')).stderr).toContain(`choose one with --dir ${join(dir, 'eu')}`);
     const cutOne = await run('kvctl', ['cluster', 'cut', `--dir=${join(dir, 'eu')}`]);
     expect(cutOne.stderr).toContain(`use the directory of all regions, --dir ${dir}`);
@@ -52,8 +50,8 @@ it('starts two regions with kvctl, cuts and heals their link, and stops them', a
     await cluster('down');
     expect((await cluster('heal')).stderr).toContain('the regions are not running');
     expect((await cluster('up')).code).toBe(0);
-    await eu.kv.put('config/fare', '14', { timeoutMs: WAIT_MS });
-    await until('the mirror resumes', async () => (await us.kv.getText('config/fare')) === '14', WAIT_MS);
+    await eu.kv.put('config/fare', '14', { timeoutMs: LONG_WAIT.timeout });
+    await until('the mirror resumes', async () => (await us.kv.getText('config/fare')) === '14');
   } finally {
     await cluster('down', '--remove');
     removeFolder(folder);

@@ -15,7 +15,6 @@ import { sleep, until } from '../support/harness/wait.js';
 import { COMMANDS, CONSUMER, Example, PYTHON } from './examples.js';
 
 const CELLS = ['c0', 'c1', 'c2', 'c3'];
-const WAIT_MS = 60_000;
 /** Longer than the programs retry a write, and than the TTL. */
 const FAULT_MS = 13_000;
 /** The time for the member to apply a write whose response is discarded. */
@@ -77,7 +76,7 @@ it('the workers write only to their own cells, and no job is lost', async () => 
     const isWritten = (cell: string): boolean => (history.of(`work/${cell}`).at(-1)?.revision ?? 0) > revision;
     const areShared = (): boolean => programs.slice(0, 2).every(({ running }) => running.size === CELLS.length / 2);
     const works = (): boolean => areShared() && CELLS.every(isWritten) && history.at().has(`printed/${id}`);
-    await until(`the programs work ${when}`, works, WAIT_MS);
+    await until(`the programs work ${when}`, works);
   };
   await client.ownership.group('cells').add(CELLS);
   let programs = start();
@@ -100,7 +99,7 @@ it('the workers write only to their own cells, and no job is lost', async () => 
   // The programs die between a write and its response.
   relay.isLosing = true;
   const interrupted = await enqueue('before the kill');
-  await until('the job is written', () => history.at().has(`printed/${interrupted}`), WAIT_MS);
+  await until('the job is written', () => history.at().has(`printed/${interrupted}`));
   await Promise.all(programs.map((program) => program.kill()));
   relay.isLosing = false;
   programs = start();
@@ -110,7 +109,7 @@ it('the workers write only to their own cells, and no job is lost', async () => 
     const { ready, delayed, active } = await queue.counts();
     return ready + delayed + active === 0;
   };
-  await until('all jobs are done', isDone, WAIT_MS);
+  await until('all jobs are done', isDone);
   expect(new Map([...history.under('printed/').at()].map(([id, { value }]) => [id, value]))).toEqual(texts);
   for (const { key, value, revision } of history.under('work/').changes)
     expect(Number(value), `the token in ${key}`).toBe(history.at(revision).get(`cells/${key}/owner`)?.revision);

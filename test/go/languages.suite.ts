@@ -15,11 +15,10 @@ import { TestAuthority } from '../support/fakes/certificates.js';
 import { track } from '../support/harness/cleanup.js';
 import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
-import { until } from '../support/harness/wait.js';
+import { LONG_WAIT, until } from '../support/harness/wait.js';
 import { COMMANDS, CONSUMER, Example, type Language, PYTHON, started } from './examples.js';
 
 const CELLS = Array.from({ length: 6 }, (_, i) => `c${i}`);
-const WAIT_MS = 30_000;
 
 let cluster: Cluster;
 let client: Client;
@@ -51,19 +50,13 @@ it('passes the ownership checker with a worker in each language, under kills and
     [...running].every((one) => lines.includes(`wrote ${one}`));
   let final = await state();
   const settled = (after: string): Promise<unknown> =>
-    until(
-      `the group is at rest after ${after}`,
-      async () => {
-        final = await state();
-        return problemsOf(final).length === 0 && Object.values(workers).every(isWriting);
-      },
-      WAIT_MS,
-    );
+    until(`the group is at rest after ${after}`, async () => {
+      final = await state();
+      return problemsOf(final).length === 0 && Object.values(workers).every(isWriting);
+    });
   const replaced = (name: string): Promise<unknown> =>
-    until(
-      `${name} has lost its cells`,
-      async () => Object.values((await state()).owners).every((owner) => owner !== null && owner !== name),
-      WAIT_MS,
+    until(`${name} has lost its cells`, async () =>
+      Object.values((await state()).owners).every((owner) => owner !== null && owner !== name),
     );
   await settled('the start');
 
@@ -84,7 +77,7 @@ it('passes the ownership checker with a worker in each language, under kills and
     const lost = [...worker.running];
     worker.signalAgent('SIGSTOP');
     await replaced(name);
-    await until('its writes are refused', () => lost.every((one) => worker.lines.includes(`refused ${one}`)), WAIT_MS);
+    await until('its writes are refused', () => lost.every((one) => worker.lines.includes(`refused ${one}`)));
     worker.signalAgent('SIGCONT');
     await settled(`a pause of the agent of ${name}`);
 
@@ -125,12 +118,12 @@ it('passes the ownership checker with a worker in each language, under kills and
 
 it('shares a queue with a Python worker, which loses its job while it is paused', async () => {
   const queue = client.queue.open('receipts');
-  const printed = (id: string) => until(`${id} is printed`, () => client.kv.getText(`printed/${id}`), WAIT_MS);
+  const printed = (id: string) => until(`${id} is printed`, () => client.kv.getText(`printed/${id}`));
   const python = new Example([...CONSUMER, endpoint, '--ttl=3', '--retry-delay=10ms']);
   expect(await printed(await queue.enqueue({ text: 'für Ada' }))).toBe('für Ada');
 
   await queue.enqueue({}, { attemptsMax: 2 });
-  await until('the job is a dead letter', async () => (await queue.counts()).dead === 1, WAIT_MS);
+  await until('the job is a dead letter', async () => (await queue.counts()).dead === 1);
   expect((await queue.deadLetters().next()).value).toMatchObject({
     attempts: 2,
     error: expect.stringContaining('KeyError'),
@@ -138,9 +131,9 @@ it('shares a queue with a Python worker, which loses its job while it is paused'
 
   python.child.kill('SIGSTOP');
   const id = await queue.enqueue({ text: 'late' });
-  await until('the agent has claimed the job', async () => (await queue.counts()).active === 1, WAIT_MS);
+  await until('the agent has claimed the job', async () => (await queue.counts()).active === 1);
   await using session = await client.lease.session();
-  const job = await queue.claim(session, { timeoutMs: WAIT_MS });
+  const job = await queue.claim(session, { timeoutMs: LONG_WAIT.timeout });
   expect(job.id).toBe(id);
   await job.ack();
   python.child.kill('SIGCONT');
@@ -199,7 +192,7 @@ it('runs the examples with TLS and a login through a rotation, a switchover, a f
       ETCD_STANDBY_PASSWORD_FILE: authority.write('root-password', 'secret'),
     };
     await at.startAll();
-    await until('it follows', async () => (await standby(at, 'status')).stdout.includes('following'), WAIT_MS);
+    await until('it follows', async () => (await standby(at, 'status')).stdout.includes('following'));
   };
   await startStandby(b, a);
 
@@ -218,7 +211,7 @@ it('runs the examples with TLS and a login through a rotation, a switchover, a f
   /** Waits until both workers write to half of the cells, and the consumer has done a job. Resolves to the tokens. */
   const working = async (at: Client, when: string): Promise<number[]> => {
     const id = await at.queue.open('receipts').enqueue({ text: when });
-    await until(`a job is done ${when}`, () => at.kv.getText(`printed/${id}`), WAIT_MS);
+    await until(`a job is done ${when}`, () => at.kv.getText(`printed/${id}`));
     const { revision } = await at.kv.put('work/mark', when);
     const written = async (): Promise<number[] | false> => {
       const { kvs } = await at.kv.prefix('work/c');
@@ -226,7 +219,7 @@ it('runs the examples with TLS and a login through a rotation, a switchover, a f
       const running = workers.flatMap(({ running }) => (running.size === CELLS.length / 2 ? [...running] : []));
       return CELLS.every((cell, i) => running.includes(`${cell} ${tokens[i]}`)) && tokens;
     };
-    return until(`all cells are written ${when}`, written, WAIT_MS, 200);
+    return until(`all cells are written ${when}`, written, LONG_WAIT.timeout, 200);
   };
   const tokens = await working(atA, 'at the start');
 
@@ -249,7 +242,7 @@ it('runs the examples with TLS and a login through a rotation, a switchover, a f
 
   authority.issue('program');
   authority.revoke([first]);
-  await until('the member has closed the old connections', () => /revoked/.test(a.logs()), WAIT_MS);
+  await until('the member has closed the old connections', () => /revoked/.test(a.logs()));
   expect(await working(atA, 'with a new certificate')).toEqual(tokens);
 
   await takeOver(b, 'switchover');

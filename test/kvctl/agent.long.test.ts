@@ -14,7 +14,6 @@ import { cleanEnvironment } from '../support/harness/programs.js';
 import { until } from '../support/harness/wait.js';
 import { KVCTL, run } from './run.js';
 
-const WAIT_MS = 20_000;
 vi.setConfig({ testTimeout: 90_000, hookTimeout: 60_000 });
 
 let cluster: Cluster;
@@ -65,7 +64,7 @@ class Conversation {
   /** Waits for a message with these fields, at or after the position `from`. */
   async received(fields: Message, from = 0): Promise<Message> {
     const matches = (message: Message): boolean => Object.entries(fields).every(([name, is]) => message[name] === is);
-    const found = await until(JSON.stringify(fields), () => this.messages.slice(from).find(matches), WAIT_MS);
+    const found = await until(JSON.stringify(fields), () => this.messages.slice(from).find(matches));
     this.#next = this.messages.indexOf(found) + 1;
     return found;
   }
@@ -104,7 +103,7 @@ it('lets a program prepare while the previous owner serves', async () => {
   const group = client.ownership.group('zones');
   await group.add(['z']);
   await using old = await group.join({ name: 'old', session: () => client.lease.session() }, () => {});
-  const { token } = await until('the first owner', () => old.get('z'), WAIT_MS);
+  const { token } = await until('the first owner', () => old.get('z'));
   const agent = new Conversation(cluster, 'own', 'zones', '--name=new', '--prepare');
   await agent.next({ state: 'current' });
   await group.drain('old');
@@ -140,7 +139,7 @@ it('keeps its work through a password change, and reports that it is stale until
   // A queue's worker has its watch once it has had a job.
   await before.queue.open('mails').enqueue(1);
   work.send({ ...(await work.next({ type: 'start', value: 1 })), type: 'done' });
-  await until('the job is done', async () => (await before.queue.open('mails').counts()).active === 0, WAIT_MS);
+  await until('the job is done', async () => (await before.queue.open('mails').counts()).active === 0);
 
   await before.users.changePassword('root', 'new');
   using after = rootWith('new');
@@ -149,7 +148,7 @@ it('keeps its work through a password change, and reports that it is stale until
     await root.users.disable();
   });
   await all({ state: 'stale' });
-  await until('all have warned', () => agents.every(({ stderr }) => stderr.includes('Warning: ')), WAIT_MS);
+  await until('all have warned', () => agents.every(({ stderr }) => stderr.includes('Warning: ')));
   writeFileSync(file, 'new');
   await all({ state: 'current' });
   await after.ownership.group('sites').add(['s2']);
@@ -169,7 +168,7 @@ it('follows a forced promotion, and names the standby only when the old guards f
   expect(await agent.next({ type: 'cluster' })).toMatchObject({ endpoints: [`http://${source.endpoints[0]}`] });
   const { key, token } = (await agent.next({ type: 'start' })) as { key: string; token: number };
   const copiedToken = async () => (await next.kv.get(key).catch(() => undefined))?.createRevision;
-  await until('the standby has the key', async () => (await copiedToken()) === token, WAIT_MS);
+  await until('the standby has the key', async () => (await copiedToken()) === token);
   await source.close();
   await agent.next({ state: 'stale' });
   expect((await run('kvctl', [`--endpoints=${standby.endpoints}`, 'standby', 'promote', '--force'])).code).toBe(0);
@@ -183,7 +182,7 @@ it('follows a forced promotion, and names the standby only when the old guards f
   await late.next({ state: 'current' });
   expect([late.messages[0], late.stderr]).toEqual([moved, '']);
   const wrong = new Conversation(standby, 'directory', 'cells', `--standby-endpoints=${cluster.endpoints}`);
-  await until('a warning', () => wrong.stderr.includes('this cluster is not a standby'), WAIT_MS);
+  await until('a warning', () => wrong.stderr.includes('this cluster is not a standby'));
 });
 
 it('names the flag whose value the library refuses', async () => {

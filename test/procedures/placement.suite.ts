@@ -7,12 +7,11 @@ import { freePorts } from '../../src/net/free-ports.js';
 import { type Outcome, ResidentKvctl } from '../kvctl/run.js';
 import { Cluster } from '../support/harness/cluster.js';
 import { Member } from '../support/harness/member.js';
-import { sleep, until } from '../support/harness/wait.js';
+import { LONG_WAIT, sleep, until } from '../support/harness/wait.js';
 
 const PARTITIONS = 6;
 const MEMBERS = 5;
 const REPLACE_AFTER_MS = 2_000;
-const WAIT_MS = 30_000;
 
 let cluster: Cluster;
 let resident: ResidentKvctl;
@@ -41,22 +40,17 @@ const ring = (): Promise<PartitionRingResponse> =>
 
 /** Waits until every partition has its planned voters, spread evenly over `members` members. */
 async function placed(factor: number, members = MEMBERS): Promise<PartitionRingResponse> {
-  return until(
-    `${factor} votes in each partition on ${members} members`,
-    async () => {
-      const now = await ring().catch(() => undefined);
-      if (now === undefined || now.partitions.length !== PARTITIONS) return undefined;
-      const same = (a: readonly bigint[], b: readonly bigint[]): boolean =>
-        [...a].sort().join() === [...b].sort().join();
-      const settled = now.partitions.every(
-        (p) =>
-          p.voters.length === factor && same(p.voters, p.wanted) && same(p.wanted, p.target) && p.leaderMemberId > 0n,
-      );
-      const loads = now.members.map((m) => m.replicas).filter((n) => n > 0);
-      return settled && loads.length === members && Math.max(...loads) - Math.min(...loads) <= 1 ? now : undefined;
-    },
-    WAIT_MS,
-  );
+  return until(`${factor} votes in each partition on ${members} members`, async () => {
+    const now = await ring().catch(() => undefined);
+    if (now === undefined || now.partitions.length !== PARTITIONS) return undefined;
+    const same = (a: readonly bigint[], b: readonly bigint[]): boolean => [...a].sort().join() === [...b].sort().join();
+    const settled = now.partitions.every(
+      (p) =>
+        p.voters.length === factor && same(p.voters, p.wanted) && same(p.wanted, p.target) && p.leaderMemberId > 0n,
+    );
+    const loads = now.members.map((m) => m.replicas).filter((n) => n > 0);
+    return settled && loads.length === members && Math.max(...loads) - Math.min(...loads) <= 1 ? now : undefined;
+  });
 }
 
 async function keysAreThere(): Promise<void> {
@@ -142,7 +136,7 @@ describe('replicas of partitions', () => {
     // As in etcd, adding a member requires that all voters have been connected for 5 s. The previous test restarted
     // one.
     const add = (): Promise<Outcome> => kvctl(`member add n6 --peer-urls=http://127.0.0.1:${peerPort}`);
-    await expect.poll(add, { timeout: WAIT_MS, interval: 250 }).toMatchObject({ code: 0 });
+    await expect.poll(add, { ...LONG_WAIT, interval: 250 }).toMatchObject({ code: 0 });
     const { options } = cluster.members[0] as Member;
     const joiner = (flags: readonly string[]): Member =>
       new Member({

@@ -10,9 +10,8 @@ import { freePorts } from '../../src/net/free-ports.js';
 import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
 import { KVD, ROOT } from '../support/harness/paths.js';
 import { cleanEnvironment } from '../support/harness/programs.js';
-import { until } from '../support/harness/wait.js';
+import { LONG_WAIT, until } from '../support/harness/wait.js';
 
-const WAIT_MS = 60_000;
 const ADDRESS = /\b(?:127\.0\.0\.1|10\.0\.0\.\d):\d+/g;
 
 /** The commands that any shell has started. */
@@ -79,7 +78,7 @@ export class Job {
       expect(this.#child.exitCode, this.output).toBeNull();
       return false;
     };
-    await until(`"${text}"`, check, WAIT_MS);
+    await until(`"${text}"`, check);
     return this;
   }
 
@@ -141,7 +140,7 @@ export class Shell {
       await job.ended;
       return job.stdout.includes(text) ? job.stdout : undefined;
     };
-    return until(`"${text}" from ${command}`, attempt, WAIT_MS, 250);
+    return until(`"${text}" from ${command}`, attempt, LONG_WAIT.timeout, 250);
   }
 
   /** The free loopback address that replaces an address of the guide. */

@@ -12,6 +12,7 @@ import { type CertificateFiles, TestAuthority } from '../support/fakes/certifica
 import { Cluster } from '../support/harness/cluster.js';
 import { type Kind, Member } from '../support/harness/member.js';
 import { requireProgram } from '../support/harness/programs.js';
+import { LONG_WAIT } from '../support/harness/wait.js';
 
 let authority: TestAuthority;
 let alice: CertificateFiles;
@@ -133,6 +134,6 @@ it('members reject a peer without a trusted certificate, and log it', async () =
   const { peerPort } = member.options;
   await expect(fetch(`http://127.0.0.1:${peerPort}/`)).rejects.toThrow();
   await expect
-    .poll(() => member.log)
+    .poll(() => member.log, LONG_WAIT)
     .toMatch(/"reason":"it (does not speak TLS|sent plain HTTP)[^"]*","msg":"a peer could not connect over TLS"/);
 });

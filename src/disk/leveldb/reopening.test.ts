@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { ClassicLevel } from 'classic-level';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
+import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import { seeds } from '../../../test/support/seeds.js';
 import { isFailedRead } from '../../errors/failed-reads.js';
 import { CorruptionError } from '../../errors.js';
@@ -93,11 +94,14 @@ it('bounds the manifest and the info log of a store that stays open', async () =
     await write();
     manifests.add(manifest());
   }
-  await vi.waitFor(() => expect(readdirSync(folder).filter((name) => name.startsWith('MANIFEST'))).toHaveLength(1));
+  await vi.waitFor(
+    () => expect(readdirSync(folder).filter((name) => name.startsWith('MANIFEST'))).toHaveLength(1),
+    LONG_WAIT,
+  );
   expect(manifests.size).toBe(6);
   // Only the opening of a store that has data replays a log.
   for (const log of ['LOG', 'LOG.old'])
-    await vi.waitFor(() => expect(readFileSync(join(folder, log), 'utf8')).toContain('Recovering log'));
+    await vi.waitFor(() => expect(readFileSync(join(folder, log), 'utf8')).toContain('Recovering log'), LONG_WAIT);
   expect(failures).toEqual([]);
 });
 

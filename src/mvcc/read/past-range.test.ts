@@ -153,7 +153,7 @@ it('a long range comes from the cache, up to a limit', async () => {
 it('a long range that is read often ends up in the cache, and the pages of a list do not', async () => {
   const [, state] = await filled(1_100);
   const { store } = await Replica.on(state);
-  await vi.waitFor(() => expect(store.rangeFast({ ...ALL, limit: 1 })).toBeDefined());
+  await vi.waitFor(() => expect(store.rangeFast({ ...ALL, limit: 1 })).toBeDefined(), LONG_WAIT);
   const recordsOf = async (request: RangeRequest, repetitions: number): Promise<number> => {
     for (let i = 0; i < repetitions; i++) await store.range(request);
     state.resetReads();

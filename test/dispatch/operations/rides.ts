@@ -8,13 +8,12 @@ import { pathToFileURL } from 'node:url';
 import { expect, onTestFinished } from 'vitest';
 import { track } from '../../support/harness/cleanup.js';
 import { ROOT } from '../../support/harness/paths.js';
-import { until } from '../../support/harness/wait.js';
+import { LONG_WAIT, until } from '../../support/harness/wait.js';
 import { endpointsOf, type Region } from './region.js';
 import { Sink } from './sink.js';
 
 const CELLS = Array.from({ length: 30 }, (_, i) => `cell-${i}`);
 const DISPATCHERS = ['old-0', 'old-1', 'old-2'];
-export const WAIT_MS = 60_000;
 /** What a dispatcher prints after a forced promotion, and the hint that Node adds to a first warning. */
 const REPLACED_CLUSTER_WARNING = /\[HEXKEEP_RETRYING\].*restored or replaced|--trace-warnings/;
 /** Every cell gets several rides after each procedure. */
@@ -86,7 +85,7 @@ export class Rides {
   async untilMore(what: string): Promise<void> {
     const { answered, problems } = this.sink;
     const wanted = answered.length + RIDES_AFTER;
-    await until(`rides after ${what}`, () => answered.length >= wanted || problems.length > 0, WAIT_MS);
+    await until(`rides after ${what}`, () => answered.length >= wanted || problems.length > 0);
   }
 
   async untilShared(): Promise<void> {
@@ -96,7 +95,6 @@ export class Rides {
     await until(
       `${this.#dispatchers} to share the cells`,
       () => this.#dispatchers.every(hasShare) || problems.length > 0,
-      WAIT_MS,
     );
     expect(problems).toEqual([]);
   }
@@ -134,6 +132,6 @@ export class Rides {
     const child = this.#running.get(name) as ChildProcess;
     this.#running.delete(name);
     child.kill();
-    expect(await once(child, 'exit', { signal: AbortSignal.timeout(WAIT_MS) })).toEqual([0, null]);
+    expect(await once(child, 'exit', { signal: AbortSignal.timeout(LONG_WAIT.timeout) })).toEqual([0, null]);
   }
 }
