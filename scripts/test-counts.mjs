@@ -19,8 +19,8 @@ export function countsIn(output) {
     : { passed: Number(passed), failed: Number(failed), skipped: Number(skipped) };
 }
 
-/** @param {string} name @param {string} problem */
-export const failureLine = (name, problem) => `FAILED: ${name}: ${problem}\n`;
+/** The mark of each further line tells where a failure ends. @param {string} name @param {string} problem */
+export const failureText = (name, problem) => `FAILED: ${name}: ${problem.trimEnd().replaceAll('\n', '\n  | ')}\n`;
 
-/** @param {string} output @returns {string[]} The beginning of each `failureLine`. */
-export const failuresIn = (output) => output.match(/^FAILED: .{0,400}/gm) ?? [];
+/** @param {string} output @returns {string[]} Each `failureText`. */
+export const failuresIn = (output) => output.match(/^FAILED: [^\n]*(\n {2}\| [^\n]*)*/gm) ?? [];

@@ -14,9 +14,10 @@ import { once } from 'node:events';
 import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join, relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { isQuick, testFiles } from './test-areas.mjs';
-import { countsLine, failureLine } from './test-counts.mjs';
+import { countsLine, failureText } from './test-counts.mjs';
 import { needsOf, packagesOf, preparePrograms } from './test-programs.mjs';
 
 const vitestArgs = process.argv.slice(2);
@@ -52,7 +53,7 @@ function record(name, problem) {
   if (problem === undefined) passed++;
   else {
     failed++;
-    process.stdout.write(failureLine(name, problem));
+    process.stdout.write(failureText(name, problem));
   }
   return problem === undefined;
 }
@@ -75,8 +76,9 @@ function begin(name, command, args) {
   );
   return async () => {
     const problem = await ended;
-    process.stdout.write(`\n== ${name}\n${readFileSync(log, 'utf8')}`);
-    record(name, problem);
+    const output = readFileSync(log, 'utf8');
+    process.stdout.write(`\n== ${name}\n${problem === undefined ? output : ''}`);
+    record(name, problem && `${problem}\n${output}`);
   };
 }
 
@@ -91,7 +93,8 @@ function skipTests(files) {
 function runTests(selection) {
   process.stdout.write('\n== tests\n');
   const results = join(folder, 'results.json');
-  const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${results}`];
+  const failures = fileURLToPath(new URL('test-failures.mjs', import.meta.url));
+  const reporters = ['--reporter=default', `--reporter=${failures}`, '--reporter=json', `--outputFile.json=${results}`];
   const { status } = spawnSync(bin('vitest'), ['run', ...selection, ...reporters, ...vitestArgs], {
     stdio: 'inherit',
     env,
@@ -100,16 +103,13 @@ function runTests(selection) {
     const { numPassedTests, numFailedTests, testResults } = JSON.parse(readFileSync(results, 'utf8'));
     passed += numPassedTests;
     failed += numFailedTests;
-    for (const { name, status, message, assertionResults: tests } of testResults) {
+    for (const { name, status, assertionResults: tests } of testResults) {
       // A file that could not be loaded has no tests to count.
       if (status === 'failed' && !tests.some((test) => test.status === 'failed'))
-        record(name, message || 'failed outside of its tests');
-      for (const test of tests) {
-        const title = `${relative('.', name)}: ${test.fullName}`;
-        if (test.status === 'failed')
-          process.stdout.write(failureLine(title, test.failureMessages?.[0]?.split('\n')[0]));
-        else if (test.status !== 'passed' && isSelected(test)) skipped.push(title);
-      }
+        record(relative('.', name), 'failed outside of its tests');
+      for (const test of tests)
+        if (test.status !== 'passed' && test.status !== 'failed' && isSelected(test))
+          skipped.push(`${relative('.', name)}: ${test.fullName}`);
     }
     // A name pattern may match nothing in one of the files of a folder.
     const mayBeEmpty = suite !== undefined && testNamePattern !== '';

@@ -20,6 +20,14 @@ describe('absent', () => {
   describe.runIf(false)('as a group', () => it('inside', () => {}));
 });
 `;
+const FAILING = `
+it('differs', () => expect({ a: 1, b: 2 }).toEqual({ a: 1, b: 3 }));
+it('throws', () => { throw new Error('first line\\nsecond line', { cause: new Error('its cause') }); });
+describe('a group', () => {
+  beforeAll(() => { throw new Error('no cluster'); });
+  it('never starts', () => {});
+});
+`;
 const PARTS = join(ROOT, 'test/support/harness/suite-part.ts');
 /** The build and two checks for leftovers. */
 const CHECKS = 3;
@@ -32,6 +40,7 @@ beforeAll(() => {
     'test/suites.yml': 'folders: {}',
     'vitest.suites.config.ts': `export default { test: { include: ['*.suite.ts'], globals: true, setupFiles: '${PARTS}' } };`,
     'fake.suite.ts': SUITE,
+    'failing.suite.ts': FAILING,
     'parts.suite.ts':
       "for (const n of [1, 2, 3, 4, 5]) describe('in ' + n, () => it('test', () => expect(n).not.toBe(4)));",
   });
@@ -65,6 +74,16 @@ it('the parts of a file run each test once, and skip none', () => {
   const part = (name: string): unknown =>
     runIn(project, 'test.mjs', ['--suite', 'parts.suite.ts'], { CI: 'true', HEXKEEP_PART: name }).lastLine;
   expect(['1/2', '2/2'].map(part)).toEqual([`${CHECKS + 3} passed, 0 failed`, `${CHECKS + 1} passed, 1 failed`]);
+});
+
+it('a failure has its whole message, its diff and its place', async () => {
+  const { failuresIn } = await import(new URL('../../scripts/test-counts.mjs', import.meta.url).href);
+  const { stdout } = runIn(project, 'test.mjs', ['--suite', 'failing.suite.ts'], { FORCE_COLOR: '1' });
+  const [group, differs, throws] = failuresIn(stdout);
+  expect(group).toBe('FAILED: failing.suite.ts: a group: Error: no cluster\n  | at failing.suite.ts:5');
+  expect(differs).toMatch(/^FAILED: failing.suite.ts: differs: AssertionError: expected .*\n/);
+  expect(differs).toContain('  | -   "b": 3,\n  | +   "b": 2,\n  |   }\n  | at failing.suite.ts:2');
+  expect(throws).toContain('first line\n  | second line\n  | at failing.suite.ts:3\n  | Caused by Error: its cause');
 });
 
 it('fails, and names the remedy, in a checkout without packages', () => {
