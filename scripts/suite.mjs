@@ -14,14 +14,12 @@ import { newProgress, savedProgress, saveProgress } from './test-progress.mjs';
  * @typedef {object} Step
  * @property {string} name
  * @property {string[]} command
- * @property {number} [minutes] The table's duration, for a suite file.
+ * @property {number} [minutes] The table's duration, for a step that CI leaves out on a slow machine.
  * @property {Record<string, string>} [env]
  */
 
 const IS_WINDOWS = process.platform === 'win32';
 const INTERRUPTS = ['SIGINT', 'SIGTERM', 'SIGHUP'];
-/** Enough of the output to contain its failures and its last line. */
-const TAIL_LENGTH = 20_000;
 
 const table = readTable();
 const distinct = (field) => [...new Set(table.suites.map((suite) => suite[field]))].sort().join(', ');
@@ -37,6 +35,8 @@ NAME is one of:
 
   --list     print what would run
   --resume   keep the results of an interrupted run of the same source, and run the rest
+
+HEXKEEP_ALSO_NODE=24 adds "npm test" under that version of Node.js to ci and all.
 `;
 
 const args = process.argv.slice(2);
@@ -62,6 +62,16 @@ const testScript = (...own) => [process.execPath, 'scripts/test.mjs', ...own, ..
 const QUICK = { name: 'npm test', command: ['npm', '--silent', 'test'] };
 const LONG = { name: 'long', command: testScript('--long') };
 
+/** @returns {Step} `npm test` with its default seeds. npx puts that version first in the PATH of all its processes. */
+const quickOn = (version) => ({
+  name: `npm test on Node.js ${version}`,
+  command: ['npx', '--yes', '-p', `node@${version}`, 'node', 'scripts/test.mjs'],
+  minutes: table.otherNodeMinutes,
+  env: { HEXKEEP_SEEDS: '' },
+});
+const otherNode = process.env.HEXKEEP_ALSO_NODE;
+const TESTS = otherNode ? [QUICK, LONG, quickOn(otherNode)] : [QUICK, LONG];
+
 /** @returns {Step} */
 function stepOf({ suite, name = suite.file, part = '1/1', minutes = suite.minutes }) {
   const newSeeds = suite.group === 'search' && { HEXKEEP_SEEDS: process.env.HEXKEEP_SEEDS ?? `new:${commitNumber()}` };
@@ -71,12 +81,12 @@ function stepOf({ suite, name = suite.file, part = '1/1', minutes = suite.minute
 /** @returns {Step[]} */
 function stepsOf(name) {
   if (name === 'long') return [LONG];
-  if (name === 'all') return [QUICK, LONG, ...table.suites.map((suite) => stepOf({ suite }))];
+  if (name === 'all') return [...TESTS, ...table.suites.map((suite) => stepOf({ suite }))];
   if (name === 'ci') {
     const selection = select(table, readHistory());
     leftOut.push(...selection.leftOut.map((piece) => `${piece.name}: not selected for this commit`));
     leftOut.push(...table.suites.filter(({ idle }) => idle).map(({ file }) => `${file}: needs an idle machine`));
-    return [QUICK, LONG, ...selection.selected.map(stepOf)];
+    return [...TESTS, ...selection.selected.map(stepOf)];
   }
   const path = `test/${name.replace(/^(\.\/)?test\//, '').replace(/\.suite(\.ts)?$/, '')}`;
   const suites = table.suites.filter(
@@ -103,19 +113,19 @@ async function run({ name, command: [program, ...rest], env }) {
   child = spawn(program, rest, {
     env: { HEXKEEP_SEEDS: 'all', ...process.env, ...env },
     stdio: ['ignore', 'pipe', 'inherit'],
-    shell: IS_WINDOWS && program === 'npm',
+    shell: IS_WINDOWS && program !== process.execPath,
     detached: !IS_WINDOWS,
   });
-  let tail = '';
+  let output = '';
   child.stdout.setEncoding('utf8').on('data', (text) => {
     process.stdout.write(text);
-    tail = (tail + text).slice(-TAIL_LENGTH);
+    output += text;
   });
   const [code, signal] = await once(child, 'close');
   if (INTERRUPTS.includes(signal)) interrupt(signal);
-  const counts = countsIn(tail) ?? { passed: code === 0 ? 1 : 0, failed: 0, skipped: 0 };
+  const counts = countsIn(output) ?? { passed: code === 0 ? 1 : 0, failed: 0, skipped: 0 };
   const failed = Math.max(code === 0 ? 0 : 1, counts.failed);
-  return { ...counts, failed, failures: failed > 0 ? failuresIn(tail) : [], minutes: (Date.now() - began) / 60_000 };
+  return { ...counts, failed, failures: failed > 0 ? failuresIn(output) : [], minutes: (Date.now() - began) / 60_000 };
 }
 
 function resumed() {

@@ -2,7 +2,7 @@
 #
 #   group    faults, ecosystem, packaging or search. The search group gets new seeds with each commit.
 #   needs    Programs from Debian (scripts/test-programs.mjs). The files install the others with micromamba.
-#   guards   A change below one of these paths moves the file to the front in CI.
+#   guards   CI prefers the file after a change below one of these paths. If it takes at most 0.5 minutes, it then always runs.
 #   minutes  The estimated duration on two idle cores. `npm run suite` prints it beside the actual one.
 #   parts    CI runs a share of the file's tests at a time. Each of its tests must work without the others.
 #   idle     The file judges by time, or uses the whole machine for an hour, so CI never runs it.
@@ -11,6 +11,8 @@
 
 # `npm ci`, and every *.test.ts file with all seeds.
 testMinutes: 39
+# `npm test` under the other version of Node.js, with a build for each version.
+otherNodeMinutes: 6
 
 folders:
   crashes:

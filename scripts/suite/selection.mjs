@@ -1,6 +1,8 @@
 // Selects the suite files that CI runs for a commit. The result depends only on the table and on the history, never on
 // the speed of the machine.
-import { createHash } from 'node:crypto';
+//
+// CI runs once for a push of any number of commits, and a clone does not tell where the push began. So all recent
+// commits count, and the newer ones count more.
 import { git, isTest, isUnder } from '../test-areas.mjs';
 
 /**
@@ -9,12 +11,20 @@ import { git, isTest, isUnder } from '../test-areas.mjs';
  * @typedef {{ number: number, changes: string[][] }} History `changes` has the files of each commit, the newest first.
  */
 
-/** A file runs out of its turn only if .ci/run then takes no longer than this on an idle machine. */
+/** The duration of .ci/run on an idle machine that the selection aims at. */
 export const CI_MINUTES = 50;
+/** The suite files get this much time even if the other tests leave less. */
+export const SUITE_MINUTES_MIN = 15;
 /** On a slower machine, no suite file may end after this minute. */
 export const LAST_MINUTE = 70;
-/** Every file runs at least once in this many consecutive commits. */
-export const TURNS = 20;
+/** The changes of this many commits select files. It is more than a large push has. */
+export const RECENT_COMMITS = 200;
+/** A file that takes no longer than this runs after every recent change that it guards. */
+export const BRIEF_MINUTES = 0.5;
+/** Every file has its turn once in this many commits. With a prime, pushes of a constant size also reach every turn. */
+export const TURNS = 41;
+/** Spare time goes to turns that lie this far apart, so that neighbouring commits do not repeat each other's files. */
+const TURN_STRIDE = 16;
 /** A file can take this many times longer than the machine's speed so far suggests. */
 const MARGIN = 1.5;
 
@@ -23,7 +33,9 @@ export const commitNumber = () => Number(git('rev-list', '--count', '--first-par
 
 /** @returns {History} */
 export function readHistory() {
-  const log = git('log', `-${TURNS}`, '--first-parent', '--diff-merges=first-parent', '--name-only', '--format=%x00');
+  // A file that has moved changes both its folders.
+  const options = ['--first-parent', '--diff-merges=first-parent', '--no-renames', '--name-only', '--format=%x00'];
+  const log = git('log', `-${RECENT_COMMITS}`, ...options);
   const filesOf = (commit) => commit.split('\n').filter((file) => file !== '' && !isTest(file));
   return { number: commitNumber(), changes: log.split('\0').slice(1).map(filesOf) };
 }
@@ -40,39 +52,61 @@ function piecesOf(suite) {
 /** @param {Piece[]} pieces */
 export const minutesOf = (pieces) => pieces.reduce((sum, { minutes }) => sum + minutes, 0);
 
-/** Divides the pieces into turns of about equal length. @param {Piece[]} pieces @returns {Piece[][]} */
-function inTurns(pieces) {
+/**
+ * Divides the pieces into turns of about equal length.
+ * @param {Piece[]} pieces
+ * @returns {Piece[][]} Every turn, beginning with that of the commit `number`.
+ */
+function turnsFrom(number, pieces) {
   const turns = Array.from({ length: TURNS }, () => []);
   for (const piece of pieces.toSorted((a, b) => b.minutes - a.minutes))
     turns.reduce((shortest, turn) => (minutesOf(turn) < minutesOf(shortest) ? turn : shortest)).push(piece);
-  return turns;
+  return turns.map((_, step) => turns[(number + step * TURN_STRIDE) % TURNS]);
 }
 
-/** The number of commits since the last change that `suite` guards, or TURNS. @param {Suite} suite */
+/** The number of commits since the last change that `suite` guards, or -1. @param {Suite} suite */
 function ageOfChange({ file, guards }, changes) {
   const isGuarded = (changed) => changed === file || guards.some((path) => isUnder(changed, path));
-  const age = changes.findIndex((files) => files.some(isGuarded));
-  return age < 0 ? TURNS : age;
+  return changes.findIndex((files) => files.some(isGuarded));
 }
 
 /**
- * The pieces whose turn it is are always selected, and others fill the remaining time. Those that guard the most recent
- * change come first, and the commit's number seeds the order among equals.
+ * The pieces that guard a change. Short pieces come before long ones, so that the time covers many files, and new changes
+ * before old ones, which an earlier run may have tested.
+ * @param {Piece[]} pieces
+ * @returns {Piece[]}
+ */
+function guardsOf(changes, pieces) {
+  return pieces
+    .map((piece) => ({ piece, age: ageOfChange(piece.suite, changes) }))
+    .filter(({ age }) => age >= 0)
+    .map(({ piece, age }) => ({ piece, rank: piece.minutes * Math.sqrt(age + 1) }))
+    .toSorted((a, b) => a.rank - b.rank)
+    .map(({ piece }) => piece);
+}
+
+/** The time for the suite files. @param {import('./table.mjs').Table} table */
+export const suiteMinutesOf = ({ testMinutes, otherNodeMinutes }) =>
+  Math.max(CI_MINUTES - testMinutes - otherNodeMinutes, SUITE_MINUTES_MIN);
+
+/**
+ * Selects the pieces that guard a change, and fills the remaining time by turn. The brief guards and the commit's own turn
+ * are selected whatever the time, so that no amount of change displaces them.
  * @param {import('./table.mjs').Table} table
  * @param {History} history
- * @returns {{ selected: Piece[], leftOut: Piece[] }}
+ * @returns {{ selected: Piece[], leftOut: Piece[] }} `selected` is in the order in which it runs.
  */
-export function select({ testMinutes, suites }, { number, changes }) {
-  const pieces = suites.filter(({ idle }) => !idle).flatMap(piecesOf);
-  const lot = ({ name }) => createHash('sha256').update(`${number} ${name}`).digest().readUInt32BE();
-  const age = ({ suite }) => ageOfChange(suite, changes);
-  const ordered = pieces.toSorted((a, b) => age(a) - age(b) || lot(a) - lot(b));
-  const chosen = inTurns(pieces)[number % TURNS];
-  for (const piece of ordered)
-    if (!chosen.includes(piece) && testMinutes + minutesOf(chosen) + piece.minutes <= CI_MINUTES) chosen.push(piece);
+export function select(table, { number, changes }) {
+  const pieces = table.suites.filter(({ idle }) => !idle).flatMap(piecesOf);
+  const turns = turnsFrom(number, pieces);
+  const guards = guardsOf(changes, turns.flat());
+  const briefGuards = guards.filter(({ minutes }) => minutes <= BRIEF_MINUTES);
+  const ordered = [...new Set([...briefGuards, ...guards, ...turns.flat()])];
+  const chosen = new Set([...briefGuards, ...turns[0]]);
+  for (const piece of ordered) if (minutesOf([...chosen, piece]) <= suiteMinutesOf(table)) chosen.add(piece);
   return {
-    selected: ordered.filter((piece) => chosen.includes(piece)),
-    leftOut: pieces.filter((piece) => !chosen.includes(piece)),
+    selected: ordered.filter((piece) => chosen.has(piece)),
+    leftOut: pieces.filter((piece) => !chosen.has(piece)),
   };
 }
 

@@ -13,17 +13,14 @@ interface Suite {
 
 interface Piece {
   readonly name: string;
+  readonly minutes: number;
   readonly suite: Suite;
 }
 
 const script = (name: string) => import(new URL(`../../scripts/${name}.mjs`, import.meta.url).href);
-const { CI_MINUTES, endsInTime, minutesOf, select, TURNS } = await script('suite/selection');
-const table: { testMinutes: number; suites: Suite[] } = (await script('suite/table')).readTable();
-
-/** The table with time to spare after each turn. */
-const roomy = { ...table, testMinutes: 30 };
-
-const selected = (number: number, ...changes: string[][]): Piece[] => select(roomy, { number, changes }).selected;
+const { BRIEF_MINUTES, CI_MINUTES, endsInTime, minutesOf, RECENT_COMMITS, select, suiteMinutesOf, TURNS } =
+  await script('suite/selection');
+const table: { otherNodeMinutes: number; suites: Suite[] } = (await script('suite/table')).readTable();
 
 describe('the table', () => {
   it('lists every suite file', () => {
@@ -41,40 +38,81 @@ describe('the table', () => {
   });
 });
 
-describe('the selection', () => {
+/** The files of each commit, the newest first. */
+type Changes = readonly (readonly string[])[];
+
+const STM = 'src/client/stm.ts';
+/** A push that changes everything else that is guarded, and in its oldest commit the library. */
+const LARGE_PUSH: Changes = [
+  table.suites.flatMap(({ guards }) => guards).filter((path) => !path.startsWith('src/client')),
+  ...Array.from({ length: RECENT_COMMITS - 2 }, () => []),
+  [STM],
+];
+
+describe.each([10, 20, 30, 39, 50])('the selection after %i minutes of other tests', (testMinutes) => {
+  const measured = { ...table, testMinutes };
   const pieces = table.suites.filter(({ idle }) => !idle).reduce((sum, { parts }) => sum + parts, 0);
+  /** The selections of as many pushes as there are turns. */
+  const runsOf = (changes: Changes, commitsPerPush = 1): Piece[][] =>
+    Array.from({ length: TURNS }, (_, push) => {
+      return select(measured, { number: 1_007 + push * commitsPerPush, changes }).selected;
+    });
+  const namesOf = (run: readonly Piece[]): string[] => run.map(({ name }) => name);
 
-  it.each([[[]], [['src/backup/restore.ts', 'src/server/http.ts']]])(
-    'fits into the time of CI, and covers every file in 20 commits that change %j',
-    (files) => {
-      const runs = Array.from({ length: TURNS }, (_, turn) => selected(1_007 + turn, files));
-      for (const run of runs) expect(roomy.testMinutes + minutesOf(run)).toBeLessThanOrEqual(CI_MINUTES);
-      expect(new Set(runs.flat().map(({ name }) => name)).size).toBe(pieces);
-      expect(runs.flat().filter(({ suite }) => suite.idle)).toEqual([]);
-    },
-  );
-
-  it('takes under 55 minutes with the real table, whose turns leave no time for other files', () => {
-    for (let number = 0; number < TURNS; number++)
-      expect(table.testMinutes + minutesOf(select(table, { number, changes: [] }).selected)).toBeLessThan(55);
+  it.each<[string, Changes]>([
+    ['alone', [[STM]]],
+    ['at the beginning of a large push', LARGE_PUSH],
+  ])('always has the service and queue suites for a change of stm.ts %s', (_, changes) => {
+    for (const run of runsOf(changes))
+      expect(namesOf(run)).toEqual(
+        expect.arrayContaining(['test/dispatch/service.suite.ts', 'test/dispatch/queue.suite.ts']),
+      );
   });
 
-  it('starts with the files that guard the newest change, in every turn', () => {
+  it.each<[string, number, Changes]>([
+    ['nothing', 1, []],
+    ['two folders', 1, [['src/backup/restore.ts', 'src/server/http.ts']]],
+    ['everything', 100, LARGE_PUSH],
+  ])('fits into its time and reaches every file, if pushes change %s in %i commits', (_, commits, changes) => {
+    const runs = runsOf(changes, commits);
+    const minutes = suiteMinutesOf(measured);
+    for (const run of runs) {
+      expect(minutesOf(run)).toBeGreaterThan(minutes - 2);
+      // Only the brief guards may exceed the time.
+      expect(minutesOf(run.filter((piece) => piece.minutes > BRIEF_MINUTES))).toBeLessThanOrEqual(minutes);
+      expect(minutesOf(run)).toBeLessThanOrEqual(minutes + 5);
+      if (testMinutes <= 20)
+        expect(testMinutes + table.otherNodeMinutes + minutesOf(run)).toBeLessThanOrEqual(CI_MINUTES);
+    }
+    expect(new Set(namesOf(runs.flat())).size).toBe(pieces);
+    expect(runs.flat().filter(({ suite }) => suite.idle)).toEqual([]);
+  });
+
+  it('runs the guards first, and among equally long ones those of the newest change', () => {
+    const changes = [['.github/workflows/push.yml'], ['scripts/prepare.mjs'], ['jepsen-lite/real/cluster.ts']];
+    const [actionlint, firstRun, realCluster] = ['workflows/actionlint', 'runner/first-run', 'runner/real-cluster'].map(
+      (name) => table.suites.find(({ file }) => file === `test/${name}.suite.ts`),
+    );
+    const few = [actionlint, firstRun, realCluster];
+    // Other files may guard the same paths.
+    const suites = table.suites.map((suite) => (few.includes(suite) ? suite : { ...suite, guards: [] }));
     for (let number = 0; number < TURNS; number++) {
-      const [first, second] = selected(number, ['.github/workflows/push.yml'], ['scripts/prepare.mjs']);
-      expect([first?.name, second?.name]).toEqual([
-        'test/workflows/actionlint.suite.ts',
-        'test/runner/first-run.suite.ts',
-      ]);
+      const selected: Piece[] = select({ ...measured, suites }, { number, changes }).selected;
+      expect(selected.slice(0, 3).map(({ suite }) => suite)).toEqual(few);
     }
   });
 
-  it('is the same for the same commit, and differs for the same turn of a later one', () => {
-    expect(selected(5)).toEqual(selected(5));
-    const names = Array.from({ length: 5 }, (_, round) => selected(5 + round * TURNS).map(({ name }) => name));
-    expect(new Set(names.map(String)).size).toBeGreaterThan(1);
+  it('has a longer file that guards the newest change, in every turn', () => {
+    for (const run of runsOf([
+      ['test/search/worlds.suite.ts'],
+      ...Array.from({ length: 150 }, () => []),
+      ['src/raft/raft.ts'],
+    ]))
+      expect(namesOf(run)).toContain('test/search/worlds.suite.ts');
   });
+});
 
+describe('a slow machine', () => {
   it.each([
     [10, 30, true],
     [10, 45, true],
