@@ -17,6 +17,7 @@ import { Ownership } from './recipes/ownership/ownership.js';
 import { Queues } from './recipes/queue/queue.js';
 import { Registry } from './recipes/registry/registry.js';
 import { Sagas } from './recipes/saga/saga.js';
+import { Host } from './recipes/worker/host.js';
 import type { StmAttempt, StmOptions } from './stm.js';
 import { type CacheOptions, cacheOptions, type Followed, NearCache, snapshotThenWatch } from './watch/near-cache.js';
 import { Watches } from './watch/watch.js';
@@ -54,7 +55,7 @@ export class Keys {
     this.election = new Elections(connection, candidates, this.watch);
     this.counter = new Counters(connection);
     this.registry = new Registry(connection, this.kv, this.watch, cache);
-    this.#children.add(this.counter).add(this.registry);
+    this.#children.add(this.counter).add(this.registry).add(Host.of(connection));
     this.queue = new Queues(connection, this.watch);
     this.outbox = new Outboxes(connection, this.watch, this.lock);
     this.saga = new Sagas(connection, this.watch);
@@ -129,7 +130,7 @@ export class Keys {
     return cache;
   }
 
-  /** Closes all watches, caches and namespaces, and stops the workers of ownership groups. */
+  /** Closes all watches, caches and namespaces, and stops all workers and registrations. */
   close(): void {
     this.#isClosed = true;
     for (const child of this.#children) child.close();

@@ -3,6 +3,7 @@
 
 import type { Client, OwnedResource, OwnershipWorker } from '../../../src/client/index.js';
 import type { Activity } from './application.js';
+import { checkOwnFailures } from './own-failures.js';
 import { withoutLoops } from './request-loops.js';
 import type { Scene } from './scene.js';
 
@@ -140,4 +141,10 @@ class Deploy {
   }
 }
 
-export const deploys = (scene: Scene): Activity => ({ steps: [], finish: () => new Deploy(scene).run() });
+export const deploys = (scene: Scene): Activity => ({
+  steps: [],
+  finish: async () => {
+    await new Deploy(scene).run();
+    await checkOwnFailures(scene);
+  },
+});

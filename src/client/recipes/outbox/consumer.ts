@@ -14,7 +14,8 @@ import { op, when } from '../../txn.js';
 import { firstEvent } from '../../watch/watcher.js';
 import { recordOf, type Space } from '../queue/space.js';
 import { within } from '../queue/waiting.js';
-import { callHandler } from '../worker/worker.js';
+import { takeTurn } from '../worker/turns.js';
+import { startHandler } from '../worker/worker.js';
 import { oldestMessages } from './commit-order.js';
 import type { OutboxBatch } from './message.js';
 import { MESSAGES } from './status.js';
@@ -33,6 +34,8 @@ export interface Receiver<T> {
   readonly takesBatches: boolean;
   readonly batchMax: number;
   readonly timeoutMs: number | undefined;
+  /** Aborts with the session of the lock, and ends the timeout. */
+  readonly session?: AbortSignal;
 }
 
 /** The handler has thrown or timed out, or a value is malformed. */
@@ -153,11 +156,13 @@ export class Consumer<T> {
 
   /** Delivers the first messages of `batch`, until its time is up. */
   async #deliverBatch(batch: readonly KeyValue[]): Promise<Failure | undefined> {
-    if (batch.length === 0 || this.#isStopped) return undefined;
-    if (!this.#lock.held) throw this.#lock.signal.reason ?? clientErrors.sessionTimedOut();
-    if (this.#receiver.takesBatches || batch.length === 1) return this.#deliver(batch);
+    if (batch.length === 0) return undefined;
     const { environment } = this.#space;
     const endMs = environment.nowMs() + BATCH_MS_MAX;
+    await takeTurn(environment);
+    if (this.#isStopped) return undefined;
+    if (!this.#lock.held) throw this.#lock.signal.reason ?? clientErrors.sessionTimedOut();
+    if (this.#receiver.takesBatches || batch.length === 1) return this.#deliver(batch);
     // If this fails, the acknowledgement after the batch repeats it.
     const timer = environment.after(BATCH_MS_MAX, () => void this.#acknowledge().catch(() => {}));
     let failure: Failure | undefined;
@@ -171,7 +176,7 @@ export class Consumer<T> {
 
   async #deliver(kvs: readonly KeyValue[]): Promise<Failure | undefined> {
     const [space, lock] = [this.#space, this.#lock];
-    const { handler, timeoutMs } = this.#receiver;
+    const { handler, timeoutMs, session } = this.#receiver;
     const idOf = (kv: KeyValue): string => space.idOf(MESSAGES, kv);
     const keyOf = (kv: KeyValue): Uint8Array => space.key(MESSAGES, idOf(kv));
     const first = kvs[0] as KeyValue;
@@ -190,9 +195,8 @@ export class Consumer<T> {
     };
     try {
       const messages = kvs.map((kv) => ({ id: idOf(kv), value: recordOf<T>(kv), revision: kv.createRevision }));
-      await callHandler(space.environment, lock.signal, timeoutMs, (signal) =>
-        handler({ messages, token: lock.token, signal, guards, ackOp, ackIn }),
-      );
+      const call = (signal: AbortSignal) => handler({ messages, token: lock.token, signal, guards, ackOp, ackIn });
+      await startHandler(space.environment, lock.signal, timeoutMs, call, session);
     } catch (error) {
       return { error, id: kvs.length === 1 ? idOf(first) : undefined };
     }

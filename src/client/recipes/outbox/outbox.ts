@@ -167,7 +167,8 @@ export class Outbox<T = unknown> {
     const onError = options.onError ?? reporterOf(`a message of the outbox ${quoted(space.name)}`);
     let failing: { readonly id: string | undefined; readonly attempts: number } | undefined;
     const deliver = async (session: Session, lock: HeldLock, stop: AbortSignal): Promise<void> => {
-      const failure = await new Consumer(space, lock, { ...handler, batchMax, timeoutMs }, stop).run();
+      const receiver = { ...handler, batchMax, timeoutMs, session: session.signal };
+      const failure = await new Consumer(space, lock, receiver, stop).run();
       // A handler that has lost its lock says nothing about its message, which `onError` might discard.
       if (failure === undefined || !lock.held) return;
       const { error, id } = failure;

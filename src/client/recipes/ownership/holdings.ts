@@ -12,6 +12,7 @@ import { anchorKey } from '../../guard.js';
 import { op, when } from '../../txn.js';
 import { firstEvent } from '../../watch/watcher.js';
 import { backOff } from '../worker/back-off.js';
+import { takeTurn } from '../worker/turns.js';
 import { Batches } from './batches.js';
 import type { Context } from './context.js';
 import type { Health } from './health.js';
@@ -169,12 +170,13 @@ export class Holdings {
   /** Prepares, claims the key, runs the handler and releases the key. */
   async #acquire(slot: Slot): Promise<void> {
     const { id, step } = slot;
-    const { session } = this.#context;
+    const { connection, session } = this.#context;
     try {
       const prepared = this.#handling.prepare && (await this.#prepare(slot, this.#handling.prepare));
       const token = await this.#claimUntilInterrupted(slot);
       if (token === undefined) return;
       try {
+        await takeTurn(connection.environment);
         if (!step.signal.aborted && session.alive) await this.#run(slot, token, prepared);
       } finally {
         await this.#release(slot, token);
@@ -191,6 +193,7 @@ export class Holdings {
   async #prepare(slot: Slot, prepare: (resource: UpcomingResource) => unknown): Promise<unknown> {
     const { id, step } = slot;
     const { prepareTimeoutMs = PREPARE_TIMEOUT_MS_DEFAULT } = this.#handling;
+    await takeTurn(this.#context.connection.environment);
     let timer: ClientTimer | undefined;
     let isTimeout = false;
     const prepared = new Promise((resolve, reject) => {

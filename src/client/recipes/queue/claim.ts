@@ -23,6 +23,12 @@ interface Claimed {
   readonly data: Uint8Array | undefined;
 }
 
+/** How an attempt is recorded if its worker closes before it has ended. */
+export interface Interruption {
+  readonly error: string | undefined;
+  readonly isCounted: boolean;
+}
+
 type Outcome = 'acknowledged' | 'returned';
 
 export class Claim {
@@ -33,6 +39,8 @@ export class Claim {
   outcome: Outcome | undefined;
   /** Repeats the latest call that was to end the claim, without its timeout and signal. */
   endAsRequested: (() => Promise<void>) | undefined;
+  /** Undefined leaves the job to the end of the session, as after a crash. */
+  interruption: Interruption | undefined;
   /** Of overlapping calls that end the claim, the first decides. */
   readonly #endings: Serial;
   /** The outcomes of the requests that have failed, but may have been applied. */
@@ -90,6 +98,16 @@ export class Claim {
   release(options: CallOptions): Promise<void> {
     const { id, state } = this.job;
     return this.#end('returned', offerOp(this.space, id, { ...state, attempts: state.attempts - 1 }), options);
+  }
+
+  /** Returns the job of a handler that is still running, unless the handler has decided otherwise. It never rejects. */
+  async interrupt(): Promise<void> {
+    if (this.endAsRequested !== undefined) return this.endAsRequested().catch(() => {});
+    if (this.interruption === undefined) return;
+    const { id, state } = this.job;
+    const { error, isCounted } = this.interruption;
+    const next = { ...state, error, attempts: state.attempts - (isCounted ? 0 : 1) };
+    await this.#end('returned', retryOp(this.space, id, next), {}).catch(() => {});
   }
 
   /** How a claim that no longer exists was ended by an earlier request, of this call or of one that gave up. */

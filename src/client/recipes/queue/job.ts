@@ -4,7 +4,7 @@ import type { CompareInit, RequestOpInit } from '../../../../proto/gen/rpc.js';
 import { checkOptions, type Fields, flag, refuseOptions } from '../../arguments.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { checkAttempt, type StmAttempt } from '../../stm.js';
-import type { Claim } from './claim.js';
+import type { Claim, Interruption } from './claim.js';
 import { delay } from './layout.js';
 
 export interface FailOptions extends CallOptions {
@@ -31,7 +31,7 @@ export class Job<T = unknown> {
   readonly lastError: string | undefined;
   /** The fencing token. Each later claim of the job has a larger one. */
   readonly token: number;
-  /** Aborts when the session ends, or at the `timeoutMs` of a worker. */
+  /** Aborts when the session ends, at the `timeoutMs` of a worker, or when a closing worker stops waiting. */
   readonly signal: AbortSignal;
   readonly #claim: Claim;
 
@@ -49,6 +49,11 @@ export class Job<T = unknown> {
   /** A comparison that is true only while this claim lasts. It is valid in every namespace. */
   guard(): CompareInit {
     return this.#claim.guard();
+  }
+
+  /** Says how this attempt is recorded if the worker closes before it has ended. @internal */
+  ifInterrupted(interruption: Interruption): void {
+    this.#claim.interruption = interruption;
   }
 
   /** Removes the finished job from the queue. */

@@ -16,7 +16,7 @@ import { Claim } from './claim.js';
 import { offerOp, scheduleOf, stateOf, wallMs } from './layout.js';
 import type { Space } from './space.js';
 import { ACTIVE, CLAIM, DATA, encodeState, READY, SCHEDULED, WAITING } from './stored.js';
-import { admitSuspect, isSuspect } from './suspects.js';
+import { admitSuspect, interruptionOf, isSuspect } from './suspects.js';
 import { promoteDue, recoverAbandoned } from './upkeep.js';
 import { type Expectation, RECHECK_MS, Wakeups } from './wakeups.js';
 
@@ -222,11 +222,16 @@ export class Line {
     try {
       return await unlessAborted(sent, waiter.signal);
     } catch (error) {
-      const release = sent.then((claim) => claim?.release({})).catch(() => {});
-      this.#releases.add(release);
-      void release.then(() => this.#releases.delete(release));
+      this.release(sent);
       throw error;
     }
+  }
+
+  /** Releases, in the background, a claim whose job has not begun. */
+  release(claimed: Promise<Claim | undefined>): void {
+    const release = claimed.then((claim) => claim?.release({})).catch(() => {});
+    this.#releases.add(release);
+    void release.then(() => this.#releases.delete(release));
   }
 
   /** Waits a moment for those releases. Closing the session first would count an attempt for a job that never began. */
@@ -270,7 +275,10 @@ export class Line {
     const [data, claim] = responses.map(({ responseRange }) => responseRange?.kvs[0]);
     if (!succeeded && (claim === undefined || textOf(claim.value) !== waiterId)) return undefined;
     const token = claim?.createRevision ?? header?.revision ?? 0;
-    return new Claim(space, session, { id, state, token, data: data?.value }, this.#acks);
+    const claimed = new Claim(space, session, { id, state, token, data: data?.value }, this.#acks);
+    // A caller that enforces its own limit also knows what an interrupted attempt means.
+    if (this.#attemptsMax === Number.POSITIVE_INFINITY) claimed.interruption = interruptionOf(state);
+    return claimed;
   }
 
   /** If this fails, the other workers remove the key as that of a stalled worker. */

@@ -234,9 +234,9 @@ export class Queue<T = unknown> {
     const { concurrency: loops = 1, onError: report = this.#warning() } = options;
     const onError = (error: unknown, job: Job<T>): void => callSafely('onError', () => report(error, job));
     const handling = { ...options, handler, onError, timeoutMs: options.timeoutMs ?? HANDLER_MS_DEFAULT };
-    return new RecipeWorker(this.#space, options, (session, closing) =>
-      runLoops(this.#space.environment, loops, closing, (stop, place) =>
-        work(this.#line, session, stop, handling, place),
+    return new RecipeWorker(this.#space, options, (session, closing, cutOff) =>
+      runLoops(this.#space.environment, loops, closing, cutOff, (stop, place) =>
+        work(this.#line, session, stop, { ...handling, cutOff }, place),
       ),
     );
   }

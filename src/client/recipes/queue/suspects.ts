@@ -4,8 +4,9 @@
 // may be the cause is a suspect, and a process runs one suspect at a time. A job's error marks it, because workers of
 // every release keep that field.
 
+import { workerErrors } from '../../../errors/worker.js';
 import type { ClientEnvironment } from '../../connection/environment.js';
-import type { Claim } from './claim.js';
+import type { Claim, Interruption } from './claim.js';
 import type { JobState } from './stored.js';
 
 const SESSION_LOST = 'the session of the worker ended';
@@ -37,6 +38,10 @@ export function afterLoss(state: JobState): JobState {
   const attemptsCounted = repeatsLastAttempt(error, attemptsMax) ? attemptsMax - 1 : attemptsMax;
   return { attempts: Math.min(attempts, attemptsCounted), attemptsMax, error };
 }
+
+/** A worker that closes says nothing about its job. As above, a limit of 1 means at most once. */
+export const interruptionOf = ({ attemptsMax, error }: JobState): Interruption =>
+  attemptsMax === 1 ? { error: workerErrors.closed().message, isCounted: true } : { error, isCounted: false };
 
 /** The latest suspect of each process. Its clients share one environment. */
 const latest = new WeakMap<

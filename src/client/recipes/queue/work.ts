@@ -4,10 +4,11 @@ import { ClaimLostError } from '../../../errors/queue-errors.js';
 import { warnIfRejected } from '../../callbacks.js';
 import type { ClientEnvironment } from '../../connection/environment.js';
 import { Serial, waitForShared } from '../../connection/serial.js';
-import { backoffMs, withEither } from '../../connection/timing.js';
+import { backoffMs, whenAborted, withEither } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import { parsed } from '../status/reader.js';
-import { callHandler } from '../worker/worker.js';
+import { takeTurn } from '../worker/turns.js';
+import { startHandler } from '../worker/worker.js';
 import type { Claim } from './claim.js';
 import { Job } from './job.js';
 import type { Line } from './line.js';
@@ -28,6 +29,8 @@ export interface Handling<T> {
   readonly onError: (error: unknown, job: Job<T>) => void;
   readonly retryDelayMs?: number;
   readonly timeoutMs?: number;
+  /** Interrupts the running handler. It aborts only after the signal that stops the loop. */
+  readonly cutOff?: AbortSignal;
 }
 
 export interface Taken<T> {
@@ -54,10 +57,11 @@ export async function claimValue<T>(line: Line, ...how: Parameters<Line['claim']
 async function attempt<T>(
   { claim, value }: Taken<T>,
   { handler, timeoutMs }: Handling<T>,
+  lifetime: AbortSignal,
 ): Promise<Failure<T> | undefined> {
   let job!: Job<T>;
   try {
-    await callHandler(claim.space.environment, claim.session.signal, timeoutMs, (signal) => {
+    await startHandler(claim.space.environment, lifetime, timeoutMs, (signal) => {
       job = new Job(claim, value, signal);
       return handler(job);
     });
@@ -65,6 +69,27 @@ async function attempt<T>(
   } catch (error) {
     return { error, job };
   }
+}
+
+const INTERRUPTED = Symbol('interrupted');
+
+/**
+ * Settles like `running`, unless `cutOff` aborts first. The job is then returned before the handler can react to its signal
+ * with an error, which would count as a failure, or with a return, which would count as success.
+ */
+function unlessInterrupted<T>(
+  claim: Claim,
+  running: Promise<T>,
+  cutOff?: AbortSignal,
+): Promise<T | typeof INTERRUPTED> {
+  if (cutOff === undefined) return running;
+  return new Promise((resolve) => {
+    const stopListening = whenAborted(cutOff, () => resolve(claim.interrupt().then(() => INTERRUPTED)));
+    void running.then((result) => {
+      stopListening();
+      resolve(result);
+    });
+  });
 }
 
 async function end<T>(claim: Claim, failure: Failure<T> | undefined, handling: Handling<T>): Promise<void> {
@@ -91,23 +116,33 @@ export function work<T>(
   handling: Handling<T>,
   place?: Serial,
 ): Promise<void> {
-  return withEither(session.signal, stop, async (either) => {
+  const { cutOff } = handling;
+  const loop = async (either: AbortSignal, lifetime: AbortSignal): Promise<void> => {
     let ended: Promise<void> | undefined;
-    const claim = () => claimValue<T>(line, session, either as AbortSignal, true, ended);
+    const claim = () => claimValue<T>(line, session, either, true, ended);
     for (;;) {
       const next = await (place?.run({}, claim) ?? claim()).catch(async (error) => {
         await ended;
         if (stop?.aborted !== true) throw session.signal.aborted ? session.signal.reason : error;
       });
       if (next === undefined) return line.released();
-      const failure = await attempt(next, handling);
+      await takeTurn(next.claim.space.environment);
+      if (either.aborted) {
+        line.release(Promise.resolve(next.claim));
+        continue;
+      }
+      const failure = await unlessInterrupted(next.claim, attempt(next, handling, lifetime), cutOff);
+      if (failure === INTERRUPTED) return;
       // A job that returns to the queue must be there for the next read. A loop that waits for its place would not notice a refusal.
       const overlaps = failure === undefined && next.claim.endAsRequested === undefined && place?.isIdle !== false;
       ended = end(next.claim, failure, handling);
       if (overlaps) ended.catch(() => {});
       else await ended;
     }
-  });
+  };
+  return withEither(session.signal, stop, (either) =>
+    withEither(session.signal, cutOff, (lifetime) => loop(either as AbortSignal, lifetime as AbortSignal)),
+  );
 }
 
 /** Runs `count` loops. If one rejects, the others finish their jobs first, which would otherwise each lose an attempt. */
@@ -115,6 +150,7 @@ export function runLoops(
   environment: ClientEnvironment,
   count: number,
   stop: AbortSignal,
+  cutOff: AbortSignal,
   loop: (stop: AbortSignal | undefined, place: Serial | undefined) => Promise<void>,
 ): Promise<void> {
   const failed = new AbortController();
@@ -125,9 +161,8 @@ export function runLoops(
       await Promise.all(loops);
     } catch (error) {
       failed.abort();
-      await waitForShared(environment, Promise.allSettled(loops), { timeoutMs: DRAIN_MS_MAX }, 'not drained').catch(
-        () => {},
-      );
+      const limits = { timeoutMs: DRAIN_MS_MAX, signal: cutOff };
+      await waitForShared(environment, Promise.allSettled(loops), limits, 'not drained').catch(() => {});
       throw error;
     }
   });

@@ -30,6 +30,8 @@ export interface RegistryContext {
   readonly connection: Connection;
   readonly kv: Kv;
   readonly watches: Watches;
+  /** Aborts when the registry closes, which it also does with its client. @internal */
+  readonly closed?: AbortSignal;
   /** @deprecated Ignored. It is part of the released declarations. */
   readonly leases?: unknown;
   /** @deprecated Ignored, like `leases`. */
@@ -57,7 +59,8 @@ export class Registration<T = unknown> implements AsyncDisposable {
     const host = Host.of(context.connection);
     const resource = `the registration ${quoted(key)}`;
     const openSession = (stop: AbortSignal) => host.session(key, stop, graceMs, ttlSeconds);
-    this.#supervisor = new Supervisor({ resource, environment, closed: host.closed, openSession, onError }, 'current');
+    const closed = host.closed.aborted ? host.closed : (context.closed ?? host.closed);
+    this.#supervisor = new Supervisor({ resource, environment, closed, openSession, onError }, 'current');
   }
 
   /**

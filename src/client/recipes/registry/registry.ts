@@ -9,7 +9,6 @@ import { type ReadOptions, readOptions } from '../../connection/options.js';
 import type { Kv } from '../../kv.js';
 import type { CacheOptions, NearCache } from '../../watch/near-cache.js';
 import type { Watches } from '../../watch/watch.js';
-import { Host } from '../worker/host.js';
 import { type Instance, InstanceList, instancesOf } from './instances.js';
 import { type RegisterOptions, Registration, type RegistryContext } from './registration.js';
 
@@ -30,6 +29,8 @@ type OpenCache = (prefix: Bytes, options: CacheOptions) => Promise<NearCache>;
 export class Registry {
   readonly #context: RegistryContext;
   readonly #openCache: OpenCache;
+  /** Ends the registrations since the last `close`. */
+  #closing = new AbortController();
 
   /** @deprecated Not part of the public API. */
   constructor(connection: Connection, kv: Kv, watches: Watches, openCache: OpenCache) {
@@ -45,7 +46,7 @@ export class Registry {
     check('id', id, keySegment);
     checkOptions(options, registerOptions);
     const key = unpooled(Buffer.concat([prefixOf(service), toBytes(id, 'id')]));
-    return Registration.open(this.#context, key, info, options);
+    return Registration.open({ ...this.#context, closed: this.#closing.signal }, key, info, options);
   }
 
   /**
@@ -68,11 +69,13 @@ export class Registry {
   }
 
   /**
-   * Abandons all registrations and workers, whose leases then expire.
+   * Abandons all registrations, whose instances are removed after their TTL. Later ones are not affected.
    *
    * @deprecated Not part of the public API.
    */
   close(): void {
-    Host.of(this.#context.connection).close();
+    const closing = this.#closing;
+    this.#closing = new AbortController();
+    closing.abort();
   }
 }

@@ -14,6 +14,7 @@ import { unlessAborted, withCancellation } from '../../connection/timing.js';
 import { type Included, StmAttempt, type StmPart } from '../../stm.js';
 import { type GroupAccess, resourceId, WRITES_PER_TXN_MAX } from '../ownership/context.js';
 import type { OwnedResource } from '../ownership/owned.js';
+import { takeTurn } from '../worker/turns.js';
 import type { Definition } from './definition.js';
 import type { Expiry } from './expiry.js';
 import { Memory } from './memory.js';
@@ -68,6 +69,8 @@ export class Batch {
   readonly #attempt: StmAttempt;
   /** The batch then takes no more calls, because the timeout may have cancelled a read in `#neighbours`. */
   #hasTimedOut = false;
+  /** Set when the first method starts, because the wait for a turn must not make the batch smaller. */
+  #endMs: number | undefined;
   readonly #neighbours = new Map<string, Promise<Memory>>();
 
   /** `memory` must not change until `commit` has ended. */
@@ -88,7 +91,6 @@ export class Batch {
 
   async #fill(waiting: Iterable<Call>, callsMax: number): Promise<void> {
     const { environment } = this.#serving.connection;
-    const endMs = environment.nowMs() + BATCH_MS_MAX;
     let [before, growthMax] = [0, 0];
     for (const call of waiting) {
       const fits = await this.#add(call);
@@ -97,7 +99,8 @@ export class Batch {
       const { operations, bytes } = this.#attempt.size;
       [before, growthMax] = [operations, Math.max(growthMax, operations - before)];
       if (operations + growthMax > WRITES_PER_TXN_MAX || bytes > BATCH_BYTES_MAX) return;
-      if (this.calls.length >= callsMax || this.#hasTimedOut || environment.nowMs() >= endMs) return;
+      const isLate = this.#endMs !== undefined && environment.nowMs() >= this.#endMs;
+      if (this.calls.length >= callsMax || this.#hasTimedOut || isLate) return;
     }
   }
 
@@ -133,6 +136,10 @@ export class Batch {
     const [method, request] = [methods.get(name), objectOf<{ input?: unknown }>(call.json)];
     if (method === undefined) return encodeError(serviceErrors.unknownMethod(name, cell));
     if (request === undefined) return encodeError(serviceErrors.malformedCall(keyOf(calls, call).toString()));
+    if (this.#endMs === undefined) {
+      await takeTurn(connection.environment);
+      this.#endMs = connection.environment.nowMs() + BATCH_MS_MAX;
+    }
     const [{ ranMs = 0 }, beganMs] = [call, connection.environment.nowMs()];
     const prepare = (part: Included): Promise<StmPart> => this.#prepare(call, part);
     const act = async (tx: StmAttempt, signal: AbortSignal): Promise<Uint8Array> => {

@@ -28,7 +28,7 @@ export interface Supervised {
 
 /** How long a worker waits for its handlers when it closes, or after its session has ended. */
 const CLOSE_MS_DEFAULT = 10_000;
-/** The part of the deadline of `close` that is kept for revoking the lease, but at most half of it. */
+/** The part of the deadline of `close` that is kept for returning unfinished work and revoking the lease, but at most half of it. */
 const REVOKE_MS = 1_000;
 /** A round that fails after this long starts a new series of failures. */
 const STABLE_MS = 30_000;
@@ -44,6 +44,9 @@ export class Supervisor {
   readonly #work: Supervised;
   readonly #stopping = new AbortController();
   readonly signal: AbortSignal = this.#stopping.signal;
+  readonly #cuttingOff = new AbortController();
+  /** Aborts when the work must stop waiting for its handlers. If the session is alive, a moment is left to return their jobs. */
+  readonly cutOff: AbortSignal = this.#cuttingOff.signal;
   readonly #stopListening: () => void;
   #session: Session | undefined;
 
@@ -56,6 +59,7 @@ export class Supervisor {
     this.#stopListening = whenAborted(work.closed, () => {
       this.end(clientErrors.closed());
       this.#session?.abandon();
+      this.#cuttingOff.abort(this.signal.reason);
     });
   }
 
@@ -117,8 +121,13 @@ export class Supervisor {
     const revokeMs = Math.min(REVOKE_MS, timeoutMs / 2);
     this.stop(reason);
     await this.waitFor(stopped, { ...call, timeoutMs: timeoutMs - revokeMs });
+    this.#cuttingOff.abort(reason);
+    const { environment } = this.#work;
+    const endMs = environment.nowMs() + revokeMs;
+    await this.waitFor(stopped, { ...call, timeoutMs: revokeMs / 2 });
+    const leftMs = Math.max(revokeMs / 2, endMs - environment.nowMs());
     // A lease that is not revoked expires.
-    await this.#session?.close({ ...call, timeoutMs: revokeMs }).catch(() => {});
+    await this.#session?.close({ ...call, timeoutMs: leftMs }).catch(() => {});
     this.end(reason);
   }
 

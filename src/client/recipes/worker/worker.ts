@@ -14,6 +14,7 @@ import { op } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
 import { Host } from './host.js';
 import { Supervisor, sessionOpener } from './supervisor.js';
+import { takeTurn } from './turns.js';
 
 export interface WorkerOptions {
   /** A call of the handler fails after this long: its signal aborts, and the worker stops waiting for it. Default: no limit. */
@@ -45,24 +46,46 @@ export const workerOptions: Fields<WorkerOptions> = {
 /**
  * Calls `handler` with a signal that aborts with `lifetime` or after `timeoutMs`. At the timeout it rejects with
  * ABORTED, and ignores what the handler does later. DEADLINE_EXCEEDED would pass for an outage, which causes no warning.
+ * The caller has waited for its turn.
  *
  * Each call has its own signal, so that the listeners which a handler leaves behind end with it. Only if `timeoutMs` is
  * undefined, as in `work` and `consume`, does the handler get `lifetime` itself.
+ *
+ * The timeout ends with `session`, because its timer would keep a closed process alive. The worker limits its own wait then.
  */
+export async function startHandler<T>(
+  environment: ClientEnvironment,
+  lifetime: AbortSignal,
+  timeoutMs: number | undefined,
+  handler: (signal: AbortSignal) => T | Promise<T>,
+  session: AbortSignal = lifetime,
+): Promise<T> {
+  if (timeoutMs === undefined) return handler(lifetime);
+  if (!Number.isFinite(timeoutMs) || session.aborted)
+    return withCancellation(environment, [lifetime], undefined, clientErrors.canceled, async (own) => handler(own));
+  const timeout = new AbortController();
+  const timer = environment.after(timeoutMs, () => timeout.abort(workerErrors.handlerTimedOut(timeoutMs)));
+  const stopListening = whenAborted(session, () => timer.cancel());
+  try {
+    return await withCancellation(environment, [lifetime, timeout.signal], undefined, clientErrors.canceled, (either) =>
+      unlessAborted(Promise.resolve(handler(either)), timeout.signal),
+    );
+  } finally {
+    timer.cancel();
+    stopListening();
+  }
+}
+
+/** Waits for a turn, and then acts like `startHandler`. If `lifetime` has ended by then, it rejects with its reason. */
 export async function callHandler<T>(
   environment: ClientEnvironment,
   lifetime: AbortSignal,
   timeoutMs: number | undefined,
   handler: (signal: AbortSignal) => T | Promise<T>,
 ): Promise<T> {
-  if (timeoutMs === undefined) return handler(lifetime);
-  if (!Number.isFinite(timeoutMs))
-    return withCancellation(environment, [lifetime], undefined, clientErrors.canceled, async (own) => handler(own));
-  return withCancellation(environment, [], timeoutMs, workerErrors.handlerTimedOut, (timeout) =>
-    withCancellation(environment, [lifetime, timeout], undefined, clientErrors.canceled, (either) =>
-      unlessAborted(Promise.resolve(handler(either)), timeout),
-    ),
-  );
+  await takeTurn(environment);
+  lifetime.throwIfAborted();
+  return startHandler(environment, lifetime, timeoutMs, handler);
 }
 
 /**
@@ -73,8 +96,11 @@ async function checkAccess(connection: Connection, key: string, stop: AbortSigna
   await connection.unary(KVService.txn, { failure: [op.get(key), op.put(key, '')] }, 'read', { signal: stop });
 }
 
-/** Resolves once `stop` has aborted and the handlers have returned. Rejects if the session ends or a request is refused. */
-type Loop = (session: Session, stop: AbortSignal) => Promise<void>;
+/**
+ * Resolves once `stop` has aborted and the handlers have returned. Rejects if the session ends or a request is refused.
+ * See `Supervisor.cutOff`.
+ */
+type Loop = (session: Session, stop: AbortSignal, cutOff: AbortSignal) => Promise<void>;
 
 /** Works until it or its client is closed. It recovers from every error, and reports it to `onError`. */
 export class RecipeWorker implements AsyncDisposable {
@@ -113,10 +139,10 @@ export class RecipeWorker implements AsyncDisposable {
   }
 
   async #round(watch: Watches, loop: Loop): Promise<void> {
-    const { sync, signal: stop } = this.#supervisor;
+    const { sync, signal: stop, cutOff } = this.#supervisor;
     const session = await this.#supervisor.open();
     const stopFollowing = sync.follow([session.sync, watch.sync]);
-    const running = loop(session, stop);
+    const running = loop(session, stop, cutOff);
     try {
       await unlessAborted(running, session.signal).finally(stopFollowing);
     } catch (error) {
@@ -132,6 +158,7 @@ export class RecipeWorker implements AsyncDisposable {
   /**
    * Takes no more work, waits for the running handlers, and closes the session. It resolves within `timeoutMs` (default:
    * 10,000), also during an outage, and never rejects. The signals of unfinished handlers abort, and their work is repeated.
+   * That uses up none of a job's attempts, unless it has only one.
    *
    * A handler may call it, but would wait for itself if it awaited the result.
    */
