@@ -1,7 +1,7 @@
 // The default client environment: Node's clock and timers, and grpc-js channels. The channels carry encoded messages
 // and report failures as RpcErrors.
 
-import { isIP } from 'node:net';
+import { isIP, type Socket } from 'node:net';
 import { hostname } from 'node:os';
 import { unpooled } from '../../../proto/buffers.js';
 import { HealthService } from '../../../proto/gen/health.js';
@@ -67,11 +67,22 @@ const PLACEHOLDER_SNI = 'address.invalid';
 
 const PING_BACKSTOP_MS = 60_000;
 
+/**
+ * grpc-js doubles the time between pings whenever a server or proxy asks for fewer (GOAWAY with `too_many_pings`), and
+ * has no public way to read it. The channel has the new value before its next connection begins. Undefined if another
+ * release of grpc-js lacks the field.
+ */
+function pingIntervalMsOf(client: grpc.Client): number | undefined {
+  const { internalChannel } = client.getChannel() as { readonly internalChannel?: { readonly keepaliveTime?: number } };
+  return internalChannel?.keepaliveTime;
+}
+
 const channelOptions = (settings: ChannelSettings): grpc.ChannelOptions => ({
   'grpc.max_receive_message_length': -1,
   'grpc.max_send_message_length': -1,
   'grpc.keepalive_time_ms': Math.min(settings.keepaliveTimeMs, NODE_TIMER_MS_MAX),
-  // `closeWhenSilent` applies the timeout. This one is for a runtime whose sockets do not count what HTTP/2 reads.
+  // `closeWhenSilent` applies the timeout. This one is for a runtime whose sockets do not count what HTTP/2 reads, and
+  // for an unknown interval.
   'grpc.keepalive_timeout_ms': Math.min(settings.keepaliveTimeoutMs + PING_BACKSTOP_MS, NODE_TIMER_MS_MAX),
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.min_reconnect_backoff_ms': 100,
@@ -97,7 +108,8 @@ const CONNECT_LINGER_MS = 1_000;
 
 class GrpcChannel implements Channel {
   readonly #address: string;
-  readonly #settings: ChannelSettings;
+  /** Its `keepaliveTimeMs` rises when the server asks for fewer pings. */
+  #settings: ChannelSettings;
   readonly #credentials: grpc.ChannelCredentials;
   /** The name that the server's certificate must match. */
   readonly #serverName: string;
@@ -111,10 +123,16 @@ class GrpcChannel implements Channel {
     this.#address = address;
     this.#settings = settings;
     this.#serverName = settings.tls?.serverName ?? hostOf(address);
-    this.#credentials = createCredentials(settings.tls, this.#serverName, (socket) =>
-      closeWhenSilent(socket, settings, () => this.#openCalls > 0),
-    );
+    this.#credentials = createCredentials(settings.tls, this.#serverName, (socket) => this.#watchSilence(socket));
     this.#onChange = onChange;
+  }
+
+  #watchSilence(socket: Socket): void {
+    const keepaliveTimeMs = this.#instance && pingIntervalMsOf(this.#instance);
+    // Silence means nothing unless a ping is known to be due.
+    if (keepaliveTimeMs === undefined) return;
+    this.#settings = { ...this.#settings, keepaliveTimeMs };
+    closeWhenSilent(socket, this.#settings, () => this.#openCalls > 0);
   }
 
   get #client(): grpc.Client {

@@ -16,7 +16,10 @@ interface Connected {
   destroy(): unknown;
 }
 
-/** grpc-js sends a ping at the latest `keepaliveTimeMs` after it has had both a call and the last response. */
+/**
+ * grpc-js sends a ping at the latest `keepaliveTimeMs` after it has had both a call and the last response. That must be
+ * the interval of this connection, which may be longer than the configured one.
+ */
 export function closeWhenSilent(
   socket: Connected,
   { keepaliveTimeMs, keepaliveTimeoutMs }: ChannelSettings,
