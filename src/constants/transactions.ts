@@ -101,4 +101,10 @@ export const transactionLimits = {
   freshnessProofsMax: local(8, [1, 3]),
   /** The minimum time between two kept proofs. */
   freshnessProofsApartMs: local(50, [0, 10]),
+  /** The latest acknowledged writes whose keys a member remembers. An earlier one counts for all keys of its partitions. */
+  acknowledgedWritesMax: fixed(2_048, 'A smaller value only makes more reads wait, and a model test sets it directly.'),
+  /** A write of a longer key or range also counts for all keys of its partitions. */
+  acknowledgedKeyBytesMax: fixed(512, 'A smaller value only makes more reads wait, and a model test sets it directly.'),
+  /** How long a serializable read waits for a write that its member has acknowledged, in election timeouts. */
+  catchUpElectionTimeouts: fixed(2, TIMEOUT),
 } as const;

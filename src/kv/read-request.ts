@@ -24,6 +24,8 @@ export class ReadRequest {
   lastNamed: number | undefined;
   /** Whether the current attempt must go to the leader, because the local replica or a batch has failed the previous one. */
   goesToLeader = false;
+  /** The routes under which it has waited for acknowledged writes. It does not wait again for those that came later. */
+  caughtUpUnder: Routes | undefined;
   /** Memory that the request has been granted for a value which it is about to read again. */
   grantedBytes = 0;
   /** What the next attempt must wait for. */

@@ -41,7 +41,8 @@ function setup(revisions: readonly number[], atFirst: KeyRoutes) {
     };
     const closed = { revision, asOfMs: Number.NEGATIVE_INFINITY };
     const leadership = { isLeader: false };
-    return { id: i + 1, isHere: true, leadership, closed, store, reader, readIndex: newest } as unknown as GroupHandle;
+    const group = { id: i + 1, isHere: true, leadership, closed, store, reader, readIndex: newest };
+    return { ...group, onLeadership: () => {} } as unknown as GroupHandle;
   });
   const first = groups[0] as GroupHandle;
   const routerOf = (keyRoutes: KeyRoutes) => {

@@ -6,6 +6,7 @@
 //                                               LeaderSource     any other range
 //        several partitions, a past revision    SnapshotSource   all partitions at one revision
 //        of them, or a transaction
+//      A read that may be stale first waits for the writes that this member has acknowledged (catch-up.ts).
 //   2. Admit it (rpc/admission-queue.ts). This comes second, so that no capacity is held during a ReadIndex round.
 //   3. Fetch the keys. Long ranges are encoded in slices as they arrive, and wait for memory (range-encoder.ts).
 //   4. Encode the response with its header.
@@ -31,6 +32,7 @@ import type { CallContext } from '../rpc/handlers.js';
 import { ReadRetries } from '../txn/read-retries.js';
 import { atNewest, closedIn, LINEARIZABLE, type ReadSnapshot, ReadSnapshots } from '../txn/read-snapshots.js';
 import { isPromise } from '../value-kinds.js';
+import { CatchUp } from './catch-up.js';
 import { isSerializable } from './evaluate-read-txn.js';
 import { ForwardedGets } from './forwarded-gets.js';
 import type { NodeServices } from './node-services.js';
@@ -60,6 +62,7 @@ export class Reads {
   readonly #responses: ResponseEncoder;
   readonly #admission: AdmissionQueue;
   readonly #snapshots: ReadSnapshots;
+  readonly #catchUp: CatchUp;
   readonly #shown = new ShownRevisions();
   readonly #forwarded = new Map<GroupHandle, ForwardedGets>();
   /** The linearizable reads that wait for each local replica. */
@@ -70,6 +73,7 @@ export class Reads {
     this.#responses = responses;
     this.#admission = admissionQueueOf(services.runtime.timers);
     this.#snapshots = new ReadSnapshots(services.runtime.clock, services.revisions);
+    this.#catchUp = new CatchUp(services);
   }
 
   readonly range = (request: RangeRequest, context: CallContext): Encoded => {
@@ -161,6 +165,8 @@ export class Reads {
     const { routes } = this.#services.router;
     const route = routeOf(routes, routes.forRange(request.key, request.rangeEnd, request.revision));
     const { groups } = route;
+    const caughtUp = this.#afterOwnWrites(read, route);
+    if (caughtUp !== undefined) return caughtUp;
     if (groups.length > 1 || (request.revision !== 0 && this.#services.revisions !== undefined))
       return this.#snapshot(read, route);
     const group = groups[0];
@@ -174,6 +180,15 @@ export class Reads {
     return revision >= routes.view.pastUntil
       ? new LocalSource(route, request, replica, revision, true)
       : this.#snapshot(read, route);
+  }
+
+  /** C8: fixes the revision once the local replicas have this member's writes. Undefined if there is nothing to wait for. */
+  #afterOwnWrites(read: ReadRequest, { routes, groups }: Route): Promise<ReadSource> | undefined {
+    if (read.ageMsMax === LINEARIZABLE || read.caughtUpUnder === routes) return undefined;
+    return this.#catchUp.before(read, routes, groups)?.then(() => {
+      read.caughtUpUnder = routes;
+      return onBehalfOf(read.context.record, () => this.#fixRevision(read), undefined, undefined);
+    });
   }
 
   #mayBeLocal(read: ReadRequest, groups: readonly GroupHandle[]): boolean {
@@ -227,6 +242,8 @@ export class Reads {
     const routeNow = (): Route => routeOf(router.routes, groupsOfTxn(router, request, false));
     const route = routeNow();
     const { groups } = route;
+    const caughtUp = this.#afterOwnWrites(read, route);
+    if (caughtUp !== undefined) return caughtUp;
     const mayCatchUp = read.ageMsMax !== LINEARIZABLE && revisions !== undefined && groups.length === 1;
     if (!mayCatchUp || !groups[0].isHere || this.#mayBeLocal(read, groups)) return this.#snapshot(read, route);
     return groups[0]
@@ -234,7 +251,7 @@ export class Reads {
       .catch((error: unknown) => {
         if (!errors.replicaGone.is(error)) throw error;
       })
-      .then(() => this.#snapshot(read, routeNow()));
+      .then(() => this.#afterOwnWrites(read, routeNow()) ?? this.#snapshot(read, routeNow()));
   }
 
   /** A snapshot of the local replicas if they are recent enough, and otherwise the newest one. */

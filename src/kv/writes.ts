@@ -38,6 +38,7 @@ import type { CallContext } from '../rpc/handlers.js';
 import { highestRequestedRevision } from '../txn/evaluation.js';
 import { type Touched, throttleWrite } from '../txn/move-throttle.js';
 import { isPromise } from '../value-kinds.js';
+import { type AcknowledgedWrites, acknowledgedWritesOf } from './acknowledged-writes.js';
 import { isReadOnly } from './evaluate-read-txn.js';
 import type { NodeServices } from './node-services.js';
 import type { Reads } from './reads.js';
@@ -47,7 +48,7 @@ import { WriteReads, type Written } from './serve-write-reads.js';
 
 type Services = Pick<
   NodeServices,
-  'auth' | 'config' | 'disks' | 'lessor' | 'router' | 'runtime' | 'space' | 'transactions'
+  'auth' | 'config' | 'disks' | 'lessor' | 'revisions' | 'router' | 'runtime' | 'space' | 'transactions'
 >;
 
 /** Bytes that a lease counts against the space quota, as in etcd. */
@@ -65,6 +66,7 @@ export class Writes {
   /** Serves read-only transactions. */
   readonly #reads: Pick<Reads, 'txn'>;
   readonly #writeReads: WriteReads;
+  readonly #acknowledged: AcknowledgedWrites;
   #raising: Promise<void> | undefined;
 
   constructor(services: Services, answers: ResponseEncoder, reads: Pick<Reads, 'txn' | 'history'>) {
@@ -72,6 +74,7 @@ export class Writes {
     this.#responses = answers;
     this.#reads = reads;
     this.#writeReads = new WriteReads(services, reads.history);
+    this.#acknowledged = acknowledgedWritesOf(services);
   }
 
   readonly put = (request: PutRequest, context: CallContext, leftMs?: number): Encoded => {
@@ -93,6 +96,7 @@ export class Writes {
       if (result.error !== undefined) return this.#failed(group, result.error);
       const { response } = result;
       invariant(response.kind === 'put', 'a put returned a response of the wrong kind');
+      this.#acknowledged.add([group], result.revision, request.key);
       if (response.put.prevKv === undefined) return this.#responses.message(result.revision);
       return this.#responses.encode(PutResponse, response.put, result.revision);
     });
@@ -160,6 +164,7 @@ export class Writes {
     return written.then(({ response, revision }) => {
       const deleted = response.responses[0]?.responseDeleteRange;
       invariant(deleted !== undefined, 'a delete returned a response of the wrong kind');
+      this.#acknowledged.add([group, ...others], revision, request.key, request.rangeEnd);
       return this.#responses.deletion(deleted, revision);
     });
   }
@@ -187,9 +192,10 @@ export class Writes {
       groups.length > 1
         ? this.#txnAcrossPartitions(groups, request, context, leftMs)
         : this.#txnIn(group, request, context, leftMs);
-    return this.#writeReads
-      .run(group, request, context, write)
-      .then(({ response, revision }) => this.#responses.txn(response, revision));
+    return this.#writeReads.run(group, request, context, write).then(({ response, revision }) => {
+      this.#acknowledged.addTxn(groups, revision, request, response);
+      return this.#responses.txn(response, revision);
+    });
   }
 
   #txnIn(group: GroupHandle, request: TxnRequest, context: CallContext, leftMs: number): Promise<Written> {

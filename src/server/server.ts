@@ -1,6 +1,7 @@
 // Starts a node's client listeners (gRPC, the JSON gateway and plain HTTP) on the configured addresses.
 
 import { addressOf } from '../config.js';
+import { acknowledgedWritesOf } from '../kv/acknowledged-writes.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
 import type { CallObserver, HttpRoutes, RpcListener, RpcListenerOptions, RpcMethod } from '../rpc/handlers.js';
@@ -66,6 +67,12 @@ export async function startServer(
   const { observer } = metrics;
   const audit = auditFile && new Audit(services, auditFile, config.auditFilter ?? '');
   const api = { ...createApi(services, audit, health), usage, diagnostics };
+  health.onJoined(() => {
+    // C8: the replicas have just caught up, so this revision covers what the member acknowledged before its restart.
+    const { router, revisions } = services;
+    if (revisions?.isSinglePartition === false && !router.system.store.standby.isReadOnly)
+      acknowledgedWritesOf(services).addUnknownKeys(router.inUse, revisions.known);
+  });
   api.interceptor.observe({
     opened: (caller) => observer.requested?.('stream', clientVersionOf(caller)),
     completed(call, { isStream }) {

@@ -229,6 +229,19 @@ export const partitionsMutants: readonly Mutant[] = [
     hint: { workloads: ['append'], faults: ['isolate', 'clientsCut', 'cutLink'], allFaults: true, partitions: 2 },
   },
   {
+    name: 'read-misses-own-write',
+    layer: 'sequencer',
+    what: 'A serializable read does not wait for the writes that its member has acknowledged (C8): a list over several partitions lacks the key that its client has just put.',
+    patches: [
+      {
+        file: 'src/kv/catch-up.ts',
+        find: 'if (lagging.length === 0) return undefined;',
+        replace: 'if (lagging.length >= 0) return undefined;',
+      },
+    ],
+    hint: { search: 'cluster' },
+  },
+  {
     name: 'own-state-mixes-revisions',
     layer: 'sequencer',
     what: 'A serializable cross-partition range is read at the highest closed revision of its partitions instead of the lowest: it shows half of a transaction.',

@@ -6,6 +6,7 @@ import type { Channel } from '../../../src/client/connection/environment.js';
 import type { Client } from '../../../src/client/index.js';
 import { getOrAdd } from '../../../src/collections.js';
 import { Code, errors, RpcError } from '../../../src/errors.js';
+import { acknowledgedWritesOf } from '../../../src/kv/acknowledged-writes.js';
 import type { Runtime } from '../../../src/runtime/ports.js';
 import type { SimCluster } from '../../sim/cluster.js';
 import type { Dice } from '../model/profile.js';
@@ -83,6 +84,20 @@ export class ClusterTarget implements Target {
       const services = this.#cluster.node(name)?.services;
       return services?.revisions?.hasSequencer === false && services.memberId === header?.memberId;
     });
+  }
+
+  owesOwnWrites(): (response: Response) => boolean {
+    if (this.#scenario.isUndisturbed) return () => true;
+    const members = this.#cluster.names.flatMap((name) => {
+      const services = this.#cluster.node(name)?.services;
+      if (services === undefined) return [];
+      const writes = acknowledgedWritesOf(services);
+      return [{ id: services.memberId, writes, incompleteBefore: writes.incompleteReads }];
+    });
+    return ({ header }) =>
+      members.some(
+        ({ id, writes, incompleteBefore }) => id === header?.memberId && writes.incompleteReads === incompleteBefore,
+      );
   }
 
   watch(listener: WatchListener): WatchConnection {

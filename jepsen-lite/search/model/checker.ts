@@ -12,6 +12,7 @@ import { toName } from '../../../src/bytes.js';
 import { difference, show } from './difference.js';
 import { deletionOf, Evaluation } from './evaluation.js';
 import { contains, countWhile, type History, type Revision } from './history.js';
+import { OwnWrites } from './own-writes.js';
 import { type Call, isKv, type KvMethod, type Method, type Timing } from './target.js';
 import type { Timeline } from './timeline.js';
 import { isSerializable, operationOf, violations, type Write, writesOf } from './validation.js';
@@ -53,6 +54,7 @@ export class Checker {
   readonly #isOnePartition: boolean;
   /** The acknowledged calls that changed keys, in the order of their starts. */
   readonly #writes: readonly Call[];
+  readonly #ownWrites: OwnWrites;
   readonly #acknowledged = new Set<number>();
   /** The latest first. */
   readonly #unknown: UnknownWrite[] = [];
@@ -64,6 +66,7 @@ export class Checker {
     this.#calls = calls.toSorted((a, b) => a.start - b.start);
     this.#isOnePartition = isOnePartition;
     this.#writes = this.#calls.filter((call) => isKv(call) && hasChanged(responseOf(call)));
+    this.#ownWrites = new OwnWrites(history, this.#writes, this.#calls);
   }
 
   *anomalies(): Generator<string> {
@@ -120,6 +123,9 @@ export class Checker {
     if (isLinearizable && base < call.floor && !this.#onlyHeaderIsOld(call, op))
       return `revision ${call.floor} was returned before it started`;
     if (revision > this.#ceiling(call)) return 'a later write has no higher revision';
+    const missed = call.owesOwnWrites === true ? this.#ownWrites.missedBy(call) : undefined;
+    if (missed !== undefined)
+      return `it lacks ${missed.method} #${missed.start}, which the same member had acknowledged`;
     const model = new Evaluation(this.#history, base, op, this.#isOnePartition);
     if (base < revision && this.#acknowledged.has(revision)) return 'another write has the same revision';
     if (base < revision) this.#acknowledged.add(revision);

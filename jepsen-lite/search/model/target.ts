@@ -56,6 +56,11 @@ export interface Target {
   hadNoEffect?(error: unknown): boolean;
   /** Whether the member that has just sent this response gets no response from the sequencer. */
   lacksSequencer?(response: Response): boolean;
+  /**
+   * Called when a request starts. The returned function gets its response, and tells whether that must include the
+   * writes that the same member had acknowledged (C8). It need not if a fault made the member give up waiting.
+   */
+  owesOwnWrites?(): (response: Response) => boolean;
   watch(listener: WatchListener): WatchConnection;
   /**
    * Reports every event in order, each revision within one tick, even if it is compacted at once. Without this, the
@@ -75,6 +80,8 @@ export interface Timing {
   readonly floor: number;
   /** See Target. */
   readonly lacksSequencer?: boolean;
+  /** See Target. */
+  readonly owesOwnWrites?: boolean;
   /** It is a read with bounded staleness. */
   readonly isBounded?: boolean;
   /** It has failed with an error that the model does not predict, but that promises that it had no effect. */

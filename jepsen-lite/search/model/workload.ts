@@ -183,6 +183,7 @@ export class Workload {
     const metadata = isBounded ? { [MAX_STALENESS_MS]: `${stalenessMs}` } : {};
     trace?.(`#${start} caller ${caller} ${method} ${show(request, 5_000)}`);
     const isIdempotent = generator.uses('idempotent') && isKv(one) && writesOf(operationOf(one)).length > 0;
+    const owes = isBounded || isSerializable(one) ? this.#options.target.owesOwnWrites?.() : undefined;
     let hadNoEffect = false;
     const onError = (error: Error): void => {
       hadNoEffect = this.#options.target.hadNoEffect?.(error) === true;
@@ -197,7 +198,8 @@ export class Workload {
     // A member serves a read with bounded staleness without asking the sequencer.
     const lacksSequencer = isBounded || (response && this.#options.target.lacksSequencer?.(response));
     const endMs = world.nowMs;
-    const timing = { start, end, startMs, endMs, floor, lacksSequencer, isBounded, hadNoEffect };
+    const owesOwnWrites = response !== undefined && owes?.(response) === true;
+    const timing = { start, end, startMs, endMs, floor, lacksSequencer, owesOwnWrites, isBounded, hadNoEffect };
     const call = { method, request, response, refusal, ...timing } as Call;
     if ((isKv(one) || method === 'leaseRevoke') && !isSerializable(one) && !isBounded)
       generator.revision = Math.max(generator.revision, response?.header?.revision ?? 0);

@@ -3,6 +3,7 @@
 import { LeaseService } from '../../../proto/gen/rpc.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { errors } from '../../errors.js';
+import { AcknowledgedRevocations } from '../../kv/acknowledged-revocations.js';
 import { LEASE_COST_BYTES } from '../../kv/writes.js';
 import { carried } from '../../rpc/call-record.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
@@ -16,6 +17,7 @@ const wholeTtl = (seconds: number): number => (seconds > 0 ? Math.max(1, Math.fl
 export function createLeaseMethods(api: Api): RpcMethod[] {
   const { interceptor, answers, writes } = api;
   const { auth, lessor } = api.services;
+  const revocations = new AcknowledgedRevocations(api.services);
 
   return [
     interceptor.unary(LeaseService.leaseGrant, async (request, context) => {
@@ -27,7 +29,7 @@ export function createLeaseMethods(api: Api): RpcMethod[] {
       return { header: answers.header(answers.newest(lease.revision)), ID: lease.id, TTL: lease.ttlSeconds };
     }),
     interceptor.unary(LeaseService.leaseRevoke, async (request, context) => {
-      const { revision } = await lessor.revoke(request.ID, auth.requesterOf(context));
+      const revision = await revocations.run(request.ID, () => lessor.revoke(request.ID, auth.requesterOf(context)));
       return { header: answers.header(revision) };
     }),
     interceptor.bidi(LeaseService.leaseKeepAlive, (input, out) => {
