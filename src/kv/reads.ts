@@ -36,6 +36,7 @@ import { CatchUp } from './catch-up.js';
 import { isSerializable } from './evaluate-read-txn.js';
 import { ForwardedGets } from './forwarded-gets.js';
 import type { NodeServices } from './node-services.js';
+import { type OperationCounts, operationCountsOf } from './operation-counts.js';
 import { bytesOf } from './range-encoder.js';
 import { ReadBatches } from './read-batches.js';
 import { isTxn, ReadRequest } from './read-request.js';
@@ -63,6 +64,7 @@ export class Reads {
   readonly #admission: AdmissionQueue;
   readonly #snapshots: ReadSnapshots;
   readonly #catchUp: CatchUp;
+  readonly #counts: OperationCounts;
   readonly #shown = new ShownRevisions();
   readonly #forwarded = new Map<GroupHandle, ForwardedGets>();
   /** The linearizable reads that wait for each local replica. */
@@ -74,12 +76,14 @@ export class Reads {
     this.#admission = admissionQueueOf(services.runtime.timers);
     this.#snapshots = new ReadSnapshots(services.runtime.clock, services.revisions);
     this.#catchUp = new CatchUp(services);
+    this.#counts = operationCountsOf(services.router);
   }
 
   readonly range = (request: RangeRequest, context: CallContext): Encoded => {
     checkRange(request);
     const read = new ReadRequest(request, request.serializable, context);
     if (request.revision > 0) this.#services.router.system.store.abandoned.check(request.revision);
+    this.#counts.ranges++;
     return this.#serve(read);
   };
 
@@ -323,10 +327,11 @@ export class Reads {
     return startOver(read, source);
   }
 
-  #encode({ context }: ReadRequest, { kind, response, revision }: Fetched): Encoded {
+  #encode({ request, context }: ReadRequest, { kind, response, revision }: Fetched): Encoded {
     if (kind === 'range') return this.#responses.range(response, revision, context);
-    if (kind === 'txn') return this.#responses.txn(response, revision);
-    return Buffer.concat([this.#responses.message(revision), response]);
+    if (kind === 'encoded') return Buffer.concat([this.#responses.message(revision), response]);
+    if (isTxn(request)) this.#counts.txn(request, response, true);
+    return this.#responses.txn(response, revision);
   }
 }
 

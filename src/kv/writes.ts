@@ -41,6 +41,7 @@ import { isPromise } from '../value-kinds.js';
 import { type AcknowledgedWrites, acknowledgedWritesOf } from './acknowledged-writes.js';
 import { isReadOnly } from './evaluate-read-txn.js';
 import type { NodeServices } from './node-services.js';
+import { type OperationCounts, operationCountsOf } from './operation-counts.js';
 import type { Reads } from './reads.js';
 import { groupsOfTxn, timeLeft, WHOLE_NUMBER } from './request-helpers.js';
 import type { Encoded, ResponseEncoder } from './responses.js';
@@ -67,6 +68,7 @@ export class Writes {
   readonly #reads: Pick<Reads, 'txn'>;
   readonly #writeReads: WriteReads;
   readonly #acknowledged: AcknowledgedWrites;
+  readonly #counts: OperationCounts;
   #raising: Promise<void> | undefined;
 
   constructor(services: Services, answers: ResponseEncoder, reads: Pick<Reads, 'txn' | 'history'>) {
@@ -75,6 +77,7 @@ export class Writes {
     this.#reads = reads;
     this.#writeReads = new WriteReads(services, reads.history);
     this.#acknowledged = acknowledgedWritesOf(services);
+    this.#counts = operationCountsOf(services.router);
   }
 
   readonly put = (request: PutRequest, context: CallContext, leftMs?: number): Encoded => {
@@ -97,6 +100,7 @@ export class Writes {
       const { response } = result;
       invariant(response.kind === 'put', 'a put returned a response of the wrong kind');
       this.#acknowledged.add([group], result.revision, request.key);
+      this.#counts.put(request);
       if (response.put.prevKv === undefined) return this.#responses.message(result.revision);
       return this.#responses.encode(PutResponse, response.put, result.revision);
     });
@@ -165,6 +169,7 @@ export class Writes {
       const deleted = response.responses[0]?.responseDeleteRange;
       invariant(deleted !== undefined, 'a delete returned a response of the wrong kind');
       this.#acknowledged.add([group, ...others], revision, request.key, request.rangeEnd);
+      this.#counts.deleteRange(request);
       return this.#responses.deletion(deleted, revision);
     });
   }
@@ -194,6 +199,7 @@ export class Writes {
         : this.#txnIn(group, request, context, leftMs);
     return this.#writeReads.run(group, request, context, write).then(({ response, revision }) => {
       this.#acknowledged.addTxn(groups, revision, request, response);
+      this.#counts.txn(request, response, false);
       return this.#responses.txn(response, revision);
     });
   }

@@ -6,6 +6,7 @@ import type { CallObserver, ConnectionCounts, RpcMethod } from '../rpc/handlers.
 import type { MemoryBudget } from '../rpc/memory-budget.js';
 import { METHODS } from '../server/method-info.js';
 import { HIDDEN_NAME } from '../server/quotas/visibility.js';
+import type { MessageObserver } from '../server/request-observer.js';
 import { BUCKETS, Distribution } from './metrics/distribution.js';
 import type { MethodFigures } from './metrics/figures.js';
 import type { Series, Sources } from './sources.js';
@@ -44,14 +45,26 @@ class Counts implements MethodFigures {
   /** The latency with etcd's buckets, of failed and of successful calls. Only common methods have it. */
   readonly outcomes: readonly [failed: Distribution, succeeded: Distribution] | undefined;
   largeBytes = 0;
+  readonly streamed = { received: 0, sent: 0 };
+  readonly #hasOneRequest: boolean;
 
   constructor({ kind, path }: CountedMethod) {
     const [, service = '', name = ''] = path.split('/');
     this.labels = [TYPE_NAMES[kind], service, name];
     this.isUnary = kind === 'unary';
+    this.#hasOneRequest = kind !== 'bidi';
     this.isTimed = this.isUnary || METHODS.get(path)?.isFiniteStream === true;
     const isCommon = (METHODS.get(path)?.metrics ?? 'rare') !== 'rare';
     this.outcomes = isCommon ? [new Distribution(BUCKETS.disk), new Distribution(BUCKETS.disk)] : undefined;
+  }
+
+  get messagesReceived(): number {
+    return this.#hasOneRequest ? this.started : this.streamed.received;
+  }
+
+  /** As in etcd, the error of a unary call counts as its response. */
+  get messagesSent(): number {
+    return this.isUnary ? this.finished.reduce((sum, count) => sum + count, 0) : this.streamed.sent;
   }
 
   *byOutcome(): Generator<Series> {
@@ -66,7 +79,7 @@ class Counts implements MethodFigures {
 }
 
 /** Counts RPCs in plain fields, which are read on each scrape. */
-export class CallMetrics implements CallObserver {
+export class CallMetrics implements CallObserver, MessageObserver {
   readonly #counts = new Map(COMMON_METHODS.map((method) => [method.path, new Counts(method)]));
   readonly #byClientVersion = new Map([...CLIENT_VERSIONS, 'unknown'].map((name) => [name, { unary: 0, stream: 0 }]));
   readonly #sources: Sources;
@@ -82,6 +95,19 @@ export class CallMetrics implements CallObserver {
     const labels = METHOD_LABELS;
     sources.add({ name: 'grpc_server_started_total', help: 'RPCs started.', type: 'counter', labels }, () =>
       all().map((counts) => [counts.labels, counts.started]),
+    );
+    sources.add(
+      { name: 'grpc_server_msg_received_total', help: 'Request messages of RPCs.', type: 'counter', labels },
+      () => all().map((counts) => [counts.labels, counts.messagesReceived]),
+    );
+    sources.add(
+      {
+        name: 'grpc_server_msg_sent_total',
+        help: 'Response messages of RPCs, and errors of unary ones.',
+        type: 'counter',
+        labels,
+      },
+      () => all().map((counts) => [counts.labels, counts.messagesSent]),
     );
     sources.add(
       {
@@ -211,7 +237,11 @@ export class CallMetrics implements CallObserver {
     if (counts !== undefined) counts[type]++;
   }
 
-  #countsOf(method: RpcMethod): Counts {
+  streamed(method: CountedMethod, direction: 'received' | 'sent'): void {
+    this.#countsOf(method).streamed[direction]++;
+  }
+
+  #countsOf(method: CountedMethod): Counts {
     let counts = this.#counts.get(method.path);
     if (counts === undefined) {
       counts = new Counts(method);

@@ -6,8 +6,10 @@ import { AlarmType } from '../../proto/gen/rpc.js';
 import type { BackupStats } from '../backup/continuous/settings.js';
 import type { KeysInUse } from '../disk/encryption/open-disk.js';
 import type { CheckCounters } from '../divergence/checker.js';
+import { acknowledgedWritesOf } from '../kv/acknowledged-writes.js';
 import { activeAlarms } from '../kv/alarms.js';
 import type { NodeServices } from '../kv/node-services.js';
+import { operationCountsOf } from '../kv/operation-counts.js';
 import { withoutSwitchover } from '../mvcc/apply/corrupt-alarm.js';
 import { countedBytes } from '../mvcc/eval/request-checks.js';
 import { isSettled } from '../placement/replicas/planner.js';
@@ -15,6 +17,7 @@ import type { CallObserver } from '../rpc/handlers.js';
 import type { RecordFile } from '../runtime/ports.js';
 import { Health } from '../server/health.js';
 import { hidesTenantNames } from '../server/quotas/visibility.js';
+import type { MessageObserver } from '../server/request-observer.js';
 import { isCorrupt } from '../server/serving.js';
 import { minorOf, reportedBy, VERSION } from '../version.js';
 import { addBackupMetrics } from './backup-metrics.js';
@@ -28,13 +31,14 @@ import {
   type SyncTimes,
 } from './metrics/disk-metrics.js';
 import type { Figures, Machine } from './metrics/figures.js';
+import { LateHeartbeats } from './metrics/late-heartbeats.js';
 import { addLeaderless } from './metrics/leaderless.js';
 import { addLeaseMetrics } from './metrics/lease-metrics.js';
 import { addLockMetrics } from './metrics/lock-queues.js';
 import { addWatchMetrics } from './metrics/watch-metrics.js';
 import { addGroupCounters, addPeerCounters, type GroupCounters, type TransportCounters } from './multiraft-metrics.js';
 import { addPartitionMetrics } from './partition-metrics.js';
-import { addProcessMetrics, addTickDelay, type TickTimes } from './process-metrics.js';
+import { addProcessMetrics, addTickMetrics, type TickTimes } from './process-metrics.js';
 import { addRequestMetrics, type RequestCounters } from './requests/request-metrics.js';
 import { type Definition, Sources } from './sources.js';
 import { addStandbyMetrics, type StandbyLag } from './standby-metrics.js';
@@ -59,7 +63,7 @@ type Services = Pick<
 
 export interface Metrics {
   /** For RpcListenerOptions.observer. */
-  readonly observer: CallObserver;
+  readonly observer: CallObserver & MessageObserver;
   readonly figures: Figures;
   /** Every metric except `process_*` and `nodejs_*`. */
   readonly definitions: readonly Definition[];
@@ -192,6 +196,22 @@ function addMvcc(sources: Sources, services: Services): void {
   }
   sources.counter('etcd_mvcc_put_total', 'Total number of puts seen by this member.', () => puts);
   sources.counter('etcd_mvcc_delete_total', 'Total number of deletes seen by this member.', () => deletes);
+  const counts = operationCountsOf(services.router);
+  sources.counter(
+    'etcd_mvcc_range_total',
+    'Ranges, compares and lookups of previous values in the requests that this member has served.',
+    () => counts.ranges,
+  );
+  sources.counter(
+    'etcd_mvcc_txn_total',
+    'Transactions and other requests with several operations on keys that this member has served.',
+    () => counts.txns,
+  );
+  sources.counter(
+    'hexkeep_reads_missing_own_writes_total',
+    'Serializable reads that may lack a write which this member had acknowledged, because a partition was unavailable.',
+    () => acknowledgedWritesOf(services).incompleteReads,
+  );
   sources.counter(
     'hexkeep_history_scans_total',
     'Reads at a revision older than the log of created and deleted keys, which may scan their whole range.',
@@ -318,8 +338,8 @@ export function createMetrics(services: Services, options: MetricsOptions = {}):
     addCertificates(sources, machine);
   }
   if (options.groups !== undefined) addGroupCounters(sources, options.groups);
-  if (options.transport !== undefined) addPeerCounters(sources, options.transport, probed);
-  const tickDelay = addTickDelay(sources, options.ticks);
+  if (options.transport !== undefined) addPeerCounters(sources, services.memberId, options.transport, probed);
+  const tickDelay = addTickMetrics(sources, options.ticks, new LateHeartbeats(services));
   const { auditFile } = options;
   if (auditFile !== undefined) {
     sources.counter('hexkeep_audit_records_total', 'Records written to the audit log.', () => auditFile.written);

@@ -7,7 +7,7 @@ import type { Sources } from './sources.js';
 export interface GroupCounters {
   /** This node's Raft proposals: `size` is the number pending, and `failures` the number that have failed. */
   readonly proposals: { readonly size: number; readonly failures: number };
-  readonly reads: { readonly size: number };
+  readonly reads: { readonly size: number; readonly slowRounds: number; readonly failedRounds: number };
   readonly isQuiet: boolean;
   readonly leadership: { readonly isLeader: boolean };
 }
@@ -41,6 +41,16 @@ export function addGroupCounters(sources: Sources, groups: readonly GroupCounter
     'Linearizable reads that are waiting for ReadIndex confirmation.',
     sum((g) => g.reads.size),
   );
+  sources.counter(
+    'etcd_server_slow_read_indexes_total',
+    'ReadIndex rounds that timed out, or whose response came too late to be used.',
+    sum((g) => g.reads.slowRounds),
+  );
+  sources.counter(
+    'etcd_server_read_indexes_failed_total',
+    'ReadIndex rounds that a leader change or an error has ended. Their reads are retried.',
+    sum((g) => g.reads.failedRounds),
+  );
   sources.gauge(
     'hexkeep_groups',
     'Raft groups that this node serves, with or without a local replica, including the system group and unused partitions.',
@@ -60,7 +70,12 @@ export function addGroupCounters(sources: Sources, groups: readonly GroupCounter
   );
 }
 
-export function addPeerCounters(sources: Sources, { peers }: TransportCounters, probed: Figures['peers']): void {
+export function addPeerCounters(
+  sources: Sources,
+  self: bigint,
+  { peers }: TransportCounters,
+  probed: Figures['peers'],
+): void {
   const each = (value: (peer: PeerCounters) => number) => () =>
     Array.from(peers, ([id, peer]) => [id.toString(16), value(peer)] as const);
   sources.gauges(
@@ -68,6 +83,15 @@ export function addPeerCounters(sources: Sources, { peers }: TransportCounters, 
     'Whether the stream to a peer is up.',
     'peer',
     each((peer) => (peer.up ? 1 : 0)),
+  );
+  sources.add(
+    {
+      name: 'etcd_network_active_peers',
+      help: 'Whether the stream to a peer is up. The same as hexkeep_peer_up.',
+      type: 'gauge',
+      labels: ['Local', 'Remote'],
+    },
+    () => Array.from(peers, ([id, { up }]) => [[self.toString(16), id.toString(16)], Number(up)]),
   );
   sources.gauges(
     'hexkeep_peer_calls_pending',

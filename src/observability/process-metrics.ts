@@ -2,10 +2,13 @@
 
 import { Counter, collectDefaultMetrics, type Registry } from 'prom-client';
 import { BUCKETS, Distribution } from './metrics/distribution.js';
+import type { LateHeartbeats } from './metrics/late-heartbeats.js';
 import type { Sources } from './sources.js';
 
 /** A source of Raft ticks that reports how late each tick fires. */
 export interface TickTimes {
+  /** The ticks that have run. */
+  readonly ticks: number;
   /** Registers a callback that receives the delay of each tick in milliseconds. */
   onTick(fn: (lateMs: number) => void): void;
 }
@@ -32,9 +35,21 @@ function preventLateDeoptimization(): void {
   new Counter({ name: 'first', help: 'first', registers: [] }).inc();
 }
 
-export function addTickDelay(sources: Sources, ticks: TickTimes | undefined): Distribution {
+export function addTickMetrics(
+  sources: Sources,
+  ticks: TickTimes | undefined,
+  heartbeats: LateHeartbeats,
+): Distribution {
   const delay = new Distribution(BUCKETS.eventLoop);
   sources.histogram('hexkeep_tick_delay_seconds', 'Event-loop delay: how late the timer for Raft ticks fires.', delay);
-  ticks?.onTick((lateMs) => delay.observeMs(lateMs));
+  sources.counter(
+    'etcd_server_heartbeat_send_failures_total',
+    'Heartbeats that this member sent as a leader over two intervals after the previous ones, for each recipient.',
+    () => heartbeats.count,
+  );
+  ticks?.onTick((lateMs) => {
+    delay.observeMs(lateMs);
+    heartbeats.timerFired(ticks.ticks);
+  });
   return delay;
 }

@@ -181,7 +181,12 @@ describe('/metrics', () => {
     const with_ = createMetrics(node.services, {
       process: true,
       groups: [
-        { proposals: { size: 1, failures: 2 }, reads: { size: 3 }, isQuiet: true, leadership: { isLeader: false } },
+        {
+          proposals: { size: 1, failures: 2 },
+          reads: { size: 3, slowRounds: 0, failedRounds: 0 },
+          isQuiet: true,
+          leadership: { isLeader: false },
+        },
       ],
       transport: { peers: new Map([[0xabn, peer]]) },
       log: {
@@ -190,6 +195,7 @@ describe('/metrics', () => {
         },
       },
       ticks: {
+        ticks: 0,
         onTick: (fn) => {
           ticked = fn;
         },
@@ -203,6 +209,7 @@ describe('/metrics', () => {
       'etcd_server_proposals_failed_total 2',
       'hexkeep_reads_pending 3',
       'hexkeep_peer_up{peer="ab"} 1',
+      `etcd_network_active_peers{Local="${node.services.memberId.toString(16)}",Remote="ab"} 1`,
       'hexkeep_peer_sent_frames_total{peer="ab"} 4',
       'etcd_network_peer_sent_bytes_total{To="ab"} 5',
       'etcd_network_peer_received_bytes_total{From="ab"} 6',

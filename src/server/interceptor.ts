@@ -24,13 +24,14 @@ import { isPromise } from '../value-kinds.js';
 import { Access, allows } from './access.js';
 import type { Audit } from './audit/audit.js';
 import type { Caller } from './caller.js';
+import { countingMessages } from './counted-streams.js';
 import { metadataOf, refusal } from './gateway/over-http.js';
 import { CheckedInput, InterceptedStream } from './intercepted-streams.js';
 import { type MethodInfo, methodInfo, routeInfo } from './method-info.js';
 import { forKeepAlive, forWatch, resumingLogin } from './passing-errors.js';
 import { CallLimits } from './quotas/call-limits.js';
 import { RecordedStream } from './recorded-stream.js';
-import type { RequestObserver } from './request-observer.js';
+import type { MessageObserver, RequestObserver } from './request-observer.js';
 import type { Serving } from './serving.js';
 import { untilCancelled } from './streams.js';
 import { Unconfirmed } from './unconfirmed.js';
@@ -57,10 +58,13 @@ export class Interceptor {
   readonly #startObservers: RequestObserver[] = [];
   /** Charges calls to the memory budget. It applies to the methods that are created after it is set. */
   metering: { meter(method: RpcMethod): RpcMethod } | undefined;
+  /** Counts the messages of streams. It also applies to the methods that are created after it is set. */
+  messages: MessageObserver | undefined;
 
   /** The request chain, in the order in which a request passes it. Each stage is applied once, at startup. */
   readonly #chain: readonly Stage[] = [
-    // G6: a retry that waited through a long pause may have outlived its record. First, because later stages can delay it.
+    (next) => (this.messages === undefined ? next : countingMessages(next, this.messages)),
+    // G6: a retry that waited through a long pause may have outlived its record. Early, because later stages can delay it.
     ifUnary((next) => (request, call) => {
       if (call.metadata.get(IDEMPOTENCY_KEY) !== undefined) this.#services.pauses.checkArrival();
       return next(request, call);

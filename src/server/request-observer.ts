@@ -1,8 +1,14 @@
 // The one hook through which metrics, usage, the slow-request log and tracing see each request.
 
 import type { CallRecord } from '../rpc/call-record.js';
+import type { RpcMethod } from '../rpc/handlers.js';
 import type { Caller } from './caller.js';
 import type { MethodInfo } from './method-info.js';
+
+/** Sees each message of a stream, except the only request of a server stream. */
+export interface MessageObserver {
+  streamed(method: Pick<RpcMethod, 'kind' | 'path'>, direction: 'received' | 'sent'): void;
+}
 
 export interface RequestObserver {
   /** Called when a stream opens. */

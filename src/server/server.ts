@@ -18,7 +18,7 @@ import { createHttpRoutes, createPageRoutes, type MetricsText } from './http.js'
 import { createMethods } from './methods.js';
 import { createOptionsRoute } from './options-route.js';
 import { dashboardWriteRoute, withOriginPolicy } from './origin-policy.js';
-import type { RequestObserver } from './request-observer.js';
+import type { MessageObserver, RequestObserver } from './request-observer.js';
 import type { UsageReports } from './usage-reports.js';
 
 export interface ListenerDeps {
@@ -51,7 +51,7 @@ export interface Server {
  */
 export async function startServer(
   services: NodeServices,
-  metrics: MetricsText & { readonly observer: CallObserver },
+  metrics: MetricsText & { readonly observer: CallObserver & MessageObserver },
   { createFront, pages = new Map(), auditFile, diagnostics, usage, requestObservers = [] }: ListenerDeps,
   health = new Health(services),
 ): Promise<Server> {
@@ -81,6 +81,7 @@ export async function startServer(
       if (!isStream) observer.requested?.('unary', clientVersionOf(call.caller));
     },
   });
+  api.interceptor.messages = observer;
   for (const one of requestObservers) api.interceptor.observe(one);
   observer.limits?.(api.interceptor.limits.refused);
   const budget = new MemoryBudget(config.memoryBudgetBytes ?? defaultBudgetBytes(runtime.memory), runtime.timers);

@@ -62,6 +62,11 @@ export class Reads {
   #nextContext = 1;
   #size = 0;
   readonly #now: () => number;
+  /** Rounds that got no response in time, and responses that came after their round had ended. */
+  slowRounds = 0;
+  /** Rounds that a leader change or an error has ended. Their reads move to the next round. */
+  failedRounds = 0;
+  #timedOutMs = Number.NEGATIVE_INFINITY;
 
   /** `now` returns monotonic ms, for the stage times of requests. */
   constructor(now: () => number = () => 0) {
@@ -107,7 +112,7 @@ export class Reads {
 
   /** Records the round's result. Its reads complete once `point` is applied. */
   confirm(context: number, point: ReadPoint, applied: number, appliedTerm: number): void {
-    if (this.#round?.context !== context) return;
+    if (this.#round?.context !== context) return void this.slowRounds++;
     const confirmed = { ...point, beganMs: this.#round.beganMs, waiters: this.#round.waiters };
     this.#round = undefined;
     const nowMs = this.#now();
@@ -119,7 +124,13 @@ export class Reads {
   /** Moves the reads of a failed round to the next one. */
   retry(context: number): void {
     if (this.#round?.context !== context) return;
-    this.#arriving = this.#round.waiters.concat(this.#arriving);
+    this.failedRounds++;
+    this.postpone();
+  }
+
+  /** Moves the reads of a round that could not start to the next one. */
+  protected postpone(): void {
+    this.#arriving = this.#round?.waiters.concat(this.#arriving) ?? this.#arriving;
     this.#round = undefined;
   }
 
@@ -170,10 +181,16 @@ export class Reads {
       waiter.reject(error());
       return false;
     };
+    const sizeBefore = this.#size;
     this.#arriving = this.#arriving.filter(alive);
     if (this.#round !== undefined) {
       const waiters = this.#round.waiters.filter(alive);
       this.#round = waiters.length > 0 ? { ...this.#round, waiters } : undefined;
+    }
+    // Reads that wait together count once, as in etcd, where one request for an index lasts for the request timeout.
+    if (this.#size < sizeBefore && Number.isFinite(nowMs) && nowMs >= this.#timedOutMs + limits.requestTimeoutMs) {
+      this.slowRounds++;
+      this.#timedOutMs = nowMs;
     }
     this.#confirmed = this.#confirmed.map((c) => ({ ...c, waiters: c.waiters.filter(alive) }));
   }
@@ -336,7 +353,9 @@ export class GroupReads extends Reads {
       made: (point) => this.#confirm(context, point),
       failed: () => this.#retry(context),
     });
-    if (!started) this.#retry(context);
+    if (started) return;
+    this.postpone();
+    this.#host.retryLater();
   }
 
   #requestFromLeader(): void {

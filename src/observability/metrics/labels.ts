@@ -10,6 +10,8 @@ const MEMBERS_MAX = 256;
 
 export const LABELS = {
   From: { meaning: 'The member ID of the sender, in hexadecimal.', valuesMax: MEMBERS_MAX },
+  Local: { meaning: "This member's ID, in hexadecimal.", valuesMax: 1 },
+  Remote: { meaning: 'The member ID of a peer, in hexadecimal.', valuesMax: MEMBERS_MAX },
   To: { meaning: 'The member ID of the recipient, in hexadecimal.', valuesMax: MEMBERS_MAX },
   alarm: { meaning: '`NOSPACE` or `CORRUPT`.', valuesMax: 2 },
   certificate: {
