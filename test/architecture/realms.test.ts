@@ -29,6 +29,16 @@ it('recognises built-in values with src/value-kinds.ts, and not by their class',
   expect(new Set(found)).toEqual(new Set(EXEMPT));
 });
 
+it('keeps state that a process needs only once with src/runtime/process-wide.ts, and not on globalThis', () => {
+  const users = sources.filter(({ text }) => text.includes('globalThis') && /\bglobalThis\b/.test(scan(text).code));
+  expect(users.map(({ path }) => path)).toEqual([
+    // It removes its function as soon as grpc-js has loaded.
+    'src/client/connection/global-require.ts',
+    // A test file's clients need to find only that file's clusters.
+    'src/runtime/test-links.ts',
+  ]);
+});
+
 it.each([
   ['error instanceof Error', 1],
   ['error instanceof SyntaxError', 1],

@@ -10,13 +10,12 @@ import { join } from 'node:path';
 import { isMainThread } from 'node:worker_threads';
 import { crc32c } from '@node-rs/crc32';
 import { ClassicLevel } from 'classic-level';
+import { processWide } from '../../runtime/process-wide.js';
 import { type LevelTable, tablesIn } from './defragment.js';
 import { masked } from './log-format.js';
 import { tableName } from './manifest.js';
 
 const LEVELDB_MAPPINGS = 1_000;
-/** Both builds of this package share one LevelDB. */
-const HOLDER = Symbol.for('hexkeep.leveldb.mappings');
 
 const HEADER_BYTES = 7;
 const twoByteVarint = (value: number): number => (value & 0x7f) | 0x80 | ((value >> 7) << 8);
@@ -72,10 +71,11 @@ async function takeMappings(parent: string): Promise<object> {
 export async function avoidMappings(): Promise<void> {
   // A 32-bit LevelDB maps nothing.
   if (!isMainThread || !process.arch.includes('64') || process.platform === 'win32') return;
-  const shared = globalThis as { [HOLDER]?: Promise<unknown> };
-  // A container with a read-only root file system still has /dev/shm.
-  shared[HOLDER] ??= takeMappings('/dev/shm')
-    .catch(() => takeMappings(tmpdir()))
-    .catch(() => {});
-  await shared[HOLDER];
+  // All copies of this package share one LevelDB. A second database would find no mappings, and keep 1,000 files open.
+  await processWide('leveldb.mappings', () =>
+    // A container with a read-only root file system still has /dev/shm.
+    takeMappings('/dev/shm')
+      .catch(() => takeMappings(tmpdir()))
+      .catch(() => {}),
+  );
 }

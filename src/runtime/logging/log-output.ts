@@ -5,6 +5,7 @@ import { closeSync, fstatSync, mkdirSync, openSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { startTimer } from '../../timer.js';
 import { explainIo } from '../io-errors.js';
+import { processWide } from '../process-wide.js';
 import { LogBackups, type LogRotation } from './log-rotation.js';
 
 const WAITING_BYTES_MAX = 256 * 1024;
@@ -18,7 +19,7 @@ export type LogDestination = 'stdout' | 'stderr' | { readonly file: string };
  * Error listener for stdout and stderr. Node writes its own warnings there, and an unhandled stream error would end the
  * process.
  */
-const ignore = (): void => {};
+const ignore = processWide('logging.ignoreError', () => (): void => {});
 
 const warning = (fields: object, msg: string): string =>
   `${JSON.stringify({ level: 'warn', time: new Date().toISOString(), ...fields, msg })}\n`;
