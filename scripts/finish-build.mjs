@@ -115,13 +115,18 @@ for (const file of jepsenModules) {
   writeFileSync(packaged, packaged === file ? text : text.replace(/^\/\/# sourceMappingURL=.*$/m, ''));
 }
 
+// From version 6, TypeScript loads Node's types only for a project that lists them, or a declaration that asks for them.
+const entries = Object.values(exports).flatMap((entry) => entry.import ?? []);
+const NODE_TYPES = '/// <reference types="node" />\n';
+for (const { types } of entries) writeFileSync(types, NODE_TYPES + readFileSync(types, 'utf8'));
+
 // Node 20 can `require` ES modules only from 20.19 on. So the exports and their declarations are also built as
 // CommonJS, in a directory whose package.json declares that.
 const commonjs = join('dist', 'cjs');
 rmSync(commonjs, { recursive: true, force: true });
-const entries = Object.values(exports).flatMap((entry) => entry.import?.default ?? []);
+const inputOf = ({ default: file }) => [withSlashes(relative('dist', file)).replace(/\.js$/, ''), file];
 const modules = await rolldown({
-  input: Object.fromEntries(entries.map((file) => [withSlashes(relative('dist', file)).replace(/\.js$/, ''), file])),
+  input: Object.fromEntries(entries.map(inputOf)),
   platform: 'node',
   external: isPackage,
 });
@@ -129,6 +134,8 @@ await modules.write({
   dir: commonjs,
   format: 'cjs',
   exports: 'named',
+  // Jest refuses `import()` in a CommonJS module.
+  dynamicImportInCjs: false,
   preserveModules: true,
   preserveModulesRoot: 'dist',
 });

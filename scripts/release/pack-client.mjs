@@ -37,7 +37,7 @@ function reachedFrom(entries) {
 }
 
 function manifestOf(packages) {
-  const { version, license, type, engines, main, types, exports } = hexkeep;
+  const { version, license, type, engines, main, types, typesVersions, exports } = hexkeep;
   const unknown = packages.find((name) => hexkeep.dependencies[name] === undefined);
   if (unknown !== undefined) throw new Error(`the client library imports ${unknown}, which is not a dependency`);
   return {
@@ -45,6 +45,8 @@ function manifestOf(packages) {
     version,
     description: 'The client library of Hexkeep, which also works with etcd',
     ...{ license, type, engines, main, types },
+    // For TypeScript's `node10` resolution, which ignores `exports`.
+    typesVersions: { '*': { grpc: typesVersions['*'].grpc } },
     exports: Object.fromEntries([...ENTRIES, './proto/*.proto', './package.json'].map((key) => [key, exports[key]])),
     dependencies: Object.fromEntries(packages.map((name) => [name, hexkeep.dependencies[name]])),
     // Bundling avoids npm's warning about an install script, and lets the package omit their unused files.
