@@ -7,6 +7,7 @@ import type { NodeServices } from '../kv/node-services.js';
 import { freePorts, releasePorts } from '../net/free-ports.js';
 import { createFront } from '../net/listener/listener.js';
 import { TcpRelay } from '../net/tcp-relay.js';
+import { warnOfFakeTimers } from '../runtime/fake-timers.js';
 import type { RequestObserver } from '../server/request-observer.js';
 import { changeLeaders } from './embedded-leaders.js';
 import { type ClientProxy, RelayProxy } from './embedded-proxy.js';
@@ -76,6 +77,7 @@ export class EmbeddedCluster implements AsyncDisposable {
   readonly #ports: number[];
   readonly #proxies: RelayProxy[] = [];
   readonly #time = new EmbeddedTime();
+  readonly #fakeTimerCheck = warnOfFakeTimers();
   #isClosed = false;
 
   private constructor(slots: readonly NodeSlot[], folder: string, ports: number[]) {
@@ -200,6 +202,7 @@ export class EmbeddedCluster implements AsyncDisposable {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#time.close();
+    this.#fakeTimerCheck.cancel();
     for (const proxy of this.#proxies.splice(0)) proxy.close();
     await Promise.all(this.#slots.map((_, index) => this.stop(index)));
     releasePorts(this.#ports.splice(0));
