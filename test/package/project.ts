@@ -5,7 +5,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect } from 'vitest';
-import { compile } from './dispatcher.js';
+import { VERSION } from '../../src/version.js';
+import { ROOT } from '../support/harness/paths.js';
 import { namesIn, RELEASED } from './released.js';
 
 /** Runs a command and returns both stdout and stderr, where warnings appear. */
@@ -20,23 +21,45 @@ export const RELEASED_IMPORTS = Object.entries(RELEASED.exports).map(([entry, { 
   return `import type { ${names.join(', ')} } from '${entry}';\n`;
 });
 
-const RESOLUTIONS = [
-  ['node16', 'node16', 'use.mts', 'use.cts'],
-  ['nodenext', 'nodenext', 'use.mts', 'use.cts'],
-  ['esnext', 'bundler', 'use.mts'],
-] as const;
-
-/** Creates the folder `project` and installs the package in it. Resolves to npm's output. */
-export function install(project: string, source: string, ...flags: string[]): Promise<string> {
-  mkdirSync(project);
-  writeFileSync(join(project, 'package.json'), '{ "private": true }');
-  return output(project, 'npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', ...flags, source);
+interface Resolution {
+  readonly module: string;
+  readonly moduleResolution: string;
+  readonly esModuleInterop?: boolean;
+  readonly files: readonly string[];
 }
 
-export async function expectCompiles(project: string, code: string): Promise<void> {
+export const RESOLUTIONS = {
+  node16: { module: 'node16', moduleResolution: 'node16', files: ['use.mts', 'use.cts'] },
+  nodenext: { module: 'nodenext', moduleResolution: 'nodenext', files: ['use.mts', 'use.cts'] },
+  bundler: { module: 'esnext', moduleResolution: 'bundler', files: ['use.mts'] },
+} satisfies Record<string, Resolution>;
+
+/** Packs the build that the test run has made into `folder`, and resolves to the tarball's path. */
+export async function pack(name: 'hexkeep' | 'hexkeep-client', folder: string): Promise<string> {
+  if (name === 'hexkeep') await output(ROOT, 'npm', 'pack', '--ignore-scripts', '--pack-destination', folder);
+  else await output(ROOT, process.execPath, 'scripts/release/pack-client.mjs', folder);
+  return join(folder, `${name}-${VERSION}.tgz`);
+}
+
+/** Creates the folder `project` and installs packages in it. `args` may include flags. Resolves to npm's output. */
+export function install(project: string, ...args: string[]): Promise<string> {
+  mkdirSync(project);
+  writeFileSync(join(project, 'package.json'), '{ "private": true }');
+  return output(project, 'npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', ...args);
+}
+
+/** Checks `code` and the declarations that it imports, in a strict project that lists no `types`. */
+export async function expectCompiles(
+  project: string,
+  code: string,
+  tsc = join(ROOT, 'node_modules', '.bin', 'tsc'),
+  resolutions: readonly Resolution[] = Object.values(RESOLUTIONS),
+): Promise<void> {
   for (const file of ['use.mts', 'use.cts']) writeFileSync(join(project, file), code);
-  for (const [module, resolution, ...files] of RESOLUTIONS) {
-    const log = await compile(project, '--noEmit', '--module', module, '--moduleResolution', resolution, ...files);
+  for (const { files, ...resolution } of resolutions) {
+    const compilerOptions = { ...resolution, strict: true, target: 'es2022', types: [], noEmit: true };
+    writeFileSync(join(project, 'use.json'), JSON.stringify({ compilerOptions, files }));
+    const log = await output(project, tsc, '--project', 'use.json').catch((error) => error.stdout || String(error));
     expect([resolution, log]).toEqual([resolution, '']);
   }
 }

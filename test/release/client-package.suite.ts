@@ -3,9 +3,8 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { VERSION } from '../../src/version.js';
 import { expectDispatcherWorks } from '../package/dispatcher.js';
-import { expectCompiles, install, output, RELEASED_IMPORTS } from '../package/project.js';
+import { expectCompiles, install, output, pack, RELEASED_IMPORTS } from '../package/project.js';
 import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { ROOT } from '../support/harness/paths.js';
 
@@ -30,9 +29,8 @@ describe('the client package', () => {
   it('installs from a tarball, is small, has no native code, and exports the whole library', {
     timeout: 300_000,
   }, async () => {
-    await output(ROOT, process.execPath, 'scripts/release/pack-client.mjs', folder);
     const project = join(folder, 'client');
-    expect(await install(project, join(folder, `hexkeep-client-${VERSION}.tgz`))).not.toMatch(/warn/i);
+    expect(await install(project, await pack('hexkeep-client', folder))).not.toMatch(/warn/i);
     const modules = join(project, 'node_modules');
     const paths = readdirSync(modules, { recursive: true, encoding: 'utf8' });
     expect(paths.filter((path) => /\.(node|wasm|so|gyp)$|dist\/(cli|src\/(node|raft))\b/.test(path))).toEqual([]);

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { VERSION } from '../../src/version.js';
 import { expectDispatcherWorks } from '../package/dispatcher.js';
-import { expectCompiles, install, output, RELEASED_IMPORTS } from '../package/project.js';
+import { expectCompiles, install, output, pack, RELEASED_IMPORTS } from '../package/project.js';
 import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { Collector } from '../support/harness/collector.js';
 import { ROOT } from '../support/harness/paths.js';
@@ -119,10 +119,8 @@ const NOT_SHIPPED = /(^|\/)(bench|test|testing|harness|fakes|fixture)([/.]|$)|\.
 
 describe('the package', () => {
   it('installs and works from a tarball, which has no benchmarks or test helpers', async () => {
-    // The test run has already built the package, so skip the build script.
-    await output(ROOT, 'npm', 'pack', '--ignore-scripts', '--pack-destination', folder);
     const project = join(folder, 'tarball');
-    expect(await install(project, join(folder, `hexkeep-${VERSION}.tgz`))).not.toMatch(/warn/i);
+    expect(await install(project, await pack('hexkeep', folder))).not.toMatch(/warn/i);
     await expectUsable(project);
     const shipped = readdirSync(join(project, 'node_modules', 'hexkeep', 'dist'), {
       recursive: true,
