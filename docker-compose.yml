@@ -3,6 +3,8 @@
 #   ETCDCTL_API=3 etcdctl --endpoints=127.0.0.1:2379,127.0.0.1:22379,127.0.0.1:32379 endpoint status -w table
 # With Prometheus at 127.0.0.1:9090 and Grafana at 127.0.0.1:3000:
 #   docker compose --profile monitoring up --build --wait
+# Web pages that are not on the loopback are refused. To allow one:
+#   HEXKEEP_CORS=https://app.example docker compose up --wait
 
 name: hexkeep
 
@@ -34,6 +36,8 @@ services:
       - --join-token-file=/join-token
       - --bootstrap-expect=3
       - --auto-compaction-retention=1h
+      - --cors=loopback,${HEXKEEP_CORS:-}
+      - --host-whitelist=private,node1,node2,node3,${HEXKEEP_HOST_WHITELIST:-}
     ports: ['127.0.0.1:2379:2379']
     volumes: ['node1:/data']
 
@@ -51,6 +55,8 @@ services:
       - --join-token-file=/join-token
       - --bootstrap-expect=3
       - --auto-compaction-retention=1h
+      - --cors=loopback,${HEXKEEP_CORS:-}
+      - --host-whitelist=private,node1,node2,node3,${HEXKEEP_HOST_WHITELIST:-}
     ports: ['127.0.0.1:22379:2379']
     volumes: ['node2:/data']
 
@@ -68,6 +74,8 @@ services:
       - --join-token-file=/join-token
       - --bootstrap-expect=3
       - --auto-compaction-retention=1h
+      - --cors=loopback,${HEXKEEP_CORS:-}
+      - --host-whitelist=private,node1,node2,node3,${HEXKEEP_HOST_WHITELIST:-}
     ports: ['127.0.0.1:32379:2379']
     volumes: ['node3:/data']
 

@@ -6,6 +6,7 @@ import { ConfigError, errors } from '../../src/errors.js';
 import { pause } from '../../src/timer.js';
 import { isHealthy, LocalCluster, type UpOptions } from './cluster/local-cluster.js';
 import { LocalRegions } from './cluster/local-regions.js';
+import { type AllowedPages, checkAllowedPages } from './cluster/page-flags.js';
 import type { Run } from './command-spec.js';
 import type { Context } from './context.js';
 import { refuse } from './exit.js';
@@ -47,17 +48,30 @@ function open(context: Context): LocalCluster {
 
 const print = (text: string): void => write(fromUtf8(text));
 
+const PAGE_OPTIONS = ['cors', 'hostWhitelist'] as const;
+
+const givenOptions = (context: Context): string[] =>
+  [...context.commandLine.given.keys()].map(({ property }) => property);
+
+/** Returns only the lists that the command line has, because the cluster keeps the others. Throws ConfigError. */
+function allowedPages(context: Context): AllowedPages {
+  const options = context.options<Required<AllowedPages>>();
+  const given = PAGE_OPTIONS.filter((name) => givenOptions(context).includes(name));
+  const pages = Object.fromEntries(given.map((name) => [name, options[name].filter((entry) => entry !== '')]));
+  checkAllowedPages(pages);
+  return pages;
+}
+
 export const up: Run = async (context) => {
   const { nodes, basePort, history } = context.options<{ nodes: number; basePort: number; history: number }>();
   if (history < 0) refuse('--history: write 0 or more');
   const options = { ...dirOption(context), nodes, basePort, flags: [`--auto-compaction-retention=${history}ms`] };
   if (context.options<RegionFlags>().regions.length > 0 || LocalRegions.existIn(folderOf(context)))
     return upRegions(context, options);
-  const running = await LocalCluster.up(resolve(options.dir), options);
+  const running = await LocalCluster.up(resolve(options.dir), options, allowedPages(context));
   printMembers(running);
   for (const { name } of running.removed) print(`${name}  not started: it was removed from the cluster\n`);
-  const given = [...context.commandLine.given.keys()].map(({ property }) => property);
-  const ignored = ignoredFlags(running, options, (name) => given.includes(name));
+  const ignored = ignoredFlags(running, options, (name) => givenOptions(context).includes(name));
   if (ignored.length > 0) {
     const warning = `\nWarning: ${ignored.join(' and ')} is ignored: the cluster in ${options.dir} exists, with ${count(running.members.length)}. "kvctl cluster add${dirOf(options)}" starts one more. For a new cluster name another folder with --dir, or remove this one with "kvctl cluster down --remove${dirOf(options)}"\n`;
     writeError(fromUtf8(warning));
@@ -67,9 +81,10 @@ export const up: Run = async (context) => {
 
 async function upRegions(context: Context, options: UpOptions): Promise<void> {
   const { regions, roundTrip: roundTripMs } = context.options<RegionFlags>();
+  const pages = allowedPages(context);
   const existing = regionsIn(context);
   const running = existing ?? (await LocalRegions.create(folderOf(context), { ...options, regions, roundTripMs }));
-  await running.start();
+  await running.start(pages);
   running.startLinks();
   for (const [name, cluster] of running.clusters) {
     print(`region ${name}\n`);
@@ -78,7 +93,7 @@ async function upRegions(context: Context, options: UpOptions): Promise<void> {
   }
   const dir = dirOf(dirOption(context));
   print(`a round trip between regions takes ${running.roundTripMs} ms; "kvctl cluster cut${dir}" cuts the link\n`);
-  if (existing !== undefined && [...context.commandLine.given.keys()].some(({ title }) => title !== 'dir'))
+  if (existing !== undefined && givenOptions(context).some((name) => name !== 'dir' && !(name in pages)))
     writeError('Warning: the regions exist, so they keep their names, sizes, ports and round trip\n');
 }
 

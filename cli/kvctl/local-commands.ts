@@ -141,12 +141,18 @@ export const LOCAL_COMMANDS: readonly CommandSpec[] = [
     path: 'cluster up',
     usage: 'cluster up [flags]',
     summary: 'Starts a local cluster, or its stopped members',
-    description:
-      'The members listen on the loopback. cluster.json in the directory records them for the other commands.\nWith --regions, each region gets a cluster in a subdirectory, the prefix REGION/, and a "region link".',
+    description: [
+      'The members listen on the loopback. cluster.json in the directory records them for the other commands.',
+      'With --regions, each region gets a cluster in a subdirectory, the prefix REGION/, and a "region link".',
+      'Web pages that are not on the loopback are refused. The cluster remembers --cors and --host-whitelist, and',
+      'restarts running members to apply them. An empty value restores the default.',
+    ].join('\n'),
     examples: ['kvctl cluster up --nodes=5', 'kvctl cluster up --regions=eu,us'],
     flags: [
       new Flag('nodes', 'count', '3', 'number of members of a new cluster'),
       new Flag('base-port', 'count', '0', 'first port of a new cluster; 0 picks free ports'),
+      new Flag('cors', 'list', '', 'also allow the web pages of these origins; * allows all'),
+      new Flag('host-whitelist', 'list', '', 'also accept these public names in the Host header; * accepts all'),
       new Flag('history', 'duration', '1h', 'how long a new cluster keeps history; 0 never compacts it'),
       new Flag('regions', 'list', '', 'start one cluster for each of these regions'),
       new Flag('round-trip', 'duration', '80ms', 'the delay between new regions'),

@@ -5,6 +5,7 @@ import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { hostnameOf, isPrivate } from '../../src/server/local-pages.js';
 import { outlineOf } from './city.js';
 import type { Caption, Cause, City, FaultNote, Store, Takeover, Traffic } from './page/city.js';
 
@@ -32,7 +33,9 @@ export class CityMap {
   readonly #viewers = new Set<ServerResponse>();
   readonly #server = createServer((request, response) => {
     const path = (request.url ?? '/').split('?')[0] as string;
-    if (path === '/city') this.#follow(response);
+    // Another site's page could read the map only through DNS rebinding, which needs a public name.
+    if (!isPrivate(hostnameOf(request.headers.host ?? ''))) response.writeHead(421).end(`open the map at ${HOST}\n`);
+    else if (path === '/city') this.#follow(response);
     else void this.#serve(FILES[path], response);
   });
   readonly #page: string;

@@ -15,5 +15,7 @@ it('posts a ride to its leader, and fails the attempt if the leader refuses it',
   await expect(router.send(ride)).rejects.toThrow('status 421');
   await router.send(ride);
   router.close();
+  const fromPage = { method: 'POST', headers: { origin: 'https://other.example' }, body: JSON.stringify(ride) };
+  expect((await fetch(address, fromPage)).status).toBe(403);
   expect(received).toEqual(['ride-1', 'ride-1']);
 });

@@ -11,6 +11,7 @@ import type { Ride } from './rides.js';
 
 const ASSIGNED = 204;
 const BAD_REQUEST = 400;
+const FORBIDDEN = 403;
 const MISDIRECTED = 421;
 /** A service recognises a repeated call for five minutes. The demo's own waits end a stalled run long before this. */
 const RIDE_TIMEOUT_MS = 240_000;
@@ -18,6 +19,8 @@ const RIDE_TIMEOUT_MS = 240_000;
 /** Listens on a loopback port, and resolves to its address. `assign` resolves to whether the ride has a driver. */
 export async function serveRides(assign: (ride: Ride) => Promise<boolean>): Promise<string> {
   const server = createServer(async (incoming, response) => {
+    // Only a web page sends this header.
+    if (incoming.headers.origin !== undefined) return void response.writeHead(FORBIDDEN).end();
     response.statusCode = await json(incoming)
       .then((ride) => assign(ride as Ride))
       .then(

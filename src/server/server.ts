@@ -96,7 +96,8 @@ export async function startServer(
     callsMax: callsPerConnectionMax,
   });
   const served = jsonGateway ? heldRoutes(new Map([...gateway, ...dashboardWriteRoute(gateway)]), health) : [];
-  const http = withOriginPolicy(new Map([...plain, ...served, ...createPageRoutes(api, pages)]), config);
+  const routes = new Map([...plain, ...served, ...createPageRoutes(api, pages)]);
+  const http = withOriginPolicy(routes, config, runtime.logger);
 
   const fronts: RpcListener[] = [];
   const close = async (graceMs: number): Promise<void> => {

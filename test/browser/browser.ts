@@ -22,7 +22,8 @@ export const NETWORK_CHANGED = 'net::ERR_NETWORK_CHANGED';
 const LOADS_MAX = 10;
 const AXE = createRequire(import.meta.url).resolve('axe-core/axe.min.js');
 
-export const launch = (): Promise<Browser> => chromium.launch({ executablePath: CHROMIUM, args: FLAGS });
+export const launch = (...flags: string[]): Promise<Browser> =>
+  chromium.launch({ executablePath: CHROMIUM, args: [...FLAGS, ...flags] });
 
 /** Loads a page, and retries if a network change aborts any request: a page that misses a script never renders. */
 export async function load(page: Page, url: string): Promise<void> {

@@ -20,7 +20,10 @@ export interface Service {
   readonly entrypoint?: string[];
 }
 
-export const compose = parse(read('docker-compose.yml'), { merge: true }) as {
+/** Replaces each variable with its default, as Compose does if none is set. */
+const withDefaults = (text: string): string => text.replace(/\$\{\w+:-([^}]*)\}/g, '$1');
+
+export const compose = parse(withDefaults(read('docker-compose.yml')), { merge: true }) as {
   services: Record<string, Service>;
   configs: Record<string, { content: string }>;
   volumes: Record<string, unknown>;

@@ -45,6 +45,8 @@ describe('docker-compose.yml', () => {
       expect(config.advertisePeerUrls).toEqual([`http://${name}:2380`]);
       expect(config.advertiseClientUrls).toEqual([`http://${name}:2379`]);
       expect(config.unsafeNoFsync).toBe(false);
+      expect(config.corsOrigins).toEqual(['loopback']);
+      expect(config.hostWhitelist).toEqual(['private', ...services.map(([name]) => name)]);
       expect(config.autoCompaction).toEqual({ mode: 'periodic', retentionMs: 3_600_000 });
     }
   });

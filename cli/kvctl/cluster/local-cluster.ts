@@ -10,6 +10,7 @@ import { freePorts, isFree } from '../../../src/net/free-ports.js';
 import { pause } from '../../../src/timer.js';
 import { isRunning, lastLine, newMessagesOf, POLL_MS, startInBackground, untilExited } from './background.js';
 import { memberFlags } from './member-process.js';
+import { type AllowedPages, pageFlags } from './page-flags.js';
 import { StallTimer } from './stall-timer.js';
 
 export interface LocalMember {
@@ -24,6 +25,8 @@ export interface LocalMember {
   removed?: boolean;
   /** Process ID; 0 if the member is stopped. */
   pid: number;
+  /** The --cors and --host-whitelist of its last start. */
+  pageFlags?: readonly string[];
 }
 
 interface Record {
@@ -31,6 +34,8 @@ interface Record {
   readonly token: string;
   readonly flags: string[];
   readonly members: LocalMember[];
+  /** It is not a part of `flags`, because 0.5.0 would refuse every host if it started the cluster again. */
+  pages?: AllowedPages;
 }
 
 /** Describes a new member. `number` starts at 1. */
@@ -120,17 +125,32 @@ export class LocalCluster {
   }
 
   /** Starts a new cluster, or the stopped members of an existing one, and waits until it is healthy. */
-  static async up(folder: string, options: UpOptions): Promise<LocalCluster> {
+  static async up(folder: string, options: UpOptions, pages: AllowedPages = {}): Promise<LocalCluster> {
     const exists = existsSync(join(folder, 'cluster.json'));
     const cluster = exists ? LocalCluster.open(folder) : await LocalCluster.create(folder, options);
-    await cluster.start();
+    await cluster.start(pages);
     return cluster;
   }
 
-  /** Starts the stopped members and waits until all are healthy. */
-  async start(): Promise<void> {
+  /**
+   * Starts the stopped members and waits until all are healthy. Each list in `pages` replaces the recorded one, and
+   * running members that were started with other lists are restarted one at a time.
+   */
+  async start(pages: AllowedPages = {}): Promise<void> {
+    this.#record.pages = { ...this.#record.pages, ...pages };
+    const outdated = Object.keys(pages).length === 0 ? [] : this.members.filter((member) => this.#isOutdated(member));
     for (const member of this.members) if (!runs(member)) this.#spawn(member);
     this.#save();
+    await this.#untilRemainingAreHealthy();
+    for (const member of outdated) await this.restart(member);
+  }
+
+  /** Whether the member runs with other --cors or --host-whitelist than it would get now. */
+  #isOutdated(member: LocalMember): boolean {
+    return runs(member) && member.pageFlags?.join() !== pageFlags(this.#record.pages, process.env).join();
+  }
+
+  async #untilRemainingAreHealthy(): Promise<void> {
     for (;;) {
       try {
         return await this.waitUntilHealthy();
@@ -213,10 +233,12 @@ export class LocalCluster {
     const initialCluster = this.members.map((m) => `${m.name}=${m.peerUrl}`).join(',');
     const { token, flags } = this.#record;
     const clusterState = member.joined === true ? 'existing' : undefined;
+    member.pageFlags = pageFlags(this.#record.pages, process.env);
     const args = [
       ...this.execArgv,
       kvdPath(),
       ...memberFlags({ ...member, initialCluster, token, clusterState }),
+      ...member.pageFlags,
       ...flags,
     ];
     member.pid = startInBackground(args, member.logFile, { ...process.env, ...this.environmentOf(member) });

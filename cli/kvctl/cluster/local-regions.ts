@@ -12,6 +12,7 @@ import { freePorts } from '../../../src/net/free-ports.js';
 import { pause } from '../../../src/timer.js';
 import { isRunning, lastLine, POLL_MS, startInBackground, untilExited } from './background.js';
 import { LOADING_TIMEOUT_MS, LocalCluster, type UpOptions } from './local-cluster.js';
+import type { AllowedPages } from './page-flags.js';
 
 interface RegionsRecord {
   readonly format: 1;
@@ -146,8 +147,8 @@ export class LocalRegions {
   }
 
   /** Starts the stopped members and the network, and waits until all serve. */
-  async start(): Promise<void> {
-    const starting = [...this.clusters.values()].map((cluster) => cluster.start());
+  async start(pages: AllowedPages = {}): Promise<void> {
+    const starting = [...this.clusters.values()].map((cluster) => cluster.start(pages));
     this.#ensureRunning(NETWORK, [scriptPath('./network.js'), this.folder], process.env);
     await Promise.all(starting);
     const deadline = Date.now() + LOADING_TIMEOUT_MS;

@@ -16,7 +16,9 @@ for (const { from, to } of forwards) {
   await new Promise<void>((resolve) => server.listen(from, HOST, resolve));
 }
 
-createHttpServer(({ method, url }, response) => {
+createHttpServer(({ method, url, headers }, response) => {
+  // Only a web page sends this header.
+  if (headers.origin !== undefined) return void response.writeHead(403).end();
   if (method === 'POST' && (url === '/cut' || url === '/heal')) gate.cut = url === '/cut';
   response.end(gate.isOpen ? 'connected' : 'cut');
 }).listen(controlPort, HOST);

@@ -1,0 +1,34 @@
+// The settings that close a cluster on a developer's machine to the web pages of other sites.
+
+import type { NodeConfig } from '../config.js';
+
+/** In --cors, this entry allows the pages on loopback, and refuses the requests of pages that are not allowed. */
+export const LOOPBACK_PAGES = 'loopback';
+/** In --host-whitelist, this entry accepts every host that no public site can have. */
+export const PRIVATE_HOSTS = 'private';
+
+/** The settings of a local cluster that also allows the pages of `origins`. */
+export function localPagePolicy(origins: readonly string[] = []): Pick<NodeConfig, 'corsOrigins' | 'hostWhitelist'> {
+  const listed = origins.map((origin) => origin.toLowerCase().replace(/\/$/, ''));
+  return {
+    corsOrigins: listed.includes('*') ? undefined : [LOOPBACK_PAGES, ...listed],
+    hostWhitelist: [PRIVATE_HOSTS],
+  };
+}
+
+/** Whether `--cors` can match this entry. */
+export const isOriginEntry = (entry: string): boolean =>
+  [LOOPBACK_PAGES, 'null', '*'].includes(entry) || /^[^/*,]+:\/\/[^/*,]+\/?$/.test(entry);
+
+/** Returns a host in lower case and without its port, and an IPv6 address without its brackets. */
+export const hostnameOf = (host: string): string =>
+  host.toLowerCase().replace(/^\[(.*)\](?::\d*)?$|^([^:]*):\d*$/, '$1$2');
+
+export const isAddress = (name: string): boolean => /^\d+(\.\d+){3}$/.test(name) || name.includes(':');
+
+/** Browsers resolve `localhost` and its subdomains themselves, so no DNS server can redirect them. */
+export const isLoopback = (name: string): boolean => /^(127(\.\d+){3}|::1|(.+\.)?localhost)$/.test(name);
+
+/** Addresses, names without a dot such as those of containers, and the domains that are reserved for local use. */
+export const isPrivate = (name: string): boolean =>
+  isAddress(name) || !name.includes('.') || /\.(localhost|localdomain|local|internal)$/.test(name);
