@@ -1,6 +1,8 @@
 #!/usr/bin/env node
+import { exitDespiteClosedTerminal } from './closed-terminal.js';
 import { isCommon } from './kvctl/common-commands.js';
 import { Exit } from './kvctl/exit.js';
+import { ignoreHangupUnderNohup } from './kvctl/hangup.js';
 import { main } from './kvctl/main.js';
 import { flushOutput } from './kvctl/text.js';
 
@@ -17,6 +19,8 @@ async function start(args: readonly string[]): Promise<void> {
 
 // SIGUSR1 would open Node's debugger to every local user. etcdctl ignores both signals.
 for (const signal of ['SIGUSR1', 'SIGUSR2']) process.on(signal, () => {});
+ignoreHangupUnderNohup();
+exitDespiteClosedTerminal();
 // If the event loop runs out of work before the command has finished, the command has failed.
 process.exitCode = Exit.error;
 void start(process.argv.slice(2));

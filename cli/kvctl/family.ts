@@ -1,6 +1,7 @@
 // Tracks a process and its descendants through Linux's /proc. On other systems only the process itself is tracked.
 
-import { readdirSync, readFileSync } from 'node:fs';
+import { closeSync, constants, openSync, readdirSync, readFileSync } from 'node:fs';
+import { pause } from '../../src/timer.js';
 
 interface Stat {
   readonly parent: number;
@@ -13,6 +14,7 @@ interface Stat {
 }
 
 const PF_KTHREAD = 0x200000;
+const POLL_MS = 50;
 
 /** Reads /proc/PID/stat. Returns undefined if the process has exited. */
 export function statOf(pid: number | 'self'): Stat | undefined {
@@ -33,6 +35,24 @@ export function statOf(pid: number | 'self'): Stat | undefined {
     started: fields[19] ?? '',
     isKernelThread: (Number(flags) & PF_KTHREAD) !== 0,
   };
+}
+
+/** Returns a field of a file in Linux's /proc, or '0' if there is none. */
+export function procField(path: string, name: string): string {
+  try {
+    return new RegExp(`^${name}:\\s*(\\w+)`, 'm').exec(readFileSync(`/proc/${path}`, 'latin1'))?.[1] ?? '0';
+  } catch {
+    return '0';
+  }
+}
+
+export function hasControllingTerminal(): boolean {
+  try {
+    closeSync(openSync('/dev/tty', constants.O_RDONLY | constants.O_NONBLOCK));
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** Whether this process is in the terminal's foreground group, in which case its children receive Ctrl-C directly. */
@@ -76,8 +96,13 @@ export class Family {
     return [...this.#known.keys()];
   }
 
-  get isRunning(): boolean {
-    return this.#members().length > 0;
+  /** Resolves when all have exited. Those that still run after `killAfterMs` get SIGKILL. */
+  async exited(killAfterMs: number): Promise<void> {
+    const killAtMs = performance.now() + killAfterMs;
+    while (this.#members().length > 0) {
+      if (performance.now() >= killAtMs) this.signal('SIGKILL');
+      await pause(POLL_MS);
+    }
   }
 
   signal(...signals: readonly NodeJS.Signals[]): void {

@@ -1,17 +1,42 @@
 // A child process that may run only while a lock is held.
 
-import { pause } from '../../src/timer.js';
+import { spawn } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
 import { Family, isInForeground } from './family.js';
+import { isHangupIgnored } from './hangup.js';
 import { type ProgramFailure, startProgram } from './spawn.js';
 
-const POLL_MS = 50;
-const FORWARDED = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+/**
+ * Ends the job if this process dies without doing so, as by SIGKILL. A shell waits for the end of a pipe from this
+ * process, and only then starts a second Node.js. Returns the function that dismisses it.
+ */
+function guard(pid: number, killAfterMs: number): (() => void) | undefined {
+  const script = fileURLToPath(new URL('./job-guard.js', import.meta.url));
+  const command = [process.execPath, script, String(pid), String(killAfterMs)];
+  // If the shell cannot start, the job runs unguarded, as with etcdctl. To throw would release the lock of a running job.
+  try {
+    // In a session of its own, the shell gets none of the signals for this process's group.
+    const shell = spawn('/bin/sh', ['-c', 'read -r line; exec "$@"', 'kvctl-lock-guard', ...command], {
+      stdio: ['pipe', 'ignore', 'ignore'],
+      detached: true,
+    }).on('error', () => {});
+    return () => void shell.kill('SIGKILL');
+  } catch {
+    return undefined;
+  }
+}
 
 /** States: running; terminating, after the first `end` call or interrupt; exited. */
 export class Job {
   readonly #family: Family | undefined;
   readonly #program: Promise<ProgramFailure | undefined>;
   readonly #killAfterMs: number;
+  readonly #dismissGuard: (() => void) | undefined;
+  readonly #forwarded: readonly NodeJS.Signals[] = [
+    'SIGINT',
+    'SIGTERM',
+    ...(isHangupIgnored() ? [] : ['SIGHUP' as const]),
+  ];
   #terminating: Promise<void> | undefined;
   #isOver = false;
 
@@ -21,9 +46,10 @@ export class Job {
   constructor(command: readonly string[], env: NodeJS.ProcessEnv, killAfterMs: number) {
     const { pid, ended } = startProgram(command, env);
     this.#family = pid === undefined ? undefined : new Family(pid);
+    this.#dismissGuard = pid === undefined ? undefined : guard(pid, killAfterMs);
     this.#program = ended;
     this.#killAfterMs = killAfterMs;
-    for (const signal of FORWARDED) process.on(signal, this.#interrupted);
+    for (const signal of this.#forwarded) process.on(signal, this.#interrupted);
   }
 
   readonly #interrupted = (signal: NodeJS.Signals): void => {
@@ -40,15 +66,7 @@ export class Job {
   #terminate(signals: readonly NodeJS.Signals[]): void {
     if (this.#family === undefined || this.#isOver) return;
     this.#family.signal(...signals);
-    this.#terminating ??= this.#awaitExit(this.#family);
-  }
-
-  async #awaitExit(family: Family): Promise<void> {
-    const killAtMs = performance.now() + this.#killAfterMs;
-    while (family.isRunning) {
-      if (performance.now() >= killAtMs) family.signal('SIGKILL');
-      await pause(POLL_MS);
-    }
+    this.#terminating ??= this.#family.exited(this.#killAfterMs);
   }
 
   /**
@@ -59,7 +77,8 @@ export class Job {
     const failure = await this.#program;
     await this.#terminating;
     this.#isOver = true;
-    for (const signal of FORWARDED) process.removeListener(signal, this.#interrupted);
+    this.#dismissGuard?.();
+    for (const signal of this.#forwarded) process.removeListener(signal, this.#interrupted);
     return failure;
   }
 }

@@ -118,7 +118,7 @@ export const KV_COMMANDS: readonly CommandSpec[] = [
     summary: 'Waits for a lock, and holds it while a command runs or until it is interrupted',
     description: [
       "kvctl exits with the command's exit code, or with 128 plus the number of the signal that killed it.",
-      'If the lock is lost or kvctl is interrupted, the command and its child processes get SIGTERM, then SIGKILL',
+      'If the lock is lost, or kvctl is interrupted or killed, the command and its children get SIGTERM, then SIGKILL',
       'after --kill-after. Another client may hold the lock before they exit, so make their writes conditional on it:',
       "ETCD_LOCK_KEY has the lock's key, and ETCD_LOCK_REV has its create revision, which is a fencing token.",
     ].join('\n'),

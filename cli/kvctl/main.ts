@@ -112,12 +112,18 @@ function onUnhandledRejection(error: unknown): void {
   process.exit(report(new ExitError(Exit.error, errorText(error)), undefined));
 }
 
+/** A message that nobody can read must not end a command, least of all while it terminates a job. */
+function onUnwrittenMessage(): void {}
+
 /** Runs the program; resolves with its exit code. */
 export async function main(argv: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+    // The terminal has closed without ending this process, as after `disown`. Like etcdctl, the command goes on.
+    if (error.code === 'EIO' && process.stdout.isTTY) return;
     // EPIPE means that the reader closed the pipe, as `head` does, which is not a failure.
     process.exit(error.code === 'EPIPE' ? Exit.ok : Exit.error);
   });
+  process.stderr.off('error', onUnwrittenMessage).on('error', onUnwrittenMessage);
   process.off('unhandledRejection', onUnhandledRejection).on('unhandledRejection', onUnhandledRejection);
   const args = rawArguments(argv);
   let found: Found | undefined;

@@ -1,5 +1,7 @@
 // SIGINT and SIGTERM as an abort signal.
 
+import { isHangupIgnored } from './hangup.js';
+
 /** Aborts on the first SIGINT or SIGTERM. A second signal ends the process as usual. */
 export function untilInterrupted(): AbortSignal {
   const interrupted = new AbortController();
@@ -11,6 +13,16 @@ export function untilInterrupted(): AbortSignal {
   process.on('SIGINT', stop);
   process.on('SIGTERM', stop);
   return interrupted.signal;
+}
+
+/**
+ * Aborts on SIGHUP, unless that is ignored. It is for commands whose child processes would outlive them. A terminal that
+ * closes may send the signal twice, so the listener stays.
+ */
+export function untilHangup(): AbortSignal {
+  const hangup = new AbortController();
+  if (!isHangupIgnored()) process.on('SIGHUP', () => hangup.abort());
+  return hangup.signal;
 }
 
 /** Resolves when any of `signals` aborts. */

@@ -1,6 +1,7 @@
 // Runs the dispatch demo. Each cell of a city is led by one dispatcher under a lease, and only that leader may assign
 // its rides. Faults are injected throughout, and the history is verified at the end.
 
+import { isHangupIgnored } from '../../cli/kvctl/hangup.js';
 import { Demo } from './demo.js';
 import { keptText } from './kept-files.js';
 import type { Options } from './options.js';
@@ -21,7 +22,7 @@ export async function runDemo(options: Options): Promise<never> {
     await demo.cleanUp(keepsFiles);
     process.exit(interruptedMs === undefined ? code : 130);
   };
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
+  for (const signal of ['SIGINT', 'SIGTERM', ...(isHangupIgnored() ? [] : ['SIGHUP'])]) {
     process.on(signal, () => {
       const now = performance.now();
       if (interruptedMs !== undefined && now - interruptedMs > FORCE_EXIT_AFTER_MS) process.exit(130);

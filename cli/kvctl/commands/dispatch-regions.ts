@@ -5,7 +5,7 @@ import { RegionsDemo } from '../../../examples/dispatch/two-regions/demo.js';
 import { describe } from '../../../examples/dispatch/two-regions/report.js';
 import type { Run } from '../command-spec.js';
 import { Exit, refuse, SilentExit } from '../exit.js';
-import { anyAbort, untilInterrupted } from '../signals.js';
+import { anyAbort, untilHangup, untilInterrupted } from '../signals.js';
 import { fromUtf8, write, writeError } from '../text.js';
 
 const CUT_MS_MIN = 5_000;
@@ -17,7 +17,7 @@ export const regions: Run = async (context) => {
   const demo = new RegionsDemo(cut, say);
   let hasFailed = true;
   try {
-    const reports = await Promise.race([demo.run(), anyAbort(untilInterrupted())]);
+    const reports = await Promise.race([demo.run(), anyAbort(untilInterrupted(), untilHangup())]);
     hasFailed = reports?.some(({ problems }) => problems.length > 0) === true;
     if (reports === undefined) throw new SilentExit(Exit.interrupted);
     for (const report of reports) say(describe(report));

@@ -2,6 +2,7 @@ import type { Client } from '../../../src/client/index.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, refuse } from '../exit.js';
+import { endWithTerminal } from '../hangup.js';
 import { onBlocked, showHeld, underSession, untilInterrupt } from '../session.js';
 import { toBytes } from '../text.js';
 
@@ -12,6 +13,7 @@ export const elect: Run = async (context, [name = '', proposal]) => {
   const { listen } = context.options<{ listen: boolean }>();
   if (proposal === undefined && !listen) refuse('no proposal argument but -l not set');
   if (proposal !== undefined && listen) refuse('proposal given but -l is set');
+  if (proposal !== undefined) endWithTerminal();
   if (proposal === undefined) await untilInterrupt(context, (client, signal) => observe(context, client, name, signal));
   else
     await underSession(context, SESSION_TTL_SECONDS, async (client, session, signal) => {

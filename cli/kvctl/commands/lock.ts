@@ -2,6 +2,7 @@ import type { Client, HeldLock, Session } from '../../../src/client/index.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, refuse } from '../exit.js';
+import { endWithTerminal } from '../hangup.js';
 import { Job } from '../job.js';
 import { errorText } from '../rpc-error.js';
 import { onBlocked, showHeld, underSession } from '../session.js';
@@ -23,6 +24,7 @@ export const lock: Run = async (context, [name = '', ...command]) => {
   if (options.shared && options.permits > 1)
     refuse('--shared and --permits are mutually exclusive: a shared lock has no limit on its holders');
   if (options.killAfter < 0) refuse('--kill-after must not be negative');
+  if (command.length === 0) endWithTerminal();
   await underSession(context, options.ttl, async (client, session, interrupted) => {
     const held = await acquire(client, toBytes(name), session, options, interrupted);
     if (held === undefined) throw new ExitError(Exit.error, `${name} is taken`);

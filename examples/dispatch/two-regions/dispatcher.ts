@@ -6,12 +6,13 @@ import { connect } from './access.js';
 import { FARE } from './keys.js';
 import { dispatchOf } from './service.js';
 
+// Exits when the parent is gone, because nothing else would stop this process.
+process.on('disconnect', () => process.exit(0));
+if (!process.connected) process.exit(0);
+
 const [name = '', layoutFile = ''] = process.argv.slice(2);
 const { local } = connect(layoutFile, process.env['DISPATCH_PASSWORD'] ?? '');
 const config = await retried('reading the fare', () => local.cache(FARE));
 const dispatch = dispatchOf(local, () => jsonOf<number>(config.get(FARE)?.value as Uint8Array));
 await retried('joining the group', () => dispatch.serve({ name }));
-// Exits when the parent is gone, because nothing else would stop this process.
-process.on('disconnect', () => process.exit(0));
-if (!process.connected) process.exit(0);
 process.send?.('joined');

@@ -68,7 +68,8 @@ export class RegionRun {
   /** Resolves when the process has joined the group, and rejects if it exits before that. */
   #launch(name: string): Promise<void> {
     const env = { ...process.env, DISPATCH_PASSWORD: this.#password };
-    const child = fork(new URL('./dispatcher.js', import.meta.url), [name, this.#layoutFile], { env });
+    // In a session of its own, the process gets no hangup that the demo ignores.
+    const child = fork(new URL('./dispatcher.js', import.meta.url), [name, this.#layoutFile], { env, detached: true });
     this.#dispatchers.push(child);
     return new Promise((resolve, reject) => {
       child.once('message', () => resolve());
