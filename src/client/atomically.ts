@@ -18,6 +18,7 @@ import { callOptions } from './connection/options.js';
 import { hadNoEffect, pause } from './connection/timing.js';
 import type { Kv } from './kv.js';
 import { StmAttempt, type StmOptions } from './stm.js';
+import { WritesBeside } from './writes-beside.js';
 
 const comparisons = protective(
   {
@@ -48,10 +49,14 @@ export async function atomicallyWithRevision<T>(
   const guards = [guard].flat();
   for (const one of guards) checkMessage('options.guard', one, Compare);
   const { environment } = connection;
+  const beside = new WritesBeside(connection);
   for (let attempts = 1; ; attempts++) {
     const attempt = new StmAttempt(kv, options, guards);
     try {
-      const committed = await attempt.run(connection, action);
+      const committed = await beside.attempt(
+        () => attempt.footprint,
+        (hooks) => attempt.run(connection, action, hooks),
+      );
       if (committed !== undefined) return { result: committed.result, revision: attempt.revision };
     } catch (error) {
       if (attempt.mayHaveWritten && error instanceof RpcError && hadNoEffect(error))
@@ -59,7 +64,7 @@ export async function atomicallyWithRevision<T>(
       if (!isRevisionMissing(error)) throw error;
     }
     if (attempt.mayHaveWritten) throw clientErrors.failedAfterCommit(clientErrors.tooManyConflicts(1));
-    if (attempts >= attemptsMax) throw clientErrors.tooManyConflicts(attempts);
+    if (attempts >= attemptsMax) throw beside.error ?? clientErrors.tooManyConflicts(attempts);
     const pauseMsMax = Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** Math.min(attempts, 8));
     try {
       await pause(environment, environment.random() * pauseMsMax, options.signal);

@@ -81,7 +81,7 @@ export class Keys {
   /**
    * Runs `action`, which reads and writes through the given attempt, and commits its writes atomically. If a key that
    * it read has changed by then, `action` runs again, so it must have no other side effects. Rejects with the error
-   * that `action` throws, with ABORTED after too many conflicts, with FAILED_PRECONDITION if `options.guard` does not
+   * that `action` throws, with ABORTED after too many conflicts or if `action` causes them with writes of its own, with FAILED_PRECONDITION if `options.guard` does not
    * hold, or with the error of a failed request.
    */
   atomically<T>(action: (attempt: StmAttempt) => Promise<T> | T, options?: StmOptions): Promise<T> {

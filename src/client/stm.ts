@@ -27,6 +27,7 @@ import type { Kv } from './kv.js';
 import { dependOnOrder } from './part-order.js';
 import { op, when } from './txn.js';
 import { warnOnce } from './warnings.js';
+import type { AttemptHooks, Footprint } from './writes-beside.js';
 
 /** `timeoutMs` applies to each request of an attempt. Use `signal` to limit the whole transaction. */
 export interface StmOptions extends CallOptions {
@@ -141,6 +142,7 @@ export class StmAttempt {
   /** `standalone` is an attempt that a program has constructed itself. */
   #phase: 'standalone' | 'running' | 'ended' = 'standalone';
   #connection: Connection | undefined;
+  #hooks: AttemptHooks | undefined;
   #lastCommit: Promise<boolean> | undefined;
   #isCallingParts = false;
   #hasCommitted = false;
@@ -170,6 +172,11 @@ export class StmAttempt {
   /** The revision of the last commit, or else that of the reads. @internal */
   get revision(): number {
     return this.#commitRevision || this.#revision;
+  }
+
+  /** @internal */
+  get footprint(): Footprint {
+    return { revision: this.#revision, reads: this.#reads, writes: this.#writes };
   }
 
   /** Makes the commit wait for `validate`, and fail with its error. @internal */
@@ -261,7 +268,9 @@ export class StmAttempt {
   async run<T>(
     connection: Connection,
     action: (attempt: StmAttempt) => Promise<T> | T,
+    hooks?: AttemptHooks,
   ): Promise<{ readonly result: T } | undefined> {
+    this.#hooks = hooks;
     let result: T;
     try {
       result = await this.#act(connection, action);
@@ -334,7 +343,10 @@ export class StmAttempt {
     );
     const [kv] = kvs;
     const readAt = revision > 0 ? revision : (header?.revision ?? 0);
-    if (outer.#revision === 0) outer.#revision = readAt;
+    if (outer.#revision === 0) {
+      outer.#revision = readAt;
+      outer.#hooks?.onSnapshot();
+    }
     // An overlapping read may have set another revision. The response shows the key's state from its last change up to
     // `readAt`. It does not show since when a key has been missing.
     const isInSnapshot =
@@ -521,7 +533,8 @@ export class StmAttempt {
       .do(...ops, ...batch.parts.map((part) => part.op))
       .else(...verified.map(([{ key }]) => ({ requestRange: { key, keysOnly: true } })));
     if (comparisons.length > 0) txn.if(...comparisons);
-    const { succeeded, responses, header } = await txn.commit(this.#options).catch((error: RpcError) => {
+    const send = () => txn.commit(this.#options);
+    const { succeeded, responses, header } = await (this.#hooks?.commit(send) ?? send()).catch((error: RpcError) => {
       if (!hadNoEffect(error)) this.#unknownOutcome = error;
       throw error;
     });

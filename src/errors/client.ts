@@ -6,6 +6,9 @@ import { errors } from './server.js';
 
 const fixed = (code: Code, text: string) => (): RpcError => new RpcError(code, text);
 
+/** Tells a function that conflicts with itself, and must not run again, from other errors with the same code. */
+export class WroteBesideError extends RpcError {}
+
 /** The errors with which a server rejects a request before proposing it, so that a retry is safe. */
 const REFUSED = new Set([
   'etcdserver: no leader',
@@ -117,6 +120,13 @@ export const clientErrors = {
   guardFailed: fixed(Code.failedPrecondition, 'the guard of the transaction does not hold; nothing was written'),
   tooManyConflicts: (attempts: number): RpcError =>
     new RpcError(Code.aborted, `the transaction conflicted with other writers ${attempts} times`, true),
+
+  /** Its code is not that of a refusal, because the write has taken effect. */
+  wroteBeside: (key: string): RpcError =>
+    new WroteBesideError(
+      Code.aborted,
+      `the function of the transaction read the key ${JSON.stringify(key)} through tx, but wrote it directly, so it conflicts with itself: write it with tx.put, tx.delete or collection.in(tx). Its direct writes so far have taken effect, and its writes through tx have not`,
+    ),
 
   /** The function of `atomically` has called `commit` itself, and `cause` came afterwards. */
   failedAfterCommit: (cause: RpcError): RpcError =>

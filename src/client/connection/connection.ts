@@ -33,11 +33,12 @@ import {
   type UnaryOptions,
 } from './options.js';
 import { mayWrite } from './requests.js';
+import { SentWrites } from './sent-writes.js';
 import { waitForShared } from './serial.js';
 import { Spreading } from './spreading.js';
 import { type ClientStream, openStream, type StreamHandlers } from './stream.js';
 import { testEnvironmentFor } from './test-environment.js';
-import { backoffMs, isRefused, untilWoken, whenAborted } from './timing.js';
+import { backoffMs, hadNoEffect, isRefused, untilWoken, whenAborted } from './timing.js';
 import { type ClientTracer, checkTracer, startAttemptSpan } from './tracing.js';
 
 interface EncodedRequest {
@@ -78,6 +79,8 @@ export interface Connection {
   readonly closed: boolean;
   /** The history of the cluster that the client is following. Undefined if it does not detect restores. @internal */
   readonly binding?: ClusterBinding | undefined;
+  /** The writes of the client. A namespace leaves them to its root. @internal */
+  readonly sentWrites?: SentWrites | undefined;
   /** Set in a namespace: the client's own connection, and the full prefix that is added to keys. */
   readonly namespace?: { readonly root: Connection; readonly prefix: Uint8Array };
   /** Throws RpcError if this connection must not watch these keys. @internal */
@@ -121,6 +124,8 @@ export interface OwnConnection extends Connection {
 
 export class EndpointsConnection implements OwnConnection {
   readonly environment: ClientEnvironment;
+  /** @internal */
+  readonly sentWrites: SentWrites = new SentWrites(this);
   readonly #endpoints: Endpoints;
   readonly #callTimeoutMs: number;
   readonly #connectTimeoutMs: number;
@@ -205,7 +210,9 @@ export class EndpointsConnection implements OwnConnection {
       first ??= failure;
       onUncertain?.();
     };
+    const sent = this.sentWrites.begin(method.path, request, options);
     try {
+      if (sent?.admitted !== undefined) await sent.admitted;
       const response = await this.#attempts(
         { path: method.path, request, body, kind, key, allowsStale },
         write,
@@ -217,8 +224,12 @@ export class EndpointsConnection implements OwnConnection {
           'HEXKEEP_NO_PROTECTION',
           'this server ignores options.idempotencyKey, so a repeated write takes effect twice',
         );
-      return messageWithToJson(method.response, method.response.decode(response));
+      const decoded = method.response.decode(response);
+      sent?.write.end(decoded);
+      return messageWithToJson(method.response, decoded);
     } catch (error) {
+      if (first === undefined && hadNoEffect(error)) sent?.write.discard();
+      else sent?.write.end(undefined);
       // After an attempt with an unknown outcome, the failure of a later attempt does not prove that nothing was
       // written.
       if (first === undefined || first === error) throw withCallerStack(error);

@@ -70,6 +70,10 @@ class RestoreDetection implements Connection {
     return this.#base.closed;
   }
 
+  get sentWrites(): Connection['sentWrites'] {
+    return this.#base.sentWrites;
+  }
+
   get binding(): ClusterBinding {
     return this.#binding;
   }

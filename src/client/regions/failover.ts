@@ -96,6 +96,11 @@ export class FailoverConnection implements OwnConnection {
     return this.#closing.signal.aborted;
   }
 
+  /** @internal */
+  get sentWrites(): OwnConnection['sentWrites'] {
+    return this.#current.sentWrites;
+  }
+
   get hasFailedOver(): boolean {
     return this.#choice.isAtStandby;
   }

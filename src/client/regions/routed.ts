@@ -31,6 +31,10 @@ class KeyedConnection implements Connection {
     return this.#base.closed;
   }
 
+  get sentWrites(): Connection['sentWrites'] {
+    return this.#base.sentWrites;
+  }
+
   get binding(): Connection['binding'] {
     return this.#base.binding;
   }
