@@ -50,7 +50,7 @@ export class Billing {
     this.#city = city;
     this.#due = tagged(district, DUE);
     this.#onError = onError;
-    // `tx` commits with the saga's progress, so each entry is written exactly once.
+    // `tx` commits with the saga's progress, so each entry is written exactly once, and a failed step leaves none.
     const book = ({ tx }: Step, entry: LedgerEntryKind, fares: readonly Fare[]): void => {
       for (const { ride, fareCents } of fares) tx.put(tagged(district, ledgerKey(ride, entry)), String(fareCents));
     };
@@ -67,9 +67,14 @@ export class Billing {
           name: 'charge',
           run: (step) => book(step, 'charge', step.input),
           compensate: (step) => book(step, 'refund', unpaid(step)),
+          compensateOnFailure: false,
         },
-        { name: 'payout', run: payOut },
-        { name: 'reconcile', run: (step) => unpaid(step).length === 0 || step.abort('the bank refused a payout') },
+        { name: 'payout', run: payOut, compensateOnFailure: false },
+        {
+          name: 'reconcile',
+          run: (step) => unpaid(step).length === 0 || step.abort('the bank refused a payout'),
+          compensateOnFailure: false,
+        },
       ],
       { attemptsMax: ATTEMPTS_MAX, retryDelayMs: RETRY_MS },
     );

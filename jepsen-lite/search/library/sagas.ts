@@ -25,6 +25,7 @@ export function sagas(scene: Scene): Activity {
         return step.input === i ? step.abort('refused') : effect(step, name);
       },
       compensate: (step: SagaContext<number>) => effect(step, `undo ${step.results[name]}`),
+      compensateOnFailure: false,
     }));
     return keys.saga.define('saga', steps, { attemptsMax: 1_000, retryDelayMs: 5 });
   };

@@ -23,7 +23,11 @@ it.each([
 ])('completes, and later compensates, a step that returns %s', (_, result, stored, warned) =>
   inScene(async ({ client, session }) => {
     const [log, all]: [string[], string[]] = [[], warnings()];
-    const steps = [logged(log, 'a', { run: () => result }), logged(log, 'b', { run: throws })];
+    const compensateOnFailure = false;
+    const steps = [
+      logged(log, 'a', { run: () => result, compensateOnFailure }),
+      logged(log, 'b', { run: throws, compensateOnFailure }),
+    ];
     const saga = client.saga.define('b', steps, { attemptsMax: 1 });
     await saga.start('s', null);
     const { state, results } = await finish(saga, session);
@@ -115,6 +119,68 @@ it.each([
     expect([(await finish(saga, session)).state, log]).toEqual(['compensated', calls]);
   }),
 );
+
+it.each([
+  ['no response', timeout, 'stuck'],
+  ['a refusal', throws, 'compensated'],
+])('after %s, a step that aborts leaves the saga %s', (_, first, state) =>
+  inScene(async ({ client, session }) => {
+    const run: SagaStep['run'] = ({ attempt, abort }) => (attempt === 1 ? first() : abort('declined'));
+    const saga = client.saga.define('b', [{ name: 'a', run }]);
+    await saga.start('s', null);
+    expect(await finish(saga, session)).toMatchObject({ state, error: 'declined' });
+  }),
+);
+
+it('keeps the doubt of a crash through a worker that cannot read the record, a refusal and an abort', () =>
+  inScene(async ({ client, session, process }) => {
+    const victim = await process('victim');
+    const run: SagaStep['run'] = ({ attempt, abort }) =>
+      attempt === 1 ? victim.client.close() : attempt === 3 ? throws() : abort('declined');
+    const saga = client.saga.define('b', [{ name: 'a', run }]);
+    await saga.start('s', null);
+    const work = victim.client.saga.define('b', [{ name: 'a', run }]).work(victim.session, { onError: () => {} });
+    await expect(work).rejects.toThrow('abandoned');
+    let denials = 0;
+    intercept(async ({ success: [first] = [] }, send) => {
+      const isOfRecord = textOf(first?.requestRange?.key ?? Buffer.of()) === 'b/progress/s';
+      if (isOfRecord && denials++ === 0) throw new RpcError(Code.permissionDenied, 'denied');
+      return send();
+    });
+    expect([(await finish(saga, session)).state, denials]).toEqual(['stuck', 3]);
+  }));
+
+it.each([
+  ['only through tx', false, 'compensated'],
+  ['with its idempotency key', true, 'stuck'],
+])('after a step that has worked %s, and aborts when a conflict runs it again', (_, isExternal, state) =>
+  inScene(async ({ client, session, process }) => {
+    const [rival, keys]: [Awaited<ReturnType<typeof process>>, string[]] = [await process('rival'), []];
+    const run: SagaStep['run'] = async (step) => {
+      if ((await step.tx.get('seat')) !== undefined) step.abort('sold out');
+      if (isExternal) keys.push(step.idempotencyKey);
+      await rival.client.kv.put('seat', 'taken');
+    };
+    const saga = client.saga.define('b', [{ name: 'a', run }]);
+    await saga.start('s', null);
+    expect((await finish(saga, session)).state).toBe(state);
+  }),
+);
+
+it('is stuck after a step in doubt that asks for a compensation which it does not have', () =>
+  inScene(async ({ client, session }) => {
+    const saga = client.saga.define('b', [{ name: 'a', run: timeout, compensateOnFailure: true }], { attemptsMax: 1 });
+    await saga.start('s', null);
+    expect((await finish(saga, session)).state).toBe('stuck');
+  }));
+
+it('warns once of each step that has a compensation and does not declare what its failure means', () =>
+  inScene(async ({ client }) => {
+    const all = warnings();
+    const declared = [true, false].map((compensateOnFailure, i) => logged([], `d${i}`, { compensateOnFailure }));
+    for (let i = 0; i < 3; i++) client.saga.define('w', [...declared, logged([], 'open'), { name: 'last', run() {} }]);
+    expect(all).toEqual([expect.stringMatching(/^the step "open" of the saga "w" .* set compensateOnFailure/)]);
+  }));
 
 it('does not commit the writes of a step without its record', () =>
   inScene(async ({ client, session }) => {

@@ -9,10 +9,12 @@ export const RECORDS = 'progress';
 export const STUCK = 'stuck';
 /** Forgotten IDs (runs.ts). The key of the empty ID, which no saga has, is put with each, so its version counts them. */
 export const TOMBSTONES = 'forgotten';
+/** The calls of steps that have timed out and not ended (running-calls.ts). */
+export const OVERDUE = 'overdue';
 
 /**
- * `stuck` means that a compensation has used up its attempts, or that a failed step may have taken effect. The last three
- * states do not change by themselves.
+ * `stuck` means that a compensation has used up its attempts, or that a step may have taken effect or still runs. The
+ * last three states do not change by themselves.
  */
 export type SagaState = 'running' | 'compensating' | 'completed' | 'compensated' | 'stuck';
 
@@ -42,6 +44,8 @@ export interface Progress<Input> {
   readonly results: Readonly<Record<string, unknown>>;
   /** The attempts of the saga's job that failed in earlier steps. The others belong to this step. */
   readonly spent: number;
+  /** Since when the next compensation has waited for a call of a step to end, on the wall clock. */
+  readonly waitingSinceMs?: number | undefined;
   readonly error?: string | undefined;
   readonly compensationError?: string | undefined;
 }
@@ -74,6 +78,12 @@ export function afterDoubt<Input>(progress: Progress<Input>, error: string): Pro
   if (state === 'compensating') return afterFailure(progress, error, false);
   const compensationError = `the step ${JSON.stringify(steps[at])} may have taken effect: undo it if it has, and then retry the saga to compensate the earlier steps`;
   return { ...progress, state: 'stuck', at: at - 1, error, compensationError };
+}
+
+/** After the next compensation has waited too long for a call of the step at `index`. `retry` begins with it. */
+export function afterWaiting<Input>(progress: Progress<Input>, index: number): Progress<Input> {
+  const compensationError = `the step ${JSON.stringify(progress.steps[index])} was given up but has not ended, so it may still take effect: make sure that it has ended, if necessary by stopping its process, and then retry the saga`;
+  return { ...progress, state: 'stuck', compensationError };
 }
 
 export function statusOf<Input>(id: string, progress: Progress<Input>): SagaStatus<Input> {

@@ -12,6 +12,7 @@ import { recordOf, type Space } from '../queue/space.js';
 import { within } from '../queue/waiting.js';
 import { readerOf } from '../status/connection-reader.js';
 import { isActive, type Progress, RECORDS, type SagaState, type SagaStatus, STUCK, statusOf } from './progress.js';
+import { forgetOverdueOp } from './running-calls.js';
 import { tombstoneOp } from './runs.js';
 import { readSagas, type SagaSummary } from './status.js';
 
@@ -119,6 +120,8 @@ export class SagaRecords<Input = unknown> {
     const ops = stored && (await opsOf(recordOf(stored), key));
     if (stored === undefined || ops === undefined) return false;
     const txn = this.#space.kv.txn().if(when.modRevision(key, '=', stored.modRevision));
-    return (await txn.do(...ops, op.delete(this.#space.key(STUCK, id))).commit(options)).succeeded;
+    // A worker of 0.5.0 or earlier may have ended the saga, and has then left these keys. [compat:peer]
+    const overdue = forgetOverdueOp(this.#space, recordOf<Progress<Input>>(stored).job);
+    return (await txn.do(...ops, op.delete(this.#space.key(STUCK, id)), overdue).commit(options)).succeeded;
   }
 }

@@ -1,5 +1,6 @@
 // Runs one saga while its job is claimed. Each step commits with the saga's record, fenced by the claim.
 
+import { WroteBesideError } from '../../../errors/client.js';
 import { ClaimLostError, queueErrors } from '../../../errors/queue-errors.js';
 import { errors, RpcError } from '../../../errors.js';
 import { atomically } from '../../atomically.js';
@@ -9,14 +10,24 @@ import { isTransient, persistently } from '../../connection/timing.js';
 import type { StmAttempt } from '../../stm.js';
 import { op, when } from '../../txn.js';
 import type { Job } from '../queue/job.js';
-import { describeError } from '../queue/layout.js';
+import { describeError, wallMs } from '../queue/layout.js';
 import { retryDelayOf } from '../queue/queue.js';
 import { recordOf, type Space } from '../queue/space.js';
 import { repeatsLastAttempt } from '../queue/suspects.js';
 import { callHandler } from '../worker/worker.js';
 import { doubtPrefix, hasUnknownOutcome, leftInDoubt } from './doubt.js';
-import { afterDoubt, afterFailure, afterSuccess, isActive, type Progress, RECORDS, STUCK } from './progress.js';
+import {
+  afterDoubt,
+  afterFailure,
+  afterSuccess,
+  afterWaiting,
+  isActive,
+  type Progress,
+  RECORDS,
+  STUCK,
+} from './progress.js';
 import { type StorableResult, storable } from './result.js';
+import { forgetOverdueOp, RunningCalls } from './running-calls.js';
 import { readRun } from './runs.js';
 
 /** What a step or a compensation is called with. */
@@ -33,7 +44,7 @@ export interface SagaContext<Input = unknown> {
   readonly signal: AbortSignal;
   /** Its writes commit exactly once, together with the saga's progress. A conflict runs the function again. */
   readonly tx: StmAttempt;
-  /** Fails without further attempts, by throwing. It declares that no attempt has left the step in doubt. */
+  /** Fails without further attempts, by throwing. It declares that this call has had no effect, but ends no earlier doubt. */
   abort(reason: string): never;
 }
 
@@ -47,8 +58,11 @@ export interface SagaStep<Input = unknown> {
   /** Undoes the step after a later one has failed. */
   readonly compensate?: (step: SagaContext<Input>) => unknown;
   /**
-   * Whether this step is compensated if it fails itself, because an external effect may precede a failure. By default
-   * it is not, but if an attempt timed out, lost its session or could not be recorded, the saga is stuck.
+   * Declares what a failure of this step means. True: an external effect may precede it, so the step is compensated too.
+   * False: nothing needs to be undone, as in a step that writes only through `tx`.
+   *
+   * Without it, the step is not compensated, and the saga is stuck if an attempt is known to have an unknown outcome. A
+   * step with a compensation then gets the process warning HEXKEEP_UNDECLARED_FAILURE.
    */
   readonly compensateOnFailure?: boolean;
 }
@@ -61,6 +75,11 @@ export interface Definition<Input> {
   readonly timeoutMs?: number | undefined;
 }
 
+/** How long a compensation waits for a running call of its step, before the saga is stuck. */
+const WAIT_MS_MAX = 30_000;
+const WAIT_STEP_MS_MIN = 100;
+const WAIT_STEP_MS_MAX = 2_000;
+
 class Aborted extends Error {}
 /** The step has done its work, and only its record is missing. */
 class EarlyCommit extends TypeError {}
@@ -69,8 +88,39 @@ const abort = (reason: string): never => {
   throw new Aborted(reason);
 };
 
+/** Like `describeError`, but it also takes a value that throws when it is inspected. The doubt must still be stored. */
+function describe(error: unknown): string {
+  try {
+    return describeError(error);
+  } catch {
+    return 'the step has thrown a value that cannot be read';
+  }
+}
+
+const leavesInDoubt = (error: unknown): boolean => hasUnknownOutcome(error) || error instanceof EarlyCommit;
+
+/** After a step or a compensation has failed for good. `step` is undefined if this process lacks its definition. */
+function afterLastAttempt<Input>(
+  progress: Progress<Input>,
+  step: SagaStep<Input> | undefined,
+  error: string,
+  isInDoubt: boolean,
+): Progress<Input> {
+  // Without the step's definition, nothing shows that its compensation can be skipped.
+  if (step === undefined) return afterFailure(progress, error, true);
+  const { compensate, compensateOnFailure } = step;
+  const endsDoubt = compensateOnFailure === false || (compensateOnFailure === true && compensate !== undefined);
+  // Its compensation could undo what has not happened, and the others could undo what its effect depends on.
+  if (isInDoubt && !endsDoubt) return afterDoubt(progress, error);
+  return afterFailure(progress, error, compensateOnFailure === true);
+}
+
 /** What is known about the latest call of a step's function. */
 interface Call {
+  /** Whether an earlier call may have taken effect. */
+  isInDoubt: boolean;
+  /** Set once the function has read its idempotency key, which shows that it calls an external service. */
+  usesKey?: boolean;
   /** Set once the function has returned. */
   returned?: StorableResult;
   /** Stays set if a conflict of `tx` runs the function again. */
@@ -105,6 +155,8 @@ export class Runner<Input> {
   /** The version of the record, as far as this claim knows. */
   #version = 0;
   #keySuffix = '';
+  /** Set with the fields above, when the record has been read. */
+  #calls!: RunningCalls;
 
   constructor(space: Space, definition: Definition<Input>, job: Job<string>) {
     this.#space = space;
@@ -112,65 +164,113 @@ export class Runner<Input> {
     this.#job = job;
   }
 
-  /** Advances the saga until it ends, a step fails or `stop` aborts. */
+  /** Advances the saga until it ends, a step fails, a compensation must wait or `stop` aborts. */
   async run(stop: AbortSignal | undefined, onError: (error: unknown, id: string) => void): Promise<void> {
-    const [space, job] = [this.#space, this.#job];
-    const { attemptsMax, retryDelayMs } = this.#definition;
-    const run = await persistently(space.environment, job.signal, (options) => readRun(space, job.value, options));
-    if (run === undefined) return;
-    this.#createdAt = run.record.createRevision;
-    this.#version = run.record.version;
-    this.#keySuffix = run.suffix;
-    let progress = recordOf<Progress<Input>>(run.record);
-    while (isActive(progress) && progress.job === job.id) {
+    const job = this.#job;
+    const report = (error: unknown): void => warnIfRejected('onError', onError(error, job.value));
+    let progress: Progress<Input> | undefined;
+    try {
+      progress = await this.#load();
+    } catch (error) {
+      // The job keeps its error, which may hold the doubt of a step.
+      await this.#fail(job.lastError ?? describe(error), this.#delayAfter(job.attempt));
+      return report(error);
+    }
+    while (progress !== undefined && isActive(progress) && progress.job === job.id) {
       if (stop?.aborted === true) return job.release();
-      const attempt = job.attempt - progress.spent;
-      const wasInDoubt = attempt > 1 && leftInDoubt(progress.at, job.lastError);
-      const call: Call = { usesTx: false };
+      const attempt = Math.max(1, job.attempt - progress.spent);
+      const call: Call = { isInDoubt: attempt > 1 && leftInDoubt(progress.at, job.lastError), usesTx: false };
       try {
-        progress = await this.#advance(progress, attempt, wasInDoubt, call);
+        const running: number | undefined =
+          progress.state === 'compensating' ? await this.#calls.find(progress.at) : undefined;
+        progress = await (running === undefined
+          ? this.#advance(progress, attempt, call, report)
+          : this.#waitFor(progress, running));
       } catch (error) {
-        const isInDoubt =
-          wasInDoubt || call.hasReturned === true || error instanceof EarlyCommit || hasUnknownOutcome(error);
-        const prefix = isInDoubt && progress.state === 'running' ? doubtPrefix(progress.at) : '';
+        const isInDoubt = call.isInDoubt || call.hasReturned === true || leavesInDoubt(error);
+        const prefix = isInDoubt && progress?.state === 'running' ? doubtPrefix(progress.at) : '';
+        await this.#calls.announce().catch((failure) => job.signal.aborted || report(failure));
         // A commit that timed out may still be applied. Ending the claim fences it, and the next claim reads the record.
-        const delayMs = attempt === attemptsMax ? 0 : retryDelayOf(space, attempt, retryDelayMs);
-        await job.fail(prefix + describeError(error), { delayMs }).catch((failure) => {
-          if (!(failure instanceof ClaimLostError)) throw failure;
-        });
-        return warnIfRejected('onError', onError(error, job.value));
+        await this.#fail(prefix + describe(error), this.#delayAfter(attempt));
+        return report(error);
       }
     }
   }
 
-  async #advance(progress: Progress<Input>, attempt: number, isInDoubt: boolean, call: Call): Promise<Progress<Input>> {
+  async #load(): Promise<Progress<Input> | undefined> {
+    const [space, job] = [this.#space, this.#job];
+    const run = await persistently(space.environment, job.signal, (options) => readRun(space, job.value, options));
+    if (run === undefined) return undefined;
+    this.#createdAt = run.record.createRevision;
+    this.#version = run.record.version;
+    this.#keySuffix = run.suffix;
+    const saga = `${run.clusterId} ${this.#createdAt} ${nameOf(space.key(RECORDS, job.value))}`;
+    this.#calls = new RunningCalls(space, job, saga);
+    return recordOf<Progress<Input>>(run.record);
+  }
+
+  #delayAfter(attempt: number): number {
+    const { attemptsMax, retryDelayMs } = this.#definition;
+    return attempt === attemptsMax ? 0 : retryDelayOf(this.#space, attempt, retryDelayMs);
+  }
+
+  async #fail(error: string, delayMs: number): Promise<void> {
+    await this.#job.fail(error, { delayMs }).catch((failure) => {
+      if (!(failure instanceof ClaimLostError)) throw failure;
+    });
+  }
+
+  /**
+   * Delays the next compensation, because a call of the step at `index` is still running. The job returns to the queue
+   * meanwhile, so the wait holds up neither other sagas nor the worker's `close`. Resolves to undefined if it has.
+   */
+  async #waitFor(progress: Progress<Input>, index: number): Promise<Progress<Input> | undefined> {
+    const nowMs = wallMs(this.#space.environment);
+    const { waitingSinceMs = nowMs } = progress;
+    const waitedMs = Math.abs(nowMs - waitingSinceMs);
+    if (waitedMs >= WAIT_MS_MAX) return this.#record(afterWaiting(progress, index));
+    // This claim uses up none of the compensation's attempts.
+    await this.#commit(async () => progress, { waitingSinceMs, spent: this.#job.attempt });
+    const delayMs = Math.min(WAIT_STEP_MS_MAX, WAIT_STEP_MS_MIN + waitedMs / 2);
+    await this.#fail(`a call of step ${index + 1} is still running`, delayMs);
+    return undefined;
+  }
+
+  async #advance(
+    progress: Progress<Input>,
+    attempt: number,
+    call: Call,
+    report: (error: unknown) => void,
+  ): Promise<Progress<Input>> {
     const job = this.#job;
     // The saga was stuck at its first step, and has been retried.
     if (progress.at < 0) return this.#record({ ...progress, state: 'compensated' });
     const name = progress.steps[progress.at] as string;
     const step = this.#definition.steps.get(name);
-    // Without the step's definition, nothing shows that its compensation can be skipped.
-    const includesStep = step === undefined || step.compensateOnFailure === true;
+    const giveUp = (error: string, isInDoubt: boolean): Promise<Progress<Input>> =>
+      this.#record(afterLastAttempt(progress, step, error, isInDoubt));
     const { attemptsMax } = this.#definition;
-    if (attempt > attemptsMax + (repeatsLastAttempt(job.lastError, attemptsMax) ? 1 : 0)) {
-      const error = job.lastError?.replace(doubtPrefix(progress.at), '') ?? 'no attempts are left';
-      // Its compensation could undo what has not happened, and the others could undo what its effect depends on.
-      const needsDecision = isInDoubt && step !== undefined && step.compensateOnFailure === undefined;
-      return this.#record(needsDecision ? afterDoubt(progress, error) : afterFailure(progress, error, includesStep));
-    }
+    if (attempt > attemptsMax + (repeatsLastAttempt(job.lastError, attemptsMax) ? 1 : 0))
+      return giveUp(job.lastError?.replace(doubtPrefix(progress.at), '') ?? 'no attempts are left', call.isInDoubt);
     if (step === undefined) throw queueErrors.unknownStep(name);
     try {
       return await this.#commit(async (tx) => {
         delete call.returned;
-        call.returned = await this.#call(step, progress, attempt, () => {
-          call.usesTx = true;
-          return tx;
-        });
+        // After a conflict, the writes through `tx` are gone, but not what the function has asked of an external service.
+        call.isInDoubt ||= call.usesKey === true;
+        call.returned = await this.#call(step, progress, attempt, tx, call);
         call.hasReturned = true;
         return afterSuccess(progress, call.returned.value);
       });
     } catch (error) {
-      if (error instanceof Aborted) return this.#record(afterFailure(progress, describeError(error), includesStep));
+      if (error instanceof Aborted) return giveUp(describe(error), call.isInDoubt);
+      if (error instanceof WroteBesideError) {
+        // Each further attempt would repeat the write.
+        call.isInDoubt = true;
+        const next = await giveUp(describe(error), true);
+        report(error);
+        return next;
+      }
       if (call.returned === undefined || call.usesTx) throw error;
       // Only the record is missing, so the function need not run again.
       if (isTransient(error)) return this.#record(afterSuccess(progress, call.returned.value));
@@ -185,7 +285,8 @@ export class Runner<Input> {
     step: SagaStep<Input>,
     progress: Progress<Input>,
     attempt: number,
-    useTx: () => StmAttempt,
+    tx: StmAttempt,
+    call: Call,
   ): Promise<StorableResult> {
     const { value: id, signal: lifetime } = this.#job;
     const action = progress.state === 'running' ? 'run' : 'compensate';
@@ -201,15 +302,24 @@ export class Runner<Input> {
       input,
       results,
       attempt,
-      idempotencyKey,
+      get idempotencyKey() {
+        call.usesKey = true;
+        return idempotencyKey;
+      },
       signal,
       abort,
       get tx() {
-        return useTx();
+        call.usesTx = true;
+        return tx;
       },
     });
     const { timeoutMs } = this.#definition;
-    const result = await callHandler(environment, lifetime, timeoutMs, (signal) => step[action]?.(contextOf(signal)));
+    const mayBeOvertaken = action === 'run' && step.compensate !== undefined && step.compensateOnFailure !== false;
+    const result = await callHandler(environment, lifetime, timeoutMs, (signal) => {
+      const running = Promise.resolve(step[action]?.(contextOf(signal)));
+      if (mayBeOvertaken) this.#calls.track(progress.at, running);
+      return running;
+    });
     const stored = storable(action === 'run' ? result : undefined);
     if (!stored.isComplete) warnOfResult(step, 'was stored without the parts that JSON cannot hold');
     return stored;
@@ -229,7 +339,13 @@ export class Runner<Input> {
     });
   }
 
-  async #commit(next: (tx: StmAttempt) => Promise<Progress<Input>>): Promise<Progress<Input>> {
+  async #commit(
+    next: (tx: StmAttempt) => Promise<Progress<Input>>,
+    counts: Pick<Progress<Input>, 'spent' | 'waitingSinceMs'> = {
+      spent: this.#job.attempt - 1,
+      waitingSinceMs: undefined,
+    },
+  ): Promise<Progress<Input>> {
     const [space, job] = [this.#space, this.#job];
     const key = space.key(RECORDS, job.value);
     const isSameSaga = when.createRevision(key, '=', this.#createdAt);
@@ -244,9 +360,11 @@ export class Runner<Input> {
           throw new EarlyCommit('a step must not call tx.commit(): it commits when it returns');
         return { guard: [job.guard(), isSameSaga, isUnchanged], op: op.put(key, JSON.stringify(progress)) };
       });
-      progress = { ...(await next(tx)), spent: job.attempt - 1 };
+      progress = { ...(await next(tx)), ...counts };
       if (progress.state === 'stuck') tx.include(() => ({ op: op.put(space.key(STUCK, job.value), '') }));
       if (!isActive(progress)) job.ackIn(tx);
+      // Only an earlier claim can have left such keys.
+      if (!isActive(progress) && job.attempt > 1) tx.include(() => ({ op: forgetOverdueOp(space, job.id) }));
       return progress;
     };
     const progress = await atomically(space.connection, space.kv, action, { signal: job.signal });

@@ -27,12 +27,14 @@ export async function readRun(
   id: string,
   options: CallOptions,
   tombstonesMax = TOMBSTONES_MAX,
-): Promise<{ readonly record: KeyValue; readonly suffix: string } | undefined> {
+): Promise<{ readonly record: KeyValue; readonly suffix: string; readonly clusterId: bigint } | undefined> {
   const keys = [space.key(RECORDS, id), space.key(TOMBSTONES, id), space.key(TOMBSTONES, '')];
   const txn = space.kv.txn().do(...keys.map((key) => op.get(key)));
-  const [record, tombstone, counter] = (await txn.commit(options)).responses.map((one) => one.responseRange?.kvs[0]);
+  const { header, responses } = await txn.commit(options);
+  const [record, tombstone, counter] = responses.map((one) => one.responseRange?.kvs[0]);
   if (record === undefined) return undefined;
   const isUntracked =
     counter !== undefined && counter.version >= tombstonesMax && counter.modRevision < record.createRevision;
-  return { record, suffix: tombstone !== undefined || isUntracked ? `/${record.createRevision}` : '' };
+  const suffix = tombstone !== undefined || isUntracked ? `/${record.createRevision}` : '';
+  return { record, suffix, clusterId: header?.clusterId ?? 0n };
 }

@@ -24,6 +24,7 @@ import type { Session } from '../../lease/session.js';
 import { checkAttempt, type StmAttempt } from '../../stm.js';
 import type { SyncOptions } from '../../sync.js';
 import { op, when } from '../../txn.js';
+import { warnOnce } from '../../warnings.js';
 import type { Watches } from '../../watch/watch.js';
 import type { Job } from '../queue/job.js';
 import { attemptLimit, delay } from '../queue/layout.js';
@@ -68,6 +69,15 @@ const stepFields: Fields<SagaStep> = {
   compensateOnFailure: flag,
 };
 
+/** The runner can only guess from an error whether the step has had its effect. */
+function warnIfUndeclared<Input>(saga: string, { name, compensate, compensateOnFailure }: SagaStep<Input>): void {
+  if (compensate === undefined || compensateOnFailure !== undefined) return;
+  warnOnce(
+    'HEXKEEP_UNDECLARED_FAILURE',
+    `the step ${JSON.stringify(name)} of the saga ${JSON.stringify(saga)} does not declare what its failure means: set compensateOnFailure to true if it may fail after an effect, or to false if it writes only through tx`,
+  );
+}
+
 export class Sagas {
   readonly #connection: Connection;
   readonly #watch: Watches;
@@ -91,6 +101,7 @@ export class Sagas {
       check(`steps[${i}].name`, step.name, { takes: 'a name that no other step has', accepts: isNew });
       byName.set(step.name, step);
     }
+    for (const step of steps) warnIfUndeclared(name, step);
     const { attemptsMax = ATTEMPTS_MAX_DEFAULT, retryDelayMs = RETRY_DELAY_MS_DEFAULT } = options;
     return new Saga(space, { steps: byName, attemptsMax, retryDelayMs });
   }

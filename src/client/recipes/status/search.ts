@@ -4,7 +4,7 @@
 import { CONSUMER, MESSAGES } from '../outbox/status.js';
 import { GROUP_SEGMENT } from '../ownership/layout.js';
 import { ACTIVE, CLAIM, DATA, DEAD, IDS, NUMBER_DIGITS, READY, SCHEDULED, WAITING } from '../queue/stored.js';
-import { RECORDS, STUCK, TOMBSTONES } from '../saga/progress.js';
+import { OVERDUE, RECORDS, STUCK, TOMBSTONES } from '../saga/progress.js';
 import { progressIn } from '../saga/status.js';
 import { folder, type Range, type Reader } from './reader.js';
 
@@ -36,7 +36,7 @@ const FOLDERS: Readonly<Record<Recipe['kind'], readonly string[]>> = {
   ownership: [GROUP_SEGMENT],
   queue: [...JOBS, WAITING, IDS],
   outbox: [MESSAGES, CONSUMER],
-  saga: [...JOBS, WAITING, RECORDS, STUCK, TOMBSTONES],
+  saga: [...JOBS, WAITING, OVERDUE, RECORDS, STUCK, TOMBSTONES],
 };
 
 /** The first group of each pattern is the recipe's name. */
