@@ -61,6 +61,20 @@ it('waits for a call of a worker that the same process has closed', () =>
     expect([(await saga.wait('s')).state, log]).toEqual(['compensated', ['charge s', 'refund s 1']]);
   }));
 
+it('keeps a step in doubt through any number of deploys, which do not use up its attempts', () =>
+  inScene(async ({ client, process, sleep }) => {
+    const attempts: number[] = [];
+    const run: SagaStep['run'] = ({ attempt, abort }) => (attempts.push(attempt) < 5 ? hang() : abort('declined'));
+    const define = (keys: Keys) => keys.saga.define('b', [{ name: 'a', run }], { attemptsMax: 2 });
+    await define(client).start('s', null);
+    for (let i = 0; i < 5; i++) {
+      const worker = define((await process(`release${i}`)).client).worker(quiet);
+      await sleep(500);
+      await worker.close({ timeoutMs: 500 });
+    }
+    expect([(await define(client).wait('s')).state, attempts]).toEqual(['stuck', [1, 2, 2, 2, 2]]);
+  }));
+
 it('is stuck behind a call that never ends, which holds up neither other sagas nor close', () =>
   inScene(async ({ client, cluster, process, sleep }) => {
     const log: string[] = [];

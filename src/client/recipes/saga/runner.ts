@@ -2,6 +2,7 @@
 
 import { WroteBesideError } from '../../../errors/client.js';
 import { ClaimLostError, queueErrors } from '../../../errors/queue-errors.js';
+import { workerErrors } from '../../../errors/worker.js';
 import { errors, RpcError } from '../../../errors.js';
 import { atomically } from '../../atomically.js';
 import { nameOf } from '../../bytes.js';
@@ -9,6 +10,7 @@ import { warnIfRejected } from '../../callbacks.js';
 import { isTransient, persistently } from '../../connection/timing.js';
 import type { StmAttempt } from '../../stm.js';
 import { op, when } from '../../txn.js';
+import type { Interruption } from '../queue/claim.js';
 import type { Job } from '../queue/job.js';
 import { describeError, wallMs } from '../queue/layout.js';
 import { retryDelayOf } from '../queue/queue.js';
@@ -115,6 +117,16 @@ function afterLastAttempt<Input>(
   return afterFailure(progress, error, compensateOnFailure === true);
 }
 
+/**
+ * A call that a closing worker gives up leaves its step in doubt. Workers see no doubt in a step's first attempt, so that one
+ * counts, and later ones do not. A limit of 1 means at most once.
+ */
+function interruptionOf({ state, at }: Progress<unknown>, attempt: number, attemptsMax: number): Interruption {
+  const { message } = workerErrors.closed();
+  if (state === 'running') return { error: doubtPrefix(at) + message, isCounted: attempt === 1 };
+  return { error: message, isCounted: attemptsMax === 1 };
+}
+
 /** What is known about the latest call of a step's function. */
 interface Call {
   /** Whether an earlier call may have taken effect. */
@@ -168,6 +180,8 @@ export class Runner<Input> {
   async run(stop: AbortSignal | undefined, onError: (error: unknown, id: string) => void): Promise<void> {
     const job = this.#job;
     const report = (error: unknown): void => warnIfRejected('onError', onError(error, job.value));
+    const betweenCalls = { error: job.lastError, isCounted: false };
+    job.ifInterrupted(betweenCalls);
     let progress: Progress<Input> | undefined;
     try {
       progress = await this.#load();
@@ -178,6 +192,7 @@ export class Runner<Input> {
     }
     while (progress !== undefined && isActive(progress) && progress.job === job.id) {
       if (stop?.aborted === true) return job.release();
+      job.ifInterrupted(betweenCalls);
       const attempt = Math.max(1, job.attempt - progress.spent);
       const call: Call = { isInDoubt: attempt > 1 && leftInDoubt(progress.at, job.lastError), usesTx: false };
       try {
@@ -313,9 +328,10 @@ export class Runner<Input> {
         return tx;
       },
     });
-    const { timeoutMs } = this.#definition;
+    const { timeoutMs, attemptsMax } = this.#definition;
     const mayBeOvertaken = action === 'run' && step.compensate !== undefined && step.compensateOnFailure !== false;
     const result = await callHandler(environment, lifetime, timeoutMs, (signal) => {
+      this.#job.ifInterrupted(interruptionOf(progress, attempt, attemptsMax));
       const running = Promise.resolve(step[action]?.(contextOf(signal)));
       if (mayBeOvertaken) this.#calls.track(progress.at, running);
       return running;
