@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import type { Keys, SagaContext } from '../../../src/client/index.js';
 import type { Activity, Application } from './application.js';
+import { checkSagaEffects } from './saga-effects.js';
 import type { Scene } from './scene.js';
 import { type Worker, workBriefly, workUntil } from './session-workers.js';
 import { Workers } from './workers.js';
@@ -58,9 +59,11 @@ export function sagas(scene: Scene): Activity {
       );
     }
   });
+  const external = checkSagaEffects(scene).catch(scene.report);
   return {
     steps: [start, workers.step, (app) => workBriefly(scene, app, 'run sagas', worker(app.shared('saga', define)))],
     finish: async (keys, session) => {
+      await external;
       const saga = define(keys);
       await workers.finish(async () => (await saga.summary()).inProgress === 0, start);
       return workUntil(scene, session, worker(saga), async () => {

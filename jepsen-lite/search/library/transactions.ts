@@ -6,6 +6,7 @@ import { Code, type RpcError, type StmAttempt, textOf } from '../../../src/clien
 import type { Activity, Application } from './application.js';
 import { byKey } from './history.js';
 import { DATA, type Scene } from './scene.js';
+import { writeBeside } from './writes-beside.js';
 
 export const isConflict = ({ code }: RpcError): boolean => code === Code.aborted;
 
@@ -99,7 +100,7 @@ export function programs(scene: Scene): Activity {
     };
     const allows = (error: RpcError): boolean => {
       isRefused = isConflict(error);
-      return isRefused && attempts.length === attemptsMax;
+      return isRefused && error.retryable && attempts.length === attemptsMax;
     };
     const result = await app
       .call(marker, (options) => app.keys.atomically(action, { ...options, attemptsMax }), { takes: 'signal', allows })
@@ -119,7 +120,7 @@ export function programs(scene: Scene): Activity {
       }
     });
   };
-  return { steps: [run, run] };
+  return { steps: [run, run, (app) => writeBeside(scene, app)] };
 }
 
 /** The balances always add up to 0. An empty account has no key. */
@@ -140,7 +141,7 @@ export function bank(scene: Scene): Activity {
     const balances = await Promise.all(accounts.map((key) => balance(attempt, key)));
     assert(balances.reduce((a, b) => a + b) === 0, `the balances ${balances} do not add up to 0`);
   };
-  const traits = { takes: 'signal', allows: isConflict } as const;
+  const traits = { takes: 'signal', allows: (error: RpcError) => isConflict(error) && error.retryable } as const;
   return {
     steps: [transfer, audit].map(
       (action) => (app) =>

@@ -4,8 +4,11 @@
 import { inspect } from 'node:util';
 import { SimCluster } from '../../../sim/cluster.js';
 import type { SeedResult } from '../../types.js';
+import { Application } from '../application.js';
 import { changeOf } from '../history.js';
+import { checkSagaEffects } from '../saga-effects.js';
 import { Scene } from '../scene.js';
+import { writeBeside } from '../writes-beside.js';
 import { Agreement, type Observed } from './agreement.js';
 import { type Call, fieldOf, titleOf } from './calls.js';
 import { isEngineMessage } from './errors.js';
@@ -37,6 +40,14 @@ async function runPrograms(scene: Scene, ledger: Ledger): Promise<void> {
   new Agreement(scene, ledger, observed).check();
 }
 
+/** Mistakes that need a certain order of calls, which a drawn program seldom has. */
+async function runKnownMistakes(scene: Scene): Promise<void> {
+  const app = new Application(scene, 'mistakes');
+  await scene.overlapping(4, () => writeBeside(scene, app));
+  app.close();
+  await checkSagaEffects(scene);
+}
+
 function originOf(error: unknown, calls: readonly Call[]): string {
   const thrown = calls.flatMap((call) =>
     call.invocations
@@ -64,7 +75,9 @@ export async function runCarelessSeed(
   process.on('unhandledRejection', onUncaught);
   try {
     await cluster.startAll();
-    runPrograms(scene, ledger).then(() => scene.enter('done'), scene.report);
+    runPrograms(scene, ledger)
+      .then(() => (seed % 4 === 2 ? runKnownMistakes(scene) : undefined))
+      .then(() => scene.enter('done'), scene.report);
     while (scene.progress.phase !== 'done' && scene.anomalies.length === 0)
       await cluster.world.advance(100).catch(onUncaught);
     return { operations: scene.operations, anomalies: [...cluster.failures, ...scene.anomalies], calls: ledger.calls };
