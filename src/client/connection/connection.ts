@@ -1,7 +1,7 @@
 // Sends requests to a healthy endpoint, and retries them on another one when that is safe.
 
 import { ServerService, SessionsService } from '../../../proto/gen/hexkeep.js';
-import { LeaseService, type WatchCreateRequestInit, WatchService } from '../../../proto/gen/rpc.js';
+import { KVService, LeaseService, type WatchCreateRequestInit, WatchService } from '../../../proto/gen/rpc.js';
 import {
   IDEMPOTENCY_CAPABILITY,
   MAX_STALENESS_MS,
@@ -125,7 +125,7 @@ export interface OwnConnection extends Connection {
 export class EndpointsConnection implements OwnConnection {
   readonly environment: ClientEnvironment;
   /** @internal */
-  readonly sentWrites: SentWrites = new SentWrites(this);
+  readonly sentWrites: SentWrites = new SentWrites((txn, options) => this.unary(KVService.txn, txn, 'read', options));
   readonly #endpoints: Endpoints;
   readonly #callTimeoutMs: number;
   readonly #connectTimeoutMs: number;

@@ -11,7 +11,6 @@ import {
   type TxnResponse,
 } from '../../../proto/gen/rpc.js';
 import { nameOf } from '../bytes.js';
-import type { Connection } from './connection.js';
 import type { CallOptions } from './options.js';
 import { onlyReads } from './requests.js';
 
@@ -63,16 +62,19 @@ function operationOf(path: string, request: unknown): RequestOpInit | undefined 
   return isWritingTxn ? { requestTxn: request as TxnRequestInit } : undefined;
 }
 
+/** Sends a transaction that only reads. */
+type Read = (request: TxnRequestInit, options: CallOptions) => Promise<TxnResponse>;
+
 export class SentWrite {
   /** Undefined until the response has arrived, and if there is none. */
   revision: number | undefined;
-  readonly #connection: Connection;
+  readonly #read: Read;
   /** Dropped when the request ends, so that its values are not kept. */
   #operation: RequestOpInit | undefined;
   #changes: readonly Change[] = [];
 
-  constructor(connection: Connection, operation: RequestOpInit) {
-    this.#connection = connection;
+  constructor(read: Read, operation: RequestOpInit) {
+    this.#read = read;
     this.#operation = operation;
   }
 
@@ -85,7 +87,7 @@ export class SentWrite {
   async predict(options: CallOptions): Promise<readonly Change[]> {
     const requestTxn = this.#operation?.requestTxn;
     if (requestTxn === undefined) return this.changes;
-    const responseTxn = await this.#connection.unary(KVService.txn, withoutWrites(requestTxn), 'read', options);
+    const responseTxn = await this.#read(withoutWrites(requestTxn), options);
     return changesOf({ requestTxn }, { responseTxn });
   }
 
@@ -118,14 +120,14 @@ let observing = 0;
 
 /** The writes of one client. It records none unless a transaction asks for them. */
 export class SentWrites {
-  readonly #connection: Connection;
+  readonly #read: Read;
   /** Write number n is at index n % RECENT_MAX. */
   readonly #recent: SentWrite[] = [];
   #count = 0;
   #recordings = 0;
 
-  constructor(connection: Connection) {
-    this.#connection = connection;
+  constructor(read: Read) {
+    this.#read = read;
   }
 
   /** Called before each request. Returns undefined if nobody needs to see it. Otherwise the request waits for `admitted`. */
@@ -138,7 +140,7 @@ export class SentWrites {
     if (this.#recordings === 0 && observations === undefined) return undefined;
     const operation = operationOf(path, request);
     if (operation === undefined) return undefined;
-    const write = new SentWrite(this.#connection, operation);
+    const write = new SentWrite(this.#read, operation);
     this.#recent[this.#count++ % RECENT_MAX] = write;
     const checks = observations?.flatMap(({ of, observer }) => (of === this && observer(write, options)) || []);
     return { write, admitted: checks?.length ? Promise.all(checks) : undefined };

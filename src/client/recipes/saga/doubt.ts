@@ -4,10 +4,13 @@
 //
 // The job's error carries the doubt from one attempt to the next, because workers of every release keep that field.
 
+import { workerErrors } from '../../../errors/worker.js';
 import { Code, RpcError } from '../../../errors.js';
 import { isError } from '../../../value-kinds.js';
 import { hadNoEffect } from '../../connection/timing.js';
+import type { Interruption } from '../queue/claim.js';
 import { wasLost } from '../queue/suspects.js';
+import type { Progress } from './progress.js';
 
 /** How the names, codes and messages of errors say that a request has got no complete response. */
 const NO_RESPONSE: readonly RegExp[] = [
@@ -56,9 +59,10 @@ function outcomeOf(error: unknown, seen: Set<unknown>): Outcome {
   if (seen.has(error)) return 'failed';
   if (seen.add(error).size > WRAPPED_MAX) return 'unknown';
   const { name, type, code, message, status, statusCode, details, retryable } = error as Fields;
-  // It may come from another copy of this library.
+  if (error instanceof RpcError) return hadNoEffect(error) ? 'failed' : 'unknown';
+  // It comes from another copy of this library.
   if (name === 'RpcError' && typeof retryable === 'boolean')
-    return hadNoEffect(new RpcError(code as Code, '', retryable)) ? 'failed' : 'unknown';
+    return !retryable && (NO_RESPONSE_CODES.has(code) || code === Code.aborted) ? 'unknown' : 'failed';
   if (typeof code === 'string' && NOT_SENT.test(code)) return 'not sent';
   const inner = [...new Set(wrappedIn(error as Fields))].map((one) => outcomeOf(one, seen));
   // The text of a wrapper, such as "fetch failed", says less than its cause.
@@ -86,3 +90,13 @@ export const doubtPrefix = (stepIndex: number): string => `step ${stepIndex + 1}
 /** Whether the previous attempt of a step, which ended with `error`, has left it in doubt. */
 export const leftInDoubt = (stepIndex: number, error: string | undefined): boolean =>
   wasLost({ error }) || error?.startsWith(doubtPrefix(stepIndex)) === true;
+
+/**
+ * A call that a closing worker gives up leaves its step in doubt. Workers see no doubt in a step's first attempt, so that one
+ * counts, and later ones do not. A limit of 1 means at most once.
+ */
+export function interruptionOf({ state, at }: Progress<unknown>, attempt: number, attemptsMax: number): Interruption {
+  const { message } = workerErrors.closed();
+  if (state === 'running') return { error: doubtPrefix(at) + message, isCounted: attempt === 1 };
+  return { error: message, isCounted: attemptsMax === 1 };
+}

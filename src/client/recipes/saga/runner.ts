@@ -2,7 +2,6 @@
 
 import { WroteBesideError } from '../../../errors/client.js';
 import { ClaimLostError, queueErrors } from '../../../errors/queue-errors.js';
-import { workerErrors } from '../../../errors/worker.js';
 import { errors, RpcError } from '../../../errors.js';
 import { atomically } from '../../atomically.js';
 import { nameOf } from '../../bytes.js';
@@ -10,14 +9,13 @@ import { warnIfRejected } from '../../callbacks.js';
 import { isTransient, persistently } from '../../connection/timing.js';
 import type { StmAttempt } from '../../stm.js';
 import { op, when } from '../../txn.js';
-import type { Interruption } from '../queue/claim.js';
 import type { Job } from '../queue/job.js';
 import { describeError, wallMs } from '../queue/layout.js';
 import { retryDelayOf } from '../queue/queue.js';
 import { recordOf, type Space } from '../queue/space.js';
 import { repeatsLastAttempt } from '../queue/suspects.js';
 import { callHandler } from '../worker/worker.js';
-import { doubtPrefix, hasUnknownOutcome, leftInDoubt } from './doubt.js';
+import { doubtPrefix, hasUnknownOutcome, interruptionOf, leftInDoubt } from './doubt.js';
 import {
   afterDoubt,
   afterFailure,
@@ -115,16 +113,6 @@ function afterLastAttempt<Input>(
   // Its compensation could undo what has not happened, and the others could undo what its effect depends on.
   if (isInDoubt && !endsDoubt) return afterDoubt(progress, error);
   return afterFailure(progress, error, compensateOnFailure === true);
-}
-
-/**
- * A call that a closing worker gives up leaves its step in doubt. Workers see no doubt in a step's first attempt, so that one
- * counts, and later ones do not. A limit of 1 means at most once.
- */
-function interruptionOf({ state, at }: Progress<unknown>, attempt: number, attemptsMax: number): Interruption {
-  const { message } = workerErrors.closed();
-  if (state === 'running') return { error: doubtPrefix(at) + message, isCounted: attempt === 1 };
-  return { error: message, isCounted: attemptsMax === 1 };
 }
 
 /** What is known about the latest call of a step's function. */
