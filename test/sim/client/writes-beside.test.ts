@@ -82,12 +82,12 @@ it.each<[string, Action]>([
     (tx, { kv }) => tx.get('new').then(() => kv.put('new', '').then(() => kv.delete('new'))),
   ],
   ['writes a key before its first read', (tx, { kv }) => kv.put(KEY, '1').then(() => read(tx))],
-  ['writes a key in one late attempt', (tx, { kv }, run) => read(tx).then(() => run === 5 && kv.put(KEY, '1'))],
+  ['writes a key in one late attempt', (tx, { kv }, run) => read(tx).then(async () => run === 5 && kv.put(KEY, '1'))],
   [
     'causes three conflicts on purpose',
     (tx, { kv }, run) =>
       read(tx)
-        .then(() => run <= 3 && kv.put(KEY, '1'))
+        .then(async () => run <= 3 && kv.put(KEY, '1'))
         .then(() => tx.put(KEY, '2')),
   ],
 ])('commits a function that %s, among the conflicts of another client', (_, action) =>
