@@ -108,9 +108,9 @@ export interface NodeConfig {
   readonly listenClientHttpUrls?: readonly string[];
   /** Additional URLs that serve /metrics and /health. */
   readonly listenMetricsUrls: readonly string[];
-  /** Origins, in lower case, whose pages may read HTTP responses (etcd's --cors). Default: all. */
+  /** Origins, in lower case, whose pages may read HTTP responses (etcd's --cors), or `loopback`. Default: all. */
   readonly corsOrigins?: readonly string[] | undefined;
-  /** Host names, in lower case, that HTTP requests without TLS may be addressed to (etcd's flag). Default: all. */
+  /** Host names, in lower case, that HTTP requests without TLS may name (etcd's flag), or `private`. Default: all. */
   readonly hostWhitelist?: readonly string[] | undefined;
   /** Whether the JSON gateway is enabled. Default true. */
   readonly jsonGateway?: boolean;

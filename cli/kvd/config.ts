@@ -10,6 +10,7 @@ import type { LogDestination } from '../../src/runtime/logging/log-output.js';
 import type { LogRotation } from '../../src/runtime/logging/log-rotation.js';
 import type { RotatingFileOptions } from '../../src/runtime/logging/rotating-file.js';
 import { AuditFilter } from '../../src/server/audit/filter.js';
+import { isOriginEntry } from '../../src/server/local-pages.js';
 import { authToken } from './auth-token.js';
 import { corruptionCheckOf, flagOrGate } from './corruption-check.js';
 import { durationFlagMs, durationOrNeverMs } from './duration.js';
@@ -222,7 +223,7 @@ function allowList(read: Reader, name: string, normalize: (item: string) => stri
   if (items.length === 0 || items.includes('*')) return undefined;
   for (const item of items) {
     if (item.includes('*')) read.warn(`--${name}: "${item}" matches nothing: patterns are not supported`);
-    else if (name === 'cors' && item !== 'null' && !/^[^/]+:\/\/[^/]+\/?$/.test(item)) {
+    else if (name === 'cors' && !isOriginEntry(item)) {
       read.warn(`--cors: "${item}" matches nothing: write an origin, such as https://example.com:8443`);
     }
   }

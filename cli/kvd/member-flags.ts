@@ -36,8 +36,18 @@ export const MEMBER_FLAGS = [
   ],
   ['listen-client-http-urls', 'string', '', 'Serve HTTP at these URLs. --listen-client-urls then serves only gRPC.'],
   ['enable-grpc-gateway', 'bool', 'true', 'Serve the API as JSON over HTTP, under /v3/.'],
-  ['cors', 'string', '*', 'Origins whose web pages may read HTTP responses, separated by commas; * allows all.'],
-  ['host-whitelist', 'string', '*', 'Accepted values of the Host header in HTTP requests without TLS; * allows all.'],
+  [
+    'cors',
+    'string',
+    '*',
+    'Origins whose web pages may read HTTP responses, separated by commas; * allows all. The entry "loopback" allows local pages, and refuses all requests of pages that are not listed.',
+  ],
+  [
+    'host-whitelist',
+    'string',
+    '*',
+    'Accepted values of the Host header in HTTP requests without TLS; * allows all. The entry "private" accepts addresses and names that are not public.',
+  ],
   [
     'max-concurrent-streams',
     'int',

@@ -8,6 +8,7 @@ import { freePorts, releasePorts } from '../net/free-ports.js';
 import { createFront } from '../net/listener/listener.js';
 import { TcpRelay } from '../net/tcp-relay.js';
 import { warnOfFakeTimers } from '../runtime/fake-timers.js';
+import { isOriginEntry, localPagePolicy } from '../server/local-pages.js';
 import type { RequestObserver } from '../server/request-observer.js';
 import { changeLeaders } from './embedded-leaders.js';
 import { type ClientProxy, RelayProxy } from './embedded-proxy.js';
@@ -36,6 +37,8 @@ export interface EmbeddedOptions {
   readonly electionMs?: number;
   /** The region of each member, in the order of `endpoints`. It also sets the default of `nodes`. Default: none. */
   readonly regions?: readonly string[];
+  /** Origins whose web pages may use the cluster, besides those on loopback; `*` allows all. Default: none. */
+  readonly cors?: readonly string[];
 }
 
 interface NodeSlot {
@@ -47,7 +50,7 @@ interface NodeSlot {
   ended: Promise<void>;
 }
 
-const MINIMUMS: Readonly<Record<Exclude<keyof EmbeddedOptions, 'regions'>, number>> = {
+const MINIMUMS: Readonly<Record<Exclude<keyof EmbeddedOptions, 'regions' | 'cors'>, number>> = {
   nodes: 1,
   partitions: 1,
   replicationFactor: 1,
@@ -57,14 +60,16 @@ const MINIMUMS: Readonly<Record<Exclude<keyof EmbeddedOptions, 'regions'>, numbe
 /** About 30 years in all, so that due times still fit into the keys of a queue. */
 const SKIPPED_MS_MAX = 1e12;
 
-function check({ regions, ...options }: EmbeddedOptions): void {
+function check({ regions, cors = [], ...options }: EmbeddedOptions): void {
+  if (!(Array.isArray(cors) && cors.every((origin) => typeof origin === 'string' && isOriginEntry(origin))))
+    throw new RangeError('cors: give an array of origins, such as https://example.com:8443');
   const count = options.nodes ?? regions?.length;
   if (regions !== undefined && !(Array.isArray(regions) && regions.length === count && count > 0))
     throw new RangeError('regions: give an array with one region for each node');
   for (const [name, value] of Object.entries(options)) {
     const minimum = MINIMUMS[name as keyof typeof MINIMUMS];
     if (minimum === undefined)
-      throw new TypeError(`${name} is not known: there are ${Object.keys(MINIMUMS).join(', ')}, regions`);
+      throw new TypeError(`${name} is not known: there are ${Object.keys(MINIMUMS).join(', ')}, regions, cors`);
     const isValid = value === undefined || (Number.isSafeInteger(value) && value >= minimum);
     if (!isValid) throw new RangeError(`${name} is ${String(value)}: give ${minimum} or more`);
   }
@@ -251,6 +256,7 @@ function slotsOf(count: number, ports: readonly number[], folder: string, option
       region: options.regions?.[i] ?? '',
       electionMs,
       unsafeNoFsync: true,
+      ...localPagePolicy(options.cors),
     }),
   }));
 }

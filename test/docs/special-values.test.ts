@@ -28,6 +28,8 @@ const TESTED: readonly (readonly [flag: string, file: string, text?: string])[] 
   ['backup run --retention', 'src/backup/continuous/runner.long.test.ts', 'retentionMs: 0'],
   ['changes --from-revision', KVCTL],
   ['cluster up --base-port', 'cli/kvctl/cluster/local-cluster.long.test.ts', 'basePort: 0'],
+  ['cluster up --cors', 'test/browser/other-sites.long.test.ts', '--cors=*'],
+  ['cluster up --host-whitelist', 'test/browser/other-sites.long.test.ts', '--host-whitelist=*'],
   // It becomes --auto-compaction-retention=0ms.
   ['cluster up --history', KVD, "'0ms', { mode: 'off' }"],
   // The demo runs with its defaults, which are these values.
