@@ -42,6 +42,7 @@ export interface ConnectionOptions {
   /**
    * The idle time during an open call after which a keepalive ping is sent. Servers reject less than 5,000. Default:
    * 6,000.
+   * It doubles for an endpoint whenever its server or proxy asks for fewer pings.
    */
   readonly keepaliveTimeMs?: number;
   /** How long to wait for the response to a keepalive ping. Default: 2,000. */
