@@ -72,6 +72,24 @@ describe.each(['etcd', 'hexkeep'] as const)('%s', (kind) => {
     expect(Math.min(byUs.length, byThem.length)).toBeGreaterThan(0);
   });
 
+  it('keeps an ID while its job exists, and frees it as its producer has chosen', async () => {
+    const [queue, own] = [client.queue.open<number>('named'), await session()];
+    const add = (value: number, keepIdMs: number) => queue.tryEnqueue(value, { id: 'a', keepIdMs });
+    expect([await add(1, 0), await add(2, 0)]).toEqual([true, false]);
+    const first = await queue.claim(own);
+    await client.atomically((tx) => {
+      first.ackIn(tx);
+      queue.enqueueIn(tx, 3, { id: 'a' });
+    });
+    const second = await queue.claim(own);
+    await second.fail('failed', { retry: false });
+    expect([await add(4, 0), await queue.discard(second.id), await add(5, 3_600_000)]).toEqual([false, true, true]);
+    await (await queue.claim(own)).ack();
+    expect([await add(6, 0), await queue.freeId('a'), await add(7, 0)]).toEqual([false, true, true]);
+    await (await queue.claim(own)).ack();
+    expect((await client.kv.prefix('named/')).count).toBe(0);
+  });
+
   it('recovers many jobs of a lost session, and refuses its acknowledgements', async () => {
     const queue = client.queue.open<number>('lost');
     const lost = await session();

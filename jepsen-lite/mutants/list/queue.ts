@@ -16,6 +16,44 @@ export const queueMutants: readonly Mutant[] = [
     hint: { workloads: ['queue'], faults: ['clientsDelay', 'freezeClient'] },
   },
   {
+    name: 'job-id-ends-with-its-lease',
+    layer: 'client',
+    what: "A job's ID lasts only as long as its lease: a job that waits for over a day is added again.",
+    patches: [{ file: 'src/client/recipes/queue/ids.ts', find: 'op.put(held, own), ', replace: '' }],
+    hint: { search: 'library' },
+  },
+  {
+    name: 'discarded-job-keeps-its-id',
+    layer: 'client',
+    what: 'A discarded dead letter keeps its ID: the corrected job is never added.',
+    patches: [
+      { file: 'src/client/recipes/queue/queue.ts', find: ', ...freeing)', replace: ', ...freeing.slice(0, 0))' },
+    ],
+    hint: { search: 'library' },
+  },
+  {
+    name: 'handlers-start-in-one-tick',
+    layer: 'client',
+    what: 'All waiting handlers start in one tick: their synchronous work adds up, the session is lost, and they run again.',
+    patches: [
+      { file: 'src/client/recipes/worker/turns.ts', find: 'usedMs >= SLICE_MS', replace: 'usedMs < -SLICE_MS' },
+    ],
+    hint: { search: 'library' },
+  },
+  {
+    name: 'close-counts-as-crash',
+    layer: 'client',
+    what: 'A closing worker leaves its unfinished jobs to the end of its session: a few deploys make them dead letters.',
+    patches: [
+      {
+        file: 'src/client/recipes/queue/claim.ts',
+        find: 'if (this.interruption === undefined) return;',
+        replace: 'if (this.interruption === undefined || this.session.alive) return;',
+      },
+    ],
+    hint: { search: 'library' },
+  },
+  {
     name: 'outbox-in-key-order',
     layer: 'client',
     what: 'An outbox delivers its messages in key order: a message that was prepared early and committed late overtakes others.',

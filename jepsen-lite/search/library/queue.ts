@@ -3,8 +3,10 @@
 import assert from 'node:assert/strict';
 import { type CallOptions, Code, type Job, type Keys, type RpcError, type Session } from '../../../src/client/index.js';
 import type { Activity, Application } from './application.js';
+import { checkJobIds } from './job-ids.js';
 import type { Scene } from './scene.js';
 import { type Worker, workBriefly, workUntil } from './session-workers.js';
+import { uniqueJobs } from './unique-jobs.js';
 import { Workers } from './workers.js';
 
 /** While it is alive, no other worker may have its job. */
@@ -27,7 +29,7 @@ export function queue(scene: Scene): Activity {
     const settings = {
       attemptsMax: 1_000,
       delayMs: scene.pick([0, 0, 40]),
-      ...(named.includes(id) && { id: String(id) }),
+      ...(named.includes(id) && { id: String(id), ...(id % 2 === 0 && { keepIdMs: 3_600_000 }) }),
     };
     dueMs.set(id, Math.min(scene.nowMs + settings.delayMs, dueMs.get(id) ?? Number.POSITIVE_INFINITY));
     const action = (options: CallOptions): Promise<unknown> =>
@@ -119,8 +121,10 @@ export function queue(scene: Scene): Activity {
   });
   const isEmpty = async (keys: Keys): Promise<boolean> =>
     Object.values(await keys.queue.open('queue').counts()).every((count) => count === 0);
+  const unique = uniqueJobs(scene);
   return {
     steps: [
+      unique,
       enqueue,
       enqueue,
       claim,
@@ -131,6 +135,7 @@ export function queue(scene: Scene): Activity {
       await workers.finish(() => isEmpty(keys), enqueue);
       await workUntil(scene, session, worker(keys), () => isEmpty(keys));
       assert.equal((await keys.kv.prefix('queue/data/')).count, 0, 'an empty queue has kept the value of a job');
+      await checkJobIds(scene);
     },
   };
 }

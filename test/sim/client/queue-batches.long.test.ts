@@ -111,8 +111,8 @@ it('adds one job for an ID, in concurrent calls, in transactions and after the j
     expect(await client.kv.getText('other')).toBe('written');
   }));
 
-it('keeps the IDs of a minute on one lease of 24 hours, and forgets them with it', () =>
-  inScene(async ({ client, sleep }) => {
+it('keeps the IDs of a minute on one lease of 24 hours, and forgets those of finished jobs with it', () =>
+  inScene(async ({ client, session, sleep }) => {
     const add = async (id: string): Promise<bigint> => {
       await client.queue.open('q').enqueue(id, { id });
       return (await client.kv.get(`q/ids/${id}`))?.lease ?? 0n;
@@ -125,7 +125,9 @@ it('keeps the IDs of a minute on one lease of 24 hours, and forgets them with it
     );
     const second = await add('c');
     expect(second).not.toBe(first);
+    const queue = client.queue.open('q');
+    for (const _ of 'abc') await (await queue.claim(session)).ack();
     await client.lease.revoke(second);
     await add('c');
-    expect((await client.queue.open('q').counts()).ready).toBe(4);
+    expect((await queue.counts()).ready).toBe(1);
   }));

@@ -7,11 +7,14 @@ import { Serial } from '../../connection/serial.js';
 import { hadNoEffect, persistently } from '../../connection/timing.js';
 import { bindKey } from '../../guard.js';
 import type { Session } from '../../lease/session.js';
+import type { StmAttempt } from '../../stm.js';
 import { op, when } from '../../txn.js';
+import { useOf } from './attempt-ids.js';
 import { type Commits, commit } from './batcher.js';
+import type { Ids, Naming } from './ids.js';
 import { describeError, offerOp, retryOp } from './layout.js';
 import type { Space } from './space.js';
-import { ACTIVE, CLAIM, DATA, DEAD, encodeState, type JobState } from './stored.js';
+import { ACTIVE, CLAIM, DATA, DEAD, encodeState, type JobState, NAMES } from './stored.js';
 import { within } from './waiting.js';
 
 interface Claimed {
@@ -21,6 +24,8 @@ interface Claimed {
   readonly token: number;
   /** Undefined if the key was deleted from outside. */
   readonly data: Uint8Array | undefined;
+  /** Set if the producer has chosen an ID. */
+  readonly naming: Naming | undefined;
 }
 
 /** How an attempt is recorded if its worker closes before it has ended. */
@@ -46,8 +51,10 @@ export class Claim {
   /** The outcomes of the requests that have failed, but may have been applied. */
   readonly #uncertain = new Set<Outcome>();
   readonly #acks: Commits;
+  readonly #ids: Ids;
 
-  constructor(space: Space, session: Session, job: Claimed, acks: Commits) {
+  constructor(space: Space, session: Session, job: Claimed, acks: Commits, ids: Ids) {
+    this.#ids = ids;
     this.#acks = acks;
     this.space = space;
     this.#endings = new Serial(space.environment);
@@ -76,8 +83,27 @@ export class Claim {
   }
 
   /** Has its own guard, so that a caller who forgets the guard cannot delete the job of another worker. */
-  ackOp(): RequestOpInit {
-    return op.txn({ compare: [this.guard()], success: this.#endOps(op.delete(this.#key(DATA))) });
+  ackOp(idOps: readonly RequestOpInit[] = []): RequestOpInit {
+    return op.txn({ compare: [this.guard()], success: [...this.#endOps(op.delete(this.#key(DATA))), ...idOps] });
+  }
+
+  ackIn(attempt: StmAttempt): void {
+    const { id, naming } = this.job;
+    const onCommit = (): void => {
+      this.outcome = 'acknowledged';
+    };
+    const partOf = (idOps: readonly RequestOpInit[]) => ({ guard: this.guard(), op: this.ackOp(idOps), onCommit });
+    if (naming === undefined) {
+      attempt.include(() => partOf([]));
+      return;
+    }
+    const use = useOf(attempt, this.space, naming.id);
+    attempt.include(async (call) => {
+      if (!use.isEnqueued) return partOf(await this.#ids.finishOps(id, naming, call));
+      // The commit must not delete the keys that it may also put.
+      return partOf(use.freedBy === id ? [op.delete(this.#key(NAMES))] : []);
+    });
+    if (naming.keepMs === 0) use.freedBy = id;
   }
 
   ack(options: CallOptions): Promise<void> {
@@ -120,9 +146,13 @@ export class Claim {
     if (this.outcome === outcome) return;
     this.endAsRequested = () => this.#end(outcome, last, {});
     const { environment, connection } = this.space;
-    const failure = [{ requestRange: { key: this.#key(DATA), countOnly: true } }];
-    const txn = { compare: [this.guard()], success: this.#endOps(last), failure };
+    const { id, naming } = this.job;
     const send = async (call: CallOptions): Promise<void> => {
+      const idOps = outcome === 'acknowledged' && naming ? await this.#ids.finishOps(id, naming, call) : [];
+      const failure: RequestOpInit[] = [{ requestRange: { key: this.#key(DATA), countOnly: true } }];
+      // The handler may have committed `ackOp`, which leaves the ID as it is.
+      if (idOps.length > 0) failure.push(op.txn({ compare: [when.missing(this.#key(DATA))], success: idOps }));
+      const txn = { compare: [this.guard()], success: [...this.#endOps(last), ...idOps], failure };
       // A full store accepts acknowledgements, which only delete, so they share no request with the other endings.
       const sent =
         outcome === 'acknowledged' ? this.#acks.add(txn, call, this.session.lease) : commit(connection, txn, call);

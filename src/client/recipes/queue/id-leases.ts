@@ -1,24 +1,22 @@
 // The leases that make a queue forget the IDs that producers have chosen. They are never renewed.
 
 import { LeaseService } from '../../../../proto/gen/rpc.js';
-import { nameOf } from '../../bytes.js';
 import type { Connection } from '../../connection/connection.js';
 import type { CallOptions } from '../../connection/options.js';
 import { sharingTimeout } from '../../connection/serial.js';
 import { withHome } from '../../lease/lease.js';
 import { Batcher } from './batcher.js';
-import type { Space } from './space.js';
+import { perQueue, type Space } from './space.js';
 import { IDS } from './stored.js';
 
-const REMEMBERED_SECONDS = 24 * 60 * 60;
 /** How long a lease takes new IDs. It lasts as long again, which leaves time for the commit of the last one. */
-const SHARED_SECONDS = 60;
+export const SHARED_SECONDS_MAX = 60;
+const SHARED_OF_KEPT = 1 / 20;
 /** The keys of a lease are deleted in one step, which must stay short. */
 const IDS_PER_LEASE_MAX = 1_000;
-/** A client that uses more queues than this starts new leases. */
-const QUEUES_MAX = 1_024;
 
-function createLeases(connection: Connection, home: Uint8Array): Batcher<void, bigint> {
+function createLeases(connection: Connection, home: Uint8Array, keptSeconds: number): Batcher<void, bigint> {
+  const sharedSeconds = Math.max(1, Math.min(SHARED_SECONDS_MAX, Math.floor(keptSeconds * SHARED_OF_KEPT)));
   let latest: { readonly ID: bigint; ids: number } | undefined;
   const leaseFor = async (ids: number, remaining: () => CallOptions): Promise<bigint> => {
     if (latest !== undefined && latest.ids + ids <= IDS_PER_LEASE_MAX) {
@@ -26,9 +24,9 @@ function createLeases(connection: Connection, home: Uint8Array): Batcher<void, b
       latest.ids += ids;
       // Only the store knows whether the lease was revoked or lost in a restore, which would fail the caller's transaction.
       const { TTL } = await connection.unary(LeaseService.leaseTimeToLive, { ID }, 'read', remaining());
-      if (TTL >= REMEMBERED_SECONDS + SHARED_SECONDS) return ID;
+      if (TTL >= keptSeconds + sharedSeconds) return ID;
     }
-    const TTL = REMEMBERED_SECONDS + 2 * SHARED_SECONDS;
+    const TTL = keptSeconds + 2 * sharedSeconds;
     // A repeated grant leaves only an empty lease, so it is retried like a read.
     const { ID } = await connection.unary(LeaseService.leaseGrant, { TTL }, 'read', withHome({ ...remaining(), home }));
     latest = { ID, ids };
@@ -40,16 +38,12 @@ function createLeases(connection: Connection, home: Uint8Array): Batcher<void, b
   });
 }
 
-/** The leases of each queue. They outlast the queue's object, which a program may open again for every job. */
-const leasesByClient = new WeakMap<Connection, Map<string, Batcher<void, bigint>>>();
+const leasesOf = perQueue<Batcher<void, bigint>>();
 
-/** Resolves to a lease for one more ID. It is kept in the regions of the queue. */
-export function leaseForId(space: Space, options: CallOptions): Promise<bigint> {
+/** Resolves to a lease for one more ID, which lasts for at least `keepMs`. It is kept in the regions of the queue. */
+export function leaseForId(space: Space, keepMs: number, options: CallOptions): Promise<bigint> {
   const client = space.connection.namespace?.root ?? space.connection;
-  const home = space.key(IDS, '');
-  const queues = leasesByClient.get(client) ?? new Map<string, Batcher<void, bigint>>();
-  const leases = queues.get(nameOf(home)) ?? createLeases(client, home);
-  if (queues.size > QUEUES_MAX) queues.clear();
-  leasesByClient.set(client, queues.set(nameOf(home), leases));
+  const seconds = Math.ceil(keepMs / 1_000);
+  const leases = leasesOf(space, String(seconds), () => createLeases(client, space.key(IDS, ''), seconds));
   return leases.add(undefined, options);
 }

@@ -62,7 +62,10 @@ export class Job<T = unknown> {
     await this.#claim.ack(options);
   }
 
-  /** The acknowledgement as an operation: `txn().if(job.guard()).do(job.ackOp(), …)`. It is valid in every namespace. */
+  /**
+   * The acknowledgement as an operation: `txn().if(job.guard()).do(job.ackOp(), …)`. It is valid in every namespace.
+   * Outside a handler, the job's `keepIdMs` then counts from when the job was due.
+   */
   ackOp(): RequestOpInit {
     return this.#claim.ackOp();
   }
@@ -70,10 +73,7 @@ export class Job<T = unknown> {
   /** Acknowledges the job in the commit of `atomically`, which fails with FAILED_PRECONDITION if the claim has ended. */
   ackIn(attempt: StmAttempt): void {
     checkAttempt(attempt, this.#claim.space.connection);
-    const onCommit = (): void => {
-      this.#claim.outcome = 'acknowledged';
-    };
-    attempt.include(() => ({ guard: this.guard(), op: this.ackOp(), onCommit }));
+    this.#claim.ackIn(attempt);
   }
 
   /** Ends this attempt. The job is retried, or becomes a dead letter if this was its last attempt. */

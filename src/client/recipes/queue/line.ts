@@ -13,9 +13,10 @@ import type { Session } from '../../lease/session.js';
 import { op, when } from '../../txn.js';
 import { Batcher, type Commits, commit, sharedCommits } from './batcher.js';
 import { Claim } from './claim.js';
+import { type Ids, namingOf } from './ids.js';
 import { offerOp, scheduleOf, stateOf, wallMs } from './layout.js';
 import type { Space } from './space.js';
-import { ACTIVE, CLAIM, DATA, encodeState, READY, SCHEDULED, WAITING } from './stored.js';
+import { ACTIVE, CLAIM, DATA, encodeState, NAMES, READY, SCHEDULED, WAITING } from './stored.js';
 import { admitSuspect, interruptionOf, isSuspect } from './suspects.js';
 import { promoteDue, recoverAbandoned } from './upkeep.js';
 import { type Expectation, RECHECK_MS, Wakeups } from './wakeups.js';
@@ -49,6 +50,7 @@ interface Read {
 
 export class Line {
   readonly #space: Space;
+  readonly #ids: Ids;
   readonly #releases = new Set<Promise<void>>();
   readonly #attemptsMax: number;
   readonly #counts: readonly RequestOpInit[];
@@ -60,7 +62,8 @@ export class Line {
   /** The first ready job, if it was last seen waiting for another worker. */
   #watched: { readonly job: KeyValue; readonly cancel: () => void } | undefined;
 
-  constructor(space: Space, attemptsMax: number) {
+  constructor(space: Space, ids: Ids, attemptsMax: number) {
+    this.#ids = ids;
     this.#space = space;
     this.#attemptsMax = attemptsMax;
     this.#reads = new Batcher(space.environment, (reads, options) => this.#readFor(reads, options));
@@ -256,26 +259,27 @@ export class Line {
     const before = stateOf(job);
     const state = { ...before, attempts: before.attempts + 1 };
     const claimKey = space.key(CLAIM, id);
-    const readData = op.get(space.key(DATA, id));
+    const reads = [op.get(space.key(DATA, id)), op.get(space.key(NAMES, id))];
     const txn = {
       compare: [when.modRevision(job.key, '=', job.modRevision)],
       success: [
-        readData,
+        ...reads,
         op.delete(job.key),
         op.delete(space.key(WAITING, waiterId)),
         op.put(space.key(ACTIVE, id), encodeState(state)),
         op.put(claimKey, waiterId, { lease: session.lease }),
       ],
-      failure: [readData, op.get(claimKey)],
+      failure: [...reads, op.get(claimKey)],
     };
     // A retry is sent alone, because the values of a whole batch may have been too large to arrive in time.
     const send = (options: CallOptions, isRetry: boolean): Promise<TxnResponse> =>
       isRetry ? commit(space.connection, txn, options) : this.#claims.add(txn, options, session.lease);
     const { succeeded, header, responses } = await persistently(space.environment, session.signal, send);
-    const [data, claim] = responses.map(({ responseRange }) => responseRange?.kvs[0]);
+    const [data, name, claim] = responses.map(({ responseRange }) => responseRange?.kvs[0]);
     if (!succeeded && (claim === undefined || textOf(claim.value) !== waiterId)) return undefined;
     const token = claim?.createRevision ?? header?.revision ?? 0;
-    const claimed = new Claim(space, session, { id, state, token, data: data?.value }, this.#acks);
+    const taken = { id, state, token, data: data?.value, naming: namingOf(name) };
+    const claimed = new Claim(space, session, taken, this.#acks, this.#ids);
     // A caller that enforces its own limit also knows what an interrupted attempt means.
     if (this.#attemptsMax === Number.POSITIVE_INFINITY) claimed.interruption = interruptionOf(state);
     return claimed;

@@ -1,6 +1,6 @@
 // Work queues: each job goes to one worker at a time, until it is acknowledged or has used up its attempts.
 
-import type { RequestOpInit, TxnRequestInit } from '../../../../proto/gen/rpc.js';
+import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
 import {
   callback,
   check,
@@ -12,7 +12,7 @@ import {
   session as sessionKind,
   signal,
 } from '../../arguments.js';
-import { jsonText, nameOf, textOf } from '../../bytes.js';
+import { jsonText } from '../../bytes.js';
 import { callSafely, reporterOf } from '../../callbacks.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
@@ -24,11 +24,12 @@ import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
 import { readerOf } from '../status/connection-reader.js';
 import { concurrency, HANDLER_MS_DEFAULT, RecipeWorker, type WorkerOptions, workerOptions } from '../worker/worker.js';
-import { type Commits, commit, sharedCommits } from './batcher.js';
-import { leaseForId } from './id-leases.js';
+import { sweepRegularly } from './id-sweep.js';
+import { Ids } from './ids.js';
 import { Job } from './job.js';
-import { attemptLimit, createOps, delay, offerOp, stateOf } from './layout.js';
+import { attemptLimit, delay, offerOp, stateOf } from './layout.js';
 import { Line } from './line.js';
+import { type EnqueueOptions, Producer } from './producer.js';
 import { Space } from './space.js';
 import {
   type DeadLetter,
@@ -38,27 +39,11 @@ import {
   readDeadLetters,
   readQueue,
 } from './status.js';
-import { ATTEMPTS_MAX_DEFAULT, DATA, DEAD, IDS } from './stored.js';
+import { DATA, DEAD } from './stored.js';
 import { within } from './waiting.js';
 import { claimValue, type Handling, runLoops, type Taken, work } from './work.js';
 
-export interface EnqueueOptions extends CallOptions {
-  /**
-   * For 24 hours after this job is added, the queue adds no other with this ID, even if this one has finished. That makes
-   * it safe to repeat the call. It is not the job's own `id`, which the queue generates.
-   */
-  readonly id?: string;
-  /** The job is not claimed before this time has passed, by the wall clocks of the producer and the workers. */
-  readonly delayMs?: number;
-  /**
-   * The job becomes a dead letter after this many failed attempts. A lost session counts as one. Default: 5.
-   *
-   * The other jobs of a crashing process do not become dead letters with the one that crashes it, because a process
-   * runs such jobs one at a time, or five minutes apart. A last attempt that is lost is repeated once, unless the one
-   * before it was lost too. With 1, nothing is repeated.
-   */
-  readonly attemptsMax?: number;
-}
+export type { EnqueueOptions } from './producer.js';
 
 export interface WorkOptions<T = unknown> extends SyncOptions {
   /** Stops the worker after its current job. */
@@ -76,7 +61,12 @@ export interface QueueWorkerOptions<T = unknown> extends WorkerOptions, Pick<Wor
   readonly onError?: (error: unknown, job?: Job<T>) => void;
 }
 
-const jobOptions = { id: protective(nonEmptyText), delayMs: delay, attemptsMax: protective(attemptLimit) };
+const jobOptions = {
+  id: protective(nonEmptyText),
+  keepIdMs: delay,
+  delayMs: delay,
+  attemptsMax: protective(attemptLimit),
+};
 const enqueueOptions: Fields<EnqueueOptions> = { ...callOptions, ...jobOptions };
 const workOptions: Fields<WorkOptions> = { signal, retryDelayMs: delay, onError: callback, onSync: callback };
 const queueWorkerOptions: Fields<QueueWorkerOptions> = {
@@ -86,11 +76,10 @@ const queueWorkerOptions: Fields<QueueWorkerOptions> = {
   onError: callback,
 };
 
-/** A larger job is sent alone, which keeps a batch below the default limit of 1.5 MiB for a request. */
-const SHARED_JOB_BYTES_MAX = 16 * 1024;
-
-/** The IDS keys that each attempt puts. A server refuses a transaction that puts a key twice. */
-const idKeysByAttempt = new WeakMap<StmAttempt, Set<string>>();
+function checked(options: EnqueueOptions): EnqueueOptions {
+  checkOptions(options, enqueueOptions);
+  return { ...options };
+}
 
 export { RETRY_DELAY_MS_DEFAULT, retryDelayOf } from './work.js';
 
@@ -115,7 +104,8 @@ refuseOptions(Queues.prototype, ['open']);
 export class Queue<T = unknown> {
   readonly #space: Space;
   readonly #line: Line;
-  readonly #enqueues: Commits;
+  readonly #ids: Ids;
+  readonly #producer: Producer;
 
   /**
    * `attemptsMax` is a limit that the caller enforces itself, as a saga does for each step.
@@ -124,28 +114,9 @@ export class Queue<T = unknown> {
    */
   constructor(space: Space, attemptsMax = Number.POSITIVE_INFINITY) {
     this.#space = space;
-    this.#line = new Line(space, attemptsMax);
-    this.#enqueues = sharedCommits(space.connection);
-  }
-
-  async #create(
-    json: string,
-    options: EnqueueOptions,
-  ): Promise<{ id: string; create: TxnRequestInit; call: CallOptions }> {
-    checkOptions(options, enqueueOptions);
-    const { id: chosen, attemptsMax = ATTEMPTS_MAX_DEFAULT, delayMs = 0, ...call } = options;
-    const space = this.#space;
-    const remaining = sharingTimeout(space.environment, call);
-    const idKey = chosen === undefined ? undefined : space.key(IDS, chosen);
-    const [id, lease] = await Promise.all([space.newId(call), idKey ? leaseForId(space, call) : 0n]);
-    // Without the comparison, an operation that is sent twice could make a claimed job ready.
-    const compare = [when.missing(space.key(DATA, id))];
-    const success = createOps(space, id, json, attemptsMax, delayMs);
-    if (idKey !== undefined) {
-      compare.push(when.missing(idKey));
-      success.push(op.put(idKey, id, { lease }));
-    }
-    return { id, create: { compare, success, failure: idKey ? [op.get(idKey)] : [] }, call: remaining() };
+    this.#ids = new Ids(space);
+    this.#line = new Line(space, this.#ids, attemptsMax);
+    this.#producer = new Producer(space, this.#ids);
   }
 
   /**
@@ -153,35 +124,54 @@ export class Queue<T = unknown> {
    * may exist although the call timed out. Concurrent calls on one object share their requests.
    */
   async enqueue(value: T, options: EnqueueOptions = {}): Promise<string> {
-    const json = jsonText('value', value);
-    const { id, create, call } = await this.#create(json, options);
-    const isSmall = Buffer.byteLength(json) <= SHARED_JOB_BYTES_MAX;
-    const { responses } = await (isSmall
-      ? this.#enqueues.add(create, call)
-      : commit(this.#space.connection, create, call));
-    const earlier = responses[0]?.responseRange?.kvs[0];
-    return earlier === undefined ? id : textOf(earlier.value);
+    return (await this.#producer.add(jsonText('value', value), checked(options))).job;
+  }
+
+  /** Like `enqueue`, but resolves to whether this call has added the job. It is false if `options.id` is taken. */
+  async tryEnqueue(value: T, options: EnqueueOptions = {}): Promise<boolean> {
+    return (await this.#producer.add(jsonText('value', value), checked(options))).isAdded;
   }
 
   /**
-   * An operation that adds one job in the caller's transaction. The job's place, its delay and the 24 hours of its `id`
-   * count from this call. The server refuses a transaction with two operations for one `id`.
+   * An operation that adds one job in the caller's transaction. The job's place and its delay count from this call. Its
+   * response has `succeeded` unless `id` is taken. The server refuses a transaction with two operations for one `id`.
    */
   async enqueueOp(value: T, options: EnqueueOptions = {}): Promise<RequestOpInit> {
-    return op.txn((await this.#create(jsonText('value', value), options)).create);
+    return this.#producer.addOp(jsonText('value', value), checked(options));
   }
 
-  /** Adds a job in the commit of `atomically`. If its `id` is a duplicate, the other writes still commit. */
+  /**
+   * Adds a job in the commit of `atomically`. If its `id` is a duplicate, the other writes still commit. It may have the
+   * ID of a job that the attempt acknowledges, if that one's `keepIdMs` is 0.
+   */
   enqueueIn(attempt: StmAttempt, value: T, options: Omit<EnqueueOptions, keyof CallOptions> = {}): void {
     checkAttempt(attempt, this.#space.connection);
     checkOptions(options, jobOptions);
-    const copy = JSON.parse(jsonText('value', value)) as T;
-    const own = { ...options };
-    const idKeys = idKeysByAttempt.get(attempt) ?? new Set<string>();
-    const idKey = own.id === undefined ? undefined : nameOf(this.#space.key(IDS, own.id));
-    if (idKey !== undefined && idKeys.has(idKey)) return;
-    attempt.include(async (call) => ({ op: await this.enqueueOp(copy, { ...own, ...call }) }));
-    if (idKey !== undefined) idKeysByAttempt.set(attempt, idKeys.add(idKey));
+    this.#producer.addIn(attempt, jsonText('value', value), { ...options });
+  }
+
+  /**
+   * Like `enqueueIn`, but it reads `options.id`, and resolves to whether the commit adds the job. Await it like any read
+   * of the attempt: if the ID is taken or freed before the commit, the function runs again.
+   */
+  async tryEnqueueIn(
+    attempt: StmAttempt,
+    value: T,
+    options: Omit<EnqueueOptions, keyof CallOptions> = {},
+  ): Promise<boolean> {
+    checkAttempt(attempt, this.#space.connection);
+    checkOptions(options, jobOptions);
+    return this.#producer.tryAddIn(attempt, jsonText('value', value), { ...options });
+  }
+
+  /**
+   * Frees an ID that was passed as `options.id`, so that the next job with it is added. A job that has the ID stays in
+   * the queue. Resolves to false if the ID was free.
+   */
+  async freeId(id: string, options: CallOptions = {}): Promise<boolean> {
+    check('id', id, nonEmptyText);
+    checkOptions(options, callOptions);
+    return this.#ids.free(id, options);
   }
 
   /**
@@ -234,11 +224,13 @@ export class Queue<T = unknown> {
     const { concurrency: loops = 1, onError: report = this.#warning() } = options;
     const onError = (error: unknown, job: Job<T>): void => callSafely('onError', () => report(error, job));
     const handling = { ...options, handler, onError, timeoutMs: options.timeoutMs ?? HANDLER_MS_DEFAULT };
-    return new RecipeWorker(this.#space, options, (session, closing, cutOff) =>
+    const worker = new RecipeWorker(this.#space, options, (session, closing, cutOff) =>
       runLoops(this.#space.environment, loops, closing, cutOff, (stop, place) =>
         work(this.#line, session, stop, { ...handling, cutOff }, place),
       ),
     );
+    void sweepRegularly(this.#space, this.#ids, worker.stopping);
+    return worker;
   }
 
   #warning(): Handling<T>['onError'] {
@@ -275,12 +267,15 @@ export class Queue<T = unknown> {
     return (await txn.commit(remaining())).succeeded;
   }
 
-  /** Deletes a dead letter. Resolves to false if there is none. */
+  /** Deletes a dead letter, and frees the ID that its producer has chosen. Resolves to false if there is none. */
   async discard(id: string, options: CallOptions = {}): Promise<boolean> {
     check('id', id, nonEmptyText);
     checkOptions(options, callOptions);
     const space = this.#space;
+    const remaining = sharingTimeout(space.environment, options);
+    const freeing = await this.#ids.discardOps(id, options);
     const txn = space.kv.txn().if(when.exists(space.key(DEAD, id)));
-    return (await txn.do(op.delete(space.key(DEAD, id)), op.delete(space.key(DATA, id))).commit(options)).succeeded;
+    txn.do(op.delete(space.key(DEAD, id)), op.delete(space.key(DATA, id)), ...freeing);
+    return (await txn.commit(remaining())).succeeded;
   }
 }

@@ -1,9 +1,10 @@
 // The keys under the name of one queue, outbox or saga, and the IDs that order its entries.
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
+import { getOrAdd } from '../../../collections.js';
 import { queueErrors } from '../../../errors/queue-errors.js';
 import { check, prefixName } from '../../arguments.js';
-import { jsonOf, prefixRange, toBytes } from '../../bytes.js';
+import { jsonOf, nameOf, prefixRange, toBytes } from '../../bytes.js';
 import type { Connection } from '../../connection/connection.js';
 import type { ClientEnvironment } from '../../connection/environment.js';
 import type { CallOptions } from '../../connection/options.js';
@@ -32,6 +33,21 @@ export function recordOf<T>(kv: KeyValue): T {
   } catch (cause) {
     throw queueErrors.malformedRecord(Buffer.from(kv.key).toString(), cause);
   }
+}
+
+/** A client that uses more queues than this starts again with each of them. */
+const SHARED_OBJECTS_MAX = 1_024;
+
+/** Returns a lookup of objects that a client has for each queue. They outlast the queue's object, which a program may open for every job. */
+export function perQueue<T>(): (space: Space, variant: string, create: () => T) => T {
+  const byClient = new WeakMap<Connection, Map<string, T>>();
+  return (space, variant, create) => {
+    const client = space.connection.namespace?.root ?? space.connection;
+    const objects = byClient.get(client) ?? new Map<string, T>();
+    byClient.set(client, objects);
+    if (objects.size > SHARED_OBJECTS_MAX) objects.clear();
+    return getOrAdd(objects, nameOf(space.key('', variant)), create);
+  };
 }
 
 /** The number of IDs that each client has created. Its namespaces share the count. */

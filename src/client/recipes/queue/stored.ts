@@ -14,8 +14,12 @@ export const ACTIVE = 'active';
 export const CLAIM = 'claim';
 export const DEAD = 'dead';
 export const WAITING = 'waiting';
-/** Maps an ID that a producer has chosen to the ID of its job, until the key's lease expires. Workers do not read it. */
+/** Maps an ID that a producer has chosen to its job, until the key's lease expires. ids.ts describes these three. */
 export const IDS = 'ids';
+/** Like IDS, but for as long as the job exists. */
+export const HELD = 'held';
+/** Maps a job to the ID that its producer has chosen. */
+export const NAMES = 'names';
 
 export const ATTEMPTS_MAX_DEFAULT = 5;
 

@@ -3,7 +3,19 @@
 
 import { CONSUMER, MESSAGES } from '../outbox/status.js';
 import { GROUP_SEGMENT } from '../ownership/layout.js';
-import { ACTIVE, CLAIM, DATA, DEAD, IDS, NUMBER_DIGITS, READY, SCHEDULED, WAITING } from '../queue/stored.js';
+import {
+  ACTIVE,
+  CLAIM,
+  DATA,
+  DEAD,
+  HELD,
+  IDS,
+  NAMES,
+  NUMBER_DIGITS,
+  READY,
+  SCHEDULED,
+  WAITING,
+} from '../queue/stored.js';
 import { OVERDUE, RECORDS, STUCK, TOMBSTONES } from '../saga/progress.js';
 import { progressIn } from '../saga/status.js';
 import { folder, type Range, type Reader } from './reader.js';
@@ -34,7 +46,7 @@ const JOBS = [ACTIVE, CLAIM, DATA, DEAD, READY, SCHEDULED];
 /** The folders that a recipe has under its name. Other recipes may lie between them, so only these are passed over. */
 const FOLDERS: Readonly<Record<Recipe['kind'], readonly string[]>> = {
   ownership: [GROUP_SEGMENT],
-  queue: [...JOBS, WAITING, IDS],
+  queue: [...JOBS, WAITING, IDS, HELD, NAMES],
   outbox: [MESSAGES, CONSUMER],
   saga: [...JOBS, WAITING, OVERDUE, RECORDS, STUCK, TOMBSTONES],
 };

@@ -1,0 +1,115 @@
+// The IDs that producers choose for their jobs.
+
+import { expect, it } from 'vitest';
+import { checkJobIds } from '../../../jepsen-lite/search/library/job-ids.js';
+import { Scene } from '../../../jepsen-lite/search/library/scene.js';
+import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { AlarmAction, AlarmType, MaintenanceService } from '../../../proto/gen/rpc.js';
+import { type Keys, textOf } from '../../../src/client/index.js';
+import { seeds } from '../../support/seeds.js';
+import { inScene } from './recipe-scene.js';
+
+const keysOf = async ({ kv }: Keys): Promise<string[]> =>
+  (await kv.prefix('q/')).kvs.map(({ key }) => textOf(key)).filter((key) => !key.startsWith('q/waiting/'));
+
+it.each(seeds(30))('IDs match their model over weeks (seed %i)', async (seed) => {
+  const cluster = new SimCluster(seed, 1);
+  await cluster.startAll();
+  const scene = new Scene(cluster, false);
+  await cluster.world.wait(checkJobIds(scene), 300_000).finally(() => cluster.closeClients());
+  expect([cluster.failures, scene.operations]).toEqual([[], 80]);
+});
+
+it('counts a short retention from the end of a slow job, and then leaves no key', () =>
+  inScene(async ({ client, sleep }) => {
+    const queue = client.queue.open('q');
+    const add = () => queue.tryEnqueue(null, { id: 'a', keepIdMs: 5_000 });
+    await using _worker = queue.worker(() => sleep(20_000));
+    expect(await add()).toBe(true);
+    await sleep(24_500);
+    expect([await add(), await keysOf(client)]).toEqual([false, ['q/ids/a']]);
+    await sleep(4_000);
+    expect([await keysOf(client), await add()]).toEqual([[], true]);
+  }));
+
+it.each([
+  { keepIdMs: 0, runs: 3 },
+  { keepIdMs: 60_000, runs: 1 },
+])(
+  'a job that adds its successor with its own ID runs $runs times if that is kept for $keepIdMs ms',
+  ({ keepIdMs, runs }) =>
+    inScene(async ({ client, sleep }) => {
+      const [queue, options] = [client.queue.open<number>('q'), { id: 'daily', keepIdMs }];
+      const [seen, errors]: [number[], unknown[]] = [[], []];
+      await queue.enqueue(1, options);
+      await using _worker = queue.worker(
+        (job) =>
+          client.atomically((tx) => {
+            seen.push(job.value);
+            if (job.value < 3) queue.enqueueIn(tx, job.value + 1, options);
+            job.ackIn(tx);
+          }),
+        { onError: (error) => errors.push(error) },
+      );
+      await sleep(125_000);
+      expect([seen.length, errors, await keysOf(client)]).toEqual([runs, [], []]);
+    }),
+);
+
+it('runs an attempt again if the ID that it has read is taken before its commit', () =>
+  inScene(async ({ client }) => {
+    const queue = client.namespace('n/').queue.open('q');
+    const results: boolean[][] = [];
+    await client.atomically(async (tx) => {
+      results.push(await Promise.all(['a', 'b', 'b'].map((id) => queue.tryEnqueueIn(tx, id, { id }))));
+      await queue.enqueue('first', { id: 'a' });
+    });
+    expect(results).toEqual([
+      [true, true, false],
+      [false, true, false],
+    ]);
+    expect((await queue.counts()).ready).toBe(2);
+  }));
+
+it('says that it has added a job although the response was lost', () =>
+  inScene(async ({ cluster, client, sleep }) => {
+    const queue = cluster.client('producer', { retryWrites: true }).queue.open('q');
+    await queue.enqueue('connects');
+    const watch = client.watch.prefix('q/held/');
+    await sleep(100);
+    const added = queue.tryEnqueue(null, { id: 'a' });
+    cluster.network.slow('producer', 'n1', 50);
+    for await (const _ of watch) break;
+    cluster.network.reset('producer', 'n1');
+    expect([await added, await queue.tryEnqueue(null, { id: 'a' })]).toEqual([true, false]);
+  }));
+
+it('finishes and discards jobs with IDs in a full store, and deletes their keys later', () =>
+  inScene(async ({ client, session, sleep }) => {
+    const queue = client.queue.open('q');
+    const dead = await queue.enqueue(null, { id: 'dead' });
+    await (await queue.claim(session)).fail('failed', { retry: false });
+    await queue.enqueue(null, { id: 'done', keepIdMs: 10_000 });
+    const job = await queue.claim(session);
+    const alarm = { alarm: AlarmType.NOSPACE, memberID: 1n };
+    await client.call(MaintenanceService.alarm, { ...alarm, action: AlarmAction.ACTIVATE }, 'write');
+    await job.ack();
+    expect(await queue.discard(dead)).toBe(true);
+    await client.maintenance.disarm(alarm);
+    expect(await queue.tryEnqueue(null, { id: 'done' })).toBe(false);
+    await using _worker = queue.worker(() => {});
+    await sleep(125_000);
+    expect(await keysOf(client)).toEqual([]);
+  }));
+
+it('sweeps many pages of ended jobs behind a page of waiting ones', () =>
+  inScene(async ({ client, session, sleep }) => {
+    const queue = client.queue.open('q');
+    const add = (_: unknown, i: number) => queue.enqueue(i, { id: String(i), keepIdMs: 0, delayMs: i < 130 ? 1e9 : 0 });
+    await Promise.all(Array.from({ length: 430 }, add));
+    const jobs = await Promise.all(Array.from({ length: 300 }, () => queue.claim(session)));
+    await Promise.all(jobs.map((job) => client.kv.txn().do(job.ackOp()).commit()));
+    await using _worker = queue.worker(() => {});
+    await sleep(185_000);
+    for (const kind of ['held', 'ids', 'names']) expect((await client.kv.prefix(`q/${kind}/`)).count).toBe(130);
+  }));
