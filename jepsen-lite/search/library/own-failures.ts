@@ -41,8 +41,6 @@ export async function checkBlockingHandlers(scene: Scene, kind: KindName): Promi
 
 /** Each worker closes while its handlers run. The last one must still get all the work at once, and none may leave a timer. */
 export async function checkGracefulDeploys(scene: Scene, kind: KindName): Promise<void> {
-  // An interrupted step of a saga still counts as lost.
-  if (kind === 'saga') return;
   const { add, start } = WORKER_KINDS[kind];
   const [name, items] = [`${scene.namespace}deploys-${scene.nextId()}`, itemsOf(scene.pick([1, 4]))];
   const added = add(scene.observer, name, items);
