@@ -19,7 +19,7 @@ export const queueMutants: readonly Mutant[] = [
     name: 'job-id-ends-with-its-lease',
     layer: 'client',
     what: "A job's ID lasts only as long as its lease: a job that waits for over a day is added again.",
-    patches: [{ file: 'src/client/recipes/queue/ids.ts', find: 'op.put(held, own), ', replace: '' }],
+    patches: [{ file: 'src/client/recipes/queue/ids.ts', find: 'op.put(held, own),', replace: '' }],
     hint: { search: 'library' },
   },
   {
