@@ -105,15 +105,17 @@ export const SERVICE_CASES: Record<string, (owner: Keys, caller: Keys) => Promis
     expect(ascending(drivers.filter((driver) => driver !== 'NO_DRIVER').map(Number))).toEqual(upTo(40));
   },
 
-  async 'sees the writes of others, and skips invalid ones'(owner, caller) {
+  async 'sees the writes of others, and fails only the calls that need an invalid one'(owner, caller) {
     const errors: unknown[] = [];
     await using _ = await dispatchOf(owner).serve({ onError: (error) => errors.push(error) });
     const dispatch = dispatchOf(caller);
     const { free } = dispatch.collections('north');
     await dispatch.at('north').addDriver('ada');
     await Promise.all([free.delete('ada'), free.put('bob', { id: 'bob' }), caller.kv.put(`${free.prefix}bad`, '7')]);
-    expect(await dispatch.at('north').drivers()).toEqual(['bob']);
+    await expect(dispatch.at('north').drivers()).rejects.toMatchObject({ name: 'InvalidValueError' });
     expect(errors).toMatchObject([{ key: 'cells/north/owner/state/free/bad' }]);
+    await dispatch.at('north').addDriver('bad');
+    expect((await dispatch.at('north').drivers()).sort()).toEqual(['bad', 'bob']);
   },
 
   async 'withdraws a call at its deadline'(owner, caller) {

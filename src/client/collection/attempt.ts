@@ -1,10 +1,24 @@
 // A collection inside a transaction.
 
 import { types } from 'node:util';
+import { getOrAdd } from '../../collections.js';
 import { refuseOptions } from '../arguments.js';
+import { nameOf } from '../bytes.js';
 import type { Connection } from '../connection/connection.js';
 import { checkAttempt, type StmAttempt } from '../stm.js';
-import { type Codec, unwrap } from './codec.js';
+import { readsOf } from './attempt-reads.js';
+import type { Codec } from './codec.js';
+import { type Encoded, storedBytes, unwrap } from './decoded.js';
+
+/** A put with an asynchronous validator. Until the commit, the attempt holds its input in place of its stored form. */
+interface Pending {
+  /** The attempt's own copy of the input. Any later write of the key replaces this object. */
+  readonly written: Uint8Array | undefined;
+  readonly stored: Promise<Encoded<unknown>>;
+}
+
+/** The latest such put of each key, by its `nameOf`. */
+const pendingByAttempt = new WeakMap<StmAttempt, Map<string, Pending>>();
 
 /** Reads and writes the values of a collection through one attempt, with the rules of `StmAttempt`. */
 export class AttemptCollection<T, Input = T> {
@@ -33,21 +47,47 @@ export class AttemptCollection<T, Input = T> {
     return this.#absolute(this.#codec.keyOf(id)).subarray(this.#outer.length);
   }
 
-  /** Resolves to undefined if there is no such value. Rejects with InvalidValueError if the stored one does not fit. */
-  async get(id: string): Promise<T | undefined> {
-    const bytes = await this.#attempt.get(this.#keyOf(id));
-    if (bytes === undefined) return undefined;
-    const decoded = this.#codec.decode(id, bytes);
-    return unwrap(types.isPromise(decoded) ? await this.#attempt.asRead(decoded) : decoded);
+  #written(name: string): Uint8Array | undefined {
+    return this.#attempt.assume(name, undefined, false);
   }
 
-  /** Throws InvalidValueError if the value does not fit. With an asynchronous validator, `atomically` rejects instead. */
+  /** The put that the attempt's value of the key comes from, if its stored form is not in place yet. */
+  #pending(name: string): Pending | undefined {
+    const pending = pendingByAttempt.get(this.#attempt)?.get(name);
+    return pending?.written === this.#written(name) ? pending : undefined;
+  }
+
+  /** Resolves to undefined if there is no such value. Rejects with InvalidValueError if the stored one does not fit. */
+  async get(id: string): Promise<T | undefined> {
+    const [attempt, key] = [this.#attempt, this.#keyOf(id)];
+    const pending = this.#pending(nameOf(key));
+    let bytes = await attempt.get(key);
+    if (bytes === undefined) return undefined;
+    if (pending !== undefined) bytes = storedBytes(await attempt.asRead(pending.stored));
+    readsOf(attempt).set(nameOf(key), bytes);
+    const decoded = this.#codec.decode(id, bytes);
+    return unwrap(types.isPromise(decoded) ? await attempt.asRead(decoded) : decoded);
+  }
+
+  /**
+   * Throws InvalidValueError if the value does not fit. With an asynchronous validator, `atomically` rejects instead. Fields that
+   * are as `get` has returned them in this attempt keep their values, even if the schema would transform them again.
+   */
   put(id: string, value: Input, options: { readonly lease?: bigint; readonly keepLease?: boolean } = {}): void {
-    const key = this.#keyOf(id);
-    const { bytes, decoded } = this.#codec.encode(id, value);
-    if (types.isPromise(decoded)) this.#attempt.require(async () => unwrap(await decoded));
-    else unwrap(decoded);
-    this.#attempt.put(key, bytes, options);
+    const [attempt, key] = [this.#attempt, this.#keyOf(id)];
+    const name = nameOf(key);
+    const { bytes: input, decoded: stored } = this.#codec.encode(id, value, readsOf(attempt).get(name));
+    if (!types.isPromise(stored)) {
+      attempt.put(key, storedBytes(stored), options);
+      return;
+    }
+    attempt.put(key, input, options);
+    const pending = { written: this.#written(name), stored };
+    getOrAdd(pendingByAttempt, attempt, () => new Map()).set(name, pending);
+    attempt.require(async () => {
+      const bytes = storedBytes(await stored);
+      if (this.#pending(name) === pending && !bytes.equals(input)) attempt.put(key, bytes);
+    });
   }
 
   delete(id: string): void {

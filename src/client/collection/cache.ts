@@ -7,25 +7,24 @@ import type { CallOptions } from '../connection/options.js';
 import type { Sync } from '../sync.js';
 import { ChangeListeners } from '../watch/listeners.js';
 import type { CacheChange, CacheOptions, NearCache } from '../watch/near-cache.js';
-import { type CollectionChange, decodeChanges } from './changes.js';
-import type { Codec, InvalidValueError } from './codec.js';
+import { type CollectionChange, decodeChanges, screened } from './changes.js';
+import { type Codec, onErrorOf, valuesOf } from './codec.js';
+import { type Decoded, type InvalidValueError, unwrap } from './decoded.js';
 
-/**
- * A `NearCache` of decoded values. All readers share these objects, so do not modify them. Invalid values are left out of
- * `size`, `values` and `entries`.
- */
+/** A `NearCache` of decoded values. All readers share these objects, so do not modify them. */
 export class CollectionCache<T> implements Disposable {
   readonly #cache: NearCache;
-  /** Invariant: no ID is in both maps. */
-  readonly #values = new Map<string, T>();
-  readonly #invalid = new Map<string, InvalidValueError>();
+  readonly #codec: Codec<T>;
+  readonly #values = new Map<string, Decoded<T>>();
+  readonly #has = (id: string): boolean => this.#values.has(id);
   readonly #listeners: ChangeListeners<CollectionChange<T>>;
   /** Resolves when all changes of `#cache` so far have been applied, in their order. Validators may be asynchronous. */
   #applied = Promise.resolve();
   readonly sync: Sync;
 
-  private constructor(connection: Connection, cache: NearCache) {
+  private constructor(connection: Connection, cache: NearCache, codec: Codec<T>) {
     this.#cache = cache;
+    this.#codec = codec;
     this.#listeners = new ChangeListeners(connection.environment, cache.sync, cache.signal);
     this.sync = cache.sync;
   }
@@ -37,7 +36,7 @@ export class CollectionCache<T> implements Disposable {
     codec: Codec<T>,
     { onError }: CacheOptions,
   ): Promise<CollectionCache<T>> {
-    const opened = new CollectionCache<T>(connection, cache);
+    const opened = new CollectionCache<T>(connection, cache, codec);
     const report = reporterOf(cache.sync.resource, onError);
     const follow = (changes: readonly CacheChange[]): void => {
       opened.#applied = opened.#applied.then(async () => opened.#apply(await decodeChanges(codec, changes), report));
@@ -49,18 +48,16 @@ export class CollectionCache<T> implements Disposable {
   }
 
   #apply(changes: readonly CollectionChange<T>[], report: (error: unknown) => void): void {
-    for (const { type, id, value, error } of changes) {
-      if (type === 'put') this.#values.set(id, value);
-      else this.#values.delete(id);
-      if (type !== 'invalid') this.#invalid.delete(id);
-      else {
-        this.#invalid.set(id, error);
-        report(error);
-      }
+    for (const change of changes) {
+      if (change.type === 'delete') this.#values.delete(change.id);
+      else this.#values.set(change.id, change);
     }
-    this.#listeners.notify(changes);
+    const reported = screened(this.#codec, changes, this.#has);
+    for (const { error } of reported) if (error !== undefined) report(error);
+    this.#listeners.notify(reported);
   }
 
+  /** The number of values, including invalid ones. */
   get size(): number {
     return this.#values.size;
   }
@@ -68,17 +65,25 @@ export class CollectionCache<T> implements Disposable {
   /** Returns the cached value, which may be stale. Throws InvalidValueError if the stored one does not fit. */
   get(id: string): T | undefined {
     check('id', id, text);
-    if (this.#invalid.has(id)) throw this.#invalid.get(id);
-    return this.#values.get(id);
+    const decoded = this.#values.get(id);
+    if (decoded === undefined) return undefined;
+    this.#codec.checkOwn(id);
+    return unwrap(decoded);
   }
 
-  values(): IterableIterator<T> {
-    return this.#values.values();
+  /** Like `entries`, without the IDs. */
+  values(options?: { readonly onError?: (error: InvalidValueError) => void }): IterableIterator<T>;
+  values(...rest: unknown[]): IterableIterator<T> {
+    return valuesOf(this.#codec.entries(this.#values, onErrorOf(rest), this.#has));
   }
 
-  /** Iterates over pairs of an ID and its value. */
-  entries(): IterableIterator<[string, T]> {
-    return this.#values.entries();
+  /**
+   * Iterates over pairs of an ID and its value. Throws InvalidValueError when it reaches a value that does not fit, unless
+   * `onError` takes the error.
+   */
+  entries(options?: { readonly onError?: (error: InvalidValueError) => void }): IterableIterator<[string, T]>;
+  entries(...rest: unknown[]): IterableIterator<[string, T]> {
+    return this.#codec.entries(this.#values, onErrorOf(rest), this.#has);
   }
 
   /** Resolves when the cache reflects all writes up to `revision`. See `NearCache.caughtUp`. */
@@ -106,4 +111,4 @@ export class CollectionCache<T> implements Disposable {
   }
 }
 
-refuseOptions(CollectionCache.prototype, ['get', 'values', 'entries', 'onChange']);
+refuseOptions(CollectionCache.prototype, ['get', 'onChange']);

@@ -26,6 +26,18 @@ export async function decodeChanges<T>(
   return all;
 }
 
+/** Reports the put of a key that seems to belong to a nested collection as invalid. `has` says which IDs exist. */
+export function screened<T>(
+  codec: Codec<T>,
+  changes: readonly CollectionChange<T>[],
+  has?: (id: string) => boolean,
+): CollectionChange<T>[] {
+  return changes.map((change) => {
+    const error = change.type === 'delete' ? undefined : codec.doubt(change.id, has);
+    return error === undefined ? change : { type: 'invalid', id: change.id, error };
+  });
+}
+
 /** A `Watcher` that yields the changes of whole revisions as decoded values. */
 export class CollectionWatcher<T> {
   readonly #watcher: Watcher;
@@ -52,7 +64,7 @@ export class CollectionWatcher<T> {
 
   async *[Symbol.asyncIterator](): AsyncGenerator<{ revision: number; changes: readonly CollectionChange<T>[] }> {
     for await (const { revision, events } of this.#watcher) {
-      const changes = await decodeChanges(this.#codec, changesOf(events));
+      const changes = screened(this.#codec, await decodeChanges(this.#codec, changesOf(events)));
       if (changes.length > 0) yield { revision, changes };
     }
   }

@@ -1,9 +1,15 @@
 // Converts between the IDs and values of a collection and the keys and JSON texts in the store.
 
 import { types } from 'node:util';
-import { check, type Kind, nonEmptyText } from '../arguments.js';
-import { jsonOf, jsonText } from '../bytes.js';
-import { messageOf } from '../callbacks.js';
+import { callback, check, type Kind, nonEmptyText, refusal, trailingOptions } from '../arguments.js';
+import { jsonText, textOf } from '../bytes.js';
+import { messageOf, warnIfRejected } from '../callbacks.js';
+import { warnOnce } from '../warnings.js';
+import { type Decoded, type Encoded, InvalidValueError, storedBytes } from './decoded.js';
+import { NESTING_ADVICE, type Nesting } from './nesting.js';
+import { storedForm } from './stored-form.js';
+
+export { InvalidValueError };
 
 /** What a Standard Schema validator returns. */
 export type SchemaResult<T> =
@@ -33,75 +39,189 @@ export const schemaKind: Kind = {
   accepts: (value) => typeof (value as Partial<Schema> | null)?.['~standard']?.validate === 'function',
 };
 
-/** A value is not JSON, or does not fit the schema of its collection. */
-export class InvalidValueError extends TypeError {
-  override readonly name = 'InvalidValueError';
-  /** The key of the value, without the prefix of a namespace. */
-  readonly key: string;
+type OnError = (error: InvalidValueError) => void;
 
-  /** @deprecated Not part of the public API. */
-  constructor(key: string, reason: string, cause: unknown) {
-    super(`the value of ${JSON.stringify(key)} is invalid: ${reason}`, { cause });
-    this.key = key;
-  }
+/** Returns the `onError` among the arguments of a synchronous iteration, which cannot await it. */
+export function onErrorOf(rest: readonly unknown[]): OnError | undefined {
+  const { onError } = trailingOptions<{ readonly onError?: OnError }>(rest, { onError: callback });
+  return onError && ((error) => warnIfRejected('onError', onError(error)));
 }
 
-export type Decoded<T> =
-  | { readonly value: T; readonly error?: undefined }
-  | { readonly value?: undefined; readonly error: InvalidValueError };
+export function* valuesOf<T>(entries: Iterable<[string, T]>): Generator<T> {
+  for (const [, value] of entries) yield value;
+}
 
-/** Returns the value, or throws the error. */
-export function unwrap<T>({ value, error }: Decoded<T>): T {
-  if (error !== undefined) throw error;
-  return value;
+interface Encoding<T> {
+  /** The value as it was given. */
+  bytes: Uint8Array;
+  /** A promise only if the validator is asynchronous. */
+  decoded: Encoded<T> | Promise<Encoded<T>>;
 }
 
 const ISSUES_SHOWN_MAX = 3;
+const MALFORMED = 'the validator has returned neither a value nor issues';
+/** zod also returns a promise if a synchronous transformation throws. */
+const NOT_SYNCHRONOUS =
+  'the validator has thrown or is asynchronous, but a service\'s "state" must validate synchronously';
 
-function decodedOf<T>(key: string, result: SchemaResult<T>): Decoded<T> {
-  if (!result.issues) return { value: result.value };
-  const reasons = [...result.issues].slice(0, ISSUES_SHOWN_MAX).map(({ message, path = [] }) => {
+function reasonOf(issues: NonNullable<SchemaResult<unknown>['issues']>): string {
+  const reasons = [...issues].slice(0, ISSUES_SHOWN_MAX).map(({ message, path = [] }) => {
     const field = [...path].map((part) => String(typeof part === 'object' ? part.key : part)).join('.');
     return field === '' ? message : `${field}: ${message}`;
   });
-  return { error: new InvalidValueError(key, reasons.join('; '), result.issues) };
+  return reasons.join('; ');
 }
 
+/** Even the description of what a validator has thrown or returned can throw. */
+function described(describe: () => string): string {
+  try {
+    return describe() || 'the validator has given no reason';
+  } catch {
+    return 'the validator has given no readable reason';
+  }
+}
+
+const isThenable = (value: unknown): value is PromiseLike<unknown> =>
+  typeof (value as Partial<PromiseLike<unknown>> | null)?.then === 'function';
+
+/** Every read and write of a collection, a cache or a cell's state goes through this class, which decides what fits. */
 export class Codec<T> {
   readonly prefix: string;
   readonly #schema: Schema<T, unknown>;
+  /** Undefined for the collections of a method, under which no other can be. */
+  readonly #nesting: Nesting | undefined;
 
-  constructor(prefix: string, schema: Schema<T, unknown>) {
+  constructor(prefix: string, schema: Schema<T, unknown>, nesting?: Nesting) {
     this.prefix = prefix;
     this.#schema = schema;
+    this.#nesting = nesting;
+  }
+
+  /** @internal */
+  with(nesting: Nesting): Codec<T> {
+    return new Codec(this.prefix, this.#schema, nesting);
   }
 
   keyOf(id: string): string {
     check('id', id, nonEmptyText);
+    this.checkOwn(id);
     return this.prefix + id;
   }
 
-  /** Returns an empty string for the prefix itself, which is not part of the collection. */
+  /** Throws TypeError for an ID of a nested collection. */
+  checkOwn(id: string): void {
+    const nesting = this.#nesting;
+    if (nesting?.excludes(id))
+      throw refusal('id', id, { takes: `an ID without "${nesting.separator}" to a shallow collection` });
+    const nested = nesting?.suspect(id);
+    if (nested !== undefined) throw this.#nestedError(id, nested);
+  }
+
+  /** Returns an empty string for a key that is not part of the collection: the prefix itself, or one that `shallow` leaves out. */
   idOf(key: Uint8Array): string {
-    return Buffer.from(key).toString('utf8', Buffer.byteLength(this.prefix));
+    const id = Buffer.from(key).toString('utf8', Buffer.byteLength(this.prefix));
+    return this.#nesting?.excludes(id) ? '' : id;
+  }
+
+  #error(id: string, reason: string, cause?: unknown): InvalidValueError {
+    return new InvalidValueError(this.prefix + id, reason, cause, id);
+  }
+
+  #nestedError(id: string, prefix: string): InvalidValueError {
+    return this.#error(id, `it seems to belong to a collection under ${JSON.stringify(prefix)}: ${NESTING_ADVICE}`);
+  }
+
+  /** Returns an error if a key that was listed seems to belong to a nested collection. `has` says which IDs exist. */
+  doubt(id: string, has?: (id: string) => boolean): InvalidValueError | undefined {
+    const nested = this.#nesting?.suspect(id, has);
+    if (nested !== undefined) return this.#nestedError(id, nested);
+    this.#nesting?.warnIfUndeclared(id);
+    return undefined;
+  }
+
+  /**
+   * The rule of every iteration: it yields the value, gives the error to its `onError`, or throws. Returns undefined for a key of a
+   * nested collection that `onError` would have got, because that function may delete what it gets.
+   */
+  listed(id: string, decoded: Decoded<T>, hasOnError: boolean, has?: (id: string) => boolean): Decoded<T> | undefined {
+    const doubt = this.doubt(id, has);
+    if (decoded.error === undefined || !hasOnError) {
+      const error = doubt ?? decoded.error;
+      if (error !== undefined) throw error;
+    }
+    if (doubt === undefined) return decoded;
+    this.#nesting?.warnIfUndeclared(id);
+    return undefined;
+  }
+
+  /** Iterates over values in memory, by the rule of `listed`. */
+  *entries(
+    all: Iterable<readonly [string, Decoded<T>]>,
+    onError: OnError | undefined,
+    has?: (id: string) => boolean,
+  ): Generator<[string, T]> {
+    for (const [id, decoded] of all) {
+      const listed = this.listed(id, decoded, onError !== undefined, has);
+      if (listed?.error !== undefined) onError?.(listed.error);
+      else if (listed !== undefined) yield [id, listed.value];
+    }
   }
 
   /** Never throws or rejects. The result is a promise only if the validator is asynchronous. */
-  decode(id: string, bytes: Uint8Array): Decoded<T> | Promise<Decoded<T>> {
-    const key = this.prefix + id;
-    const failed = (cause: unknown): Decoded<T> => ({ error: new InvalidValueError(key, messageOf(cause), cause) });
+  decode(id: string, json: Uint8Array | string): Decoded<T> | Promise<Decoded<T>> {
+    const failed = (cause: unknown, describe = (): string => messageOf(cause)): Decoded<T> => ({
+      error: this.#error(id, described(describe), cause),
+    });
+    const settle = (settled: unknown): Decoded<T> => {
+      const result: SchemaResult<T> = Object(settled);
+      const { issues } = result;
+      if (issues) return failed(issues, () => reasonOf(issues));
+      return 'value' in result ? { value: result.value } : failed(settled, () => MALFORMED);
+    };
     try {
-      const result = this.#schema['~standard'].validate(jsonOf(bytes));
-      if (!types.isPromise(result)) return decodedOf(key, result);
-      return result.then((settled) => decodedOf(key, settled)).catch(failed);
+      const result = this.#schema['~standard'].validate(JSON.parse(typeof json === 'string' ? json : textOf(json)));
+      return isThenable(result) ? Promise.resolve(result).then(settle).catch(failed) : settle(result);
     } catch (cause) {
       return failed(cause);
     }
   }
 
-  /** Validates the value as it will be read back, so that no put stores what a get refuses. */
-  encode(id: string, value: unknown): { bytes: Uint8Array; decoded: Decoded<T> | Promise<Decoded<T>> } {
-    const bytes = Buffer.from(jsonText('value', value, { isExact: this.#schema === UNCHECKED }));
-    return { bytes, decoded: this.decode(id, bytes) };
+  /** Like `decode`, for a caller that cannot wait. */
+  decodeNow(id: string, json: Uint8Array | string): Decoded<T> {
+    const decoded = this.decode(id, json);
+    return types.isPromise(decoded) ? { error: this.#error(id, NOT_SYNCHRONOUS) } : decoded;
+  }
+
+  /**
+   * Validates the value as it will be read back, so that no put stores what a get refuses. `earlier` is what the put's transaction
+   * has read under this ID. Throws TypeError if JSON cannot hold the value.
+   */
+  encode(id: string, value: unknown, earlier?: Uint8Array): Encoding<T> {
+    return this.#encode(value, earlier, (text) => this.decode(id, text));
+  }
+
+  /** Like `encode`, for a caller that cannot wait. Throws InvalidValueError if the value does not fit. */
+  encodeNow(id: string, value: unknown, earlier?: Uint8Array): Uint8Array {
+    const { decoded } = this.#encode(value, earlier, (text) => this.decodeNow(id, text));
+    return storedBytes(decoded as Encoded<T>);
+  }
+
+  #encode(
+    value: unknown,
+    earlier: Uint8Array | undefined,
+    validate: (text: string) => Decoded<T> | Promise<Decoded<T>>,
+  ): Encoding<T> {
+    const isUnchecked = this.#schema === UNCHECKED;
+    const text = jsonText('value', value, { isExact: isUnchecked });
+    const bytes = Buffer.from(text);
+    if (isUnchecked) return { bytes, decoded: { value: value as T, text } };
+    const warnings: string[] = [];
+    const stored = storedForm(text, earlier && Buffer.from(earlier).toString(), validate, (one) => warnings.push(one));
+    // From a deeper frame, the stack trace would not reach the calling line.
+    const warn = (decoded: Encoded<T>): Encoded<T> => {
+      if (warnings[0] !== undefined) warnOnce('HEXKEEP_UNSTABLE_SCHEMA', warnings[0]);
+      return decoded;
+    };
+    return { bytes, decoded: types.isPromise(stored) ? stored.then(warn) : warn(stored) };
   }
 }

@@ -1,5 +1,6 @@
 // A collection: the keys under a prefix, whose values are JSON of one type.
 
+import { errors } from '../../errors.js';
 import { checkOptions, refuseOptions } from '../arguments.js';
 import type { Bytes } from '../bytes.js';
 import type { Connection } from '../connection/connection.js';
@@ -11,7 +12,10 @@ import { type Watches, type WatchOptions, watchOptions } from '../watch/watch.js
 import { AttemptCollection } from './attempt.js';
 import { CollectionCache } from './cache.js';
 import { CollectionWatcher } from './changes.js';
-import { type Codec, type InvalidValueError, unwrap } from './codec.js';
+import type { Codec } from './codec.js';
+import { type InvalidValueError, storedBytes, unwrap } from './decoded.js';
+import { type Depth, Nesting } from './nesting.js';
+import { haveOneInput } from './stored-form.js';
 
 export interface CollectionAccess {
   readonly connection: Connection;
@@ -35,16 +39,29 @@ const { keepValue: _keepValue, prevKv: _prevKv, ...collectionPut } = putOptions;
 
 /**
  * Values of type `T` under one prefix, each stored as JSON under its ID. The schema checks every value that is read or
- * written. A put stores the value as it is given, so the schema's defaults and transformations apply on each read.
+ * written. A put stores the schema's defaults with the value, so every read gives the same result.
  */
 export class Collection<T, Input = T> {
   readonly #access: CollectionAccess;
   readonly #codec: Codec<T>;
 
   /** @deprecated Not part of the public API. */
-  constructor(access: CollectionAccess, codec: Codec<T>) {
+  constructor(access: CollectionAccess, codec: Codec<T>, depth?: Depth) {
     this.#access = access;
-    this.#codec = codec;
+    this.#codec = codec.with(new Nesting(access.connection, codec.prefix, depth));
+  }
+
+  /**
+   * Returns the collection without the keys of nested ones: `users/` then leaves out `users/7/orders/1`. Its IDs must not contain
+   * `/`, or `:` if the prefix ends with that.
+   */
+  shallow(): Collection<T, Input> {
+    return new Collection(this.#access, this.#codec, 'shallow');
+  }
+
+  /** Returns the collection with every key under its prefix, for IDs such as paths. */
+  deep(): Collection<T, Input> {
+    return new Collection(this.#access, this.#codec, 'deep');
   }
 
   /** The key of a value is this prefix followed by its ID. */
@@ -67,10 +84,19 @@ export class Collection<T, Input = T> {
   ): Promise<{ revision: number }> {
     checkOptions(options, collectionPut);
     const key = this.#codec.keyOf(id);
-    const { bytes, decoded } = this.#codec.encode(id, value);
-    unwrap(await decoded);
-    const { revision } = await this.#access.kv.put(key, bytes, options);
-    return { revision };
+    const { kv } = this.#access;
+    const { bytes: input, decoded } = this.#codec.encode(id, value);
+    const bytes = storedBytes(await decoded);
+    try {
+      return { revision: (await kv.put(key, bytes, options)).revision };
+    } catch (error) {
+      if (!errors.idempotencyKeyReused.is(error) || bytes.equals(input)) throw error;
+      // The first call may have generated other defaults. The server recognises the repetition only by the same bytes.
+      const { signal, timeoutMs } = options;
+      const first = await kv.get(key, { ...(signal && { signal }), ...(timeoutMs !== undefined && { timeoutMs }) });
+      if (first === undefined || !haveOneInput(input, bytes, first.value)) throw error;
+      return { revision: (await kv.put(key, first.value, options)).revision };
+    }
   }
 
   async delete(id: string, options: WriteOptions = {}): Promise<{ revision: number; deleted: number }> {
@@ -83,12 +109,17 @@ export class Collection<T, Input = T> {
   async *scan(options: CollectionScanOptions = {}): AsyncGenerator<{ id: string; value: T }> {
     checkOptions(options, { ...collectionRead, onError: cacheOptions.onError });
     const { onError, ...read } = options;
+    const codec = this.#codec;
+    // The IDs with which the current one starts. They come before it.
+    let parents: string[] = [];
+    const has = (id: string): boolean => parents.includes(id);
     for await (const { key, value } of this.#access.kv.scan(this.prefix, read)) {
-      const id = this.#codec.idOf(key);
+      const id = codec.idOf(key);
       if (id === '') continue;
-      const decoded = await this.#codec.decode(id, value);
-      if (decoded.error !== undefined && onError !== undefined) await onError(decoded.error);
-      else yield { id, value: unwrap(decoded) };
+      parents = [...parents.filter((parent) => id.startsWith(parent)), id];
+      const listed = codec.listed(id, await codec.decode(id, value), onError !== undefined, has);
+      if (listed?.error !== undefined) await onError?.(listed.error);
+      else if (listed !== undefined) yield { id, value: listed.value };
     }
   }
 
@@ -110,4 +141,4 @@ export class Collection<T, Input = T> {
   }
 }
 
-refuseOptions(Collection.prototype, ['in']);
+refuseOptions(Collection.prototype, ['in', 'shallow', 'deep']);

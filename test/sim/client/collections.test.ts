@@ -2,7 +2,7 @@
 
 import { describe, expect, expectTypeOf, it } from 'vitest';
 import { z } from 'zod';
-import { Code, type InvalidValueError } from '../../../src/client/index.js';
+import { Code, type Collection, type InvalidValueError } from '../../../src/client/index.js';
 import { collect, inScene } from './recipe-scene.js';
 
 const Ride = z.object({ seats: z.number().min(1) });
@@ -67,7 +67,10 @@ describe.each([
       expect(await next).toMatchObject([{ type: 'invalid', id: '1', error: invalid('rides/1') }]);
       await cache.caughtUp((await rides.put('2', { seats: 2 })).revision);
       expect(() => cache.get('1')).toThrow('"rides/1"');
-      expect([cache.size, [...cache.entries()], errors]).toEqual([1, [['2', { seats: 2 }]], ['rides/1']]);
+      expect(() => [...cache.values()]).toThrow('"rides/1"');
+      const skipped: string[] = [];
+      expect([...cache.entries({ onError: ({ id }) => skipped.push(id) })]).toEqual([['2', { seats: 2 }]]);
+      expect([cache.size, skipped, errors]).toEqual([2, ['1'], ['rides/1']]);
       await cache.caughtUp((await rides.delete('1')).revision);
       expect(cache.get('1')).toBeUndefined();
       const seen: string[] = [];
@@ -86,6 +89,60 @@ it('validates a value as it will be read back', () =>
     expectTypeOf(date).toEqualTypeOf<Date | undefined>();
     expect(date).toEqual(new Date(5));
   }));
+
+it('stores generated defaults once, also with an asynchronous schema and in a repeated put', () =>
+  inScene(async ({ client }) => {
+    let keys = 0;
+    const Order = z.object({ cents: z.number(), key: z.number().default(() => ++keys) });
+    const orders = client.collection(
+      'orders/',
+      Order.refine(async () => true),
+    );
+    await client.atomically(async (tx) => {
+      for (const id of ['kept', 'replaced']) orders.in(tx).put(id, { cents: 1 });
+      tx.put('orders/replaced', '{"cents":2,"key":0}');
+    });
+    expect(await orders.get('kept')).toEqual(await orders.get('kept'));
+    expect(await orders.get('replaced')).toEqual({ cents: 2, key: 0 });
+    const put = (cents: number) => orders.put('repeated', { cents }, { idempotencyKey: 'order' });
+    const first = [await put(3), await orders.get('repeated')];
+    expect([await put(3), await orders.get('repeated')]).toEqual(first);
+    await expect(put(4)).rejects.toThrow('already used for a different write');
+  }));
+
+it('keeps a transformed field through updates of another, and takes a changed one as an input', () =>
+  inScene(async ({ client }) => {
+    const trips = client.collection(
+      'trips/',
+      z.object({ fare: z.number().transform((euros) => euros * 100), stops: z.number() }),
+    );
+    const update = (change: { stops: number; fare?: number }) =>
+      client.atomically(async (tx) => trips.in(tx).put('7', { fare: 0, ...(await trips.in(tx).get('7')), ...change }));
+    await trips.put('7', { fare: 12.5, stops: 0 });
+    for (const stops of [1, 2, 2]) await update({ stops });
+    expect(await trips.get('7')).toEqual({ fare: 1_250, stops: 2 });
+    await update({ stops: 2, fare: 20 });
+    expect(await trips.get('7')).toEqual({ fare: 2_000, stops: 2 });
+  }));
+
+it.each([
+  ['users', 'users/7/orders', '7/orders/1'],
+  ['user:', 'user:7:orders:', '7:orders:1'],
+])('%s does not take the values of %s for its own', (outer, inner, id) =>
+  inScene(async ({ client, process }) => {
+    const other = (await process('other')).client;
+    await other.collection(inner).put('1', 'order');
+    await client.collection(outer).put('7', 'user');
+    const ids = async (users: Collection<unknown>) => (await collect(users.scan())).map((user) => user.id);
+    for (const users of [client.collection(outer), other.collection(outer)]) {
+      await expect(ids(users)).rejects.toThrow('use collection.shallow()');
+      expect([await ids(users.shallow()), await ids(users.deep())]).toEqual([['7'], ['7', id]]);
+      await expect(users.shallow().delete(id)).rejects.toThrow('give an ID without');
+    }
+    await expect(other.collection(outer).delete(id)).rejects.toThrow('seems to belong to a collection under');
+    expect(await client.collection(outer).get(id)).toBe('order');
+  }),
+);
 
 it('ends the wait for the next change at a timeout, a signal and a close', () =>
   inScene(async ({ client }) => {

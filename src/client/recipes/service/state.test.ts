@@ -17,7 +17,7 @@ it.each([
   const stored = { value: Buffer.alloc(bytes), createRevision: 1, modRevision: 1, version: 1, lease: 0n };
   const kvs = Array.from({ length }, (_, id) => ({ ...stored, key: Buffer.from(codec.keyOf(String(id))) }));
   const memory = new Memory(keys, kvs, 1);
-  const free = new CellCollection(new StmAttempt({} as Kv, {}), memory, codec, () => {});
+  const free = new CellCollection(new StmAttempt({} as Kv, {}), memory, codec);
   expect(() => free.put('new', 1)).toThrow('the state of "north" has reached 10000 values or 16 MiB');
   free.put('1', 7);
   memory.apply([{ key: Buffer.from(codec.keyOf('0')), kv: undefined }], 2);

@@ -1,10 +1,11 @@
 // A collection of a cell's state, as one call sees it: memory, overlaid with the writes of the attempt.
 
-import { types } from 'node:util';
 import { serviceErrors } from '../../../errors/service.js';
 import { refuseOptions } from '../../arguments.js';
 import { nameOf, prefixEnd } from '../../bytes.js';
-import { type Codec, type Decoded, unwrap } from '../../collection/codec.js';
+import { readsOf } from '../../collection/attempt-reads.js';
+import { type Codec, onErrorOf, valuesOf } from '../../collection/codec.js';
+import { type Decoded, type InvalidValueError, unwrap } from '../../collection/decoded.js';
 import type { StmAttempt } from '../../stm.js';
 import { when } from '../../txn.js';
 import type { Memory, Table } from './memory.js';
@@ -16,11 +17,6 @@ const COMPARED_KEYS_MAX = 32;
 
 const passedKeys = new WeakMap<StmAttempt, number>();
 
-function now<T>(decoded: Decoded<T> | Promise<Decoded<T>>): Decoded<T> {
-  if (types.isPromise(decoded)) throw new TypeError('the schemas of a service\'s "state" must validate synchronously');
-  return decoded;
-}
-
 /**
  * A collection in the owner's memory. It sends no request. Each read returns a copy, so a change needs a `put`. Use it only
  * until the method returns.
@@ -29,40 +25,47 @@ export class CellCollection<T, Input = T> {
   readonly #attempt: StmAttempt;
   readonly #memory: Memory;
   readonly #codec: Codec<T>;
-  readonly #report: (error: unknown) => void;
   readonly #prefix: string;
   readonly #table: Table;
 
   /** @deprecated Not part of the public API. */
-  constructor(attempt: StmAttempt, memory: Memory, codec: Codec<T>, report: (error: unknown) => void) {
+  constructor(attempt: StmAttempt, memory: Memory, codec: Codec<T>, _report?: unknown) {
     this.#attempt = attempt;
     this.#memory = memory;
     this.#codec = codec;
-    this.#report = report;
     this.#prefix = nameOf(Buffer.from(codec.prefix));
     this.#table = memory.table(this.#prefix);
   }
 
-  #read(id: string): Uint8Array | undefined {
-    const name = nameOf(Buffer.from(this.#codec.keyOf(id)));
+  #nameOf(id: string): string {
+    return nameOf(Buffer.from(this.#codec.keyOf(id)));
+  }
+
+  #read(name: string): Uint8Array | undefined {
     return this.#attempt.assume(name, this.#table.get(name));
+  }
+
+  #decode(id: string, name: string, bytes: Uint8Array): Decoded<T> {
+    readsOf(this.#attempt).set(name, bytes);
+    return this.#codec.decodeNow(id, bytes);
   }
 
   /** Throws InvalidValueError if the stored value does not fit. */
   get(id: string): T | undefined {
-    const bytes = this.#read(id);
-    return bytes && unwrap(now(this.#codec.decode(id, bytes)));
+    const name = this.#nameOf(id);
+    const bytes = this.#read(name);
+    return bytes && unwrap(this.#decode(id, name, bytes));
   }
 
   has(id: string): boolean {
-    return this.#read(id) !== undefined;
+    return this.#read(this.#nameOf(id)) !== undefined;
   }
 
   /** Throws InvalidValueError if the value does not fit, and RESOURCE_EXHAUSTED if it would enlarge a full cell. */
   put(id: string, value: Input): void {
-    const old = this.#read(id);
-    const { bytes, decoded } = this.#codec.encode(id, value);
-    unwrap(now(decoded));
+    const name = this.#nameOf(id);
+    const old = this.#read(name);
+    const bytes = this.#codec.encodeNow(id, value, readsOf(this.#attempt).get(name));
     const memory = this.#memory;
     if (
       (memory.values >= STATE_VALUES_MAX && old === undefined) ||
@@ -88,20 +91,25 @@ export class CellCollection<T, Input = T> {
 
   /**
    * Iterates over pairs of an ID and its value, the oldest first. Those of one commit come in any order, and a value that one
-   * call deletes and puts again keeps its place. It skips invalid values, and reports them to the worker's `onError`.
+   * call deletes and puts again keeps its place. Throws InvalidValueError when it reaches a value that does not fit, unless
+   * `onError` takes the error.
    */
-  *entries(): IterableIterator<[string, T]> {
-    for (const [name, bytes] of this.#all()) {
-      const id = this.#codec.idOf(Buffer.from(name, 'latin1'));
-      const { value, error } = now(this.#codec.decode(id, bytes));
-      if (error === undefined) yield [id, value];
-      else this.#report(error);
-    }
+  entries(options?: { readonly onError?: (error: InvalidValueError) => void }): IterableIterator<[string, T]>;
+  entries(...rest: unknown[]): IterableIterator<[string, T]> {
+    return this.#codec.entries(this.#decoded(), onErrorOf(rest));
   }
 
   /** Like `entries`, without the IDs. */
-  *values(): IterableIterator<T> {
-    for (const [, value] of this.entries()) yield value;
+  values(options?: { readonly onError?: (error: InvalidValueError) => void }): IterableIterator<T>;
+  values(...rest: unknown[]): IterableIterator<T> {
+    return valuesOf(this.#codec.entries(this.#decoded(), onErrorOf(rest)));
+  }
+
+  *#decoded(): Generator<[string, Decoded<T>]> {
+    for (const [name, bytes] of this.#all()) {
+      const id = this.#codec.idOf(Buffer.from(name, 'latin1'));
+      yield [id, this.#decode(id, name, bytes)];
+    }
   }
 
   *#all(): Generator<[string, Uint8Array]> {
@@ -130,4 +138,4 @@ export class CellCollection<T, Input = T> {
   }
 }
 
-refuseOptions(CellCollection.prototype, ['get', 'has', 'put', 'delete', 'entries', 'values']);
+refuseOptions(CellCollection.prototype, ['get', 'has', 'put', 'delete']);
