@@ -21,6 +21,7 @@ import { servicesMutants } from './services.js';
 import { stateMutants } from './state.js';
 import { transportMutants } from './transport.js';
 import { usersMutants } from './users.js';
+import { valuesMutants } from './values.js';
 
 /** Every planted bug, layer by layer. */
 export const MUTANTS: readonly Mutant[] = [
@@ -43,6 +44,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...countersMutants,
   ...ownershipMutants,
   ...servicesMutants,
+  ...valuesMutants,
   ...outageMutants,
   ...failoverMutants,
   ...pairsMutants,

@@ -24,6 +24,7 @@ import { sagas } from './sagas.js';
 import { Scene } from './scene.js';
 import { runServiceSeed } from './services/run.js';
 import { bank, programs } from './transactions.js';
+import { runValuesSeed } from './values/run.js';
 
 /** The activities of one theme use the same keys or sessions. */
 export const THEMES = {
@@ -194,9 +195,10 @@ class Run {
   }
 }
 
-/** A quarter of the seeds run a service, and a quarter a plan. The others run careless programs, which cost far less. */
+/** Of twelve seeds, three run a service, three a plan, and one the values of collections. The others run careless programs. */
 export function runSeed(seed: number, trace?: (line: string) => void, plan?: Plan): Promise<SeedResult> {
   if (plan === undefined && seed % 4 === 3) return runServiceSeed(seed, trace);
+  if (plan === undefined && seed % 12 === 5) return runValuesSeed(seed, trace);
   if (plan === undefined && seed % 3 !== 1) return runCarelessSeed(seed, trace);
   return runPlan(seed, trace, plan ?? planOf(seed));
 }

@@ -15,10 +15,15 @@ function throwsWithoutContent(value: unknown): SchemaResult<unknown> {
   return { value };
 }
 
+function addsDefault(value: unknown): SchemaResult<unknown> {
+  const result = needsContent(value);
+  return result.issues ? result : { value: { tier: 1, ...(value as object) } };
+}
+
 export const SCHEMAS: readonly Schema[] = [
   typed(),
   typed(),
-  ...[needsContent, throwsWithoutContent].flatMap((validate) => [
+  ...[needsContent, throwsWithoutContent, addsDefault].flatMap((validate) => [
     schemaOf(validate),
     schemaOf(async (value) => validate(value)),
   ]),

@@ -1,0 +1,44 @@
+import type { Mutant, Patch } from '../types.js';
+
+const FOLDER = 'src/client/collection';
+
+const mutant = (name: string, what: string, patch: Patch): Mutant => ({
+  name,
+  layer: 'client',
+  what,
+  patches: [patch],
+  hint: { search: 'library' },
+});
+
+/** Bugs of release 0.5.0 in collections, their caches and the state of cells. */
+export const valuesMutants: readonly Mutant[] = [
+  mutant('put-stores-the-input', 'A put stores the input of its schema: a generated default differs on each read.', {
+    file: `${FOLDER}/stored-form.ts`,
+    find: 'if (isDeepStrictEqual(output, JSON.parse(text))) return',
+    replace: "if (text !== '') return",
+  }),
+  mutant(
+    'update-transforms-again',
+    'An update stores the output that it has read as an input: a transformation changes a field that nobody has touched.',
+    { file: `${FOLDER}/stored-form.ts`, find: 'earlierText === undefined ? put', replace: "earlierText !== '' ? put" },
+  ),
+  mutant(
+    'nested-values-are-yielded',
+    'An iteration takes the values of a nested collection for its own: a cleanup deletes them.',
+    { file: `${FOLDER}/nesting.ts`, find: 'at > 0 && has?.(', replace: 'at < 0 && has?.(' },
+  ),
+  mutant(
+    'iteration-skips-invalid-values',
+    'An iteration over a cache or a cell skips the values that do not fit: a method acts as if they did not exist.',
+    {
+      file: `${FOLDER}/codec.ts`,
+      find: 'this.listed(id, decoded, onError !== undefined, has)',
+      replace: 'this.listed(id, decoded, true, has)',
+    },
+  ),
+  mutant(
+    'malformed-result-is-absent',
+    'A validator that returns neither a value nor issues counts as successful: a stored value reads as missing.',
+    { file: `${FOLDER}/codec.ts`, find: "'value' in result ?", replace: '!result.issues ?' },
+  ),
+];

@@ -1,0 +1,62 @@
+// A values seed of the `library` world: versions of one program replace each other, each with another schema. Every value must
+// read as it was written, or give an error.
+
+import { SimCluster } from '../../../sim/cluster.js';
+import type { SeedResult } from '../../types.js';
+import { Scene } from '../scene.js';
+import { Deploy, type Store } from './deploy.js';
+import { Model } from './model.js';
+import { checkNested } from './nested.js';
+
+/** `HEXKEEP_LOST_UPDATE` also follows two reads and two writes of one task. */
+const EXPECTED_WARNINGS: readonly unknown[] = [
+  'HEXKEEP_UNSTABLE_SCHEMA',
+  'HEXKEEP_NESTED_KEY',
+  'HEXKEEP_LOST_UPDATE',
+  'HEXKEEP_LATE_WRITE',
+];
+const DEPLOYS_PER_PROGRAM = 4;
+const STEPS_PER_DEPLOY = 25;
+/** Simulated time in one step, after which a run counts as stuck. */
+const STUCK_MS = 30_000;
+
+async function runProgram(scene: Scene, depth: Store['depth']): Promise<void> {
+  const store: Store = { depth, models: { plain: new Model(), state: new Model(), stored: new Model() } };
+  const other = scene.namespace === '' ? scene.observer : scene.observer.namespace(scene.namespace);
+  for (let deploys = 0; deploys < DEPLOYS_PER_PROGRAM; deploys++) {
+    const deploy = new Deploy(scene, store);
+    const worker = await deploy.serve();
+    for (let steps = 0; steps < STEPS_PER_DEPLOY; steps++) {
+      scene.enter(`step ${steps} of deploy ${deploys}`);
+      await (depth !== 'deep' && scene.chance(0.1) ? checkNested(scene, store, deploy, other) : deploy.step());
+    }
+    await worker[Symbol.asyncDispose]();
+    deploy.client.close();
+  }
+  for (const prefix of ['trips/', 'cells/']) await other.kv.deletePrefix(prefix);
+}
+
+export async function runValuesSeed(seed: number, trace?: (line: string) => void): Promise<SeedResult> {
+  const cluster = new SimCluster(seed, 1);
+  const scene = new Scene(cluster, false, trace);
+  const { emitWarning } = process;
+  process.emitWarning = (warning: string | Error, options?: unknown): void => {
+    const { code } = Object(options) as { code?: string };
+    scene.expect(EXPECTED_WARNINGS.includes(code), `a correct program has got a warning: ${warning}`);
+  };
+  const run = async (): Promise<void> => {
+    for (const depth of [undefined, 'shallow', 'deep'] as const) await runProgram(scene, depth);
+  };
+  try {
+    await cluster.startAll();
+    run().then(() => scene.enter('done'), scene.report);
+    while (scene.progress.phase !== 'done' && scene.anomalies.length === 0) {
+      await cluster.world.advance(100);
+      scene.expect(scene.nowMs - scene.progress.atMs < STUCK_MS, `no progress in ${scene.progress.phase}`);
+    }
+    return { operations: scene.operations, anomalies: [...cluster.failures, ...scene.anomalies] };
+  } finally {
+    process.emitWarning = emitWarning;
+    cluster.closeClients();
+  }
+}
