@@ -1,7 +1,7 @@
 // A gRPC channel directly on node:http2, for commands that send a few requests. Loading grpc-js takes twice as long as
 // starting Node.js. This channel supports no proxy.
 
-import { type ClientHttp2Session, type OutgoingHttpHeaders, connect as openSession } from 'node:http2';
+import { type ClientHttp2Session, constants, type OutgoingHttpHeaders, connect as openSession } from 'node:http2';
 import { connect, type Socket } from 'node:net';
 import { hostOf, withoutZone } from '../../src/client/connection/address.js';
 import type {
@@ -17,6 +17,7 @@ import type {
 import { secureRandom } from '../../src/client/connection/random.js';
 import { NO_CONNECTION, statusError } from '../../src/client/connection/status-error.js';
 import type { createSecurer, Securer } from '../../src/client/connection/tls.js';
+import { getOrAdd } from '../../src/collections.js';
 import { Code, type RpcError } from '../../src/errors.js';
 import { lookupBothFamilies } from '../../src/net/lookup.js';
 import { backoffMs } from '../../src/runtime/retry.js';
@@ -50,10 +51,15 @@ class Http2Channel implements Channel {
   #reconnectTimer: ClientTimer | undefined;
   /** Attempts that have failed since the last connection. */
   #failures = 0;
+  /** It doubles whenever a server or proxy asks for fewer pings, as in gRPC's clients. */
+  #pingIntervalMs: number;
+  /** The connections that have calls. Those share one series of pings, because a server counts them by connection. */
+  readonly #pinged = new Map<ClientHttp2Session, { calls: number; readonly pings: ClientTimer }>();
 
   constructor(address: string, settings: ChannelSettings, secure: Securer | undefined, onChange: () => void) {
     this.#address = address;
     this.#settings = settings;
+    this.#pingIntervalMs = settings.keepaliveTimeMs;
     this.#secure = secure;
     this.#onChange = onChange;
   }
@@ -122,6 +128,10 @@ class Http2Channel implements Channel {
         });
         const retire = (): void => (this.#session === session ? this.#enter('idle') : undefined);
         session.on('error', fail).on('goaway', retire).on('close', retire);
+        session.once('goaway', (code: number, _lastStream: number, reason?: Buffer) => {
+          if (code === constants.NGHTTP2_ENHANCE_YOUR_CALM && String(reason) === 'too_many_pings')
+            this.#pingIntervalMs *= 2;
+        });
         session.once('close', () => fail(new Error('the connection was closed')));
         session.once('remoteSettings', () => {
           if (session.destroyed) return;
@@ -137,17 +147,17 @@ class Http2Channel implements Channel {
 
   /** Pings while a call is open, and drops the connection if a ping gets no response. */
   #keepAlive(session: ClientHttp2Session): ClientTimer {
-    const { keepaliveTimeMs, keepaliveTimeoutMs } = this.#settings;
+    const { keepaliveTimeoutMs } = this.#settings;
     let isOver = false;
     const ping = (): void => {
       if (session.destroyed) return;
       timer = startTimer(keepaliveTimeoutMs, () => session.destroy());
       session.ping(() => {
         timer.cancel();
-        if (!isOver) timer = startTimer(keepaliveTimeMs, ping);
+        if (!isOver) timer = startTimer(this.#pingIntervalMs, ping);
       });
     };
-    let timer = startTimer(keepaliveTimeMs, ping);
+    let timer = startTimer(this.#pingIntervalMs, ping);
     return {
       cancel() {
         isOver = true;
@@ -163,9 +173,13 @@ class Http2Channel implements Channel {
       const nothing = (): void => {};
       return { send: nothing, finish: nothing, pause: nothing, resume: nothing, cancel: nothing, abort: nothing };
     }
-    const pings = this.#keepAlive(session);
+    const pinged = getOrAdd(this.#pinged, session, () => ({ calls: 0, pings: this.#keepAlive(session) }));
+    pinged.calls++;
     const end = (error: RpcError | undefined): void => {
-      pings.cancel();
+      if (--pinged.calls === 0) {
+        pinged.pings.cancel();
+        this.#pinged.delete(session);
+      }
       onEnd(error);
     };
     return startCall(session, path, metadata, { onMessage, onEnd: end });
