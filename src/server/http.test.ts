@@ -190,6 +190,7 @@ describe('/metrics', () => {
       ],
       transport: { peers: new Map([[0xabn, peer]]) },
       log: {
+        writtenBytes: 7,
         onSynced: (fn) => {
           synced = fn;
         },
@@ -208,6 +209,7 @@ describe('/metrics', () => {
       'etcd_server_proposals_pending 1',
       'etcd_server_proposals_failed_total 2',
       'hexkeep_reads_pending 3',
+      'etcd_disk_wal_write_bytes_total 7',
       'hexkeep_peer_up{peer="ab"} 1',
       `etcd_network_active_peers{Local="${node.services.memberId.toString(16)}",Remote="ab"} 1`,
       'hexkeep_peer_sent_frames_total{peer="ab"} 4',

@@ -217,6 +217,15 @@ describe('a log', () => {
 });
 
 describe('the write queue', () => {
+  it('counts the bytes of its records once they are written', async () => {
+    const m = await new Machine().open();
+    const before = m.store.writtenBytes;
+    for (let i = 1; i <= 3; i++) m.log.submit(write([{ ...entry(i, 1), data: Buffer.alloc(10_000) }]), i > 1, () => {});
+    expect(m.store.writtenBytes).toBe(before);
+    await m.world.advance(1_000);
+    expect(Math.floor((m.store.writtenBytes - before) / 1_000)).toBe(30);
+  });
+
   it('batches all queued submissions into one write, and acknowledges each afterwards', async () => {
     const m = await new Machine().open();
     const synced: number[] = [];

@@ -47,6 +47,8 @@ interface Queued {
 export class LogStore implements WriteProgress {
   readonly path: string;
   steps = 0;
+  /** Bytes of the records that this process has written, including those that the cleaner has moved. */
+  writtenBytes = 0;
   readonly #log: DiskLog;
   readonly #groups: StoredGroups;
   readonly #clock: Clock;
@@ -222,6 +224,7 @@ export class LogStore implements WriteProgress {
   #written(sync: boolean): void {
     this.steps++;
     if (sync) this.#onSynced?.(this.#clock.monotonicMs() - this.#startedMs);
+    this.writtenBytes += this.#writer.length;
     const written = this.#writing;
     const bytes = this.#writer.length - this.#cleanedBytes;
     this.#writing = [];

@@ -9,6 +9,7 @@ import type { Figures, Machine } from './figures.js';
 
 /** A log that reports the duration of its synced writes. */
 export interface SyncTimes {
+  readonly writtenBytes?: number;
   /** Registers a callback that receives the duration of each synced write in milliseconds. */
   onSynced?(fn: (ms: number) => void): void;
 }
@@ -33,6 +34,11 @@ export function addDiskLatency(
     written.then(ended, ended);
   });
   sources.histogram('etcd_disk_wal_fsync_duration_seconds', 'Duration of synced writes to the Raft log.', logSync);
+  sources.counter(
+    'etcd_disk_wal_write_bytes_total',
+    'Bytes of records written to the Raft log.',
+    () => log?.writtenBytes ?? 0,
+  );
   sources.histogram(
     'etcd_disk_backend_commit_duration_seconds',
     'Duration of batch writes to the state store. Most are not synced, and requests do not wait for them.',
