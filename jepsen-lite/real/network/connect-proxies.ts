@@ -4,6 +4,7 @@
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { type AddressInfo, connect, type Socket } from 'node:net';
 import { Gate, tie } from '../../../cli/kvctl/cluster/pipe.js';
+import { lookupBothFamilies } from '../../../src/net/lookup.js';
 import { hostAndPort } from './client-proxies.js';
 import type { Lines } from './lines.js';
 
@@ -59,7 +60,7 @@ export class ConnectProxies implements Lines {
   #reach(address: string, near: Socket, outward: Gate, inward: Gate): void {
     if (near.destroyed) return;
     const [host, port] = hostAndPort(address);
-    const far = connect({ host, port });
+    const far = connect({ host, port, lookup: lookupBothFamilies });
     this.#track(far);
     const refused = (): void => {
       near.end(UNREACHABLE);

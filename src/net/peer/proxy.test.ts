@@ -16,6 +16,11 @@ it.each<[host: string, env: Record<string, string>, proxy: string | undefined]>(
   ['a.test', { grpc_proxy: 'http://p:1', no_proxy: 'a.test', no_grpc_proxy: 'b.test' }, 'p:1'],
   ['10.1.2.3', { grpc_proxy: 'http://p:1', no_proxy: '10.0.0.0/8' }, undefined],
   ['11.1.2.3', { grpc_proxy: 'http://p:1', no_proxy: '10.0.0.0/8,::/0,11.0.0.0/99' }, 'p:1'],
+  ['127.0.0.1', { grpc_proxy: 'http://p:1', no_proxy: 'a.test' }, undefined],
+  ['localhost', { grpc_proxy: 'http://p:1' }, undefined],
+  ['::1', { grpc_proxy: 'http://p:1' }, undefined],
+  ['fd00::1', { grpc_proxy: 'http://p:1' }, 'p:1'],
+  ['127.0.0.1', { grpc_proxy: 'http://p:1', no_grpc_proxy: '' }, 'p:1'],
 ])('%s with %j', (host, env, proxy) => {
   expect(proxyFor(host, env)?.host).toBe(proxy);
 });

@@ -7,6 +7,12 @@ import { isWithin } from '../../runtime/no-proxy.js';
 import type { Environment } from '../../x509/system-store.js';
 import type { Attempt } from './outbound.js';
 
+/**
+ * A proxy would take these hosts for its own machine, so they bypass it by default. Fault tests, whose proxies are local,
+ * set an empty `no_grpc_proxy`.
+ */
+const LOOPBACK = 'localhost,127.0.0.0/8,::1/128';
+
 /** Whether `host` bypasses the proxy. An entry matches by suffix, or as a CIDR range such as `10.0.0.0/8`. */
 function isExcepted(host: string, exceptions: string): boolean {
   const parts = exceptions.split(',').map((part) => part.trim());
@@ -19,6 +25,7 @@ function isExcepted(host: string, exceptions: string): boolean {
 export function proxyFor(host: string, env: Environment = process.env): URL | undefined {
   const url = env['grpc_proxy'];
   if (url === undefined || url === '') return undefined;
+  if (env['no_grpc_proxy'] === undefined && isExcepted(host, LOOPBACK)) return undefined;
   return isExcepted(host, env['no_grpc_proxy'] || env['no_proxy'] || '') ? undefined : new URL(url);
 }
 
