@@ -28,6 +28,7 @@ export class CellCollection<T, Input = T> {
   readonly #prefix: string;
   readonly #table: Table;
 
+  // The unused parameter is part of the declarations of 0.5.0.
   /** @deprecated Not part of the public API. */
   constructor(attempt: StmAttempt, memory: Memory, codec: Codec<T>, _report?: unknown) {
     this.#attempt = attempt;
