@@ -132,7 +132,6 @@ folders:
       image: { minutes: 3, guards: [Dockerfile] }
       last-release: { minutes: 5 }
       package: { minutes: 6, guards: [package.json, package-lock.json, scripts/release] }
-      runtimes: { minutes: 0.5, guards: [src/client/connection] }
       upgrade: { minutes: 1 }
   runner:
     group: packaging
@@ -156,6 +155,13 @@ folders:
     needs: [chromium]
     files:
       site: { minutes: 2, guards: [site, docs/guide] }
+  tools:
+    group: packaging
+    needs: [openssl]
+    files:
+      packages:
+        minutes: 4
+        guards: [package.json, package-lock.json, scripts/finish-build.mjs, scripts/release, src/client/connection, src/node/embedded.ts, src/value-kinds.ts]
   workflows:
     group: packaging
     files:
