@@ -31,6 +31,7 @@ export const features = {
   leaseRevisions: { since: 9, name: 'giving each lease of a transaction its own revision' },
   partitionedStandby: { since: 9, name: 'a standby with several partitions' },
   spaceReports: { since: 9, name: 'asking a member for its space' },
+  spaceReserve: { since: 10, name: 'letting workers use the reserve of the space quota' },
 } as const satisfies Record<string, Feature>;
 
 /** The version that an incarnation implies. Release 0.1.0 stored no other. [compat:data] */
@@ -45,6 +46,7 @@ export const oldEntryRules = {
   memberCorruptAlarms: { since: 5, name: 'a CORRUPT alarm that stops only one member' },
   firstRegion: { since: 6, name: 'recording the region of a member that holds restored placed keys' },
   writeFence: { since: 6, name: 'fencing the source of a standby' },
+  reserveDuringAlarm: { since: 10, name: 'applying grants, and transactions that use the reserve, during NOSPACE' },
 } as const satisfies Record<string, Feature>;
 
 /**

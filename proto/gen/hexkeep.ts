@@ -1,6 +1,6 @@
 // Generated from proto/hexkeep.proto by scripts/generate-codec.mjs. Do not edit.
 import { type Codec, EMPTY, encodeMessage, fromSigned, fromUnsigned, Reader, readInt64, readUint64, skipField, toSigned, toUnsigned, type Writer, writeNumber } from '../wire.js';
-import { ResponseHeader, type ResponseHeaderInit } from './rpc.js';
+import { ResponseHeader, SpaceReserve, type ResponseHeaderInit } from './rpc.js';
 import { KeyValue, type KeyValueInit } from './kv.js';
 
 export const RecoveryPhase = {
@@ -2872,23 +2872,26 @@ export const PlacementRemoveResponse: Codec<PlacementRemoveResponse, PlacementRe
 export interface SessionGrantRequest {
   ttlMs: number;
   lease: bigint;
+  reserve: SpaceReserve;
 }
 
 /** SessionGrantRequest as input to the encoder: omitted fields have their zero value. */
 export interface SessionGrantRequestInit {
   ttlMs?: number | undefined;
   lease?: bigint | undefined;
+  reserve?: SpaceReserve | undefined;
 }
 
 export const SessionGrantRequest: Codec<SessionGrantRequest, SessionGrantRequestInit> = {
   name: 'hexkeep.v1.SessionGrantRequest',
-  fields: { ttlMs: 'number', lease: 'bigint' },
+  fields: { ttlMs: 'number', lease: 'bigint', reserve: SpaceReserve },
   empty(): SessionGrantRequest {
-    return { ttlMs: 0, lease: 0n };
+    return { ttlMs: 0, lease: 0n, reserve: 0 };
   },
   encodeTo(m: SessionGrantRequestInit, w: Writer): Writer {
     if (m.ttlMs !== undefined && m.ttlMs !== 0) writeNumber(w.uint32(8), m.ttlMs);
     if (m.lease !== undefined && m.lease !== 0n) w.uint32(16).int64(fromSigned(m.lease));
+    if (m.reserve !== undefined && m.reserve !== 0) w.uint32(24).int32(m.reserve);
     return w;
   },
   encode(m: SessionGrantRequestInit): Uint8Array {
@@ -2909,8 +2912,11 @@ export const SessionGrantRequest: Codec<SessionGrantRequest, SessionGrantRequest
         case 16:
           m.lease = toSigned(r.int64());
           break;
+        case 24:
+          m.reserve = r.int32() as SpaceReserve;
+          break;
         default:
-          skipField(r, tag, [1,2]);
+          skipField(r, tag, [1,2,3]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.SessionGrantRequest');

@@ -35,6 +35,13 @@ export const CompareTarget = {
 } as const;
 export type CompareTarget = (typeof CompareTarget)[keyof typeof CompareTarget];
 
+export const SpaceReserve = {
+  NO_RESERVE: 0,
+  HALF_RESERVE: 1,
+  FULL_RESERVE: 2,
+} as const;
+export type SpaceReserve = (typeof SpaceReserve)[keyof typeof SpaceReserve];
+
 export const FilterType = {
   NOPUT: 0,
   NODELETE: 1,
@@ -965,6 +972,7 @@ export interface TxnRequest {
   compare: Compare[];
   success: RequestOp[];
   failure: RequestOp[];
+  reserve: SpaceReserve;
 }
 
 /** TxnRequest as input to the encoder: omitted fields have their zero value. */
@@ -972,18 +980,20 @@ export interface TxnRequestInit {
   compare?: readonly CompareInit[] | undefined;
   success?: readonly RequestOpInit[] | undefined;
   failure?: readonly RequestOpInit[] | undefined;
+  reserve?: SpaceReserve | undefined;
 }
 
 export const TxnRequest: Codec<TxnRequest, TxnRequestInit> = {
   name: 'etcdserverpb.TxnRequest',
-  fields: { compare: [() => Compare], success: [() => RequestOp], failure: [() => RequestOp] },
+  fields: { compare: [() => Compare], success: [() => RequestOp], failure: [() => RequestOp], reserve: SpaceReserve },
   empty(): TxnRequest {
-    return { compare: [], success: [], failure: [] };
+    return { compare: [], success: [], failure: [], reserve: 0 };
   },
   encodeTo(m: TxnRequestInit, w: Writer): Writer {
     if (m.compare !== undefined) for (const v of m.compare) Compare.encodeTo(v, w.uint32(10).fork()).ldelim();
     if (m.success !== undefined) for (const v of m.success) RequestOp.encodeTo(v, w.uint32(18).fork()).ldelim();
     if (m.failure !== undefined) for (const v of m.failure) RequestOp.encodeTo(v, w.uint32(26).fork()).ldelim();
+    if (m.reserve !== undefined && m.reserve !== 0) w.uint32(8000).int32(m.reserve);
     return w;
   },
   encode(m: TxnRequestInit): Uint8Array {
@@ -1007,8 +1017,11 @@ export const TxnRequest: Codec<TxnRequest, TxnRequestInit> = {
         case 26:
           m.failure.push(RequestOp.decodeFrom(r, r.uint32() + r.pos));
           break;
+        case 8000:
+          m.reserve = r.int32() as SpaceReserve;
+          break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,1000]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed etcdserverpb.TxnRequest');
@@ -1780,23 +1793,26 @@ export const WatchResponse: Codec<WatchResponse, WatchResponseInit> = {
 export interface LeaseGrantRequest {
   TTL: number;
   ID: bigint;
+  reserve: SpaceReserve;
 }
 
 /** LeaseGrantRequest as input to the encoder: omitted fields have their zero value. */
 export interface LeaseGrantRequestInit {
   TTL?: number | undefined;
   ID?: bigint | undefined;
+  reserve?: SpaceReserve | undefined;
 }
 
 export const LeaseGrantRequest: Codec<LeaseGrantRequest, LeaseGrantRequestInit> = {
   name: 'etcdserverpb.LeaseGrantRequest',
-  fields: { TTL: 'number', ID: 'bigint' },
+  fields: { TTL: 'number', ID: 'bigint', reserve: SpaceReserve },
   empty(): LeaseGrantRequest {
-    return { TTL: 0, ID: 0n };
+    return { TTL: 0, ID: 0n, reserve: 0 };
   },
   encodeTo(m: LeaseGrantRequestInit, w: Writer): Writer {
     if (m.TTL !== undefined && m.TTL !== 0) writeNumber(w.uint32(8), m.TTL);
     if (m.ID !== undefined && m.ID !== 0n) w.uint32(16).int64(fromSigned(m.ID));
+    if (m.reserve !== undefined && m.reserve !== 0) w.uint32(8000).int32(m.reserve);
     return w;
   },
   encode(m: LeaseGrantRequestInit): Uint8Array {
@@ -1817,8 +1833,11 @@ export const LeaseGrantRequest: Codec<LeaseGrantRequest, LeaseGrantRequestInit> 
         case 16:
           m.ID = toSigned(r.int64());
           break;
+        case 8000:
+          m.reserve = r.int32() as SpaceReserve;
+          break;
         default:
-          skipField(r, tag, [1,2]);
+          skipField(r, tag, [1,2,1000]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed etcdserverpb.LeaseGrantRequest');

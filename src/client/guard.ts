@@ -73,7 +73,12 @@ function mapComparisons(request: TxnRequestInit, map: (compare: CompareInit) => 
   const { compare = [], success = [], failure = [] } = request;
   const nested = (op: RequestOpInit): RequestOpInit =>
     op.requestTxn === undefined ? op : { ...op, requestTxn: mapComparisons(op.requestTxn, map) };
-  return { compare: compare.map((one) => map(one)), success: success.map(nested), failure: failure.map(nested) };
+  return {
+    ...request,
+    compare: compare.map((one) => map(one)),
+    success: success.map(nested),
+    failure: failure.map(nested),
+  };
 }
 
 /** Applies `resolveGuard` to a transaction, and to the transactions nested in it. */

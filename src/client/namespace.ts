@@ -65,6 +65,7 @@ class Prefix {
       compare: (request.compare ?? []).map((compare: CompareInit) => this.range(compare)),
       success: (request.success ?? []).map((op) => this.#op(op)),
       failure: (request.failure ?? []).map((op) => this.#op(op)),
+      reserve: request.reserve,
     };
   }
 

@@ -35,6 +35,14 @@ export const accessLimits = {
   quotaRetryMs: fixed(50, NO_BRANCH),
   /** `Limits.List` and `Limits.Get` wait this long for scans of quota usage that are still running. */
   quotaUsageWaitMs: fixed(1_000, TIMEOUT),
+  /**
+   * The reserve beyond a quota, for work that frees space: this fraction of the quota, and at least these amounts. The
+   * minimums leave room for some hundred running jobs, and for the sessions of their workers.
+   */
+  quotaReserveFraction: fixed(0.1, CONTRACT),
+  quotaReserveKeysMin: fixed(512, CONTRACT),
+  quotaReserveLeasesMin: fixed(64, CONTRACT),
+  quotaReserveBytesMin: fixed(1 * MiB, CONTRACT),
   /** Callers that one limit tracks separately; beyond this, the oldest is evicted. */
   callersCountedMax: fixed(10_000, SAFETY),
 

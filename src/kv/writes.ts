@@ -5,15 +5,18 @@ import { OnceWrite, type WriteId } from '../../proto/gen/answers.js';
 import { AlarmOrigin } from '../../proto/gen/limits.js';
 import {
   AlarmAction,
+  type AlarmMember,
   AlarmRequest,
   AlarmType,
   type DeleteRangeRequest,
   type PutRequest,
   PutResponse,
+  SpaceReserve,
   TxnRequest,
 } from '../../proto/gen/rpc.js';
 import { IDEMPOTENCY_KEY, IDEMPOTENCY_SETTLED } from '../../proto/metadata.js';
 import { errors, invariant, type RpcError } from '../errors.js';
+import { features, isEnabled } from '../features.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { corruptionStopsWrites, fenceForWrite, hasTieAlarm } from '../mvcc/apply/corrupt-alarm.js';
@@ -27,6 +30,7 @@ import {
   putsOf,
   spansOf,
 } from '../mvcc/eval/request-checks.js';
+import { reserveOf, usesReserve } from '../mvcc/eval/reserve.js';
 import { withOrigin } from '../mvcc/format/alarm-origin.js';
 import { responseOfDeletion } from '../mvcc/format/long-responses.js';
 import { txnOfDeletion } from '../mvcc/read/deferred-reads.js';
@@ -84,7 +88,7 @@ export class Writes {
     checkPut(request);
     this.#checkSize(context);
     const group = this.#services.router.routes.forPut(request.key);
-    const wait = this.checkSpace(context.raw.length, [group]);
+    const wait = this.checkSpace(context.raw.length, SpaceReserve.NO_RESERVE, [group]);
     return wait === undefined
       ? this.#put(request, context, leftMs, group)
       : wait.then(() => resumed(context, () => this.#put(request, context, leftMs)));
@@ -184,7 +188,7 @@ export class Writes {
     const groups = groupsOfTxn(router, request, true);
     this.#checkSize(context);
     if (router.routes.view.table.throttled) this.#throttle(spansOf(request));
-    const space = hasPut(request) ? this.checkSpace(context.raw.length, groups) : undefined;
+    const space = hasPut(request) ? this.checkSpace(context.raw.length, reserveOf(request), groups) : undefined;
     const reads = this.#writeReads.check(request, context, () => writeIdOf(context), errors.readsTooMuch);
     return space === undefined && reads === undefined
       ? this.#txn(groups, request, context, leftMs)
@@ -290,33 +294,46 @@ export class Writes {
   }
 
   // ---- space quota: a write that would exceed a member's raises the NOSPACE alarm for that member, and all members
-  // reject writes until it is disarmed (placement/space/space-alarm.ts) ----
+  // reject writes until it is disarmed (placement/space/space-alarm.ts), except those that fit into the reserve ----
 
   /**
    * Returns undefined if a write of `bytes` to `groups` may proceed at once; otherwise a promise that resolves if it may,
    * or rejects with noSpace or corrupt.
    */
-  checkSpace(bytes: number, groups: readonly GroupHandle[] = this.#services.router.inUse): Promise<void> | undefined {
+  checkSpace(
+    bytes: number,
+    reserve: SpaceReserve = SpaceReserve.NO_RESERVE,
+    groups: readonly GroupHandle[] = this.#services.router.inUse,
+  ): Promise<void> | undefined {
     const { router, disks, space } = this.#services;
     if (disks.alarms.length > 0) return Promise.reject(errors.noSpace());
     const doubtful = space.doubtful(bytes, groups);
     return router.system.store.alarms.length > 0 || doubtful.length > 0
-      ? this.#confirmSpace(bytes, doubtful)
+      ? this.#confirmSpace(bytes, reserve, doubtful)
       : undefined;
   }
 
-  async #confirmSpace(bytes: number, doubtful: readonly bigint[]): Promise<void> {
+  async #confirmSpace(bytes: number, requested: SpaceReserve, doubtful: readonly bigint[]): Promise<void> {
     const { router, space } = this.#services;
     const { system } = router;
     // Alarms and writes are in different logs, so catch up first: an alarm that was disarmed before this request must
     // not reject it.
     if (system.store.alarms.length > 0) await system.readIndex();
-    if (system.store.hasAlarm(AlarmType.NOSPACE)) throw errors.noSpace();
+    const reserve = this.#hasReserve ? requested : SpaceReserve.NO_RESERVE;
+    if (system.store.hasAlarm(AlarmType.NOSPACE) && !usesReserve(reserve)) throw errors.noSpace();
     if (corruptionStopsWrites(system.store)) throw errors.corrupt();
-    const full = doubtful.length > 0 ? await space.findFull(doubtful, bytes) : undefined;
+    const full = doubtful.length > 0 ? await space.findFull(doubtful, bytes, reserve) : undefined;
     if (full === undefined) return;
     await this.#raiseNoSpaceAlarm(full);
     throw errors.noSpace();
+  }
+
+  /** An operator's NOSPACE alarm is meant to stop writes, so it has no exception. */
+  get #hasReserve(): boolean {
+    const { store } = this.#services.router.system;
+    const isOperators = (each: AlarmMember): boolean =>
+      each.alarm === AlarmType.NOSPACE && store.originOf(each) !== AlarmOrigin.BY_MEMBER;
+    return isEnabled(store, features.spaceReserve) && !store.alarms.some(isOperators);
   }
 
   /** Throws the error of a write. If the leader of a partition elsewhere had no space, it first raises the alarm for it. */

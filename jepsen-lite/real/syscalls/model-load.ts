@@ -1,7 +1,7 @@
 // The model's workload on more data than a member's caches hold. The model checks every request of this file.
 
 import { randomBytes } from 'node:crypto';
-import { PutRequest, RangeRequest } from '../../../proto/gen/rpc.js';
+import { PutRequest, RangeRequest, TxnRequest } from '../../../proto/gen/rpc.js';
 import { realTimers } from '../../../src/runtime/real.js';
 import { type Dice, OPTION_CHANCES, type Profile, REQUEST_WEIGHTS } from '../../search/model/profile.js';
 import type { Request } from '../../search/model/target.js';
@@ -77,7 +77,7 @@ export class ModelLoad {
       const value = randomBytes(this.#dice.chance(LARGE_CHANCE) ? 2 * VALUE_BYTES : VALUE_BYTES);
       return operation({ requestPut: { ...PutRequest.empty(), key, value } });
     });
-    return { method: 'txn', request: { compare: [], success, failure: [] } };
+    return { method: 'txn', request: { ...TxnRequest.empty(), success } };
   }
 
   /** Writes every key of the model. */

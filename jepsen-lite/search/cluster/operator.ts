@@ -3,7 +3,7 @@
 
 import { RoutingService } from '../../../proto/gen/hexkeep.js';
 import { EventType } from '../../../proto/gen/kv.js';
-import { AlarmType } from '../../../proto/gen/rpc.js';
+import { AlarmType, TxnRequest } from '../../../proto/gen/rpc.js';
 import { TimeService } from '../../../proto/gen/time.js';
 import { IDEMPOTENCY_KEY } from '../../../proto/metadata.js';
 import type { Client } from '../../../src/client/index.js';
@@ -68,7 +68,7 @@ export function operator(scene: Scene): Activity {
       const bounds = { key: Buffer.from('x'), rangeEnd: Buffer.from(dice.pick(['', 'y'])) };
       const send = (prevKv: boolean): Promise<unknown> => {
         const request = { ...bounds, prevKv };
-        const txn = { compare: [], success: [operation({ requestDeleteRange: request })], failure: [] };
+        const txn = { ...TxnRequest.empty(), success: [operation({ requestDeleteRange: request })] };
         return scene.target.call(
           dice.pick([
             { method: 'deleteRange', request },

@@ -6,12 +6,13 @@ import {
   Compare,
   type DeleteRangeRequest,
   FilterType,
+  LeaseGrantRequest,
   type PutRequest,
   RangeRequest,
   type RequestOp,
   type SortOrder,
   type SortTarget,
-  type TxnRequest,
+  TxnRequest,
   WatchCreateRequest,
 } from '../../../proto/gen/rpc.js';
 import { EMPTY } from '../../../proto/wire.js';
@@ -32,7 +33,7 @@ const TXN_VALUE_BYTES_MAX = 4_000;
 
 const txn = (success: RequestOp[], compare: Compare[] = [], failure: RequestOp[] = []): Request<'txn'> => ({
   method: 'txn',
-  request: { compare, success, failure },
+  request: { ...TxnRequest.empty(), compare, success, failure },
 });
 
 const times = <T>(count: number, make: () => T): T[] => Array.from({ length: count }, make);
@@ -247,7 +248,7 @@ export class Generator {
   #grant(ID: bigint): Request {
     this.#ended.delete(ID);
     const TTL = this.uses('shortTtl') ? this.#dice.below(6) - 1 : this.#dice.scale(100_000, 2 * LEASE_TTL_SECONDS_MAX);
-    return { method: 'leaseGrant', request: { ID, TTL } };
+    return { method: 'leaseGrant', request: { ...LeaseGrantRequest.empty(), ID, TTL } };
   }
 
   #range(isRange: boolean): RangeRequest {
@@ -329,7 +330,7 @@ export class Generator {
       return ops.length < 2 || dice.chance(0.05) ? ops : withoutConflicts(ops);
     };
     const compare = times(dice.scale(0, 8), () => this.#compare(this.#bounds(this.uses('rangeInTxn'))));
-    return { compare, success: branch(), failure: branch() };
+    return { ...TxnRequest.empty(), compare, success: branch(), failure: branch() };
   }
 
   /** Puts, deletes and reads the same few keys, with each operation in a nested transaction, as Dapr sends them. */

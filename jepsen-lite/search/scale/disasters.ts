@@ -1,6 +1,6 @@
 // Outages, restores and a standby beside the model's workload. Whichever cluster serves afterwards must match the model.
 
-import { Compare, PutRequest } from '../../../proto/gen/rpc.js';
+import { Compare, PutRequest, TxnRequest } from '../../../proto/gen/rpc.js';
 import { StandbyService } from '../../../proto/gen/standby.js';
 import { ClusterAvailability } from '../../checking/availability/cluster-availability.js';
 import { SimCluster } from '../../sim/cluster.js';
@@ -25,7 +25,7 @@ export function largeCluster(scene: Scene): Activity {
   // A repetition must not store a second version.
   const create = ({ key, value }: (typeof data)[number]): Promise<void> => {
     const success = [operation({ requestPut: { ...PutRequest.empty(), key, value } })];
-    const request = { compare: [{ ...Compare.empty(), key, version: 0 }], success, failure: [] };
+    const request = { ...TxnRequest.empty(), compare: [{ ...Compare.empty(), key, version: 0 }], success };
     return scene.until(`${key} is stored`, () => scene.send({ method: 'txn', request }));
   };
   return {

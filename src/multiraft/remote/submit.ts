@@ -11,10 +11,11 @@ import {
   type SubmittedInit,
   SubmittedMany,
 } from '../../../proto/gen/remote.js';
-import { TxnRequest } from '../../../proto/gen/rpc.js';
+import { SpaceReserve, TxnRequest } from '../../../proto/gen/rpc.js';
 import { decodePeerError, errors, peerErrorName, type RpcError, statusOfError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { hasPut, quotaBytesLeft } from '../../mvcc/eval/request-checks.js';
+import { allowedExcess, reserveOf } from '../../mvcc/eval/reserve.js';
 import { isKnownKind, quotaOf } from '../../mvcc/format/command-table.js';
 import {
   decodeDeletion,
@@ -50,12 +51,12 @@ export function serveSubmitted(
     try {
       if (!isKnownKind(kind) || !Number.isSafeInteger(fence)) throw errors.malformedPeerCommand();
       // The sender has no report of this member's space if it has just connected, or runs a release before 0.4.0.
-      if (payload.length >= bytesLeft && grows(kind, payload)) {
+      if (payload.length >= bytesLeft && exceedsReserve(kind, payload, payload.length - bytesLeft, store.quotaBytes)) {
         const { appliedIndex: index, appliedTerm: term, revision } = store;
         return Promise.resolve({ index, term, revision, error: errors.noSpace(), response: { kind: 'none' } });
       }
       // Thrown, because noSpace as a result would make the sender raise the lasting alarm of the quota.
-      if (disks.alarms.length > 0 && grows(kind, payload)) throw errors.noSpace();
+      if (disks.alarms.length > 0 && reserveFor(kind, payload) !== undefined) throw errors.noSpace();
       const write = kind === CommandKind.once ? OnceWrite.decode(payload).id : undefined;
       if (write !== undefined) pauses.checkArrival();
       if (write !== undefined) store.idempotency.checkCapacityFor(write);
@@ -132,14 +133,24 @@ function decodeOutcome(message: Uint8Array): SubmitOutcome {
 }
 
 /**
- * Whether a command can grow the store. Deletions must work on a full member, including idempotent ones and those in
- * transactions.
+ * The reserve that a command may use, or undefined if it cannot grow the store. Deletions must work on a full member,
+ * including idempotent ones and those in transactions. The entry of a grant does not name its reserve.
  */
-function grows(kind: number, payload: Uint8Array): boolean {
-  if (quotaOf(kind) !== 'payload') return quotaOf(kind) === 'grows';
-  if (kind === CommandKind.txn) return hasPut(TxnRequest.decode(payload));
+function reserveFor(kind: number, payload: Uint8Array): SpaceReserve | undefined {
+  if (quotaOf(kind) === 'exempt') return undefined;
+  if (quotaOf(kind) === 'grows') return kind === CommandKind.put ? SpaceReserve.NO_RESERVE : SpaceReserve.FULL_RESERVE;
+  if (kind === CommandKind.txn) {
+    const request = TxnRequest.decode(payload);
+    return hasPut(request) ? reserveOf(request) : undefined;
+  }
   const write = OnceWrite.decode(payload);
-  return grows(write.kind, write.request);
+  return reserveFor(write.kind, write.request);
+}
+
+/** Whether a command that would exceed the quota by `excessBytes` must be refused. */
+function exceedsReserve(kind: number, payload: Uint8Array, excessBytes: number, quotaBytes: number): boolean {
+  const reserve = reserveFor(kind, payload);
+  return reserve !== undefined && excessBytes >= allowedExcess(reserve, quotaBytes);
 }
 
 /** Encodes a Submitted message. */

@@ -13,11 +13,13 @@ import {
 import { type TxnChange, TxnDecision, TxnName, TxnOutcome } from '../../../proto/gen/txn.js';
 import { toName } from '../../bytes.js';
 import { errors, InvariantViolation, RpcError } from '../../errors.js';
+import { isEnabled, oldEntryRules } from '../../features.js';
 import { limits } from '../../limits.js';
 import type { NodeId } from '../../raft/raft-types.js';
 import type { Logger } from '../../runtime/ports.js';
 import { finish } from '../eval/evaluate.js';
 import { hasPut, type Span, spansOf } from '../eval/request-checks.js';
+import { reserveOf, usesReserve } from '../eval/reserve.js';
 import { ResponseReads } from '../eval/response-reads.js';
 import type { Evaluation, Scan } from '../eval/scan.js';
 import { WriteTxn } from '../eval/write-txn.js';
@@ -241,7 +243,7 @@ export class Executor {
   }
 
   #put(stamped: number, payload: Uint8Array): Response {
-    this.#checkAlarms();
+    this.#checkAlarms('put');
     const memory = this.#memory;
     const request = memory.registry.routing.admitPut(PutRequest.decode(payload));
     const name = toName(request.key);
@@ -307,16 +309,22 @@ export class Executor {
 
   *#txn(txn: WriteTxn, payload: Uint8Array): Evaluation<Response> {
     const request = this.#memory.registry.routing.admitTxn(TxnRequest.decode(payload));
-    if (hasPut(request)) this.#checkAlarms();
+    if (hasPut(request)) this.#checkAlarms(request);
     if (this.#shouldPrefetch) this.#prefetchUncached(spansOf(request));
     txn.shouldDefer = this.#commits.shouldDefer;
     return marked(txn, { kind: 'txn', txn: yield* txn.evaluate(request) });
   }
 
-  #checkAlarms(): void {
+  /**
+   * The member that has admitted a request has checked it against the reserve. The entry of a grant does not say whether it
+   * may use the reserve, so that member alone decides about a grant.
+   */
+  #checkAlarms(write: TxnRequest | 'put' | 'grant'): void {
     const { registry } = this.#memory;
     if (registry.alarms.length === 0) return;
-    if (registry.hasAlarm(AlarmType.NOSPACE)) throw errors.noSpace();
+    const mayUseReserve = write === 'grant' || (write !== 'put' && usesReserve(reserveOf(write)));
+    const isExempt = mayUseReserve && isEnabled(registry, oldEntryRules.reserveDuringAlarm);
+    if (registry.hasAlarm(AlarmType.NOSPACE) && !isExempt) throw errors.noSpace();
     if (corruptionStopsWrites(registry)) throw errors.corrupt();
   }
 
@@ -483,7 +491,7 @@ export class Executor {
 
   #grant({ ID, TTL, owner }: Grant): Response {
     const { leases, batch } = this.#memory;
-    this.#checkAlarms();
+    this.#checkAlarms('grant');
     if (leases.get(ID) !== undefined) throw errors.leaseExists();
     if (this.#leaseState.refuses(ID)) throw errors.misrouted();
     if (leases.size >= limits.leasesMax) throw errors.tooManyRequests();

@@ -13,7 +13,7 @@ import {
   RangeResponse,
   RequestOp,
   type ResponseOp,
-  type TxnRequest,
+  TxnRequest,
   type TxnResponse,
 } from '../../../proto/gen/rpc.js';
 import { encodeInteger } from '../../../proto/integers.js';
@@ -61,9 +61,8 @@ interface Deferred {
 
 /** A deletion as a transaction with that one operation. */
 export const txnOfDeletion = (requestDeleteRange: DeleteRangeRequest): TxnRequest => ({
-  compare: [],
+  ...TxnRequest.empty(),
   success: [{ ...RequestOp.empty(), requestDeleteRange }],
-  failure: [],
 });
 
 /** Whether the request can have deferred reads: all can, except the first read of a single key. */

@@ -1,11 +1,12 @@
 // How full the members of a running cluster are, as any member can tell from their reports.
 
 import type { ReplicaSize, SpaceReport } from '../../../proto/gen/peer.js';
-import { AlarmType } from '../../../proto/gen/rpc.js';
+import { AlarmType, SpaceReserve } from '../../../proto/gen/rpc.js';
 import { bytesText } from '../../bytes.js';
 import type { DiskPolicy } from '../../multiraft/disk-policy.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
 import { KEY_OVERHEAD_BYTES, quotaBytesLeft } from '../../mvcc/eval/request-checks.js';
+import { allowedExcess } from '../../mvcc/eval/reserve.js';
 import { mayHold } from '../../mvcc/tables/region-checks.js';
 import { DiskState, type NodeId } from '../../raft/raft-types.js';
 import type { PlannedMember } from './first-placement.js';
@@ -166,7 +167,11 @@ export class ClusterSpace {
   }
 
   /** The first of these members whose current report has no space for `bytes`. One that does not respond refuses nothing. */
-  async findFull(ids: readonly NodeId[], bytes: number): Promise<NodeId | undefined> {
+  async findFull(
+    ids: readonly NodeId[],
+    bytes: number,
+    reserve: SpaceReserve = SpaceReserve.NO_RESERVE,
+  ): Promise<NodeId | undefined> {
     const hasResponded = await Promise.all(ids.map((id) => this.reports.refresh(id)));
     for (const [i, id] of ids.entries()) {
       // Later writes do not wait for it until it reports again.
@@ -174,9 +179,11 @@ export class ClusterSpace {
       if (credit !== undefined) credit.bytes = Number.POSITIVE_INFINITY;
     }
     const { sizes } = this.view();
-    return ids.find(
-      (id, i) => hasResponded[i] && exceeds(this.#spaceOf(id).quotaBytes, this.#usedBy(id, sizes) + bytes),
-    );
+    const isFull = (id: NodeId): boolean => {
+      const { quotaBytes } = this.#spaceOf(id);
+      return exceeds(quotaBytes, this.#usedBy(id, sizes) + bytes - allowedExcess(reserve, quotaBytes));
+    };
+    return ids.find((id, i) => hasResponded[i] && isFull(id));
   }
 
   #creditFor(id: NodeId): { bytes: number } | undefined {

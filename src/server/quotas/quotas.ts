@@ -1,11 +1,12 @@
 // Quotas on a key prefix. A request is rejected if it may exceed one. Existing data is never deleted to meet a quota.
 
 import type { Limit, LimitUsageInit } from '../../../proto/gen/hexkeep.js';
-import type { TxnRequest } from '../../../proto/gen/rpc.js';
+import { SpaceReserve, type TxnRequest } from '../../../proto/gen/rpc.js';
 import { toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
+import { allowedExcess, reserveOf } from '../../mvcc/eval/reserve.js';
 import { within } from '../../runtime/within.js';
 import type { Caller } from '../caller.js';
 import type { MethodInfo } from '../method-info.js';
@@ -36,6 +37,16 @@ interface Confirmed {
   /** The limit and its usage have been read too, so a refusal stands. */
   readonly isFinal: boolean;
 }
+
+/** One of the quotas of a limit. */
+interface Quota {
+  readonly allowed: number;
+  /** Its unit, for error messages. */
+  readonly what: string;
+  readonly reserveMin: number;
+}
+
+const HISTORY = 'bytes of history';
 
 /** The reservations against one limit, with and without the guesses. */
 type Reservations = Readonly<Record<'all' | 'certain', Reserved>>;
@@ -82,7 +93,8 @@ export class Quotas {
     if (additions === undefined) return undefined;
     const { all, certain } = this.#reservedOf(limit);
     try {
-      this.#checkAdditions(limit, additions, confirmed?.isFinal === true ? certain : all);
+      const reserve = 'key' in puts ? SpaceReserve.NO_RESERVE : reserveOf(puts);
+      this.#checkAdditions(limit, additions, reserve, confirmed?.isFinal === true ? certain : all);
     } catch (error) {
       throw confirmed?.isFinal === true ? error : new Unconfirmed(() => this.#confirm(limit, puts, caller));
     }
@@ -147,8 +159,8 @@ export class Quotas {
     return reserved;
   }
 
-  /** Keys and leases never exceed their quota. Bytes and history may exceed it by one put. */
-  #checkAdditions(limit: Limit, added: Additions, reserved: Reserved): void {
+  /** Keys and leases never exceed their quota and the request's `reserve`. Bytes and history may exceed them by one put. */
+  #checkAdditions(limit: Limit, added: Additions, reserve: SpaceReserve, inFlight: Reserved): void {
     const { name, prefix } = limit;
     const usage = this.#usage.of(prefix);
     /**
@@ -156,34 +168,35 @@ export class Quotas {
      * client should retry.
      */
     let contended: string | undefined;
-    const check = (allowed: number, what: string, used: number, own: number, all: number, slack = 0): void => {
-      if (used >= allowed) throw errors.quotaReached(name, allowed, what, used);
-      if (used + own > allowed + slack) throw errors.quotaExceeded(name, allowed, what, used, own);
-      if (used + all > allowed + slack) contended = `${allowed} ${what}`;
+    const check = (quota: Quota, used: number, own: number, all: number, slack = 0): void => {
+      const { allowed, what, reserveMin } = quota;
+      const most = allowed + allowedExcess(reserve, allowed, reserveMin);
+      if (used >= most)
+        throw what === HISTORY
+          ? errors.historyQuotaReached(name, allowed, used)
+          : errors.quotaReached(name, allowed, what, used);
+      if (used + own > most + slack) throw errors.quotaExceeded(name, allowed, what, used, own);
+      if (used + all > most + slack) contended = `${allowed} ${what}`;
     };
     if (limit.bytes > 0) {
-      const all = reserved.bytes + added.bytes;
-      check(
-        limit.bytes,
-        'bytes of keys and values',
-        usage.bytes,
-        added.bytes,
-        all,
-        Math.max(0, added.largestBytes - 1),
-      );
+      const quota = { allowed: limit.bytes, what: 'bytes of keys and values', reserveMin: limits.quotaReserveBytesMin };
+      check(quota, usage.bytes, added.bytes, inFlight.bytes + added.bytes, Math.max(0, added.largestBytes - 1));
     }
-    if (limit.keys > 0 && added.keys > 0) check(limit.keys, 'keys', usage.keys, added.keys, reserved.keysWith(added));
+    if (limit.keys > 0 && added.keys > 0) {
+      const quota = { allowed: limit.keys, what: 'keys', reserveMin: limits.quotaReserveKeysMin };
+      check(quota, usage.keys, added.keys, inFlight.keysWith(added));
+    }
     if (limit.leasesMax > 0) {
       for (const lease of added.leases) if (this.#usage.hasLease(prefix, lease)) added.leases.delete(lease);
-      const [own, all] = [added.leases.size + added.grantedLeases, reserved.leasesWith(added)];
+      const [own, all] = [added.leases.size + added.grantedLeases, inFlight.leasesWith(added)];
       const isClose = own > 0 && usage.leases + all > limit.leasesMax;
-      if (isClose)
-        check(limit.leasesMax, 'leases with keys', usage.leases - this.#usage.repeatedLeases(prefix), own, all);
+      const quota = { allowed: limit.leasesMax, what: 'leases with keys', reserveMin: limits.quotaReserveLeasesMin };
+      if (isClose) check(quota, usage.leases - this.#usage.repeatedLeases(prefix), own, all);
     }
     for (const [used, allowed] of this.#historyQuotas(limit, usage.historyBytes)) {
-      if (used >= allowed) throw errors.historyQuotaReached(name, allowed, used);
-      const all = reserved.historyBytes + added.historyBytes;
-      check(allowed, 'bytes of history', used, added.historyBytes, all, added.largestHistoryBytes - 1);
+      const quota = { allowed, what: HISTORY, reserveMin: limits.quotaReserveBytesMin };
+      const all = inFlight.historyBytes + added.historyBytes;
+      check(quota, used, added.historyBytes, all, added.largestHistoryBytes - 1);
     }
     if (contended === undefined) return;
     throw errors.limited(name, `${contended}, and writes in flight may use the rest`, limits.quotaRetryMs);

@@ -24,7 +24,7 @@ export function createLeaseMethods(api: Api): RpcMethod[] {
       const grant = carried(() =>
         lessor.grant(request.ID, request.TTL, auth.requesterOf(context), leaseHomeOf(context)),
       );
-      await writes.checkSpace(LEASE_COST_BYTES);
+      await writes.checkSpace(LEASE_COST_BYTES, request.reserve);
       const lease = await grant();
       return { header: answers.header(answers.newest(lease.revision)), ID: lease.id, TTL: lease.ttlSeconds };
     }),

@@ -48,9 +48,9 @@ export function createSessionMethods(api: Api): RpcMethod[] {
   };
 
   return [
-    interceptor.unary(SessionsService.grant, async ({ ttlMs, lease }, context) => {
+    interceptor.unary(SessionsService.grant, async ({ ttlMs, lease, reserve }, context) => {
       const grant = carried(() => lessor.grantExactly(lease, ttlMs, auth.requesterOf(context), leaseHomeOf(context)));
-      await writes.checkSpace(LEASE_COST_BYTES);
+      await writes.checkSpace(LEASE_COST_BYTES, reserve);
       const granted = await grant();
       return { header: answers.header(answers.newest(granted.revision)), lease: granted.id, ttlMs };
     }),
