@@ -16,7 +16,7 @@ export {
   recognise,
   retryAfterMs,
 } from './errors/rpc-error.js';
-export { errors, isOverloaded } from './errors/server.js';
+export { errors, isOverloaded, isQuotaFull } from './errors/server.js';
 export { Code, RpcError };
 
 /** The reason with which peers reject a removed member. The text is etcd's, and members match on it. */

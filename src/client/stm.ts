@@ -1,7 +1,7 @@
 // Software transactional memory: an attempt reads and writes keys, and its commit verifies that nothing it read has changed.
 
 import type { KeyValue } from '../../proto/gen/kv.js';
-import { type CompareInit, MaintenanceService, type RequestOpInit } from '../../proto/gen/rpc.js';
+import { type CompareInit, MaintenanceService, type RequestOpInit, SpaceReserve } from '../../proto/gen/rpc.js';
 import { getOrAdd } from '../collections.js';
 import { Code, clientErrors, errors, RpcError } from '../errors.js';
 import {
@@ -25,7 +25,7 @@ import { hadNoEffect, unlessAborted, withEither } from './connection/timing.js';
 import { resolveGuard } from './guard.js';
 import type { Kv } from './kv.js';
 import { dependOnOrder } from './part-order.js';
-import { op, when } from './txn.js';
+import { op, Txn, when } from './txn.js';
 import { warnOnce } from './warnings.js';
 import type { AttemptHooks, Footprint } from './writes-beside.js';
 
@@ -111,6 +111,8 @@ export function checkAttempt(attempt: StmAttempt, connection: Connection): void 
  * HEXKEEP_LATE_WRITE.
  */
 export class StmAttempt {
+  /** How far the commit may exceed a quota. @internal */
+  reserve: SpaceReserve = SpaceReserve.NO_RESERVE;
   readonly #kv: Kv;
   readonly #options: CallOptions;
   readonly #guards: readonly CompareInit[];
@@ -217,6 +219,11 @@ export class StmAttempt {
   get recreatesKey(): boolean {
     const earlier = this.#outer.#writes;
     return [...this.#writes].some(([name, { value }]) => value && earlier.has(name) && !earlier.get(name)?.value);
+  }
+
+  /** Whether this attempt has deleted a key. @internal */
+  get deletesKey(): boolean {
+    return [...this.#writes.values()].some(({ value }) => value === undefined);
   }
 
   /** What the commit would count against the server's limits, without the contents of parts. @internal */
@@ -528,8 +535,7 @@ export class StmAttempt {
     const ops = [...batch.writes].map(([name, write]) =>
       operationOf(write, assumed.get(write) ?? this.#reads.get(name)?.lease ?? 0n),
     );
-    const txn = this.#kv
-      .txn()
+    const txn = Txn.withReserve(this.#kv.txn(), this.reserve)
       .do(...ops, ...batch.parts.map((part) => part.op))
       .else(...verified.map(([{ key }]) => ({ requestRange: { key, keysOnly: true } })));
     if (comparisons.length > 0) txn.if(...comparisons);

@@ -11,6 +11,7 @@ import {
   type RangeRequestInit,
   RequestOp,
   type RequestOpInit,
+  SpaceReserve,
   TxnRequest,
   type TxnRequestInit,
   type TxnResponse,
@@ -214,6 +215,7 @@ export class Txn {
   #isConditional = false;
   #success: RequestOpInit[] = [];
   #failure: RequestOpInit[] = [];
+  #reserve: SpaceReserve = SpaceReserve.NO_RESERVE;
 
   /** @deprecated Not part of the public API. */
   constructor(connection: Connection) {
@@ -243,11 +245,18 @@ export class Txn {
     return this;
   }
 
+  /** Lets the transaction exceed a quota, because it belongs to work that frees space. @internal */
+  static withReserve(txn: Txn, reserve: SpaceReserve): Txn {
+    txn.#reserve = reserve;
+    return txn;
+  }
+
   /** The transaction as a request, which `op.txn` can nest in another transaction. */
   get request(): TxnRequestInit {
     if (this.#isConditional && this.#compare.length === 0)
       warnUnprotected('the list of comparisons of Txn.if is empty');
-    return { compare: [...this.#compare], success: [...this.#success], failure: [...this.#failure] };
+    const request = { compare: [...this.#compare], success: [...this.#success], failure: [...this.#failure] };
+    return this.#reserve === SpaceReserve.NO_RESERVE ? request : { ...request, reserve: this.#reserve };
   }
 
   /**

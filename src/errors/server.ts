@@ -37,6 +37,12 @@ function overloaded(atLeastMs: number): RpcError {
 export const isOverloaded = (error: unknown): error is RpcError =>
   error instanceof RpcError && overloadedErrors.has(error);
 
+/** Whether a prefix's quota has refused a write. The message for a rate, or for writes in flight, has a retry delay. */
+export const isQuotaFull = (error: unknown): boolean =>
+  error instanceof RpcError &&
+  error.code === Code.resourceExhausted &&
+  /^hexkeep: the limit .* or raise the limit$/s.test(error.message);
+
 /** Every entry except `overloaded` creates a new error, so that the stack shows where the request was rejected. */
 export const errors = {
   ...grpcErrors,

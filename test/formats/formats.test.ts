@@ -17,6 +17,7 @@
 //   It has then copied a lease and a transaction that both have keys in the two partitions.
 // - `buckets-flushed`: format 9, with the counts of the key index in two records. Its buckets had at most 8 keys. Of the
 //   keys k/1000 to k/1399, those from k/1100 to k/1149 were deleted, which left unused slots.
+// - `reserve`: format 10. Its log has a NOSPACE alarm, and then a lease and a transaction that use the reserve of the quota.
 // Each comes from a single-member cluster that was killed. The exceptions are `*-flushed`, which were stopped, and
 // `given-a-snapshot`, which comes from one of three members after it received a snapshot from the leader.
 
@@ -279,6 +280,15 @@ it('buckets-flushed: the stored counts are used, and match the keys', async () =
   expect((await checkStore(store)).problems).toEqual([]);
   await store.close();
   await states.close();
+});
+
+it('reserve: a member applies the writes that its log has after the NOSPACE alarm', async () => {
+  const member = await started('reserve', []);
+  using client = new Client({ endpoints: [member.endpoint] });
+  const [lease] = await client.lease.list();
+  expect(await client.kv.get('reserved')).toMatchObject({ value: Buffer.from('yes'), modRevision: 3, lease });
+  expect(await client.kv.get('refused')).toBeUndefined();
+  expect(await member.stop()).toBe(0);
 });
 
 it('a member with data from before users existed sets the root password', async () => {

@@ -1,4 +1,5 @@
 import type { Mutant } from '../types.js';
+import { backlogsMutants } from './backlogs.js';
 import { backupsMutants } from './backups.js';
 import { carelessMutants } from './careless.js';
 import { clientsMutants } from './clients.js';
@@ -41,6 +42,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...clientsMutants,
   ...carelessMutants,
   ...queueMutants,
+  ...backlogsMutants,
   ...countersMutants,
   ...ownershipMutants,
   ...servicesMutants,

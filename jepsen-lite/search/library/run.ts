@@ -9,6 +9,7 @@ import { surviveLastingFault } from '../../sim/lasting-fault.js';
 import { drawLimits, restoreCatchUpSpeed, withDrawnLimits } from '../../sim/tight-limits.js';
 import type { SeedResult } from '../types.js';
 import { type Activity, Application } from './application.js';
+import { runBacklogSeed } from './backlogs/run.js';
 import { runCarelessSeed } from './careless/run.js';
 import { counter, mergeableCounter, rateLimiter, sequence } from './counters.js';
 import { deploys } from './deploys.js';
@@ -195,10 +196,14 @@ class Run {
   }
 }
 
-/** Of twelve seeds, three run a service, three a plan, and one the values of collections. The others run careless programs. */
+/**
+ * Of twelve seeds, three run a service, three a plan, one the values of collections, and one a backlog. The others run
+ * careless programs.
+ */
 export function runSeed(seed: number, trace?: (line: string) => void, plan?: Plan): Promise<SeedResult> {
   if (plan === undefined && seed % 4 === 3) return runServiceSeed(seed, trace);
   if (plan === undefined && seed % 12 === 5) return runValuesSeed(seed, trace);
+  if (plan === undefined && seed % 12 === 8) return runBacklogSeed(seed, trace);
   if (plan === undefined && seed % 3 !== 1) return runCarelessSeed(seed, trace);
   return runPlan(seed, trace, plan ?? planOf(seed));
 }

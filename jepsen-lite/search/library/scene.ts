@@ -6,6 +6,7 @@ import { sleep } from '../../../src/runtime/sleep.js';
 import type { SimRandom } from '../../runtime/random.js';
 import { APPLICATION } from '../../sim/authentication.js';
 import type { SimCluster } from '../../sim/cluster.js';
+import type { SeedResult } from '../types.js';
 import { History } from './history.js';
 
 /** The prefix of the keys that reads, writes, transactions, watches and caches share. */
@@ -127,6 +128,16 @@ export class Scene {
     this.trace?.(`anomaly: ${text}`);
     this.anomalies.push(text);
   };
+
+  /** Advances the simulation until `run` ends, has an anomaly, or stays in one phase for `stuckMs`. */
+  async drive(run: Promise<void>, stuckMs: number): Promise<SeedResult> {
+    run.then(() => this.enter('done'), this.report);
+    while (this.progress.phase !== 'done' && this.anomalies.length === 0) {
+      await this.cluster.world.advance(100);
+      this.expect(this.nowMs - this.progress.atMs < stuckMs, `no progress in ${this.progress.phase}`);
+    }
+    return { operations: this.operations, anomalies: [...this.cluster.failures, ...this.anomalies] };
+  }
 
   /** An assertion for callbacks whose exceptions the library would catch. */
   expect(holds: boolean, anomaly: string): void {

@@ -1,7 +1,7 @@
 // Cancellable delays and retries.
 
 import { setMaxListeners } from 'node:events';
-import { Code, clientErrors, RpcError } from '../../errors.js';
+import { Code, clientErrors, isQuotaFull, RpcError } from '../../errors.js';
 import type { ClientEnvironment } from './environment.js';
 
 /**
@@ -108,7 +108,7 @@ export const isRefused = (error: unknown): boolean => error instanceof RpcError 
 
 /** Whether the error of a write shows that it was not applied, and never will be. */
 export const hadNoEffect = (error: unknown): boolean =>
-  error instanceof RpcError && (error.retryable || isRefused(error));
+  error instanceof RpcError && (error.retryable || isRefused(error) || isQuotaFull(error));
 
 /** Sends a request until it gets a response or `signal` aborts. The request must be safe to apply more than once. */
 export async function persistently<T>(

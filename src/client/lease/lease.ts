@@ -1,7 +1,12 @@
 // Manages leases, and creates sessions that keep a lease alive.
 
 import { SessionsService } from '../../../proto/gen/hexkeep.js';
-import { type LeaseKeepAliveResponse, LeaseService } from '../../../proto/gen/rpc.js';
+import {
+  type LeaseGrantRequestInit,
+  type LeaseKeepAliveResponse,
+  LeaseService,
+  SpaceReserve,
+} from '../../../proto/gen/rpc.js';
 import { LEASE_HOME } from '../../../proto/metadata.js';
 import { getOrAdd } from '../../collections.js';
 import { Code, clientErrors, errors, RpcError } from '../../errors.js';
@@ -43,6 +48,8 @@ export const SESSION_TTL_SECONDS_DEFAULT = 10;
 
 /** The minimum TTL of etcd with its default election timeout. */
 const ETCD_TTL_SECONDS_MIN = 2;
+/** A full store grants sessions, because workers need one to empty it. */
+const SESSION_RESERVE = SpaceReserve.FULL_RESERVE;
 
 export interface GrantOptions extends CallOptions {
   /**
@@ -110,7 +117,10 @@ export class Leases {
   ): Promise<{ id: bigint; ttlSeconds: number }> {
     check('ttlSeconds', ttlSeconds, seconds);
     checkOptions(options, { ...callOptions, id: identifier, home: key });
-    const request = { TTL: ttlSeconds, ID: options.id };
+    return this.#grant({ TTL: ttlSeconds, ID: options.id }, options);
+  }
+
+  async #grant(request: LeaseGrantRequestInit, options: GrantOptions): Promise<{ id: bigint; ttlSeconds: number }> {
     const response = await this.#connection.unary(LeaseService.leaseGrant, request, 'write', withHome(options));
     return withToJson({ id: response.ID, ttlSeconds: response.TTL });
   }
@@ -245,7 +255,7 @@ export class Leases {
     const sentAtMs = this.#connection.environment.nowMs();
     const closings = this.#closings;
     const before = this.#connection.binding;
-    const grant = graceMs === undefined ? this.grant : this.#grantFractional;
+    const grant = graceMs === undefined ? this.#grantWhole : this.#grantFractional;
     const granted = await (lease === undefined
       ? grant.call(this, ttlSeconds, call)
       : this.#adopt(lease, graceMs, call));
@@ -268,8 +278,12 @@ export class Leases {
     return all.reduce((least, other) => (other.size < least.size ? other : least));
   }
 
+  #grantWhole(ttlSeconds: number, options: GrantOptions): Promise<{ id: bigint; ttlSeconds: number }> {
+    return this.#grant({ TTL: ttlSeconds, reserve: SESSION_RESERVE }, options);
+  }
+
   async #grantFractional(ttlSeconds: number, options: GrantOptions): Promise<{ id: bigint; ttlSeconds: number }> {
-    const request = { ttlMs: Math.round(ttlSeconds * 1_000) };
+    const request = { ttlMs: Math.round(ttlSeconds * 1_000), reserve: SESSION_RESERVE };
     try {
       const { lease, ttlMs } = await this.#connection.unary(SessionsService.grant, request, 'write', withHome(options));
       return { id: lease, ttlSeconds: ttlMs / 1_000 };

@@ -7,6 +7,7 @@ import {
   type ResponseHeader,
   SortOrder,
   SortTarget,
+  type SpaceReserve,
   type TxnRequestInit,
 } from '../../../proto/gen/rpc.js';
 import { afterEffect, clientErrors, RpcError } from '../../errors.js';
@@ -33,6 +34,8 @@ export interface Wish {
   readonly value: Uint8Array;
   readonly session: Session;
   readonly admission: Admission;
+  /** How far the key may exceed a quota. @internal */
+  readonly reserve?: SpaceReserve | undefined;
 }
 
 /** A queue entry that has acquired its lock, permit or leadership. */
@@ -245,10 +248,10 @@ export class Candidates {
 
   /** Creates the key and reads the candidates ahead in one transaction, so an uncontended lock takes one request. */
   async #enqueue(place: Place, mayWait: boolean, signal: AbortSignal) {
-    const { key, value, session, admission, prefix } = place;
+    const { key, value, session, admission, prefix, reserve } = place;
     const entry = enter(key, value, session.lease);
     const look = { requestRange: { ...aheadRequest(admission, prefix), keysOnly: true } };
-    const request = { ...entry, success: [...(entry.success ?? []), look] };
+    const request = { ...entry, success: [...(entry.success ?? []), look], reserve };
     const uncertain = (): void => {
       place.uncertain = true;
     };

@@ -1,5 +1,6 @@
 // Locks and semaphores. They admit candidates in order of arrival and provide fencing tokens.
 
+import { SpaceReserve } from '../../../proto/gen/rpc.js';
 import { type Admission, exclusive, PERMITS_MAX, permits, shared } from '../../lock-queue/candidate.js';
 import { check, type Fields, flag, type Kind } from '../arguments.js';
 import { type Bytes, keptBytes } from '../bytes.js';
@@ -41,6 +42,19 @@ export class Locks {
       name,
       session,
       options,
+    ) as Promise<HeldLock>;
+  }
+
+  /** Like `acquire`, also at a full quota, for a holder that frees space. @internal */
+  static acquireWithReserve(locks: Locks, name: Bytes, session: Session, options: WaitOptions): Promise<HeldLock> {
+    return hold(
+      locks.#candidates,
+      exclusive,
+      name,
+      session,
+      options,
+      true,
+      SpaceReserve.FULL_RESERVE,
     ) as Promise<HeldLock>;
   }
 
@@ -103,9 +117,10 @@ function hold(
   session: Session,
   options: WaitOptions,
   mayWait = true,
+  reserve?: SpaceReserve,
 ): Promise<HeldLock | undefined> {
   return patiently(candidates.environment, session, options, async (signal) => {
-    const candidacy = { name: keptBytes(name, 'name'), value: admission.value, session, admission };
+    const candidacy = { name: keptBytes(name, 'name'), value: admission.value, session, admission, reserve };
     const entry = await (mayWait
       ? candidates.enter(candidacy, signal, options)
       : candidates.tryEnter(candidacy, signal, options));

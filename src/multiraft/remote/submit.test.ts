@@ -2,8 +2,9 @@ import { describe, expect, it, vi } from 'vitest';
 import { IDLE_NODE } from '../../../jepsen-lite/sim/idle-parts.js';
 import { OnceWrite } from '../../../proto/gen/answers.js';
 import { Submitted, SubmittedMany } from '../../../proto/gen/remote.js';
-import { TxnRequest, TxnResponse } from '../../../proto/gen/rpc.js';
+import { SpaceReserve, TxnRequest, TxnResponse } from '../../../proto/gen/rpc.js';
 import { errors, RpcError } from '../../errors.js';
+import { limits } from '../../limits.js';
 import { decodeTxn, encodeTxn } from '../../mvcc/format/long-responses.js';
 import { type ApplyResult, CommandKind } from '../../mvcc/state-machine-types.js';
 import { IdempotencyTable } from '../../mvcc/tables/idempotency-table.js';
@@ -123,28 +124,47 @@ describe('commands for a partition without a local replica', () => {
   const once = (kind: CommandKind, request: Uint8Array = key): Uint8Array =>
     OnceWrite.encode({ id: { name: 'a', number: 1 }, kind, request });
 
+  const reserving = (reserve: SpaceReserve): Uint8Array =>
+    TxnRequest.encode({ success: [{ requestTxn: { failure: [{ requestPut: { key } }], reserve } }] });
+  const RESERVE = limits.quotaReserveBytesMin;
+  const NEVER = Number.POSITIVE_INFINITY;
+
   it.each([
-    ['a put', true, CommandKind.put, key],
-    ['a transaction that puts', true, CommandKind.txn, putting],
-    ['an idempotent put', true, CommandKind.once, once(CommandKind.put)],
-    ['an idempotent transaction that puts', true, CommandKind.once, once(CommandKind.txn, putting)],
-    ['a grant', true, CommandKind.leaseGrant, key],
-    ['a grant below a second', true, CommandKind.leaseGrantExact, key],
-    ['a deletion', false, CommandKind.deleteRange, key],
-    ['a transaction that deletes', false, CommandKind.txn, deleting],
-    ['an idempotent deletion', false, CommandKind.once, once(CommandKind.deleteRange)],
-    ['an idempotent transaction that deletes', false, CommandKind.once, once(CommandKind.txn, deleting)],
-    ['a revocation', false, CommandKind.leaseRevoke, key],
-    ['a compaction', false, CommandKind.compact, key],
-  ])('are rejected by a full leader if they need space: %s, %s', async (_, isRefused, kind, payload) => {
-    const full = { isHere: true, store: { quotaBytes: 1_000, quotaUsedBytes: 1_000, sizeBytes: 1_000, movedBytes: 0 } };
-    const call = leader(() => Promise.resolve(applied(7)), new IdempotencyTable(), [full]);
-    for (const count of [1, 2]) {
-      const commands = Array.from({ length: count }, () => ({ kind, payload, waitMs: 100 }));
-      const outcomes = outcomesOf((await call(submitted(commands))) as Uint8Array, count) as ApplyResult[];
-      expect(outcomes.map(({ error }) => errors.noSpace.is(error))).toEqual(commands.map(() => isRefused));
-    }
-  });
+    ['a put', 0, CommandKind.put, key],
+    ['a transaction that puts', 0, CommandKind.txn, putting],
+    ['an idempotent put', 0, CommandKind.once, once(CommandKind.put)],
+    ['an idempotent transaction that puts', 0, CommandKind.once, once(CommandKind.txn, putting)],
+    ['half of the reserve', RESERVE / 2, CommandKind.txn, reserving(SpaceReserve.HALF_RESERVE)],
+    ['the whole reserve', RESERVE, CommandKind.once, once(CommandKind.txn, reserving(SpaceReserve.FULL_RESERVE))],
+    ['an unknown reserve', 0, CommandKind.txn, reserving(7 as SpaceReserve)],
+    ['a grant', RESERVE, CommandKind.leaseGrant, key],
+    ['a grant below a second', RESERVE, CommandKind.leaseGrantExact, key],
+    ['a deletion', NEVER, CommandKind.deleteRange, key],
+    ['a transaction that deletes', NEVER, CommandKind.txn, deleting],
+    ['an idempotent deletion', NEVER, CommandKind.once, once(CommandKind.deleteRange)],
+    ['an idempotent transaction that deletes', NEVER, CommandKind.once, once(CommandKind.txn, deleting)],
+    ['a revocation', NEVER, CommandKind.leaseRevoke, key],
+    ['a compaction', NEVER, CommandKind.compact, key],
+  ])(
+    'are rejected by a full leader if they need space: %s, from %d bytes beyond its quota',
+    async (_, refusedFrom, kind, payload) => {
+      for (const excess of [0, RESERVE / 2 - 1_000, RESERVE / 2, RESERVE - 1_000, RESERVE]) {
+        const used = 1_000 + excess;
+        const full = {
+          isHere: true,
+          store: { quotaBytes: 1_000, quotaUsedBytes: used, sizeBytes: used, movedBytes: 0 },
+        };
+        const call = leader(() => Promise.resolve(applied(7)), new IdempotencyTable(), [full]);
+        for (const count of [1, 2]) {
+          const commands = Array.from({ length: count }, () => ({ kind, payload, waitMs: 100 }));
+          const outcomes = outcomesOf((await call(submitted(commands))) as Uint8Array, count) as ApplyResult[];
+          expect(outcomes.map(({ error }) => errors.noSpace.is(error))).toEqual(
+            commands.map(() => excess >= refusedFrom),
+          );
+        }
+      }
+    },
+  );
 
   it('fail if the response lacks outcomes', async () => {
     const call = leader(() => Promise.resolve(applied(7)));

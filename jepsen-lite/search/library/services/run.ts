@@ -167,12 +167,7 @@ export async function runServiceSeed(seed: number, trace?: (line: string) => voi
   trace?.(JSON.stringify({ members, partitions, hasFaults: scene.hasFaults }));
   try {
     await cluster.startAll();
-    new Rounds(scene).run().then(() => scene.enter('done'), scene.report);
-    while (scene.progress.phase !== 'done' && scene.anomalies.length === 0) {
-      await cluster.world.advance(100);
-      scene.expect(scene.nowMs - scene.progress.atMs < STUCK_MS, `no progress in ${scene.progress.phase}`);
-    }
-    return { operations: scene.operations, anomalies: [...cluster.failures, ...scene.anomalies] };
+    return await scene.drive(new Rounds(scene).run(), STUCK_MS);
   } finally {
     isOver = true;
     cluster.closeClients();

@@ -4,7 +4,7 @@
 // precedes an acknowledged one.
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
-import type { CompareInit, RequestOpInit, ResponseOp } from '../../../../proto/gen/rpc.js';
+import { type CompareInit, type RequestOpInit, type ResponseOp, SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { queueErrors } from '../../../errors/queue-errors.js';
 import { Code, clientErrors, errors, type RpcError } from '../../../errors.js';
 import { persistently } from '../../connection/timing.js';
@@ -184,7 +184,11 @@ export class Consumer<T> {
     // By the invariant, no message of the call is acknowledged while its first one exists.
     const guards = (): CompareInit[] => [lock.guard(), when.createRevision(keyOf(first), '=', first.createRevision)];
     const ackOp = (): RequestOpInit =>
-      op.txn({ compare: guards(), success: nested(covered.map((kv) => op.delete(keyOf(kv)))) });
+      op.txn({
+        compare: guards(),
+        success: nested(covered.map((kv) => op.delete(keyOf(kv)))),
+        reserve: SpaceReserve.HALF_RESERVE,
+      });
     let isAcknowledged = false;
     const onCommit = (): void => {
       isAcknowledged = true;

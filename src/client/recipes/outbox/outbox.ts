@@ -21,7 +21,7 @@ import { type CallOptions, callOptions } from '../../connection/options.js';
 import { sharingTimeout } from '../../connection/serial.js';
 import { pause, persistently, withEither } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
-import type { HeldLock, Locks } from '../../locks/lock.js';
+import { type HeldLock, Locks } from '../../locks/lock.js';
 import { checkAttempt, type StmAttempt } from '../../stm.js';
 import { quoted, type SyncOptions, withSync } from '../../sync.js';
 import { op } from '../../txn.js';
@@ -31,6 +31,7 @@ import { Space } from '../queue/space.js';
 import { within } from '../queue/waiting.js';
 import { RETRY_DELAY_MS_DEFAULT, retryDelayOf } from '../queue/work.js';
 import { readerOf } from '../status/connection-reader.js';
+import { isOutOfSpace, waitForSpace } from '../worker/full-store.js';
 import { HANDLER_MS_DEFAULT, RecipeWorker, type WorkerOptions, workerOptions } from '../worker/worker.js';
 import { BATCH_MESSAGES_MAX, Consumer, type Receiver } from './consumer.js';
 import type { OutboxBatch, OutboxMessage } from './message.js';
@@ -174,6 +175,8 @@ export class Outbox<T = unknown> {
       const { error, id } = failure;
       failing = { id, attempts: id !== undefined && id === failing?.id ? failing.attempts + 1 : 1 };
       callSafely('onError', () => onError(error, id));
+      if (isOutOfSpace(error))
+        await withEither(stop, lock.signal, (signal) => waitForSpace(space, signal as AbortSignal));
       // The lock makes all workers wait. Its release then fences a handler that has timed out, and lets another worker try.
       const delayMs = retryDelayOf(space, failing.attempts, retryDelayMs);
       await withEither(stop, lock.signal, (signal) => pause(skippable(space.environment), delayMs, signal)).catch(
@@ -218,9 +221,11 @@ export class Outbox<T = unknown> {
     action: (lock: HeldLock) => Promise<void>,
   ): Promise<void> {
     const options = stop === undefined ? {} : { signal: stop };
-    const lock = await this.#locks.acquire(`${this.#space.name}/${CONSUMER}`, session, options).catch((error) => {
-      if (stop?.aborted !== true) throw error;
-    });
+    const lock = await Locks.acquireWithReserve(this.#locks, `${this.#space.name}/${CONSUMER}`, session, options).catch(
+      (error) => {
+        if (stop?.aborted !== true) throw error;
+      },
+    );
     // An error of the release would hide the reason for stopping. The lock ends with the session at the latest.
     if (lock !== undefined) await action(lock).finally(() => lock.release().catch(() => {}));
   }

@@ -3,6 +3,7 @@
 //
 // Assignments only decide who tries to acquire a resource. Mutual exclusion depends on the owner keys alone.
 
+import { SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { errors } from '../../../errors.js';
 import { untilWoken } from '../../connection/timing.js';
 import { when } from '../../txn.js';
@@ -86,7 +87,7 @@ export class Coordinator {
     // The plan key orders the batches. One that was computed before the view showed its predecessor has no effect, and
     // neither has a delayed attempt.
     const compare = [when.held(this.#self), when.modRevision(layout.plan, '=', seen)];
-    await commit(connection, { compare, success: writes }, this.#signal);
+    await commit(connection, { compare, success: writes, reserve: SpaceReserve.FULL_RESERVE }, this.#signal);
     while (planRevision() === seen && !this.#signal.aborted) await this.#nextChange();
   }
 }

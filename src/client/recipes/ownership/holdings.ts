@@ -2,7 +2,7 @@
 // sequential loop, so a claim never overlaps a release of the same key.
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
-import { LeaseService } from '../../../../proto/gen/rpc.js';
+import { LeaseService, SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { ownershipErrors } from '../../../errors/ownership.js';
 import { Code, RpcError } from '../../../errors.js';
 import { nameOf, toBytes } from '../../bytes.js';
@@ -239,7 +239,12 @@ export class Holdings {
     const { id, key } = slot;
     const { lease } = this.#context.session;
     const success = [op.put(key, this.#handling.name, { lease })];
-    const request = { compare: [when.missing(key)], success, failure: [op.get(key)] };
+    const request = {
+      compare: [when.missing(key)],
+      success,
+      failure: [op.get(key)],
+      reserve: SpaceReserve.FULL_RESERVE,
+    };
     const onUncertain = (): void => {
       slot.isUncertain = true;
     };

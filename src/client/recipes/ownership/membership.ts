@@ -1,6 +1,7 @@
 // A worker's membership in its group during one session. Every worker watches the list of workers and its own
 // assignments. Only the two oldest watch the whole group.
 
+import { SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { ownershipErrors } from '../../../errors/ownership.js';
 import { Code, RpcError } from '../../../errors.js';
 import { pause, whenAborted } from '../../connection/timing.js';
@@ -82,7 +83,7 @@ export class Membership {
     const success = [op.put(key, this.#value, { lease: session.lease })];
     const response = await commit(
       connection,
-      { compare: [when.missing(key)], success, failure: [op.get(key)] },
+      { compare: [when.missing(key)], success, failure: [op.get(key)], reserve: SpaceReserve.FULL_RESERVE },
       signal,
     );
     const token = response.responses[0]?.responseRange?.kvs[0]?.createRevision ?? response.header?.revision ?? 0;

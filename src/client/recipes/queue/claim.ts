@@ -1,6 +1,6 @@
 // One attempt at a job, and the transactions that end it. Each is fenced by the claim key's create revision.
 
-import type { CompareInit, RequestOpInit } from '../../../../proto/gen/rpc.js';
+import { type CompareInit, type RequestOpInit, SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { queueErrors } from '../../../errors/queue-errors.js';
 import type { CallOptions } from '../../connection/options.js';
 import { Serial } from '../../connection/serial.js';
@@ -82,9 +82,13 @@ export class Claim {
     return [op.delete(this.#key(CLAIM)), op.delete(this.#key(ACTIVE)), last];
   }
 
-  /** Has its own guard, so that a caller who forgets the guard cannot delete the job of another worker. */
+  /**
+   * Has its own guard, so that a caller who forgets the guard cannot delete the job of another worker. The writes that the
+   * caller commits with it may use the reserve.
+   */
   ackOp(idOps: readonly RequestOpInit[] = []): RequestOpInit {
-    return op.txn({ compare: [this.guard()], success: [...this.#endOps(op.delete(this.#key(DATA))), ...idOps] });
+    const success = [...this.#endOps(op.delete(this.#key(DATA))), ...idOps];
+    return op.txn({ compare: [this.guard()], success, reserve: SpaceReserve.HALF_RESERVE });
   }
 
   ackIn(attempt: StmAttempt): void {
@@ -152,8 +156,9 @@ export class Claim {
       const failure: RequestOpInit[] = [{ requestRange: { key: this.#key(DATA), countOnly: true } }];
       // The handler may have committed `ackOp`, which leaves the ID as it is.
       if (idOps.length > 0) failure.push(op.txn({ compare: [when.missing(this.#key(DATA))], success: idOps }));
-      const txn = { compare: [this.guard()], success: [...this.#endOps(last), ...idOps], failure };
-      // A full store accepts acknowledgements, which only delete, so they share no request with the other endings.
+      const success = [...this.#endOps(last), ...idOps];
+      const txn = { compare: [this.guard()], success, failure, reserve: SpaceReserve.FULL_RESERVE };
+      // Even a full etcd accepts acknowledgements, which only delete, so they share no request with the other endings.
       const sent =
         outcome === 'acknowledged' ? this.#acks.add(txn, call, this.session.lease) : commit(connection, txn, call);
       const { succeeded, responses } = await sent.catch((error: unknown) => {

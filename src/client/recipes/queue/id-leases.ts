@@ -1,6 +1,6 @@
 // The leases that make a queue forget the IDs that producers have chosen. They are never renewed.
 
-import { LeaseService } from '../../../../proto/gen/rpc.js';
+import { LeaseService, SpaceReserve } from '../../../../proto/gen/rpc.js';
 import type { Connection } from '../../connection/connection.js';
 import type { CallOptions } from '../../connection/options.js';
 import { sharingTimeout } from '../../connection/serial.js';
@@ -26,9 +26,9 @@ function createLeases(connection: Connection, home: Uint8Array, keptSeconds: num
       const { TTL } = await connection.unary(LeaseService.leaseTimeToLive, { ID }, 'read', remaining());
       if (TTL >= keptSeconds + sharedSeconds) return ID;
     }
-    const TTL = keptSeconds + 2 * sharedSeconds;
+    const request = { TTL: keptSeconds + 2 * sharedSeconds, reserve: SpaceReserve.FULL_RESERVE };
     // A repeated grant leaves only an empty lease, so it is retried like a read.
-    const { ID } = await connection.unary(LeaseService.leaseGrant, { TTL }, 'read', withHome({ ...remaining(), home }));
+    const { ID } = await connection.unary(LeaseService.leaseGrant, request, 'read', withHome({ ...remaining(), home }));
     latest = { ID, ids };
     return ID;
   };

@@ -7,7 +7,7 @@
 // then stay. Nobody knows when it ended, so `keepMs` counts from when it was due, and any process deletes the keys afterwards.
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
-import type { CompareInit, RangeResponse, RequestOpInit } from '../../../../proto/gen/rpc.js';
+import { type CompareInit, type RangeResponse, type RequestOpInit, SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { textOf } from '../../bytes.js';
 import type { CallOptions } from '../../connection/options.js';
 import { sharingTimeout } from '../../connection/serial.js';
@@ -134,7 +134,10 @@ export class Ids {
     const [held, kept] = this.keysOf(id);
     try {
       const success = [op.put(kept, job, { lease: await leaseForId(this.#space, keepMs, options) })];
-      await this.#retentions.add({ compare: [when.value(held, '=', job)], success }, options);
+      await this.#retentions.add(
+        { compare: [when.value(held, '=', job)], success, reserve: SpaceReserve.FULL_RESERVE },
+        options,
+      );
       return this.#endOps(job, id, true);
     } catch (error) {
       if (isTransient(error) || options.signal?.aborted === true) throw error;

@@ -4,7 +4,7 @@
 // The line only avoids conflicts. Safety rests on the comparison in the claim alone.
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
-import type { RangeResponse, RequestOpInit, TxnResponse } from '../../../../proto/gen/rpc.js';
+import { type RangeResponse, type RequestOpInit, SpaceReserve, type TxnResponse } from '../../../../proto/gen/rpc.js';
 import { textOf } from '../../bytes.js';
 import type { CallOptions } from '../../connection/options.js';
 import { waitForShared } from '../../connection/serial.js';
@@ -126,8 +126,8 @@ export class Line {
     const { session } = (reads[0] as Read).waiter;
     const joining = reads.flatMap(({ waiter, joins }) => (joins ? [waiter.id] : [])).sort();
     const allJoin = joining.length === reads.length;
-    const txn = space.kv
-      .txn()
+    const txn = space
+      .txn(SpaceReserve.FULL_RESERVE)
       .do(
         ...joining.map((id) => op.put(space.key(WAITING, id), '', { lease: session.lease })),
         op.prefix(space.prefix(WAITING), allJoin ? { countOnly: true } : { keysOnly: true }),
@@ -247,7 +247,7 @@ export class Line {
   #defer({ id, signal }: Waiter, job: KeyValue, delayMs: number): Promise<unknown> {
     const space = this.#space;
     const offer = offerOp(space, space.idOf(READY, job), stateOf(job), delayMs);
-    const txn = space.kv.txn().if(when.modRevision(job.key, '=', job.modRevision));
+    const txn = space.txn(SpaceReserve.FULL_RESERVE).if(when.modRevision(job.key, '=', job.modRevision));
     txn.do(op.delete(job.key), op.delete(space.key(WAITING, id)), offer);
     return persistently(space.environment, signal, (options) => txn.commit(options));
   }
@@ -270,6 +270,7 @@ export class Line {
         op.put(claimKey, waiterId, { lease: session.lease }),
       ],
       failure: [...reads, op.get(claimKey)],
+      reserve: SpaceReserve.FULL_RESERVE,
     };
     // A retry is sent alone, because the values of a whole batch may have been too large to arrive in time.
     const send = (options: CallOptions, isRetry: boolean): Promise<TxnResponse> =>

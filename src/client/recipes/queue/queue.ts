@@ -1,6 +1,6 @@
 // Work queues: each job goes to one worker at a time, until it is acknowledged or has used up its attempts.
 
-import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
+import { type RequestOpInit, SpaceReserve } from '../../../../proto/gen/rpc.js';
 import {
   callback,
   check,
@@ -262,7 +262,7 @@ export class Queue<T = unknown> {
     const remaining = sharingTimeout(space.environment, options);
     const dead = await space.kv.get(space.key(DEAD, id), options);
     if (dead === undefined) return false;
-    const txn = space.kv.txn().if(when.modRevision(dead.key, '=', dead.modRevision));
+    const txn = space.txn(SpaceReserve.FULL_RESERVE).if(when.modRevision(dead.key, '=', dead.modRevision));
     txn.do(op.delete(dead.key), offerOp(space, id, { ...stateOf(dead), attempts: 0 }));
     return (await txn.commit(remaining())).succeeded;
   }

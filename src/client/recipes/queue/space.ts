@@ -1,5 +1,6 @@
 // The keys under the name of one queue, outbox or saga, and the IDs that order its entries.
 
+import { type SpaceReserve } from '../../../../proto/gen/rpc.js';
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { getOrAdd } from '../../../collections.js';
 import { queueErrors } from '../../../errors/queue-errors.js';
@@ -11,6 +12,7 @@ import type { CallOptions } from '../../connection/options.js';
 import { absoluteKeyOf, anchorKey } from '../../guard.js';
 import { Kv } from '../../kv.js';
 import { readPages } from '../../paged-range.js';
+import { Txn } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
 import { Batcher } from './batcher.js';
 import { sortable } from './stored.js';
@@ -74,6 +76,11 @@ export class Space {
       const { header } = await this.kv.range(key, `${key}\0`, { ...options, countOnly: true });
       return calls.map(() => header?.revision ?? 0);
     });
+  }
+
+  /** A transaction that may exceed a quota, because it belongs to work that frees space. */
+  txn(reserve: SpaceReserve): Txn {
+    return Txn.withReserve(this.kv.txn(), reserve);
   }
 
   /** The prefix of one kind of key, relative to the namespace. */

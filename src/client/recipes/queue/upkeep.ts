@@ -2,7 +2,7 @@
 // Every move is conditional, so any number of workers may try it at once.
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
-import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
+import { type RequestOpInit, SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { prefixEnd, toBytes } from '../../bytes.js';
 import type { CallOptions } from '../../connection/options.js';
 import { op, when } from '../../txn.js';
@@ -18,8 +18,8 @@ const PAGE_KEYS = 512;
 async function commitAll(space: Space, moves: readonly RequestOpInit[], options: CallOptions): Promise<void> {
   for (let at = 0; at < moves.length; at += MOVES_MAX) {
     const batch = moves.slice(at, at + MOVES_MAX);
-    await space.kv
-      .txn()
+    await space
+      .txn(SpaceReserve.FULL_RESERVE)
       .do(...batch)
       .commit(options);
   }

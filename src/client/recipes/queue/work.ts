@@ -7,6 +7,7 @@ import { Serial, waitForShared } from '../../connection/serial.js';
 import { backoffMs, whenAborted, withEither } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import { parsed } from '../status/reader.js';
+import { isOutOfSpace, waitForSpace } from '../worker/full-store.js';
 import { takeTurn } from '../worker/turns.js';
 import { startHandler } from '../worker/worker.js';
 import type { Claim } from './claim.js';
@@ -92,9 +93,22 @@ function unlessInterrupted<T>(
   });
 }
 
-async function end<T>(claim: Claim, failure: Failure<T> | undefined, handling: Handling<T>): Promise<void> {
+async function end<T>(
+  claim: Claim,
+  failure: Failure<T> | undefined,
+  handling: Handling<T>,
+  stop: AbortSignal,
+): Promise<void> {
   const { onError, retryDelayMs = RETRY_DELAY_MS_DEFAULT } = handling;
+  const report = (): void => failure && warnIfRejected('onError', onError(failure.error, failure.job));
+  const isUndecided = claim.outcome === undefined && claim.endAsRequested === undefined;
+  const waitsForSpace = isUndecided && isOutOfSpace(failure?.error);
   try {
+    if (waitsForSpace) {
+      report();
+      await waitForSpace(claim.space, stop);
+      if (stop.aborted) await claim.interrupt();
+    }
     if (claim.outcome !== undefined) return;
     // A call that the handler has not awaited, or that has timed out, still says what became of the job.
     if (claim.endAsRequested !== undefined) await claim.endAsRequested();
@@ -104,7 +118,7 @@ async function end<T>(claim: Claim, failure: Failure<T> | undefined, handling: H
     // The handler's own transaction has acknowledged the job, or the session is about to report its loss.
     if (!(error instanceof ClaimLostError)) throw error;
   } finally {
-    if (failure !== undefined) warnIfRejected('onError', onError(failure.error, failure.job));
+    if (!waitsForSpace) report();
   }
 }
 
@@ -135,7 +149,7 @@ export function work<T>(
       if (failure === INTERRUPTED) return;
       // A job that returns to the queue must be there for the next read. A loop that waits for its place would not notice a refusal.
       const overlaps = failure === undefined && next.claim.endAsRequested === undefined && place?.isIdle !== false;
-      ended = end(next.claim, failure, handling);
+      ended = end(next.claim, failure, handling, either);
       if (overlaps) ended.catch(() => {});
       else await ended;
     }
@@ -161,7 +175,8 @@ export function runLoops(
       await Promise.all(loops);
     } catch (error) {
       failed.abort();
-      const limits = { timeoutMs: DRAIN_MS_MAX, signal: cutOff };
+      // At a full quota, the running handlers are what frees space.
+      const limits = { timeoutMs: isOutOfSpace(error) ? undefined : DRAIN_MS_MAX, signal: cutOff };
       await waitForShared(environment, Promise.allSettled(loops), limits, 'not drained').catch(() => {});
       throw error;
     }

@@ -1,6 +1,6 @@
 // What a client can do with sagas without knowing their steps: read them, wait for them, retry and forget them.
 
-import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
+import { type RequestOpInit, SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { queueErrors } from '../../../errors/queue-errors.js';
 import { check, checkOptions, nonEmptyText, oneOf, protective } from '../../arguments.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
@@ -98,7 +98,7 @@ export class SagaRecords<Input = unknown> {
    * it is not in the given `state`. Pass the state that you have seen, because the ID may have run again since.
    *
    * A saga that is started again gets new idempotency keys. For this, each of the first 100,000 calls leaves a small
-   * key, and so is refused while a quota is full.
+   * key, so a full etcd refuses them.
    */
   async forget(id: string, options: CallOptions & { readonly state?: SagaState | undefined } = {}): Promise<boolean> {
     checkOptions(options, { ...callOptions, state: protective(oneOf('completed', 'compensated', 'stuck')) });
@@ -119,7 +119,7 @@ export class SagaRecords<Input = unknown> {
     const stored = await this.#space.kv.get(key, options);
     const ops = stored && (await opsOf(recordOf(stored), key));
     if (stored === undefined || ops === undefined) return false;
-    const txn = this.#space.kv.txn().if(when.modRevision(key, '=', stored.modRevision));
+    const txn = this.#space.txn(SpaceReserve.HALF_RESERVE).if(when.modRevision(key, '=', stored.modRevision));
     // A worker of 0.5.0 or earlier may have ended the saga, and has then left these keys. [compat:peer]
     const overdue = forgetOverdueOp(this.#space, recordOf<Progress<Input>>(stored).job);
     return (await txn.do(...ops, op.delete(this.#space.key(STUCK, id)), overdue).commit(options)).succeeded;

@@ -1,12 +1,13 @@
 // Runs one saga while its job is claimed. Each step commits with the saga's record, fenced by the claim.
 
+import { SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { WroteBesideError } from '../../../errors/client.js';
 import { ClaimLostError, queueErrors } from '../../../errors/queue-errors.js';
 import { errors, RpcError } from '../../../errors.js';
 import { atomically } from '../../atomically.js';
 import { nameOf } from '../../bytes.js';
 import { warnIfRejected } from '../../callbacks.js';
-import { isTransient, persistently } from '../../connection/timing.js';
+import { isTransient, persistently, withEither } from '../../connection/timing.js';
 import type { StmAttempt } from '../../stm.js';
 import { op, when } from '../../txn.js';
 import type { Job } from '../queue/job.js';
@@ -14,6 +15,7 @@ import { describeError, wallMs } from '../queue/layout.js';
 import { retryDelayOf } from '../queue/queue.js';
 import { recordOf, type Space } from '../queue/space.js';
 import { repeatsLastAttempt } from '../queue/suspects.js';
+import { isOutOfSpace, waitForSpace } from '../worker/full-store.js';
 import { callHandler } from '../worker/worker.js';
 import { doubtPrefix, hasUnknownOutcome, interruptionOf, leftInDoubt } from './doubt.js';
 import {
@@ -193,9 +195,14 @@ export class Runner<Input> {
         const isInDoubt = call.isInDoubt || call.hasReturned === true || leavesInDoubt(error);
         const prefix = isInDoubt && progress?.state === 'running' ? doubtPrefix(progress.at) : '';
         await this.#calls.announce().catch((failure) => job.signal.aborted || report(failure));
+        const waitsForSpace = isOutOfSpace(error);
+        if (waitsForSpace) {
+          report(error);
+          await withEither(stop, job.signal, (signal) => waitForSpace(this.#space, signal as AbortSignal));
+        }
         // A commit that timed out may still be applied. Ending the claim fences it, and the next claim reads the record.
         await this.#fail(prefix + describe(error), this.#delayAfter(attempt));
-        return report(error);
+        return waitsForSpace ? undefined : report(error);
       }
     }
   }
@@ -357,6 +364,7 @@ export class Runner<Input> {
     const isUnchanged = when.version(key, '=', this.#version);
     const action = async (tx: StmAttempt): Promise<Progress<Input>> => {
       job.signal.throwIfAborted();
+      tx.reserve = SpaceReserve.HALF_RESERVE;
       let progress: Progress<Input> | undefined;
       // Included before the step runs, so that its writes cannot commit without the record.
       tx.include(() => {

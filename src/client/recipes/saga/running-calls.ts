@@ -4,7 +4,7 @@
 // A process knows its own calls. It shows those that have timed out to other processes with an OVERDUE key, which it
 // deletes when the call ends. The key has no lease, because a call can outlast the session of its worker.
 
-import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
+import { type RequestOpInit, SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { getOrAdd } from '../../../collections.js';
 import { prefixEnd } from '../../bytes.js';
 import type { ClientEnvironment } from '../../connection/environment.js';
@@ -66,7 +66,7 @@ export class RunningCalls {
     if (call === undefined) return;
     const { environment, connection, kv } = space;
     const key = space.key(OVERDUE, `${job.id}/${call.stepIndex}/${job.token}`);
-    const put = () => kv.txn().if(job.guard()).do(op.put(key, ''));
+    const put = () => space.txn(SpaceReserve.FULL_RESERVE).if(job.guard()).do(op.put(key, ''));
     try {
       await persistently(environment, job.signal, (options) => put().commit(options));
     } finally {

@@ -1,6 +1,7 @@
 // One commit of a cell: it runs calls one after another in nested attempts, and stores their effects with their results.
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
+import { SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { getOrAdd } from '../../../collections.js';
 import { serviceErrors } from '../../../errors/service.js';
 import type { RpcError } from '../../../errors.js';
@@ -54,6 +55,13 @@ export const keyOf = (prefix: string, { name }: Call): Uint8Array => Buffer.conc
 
 const methodOf = ({ name }: Call): string => Buffer.from(name).toString().split('/', 1)[0] as string;
 
+/** At a full quota, a method may write only if it also deletes. The result of a stored call merely replaces the call. */
+function reserveFor(call: Call, tx: StmAttempt): SpaceReserve {
+  if (tx.deletesKey) return SpaceReserve.HALF_RESERVE;
+  if (tx.size.operations > 0) return SpaceReserve.NO_RESERVE;
+  return call.resolve === undefined ? SpaceReserve.FULL_RESERVE : SpaceReserve.HALF_RESERVE;
+}
+
 /** Discards the writes of a call that has to wait for the next commit. */
 const POSTPONED = Symbol('postponed');
 
@@ -79,6 +87,7 @@ export class Batch {
     this.#memory = memory;
     this.#resource = resource;
     this.#attempt = new StmAttempt(serving.kv, {}, [resource.guard()]);
+    this.#attempt.reserve = SpaceReserve.FULL_RESERVE;
   }
 
   /** Runs as many calls as fit. Resolves to the revision that memory must reach, or to undefined after a conflict. */
@@ -154,7 +163,9 @@ export class Batch {
       };
       const value = await refusingCalls(() => method(context, request.input));
       if (tx.recreatesKey) throw POSTPONED;
-      return encodeValue(value);
+      const result = encodeValue(value);
+      this.#limitReserve(reserveFor(call, tx));
+      return result;
     };
     try {
       return await this.#within(call, Math.max(0, timeoutMs - ranMs), (signal) =>
@@ -168,6 +179,11 @@ export class Batch {
     } finally {
       call.ranMs = ranMs + connection.environment.nowMs() - beganMs;
     }
+  }
+
+  /** A commit gets the smallest reserve of its calls. If it is refused, the cell commits them separately. */
+  #limitReserve(reserve: SpaceReserve): void {
+    if (reserve < this.#attempt.reserve) this.#attempt.reserve = reserve;
   }
 
   /** The parts of all calls are prepared together, just before the commit, so that they can share requests. */

@@ -1,6 +1,7 @@
 // Sends the calls of one process to one cell through the store.
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
+import { SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { serviceErrors } from '../../../errors/service.js';
 import { Code, type RpcError } from '../../../errors.js';
 import type { ClientTimer } from '../../connection/environment.js';
@@ -148,6 +149,8 @@ export class Caller {
       compare: [when.modRevision(resultKey, '=', replaces), when.missing(callKey)],
       success: [op.put(callKey, request.json, { lease }), ...(replaces > 0 ? [op.delete(resultKey)] : [])],
       failure: [op.get(resultKey)],
+      // Only the owner can tell whether the method frees space.
+      reserve: SpaceReserve.HALF_RESERVE,
     };
     pending.mayBeStored = true;
     const { succeeded, responses, header } = await this.#commits.add(txn, { signal }, lease).catch((error: unknown) => {
@@ -170,6 +173,7 @@ export class Caller {
       compare: [when.modRevision(resultKey, '=', replaces)],
       success: [op.delete(callKey), op.put(resultKey, withdrawn, { lease })],
       failure: [op.get(resultKey)],
+      reserve: SpaceReserve.FULL_RESERVE,
     };
     const response = await this.#commits.add(txn, { signal }, lease).catch((refusal: unknown) => {
       if (!this.#calling.expiry.recoversFrom(refusal)) throw refusal;

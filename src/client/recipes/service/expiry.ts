@@ -1,6 +1,6 @@
 // The leases with which calls and results expire. They are shared by many keys, and never renewed.
 
-import { LeaseService } from '../../../../proto/gen/rpc.js';
+import { LeaseService, SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { errors } from '../../../errors.js';
 import type { Connection } from '../../connection/connection.js';
 import { skippable } from '../../connection/environment.js';
@@ -32,7 +32,12 @@ export class Expiry {
     const latest = this.#byTtl.get(TTL);
     if (latest !== undefined && nowMs < latest.untilMs && latest.keys++ < KEYS_MAX) return latest.id;
     // A repeated grant leaves only an empty lease, so it is retried like a read.
-    const granted = this.#connection.unary(LeaseService.leaseGrant, { TTL }, 'read', withHome({ home: this.#home }));
+    const granted = this.#connection.unary(
+      LeaseService.leaseGrant,
+      { TTL, reserve: SpaceReserve.FULL_RESERVE },
+      'read',
+      withHome({ home: this.#home }),
+    );
     const id = granted.then(({ ID }) => ID);
     id.catch(() => this.#byTtl.delete(TTL));
     this.#byTtl.set(TTL, { id, untilMs: nowMs + SHARED_SECONDS * 1_000, keys: 1 });

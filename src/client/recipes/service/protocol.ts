@@ -5,7 +5,7 @@
 //   GROUP/CELL/results/METHOD/ID       the result of a call
 
 import { serviceErrors } from '../../../errors/service.js';
-import { type Code, RpcError } from '../../../errors.js';
+import { type Code, RpcError, recognise } from '../../../errors.js';
 import { record } from '../../arguments.js';
 import { jsonOf, jsonText } from '../../bytes.js';
 import { messageOf } from '../../callbacks.js';
@@ -96,5 +96,5 @@ export function decodeResult(bytes: Uint8Array): unknown {
   const { name, message, code, retryable } = result.error;
   throw retryable === undefined
     ? new MethodError(name, message, code)
-    : serviceErrors.stored(code as Code, message, retryable);
+    : recognise(serviceErrors.stored(code as Code, message, retryable));
 }

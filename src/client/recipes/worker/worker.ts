@@ -1,6 +1,6 @@
 // The worker of a queue, an outbox or a saga: it runs the recipe's loop under sessions of its own.
 
-import { KVService } from '../../../../proto/gen/rpc.js';
+import { SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { workerErrors } from '../../../errors/worker.js';
 import { clientErrors } from '../../../errors.js';
 import { type Fields, type Kind, signal } from '../../arguments.js';
@@ -10,8 +10,8 @@ import type { CallOptions } from '../../connection/options.js';
 import { unlessAborted, whenAborted, withCancellation } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import { quoted, type Sync } from '../../sync.js';
-import { op } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
+import { checkAccess } from './full-store.js';
 import { Host } from './host.js';
 import { Supervisor, sessionOpener } from './supervisor.js';
 import { takeTurn } from './turns.js';
@@ -89,14 +89,6 @@ export async function callHandler<T>(
 }
 
 /**
- * Rejects unless the client may read and write `key`. It changes nothing: a server also checks the branch that a transaction
- * does not take. A full store refuses it too, as it would refuse the worker's lease and claims.
- */
-async function checkAccess(connection: Connection, key: string, stop: AbortSignal): Promise<void> {
-  await connection.unary(KVService.txn, { failure: [op.get(key), op.put(key, '')] }, 'read', { signal: stop });
-}
-
-/**
  * Resolves once `stop` has aborted and the handlers have returned. Rejects if the session ends or a request is refused.
  * See `Supervisor.cutOff`.
  */
@@ -118,7 +110,7 @@ export class RecipeWorker implements AsyncDisposable {
     const host = Host.of(connection);
     const openSession = async (stop: AbortSignal): Promise<Session> => {
       // A session needs no permission, and would make the worker current until its first request is refused.
-      await checkAccess(connection, `${name}/`, stop);
+      await checkAccess({ connection, name }, SpaceReserve.FULL_RESERVE, stop);
       return session === undefined ? host.workerSession(`${name}/`, stop, GRACE_MS) : session();
     };
     const resource = `a worker of ${quoted(name)}`;
