@@ -1,6 +1,8 @@
 // The health check of the container image. It finds the member through the container's ETCD_* variables, and exits
 // with 0 if the member is ready. It has no client certificate, so with TLS it checks only that the port is open.
 
+import { once } from 'node:events';
+import { get } from 'node:http';
 import { connect } from 'node:net';
 import { hostOf, socketPathOf } from '../../src/config.js';
 import { defaultClientUrl } from './image-defaults.js';
@@ -14,7 +16,11 @@ const urls = parseUrls(
   `${settings.get('listen-metrics-urls') ?? ''},${clientUrls ?? defaultClientUrl(settings, '127.0.0.1')}`,
 );
 const plain = urls.find((url) => url.startsWith('http:'));
-if (plain !== undefined) process.exit((await fetch(`${plain}/readyz`).catch(() => undefined))?.ok === true ? 0 : 1);
+if (plain !== undefined) {
+  // With NODE_USE_ENV_PROXY, `fetch` and the default agent would send this through a proxy.
+  const [response] = await once(get(`${plain}/readyz`, { agent: false }), 'response').catch(() => []);
+  process.exit(response?.statusCode === 200 ? 0 : 1);
+}
 
 const [url = ''] = urls;
 const path = socketPathOf(url);
