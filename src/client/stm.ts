@@ -186,6 +186,15 @@ export class StmAttempt {
     this.#required.push(validate);
   }
 
+  /** Replaces the value of a key's latest put. It is not another write, so it causes no warning. @internal */
+  amend(name: string, value: Uint8Array): void {
+    const earlier = this.#writes.get(name) as Write;
+    const write = { ...earlier, value };
+    this.#writtenBytes += bytesOf(write) - bytesOf(earlier);
+    this.#writes.set(name, write);
+    this.#uncommitted.set(name, write);
+  }
+
   /** Counts `work` as a read in flight, so that a missing `await` of it is detected. @internal */
   asRead<T>(work: Promise<T>): Promise<T> {
     this.#reading.set(work, '');

@@ -86,7 +86,7 @@ export class AttemptCollection<T, Input = T> {
     getOrAdd(pendingByAttempt, attempt, () => new Map()).set(name, pending);
     attempt.require(async () => {
       const bytes = storedBytes(await stored);
-      if (this.#pending(name) === pending && !bytes.equals(input)) attempt.put(key, bytes);
+      if (this.#pending(name) === pending && !bytes.equals(input)) attempt.amend(name, bytes);
     });
   }
 

@@ -9,12 +9,7 @@ import { Model } from './model.js';
 import { checkNested } from './nested.js';
 
 /** `HEXKEEP_LOST_UPDATE` also follows two reads and two writes of one task. */
-const EXPECTED_WARNINGS: readonly unknown[] = [
-  'HEXKEEP_UNSTABLE_SCHEMA',
-  'HEXKEEP_NESTED_KEY',
-  'HEXKEEP_LOST_UPDATE',
-  'HEXKEEP_LATE_WRITE',
-];
+const EXPECTED_WARNINGS: readonly unknown[] = ['HEXKEEP_UNSTABLE_SCHEMA', 'HEXKEEP_NESTED_KEY', 'HEXKEEP_LOST_UPDATE'];
 const DEPLOYS_PER_PROGRAM = 4;
 const STEPS_PER_DEPLOY = 25;
 /** Simulated time in one step, after which a run counts as stuck. */

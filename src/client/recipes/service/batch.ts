@@ -211,10 +211,10 @@ export class Batch {
   }
 
   #collections(tx: StmAttempt, memory: Memory): object {
-    const { state, stored, connection, report } = this.#serving;
+    const { state, stored, connection } = this.#serving;
     const all: Record<string, unknown> = {};
     for (const [name, schema] of state)
-      all[name] = new CellCollection(tx, memory, new Codec(`${memory.keys.state}${name}/`, schema), report);
+      all[name] = new CellCollection(tx, memory, new Codec(`${memory.keys.state}${name}/`, schema));
     for (const [name, schema] of stored)
       all[name] = new AttemptCollection(tx, connection, new Codec(`${memory.keys.stored}${name}/`, schema));
     return all;

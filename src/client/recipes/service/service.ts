@@ -103,7 +103,7 @@ export class Service<Collections extends Schemas = Schemas, M = unknown> {
     const collectionsOf = (kind: 'state' | 'stored') =>
       [...this.#definition[kind]].map(([name, schema]) => [
         name,
-        new Collection(access, new Codec(`${keys[kind]}${name}/`, schema)),
+        new Collection(access, new Codec(`${keys[kind]}${name}/`, schema), 'deep'),
       ]);
     return Object.fromEntries([...collectionsOf('state'), ...collectionsOf('stored')]);
   }
