@@ -1,6 +1,7 @@
 // Decides whether a connection may go through the proxy that the environment names.
 
 import { isListedInNoProxy } from '../../runtime/no-proxy.js';
+import type { Environment } from '../../x509/system-store.js';
 import { hostOf, isLoopback } from './address.js';
 
 /** The variables that grpc-js reads. */
@@ -10,7 +11,7 @@ const PROXY_VARIABLES = ['grpc_proxy', 'https_proxy', 'http_proxy'];
  * False if `address` is dialled directly. grpc-js has exceptions of its own, but it knows neither `NO_PROXY` nor entries
  * such as `*`, which etcd's client honours. `no_grpc_proxy` replaces the general list.
  */
-export function mayUseProxy(address: string, env: Readonly<Record<string, string | undefined>> = process.env): boolean {
+export function mayUseProxy(address: string, env: Environment = process.env): boolean {
   if (!PROXY_VARIABLES.some((name) => env[name]) || address.startsWith('unix:')) return false;
   const host = hostOf(address);
   // A zone names an interface of this machine.
