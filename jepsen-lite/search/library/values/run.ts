@@ -44,12 +44,7 @@ export async function runValuesSeed(seed: number, trace?: (line: string) => void
   };
   try {
     await cluster.startAll();
-    run().then(() => scene.enter('done'), scene.report);
-    while (scene.progress.phase !== 'done' && scene.anomalies.length === 0) {
-      await cluster.world.advance(100);
-      scene.expect(scene.nowMs - scene.progress.atMs < STUCK_MS, `no progress in ${scene.progress.phase}`);
-    }
-    return { operations: scene.operations, anomalies: [...cluster.failures, ...scene.anomalies] };
+    return await scene.drive(run(), STUCK_MS);
   } finally {
     process.emitWarning = emitWarning;
     cluster.closeClients();
