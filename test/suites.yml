@@ -67,6 +67,13 @@ folders:
       restore: { minutes: 1, guards: [src/backup/restore.ts, src/backup/restoring] }
       static-pod: { minutes: 1, guards: [Dockerfile, cli/kvd] }
       store: { minutes: 4, guards: [src/kv, src/watch, src/lease] }
+  machines:
+    group: packaging
+    needs: [cc, ip]
+    guards: [src/net/tcp-listen.ts, src/net/lookup.ts, src/net/peer/proxy.ts]
+    files:
+      addresses: { minutes: 1.5, needs: [cc, ip, etcd, etcdctl] }
+      first-commands: { minutes: 5, parts: 3, guards: [README.md, docs/guide/getting-started.md, cli/kvctl/cluster] }
   memory:
     group: faults
     guards: [src/server, src/net, src/mvcc]

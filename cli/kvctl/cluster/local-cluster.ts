@@ -309,7 +309,8 @@ const STARTED = '/health?exclude=SWITCHOVER';
 
 function healthOf(clientUrl: string, path = '/health'): Promise<'healthy' | 'unhealthy' | 'not listening'> {
   return new Promise((resolve) => {
-    const request = get(`${clientUrl}${path}`, { timeout: 2_000 }, (response) => {
+    // With NODE_USE_ENV_PROXY, the default agent would send this through a proxy.
+    const request = get(`${clientUrl}${path}`, { timeout: 2_000, agent: false }, (response) => {
       response.resume();
       resolve(response.statusCode === 200 ? 'healthy' : 'unhealthy');
     });
