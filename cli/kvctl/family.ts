@@ -75,8 +75,15 @@ export class Family {
   /** Start times of the known processes, by PID. Includes descendants whose parent has exited. */
   readonly #known = new Map<number, string>();
 
-  constructor(root: number) {
+  /** `known` is what another process has found out about the family. */
+  constructor(root: number, known: readonly string[] = []) {
     this.#root = root;
+    for (const [pid, started = ''] of known.map((word) => word.split(':'))) this.#known.set(Number(pid), started);
+  }
+
+  /** The processes that ran at the last signal or check, each as `PID:START`. */
+  get known(): readonly string[] {
+    return [...this.#known].map(([pid, started]) => `${pid}:${started}`);
   }
 
   /** Returns the PIDs of the root process and its descendants that are still running. */

@@ -4,10 +4,10 @@
 // keeps no record of it. So kvctl goes by the other effects of nohup, of which the only certain one is that it takes
 // standard output and error off the terminal.
 
-import { constants } from 'node:fs';
+import { constants, fstatSync } from 'node:fs';
 import { basename } from 'node:path';
 import { isatty } from 'node:tty';
-import { hasControllingTerminal, procField } from './family.js';
+import { hasControllingTerminal, procField, statOf } from './family.js';
 import { writeError } from './text.js';
 
 const ACCESS_MODE_BITS = 0o3;
@@ -24,11 +24,22 @@ function hasTraceOfNohup(): boolean {
   return (BigInt(`0x${procField(`${process.ppid}/status`, 'SigIgn')}`) & 1n) === 1n;
 }
 
+/**
+ * Whether to assume a nohup that has left no trace. Without a terminal, SIGHUP is a request to end, unless the process was
+ * detached to run alone. ssh, containers and service managers also give it a group of its own, but they read its output.
+ */
+function looksLikeNohup(): boolean {
+  if (isatty(0)) return false;
+  if (hasControllingTerminal()) return true;
+  const output = fstatSync(1);
+  return statOf('self')?.group === process.pid && !output.isFIFO() && !output.isSocket();
+}
+
 /** Ignores SIGHUP if nohup may have started this process. Call it first, because a closed terminal is no terminal. */
 export function ignoreHangupUnderNohup(): void {
   // On Windows, SIGHUP announces that the process is about to be ended.
   if (process.platform === 'win32' || isatty(1) || isatty(2)) return;
-  if (!isatty(0) || hasTraceOfNohup()) process.on('SIGHUP', IGNORE);
+  if (hasTraceOfNohup() || looksLikeNohup()) process.on('SIGHUP', IGNORE);
 }
 
 export const isHangupIgnored = (): boolean => process.listeners('SIGHUP').includes(IGNORE);

@@ -2,7 +2,7 @@
 
 import { Family } from './family.js';
 
-const [pid, killAfterMs] = process.argv.slice(2).map(Number) as [number, number];
-const family = new Family(pid);
+const [pid, killAfterMs, ...known] = process.argv.slice(2);
+const family = new Family(Number(pid), known);
 family.signal('SIGTERM', 'SIGCONT');
-await family.exited(killAfterMs);
+await family.exited(Number(killAfterMs));

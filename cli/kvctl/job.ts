@@ -6,21 +6,34 @@ import { Family, isInForeground } from './family.js';
 import { isHangupIgnored } from './hangup.js';
 import { type ProgramFailure, startProgram } from './spawn.js';
 
+interface Guard {
+  /** Passes on `Family.known`. The guard could not find a descendant whose parent has exited. */
+  tell(known: readonly string[]): void;
+  dismiss(): void;
+}
+
+/** Waits for the end of its input, and then runs its arguments with the words of the last line. */
+const GUARD_SCRIPT = 'known=; while read -r line; do known=$line; done; exec "$@" $known';
+
 /**
  * Ends the job if this process dies without doing so, as by SIGKILL. A shell waits for the end of a pipe from this
- * process, and only then starts a second Node.js. Returns the function that dismisses it.
+ * process, and only then starts a second Node.js.
  */
-function guard(pid: number, killAfterMs: number): (() => void) | undefined {
+function guard(pid: number, killAfterMs: number): Guard | undefined {
   const script = fileURLToPath(new URL('./job-guard.js', import.meta.url));
   const command = [process.execPath, script, String(pid), String(killAfterMs)];
   // If the shell cannot start, the job runs unguarded, as with etcdctl. To throw would release the lock of a running job.
   try {
     // In a session of its own, the shell gets none of the signals for this process's group.
-    const shell = spawn('/bin/sh', ['-c', 'read -r line; exec "$@"', 'kvctl-lock-guard', ...command], {
+    const shell = spawn('/bin/sh', ['-c', GUARD_SCRIPT, 'kvctl-lock-guard', ...command], {
       stdio: ['pipe', 'ignore', 'ignore'],
       detached: true,
     }).on('error', () => {});
-    return () => void shell.kill('SIGKILL');
+    shell.stdin.on('error', () => {});
+    return {
+      tell: (known) => void shell.stdin.write(`${known.join(' ')}\n`),
+      dismiss: () => void shell.kill('SIGKILL'),
+    };
   } catch {
     return undefined;
   }
@@ -31,7 +44,7 @@ export class Job {
   readonly #family: Family | undefined;
   readonly #program: Promise<ProgramFailure | undefined>;
   readonly #killAfterMs: number;
-  readonly #dismissGuard: (() => void) | undefined;
+  readonly #guard: Guard | undefined;
   readonly #forwarded: readonly NodeJS.Signals[] = [
     'SIGINT',
     'SIGTERM',
@@ -46,7 +59,7 @@ export class Job {
   constructor(command: readonly string[], env: NodeJS.ProcessEnv, killAfterMs: number) {
     const { pid, ended } = startProgram(command, env);
     this.#family = pid === undefined ? undefined : new Family(pid);
-    this.#dismissGuard = pid === undefined ? undefined : guard(pid, killAfterMs);
+    this.#guard = pid === undefined ? undefined : guard(pid, killAfterMs);
     this.#program = ended;
     this.#killAfterMs = killAfterMs;
     for (const signal of this.#forwarded) process.on(signal, this.#interrupted);
@@ -66,6 +79,7 @@ export class Job {
   #terminate(signals: readonly NodeJS.Signals[]): void {
     if (this.#family === undefined || this.#isOver) return;
     this.#family.signal(...signals);
+    this.#guard?.tell(this.#family.known);
     this.#terminating ??= this.#family.exited(this.#killAfterMs);
   }
 
@@ -77,7 +91,7 @@ export class Job {
     const failure = await this.#program;
     await this.#terminating;
     this.#isOver = true;
-    this.#dismissGuard?.();
+    this.#guard?.dismiss();
     for (const signal of this.#forwarded) process.removeListener(signal, this.#interrupted);
     return failure;
   }

@@ -38,6 +38,8 @@ afterAll(async () => {
 const endpoints = (): Record<string, string> => ({ ETCDCTL_ENDPOINTS: cluster.endpoints[0] ?? '' });
 const textOf = (name: string): string =>
   existsSync(join(folder, name)) ? readFileSync(join(folder, name), 'utf8') : '';
+const commandOf = (tool: Tool): string =>
+  tool === 'kvctl' ? `"${process.execPath}" "${KVCTL}"` : `"${ETCDCTL_PROGRAM}"`;
 const runs = (pid: number): boolean => statOf(pid) !== undefined;
 const ended = (pid: number): Promise<unknown> => until(`the end of process ${pid}`, () => !runs(pid), WAIT_MS);
 const written = (name: string, text: string): Promise<unknown> =>
@@ -64,13 +66,12 @@ interface Terminal {
 
 /** Types a line into an interactive shell on a new terminal. The line writes a PID to the file NAME.pid. */
 async function type(tool: Tool, name: string, line: string): Promise<Terminal> {
-  const program = tool === 'kvctl' ? `"${process.execPath}" "${KVCTL}"` : `"${ETCDCTL_PROGRAM}"`;
   const env = { ...cleanEnvironment(), ...endpoints(), SHELL: '/bin/sh', HISTFILE: '/dev/null' };
   const args = ['--quiet', '--command', 'exec bash --norc -i', '/dev/null'];
   const terminal = spawn('script', args, { cwd: folder, env, stdio: ['pipe', 'ignore', 'ignore'] });
   track(terminal);
   onTestFinished(() => void terminal.kill('SIGKILL'));
-  writeFileSync(join(folder, `${name}.line`), line.replace('CTL', program));
+  writeFileSync(join(folder, `${name}.line`), line.replace('CTL', commandOf(tool)));
   terminal.stdin.write(`echo $$ >${name}.shell; . ./${name}.line\n`);
   const [shell, pid] = [await pidIn(`${name}.shell`), await pidIn(`${name}.pid`)];
   const close = async (): Promise<void> => {
@@ -167,18 +168,54 @@ test.runIf(process.platform === 'linux')('kvctl keeps its exit code after its te
   expect(textOf('late.code')).toBe('1\n');
 });
 
+describe.runIf(process.platform === 'linux').each(TOOLS)('SIGHUP to %s without a terminal', (tool) => {
+  /** Runs a script in a new session, with pipes as its streams. The script writes a PID to the file NAME.pid. */
+  async function hangUp(script: string): Promise<{ readonly name: string; readonly pid: number }> {
+    const name = `sent${++names}`;
+    const { revision } = await client.kv.put(name, 'first');
+    const watch = `${commandOf(tool)} watch NAME --rev=${revision} -- sh -c 'echo $ETCD_WATCH_VALUE >>NAME.out'`;
+    const env = { ...cleanEnvironment(), ...endpoints(), _: undefined };
+    const line = script.replace('WATCH', () => watch).replaceAll('NAME', name);
+    track(spawn('sh', ['-c', line], { cwd: folder, env, detached: true }));
+    const pid = await pidIn(`${name}.pid`);
+    await written(`${name}.out`, 'first');
+    process.kill(pid, 'SIGHUP');
+    return { name, pid };
+  }
+
+  test.each([
+    ['as the command of ssh or a service manager', 'echo $$ >NAME.pid; exec WATCH'],
+    ['in a script that logs to a file', 'WATCH >NAME.log 2>&1 & echo $! >NAME.pid; wait'],
+  ])('ends it %s', async (_, script) => {
+    const { name, pid } = await hangUp(script);
+    await client.kv.put(name, 'second');
+    await until('its end or its next event', () => !runs(pid) || textOf(`${name}.out`).includes('second'), WAIT_MS);
+    expect(runs(pid)).toBe(false);
+  });
+
+  test.each([
+    ['in a session of its own', 'echo $$ >NAME.pid; exec nohup WATCH >NAME.log 2>&1'],
+    ['from bash', '_=/usr/bin/nohup nohup WATCH & echo $! >NAME.pid; wait'],
+  ])('is ignored under nohup %s', async (_, script) => {
+    const { name, pid } = await hangUp(script);
+    await client.kv.put(name, 'second');
+    await until('its end or its next event', () => !runs(pid) || textOf(`${name}.out`).includes('second'), WAIT_MS);
+    expect(runs(pid)).toBe(true);
+  });
+});
+
 describe.runIf(process.platform === 'linux')('a job that ignores SIGTERM does not outlive its lock', () => {
-  async function startJob(name: string) {
+  async function startJob(name: string, killAfter = '200ms') {
     const args = [
       KVCTL,
       'lock',
       name,
       '--ttl=4',
-      '--kill-after=200ms',
+      `--kill-after=${killAfter}`,
       '--',
       'sh',
       '-c',
-      `${job(name, 'trap "" TERM')}; :`,
+      `echo $$ >${name}.shell; ${job(name, 'trap "" TERM')}; :`,
     ];
     const kvctl = spawn(process.execPath, args, { cwd: folder, env: { ...cleanEnvironment(), ...endpoints() } });
     track(kvctl);
@@ -194,6 +231,16 @@ describe.runIf(process.platform === 'linux')('a job that ignores SIGTERM does no
     await ended(pid);
   });
 
+  test('if kvctl is killed after SIGTERM has ended the parent of the job', async () => {
+    const { kvctl, pid } = await startJob('orphan', '3s');
+    const shell = await pidIn('orphan.shell');
+    kvctl.kill('SIGTERM');
+    // Only kvctl can reap the shell, so it has then finished handling the signal.
+    await until('the reaped shell', () => !existsSync(`/proc/${shell}`), WAIT_MS);
+    kvctl.kill('SIGKILL');
+    await ended(pid);
+  });
+
   test('if nobody reads the message about the lost lock', async () => {
     const { kvctl, exit, pid } = await startJob('unread');
     kvctl.stderr.destroy();
@@ -204,8 +251,10 @@ describe.runIf(process.platform === 'linux')('a job that ignores SIGTERM does no
 });
 
 describe('a command that cannot start', () => {
+  /** kvctl then starts its commands through nohup, which must not change their failures or their variables. */
+  const underNohup = (): Record<string, string> => ({ ...endpoints(), _: '/usr/bin/nohup' });
   const inBoth = (args: readonly string[]): Promise<Outcome[]> =>
-    Promise.all(TOOLS.map((tool) => run(tool, args, { env: endpoints(), isLasting: true })));
+    Promise.all(TOOLS.map((tool) => run(tool, args, { env: underNohup(), isLasting: true })));
   const text = join(folder, 'text');
 
   beforeAll(() => writeFileSync(text, ''));
@@ -242,7 +291,7 @@ describe('a command that cannot start', () => {
     const { revision } = await client.kv.put('binary', 'a\0b');
     const args = ['watch', 'binary', `--rev=${revision}`, '--', 'printenv', 'a.b', 'ETCD_WATCH_VALUE'];
     for (const tool of TOOLS) {
-      const { stdout } = await run(tool, args, { env: { ...endpoints(), 'a.b': 'c' }, until: /"\n/, isLasting: true });
+      const { stdout } = await run(tool, args, { env: { ...underNohup(), 'a.b': 'c' }, until: /"\n/, isLasting: true });
       expect(stdout).toBe('PUT\nbinary\na\0b\nc\n"a\\x00b"\n');
     }
   });
