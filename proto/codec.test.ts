@@ -75,3 +75,14 @@ describe('generated codecs', () => {
     execFileSync(process.execPath, [proto(`../scripts/${script}`), '--check']);
   });
 });
+
+// A member of 0.5.0 skips the field, and logs the request as it came. All replicas must apply that entry.
+it.each([
+  ['bytes', 'c23e020102'],
+  ['a fixed32', 'c53e02000000'],
+  ['a fixed64', 'c13e0200000000000000'],
+  ['a varint of twelve bytes', `c03e${'82'.repeat(11)}00`],
+])('a transaction whose field `reserve` is %s asks for no reserve', (_, field) => {
+  const bytes = TxnRequest.encode(txn);
+  expect(TxnRequest.decode(Buffer.concat([Buffer.from(field, 'hex'), bytes]))).toEqual(TxnRequest.decode(bytes));
+});

@@ -123,6 +123,13 @@ export function fromUnsigned(v: bigint): Long {
   return new Long(Number(v & 0xffffffffn) | 0, Number((v >> 32n) & 0xffffffffn) | 0, true);
 }
 
+/** Accepts every varint that `skipField` accepts. One that is longer than a byte reads as 0. */
+export function readLenientEnum(r: Reader): number {
+  const first = r.buf[r.pos] as number;
+  r.skipType(0);
+  return first < 0x80 ? first : 0;
+}
+
 /**
  * Skips an unknown field. Throws for malformed input: a known field with the wrong wire type, field number 0, or an
  * unknown wire type.

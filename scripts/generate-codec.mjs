@@ -117,6 +117,12 @@ function resolve(pkg, scope, name) {
 
 const WIRE = { int64: 0, uint64: 0, uint32: 0, int32: 0, bool: 0, enum: 0, bytes: 2, string: 2, message: 2 };
 
+/**
+ * Enums that were added to a request which members log as it came. A member of an earlier release skips whatever has that
+ * number, so decoding it must never fail: replicas of the two releases would apply the entry differently.
+ */
+const isLenient = (field) => field.parent.name === 'TxnRequest' && field.name === 'reserve';
+
 function describe(pkg, field) {
   const scalar = ['int64', 'uint64', 'uint32', 'int32', 'bool', 'bytes', 'string'].includes(field.type);
   const ref = scalar ? undefined : resolve(pkg, field.parent.name, field.type);
@@ -173,7 +179,7 @@ function readValue(d) {
     case 'uint64':
       return d.big ? 'toUnsigned(r.uint64())' : 'readUint64(r)';
     case 'enum':
-      return `r.int32() as ${d.ts}`;
+      return `${isLenient(d.field) ? 'readLenientEnum(r)' : 'r.int32()'} as ${d.ts}`;
     case 'message':
       return `${d.ts}.decodeFrom(r, r.uint32() + r.pos)`;
     default:
@@ -294,7 +300,7 @@ function emitMessage(pkg, type) {
     }
   }
   out.push('        default:');
-  const numbers = type.fieldsArray.map((f) => f.id);
+  const numbers = type.fieldsArray.filter((f) => !isLenient(f)).map((f) => f.id);
   out.push(`          skipField(r, tag, ${JSON.stringify(numbers)});`);
   out.push('      }');
   out.push('    }');
@@ -358,6 +364,7 @@ for (const p of parsed) {
     'fromUnsigned',
     'Reader',
     'readInt64',
+    'readLenientEnum',
     'readUint64',
     'skipField',
     'toSigned',

@@ -1,5 +1,5 @@
 // Generated from proto/rpc.proto by scripts/generate-codec.mjs. Do not edit.
-import { type Codec, EMPTY, encodeMessage, fromSigned, fromUnsigned, Reader, readInt64, readUint64, skipField, toSigned, toUnsigned, type Writer, writeNumber } from '../wire.js';
+import { type Codec, EMPTY, encodeMessage, fromSigned, fromUnsigned, Reader, readInt64, readLenientEnum, readUint64, skipField, toSigned, toUnsigned, type Writer, writeNumber } from '../wire.js';
 import { Event, KeyValue, type EventInit, type KeyValueInit } from './kv.js';
 
 export const SortOrder = {
@@ -1018,10 +1018,10 @@ export const TxnRequest: Codec<TxnRequest, TxnRequestInit> = {
           m.failure.push(RequestOp.decodeFrom(r, r.uint32() + r.pos));
           break;
         case 8000:
-          m.reserve = r.int32() as SpaceReserve;
+          m.reserve = readLenientEnum(r) as SpaceReserve;
           break;
         default:
-          skipField(r, tag, [1,2,3,1000]);
+          skipField(r, tag, [1,2,3]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed etcdserverpb.TxnRequest');
