@@ -10,7 +10,7 @@ import { Load } from '../faults/load.js';
 import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
 import { KVD } from '../support/harness/paths.js';
-import { hasRelease, kvdOf, RELEASE_0_2, RELEASE_0_3, RELEASE_0_4 } from '../support/harness/release.js';
+import { hasRelease, kvdOf, RELEASE_0_2, RELEASE_0_3, RELEASE_0_4, RELEASE_0_5 } from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
 import { returnBySnapshot } from './return-by-snapshot.js';
 import { upgradeWithUsers } from './upgrade-with-users.js';
@@ -25,6 +25,7 @@ const RELEASES = [
   { release: '0.2.0', commit: RELEASE_0_2, version: 7 },
   { release: '0.3.0', commit: RELEASE_0_3, version: 8 },
   { release: '0.4.0', commit: RELEASE_0_4, version: 9 },
+  { release: '0.5.0', commit: RELEASE_0_5, version: 9 },
 ];
 
 describe.skipIf(!hasRelease(RELEASE_0_2)).each(RELEASES)('a cluster of $release', ({ release, commit, version }) => {
