@@ -3,10 +3,10 @@
 import { expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { LimitsService } from '../../../proto/gen/hexkeep.js';
-import { KVService, SpaceReserve } from '../../../proto/gen/rpc.js';
+import { AlarmAction, AlarmType, KVService, MaintenanceService, SpaceReserve } from '../../../proto/gen/rpc.js';
 import { UpgradeService } from '../../../proto/gen/upgrade.js';
-import { type Client, op } from '../../../src/client/index.js';
-import { errors } from '../../../src/errors.js';
+import { type Client, op, typed } from '../../../src/client/index.js';
+import { errors, isQuotaFull } from '../../../src/errors.js';
 import { features } from '../../../src/features.js';
 import { inScene } from './recipe-scene.js';
 
@@ -114,3 +114,128 @@ it('the space quota has no reserve until the upgrade is finished, because older 
   };
   await cluster.world.wait(run(), 30_000);
 });
+
+/** A quota of bytes also refuses a write that adds no key. */
+async function fillBytes(client: Client, sleep: (ms: number) => Promise<void>): Promise<void> {
+  await client.kv.put('app/ballast', '');
+  await client.call(LimitsService.set, { limit: { name: 'app', prefix: Buffer.from('app/'), bytes: 1 } }, 'write');
+  await sleep(1_500);
+}
+
+it('the workers of a group join, report loads and hand over at a full quota', () =>
+  inScene(async ({ client, sleep }) => {
+    const group = client.ownership.group('app/group');
+    await group.add(['one']);
+    await fillBytes(client, sleep);
+    const [owners, reported]: [string[], unknown[]] = [[], []];
+    const [session, onError] = [() => client.lease.session(5), (error: unknown) => reported.push(error)];
+    const join = (name: string) =>
+      group.join({ name, session, joinDelayMs: 1_000, onError }, async (resource) => {
+        owners.push(name);
+        while (!resource.signal.aborted) await sleep(100).then(() => resource.countLoad(1));
+      });
+    const first = await join('first');
+    await sleep(15_000);
+    expect(owners).toEqual(['first']);
+    const second = await join('second');
+    await sleep(3_000);
+    await first.leave();
+    await sleep(1_000);
+    expect(owners).toEqual(['first', 'second']);
+    expect(reported).toEqual([]);
+    await second.leave();
+  }));
+
+const shelfOf = (client: Client) =>
+  client.ownership.group('app/cells').service({
+    state: { items: typed<string>() },
+    methods: {
+      add: ({ items }, id: string) => items.put(id, id),
+      remove: ({ items }, id: string) => items.delete(id),
+      replace: ({ items }, id: string) => {
+        items.delete(id);
+        for (const part of 'abcde') items.put(id + part, id);
+      },
+      fail: () => Promise.reject(new Error('failed')),
+      report: () => 'x'.repeat(50_000),
+    },
+  });
+
+const idsOf = (length: number): string[] => Array.from({ length }, (_, i) => String(i));
+
+/** Rejects unless a worker could still write its own keys. */
+const expectSpaceForWorkers = (client: Client): Promise<unknown> => {
+  const success = idsOf(100).map((id) => op.put(`app/claims/${id}`, Buffer.alloc(2_000)));
+  return client.call(KVService.txn, { success, reserve: SpaceReserve.FULL_RESERVE }, 'write');
+};
+
+it('a cell deletes values although more calls wait than the reserve holds', () =>
+  inScene(async ({ client, sleep }) => {
+    const shelf = shelfOf(client);
+    await using _worker = await shelf.serve(QUIET);
+    const ids = idsOf(300);
+    await Promise.all(ids.map((id) => shelf.at('one').add(id)));
+    await fill(client, sleep);
+    await limitKeys(client, (await client.kv.prefix('app/')).kvs.length);
+    await sleep(1_500);
+    const settled = await Promise.allSettled(ids.map((id) => shelf.at('one').remove(id)));
+    expect(settled.filter(({ status }) => status === 'fulfilled').length).toBeGreaterThan(200);
+  }));
+
+it('calls that delete one value and add several leave the workers their half of the reserve', () =>
+  inScene(async ({ client, sleep }) => {
+    const shelf = shelfOf(client);
+    await using _worker = await shelf.serve(QUIET);
+    const ids = idsOf(120);
+    await Promise.all(ids.map((id) => shelf.at('one').add(id)));
+    await limitKeys(client, (await client.kv.prefix('app/')).kvs.length);
+    await sleep(1_500);
+    await Promise.allSettled(ids.map((id) => shelf.at('one').replace(id)));
+    await expectSpaceForWorkers(client);
+  }));
+
+it('the large results of calls that only read leave the workers their half of the reserve', () =>
+  inScene(async ({ client, sleep }) => {
+    const shelf = shelfOf(client);
+    await using _worker = await shelf.serve(QUIET);
+    await shelf.at('one').add('kept');
+    await fillBytes(client, sleep);
+    await Promise.allSettled(idsOf(25).map(() => shelf.at('one').report()));
+    await expectSpaceForWorkers(client);
+  }));
+
+it.each(['add', 'fail'] as const)('direct calls of %s leave the workers their half of the reserve', (method) =>
+  inScene(async ({ client, sleep }) => {
+    const shelf = shelfOf(client);
+    await using worker = await shelf.serve(QUIET);
+    await shelf.at('one').add('kept');
+    await limitKeys(client, (await client.kv.prefix('app/')).kvs.length);
+    await sleep(1_500);
+    for (const id of idsOf(450)) {
+      const error = await worker.handle('one', method, id).catch((thrown: unknown) => thrown);
+      expect(String(error)).toMatch(/failed|raise the limit/);
+    }
+    await expectSpaceForWorkers(client);
+    // A refused call leaves no result, so it does not hold up those that free space.
+    if (method === 'add') expect(await shelf.at('one').remove('kept')).toBe(true);
+  }),
+);
+
+it('a direct call that is repeated at a full quota gets the result of its success', () =>
+  inScene(async ({ client, sleep }) => {
+    const shelf = shelfOf(client);
+    await using worker = await shelf.serve(QUIET);
+    await shelf.at('one').add('first');
+    await worker.handle('one', 'add', 'second', { id: 'repeated' });
+    await fillBytes(client, sleep);
+    await expect(worker.handle('one', 'add', 'second', { id: 'repeated' })).resolves.toBeUndefined();
+    await expect(worker.handle('one', 'add', 'third')).rejects.toSatisfy(isQuotaFull);
+  }));
+
+it("an operator's NOSPACE alarm has no reserve", () =>
+  inScene(async ({ client }) => {
+    const alarm = { action: AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE, memberID: 1n };
+    await client.call(MaintenanceService.alarm, alarm, 'write');
+    await expect(expectSpaceForWorkers(client)).rejects.toSatisfy(errors.noSpace.is);
+    await expect(client.lease.session(5)).rejects.toSatisfy(errors.noSpace.is);
+  }));

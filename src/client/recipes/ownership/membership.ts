@@ -150,7 +150,7 @@ export class Membership {
         const loads = sampler.sample(this.holdings.meters, connection.environment.nowMs());
         if (loads === undefined) continue;
         const put = op.put(layout.loads(this.#id), encodeLoads(loads), { lease: session.lease });
-        await commit(connection, { success: [put] }, signal);
+        await commit(connection, { success: [put], reserve: SpaceReserve.FULL_RESERVE }, signal);
         sampler.stored(loads);
       } catch (error) {
         if (!signal.aborted) report(error);

@@ -1,6 +1,7 @@
 // Keeps the values of a worker's keys equal to its state. Each write compares the revision in the worker's cache, so it
 // never recreates a deleted key, and a delayed one cannot replace a later one.
 
+import { SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { op, when } from '../../txn.js';
 import type { NearCache } from '../../watch/near-cache.js';
 import { backOff } from '../worker/back-off.js';
@@ -46,7 +47,7 @@ export class Publisher {
         if (success.push({ requestTxn }) === NESTED_PER_TXN_MAX) break;
       }
       try {
-        if (success.length > 0) await commit(connection, { success }, this.#signal);
+        if (success.length > 0) await commit(connection, { success, reserve: SpaceReserve.FULL_RESERVE }, this.#signal);
         failures = 0;
       } catch (error) {
         if (!this.#signal.aborted) report(error);

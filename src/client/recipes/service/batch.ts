@@ -26,6 +26,9 @@ import { CellCollection } from './state.js';
 /** A commit takes no more calls beyond this size or age. The default limit of a request is 1.5 MiB. */
 const BATCH_BYTES_MAX = 512 * 1024;
 const BATCH_MS_MAX = 50;
+/** The deletion of a value takes two writes, so a small call adds at most one key more than it deletes. */
+const SMALL_CALL_WRITES_MAX = 4;
+const SMALL_CALL_BYTES_MAX = 2_048;
 
 /** What the cells of one worker share. */
 export interface Serving extends GroupAccess, Definition {
@@ -55,11 +58,15 @@ export const keyOf = (prefix: string, { name }: Call): Uint8Array => Buffer.conc
 
 const methodOf = ({ name }: Call): string => Buffer.from(name).toString().split('/', 1)[0] as string;
 
-/** At a full quota, a method may write only if it also deletes. The result of a stored call merely replaces the call. */
-function reserveFor(call: Call, tx: StmAttempt): SpaceReserve {
-  if (tx.deletesKey) return SpaceReserve.HALF_RESERVE;
-  if (tx.size.operations > 0) return SpaceReserve.NO_RESERVE;
-  return call.resolve === undefined ? SpaceReserve.FULL_RESERVE : SpaceReserve.HALF_RESERVE;
+/**
+ * At a full quota, a method may write only if it also deletes. Stored calls can fill the first half of the reserve, and none
+ * of them could commit without the second. They get it if they add little, because their result replaces them.
+ */
+function reserveFor(tx: StmAttempt, result: Uint8Array): SpaceReserve {
+  const { operations, bytes } = tx.size;
+  if (operations > 0 && !tx.deletesKey) return SpaceReserve.NO_RESERVE;
+  const isSmall = operations <= SMALL_CALL_WRITES_MAX && bytes + result.length <= SMALL_CALL_BYTES_MAX;
+  return isSmall ? SpaceReserve.FULL_RESERVE : SpaceReserve.HALF_RESERVE;
 }
 
 /** Discards the writes of a call that has to wait for the next commit. */
@@ -123,6 +130,7 @@ export class Batch {
     if (!isStored && call.resolve === undefined) return true;
     call.hasRun = true;
     this.calls.push(call);
+    if (!isStored) this.#limitReserve(SpaceReserve.HALF_RESERVE);
     let result = attempt.assume(nameOf(resultKey), call.earlier);
     if (result === undefined || isFailure(result)) {
       const lease = await this.#serving.expiry.lease(RESULT_SECONDS);
@@ -164,7 +172,7 @@ export class Batch {
       const value = await refusingCalls(() => method(context, request.input));
       if (tx.recreatesKey) throw POSTPONED;
       const result = encodeValue(value);
-      this.#limitReserve(reserveFor(call, tx));
+      this.#limitReserve(reserveFor(tx, result));
       return result;
     };
     try {

@@ -2,9 +2,10 @@
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { serviceErrors } from '../../../errors/service.js';
-import { Code, clientErrors, type RpcError } from '../../../errors.js';
+import { Code, clientErrors, isQuotaFull, type RpcError } from '../../../errors.js';
+import { nameOf } from '../../bytes.js';
 import { waitForShared } from '../../connection/serial.js';
-import { backoffMs, isTransient, pause, whenAborted } from '../../connection/timing.js';
+import { backoffMs, hadNoEffect, isTransient, pause, whenAborted } from '../../connection/timing.js';
 import { op } from '../../txn.js';
 import { type CacheChange, NearCache } from '../../watch/near-cache.js';
 import { WRITES_PER_TXN_MAX } from '../ownership/context.js';
@@ -12,13 +13,15 @@ import type { OwnedResource, UpcomingResource } from '../ownership/owned.js';
 import { backOff } from '../worker/back-off.js';
 import { Batch, type Call, keyOf, type Serving } from './batch.js';
 import { Memory } from './memory.js';
-import { type CellKeys, keysOf, type Request } from './protocol.js';
+import { type CellKeys, encodeError, isFailure, keysOf, RESULT_SECONDS, type Request } from './protocol.js';
 
 const BACKLOG_CALLS_MAX = 10_000;
 /** A call fails after this many commits of its own. The first refusal may be due to the lease of its result. */
 const CONFLICTS_MAX = 20;
 const REFUSALS_MAX = 2;
 const CONFLICT_PAUSE_MS_MAX = 50;
+/** The lease of a commit's results ends within this time, and the commit cannot be applied without it. */
+const DOUBT_MS = 2 * RESULT_SECONDS * 1_000;
 
 export class Cell {
   readonly #serving: Serving;
@@ -38,6 +41,8 @@ export class Cell {
   #callsMax = WRITES_PER_TXN_MAX;
   /** Failed commits since the last successful one. */
   #failures = 0;
+  /** Until then, a commit with an unknown outcome may still be applied. */
+  #doubtUntilMs = Number.NEGATIVE_INFINITY;
   #onChange = (): void => this.#refresh();
 
   private constructor(serving: Serving, keys: CellKeys, cache: NearCache) {
@@ -160,6 +165,8 @@ export class Cell {
     if (resource.signal.aborted && (error === resource.signal.reason || (error as RpcError)?.code === Code.canceled))
       return;
     expiry.recoversFrom(error);
+    if (!hadNoEffect(error)) this.#doubtUntilMs = connection.environment.nowMs() + DOUBT_MS;
+    if (isQuotaFull(error) && (await this.#refusesDirectCall(calls, error))) return;
     // If not even an error can be stored, no call is the cause.
     const isGeneral =
       resource.signal.aborted || isTransient(error) || calls.every(({ failure }) => failure !== undefined);
@@ -167,6 +174,25 @@ export class Cell {
     for (const call of calls) [call.failure, call.ranMs] = [undefined, 0];
     report(error);
     await backOff(connection, this.#failures++, resource.signal);
+  }
+
+  /** Ends a lone direct call without storing `refusal`, because such results would use up the reserve of the quota. */
+  async #refusesDirectCall([call, ...others]: readonly Call[], refusal: unknown): Promise<boolean> {
+    const [{ kv, connection }, { keys, calls }] = [this.#serving, this.#memory];
+    if (call?.resolve === undefined || others.length > 0) return false;
+    // Only a stored error stops a late commit, or a stored call with the same ID.
+    if (connection.environment.nowMs() < this.#doubtUntilMs || calls.has(nameOf(keyOf(keys.calls, call)))) return false;
+    try {
+      call.earlier = await kv.get(keyOf(keys.results, call), { signal: this.#cache.signal });
+    } catch {
+      return false;
+    }
+    this.#narrow([call]);
+    // The next commit confirms the result of a call that is repeated after its success.
+    if (call.earlier !== undefined && !isFailure(call.earlier.value)) return true;
+    this.#direct.delete(call);
+    call.resolve(encodeError(refusal));
+    return true;
   }
 
   /** Halves the next commit, until the call that makes it fail is alone. The other kind of call then comes first. */
