@@ -25,7 +25,7 @@ export const valuesMutants: readonly Mutant[] = [
   mutant(
     'nested-values-are-yielded',
     'An iteration takes the values of a nested collection for its own: a cleanup deletes them.',
-    { file: `${FOLDER}/nesting.ts`, find: 'at > 0 && has?.(', replace: 'at < 0 && has?.(' },
+    { file: `${FOLDER}/nesting.ts`, find: 'isBelowValue && !isValue', replace: 'isBelowValue && isValue' },
   ),
   mutant(
     'iteration-skips-invalid-values',

@@ -1,9 +1,12 @@
 // The decoded values of a cached collection.
 
+import { clientErrors, type RpcError } from '../../errors.js';
 import { check, refuseOptions, text } from '../arguments.js';
 import { reporterOf } from '../callbacks.js';
 import type { Connection } from '../connection/connection.js';
+import type { ClientEnvironment } from '../connection/environment.js';
 import type { CallOptions } from '../connection/options.js';
+import { unlessAborted, withCancellation } from '../connection/timing.js';
 import type { Sync } from '../sync.js';
 import { ChangeListeners } from '../watch/listeners.js';
 import type { CacheChange, CacheOptions, NearCache } from '../watch/near-cache.js';
@@ -13,6 +16,7 @@ import { type Decoded, type InvalidValueError, unwrap } from './decoded.js';
 
 /** A `NearCache` of decoded values. All readers share these objects, so do not modify them. */
 export class CollectionCache<T> implements Disposable {
+  readonly #environment: ClientEnvironment;
   readonly #cache: NearCache;
   readonly #codec: Codec<T>;
   readonly #values = new Map<string, Decoded<T>>();
@@ -23,6 +27,7 @@ export class CollectionCache<T> implements Disposable {
   readonly sync: Sync;
 
   private constructor(connection: Connection, cache: NearCache, codec: Codec<T>) {
+    this.#environment = connection.environment;
     this.#cache = cache;
     this.#codec = codec;
     this.#listeners = new ChangeListeners(connection.environment, cache.sync, cache.signal);
@@ -66,9 +71,7 @@ export class CollectionCache<T> implements Disposable {
   get(id: string): T | undefined {
     check('id', id, text);
     const decoded = this.#values.get(id);
-    if (decoded === undefined) return undefined;
-    this.#codec.checkOwn(id);
-    return unwrap(decoded);
+    return decoded && unwrap(decoded);
   }
 
   /** Like `entries`, without the IDs. */
@@ -88,8 +91,18 @@ export class CollectionCache<T> implements Disposable {
 
   /** Resolves when the cache reflects all writes up to `revision`. See `NearCache.caughtUp`. */
   async caughtUp(revision: number, options: CallOptions = {}): Promise<void> {
+    const environment = this.#environment;
+    const startMs = environment.nowMs();
     await this.#cache.caughtUp(revision, options);
-    await this.#applied;
+    // An asynchronous validator may take any time.
+    const { signal, timeoutMs } = options;
+    const leftMs = timeoutMs && Math.max(0, startMs + timeoutMs - environment.nowMs());
+    const timedOut = (): RpcError => clientErrors.cacheBehind(this.sync.resource, revision);
+    try {
+      await withCancellation(environment, [signal], leftMs, timedOut, (ended) => unlessAborted(this.#applied, ended));
+    } catch (error) {
+      throw signal?.aborted ? clientErrors.canceled() : error;
+    }
   }
 
   /** Calls `fn` with each batch of changes. Returns a function that unsubscribes. */

@@ -33,7 +33,7 @@ export function screened<T>(
   has?: (id: string) => boolean,
 ): CollectionChange<T>[] {
   return changes.map((change) => {
-    const error = change.type === 'delete' ? undefined : codec.doubt(change.id, has);
+    const error = change.type === 'delete' ? undefined : codec.doubt(change.id, change, has);
     return error === undefined ? change : { type: 'invalid', id: change.id, error };
   });
 }

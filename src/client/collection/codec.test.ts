@@ -61,17 +61,31 @@ describe('a put', () => {
     expect(await put(schema, value)).toEqual([expected, true]);
   });
 
-  it.each<[string, Schema<unknown, unknown>, unknown, unknown, unknown]>([
-    ['items that have moved', z.array(cents), [1, 2], [200, 3, 100], [2, 3, 1]],
-    ['a value that a limit would hide', cents.transform((n) => Math.min(n, 900)), 5, 500, 5],
-    ['a transformed default', z.object({ fare: cents.prefault(5) }), {}, { fare: 500 }, {}],
-  ])('restores %s in an update', async (_, schema, earlier, value, expected) => {
-    expect(await put(schema, value, earlier)).toEqual([expected, true]);
+  it.each<[string, Schema<unknown, unknown>, unknown, unknown]>([
+    ['items', z.array(cents), [1, 2], [100, 200]],
+    ['a value that a limit would hide', cents.transform((n) => Math.min(n, 900)), 5, 500],
+    ['a transformed default', cents.prefault(5), undefined, 500],
+  ])('restores %s in an update of another field', async (_, fare, stored, read) => {
+    const schema = z.object({ fare: fare as z.ZodType, name: z.string().trim() });
+    const result = await put(schema, { fare: read, name: ' b ' }, { fare: stored, name: 'a' });
+    expect(result).toEqual([{ fare: stored, name: ' b ' }, true]);
+  });
+
+  it.each<[string, unknown, unknown]>([
+    ['converts each item back', { fares: [1, 100], stops: 0 }, { fares: [1, 100], stops: 1 }],
+    ['swaps items', { fares: [1, 100], stops: 0 }, { fares: [100, 1], stops: 1 }],
+    ['removes an item', { fares: [1, 100], stops: 0 }, { fares: [100], stops: 1 }],
+    ['converts another field back', { fares: [1], tip: 2, stops: 0 }, { fares: [100], tip: 2, stops: 1 }],
+    ['changes nothing else', { fares: [1], stops: 0 }, { fares: [100], stops: 0 }],
+  ])('stores 100 euros after a read of 100 cents, if the program %s', async (_, earlier, value) => {
+    const schema = z.object({ fares: z.array(cents), tip: cents.optional(), stops: z.number() });
+    expect(await put(schema, value, earlier)).toEqual([value, true]);
   });
 
   it('does not take one item for another if the schema sorts them', async () => {
-    const sorted = z.array(cents).transform((all) => all.toSorted((a, b) => a - b));
-    expect(await put(sorted, [100], [2, 1])).toEqual([[100], true]);
+    const fares = z.array(cents).transform((all) => all.toSorted((a, b) => a - b));
+    const value = { fares: [100, 200], tier: 1 };
+    expect(await put(z.object({ fares, tier }), value, { fares: [2, 1] })).toEqual([{ ...value, fares: [2, 1] }, true]);
   });
 });
 

@@ -102,19 +102,13 @@ export class Codec<T> {
     return new Codec(this.prefix, this.#schema, nesting);
   }
 
+  /** Throws TypeError for an ID that `shallow` leaves out. */
   keyOf(id: string): string {
     check('id', id, nonEmptyText);
-    this.checkOwn(id);
-    return this.prefix + id;
-  }
-
-  /** Throws TypeError for an ID of a nested collection. */
-  checkOwn(id: string): void {
     const nesting = this.#nesting;
     if (nesting?.excludes(id))
       throw refusal('id', id, { takes: `an ID without "${nesting.separator}" to a shallow collection` });
-    const nested = nesting?.suspect(id);
-    if (nested !== undefined) throw this.#nestedError(id, nested);
+    return this.prefix + id;
   }
 
   /** Returns an empty string for a key that is not part of the collection: the prefix itself, or one that `shallow` leaves out. */
@@ -127,14 +121,11 @@ export class Codec<T> {
     return new InvalidValueError(this.prefix + id, reason, cause, id);
   }
 
-  #nestedError(id: string, prefix: string): InvalidValueError {
-    return this.#error(id, `it seems to belong to a collection under ${JSON.stringify(prefix)}: ${NESTING_ADVICE}`);
-  }
-
   /** Returns an error if a key that was listed seems to belong to a nested collection. `has` says which IDs exist. */
-  doubt(id: string, has?: (id: string) => boolean): InvalidValueError | undefined {
-    const nested = this.#nesting?.suspect(id, has);
-    if (nested !== undefined) return this.#nestedError(id, nested);
+  doubt(id: string, { error }: Decoded<T>, has?: (id: string) => boolean): InvalidValueError | undefined {
+    const nested = this.#nesting?.suspect(id, error === undefined, has);
+    if (nested !== undefined)
+      return this.#error(id, `it seems to belong to a collection under ${JSON.stringify(nested)}: ${NESTING_ADVICE}`);
     this.#nesting?.warnIfUndeclared(id);
     return undefined;
   }
@@ -144,7 +135,7 @@ export class Codec<T> {
    * nested collection that `onError` would have got, because that function may delete what it gets.
    */
   listed(id: string, decoded: Decoded<T>, hasOnError: boolean, has?: (id: string) => boolean): Decoded<T> | undefined {
-    const doubt = this.doubt(id, has);
+    const doubt = this.doubt(id, decoded, has);
     if (decoded.error === undefined || !hasOnError) {
       const error = doubt ?? decoded.error;
       if (error !== undefined) throw error;

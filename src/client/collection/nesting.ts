@@ -49,14 +49,21 @@ export class Nesting {
   }
 
   /**
-   * Without a declaration, returns the prefix of the nested collection to which the ID seems to belong: one that the client has
-   * opened, or one under an ID for which `has` is true.
+   * Without a declaration, returns the prefix of the nested collection to which the ID seems to belong. That takes two of three
+   * signs, because a correct program shows each of them alone: with a view of some IDs, with paths, or after a change of its schema.
+   * `fits` says whether the value fits the schema, and `has` which IDs exist.
    */
-  suspect(id: string, has?: (id: string) => boolean): string | undefined {
+  suspect(id: string, fits: boolean, has?: (id: string) => boolean): string | undefined {
     if (this.#depth !== undefined) return undefined;
+    let isBelowValue = false;
     for (let at = id.indexOf(this.separator); at >= 0; at = id.indexOf(this.separator, at + 1)) {
       const inner = id.slice(0, at + 1);
-      if (this.#opened.has(this.#nameOf(inner)) || (at > 0 && has?.(id.slice(0, at)))) return this.#prefix + inner;
+      const isValue = has?.(id.slice(0, at)) === true;
+      // As `7/orders` below `7`. In a tree of values, each level is a value.
+      const isNameBelowValue = isBelowValue && !isValue;
+      const signs = [this.#opened.has(this.#nameOf(inner)), isNameBelowValue, !fits];
+      if (signs.filter(Boolean).length >= 2) return this.#prefix + inner;
+      isBelowValue ||= isValue;
     }
     return undefined;
   }

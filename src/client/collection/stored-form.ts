@@ -69,24 +69,28 @@ interface Earlier {
   readonly read: unknown;
 }
 
-/** Restores the stored form of each part of `input` that is as it was read, and that the schema would transform again. */
-function restored(input: unknown, output: unknown, { stored, read }: Earlier): unknown {
-  if (isDeepStrictEqual(input, output)) return input;
-  if (hasFields(input) && hasFields(output) && hasFields(stored)) {
-    const earlierOf = (name: string): Earlier => ({ stored: fieldOf(stored, name), read: fieldOf(read, name) });
-    return Object.fromEntries(
-      Object.entries(input).map(([name, part]) => [name, restored(part, fieldOf(output, name), earlierOf(name))]),
-    );
-  }
-  if (Array.isArray(input) && isListOf(output, input.length) && Array.isArray(read) && isListOf(stored, read.length)) {
-    // An insertion or removal moves the other items.
-    const places = new Map(read.map((item, i) => [JSON.stringify(item), i]));
-    return input.map((item, i) => {
-      const place = places.get(JSON.stringify(item)) ?? i;
-      return restored(item, output[i], { stored: stored[place], read: read[place] });
-    });
-  }
-  return isDeepStrictEqual(input, read) ? stored : input;
+/**
+ * Returns the text of `input`, with the stored form of each part that is as it was read and that the schema would transform again.
+ * Returns undefined if one such part is not as it was read. The program then puts inputs, and the other parts may be inputs too.
+ */
+function restored(input: unknown, output: unknown, earlier: Earlier): string | undefined {
+  let hasInput = false;
+  const restore = (input: unknown, output: unknown, stored: unknown, read: unknown): unknown => {
+    if (isDeepStrictEqual(input, output) || isDeepStrictEqual(stored, read)) return input;
+    if (hasFields(input) && hasFields(output) && hasFields(stored)) {
+      const restoreField = (name: string): unknown =>
+        restore(input[name], fieldOf(output, name), fieldOf(stored, name), fieldOf(read, name));
+      return Object.fromEntries(Object.keys(input).map((name) => [name, restoreField(name)]));
+    }
+    if (isDeepStrictEqual(input, read)) return stored;
+    const length = Array.isArray(input) ? input.length : -1;
+    if (isListOf(input, length) && isListOf(output, length) && isListOf(stored, length) && isListOf(read, length))
+      return input.map((item, i) => restore(item, output[i], stored[i], read[i]));
+    hasInput = true;
+    return input;
+  };
+  const text = JSON.stringify(restore(input, output, earlier.stored, earlier.read));
+  return hasInput ? undefined : text;
 }
 
 /** The text of a put, and what the schema makes of it. */
@@ -95,16 +99,20 @@ interface Put {
   readonly output: unknown;
 }
 
-/** Keeps the parts that an update has not touched from being transformed twice. */
+/**
+ * Keeps an update of other fields from transforming the rest twice. A correct program may put 100 euros after it has read 100 cents,
+ * so any other put counts as an input.
+ */
 function* asUpdate(put: Put, earlierText: string, warn: Warn): Validations<Put> {
   const before = yield earlierText;
   if (before.error !== undefined) return put;
   const earlier = { stored: JSON.parse(earlierText), read: visible(before.value) };
-  const textFor = (output: unknown): string => JSON.stringify(restored(JSON.parse(put.text), visible(output), earlier));
+  const textFor = (output: unknown): string | undefined => restored(JSON.parse(put.text), visible(output), earlier);
   const text = textFor(put.output);
-  if (text === put.text) return put;
+  if (text === undefined || text === put.text) return put;
   const { value: output, error } = yield text;
   if (!looksLike(output, put.output)) warn(REPEATED);
+  if (looksLike(output, before.value)) return put;
   // A schema that reorders items, or computes one field from another, may have changed the restored parts all the same.
   return error === undefined && textFor(output) === put.text ? { text, output } : put;
 }

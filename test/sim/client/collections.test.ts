@@ -119,10 +119,12 @@ it('keeps a transformed field through updates of another, and takes a changed on
     const update = (change: { stops: number; fare?: number }) =>
       client.atomically(async (tx) => trips.in(tx).put('7', { fare: 0, ...(await trips.in(tx).get('7')), ...change }));
     await trips.put('7', { fare: 12.5, stops: 0 });
-    for (const stops of [1, 2, 2]) await update({ stops });
+    for (const stops of [1, 2]) await update({ stops });
     expect(await trips.get('7')).toEqual({ fare: 1_250, stops: 2 });
     await update({ stops: 2, fare: 20 });
     expect(await trips.get('7')).toEqual({ fare: 2_000, stops: 2 });
+    await update({ stops: 2, fare: 2_000 });
+    expect(await trips.get('7')).toEqual({ fare: 200_000, stops: 2 });
   }));
 
 it.each([
@@ -134,15 +136,60 @@ it.each([
     await other.collection(inner).put('1', 'order');
     await client.collection(outer).put('7', 'user');
     const ids = async (users: Collection<unknown>) => (await collect(users.scan())).map((user) => user.id);
-    for (const users of [client.collection(outer), other.collection(outer)]) {
-      await expect(ids(users)).rejects.toThrow('use collection.shallow()');
-      expect([await ids(users.shallow()), await ids(users.deep())]).toEqual([['7'], ['7', id]]);
-      await expect(users.shallow().delete(id)).rejects.toThrow('give an ID without');
-    }
-    await expect(other.collection(outer).delete(id)).rejects.toThrow('seems to belong to a collection under');
-    expect(await client.collection(outer).get(id)).toBe('order');
+    const users = other.collection(outer);
+    await expect(ids(users)).rejects.toThrow('use collection.shallow()');
+    await expect(collect(users.scan({ onError: () => {} }))).rejects.toThrow('use collection.shallow()');
+    expect([await ids(users.shallow()), await ids(users.deep())]).toEqual([['7'], ['7', id]]);
+    await expect(users.shallow().delete(id)).rejects.toThrow('give an ID without');
+    const errors: unknown[] = [];
+    const checked = client.collection(outer, z.literal('user'));
+    await expect(ids(checked)).rejects.toThrow('use collection.shallow()');
+    expect(await collect(checked.scan({ onError: (error) => errors.push(error) }))).toEqual([
+      { id: '7', value: 'user' },
+    ]);
+    expect(errors).toEqual([]);
   }),
 );
+
+it.each([
+  ['paths', ['a', 'a/b', 'a/c/d'], 'others/'],
+  ['a view of some of its IDs', ['eu/1', 'eu/2', 'us/1'], 'rides/eu/'],
+  ['a view of the children of a value', ['a', 'a/b', 'a/b/c'], 'rides/a/b/'],
+])('a collection with %s needs no declaration', (_, ids, view) =>
+  inScene(async ({ client }) => {
+    client.collection(view, Ride);
+    const rides = client.collection('rides/', Ride);
+    using cache = await rides.cache();
+    const types: string[] = [];
+    cache.onChange((changes) => types.push(...changes.map(({ type }) => type)));
+    for (const id of ids) await cache.caughtUp((await rides.put(id, { seats: 1 })).revision);
+    expect(types).toEqual(ids.map(() => 'put'));
+    expect((await collect(rides.scan())).map(({ id }) => id)).toEqual(ids);
+    expect([...cache.entries()].map(([id]) => id)).toEqual(ids);
+    for (const id of ids) expect([cache.get(id), await rides.get(id)]).toEqual([{ seats: 1 }, { seats: 1 }]);
+    for (const id of ids) expect(await rides.delete(id)).toMatchObject({ deleted: 1 });
+  }),
+);
+
+it('gives onError the child of a value if it does not fit', () =>
+  inScene(async ({ client }) => {
+    for (const id of ['a', 'a/b']) await client.kv.put(`rides/${id}`, '{}');
+    const ids: string[] = [];
+    await collect(client.collection('rides/', Ride).scan({ onError: ({ id }) => ids.push(id) }));
+    expect(ids).toEqual(['a', 'a/b']);
+  }));
+
+it('ends the wait for a cache whose validator does not settle at a timeout and a signal', () =>
+  inScene(async ({ client, sleep }) => {
+    using cache = await client
+      .collection('a/', { '~standard': { validate: () => new Promise<never>(() => {}) } })
+      .cache();
+    const { revision } = await client.kv.put('a/1', '1');
+    await expect(cache.caughtUp(revision, { timeoutMs: 1_000 })).rejects.toMatchObject({ code: Code.deadlineExceeded });
+    const abort = new AbortController();
+    void sleep(100).then(() => abort.abort());
+    await expect(cache.caughtUp(revision, { signal: abort.signal })).rejects.toMatchObject({ code: Code.canceled });
+  }));
 
 it('ends the wait for the next change at a timeout, a signal and a close', () =>
   inScene(async ({ client }) => {

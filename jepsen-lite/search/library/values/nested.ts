@@ -10,18 +10,20 @@ import { drawTrip } from './version.js';
 /** `other` belongs to another process. */
 export async function checkNested(scene: Scene, store: Store, deploy: Deploy, other: Keys): Promise<void> {
   const [{ plain }, model] = [deploy.collections, store.models.plain];
-  // Without a declaration, only a value above it shows that the key of another process is nested.
-  const parents = store.depth === 'shallow' ? ['a', 'gone'] : model.ids;
-  const isOther = parents.length > 0 && scene.chance(0.6);
-  const path = `${isOther ? scene.pick(parents) : 'opened'}/legs/`;
+  // Without a declaration, a key counts as nested if two of these hold: it is below a value, this process has opened its
+  // collection, and it does not fit.
+  const isBelowValue = model.ids.length > 0 && scene.chance(0.7);
+  const isOther = (isBelowValue || store.depth === 'shallow') && scene.chance(0.5);
+  const isTrip = (store.depth === 'shallow' || (isBelowValue && !isOther)) && scene.chance(0.7);
+  const path = `${isBelowValue ? scene.pick(model.ids) : 'gone'}/legs/`;
   const legs = (isOther ? other : deploy.keys).namespace(PREFIX).collection(path);
-  const [id, value] = [`${path}1`, scene.chance(0.7) ? { ...drawTrip(scene), seat: 1 } : 'no trip'];
+  const [id, value] = [`${path}1`, isTrip ? { ...drawTrip(scene), seat: 1 } : 'no trip'];
   scene.trace?.(`${isOther ? 'another' : 'the'} process puts ${JSON.stringify(value)} under ${path}`);
   const { revision } = await legs.put('1', value);
 
   for (const list of [scanOf(plain), entriesOf(await deploy.cacheOf('plain'))]) {
     const hasOnError = scene.chance(0.5);
-    if (store.depth === 'shallow' || (hasOnError && value === 'no trip')) {
+    if (store.depth === 'shallow' || (hasOnError && !isTrip)) {
       await model.checkListing(deploy.version, list, hasOnError);
       continue;
     }
@@ -30,7 +32,7 @@ export async function checkNested(scene: Scene, store: Store, deploy: Deploy, ot
     assert(error instanceof InvalidValueError, `an iteration has passed ${id}, which may or may not be its own`);
   }
 
-  if (store.depth === 'shallow' || !isOther) {
+  if (store.depth === 'shallow') {
     await assert.rejects(plain.get(id), TypeError);
     await assert.rejects(plain.delete(id), TypeError);
     await assert.rejects(
@@ -42,8 +44,7 @@ export async function checkNested(scene: Scene, store: Store, deploy: Deploy, ot
     model.put(deploy.version, 'a', own);
     using watch = plain.watch({ startRevision: revision });
     for await (const { changes } of watch) {
-      const expected = store.depth === 'shallow' ? 'put a' : `invalid ${id}`;
-      assert.equal(`${changes[0]?.type} ${changes[0]?.id}`, expected);
+      assert.equal(`${changes[0]?.type} ${changes[0]?.id}`, 'put a');
       break;
     }
   }

@@ -6,6 +6,9 @@ import type { Scene } from '../scene.js';
 import { type Listing, type Model, outcomeOf } from './model.js';
 import { drawTrip, type Trip, type Version } from './version.js';
 
+/** Keeps fares that are multiplied again and again exact. */
+const FARE_MAX = 1e9;
+
 export interface View {
   get(id: string): Trip | undefined | Promise<Trip | undefined>;
   put(id: string, value: Trip): unknown;
@@ -72,7 +75,7 @@ export class Operations {
     this.#model.delete(id);
   }
 
-  /** Changes the serial number and may remove the first leg. Everything else that this version knows must stay. */
+  /** Changes the serial number and may remove the first leg or set the fare. Everything else that this version knows must stay. */
   async #update(id: string): Promise<void> {
     const scene = this.#scene;
     const read = await this.#get(id);
@@ -80,9 +83,11 @@ export class Operations {
     if (read === undefined || input === undefined) return;
     const [serial, removed] = [scene.nextId(), scene.random.below(2)];
     const meant = { ...read, serial, at: input.at, fare: input.fare, legs: input.legs.slice(removed) };
-    // Outside an attempt, a correct program has to convert the fares back.
-    const isConverted = !this.#view.isAttempt || scene.chance(0.3);
-    await this.#view.put(id, isConverted ? meant : Object.assign(read, { serial, legs: read.legs.slice(removed) }));
+    // Only an attempt that changes no fare and no leg need not convert the fares back.
+    const isConverted = !this.#view.isAttempt || removed > 0 || scene.chance(0.2);
+    // The new fare in euros is the number of cents that was read.
+    if (isConverted && removed === 0 && input.legs.length > 0 && read.fare < FARE_MAX) meant.fare = read.fare;
+    await this.#view.put(id, isConverted ? meant : Object.assign(read, { serial }));
     this.#model.put(this.#version, id, meant);
   }
 }
