@@ -2,18 +2,23 @@
 // beside the attempt, directly with the client. Each retry would repeat the write (docs/design/recipes.md).
 //
 // Invariant: only a write from the function's own async context is refused or stops the transaction. The writes of other
-// tasks can only cause the next attempt to be observed.
+// tasks can only cause the next attempt to be observed. A task that the function has started shares that context, so a write
+// is refused only if the function seems to wait for it.
 
 import { clientErrors, type RpcError } from '../errors.js';
 import { nameOf } from './bytes.js';
 import type { Connection } from './connection/connection.js';
+import type { ClientEnvironment } from './connection/environment.js';
 import type { CallOptions } from './connection/options.js';
 import { affects, type Change, type Observer, type SentWrite, type SentWrites } from './connection/sent-writes.js';
+import { untilWoken } from './connection/timing.js';
 
 /** After this many conflicts, attempts are observed even if no write of the client explains them. */
 const UNOBSERVED_CONFLICTS_MAX = 3;
 /** The conflicts in a row that a function may cause with writes which could not be refused beforehand. */
 const OWN_CONFLICTS_MAX = 5;
+/** How long a repeated write is held back. A function that has not ended by then is taken to wait for it. */
+const HOLD_MS = 2_000;
 
 /** What an attempt has done so far. Keys are given as their `nameOf`, relative to the namespace. */
 export interface Footprint {
@@ -29,7 +34,7 @@ export interface AttemptHooks {
   /** Its revision is now fixed, so a write from now on can conflict with it. */
   onSnapshot(): void;
   /** Sends its commit with `send`. Throws instead if the attempt must not commit. */
-  commit<T>(send: () => T): T;
+  commit<T>(send: () => Promise<T>): Promise<T>;
 }
 
 /** The keys that an attempt has read and the client has changed since, with the mod revision that it has read. */
@@ -39,10 +44,15 @@ type Overwritten = ReadonlyMap<string, number>;
 class Watch implements AttemptHooks {
   /** Set if a write was refused. The attempt then sends no commit. */
   refusedKey: string | undefined;
+  readonly #environment: ClientEnvironment;
   readonly #sent: SentWrites;
   readonly #prefix: string;
   readonly #footprint: () => Footprint;
   readonly #suspects: Overwritten;
+  /** The writes that are held back while the function runs, and afterwards the commit that waits for them. */
+  readonly #waiting = new Set<() => void>();
+  /** The number of writes that were not sent at once, and have not ended. */
+  #delayed = 0;
   /** The writes of the function. Undefined if the attempt is not observed. */
   #own: SentWrite[] | undefined;
   /** The positions in the client's writes at the snapshot and at the commit, if the attempt is not observed. */
@@ -50,7 +60,14 @@ class Watch implements AttemptHooks {
   #stop: number | undefined;
   #phase: 'running' | 'committing' | 'ended' = 'running';
 
-  constructor(sent: SentWrites, prefix: string, footprint: () => Footprint, suspects: Overwritten) {
+  constructor(
+    environment: ClientEnvironment,
+    sent: SentWrites,
+    prefix: string,
+    footprint: () => Footprint,
+    suspects: Overwritten,
+  ) {
+    this.#environment = environment;
     this.#sent = sent;
     this.#prefix = prefix;
     this.#footprint = footprint;
@@ -69,16 +86,24 @@ class Watch implements AttemptHooks {
   #enter(phase: 'committing' | 'ended'): void {
     if (this.#start !== undefined) this.#stop ??= this.#sent.stop();
     if (this.#phase !== 'ended') this.#phase = phase;
+    this.#wake();
   }
 
   onSnapshot(): void {
     if (this.#own === undefined && this.#phase === 'running') this.#start ??= this.#sent.start();
   }
 
-  commit<T>(send: () => T): T {
+  commit<T>(send: () => Promise<T>): Promise<T> {
     if (this.refusedKey !== undefined) throw errorOf(this.refusedKey);
     this.#enter('committing');
-    return this.#sent.unobserved(this.#observer, send);
+    const sendUnobserved = (): Promise<T> => this.#sent.unobserved(this.#observer, send);
+    if (this.#delayed === 0) return sendUnobserved();
+    // The commit must not overtake a write that would have made it conflict.
+    return untilWoken(this.#environment, this.#waiting, HOLD_MS).then(sendUnobserved);
+  }
+
+  #wake(): void {
+    for (const wake of this.#waiting) wake();
   }
 
   readonly #observer: Observer = (write, options) => {
@@ -88,9 +113,15 @@ class Watch implements AttemptHooks {
   };
 
   async #admit(write: SentWrite, options: CallOptions): Promise<void> {
+    this.#delayed++;
+    void write.ended().then(() => {
+      if (--this.#delayed === 0) this.#wake();
+    });
     // A conditional write may change nothing this time. If that cannot be found out, it is sent.
     const key = this.#repeatedKey(await write.predict(options).catch(() => []));
     if (key === undefined) return;
+    await untilWoken(this.#environment, this.#waiting, HOLD_MS, options.signal);
+    if (this.#phase !== 'running' || options.signal?.aborted) return;
     this.refusedKey = key;
     throw errorOf(key);
   }
@@ -129,6 +160,7 @@ const NONE: Overwritten = new Map();
 
 /** Follows the attempts of one transaction. Calls of `attempt` must not overlap. */
 export class WritesBeside {
+  readonly #environment: ClientEnvironment;
   readonly #sent: SentWrites | undefined;
   readonly #prefix: string;
   /** The keys that the next attempt's function may not overwrite again. */
@@ -140,7 +172,8 @@ export class WritesBeside {
   /** A key that the function is known to have overwritten in some attempt. */
   #provenKey: string | undefined;
 
-  constructor({ namespace, sentWrites }: Connection) {
+  constructor({ environment, namespace, sentWrites }: Connection) {
+    this.#environment = environment;
     this.#sent = namespace?.root.sentWrites ?? sentWrites;
     this.#prefix = namespace === undefined ? '' : nameOf(namespace.prefix);
   }
@@ -159,7 +192,7 @@ export class WritesBeside {
     run: (hooks: AttemptHooks | undefined) => Promise<T | undefined>,
   ): Promise<T | undefined> {
     if (this.#sent === undefined) return run(undefined);
-    const watch = new Watch(this.#sent, this.#prefix, footprint, this.#suspects);
+    const watch = new Watch(this.#environment, this.#sent, this.#prefix, footprint, this.#suspects);
     let result: T | undefined;
     try {
       result = await watch.run(this.#isObserved, () => run(watch));

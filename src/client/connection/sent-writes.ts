@@ -72,6 +72,7 @@ export class SentWrite {
   /** Dropped when the request ends, so that its values are not kept. */
   #operation: RequestOpInit | undefined;
   #changes: readonly Change[] = [];
+  #onEnd: (() => void)[] | undefined;
 
   constructor(read: Read, operation: RequestOpInit) {
     this.#read = read;
@@ -97,12 +98,20 @@ export class SentWrite {
     const result = operation.requestDeleteRange ? { responseDeleteRange: response } : { responseTxn: response };
     this.#changes = changesOf(operation, result as Partial<ResponseOp>);
     this.revision = (response as TxnResponse | undefined)?.header?.revision;
-    this.#operation = undefined;
+    this.discard();
   }
 
-  /** The request is known to have had no effect. */
+  /** Ends the request. Without `end`, it is known to have had no effect. */
   discard(): void {
     this.#operation = undefined;
+    for (const resolve of this.#onEnd ?? []) resolve();
+  }
+
+  /** Call it before the request is sent. */
+  ended(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#onEnd = [...(this.#onEnd ?? []), resolve];
+    });
   }
 }
 

@@ -125,6 +125,50 @@ it('retries the attempts of a client whose other tasks write the same key all th
     expect([await client.kv.getText(KEY), await client.kv.getText('count')]).toEqual(['3', '1']);
   }));
 
+it('refuses no write of a task that an attempt has started and does not wait for', () =>
+  inScene(async ({ client, sleep }) => {
+    const writes: Promise<unknown>[] = [];
+    const flushSoon = (): void => void writes.push(sleep(50).then(() => client.kv.add(KEY, 1)));
+    let runs = 0;
+    flushSoon();
+    await client.atomically(async (tx) => {
+      const seen = await read(tx);
+      if (++runs <= 3 && runs > 1) flushSoon();
+      await sleep(500);
+      tx.put('ledger', String(seen));
+    });
+    await Promise.all(writes);
+    expect([await client.kv.getText(KEY), await client.kv.getText('ledger')]).toEqual(['3', '3']);
+  }));
+
+it.each(['put', 'add'])('rejects only the transaction of a function that does not await its %s', (way) =>
+  inScene(async ({ client }) => {
+    const writes: Promise<unknown>[] = [];
+    const action = async (tx: StmAttempt): Promise<void> => {
+      await read(tx);
+      writes.push(WAYS[way]?.(client, client) as Promise<unknown>);
+      await read(tx, 'other');
+      tx.put('ledger', '');
+    };
+    await expect(client.atomically(action)).rejects.toMatchObject(STOPPED);
+    await Promise.all(writes);
+    expect([writes.length, await client.kv.get('ledger')]).toEqual([5, undefined]);
+  }),
+);
+
+it('does not let a commit overtake a conditional write that it has delayed', () =>
+  inScene(async ({ client }) => {
+    const writes: Promise<unknown>[] = [];
+    await client.atomically(async (tx) => {
+      const seen = await read(tx);
+      if (seen < 3) writes.push(client.kv.add(KEY, 1));
+      if (seen === 0) await writes[0];
+      tx.put('ledger', String(seen));
+    });
+    await Promise.all(writes);
+    expect(await client.kv.getText('ledger')).toBe('3');
+  }));
+
 it('needs no async context for a few conflicts with another client, and gives it up afterwards', () =>
   inScene(async ({ client, process }) => {
     const [run, disable] = [
