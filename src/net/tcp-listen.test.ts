@@ -2,7 +2,7 @@
 
 import dns from 'node:dns/promises';
 import { once } from 'node:events';
-import { type AddressInfo, createServer, type Server } from 'node:net';
+import { type AddressInfo, createServer, type ListenOptions, type Server } from 'node:net';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { freePorts } from './free-ports.js';
 import { listenOnTcp, splitAddress } from './tcp-listen.js';
@@ -16,6 +16,25 @@ describe('splitAddress', () => {
   it.each(['x', '1.2.3.4:', '1.2.3.4:70000', '::1:5'])('rejects %s', (address) => {
     expect(() => splitAddress(address)).toThrow(/is not an address/);
   });
+});
+
+it.each([
+  ['0.0.0.0:1', [], ['0.0.0.0', ':: for IPv6 only']],
+  ['0.0.0.0:1', ['http://[::1]:1'], ['0.0.0.0']],
+  ['[::]:1', [], ['::']],
+])('%s beside %j asks for the sockets %j', async (address, listed, expected) => {
+  const asked: string[] = [];
+  // It binds nothing, because tests listen only on loopback.
+  const recorder = {
+    on() {},
+    address: () => ({ port: 1 }),
+    listen({ host, ipv6Only }: ListenOptions, done: () => void) {
+      asked.push(`${host}${ipv6Only ? ' for IPv6 only' : ''}`);
+      done();
+    },
+  };
+  await listenOnTcp(address, { createServer: () => recorder as unknown as Server, listed });
+  expect(asked).toEqual(expected);
 });
 
 // Only Linux has all of 127.0.0.0/8 on loopback.

@@ -102,6 +102,11 @@ describe.each([10, 20, 30, 39, 50])('the selection after %i minutes of other tes
     }
   });
 
+  it('has the brief guards even if they fill the time', () => {
+    const suites = table.suites.map((suite) => ({ ...suite, guards: [STM], minutes: BRIEF_MINUTES, parts: 1 }));
+    expect(select({ ...measured, suites }, { number: 1, changes: [[STM]] }).leftOut).toEqual([]);
+  });
+
   it('has a longer file that guards the newest change, in every turn', () => {
     for (const run of runsOf([
       ['test/search/worlds.suite.ts'],

@@ -2,6 +2,7 @@
 
 import { afterEach, expect, it, vi } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { SplittingCluster } from '../../../jepsen-lite/sim/splitting.js';
 import { RPCS } from '../../../proto/gen/rpcs.js';
 import { op } from '../../../src/client/index.js';
 import { acknowledgedWritesOf } from '../../../src/kv/acknowledged-writes.js';
@@ -79,12 +80,45 @@ it('a list includes the keys of locks and elections', async () => {
   expect(await list()).toHaveLength(1);
   await wait(client.call(RPCS['Lock.unlock'], { key }, 'write'));
   expect(await list()).toEqual([]);
+  const held = await wait(client.call(RPCS['Locks.acquire'], { name, lease }, 'write'));
+  expect(await list()).toHaveLength(1);
+  await wait(client.call(RPCS['Locks.release'], { key: held.key, token: held.token }, 'write'));
+  expect(await list()).toEqual([]);
   const { leader } = await wait(client.call(RPCS['Election.campaign'], { name, lease }, 'write'));
   expect(await list()).toHaveLength(1);
   await wait(client.call(RPCS['Election.proclaim'], { leader, value: Buffer.from('new') }, 'write'));
   expect((await wait(kv.prefix('user.', SERIALIZABLE))).kvs[0]?.value.toString()).toBe('new');
   await wait(client.call(RPCS['Election.resign'], { leader }, 'write'));
   expect(await list()).toEqual([]);
+  cluster.closeClients();
+});
+
+it.each([3, 5])('each of %i members reads its own writes while partitions split and merge', async (size) => {
+  const splitting = await SplittingCluster.start(size);
+  const { cluster } = splitting;
+  const missed: string[] = [];
+  let isMoving = true;
+  const writeAndRead = async (name: string): Promise<void> => {
+    const { kv } = cluster.client(`at-${name}`, { endpoints: [`${name}:2379`], routing: false });
+    for (let n = 0; isMoving; n++) {
+      const [key, value] = [`${name}.${n % 16}`, String(n)];
+      await kv.put(key, value);
+      const found =
+        n % 3 === 0
+          ? (await kv.prefix(`${name}.`, SERIALIZABLE)).kvs.find((one) => String(one.key) === key)?.value.toString()
+          : await kv.getText(key, SERIALIZABLE);
+      if (found !== value) missed.push(`${key}=${value}`);
+    }
+  };
+  const writers = Promise.all(cluster.names.map(writeAndRead));
+  await splitting.split(1, 2);
+  await splitting.split(2, 3);
+  await splitting.wait(splitting.begin({ slots: { from: 1, to: 3, all: true } }));
+  await splitting.until('the keys have moved', () => splitting.services().router.routes.view.owners.length === 2);
+  await cluster.world.advance(300);
+  isMoving = false;
+  await splitting.wait(writers);
+  expect(missed).toEqual([]);
   cluster.closeClients();
 });
 
