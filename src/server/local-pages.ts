@@ -29,6 +29,10 @@ export const isAddress = (name: string): boolean => /^\d+(\.\d+){3}$/.test(name)
 /** Browsers resolve `localhost` and its subdomains themselves, so no DNS server can redirect them. */
 export const isLoopback = (name: string): boolean => /^(127(\.\d+){3}|::1|(.+\.)?localhost)$/.test(name);
 
+const RESERVED_DOMAIN = /(^|\.)(localhost|localdomain|local|internal|test|home\.arpa)\.?$/;
+/** Docker appends the network to a container's name, as in `node1.hexkeep_default`. No public domain ends like that. */
+const COMPOSE_NETWORK = /_[^.]*$/;
+
 /** Addresses, names without a dot such as those of containers, and the domains that are reserved for local use. */
 export const isPrivate = (name: string): boolean =>
-  isAddress(name) || !name.includes('.') || /\.(localhost|localdomain|local|internal)$/.test(name);
+  isAddress(name) || !name.includes('.') || RESERVED_DOMAIN.test(name) || COMPOSE_NETWORK.test(name);

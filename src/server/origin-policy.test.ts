@@ -62,16 +62,26 @@ describe('a local cluster', () => {
     'hexkeep-node1-1:2379',
     'host.docker.internal:2379',
     'store.default.svc.cluster.local',
+    'node1.hexkeep_default:2379',
+    'store.test',
+    'store.home.arpa',
+    'localhost.:2379',
+    'store.default.svc.cluster.local.',
   ])('serves a program that calls it %s', async (host) => {
     expect((await send({ host })).status).toBe(200);
   });
 
-  it.each(['other.example:2379', '127.0.0.1.other.example', 'local.example', 'other.example.', 'example.'])(
-    'refuses the host %s',
-    async (host) => {
-      expect((await send({ host })).status).toBe(421);
-    },
-  );
+  it.each([
+    'other.example:2379',
+    '127.0.0.1.other.example',
+    'local.example',
+    'other.example.',
+    'example.',
+    'a_b.example',
+    'store.contest',
+  ])('refuses the host %s', async (host) => {
+    expect((await send({ host })).status).toBe(421);
+  });
 
   it('takes a page for its own only at a host that nobody can redirect', async () => {
     const { send } = serverWith({ corsOrigins: ['loopback'], hostWhitelist: ['private', 'node1'] });
