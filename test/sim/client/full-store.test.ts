@@ -96,12 +96,13 @@ it('a worker with more handlers than the reserve has keys lets them finish, and 
     expect(await queue.counts()).toMatchObject({ ready: 0, active: 0, dead: 0 });
   }));
 
-it('the space quota has no reserve until the upgrade is finished, because older replicas would refuse the write', async () => {
-  const cluster = new SimCluster(1, 1, { quotaBytes: 100_000, firstClusterVersion: features.spaceReserve.since - 1 });
+it.each([1, 3])('the space quota has no reserve until the upgrade is finished: %i partitions', async (partitions) => {
+  const firstClusterVersion = features.spaceReserve.since - 1;
+  const cluster = new SimCluster(1, 1, { quotaBytes: 100_000, partitions, firstClusterVersion });
   await cluster.startAll();
   using client = cluster.client('main');
-  const write = () =>
-    client.call(KVService.txn, { success: [op.put('a', '')], reserve: SpaceReserve.FULL_RESERVE }, 'write');
+  const success = [...'abcdef'].map((key) => op.put(key, ''));
+  const write = () => client.call(KVService.txn, { success, reserve: SpaceReserve.FULL_RESERVE }, 'write');
   const run = async (): Promise<void> => {
     await client.kv.put('ballast', Buffer.alloc(95_000));
     await expect(client.kv.put('more', Buffer.alloc(10_000))).rejects.toSatisfy(errors.noSpace.is);
@@ -212,7 +213,7 @@ it.each(['add', 'fail'] as const)('direct calls of %s leave the workers their ha
     await limitKeys(client, (await client.kv.prefix('app/')).kvs.length);
     await sleep(1_500);
     for (const id of idsOf(450)) {
-      const error = await worker.handle('one', method, id).catch((thrown: unknown) => thrown);
+      const error = await worker.handle('one', method, id, { id }).catch((thrown: unknown) => thrown);
       expect(String(error)).toMatch(/failed|raise the limit/);
     }
     await expectSpaceForWorkers(client);
@@ -229,7 +230,7 @@ it('a direct call that is repeated at a full quota gets the result of its succes
     await worker.handle('one', 'add', 'second', { id: 'repeated' });
     await fillBytes(client, sleep);
     await expect(worker.handle('one', 'add', 'second', { id: 'repeated' })).resolves.toBeUndefined();
-    await expect(worker.handle('one', 'add', 'third')).rejects.toSatisfy(isQuotaFull);
+    await expect(worker.handle('one', 'add', 'third', { id: 'new' })).rejects.toSatisfy(isQuotaFull);
   }));
 
 it("an operator's NOSPACE alarm has no reserve", () =>
