@@ -22,7 +22,7 @@ const NO_RESPONSE: readonly RegExp[] = [
   /\b(connection|socket)[ _]?(is |was |has been )?(unexpectedly )?(terminated|closed|lost|reset|broken|dropped|ended)/i,
   /\b(lost|broken|closed) (the )?connection/i,
   // pg and mysql2 refuse the ROLLBACK that follows a broken COMMIT, and that error usually replaces the first.
-  /is not queryable|in closed state/,
+  /and is not queryable|(connection is|Can't write) in closed state/,
   // PostgreSQL's SQLSTATEs for a failed connection, an unknown completion, and a server that shuts down
   /^(08(000|003|006|007|P01)|40003|57P0[12])$/,
   // mysql2
@@ -30,7 +30,8 @@ const NO_RESPONSE: readonly RegExp[] = [
   // ioredis gives up commands that it has sent, and has kept for the next connection.
   /^(MaxRetriesPerRequestError|ClusterAllFailedError)$|^(Cluster|Node) is disconnect|^None of startup nodes/,
   // undici and fetch
-  /fetch failed|^terminated$|^UND_ERR_(SOCKET|ABORT|DESTROYED|INFO|HEADERS_OVERFLOW|RES_)/i,
+  /fetch failed/i,
+  /^terminated$|UND_ERR_(SOCKET|ABORT|DESTROYED|INFO|HEADERS_OVERFLOW|RES_)/,
 ];
 /** The connection was never established. */
 const NOT_SENT = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN/;
