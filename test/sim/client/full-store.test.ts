@@ -5,7 +5,7 @@ import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { LimitsService } from '../../../proto/gen/hexkeep.js';
 import { AlarmAction, AlarmType, KVService, MaintenanceService, SpaceReserve } from '../../../proto/gen/rpc.js';
 import { UpgradeService } from '../../../proto/gen/upgrade.js';
-import { type Client, op, typed } from '../../../src/client/index.js';
+import { type Client, op, type SagaStep, typed } from '../../../src/client/index.js';
 import { errors, isQuotaFull } from '../../../src/errors.js';
 import { features } from '../../../src/features.js';
 import { inScene } from './recipe-scene.js';
@@ -239,4 +239,59 @@ it("an operator's NOSPACE alarm has no reserve", () =>
     await client.call(MaintenanceService.alarm, alarm, 'write');
     await expect(expectSpaceForWorkers(client)).rejects.toSatisfy(errors.noSpace.is);
     await expect(client.lease.session(5)).rejects.toSatisfy(errors.noSpace.is);
+  }));
+
+const rethrow = (error: unknown): never => {
+  throw error;
+};
+
+it('a job that is refused for space returns to the queue although onError throws', () =>
+  inScene(async ({ client, session, sleep }) => {
+    const queue = client.queue.open('app/queue');
+    await queue.enqueue(1);
+    await fill(client, sleep);
+    const working = queue.work(session, () => client.kv.put('app/result', ''), { onError: rethrow });
+    await expect(working).rejects.toThrow('allows 1 keys');
+    expect(await queue.counts()).toMatchObject({ active: 0, delayed: 1 });
+  }));
+
+it('a step that is refused for space stays in doubt although onError throws', () =>
+  inScene(async ({ client, session, sleep }) => {
+    const run: SagaStep['run'] = async ({ attempt, abort }) => {
+      if (attempt === 1) throw new Error('timed out');
+      return attempt === 2 ? client.kv.put('app/result', '') : abort('declined');
+    };
+    const saga = client.saga.define('app/saga', [{ name: 'charge', run }], { retryDelayMs: 10 });
+    await saga.start('one', undefined);
+    await fill(client, sleep);
+    const onError = (error: unknown): void => {
+      if (!String(error).includes('timed out')) throw new Error('the program stops');
+    };
+    await expect(saga.work(session, { onError })).rejects.toThrow('the program stops');
+    await limitKeys(client, 100);
+    await using _worker = saga.worker(QUIET);
+    expect(await saga.wait('one')).toMatchObject({ state: 'stuck' });
+  }));
+
+it('deploys use up no attempt of a job or a step that waits for space', () =>
+  inScene(async ({ client, sleep }) => {
+    const write = (): Promise<unknown> => client.kv.put('app/result', '');
+    const queue = client.queue.open('app/queue');
+    const saga = client.saga.define('app/saga', [{ name: 'only', run: async () => void (await write()) }], {
+      attemptsMax: 2,
+      retryDelayMs: 10,
+    });
+    await queue.enqueue(1, { attemptsMax: 2 });
+    await saga.start('one', undefined);
+    await fill(client, sleep);
+    for (let i = 0; i < 4; i++) {
+      const workers = [queue.worker(write, { ...QUIET, retryDelayMs: 10 }), saga.worker(QUIET)];
+      await sleep(1_000);
+      await Promise.all(workers.map((worker) => worker.close()));
+    }
+    expect(await queue.counts()).toMatchObject({ ready: 1, dead: 0 });
+    await limitKeys(client, 100);
+    await sleep(1_500);
+    await using _worker = saga.worker(QUIET);
+    expect(await saga.wait('one')).toMatchObject({ state: 'completed' });
   }));

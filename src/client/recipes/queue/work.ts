@@ -93,6 +93,20 @@ function unlessInterrupted<T>(
   });
 }
 
+/** Ends the claim by the handler's result, unless it has ended. */
+async function conclude<T>(claim: Claim, failure: Failure<T> | undefined, retryDelayMs: number): Promise<void> {
+  if (claim.outcome !== undefined) return;
+  try {
+    // A call that the handler has not awaited, or that has timed out, still says what became of the job.
+    if (claim.endAsRequested !== undefined) await claim.endAsRequested();
+    else if (failure === undefined) await claim.ack({});
+    else await claim.fail(failure.error, retryDelayOf(claim.space, failure.job.attempt, retryDelayMs), {});
+  } catch (error) {
+    // The handler's own transaction has acknowledged the job, or the session is about to report its loss.
+    if (!(error instanceof ClaimLostError)) throw error;
+  }
+}
+
 async function end<T>(
   claim: Claim,
   failure: Failure<T> | undefined,
@@ -102,23 +116,14 @@ async function end<T>(
   const { onError, retryDelayMs = RETRY_DELAY_MS_DEFAULT } = handling;
   const report = (): void => failure && warnIfRejected('onError', onError(failure.error, failure.job));
   const isUndecided = claim.outcome === undefined && claim.endAsRequested === undefined;
-  const waitsForSpace = isUndecided && isOutOfSpace(failure?.error);
+  if (!isUndecided || !isOutOfSpace(failure?.error)) return conclude(claim, failure, retryDelayMs).finally(report);
   try {
-    if (waitsForSpace) {
-      report();
-      await waitForSpace(claim.space, stop);
-      if (stop.aborted) await claim.interrupt();
-    }
-    if (claim.outcome !== undefined) return;
-    // A call that the handler has not awaited, or that has timed out, still says what became of the job.
-    if (claim.endAsRequested !== undefined) await claim.endAsRequested();
-    else if (failure === undefined) await claim.ack({});
-    else await claim.fail(failure.error, retryDelayOf(claim.space, failure.job.attempt, retryDelayMs), {});
-  } catch (error) {
-    // The handler's own transaction has acknowledged the job, or the session is about to report its loss.
-    if (!(error instanceof ClaimLostError)) throw error;
+    report();
+    await waitForSpace(claim.space, stop);
+    if (stop.aborted) await claim.interrupt();
   } finally {
-    if (!waitsForSpace) report();
+    // If `onError` throws, the job would otherwise stay claimed for as long as the caller's session lasts.
+    await conclude(claim, failure, retryDelayMs);
   }
 }
 

@@ -99,6 +99,10 @@ function describe(error: unknown): string {
   }
 }
 
+function ignoreLostClaim(error: unknown): void {
+  if (!(error instanceof ClaimLostError)) throw error;
+}
+
 const leavesInDoubt = (error: unknown): boolean => hasUnknownOutcome(error) || error instanceof EarlyCommit;
 
 /** After a step or a compensation has failed for good. `step` is undefined if this process lacks its definition. */
@@ -184,7 +188,8 @@ export class Runner<Input> {
       if (stop?.aborted === true) return job.release();
       job.ifInterrupted(betweenCalls);
       const attempt = Math.max(1, job.attempt - progress.spent);
-      const call: Call = { isInDoubt: attempt > 1 && leftInDoubt(progress.at, job.lastError), usesTx: false };
+      const wasInDoubt = attempt > 1 && leftInDoubt(progress.at, job.lastError);
+      const call: Call = { isInDoubt: wasInDoubt, usesTx: false };
       try {
         const running: number | undefined =
           progress.state === 'compensating' ? await this.#calls.find(progress.at) : undefined;
@@ -194,14 +199,21 @@ export class Runner<Input> {
       } catch (error) {
         const isInDoubt = call.isInDoubt || call.hasReturned === true || leavesInDoubt(error);
         const prefix = isInDoubt && progress?.state === 'running' ? doubtPrefix(progress.at) : '';
-        await this.#calls.announce().catch((failure) => job.signal.aborted || report(failure));
         const waitsForSpace = isOutOfSpace(error);
-        if (waitsForSpace) {
-          report(error);
-          await withEither(stop, job.signal, (signal) => waitForSpace(this.#space, signal as AbortSignal));
+        // A release keeps the job's earlier error, so it cannot store a new doubt. A limit of 1 means at most once.
+        const mayRelease = waitsForSpace && (prefix === '' || wasInDoubt) && this.#definition.attemptsMax > 1;
+        try {
+          await this.#calls.announce().catch((failure) => job.signal.aborted || report(failure));
+          if (waitsForSpace) {
+            report(error);
+            await withEither(stop, job.signal, (signal) => waitForSpace(this.#space, signal as AbortSignal));
+          }
+        } finally {
+          // A commit that timed out may still be applied. Ending the claim fences it, and the next claim reads the record.
+          // If `onError` has thrown, the queue would end the claim with that error, which drops the doubt.
+          if (mayRelease && stop?.aborted) await job.release().catch(ignoreLostClaim);
+          else await this.#fail(prefix + describe(error), this.#delayAfter(attempt));
         }
-        // A commit that timed out may still be applied. Ending the claim fences it, and the next claim reads the record.
-        await this.#fail(prefix + describe(error), this.#delayAfter(attempt));
         return waitsForSpace ? undefined : report(error);
       }
     }
@@ -225,9 +237,7 @@ export class Runner<Input> {
   }
 
   async #fail(error: string, delayMs: number): Promise<void> {
-    await this.#job.fail(error, { delayMs }).catch((failure) => {
-      if (!(failure instanceof ClaimLostError)) throw failure;
-    });
+    await this.#job.fail(error, { delayMs }).catch(ignoreLostClaim);
   }
 
   /**
