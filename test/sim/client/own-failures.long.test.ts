@@ -77,3 +77,66 @@ it('closing the registry abandons its registrations, and nothing else', () =>
     expect([after, worker].map(({ sync }) => sync.state)).toEqual(['closed', 'closed']);
     await expect(client.registry.register('api', 'c', 1)).rejects.toThrow('closed');
   }));
+
+it('a worker whose handlers block together after an await loses one session, and later has its concurrency again', () =>
+  inWorld(async (scene) => {
+    const [{ add, start }, process] = [WORKER_KINDS.queue, new WorkerProcess(scene)];
+    const itemsOf = (name: string, length: number): string[] => Array.from({ length }, (_, i) => `${name}${i}`);
+    const [started, errors]: [string[], unknown[]] = [[], []];
+    let response: Promise<void> | undefined;
+    const handler = async (item: string): Promise<void> => {
+      started.push(item);
+      if (item.startsWith('hangs')) return hang();
+      response ??= scene.sleep(100).then(() => {
+        response = undefined;
+      });
+      await response;
+      process.block(600);
+    };
+    await add(scene.observer, 'w', itemsOf('blocks', 60));
+    const onError = (error: unknown): number => errors.push(error);
+    const close = await start(process.client, 'w', itemsOf('place', 20), handler, { onError });
+    await scene.sleep(70_000);
+    expect([new Set(started).size, started.length]).toEqual([60, 80]);
+    expect(errors.map(String).filter((text) => text.includes('concurrency'))).toEqual([
+      expect.stringContaining('lowered its concurrency to 5'),
+    ]);
+
+    await add(scene.observer, 'w', itemsOf('hangs', 30));
+    await scene.sleep(130_000);
+    expect(started.length).toBe(100);
+    await close({ timeoutMs: 500 });
+    process.client.close();
+    await scene.sleep(1_100);
+    expect([...process.timers].map(String)).toEqual([]);
+  }));
+
+it('a worker keeps its concurrency after a loss that no block has caused, and closes at once with a lowered one', () =>
+  inWorld(async (scene) => {
+    const process = new WorkerProcess(scene);
+    const queue = process.client.queue.open('q');
+    await Promise.all([1, 2, 3, 4].map((i) => queue.enqueue(i)));
+    let running = 0;
+    const handler = async ({ signal }: { readonly signal: AbortSignal }): Promise<void> => {
+      running++;
+      await new Promise((resolve) => signal.addEventListener('abort', resolve));
+      running--;
+    };
+    const worker = queue.worker(handler, { ...quiet, concurrency: 4 });
+    await scene.sleep(500);
+    process.block(5_000);
+    await scene.sleep(20_000);
+    for (const lease of await scene.observer.lease.list()) await scene.observer.lease.revoke(lease);
+    await scene.sleep(6_000);
+    expect(running).toBe(4);
+
+    await worker.close({ timeoutMs: 500 });
+    const idle = process.client.queue.open('idle').worker(() => {}, { ...quiet, concurrency: 4 });
+    await scene.sleep(500);
+    process.block(12_000);
+    await scene.sleep(15_000);
+    expect((await scene.observer.kv.prefix('idle/waiting/')).count).toBe(1);
+    const closingAtMs = scene.nowMs;
+    await idle.close();
+    expect(scene.nowMs - closingAtMs).toBeLessThan(100);
+  }));

@@ -23,6 +23,7 @@ import { quoted, type SyncOptions, withSync } from '../../sync.js';
 import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
 import { readerOf } from '../status/connection-reader.js';
+import { Throttle } from '../worker/throttle.js';
 import { concurrency, HANDLER_MS_DEFAULT, RecipeWorker, type WorkerOptions, workerOptions } from '../worker/worker.js';
 import { sweepRegularly } from './id-sweep.js';
 import { Ids } from './ids.js';
@@ -224,11 +225,14 @@ export class Queue<T = unknown> {
     const { concurrency: loops = 1, onError: report = this.#warning() } = options;
     const onError = (error: unknown, job: Job<T>): void => callSafely('onError', () => report(error, job));
     const handling = { ...options, handler, onError, timeoutMs: options.timeoutMs ?? HANDLER_MS_DEFAULT };
-    const worker = new RecipeWorker(this.#space, options, (session, closing, cutOff) =>
-      runLoops(this.#space.environment, loops, closing, cutOff, (stop, place) =>
-        work(this.#line, session, stop, { ...handling, cutOff }, place),
-      ),
-    );
+    const { environment, name } = this.#space;
+    const throttle = new Throttle(environment, loops, reporterOf(`a worker of ${quoted(name)}`, options.onError));
+    const worker = new RecipeWorker(this.#space, options, (session, closing, cutOff) => {
+      throttle.observe(session, closing);
+      return runLoops(environment, loops, closing, cutOff, (stop, place, index) =>
+        throttle.admit(index, session, stop, () => work(this.#line, session, stop, { ...handling, cutOff }, place)),
+      );
+    });
     void sweepRegularly(this.#space, this.#ids, worker.stopping);
     return worker;
   }

@@ -170,12 +170,12 @@ export function runLoops(
   count: number,
   stop: AbortSignal,
   cutOff: AbortSignal,
-  loop: (stop: AbortSignal | undefined, place: Serial | undefined) => Promise<void>,
+  loop: (stop: AbortSignal | undefined, place: Serial | undefined, index: number) => Promise<void>,
 ): Promise<void> {
   const failed = new AbortController();
   return withEither(stop, failed.signal, async (either) => {
     const places = Array.from({ length: PLACES_MAX }, () => new Serial(environment));
-    const loops = Array.from({ length: count }, (_, i) => loop(either, places[i % PLACES_MAX]));
+    const loops = Array.from({ length: count }, (_, i) => loop(either, places[i % PLACES_MAX], i));
     try {
       await Promise.all(loops);
     } catch (error) {
