@@ -295,3 +295,16 @@ it('deploys use up no attempt of a job or a step that waits for space', () =>
     await using _worker = saga.worker(QUIET);
     expect(await saga.wait('one')).toMatchObject({ state: 'completed' });
   }));
+
+it('a step keeps a new doubt although its worker closes while it waits for space', () =>
+  inScene(async ({ client, sleep }) => {
+    const run = () => client.kv.put('app/log', '').catch((cause) => Promise.reject(new Error('timed out', { cause })));
+    await client.saga.define('app/saga', [{ name: 'charge', run }]).start('one', undefined);
+    await fillBytes(client, sleep);
+    const first = client.saga.define('app/saga', [{ name: 'charge', run }]).worker(QUIET);
+    await sleep(1_000);
+    await first.close();
+    const saga = client.saga.define('app/saga', [{ name: 'charge', run: ({ abort }) => abort('declined') }]);
+    await using _second = saga.worker(QUIET);
+    expect(await saga.wait('one')).toMatchObject({ state: 'stuck' });
+  }));

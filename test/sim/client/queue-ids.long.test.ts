@@ -5,7 +5,7 @@ import { checkJobIds } from '../../../jepsen-lite/search/library/job-ids.js';
 import { Scene } from '../../../jepsen-lite/search/library/scene.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { AlarmAction, AlarmType, MaintenanceService } from '../../../proto/gen/rpc.js';
-import { type Keys, textOf } from '../../../src/client/index.js';
+import { Code, type Keys, textOf } from '../../../src/client/index.js';
 import { seeds } from '../../support/seeds.js';
 import { inScene } from './recipe-scene.js';
 
@@ -112,4 +112,29 @@ it('sweeps many pages of ended jobs behind a page of waiting ones', () =>
     await using _worker = queue.worker(() => {});
     await sleep(185_000);
     for (const kind of ['held', 'ids', 'names']) expect((await client.kv.prefix(`q/${kind}/`)).count).toBe(130);
+  }));
+
+it('keeps the ID of a job that a worker acknowledges after it has lost the claim', () =>
+  inScene(async ({ client, session }) => {
+    const [queue, options] = [client.queue.open('q'), { id: 'a', keepIdMs: 0 }];
+    await queue.enqueue(null, options);
+    const job = await queue.claim(session);
+    await client.kv.delete(`q/claim/${job.id}`);
+    await expect(job.ack()).rejects.toMatchObject({ code: Code.failedPrecondition });
+    expect(await queue.tryEnqueue(null, options)).toBe(false);
+  }));
+
+// Nested operations count against the server's limit of 128.
+it('adds 123 jobs with IDs in one attempt, and acknowledges 122 in another', () =>
+  inScene(async ({ client, session }) => {
+    const queue = client.queue.open('q');
+    const ids = Array.from({ length: 123 }, (_, i) => String(i));
+    await client.atomically((tx) => {
+      for (const id of ids) queue.enqueueIn(tx, null, { id });
+    });
+    const jobs = await Promise.all(ids.slice(1).map(() => queue.claim(session)));
+    await client.atomically((tx) => {
+      for (const job of jobs) job.ackIn(tx);
+    });
+    expect(await queue.counts()).toMatchObject({ ready: 1, active: 0 });
   }));

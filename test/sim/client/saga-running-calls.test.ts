@@ -102,3 +102,21 @@ it('is stuck behind a call that never ends, which holds up neither other sagas n
     expect((await saga.wait('hung')).state).toBe('compensated');
     expect(log).toEqual(['charge next', 'refund next 1', 'refund hung 1']);
   }));
+
+it('compensates no earlier step while a call runs, if the stuck saga is retried too soon', () =>
+  inScene(async ({ client, sleep }) => {
+    const log: string[] = [];
+    const reserve = {
+      name: 'reserve',
+      compensateOnFailure: false,
+      run: () => {},
+      compensate: () => log.push('release'),
+    };
+    const charge = { name: 'charge', run: () => sleep(8_000).then(() => log.push('charge')), compensate: () => {} };
+    const saga = client.saga.define('b', [reserve, charge], { attemptsMax: 1 });
+    await using _worker = saga.worker({ ...quiet, timeoutMs: 200 });
+    await saga.start('s', null);
+    expect((await saga.wait('s')).state).toBe('stuck');
+    await saga.retry('s');
+    expect([(await saga.wait('s')).state, log]).toEqual(['compensated', ['charge', 'release']]);
+  }));
