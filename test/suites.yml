@@ -122,7 +122,7 @@ folders:
       guides: { minutes: 3, guards: [src/backup, cli/changes, docs/guide] }
       kubernetes: { minutes: 2 }
       offline: { minutes: 2 }
-      pair-upgrade: { minutes: 1, guards: [src/backup/standby, cli/changes] }
+      pair-upgrade: { minutes: 2, guards: [src/backup/standby, cli/changes] }
       rescue: { minutes: 2, guards: [src/backup/rescue, src/disk] }
       s3: { minutes: 1, guards: [src/backup/repository, src/net/s3] }
       shapes: { minutes: 15, parts: 3 }
@@ -137,7 +137,7 @@ folders:
       deployed-members: { minutes: 1, guards: [deploy, docker-compose.yml] }
       first-release: { minutes: 2 }
       image: { minutes: 3, guards: [Dockerfile] }
-      last-release: { minutes: 5 }
+      last-release: { minutes: 7 }
       package: { minutes: 6, guards: [package.json, package-lock.json, scripts/release] }
       upgrade: { minutes: 1 }
   runner:
