@@ -1,7 +1,13 @@
 // Sends requests to a healthy endpoint, and retries them on another one when that is safe.
 
 import { ServerService, SessionsService } from '../../../proto/gen/hexkeep.js';
-import { KVService, LeaseService, type WatchCreateRequestInit, WatchService } from '../../../proto/gen/rpc.js';
+import {
+  KVService,
+  LeaseService,
+  type PutRequestInit,
+  type WatchCreateRequestInit,
+  WatchService,
+} from '../../../proto/gen/rpc.js';
 import {
   IDEMPOTENCY_CAPABILITY,
   MAX_STALENESS_MS,
@@ -33,6 +39,7 @@ import {
   type UnaryOptions,
 } from './options.js';
 import { mayWrite } from './requests.js';
+import { isUsingReserve, withReserve } from './reserve-context.js';
 import { SentWrites } from './sent-writes.js';
 import { waitForShared } from './serial.js';
 import { Spreading } from './spreading.js';
@@ -187,12 +194,31 @@ export class EndpointsConnection implements OwnConnection {
     return this.#closed;
   }
 
-  async unary<Req, ReqInit, Res, ResInit>(
+  unary<Req, ReqInit, Res, ResInit>(
     method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
     request: ReqInit,
     kind: CallKind,
     options: UnaryOptions = {},
     onUncertain?: () => void,
+  ): Promise<Res> {
+    // A repetition under the caller's own idempotency key must be the same request, with or without a full quota.
+    if (!isUsingReserve() || options.idempotencyKey !== undefined)
+      return this.#unary(method, request, kind, options, onUncertain);
+    if (method.path !== KVService.put.path)
+      return this.#unary(method, withReserve(method.path, request), kind, options, onUncertain);
+    // Only a transaction can ask for the reserve.
+    const txn = { success: [{ requestPut: request as PutRequestInit }] };
+    return this.unary(KVService.txn, txn, kind, options, onUncertain).then(({ header, responses }) =>
+      messageWithToJson(method.response, { header, prevKv: responses[0]?.responsePut?.prevKv } as Res),
+    );
+  }
+
+  async #unary<Req, ReqInit, Res, ResInit>(
+    method: MethodDescriptor<Req, ReqInit, Res, ResInit>,
+    request: ReqInit,
+    kind: CallKind,
+    options: UnaryOptions,
+    onUncertain: (() => void) | undefined,
   ): Promise<Res> {
     const body = method.request.encode(request);
     const { idempotencyKey } = options;

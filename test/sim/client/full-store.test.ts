@@ -5,9 +5,11 @@ import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { LimitsService } from '../../../proto/gen/hexkeep.js';
 import { AlarmAction, AlarmType, KVService, MaintenanceService, SpaceReserve } from '../../../proto/gen/rpc.js';
 import { UpgradeService } from '../../../proto/gen/upgrade.js';
+import { isUsingReserve } from '../../../src/client/connection/reserve-context.js';
 import { type Client, op, type SagaStep, typed } from '../../../src/client/index.js';
 import { errors, isQuotaFull } from '../../../src/errors.js';
 import { features } from '../../../src/features.js';
+import { limits } from '../../../src/limits.js';
 import { inScene } from './recipe-scene.js';
 
 const QUIET = { onError: (): void => {} };
@@ -22,11 +24,60 @@ async function fill(client: Client, sleep: (ms: number) => Promise<void>): Promi
   await sleep(1_500);
 }
 
+/** Also uses up the half of the reserve that handlers get. */
+async function fillHandlersReserve(client: Client, sleep: (ms: number) => Promise<void>): Promise<void> {
+  await Promise.all(idsOf(limits.quotaReserveKeysMin / 2).map((id) => client.kv.put(`app/ballast/${id}`, '')));
+  await fill(client, sleep);
+}
+
+it('handlers that write without an acknowledgement drain their backlog, and producers stay refused', () =>
+  inScene(async ({ client, sleep }) => {
+    const queue = client.queue.open<string>('app/queue');
+    const ids = idsOf(20);
+    for (const id of ids) await queue.enqueue(id, { attemptsMax: 1 });
+    await fill(client, sleep);
+    let producing: Promise<unknown> | undefined;
+    await using _worker = queue.worker(async ({ value }) => {
+      const { revision } = await client.kv.put(`app/results/${value}`, 'first');
+      await client.atomically((tx) => tx.put(`app/results/${value}`, String(revision > 0)));
+      await sleep(50);
+      // A task that outlasts its handler has no reserve.
+      producing ??= sleep(75).then(() => queue.enqueue('late').catch((error: unknown) => error));
+    });
+    await sleep(200);
+    await expect(queue.enqueue('more')).rejects.toSatisfy(isQuotaFull);
+    await sleep(5_000);
+    expect(await producing).toSatisfy(isQuotaFull);
+    expect((await client.kv.prefix('app/results/')).kvs.map(({ value }) => `${value}`)).toEqual(ids.map(() => 'true'));
+    expect(await queue.counts()).toMatchObject({ ready: 0, active: 0, dead: 0 });
+  }));
+
+it('handlers get the reserve after a refusal, and lose it when the quota has space again', () =>
+  inScene(async ({ client, sleep }) => {
+    const queue = client.queue.open<string>('app/queue');
+    const runs: string[] = [];
+    const handler = async ({ value }: { readonly value: string }): Promise<void> => {
+      runs.push(`${value} ${isUsingReserve()}`);
+      await client.kv.put(`app/${value}`, '');
+    };
+    await using _worker = queue.worker(handler, { ...QUIET, retryDelayMs: 10 });
+    await queue.enqueue('a', { delayMs: 3_000 });
+    await fill(client, sleep);
+    await sleep(3_000);
+    await limitKeys(client, 100);
+    await sleep(60_000);
+    for (const value of ['b', 'c']) {
+      await queue.enqueue(value);
+      await sleep(1_000);
+    }
+    expect(runs).toEqual(['a false', 'a true', 'b true', 'c false']);
+  }));
+
 it('a job whose handler needs space waits for it, while the other jobs go on', () =>
   inScene(async ({ client, sleep }) => {
     const queue = client.queue.open<string>('app/queue');
     for (const value of ['writes', 'a', 'b', 'c']) await queue.enqueue(value, { attemptsMax: 2 });
-    await fill(client, sleep);
+    await fillHandlersReserve(client, sleep);
     const [runs, reported]: [string[], unknown[]] = [[], []];
     await using _worker = queue.worker(
       async ({ value }) => {
@@ -39,7 +90,7 @@ it('a job whose handler needs space waits for it, while the other jobs go on', (
     await sleep(30_000);
     expect(runs.toSorted()).toEqual(['a', 'b', 'c', 'writes']);
     expect(reported).toMatchObject([{ message: 'not stored' }]);
-    await limitKeys(client, 100);
+    await limitKeys(client, 1_000);
     await sleep(3_000);
     expect(await client.kv.getText('app/result')).toBe('');
     expect(Object.values(await queue.counts()).filter((count) => count > 0)).toEqual([]);
@@ -56,12 +107,12 @@ it('a message and a step that need space are not repeated until there is some', 
     const saga = client.saga.define('app/saga', [{ name: 'only', run: write('step') }], { retryDelayMs: 10 });
     await outbox.add(1);
     await saga.start('one', undefined);
-    await fill(client, sleep);
+    await fillHandlersReserve(client, sleep);
     await using _consumer = outbox.worker(write('message'), { ...QUIET, retryDelayMs: 10 });
     await using _runner = saga.worker(QUIET);
     await sleep(30_000);
     expect(runs.toSorted()).toEqual(['message', 'step']);
-    await limitKeys(client, 100);
+    await limitKeys(client, 1_000);
     expect(await saga.wait('one')).toMatchObject({ state: 'completed' });
     await sleep(3_000);
     expect(await outbox.count()).toBe(0);
@@ -69,7 +120,7 @@ it('a message and a step that need space are not repeated until there is some', 
 
 it('a handler that another prefix refuses uses up its attempts', () =>
   inScene(async ({ client, sleep }) => {
-    await fill(client, sleep);
+    await fillHandlersReserve(client, sleep);
     const queue = client.queue.open('elsewhere');
     await queue.enqueue(1, { attemptsMax: 2 });
     await using _worker = queue.worker(() => client.kv.put('app/result', ''), { ...QUIET, retryDelayMs: 10 });
@@ -249,7 +300,7 @@ it('a job that is refused for space returns to the queue although onError throws
   inScene(async ({ client, session, sleep }) => {
     const queue = client.queue.open('app/queue');
     await queue.enqueue(1);
-    await fill(client, sleep);
+    await fillHandlersReserve(client, sleep);
     const working = queue.work(session, () => client.kv.put('app/result', ''), { onError: rethrow });
     await expect(working).rejects.toThrow('allows 1 keys');
     expect(await queue.counts()).toMatchObject({ active: 0, delayed: 1 });
@@ -263,12 +314,12 @@ it('a step that is refused for space stays in doubt although onError throws', ()
     };
     const saga = client.saga.define('app/saga', [{ name: 'charge', run }], { retryDelayMs: 10 });
     await saga.start('one', undefined);
-    await fill(client, sleep);
+    await fillHandlersReserve(client, sleep);
     const onError = (error: unknown): void => {
       if (!String(error).includes('timed out')) throw new Error('the program stops');
     };
     await expect(saga.work(session, { onError })).rejects.toThrow('the program stops');
-    await limitKeys(client, 100);
+    await limitKeys(client, 1_000);
     await using _worker = saga.worker(QUIET);
     expect(await saga.wait('one')).toMatchObject({ state: 'stuck' });
   }));
@@ -283,14 +334,14 @@ it('deploys use up no attempt of a job or a step that waits for space', () =>
     });
     await queue.enqueue(1, { attemptsMax: 2 });
     await saga.start('one', undefined);
-    await fill(client, sleep);
+    await fillHandlersReserve(client, sleep);
     for (let i = 0; i < 4; i++) {
       const workers = [queue.worker(write, { ...QUIET, retryDelayMs: 10 }), saga.worker(QUIET)];
       await sleep(1_000);
       await Promise.all(workers.map((worker) => worker.close()));
     }
     expect(await queue.counts()).toMatchObject({ ready: 1, dead: 0 });
-    await limitKeys(client, 100);
+    await limitKeys(client, 1_000);
     await sleep(1_500);
     await using _worker = saga.worker(QUIET);
     expect(await saga.wait('one')).toMatchObject({ state: 'completed' });
@@ -300,10 +351,11 @@ it('a step keeps a new doubt although its worker closes while it waits for space
   inScene(async ({ client, sleep }) => {
     const run = () => client.kv.put('app/log', '').catch((cause) => Promise.reject(new Error('timed out', { cause })));
     await client.saga.define('app/saga', [{ name: 'charge', run }]).start('one', undefined);
-    await fillBytes(client, sleep);
+    await fillHandlersReserve(client, sleep);
     const first = client.saga.define('app/saga', [{ name: 'charge', run }]).worker(QUIET);
     await sleep(1_000);
     await first.close();
+    await limitKeys(client, 1_000);
     const saga = client.saga.define('app/saga', [{ name: 'charge', run: ({ abort }) => abort('declined') }]);
     await using _second = saga.worker(QUIET);
     expect(await saga.wait('one')).toMatchObject({ state: 'stuck' });

@@ -189,11 +189,14 @@ it('needs no async context for a few conflicts with another client, and gives it
     expect(disable).toHaveBeenCalledTimes(1);
   }));
 
-it("gives a saga's step no further attempt, and leaves it in doubt", () =>
-  inScene(async ({ client, session }) => {
-    const run = ({ tx }: { tx: StmAttempt }) => read(tx).then(() => client.kv.add(KEY, -5));
-    const saga = client.saga.define('b', [{ name: 'debit', run }]);
-    await saga.start('s', null);
-    expect(await finish(saga, session)).toMatchObject({ state: 'stuck', error: STOPPED.message });
-    expect(await client.kv.getText(KEY)).toBe('-5');
-  }));
+it.each([{}, { compensateOnFailure: false }])(
+  "gives a saga's step with %j no further attempt, and leaves it in doubt",
+  (declared) =>
+    inScene(async ({ client, session }) => {
+      const run = ({ tx }: { tx: StmAttempt }) => read(tx).then(() => client.kv.add(KEY, -5));
+      const saga = client.saga.define('b', [{ name: 'debit', run, ...declared }]);
+      await saga.start('s', null);
+      expect(await finish(saga, session)).toMatchObject({ state: 'stuck', error: STOPPED.message });
+      expect(await client.kv.getText(KEY)).toBe('-5');
+    }),
+);

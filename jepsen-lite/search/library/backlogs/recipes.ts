@@ -27,8 +27,9 @@ async function handle(scene: Scene, handled: Set<number>, item: number): Promise
   handled.add(item);
 }
 
-/** Half of the handlers acknowledge together with a write of their own, which is under the same quota. */
-async function mayAcknowledge(scene: Scene, keys: Keys, work: { ackIn(tx: StmAttempt): void }): Promise<void> {
+/** Some handlers write under the same quota: by themselves, or together with their acknowledgement. */
+async function mayWrite(scene: Scene, keys: Keys, work: { ackIn(tx: StmAttempt): void }): Promise<void> {
+  if (scene.chance(0.3)) await keys.kv.put(`${TENANT}results/${scene.nextId()}`, '');
   if (scene.chance(0.5)) return;
   await keys.atomically((tx) => {
     tx.put(`${TENANT}latest`, String(scene.nextId()));
@@ -57,7 +58,7 @@ export function queue(scene: Scene): Backlog {
       const options = { ...QUIET, retryDelayMs: RETRIES.retryDelayMs, concurrency: scene.pick([1, 4, 20]) };
       open(keys).worker(async (job) => {
         await handle(scene, handled, job.value);
-        await mayAcknowledge(scene, keys, job);
+        await mayWrite(scene, keys, job);
       }, options);
     },
     async drain(keys, items) {
@@ -76,7 +77,7 @@ export function outbox(scene: Scene): Backlog {
       const options = { ...QUIET, retryDelayMs: RETRIES.retryDelayMs };
       open(keys).worker(async (message) => {
         await handle(scene, handled, message.value);
-        await mayAcknowledge(scene, keys, message);
+        await mayWrite(scene, keys, message);
       }, options);
     },
     async drain(keys, items) {

@@ -14,6 +14,7 @@ import { op, when } from '../../txn.js';
 import { firstEvent } from '../../watch/watcher.js';
 import { recordOf, type Space } from '../queue/space.js';
 import { within } from '../queue/waiting.js';
+import { runHandler } from '../worker/full-store.js';
 import { takeTurn } from '../worker/turns.js';
 import { startHandler } from '../worker/worker.js';
 import { oldestMessages } from './commit-order.js';
@@ -200,7 +201,8 @@ export class Consumer<T> {
     try {
       const messages = kvs.map((kv) => ({ id: idOf(kv), value: recordOf<T>(kv), revision: kv.createRevision }));
       const call = (signal: AbortSignal) => handler({ messages, token: lock.token, signal, guards, ackOp, ackIn });
-      await startHandler(space.environment, lock.signal, timeoutMs, call, session);
+      const run = (signal: AbortSignal): Promise<unknown> => runHandler(space, lock.signal, () => call(signal));
+      await startHandler(space.environment, lock.signal, timeoutMs, run, session);
     } catch (error) {
       return { error, id: kvs.length === 1 ? idOf(first) : undefined };
     }

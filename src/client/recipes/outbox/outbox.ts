@@ -31,7 +31,7 @@ import { Space } from '../queue/space.js';
 import { within } from '../queue/waiting.js';
 import { RETRY_DELAY_MS_DEFAULT, retryDelayOf } from '../queue/work.js';
 import { readerOf } from '../status/connection-reader.js';
-import { isOutOfSpace, waitForSpace } from '../worker/full-store.js';
+import { needsSpace, waitForSpace } from '../worker/full-store.js';
 import { HANDLER_MS_DEFAULT, RecipeWorker, type WorkerOptions, workerOptions } from '../worker/worker.js';
 import { BATCH_MESSAGES_MAX, Consumer, type Receiver } from './consumer.js';
 import type { OutboxBatch, OutboxMessage } from './message.js';
@@ -175,7 +175,7 @@ export class Outbox<T = unknown> {
       const { error, id } = failure;
       failing = { id, attempts: id !== undefined && id === failing?.id ? failing.attempts + 1 : 1 };
       callSafely('onError', () => onError(error, id));
-      if (isOutOfSpace(error))
+      if (needsSpace(error))
         await withEither(stop, lock.signal, (signal) => waitForSpace(space, signal as AbortSignal));
       // The lock makes all workers wait. Its release then fences a handler that has timed out, and lets another worker try.
       const delayMs = retryDelayOf(space, failing.attempts, retryDelayMs);

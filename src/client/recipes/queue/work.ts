@@ -7,7 +7,7 @@ import { Serial, waitForShared } from '../../connection/serial.js';
 import { backoffMs, whenAborted, withEither } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
 import { parsed } from '../status/reader.js';
-import { isOutOfSpace, waitForSpace } from '../worker/full-store.js';
+import { isOutOfSpace, needsSpace, runHandler, waitForSpace } from '../worker/full-store.js';
 import { takeTurn } from '../worker/turns.js';
 import { startHandler } from '../worker/worker.js';
 import type { Claim } from './claim.js';
@@ -64,7 +64,7 @@ async function attempt<T>(
   try {
     await startHandler(claim.space.environment, lifetime, timeoutMs, (signal) => {
       job = new Job(claim, value, signal);
-      return handler(job);
+      return runHandler(claim.space, lifetime, () => handler(job));
     });
     return undefined;
   } catch (error) {
@@ -116,7 +116,7 @@ async function end<T>(
   const { onError, retryDelayMs = RETRY_DELAY_MS_DEFAULT } = handling;
   const report = (): void => failure && warnIfRejected('onError', onError(failure.error, failure.job));
   const isUndecided = claim.outcome === undefined && claim.endAsRequested === undefined;
-  if (!isUndecided || !isOutOfSpace(failure?.error)) return conclude(claim, failure, retryDelayMs).finally(report);
+  if (!isUndecided || !needsSpace(failure?.error)) return conclude(claim, failure, retryDelayMs).finally(report);
   try {
     report();
     await waitForSpace(claim.space, stop);

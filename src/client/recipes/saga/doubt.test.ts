@@ -12,6 +12,7 @@ it.each([
   ['the connection error of an SDK', failure('an error occurred', { type: 'StripeConnectionError' }), true],
   ['an unavailable gRPC server', failure('14 UNAVAILABLE', { code: 14, details: 'Connection dropped' }), true],
   ['a gateway without a response', failure('status code 504', { status: 504 }), true],
+  ['a gateway whose status is in the response', failure('Bad Gateway', { response: { statusCode: 502 } }), true],
   ['a refused connection', failure('fetch failed', { cause: failure('connect', { code: 'ECONNREFUSED' }) }), false],
   ['a declined card', failure('card declined', { statusCode: 402, code: 1 }), false],
   ['undefined', undefined, false],

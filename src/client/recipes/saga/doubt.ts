@@ -59,7 +59,7 @@ function outcomeOf(error: unknown, seen: Set<unknown>): Outcome {
   if (typeof error !== 'object' || error === null) return saysNoResponse(error) ? 'unknown' : 'failed';
   if (seen.has(error)) return 'failed';
   if (seen.add(error).size > WRAPPED_MAX) return 'unknown';
-  const { name, type, code, message, status, statusCode, details, retryable } = error as Fields;
+  const { name, type, code, message, status, statusCode, response, details, retryable } = error as Fields;
   if (error instanceof RpcError) return hadNoEffect(error) ? 'failed' : 'unknown';
   // It comes from another copy of this library.
   if (name === 'RpcError' && typeof retryable === 'boolean')
@@ -68,11 +68,14 @@ function outcomeOf(error: unknown, seen: Set<unknown>): Outcome {
   const inner = [...new Set(wrappedIn(error as Fields))].map((one) => outcomeOf(one, seen));
   // The text of a wrapper, such as "fetch failed", says less than its cause.
   if (inner.length > 0 && inner.every((one) => one === 'not sent')) return 'not sent';
+  const inResponse = response as Fields | null | undefined;
   const isUnknown =
     inner.includes('unknown') ||
     [name, type, code, message].some(saysNoResponse) ||
     (typeof details === 'string' && NO_RESPONSE_CODES.has(code)) ||
-    NO_RESPONSE_STATUSES.has(status ?? statusCode);
+    [status, statusCode, inResponse?.['status'], inResponse?.['statusCode']].some((one) =>
+      NO_RESPONSE_STATUSES.has(one),
+    );
   return isUnknown ? 'unknown' : 'failed';
 }
 

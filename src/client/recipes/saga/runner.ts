@@ -15,7 +15,7 @@ import { describeError, wallMs } from '../queue/layout.js';
 import { retryDelayOf } from '../queue/queue.js';
 import { recordOf, type Space } from '../queue/space.js';
 import { repeatsLastAttempt } from '../queue/suspects.js';
-import { isOutOfSpace, waitForSpace } from '../worker/full-store.js';
+import { needsSpace, runHandler, waitForSpace } from '../worker/full-store.js';
 import { callHandler } from '../worker/worker.js';
 import { doubtPrefix, hasUnknownOutcome, interruptionOf, leftInDoubt } from './doubt.js';
 import {
@@ -199,7 +199,7 @@ export class Runner<Input> {
       } catch (error) {
         const isInDoubt = call.isInDoubt || call.hasReturned === true || leavesInDoubt(error);
         const prefix = isInDoubt && progress?.state === 'running' ? doubtPrefix(progress.at) : '';
-        const waitsForSpace = isOutOfSpace(error);
+        const waitsForSpace = needsSpace(error);
         // A release keeps the job's earlier error, so it cannot store a new doubt. A limit of 1 means at most once.
         const mayRelease = waitsForSpace && (prefix === '' || wasInDoubt) && this.#definition.attemptsMax > 1;
         try {
@@ -287,7 +287,9 @@ export class Runner<Input> {
       if (error instanceof WroteBesideError) {
         // Each further attempt would repeat the write.
         call.isInDoubt = true;
-        const next = await giveUp(describe(error), true);
+        // That write has taken effect, whatever the step declares of its failures. Only a compensation can undo it.
+        const declared = step.compensateOnFailure === true ? step : { name, run: step.run };
+        const next = await this.#record(afterLastAttempt(progress, declared, describe(error), true));
         report(error);
         return next;
       }
@@ -337,7 +339,7 @@ export class Runner<Input> {
     const mayBeOvertaken = action === 'run' && step.compensate !== undefined && step.compensateOnFailure !== false;
     const result = await callHandler(environment, lifetime, timeoutMs, (signal) => {
       this.#job.ifInterrupted(interruptionOf(progress, attempt, attemptsMax));
-      const running = Promise.resolve(step[action]?.(contextOf(signal)));
+      const running = runHandler(this.#space, lifetime, () => step[action]?.(contextOf(signal)));
       if (mayBeOvertaken) this.#calls.track(progress.at, running);
       return running;
     });

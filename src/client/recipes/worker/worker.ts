@@ -1,6 +1,5 @@
 // The worker of a queue, an outbox or a saga: it runs the recipe's loop under sessions of its own.
 
-import { SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { workerErrors } from '../../../errors/worker.js';
 import { clientErrors } from '../../../errors.js';
 import { type Fields, type Kind, signal } from '../../arguments.js';
@@ -101,16 +100,17 @@ export class RecipeWorker implements AsyncDisposable {
 
   /** @deprecated Not part of the public API. */
   constructor(
-    { connection, watch, name }: { readonly connection: Connection; readonly watch: Watches; readonly name: string },
+    recipe: { readonly connection: Connection; readonly watch: Watches; readonly name: string },
     options: WorkerOptions & { readonly onError?: ((error: unknown) => void) | undefined },
     loop: Loop,
   ) {
+    const { connection, watch, name } = recipe;
     const { environment } = connection;
     const { session, onError, signal: closing } = options;
     const host = Host.of(connection);
     const openSession = async (stop: AbortSignal): Promise<Session> => {
       // A session needs no permission, and would make the worker current until its first request is refused.
-      await checkAccess({ connection, name }, SpaceReserve.FULL_RESERVE, stop);
+      await checkAccess(recipe, stop);
       return session === undefined ? host.workerSession(`${name}/`, stop, GRACE_MS) : session();
     };
     const resource = `a worker of ${quoted(name)}`;
