@@ -70,8 +70,7 @@ export class AttemptCollection<T, Input = T> {
   }
 
   /**
-   * Throws InvalidValueError if the value does not fit. With an asynchronous validator, `atomically` rejects instead. Fields that
-   * are as `get` has returned them in this attempt keep their values, even if the schema would transform them again.
+   * Throws InvalidValueError if the value does not fit. With an asynchronous validator, `atomically` rejects instead.
    */
   put(id: string, value: Input, options: { readonly lease?: bigint; readonly keepLease?: boolean } = {}): void {
     const [attempt, key] = [this.#attempt, this.#keyOf(id)];

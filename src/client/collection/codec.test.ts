@@ -82,6 +82,13 @@ describe('a put', () => {
     expect(await put(schema, value, earlier)).toEqual([value, true]);
   });
 
+  it('restores no field whose output depends on one that has changed', async () => {
+    const schema = z
+      .object({ fare: z.number(), rate: z.number() })
+      .transform(({ fare, rate }) => ({ fare: fare * rate, rate }));
+    expect(await put(schema, { fare: 100, rate: 2 }, { fare: 1, rate: 100 })).toEqual([{ fare: 100, rate: 2 }, true]);
+  });
+
   it('does not take one item for another if the schema sorts them', async () => {
     const fares = z.array(cents).transform((all) => all.toSorted((a, b) => a - b));
     const value = { fares: [100, 200], tier: 1 };

@@ -135,7 +135,7 @@ it.each([
     const other = (await process('other')).client;
     await other.collection(inner).put('1', 'order');
     await client.collection(outer).put('7', 'user');
-    const ids = async (users: Collection<unknown>) => (await collect(users.scan())).map((user) => user.id);
+    const ids = async <T>(users: Collection<T>) => (await collect(users.scan())).map((user) => user.id);
     const users = other.collection(outer);
     await expect(ids(users)).rejects.toThrow('use collection.shallow()');
     await expect(collect(users.scan({ onError: () => {} }))).rejects.toThrow('use collection.shallow()');
@@ -170,6 +170,24 @@ it.each([
     for (const id of ids) expect(await rides.delete(id)).toMatchObject({ deleted: 1 });
   }),
 );
+
+it('keeps onError from a value of a collection that the client has opened', () =>
+  inScene(async ({ client }) => {
+    await client.collection('rides/archive/').put('1', 'no ride');
+    const errors: unknown[] = [];
+    const scan = client.collection('rides/', Ride).scan({ onError: (error) => errors.push(error) });
+    expect([await collect(scan), errors]).toEqual([[], []]);
+  }));
+
+it("delivers no nested value to a cache's listeners", () =>
+  inScene(async ({ client }) => {
+    await client.kv.put('users/7', '1');
+    using cache = await client.collection('users').cache({ onError: () => {} });
+    const next = cache.nextChange();
+    await client.collection('users/7/orders').put('1', 2);
+    expect(await next).toMatchObject([{ type: 'invalid', id: '7/orders/1' }]);
+    expect(() => [...cache.values()]).toThrow('use collection.shallow()');
+  }));
 
 it('gives onError the child of a value if it does not fit', () =>
   inScene(async ({ client }) => {

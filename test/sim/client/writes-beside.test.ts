@@ -142,7 +142,7 @@ it('refuses no write of a task that an attempt has started and does not wait for
   }));
 
 it.each(['put', 'add'])('rejects only the transaction of a function that does not await its %s', (way) =>
-  inScene(async ({ client }) => {
+  inScene(async ({ client, sleep }) => {
     const writes: Promise<unknown>[] = [];
     const action = async (tx: StmAttempt): Promise<void> => {
       await read(tx);
@@ -150,7 +150,8 @@ it.each(['put', 'add'])('rejects only the transaction of a function that does no
       await read(tx, 'other');
       tx.put('ledger', '');
     };
-    await expect(client.atomically(action)).rejects.toMatchObject(STOPPED);
+    // The end of the function releases each write, long before it would be refused.
+    await expect(Promise.race([client.atomically(action), sleep(1_000)])).rejects.toMatchObject(STOPPED);
     await Promise.all(writes);
     expect([writes.length, await client.kv.get('ledger')]).toEqual([5, undefined]);
   }),
