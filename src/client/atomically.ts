@@ -49,7 +49,7 @@ export async function atomicallyWithRevision<T>(
   const guards = [guard].flat();
   for (const one of guards) checkMessage('options.guard', one, Compare);
   const { environment } = connection;
-  const beside = new WritesBeside(connection);
+  const beside = new WritesBeside(connection, options.signal);
   for (let attempts = 1; ; attempts++) {
     const attempt = new StmAttempt(kv, options, guards);
     try {

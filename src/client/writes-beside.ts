@@ -8,17 +8,16 @@
 import { clientErrors, type RpcError } from '../errors.js';
 import { nameOf } from './bytes.js';
 import type { Connection } from './connection/connection.js';
-import type { ClientEnvironment } from './connection/environment.js';
 import type { CallOptions } from './connection/options.js';
 import { affects, type Change, type Observer, type SentWrite, type SentWrites } from './connection/sent-writes.js';
-import { untilWoken } from './connection/timing.js';
+import { untilWoken, withEither } from './connection/timing.js';
 
 /** After this many conflicts, attempts are observed even if no write of the client explains them. */
 const UNOBSERVED_CONFLICTS_MAX = 3;
 /** The conflicts in a row that a function may cause with writes which could not be refused beforehand. */
 const OWN_CONFLICTS_MAX = 5;
 /** How long a repeated write is held back. A function that has not ended by then is taken to wait for it. */
-const HOLD_MS = 2_000;
+const HOLD_MS = 1_000;
 
 /** What an attempt has done so far. Keys are given as their `nameOf`, relative to the namespace. */
 export interface Footprint {
@@ -40,11 +39,17 @@ export interface AttemptHooks {
 /** The keys that an attempt has read and the client has changed since, with the mod revision that it has read. */
 type Overwritten = ReadonlyMap<string, number>;
 
+/** The connection and the signal of a transaction. */
+interface Call {
+  readonly connection: Connection;
+  readonly signal: AbortSignal | undefined;
+}
+
 /** Follows one attempt. */
 class Watch implements AttemptHooks {
   /** Set if a write was refused. The attempt then sends no commit. */
   refusedKey: string | undefined;
-  readonly #environment: ClientEnvironment;
+  readonly #call: Call;
   readonly #sent: SentWrites;
   readonly #prefix: string;
   readonly #footprint: () => Footprint;
@@ -60,14 +65,8 @@ class Watch implements AttemptHooks {
   #stop: number | undefined;
   #phase: 'running' | 'committing' | 'ended' = 'running';
 
-  constructor(
-    environment: ClientEnvironment,
-    sent: SentWrites,
-    prefix: string,
-    footprint: () => Footprint,
-    suspects: Overwritten,
-  ) {
-    this.#environment = environment;
+  constructor(call: Call, sent: SentWrites, prefix: string, footprint: () => Footprint, suspects: Overwritten) {
+    this.#call = call;
     this.#sent = sent;
     this.#prefix = prefix;
     this.#footprint = footprint;
@@ -99,7 +98,16 @@ class Watch implements AttemptHooks {
     const sendUnobserved = (): Promise<T> => this.#sent.unobserved(this.#observer, send);
     if (this.#delayed === 0) return sendUnobserved();
     // The commit must not overtake a write that would have made it conflict.
-    return untilWoken(this.#environment, this.#waiting, HOLD_MS).then(sendUnobserved);
+    return this.#wait().then(sendUnobserved);
+  }
+
+  /** Resolves after HOLD_MS or at `#wake`, and at once if the transaction or a write is interrupted. */
+  async #wait(writeSignal?: AbortSignal): Promise<void> {
+    const { connection, signal } = this.#call;
+    if (connection.closed || signal?.aborted || writeSignal?.aborted) return;
+    await withEither(signal, writeSignal, (either) =>
+      untilWoken(connection.environment, this.#waiting, HOLD_MS, either),
+    );
   }
 
   #wake(): void {
@@ -120,7 +128,7 @@ class Watch implements AttemptHooks {
     // A conditional write may change nothing this time. If that cannot be found out, it is sent.
     const key = this.#repeatedKey(await write.predict(options).catch(() => []));
     if (key === undefined) return;
-    await untilWoken(this.#environment, this.#waiting, HOLD_MS, options.signal);
+    await this.#wait(options.signal);
     if (this.#phase !== 'running' || options.signal?.aborted) return;
     this.refusedKey = key;
     throw errorOf(key);
@@ -160,7 +168,7 @@ const NONE: Overwritten = new Map();
 
 /** Follows the attempts of one transaction. Calls of `attempt` must not overlap. */
 export class WritesBeside {
-  readonly #environment: ClientEnvironment;
+  readonly #call: Call;
   readonly #sent: SentWrites | undefined;
   readonly #prefix: string;
   /** The keys that the next attempt's function may not overwrite again. */
@@ -172,8 +180,9 @@ export class WritesBeside {
   /** A key that the function is known to have overwritten in some attempt. */
   #provenKey: string | undefined;
 
-  constructor({ environment, namespace, sentWrites }: Connection) {
-    this.#environment = environment;
+  constructor(connection: Connection, signal: AbortSignal | undefined) {
+    const { namespace, sentWrites } = connection;
+    this.#call = { connection, signal };
     this.#sent = namespace?.root.sentWrites ?? sentWrites;
     this.#prefix = namespace === undefined ? '' : nameOf(namespace.prefix);
   }
@@ -192,7 +201,7 @@ export class WritesBeside {
     run: (hooks: AttemptHooks | undefined) => Promise<T | undefined>,
   ): Promise<T | undefined> {
     if (this.#sent === undefined) return run(undefined);
-    const watch = new Watch(this.#environment, this.#sent, this.#prefix, footprint, this.#suspects);
+    const watch = new Watch(this.#call, this.#sent, this.#prefix, footprint, this.#suspects);
     let result: T | undefined;
     try {
       result = await watch.run(this.#isObserved, () => run(watch));

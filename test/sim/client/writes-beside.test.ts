@@ -151,7 +151,7 @@ it.each(['put', 'add'])('rejects only the transaction of a function that does no
       tx.put('ledger', '');
     };
     // The end of the function releases each write, long before it would be refused.
-    await expect(Promise.race([client.atomically(action), sleep(1_000)])).rejects.toMatchObject(STOPPED);
+    await expect(Promise.race([client.atomically(action), sleep(900)])).rejects.toMatchObject(STOPPED);
     await Promise.all(writes);
     expect([writes.length, await client.kv.get('ledger')]).toEqual([5, undefined]);
   }),
