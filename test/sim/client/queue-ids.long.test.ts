@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { checkJobIds } from '../../../jepsen-lite/search/library/job-ids.js';
 import { Scene } from '../../../jepsen-lite/search/library/scene.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { simEnvironment } from '../../../jepsen-lite/sim/environment.js';
 import { AlarmAction, AlarmType, MaintenanceService } from '../../../proto/gen/rpc.js';
 import { Code, type Keys, textOf } from '../../../src/client/index.js';
 import { seeds } from '../../support/seeds.js';
@@ -138,3 +139,37 @@ it('adds 123 jobs with IDs in one attempt, and acknowledges 122 in another', () 
     });
     expect(await queue.counts()).toMatchObject({ ready: 1, active: 0 });
   }));
+
+it.each(['enqueue', 'enqueueIn'] as const)(
+  'the handler of a weekly job adds its successor with %s, as in 0.5.0',
+  (method) =>
+    inScene(async ({ cluster, sleep }) => {
+      const WEEK_MS = 7 * 24 * 60 * 60 * 1_000;
+      let skippedMs = 0;
+      const environment = simEnvironment(cluster.machine('app').runtime());
+      const client = cluster.client('app', {
+        environment: { ...environment, wallMs: () => cluster.world.nowMs + skippedMs },
+      });
+      const [queue, options] = [client.queue.open<number>('q'), { id: 'weekly', delayMs: WEEK_MS }];
+      const seen: number[] = [];
+      await queue.enqueue(1, options);
+      for (let week = 1; week <= 3; week++) {
+        skippedMs += WEEK_MS;
+        await using _worker = queue.worker(async (job) => {
+          seen.push(job.value);
+          await sleep(1_000);
+          if (method === 'enqueue') return queue.enqueue(job.value + 1, options);
+          return client.atomically((tx) => {
+            queue.enqueueIn(tx, job.value + 1, options);
+            job.ackIn(tx);
+          });
+        });
+        await sleep(500);
+        // Only the handler may pass on the ID.
+        expect(await queue.tryEnqueue(0, options)).toBe(false);
+        await sleep(1_000);
+        expect(await queue.tryEnqueue(0, options)).toBe(false);
+      }
+      expect([seen, await queue.counts()]).toMatchObject([[1, 2, 3], { delayed: 1, ready: 0, active: 0 }]);
+    }),
+);

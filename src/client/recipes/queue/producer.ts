@@ -13,6 +13,7 @@ import { type IdState, type Ids, KEEP_MS_DEFAULT } from './ids.js';
 import { createOps, wallMs } from './layout.js';
 import type { Space } from './space.js';
 import { ATTEMPTS_MAX_DEFAULT, DATA } from './stored.js';
+import { passingJob } from './successors.js';
 
 export interface EnqueueOptions extends CallOptions {
   /**
@@ -76,9 +77,13 @@ export class Producer {
   async #prepareUnique(json: string, options: EnqueueOptions): Promise<{ job: string; create: TxnRequestInit }> {
     const { id } = options;
     if (id === undefined) return this.#prepare(json, options);
-    const [{ job, create }] = await Promise.all([this.#prepare(json, options), this.#ids.read(id, callOf(options))]);
+    const [{ job, create }, state] = await Promise.all([
+      this.#prepare(json, options),
+      this.#ids.read(id, callOf(options)),
+    ]);
     const keys = this.#ids.keysOf(id);
-    const compare = [...create.compare, ...keys.map((key) => when.missing(key))];
+    const takesOver = state.job !== undefined && state.job === passingJob();
+    const compare = [...create.compare, ...(takesOver ? state.unchanged : keys.map((key) => when.missing(key)))];
     return { job, create: { compare, success: create.success, failure: keys.map((key) => op.get(key)) } };
   }
 
@@ -119,7 +124,7 @@ export class Producer {
     if (id !== undefined) {
       const { job } = await attempt.asRead(this.#expect(attempt, id, {}));
       const use = useOf(attempt, this.#space, id);
-      if (use.isEnqueued || (job !== undefined && job !== use.freedBy)) return false;
+      if (use.isEnqueued || (job !== undefined && job !== use.freedBy && job !== passingJob())) return false;
       use.isEnqueued = true;
     }
     attempt.include(async (call) => ({ op: op.txn((await this.#prepare(json, { ...options, ...call })).create) }));
