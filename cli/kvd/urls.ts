@@ -63,4 +63,5 @@ export function checkBindUrls(flag: string, urls: readonly string[]): void {
       throw new ConfigError(`--${flag}: expected IP in URL for binding (${url})`);
     }
   }
+  checkHosts(flag, urls);
 }

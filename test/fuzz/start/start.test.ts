@@ -17,7 +17,7 @@ it('kvd serves, or names the setting that is wrong', { timeout: LENGTH_MS + SEED
 });
 
 it.each<[host: string, settings: Entries, outcome: RegExp]>([
-  ['[127.0.0.1]', {}, /"https:\/\/\[127.0.0.1\]:\d+" is not a URL/],
+  ['[127.0.0.1]', {}, /listen-client-urls: invalid host in URL: https:\/\/\[127.0.0.1\]:\d+/],
   ['127.0.0.1', { 'self-signed-cert-validity': '4294967296', 'cipher-suites': 'tls_aes_128_gcm_sha256' }, /^serves/],
   ['127.0.0.1', { 'tls-max-version': 'constructor' }, /--tls-max-version: unexpected TLS version/],
   ['127.0.0.1', { 'encryption-key-command': 'true\0' }, /encryption-key-command: the value contains a NUL/],
