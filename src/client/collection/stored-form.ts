@@ -47,6 +47,17 @@ const looksLike = (a: unknown, b: unknown): boolean => isDeepStrictEqual(visible
 const readsAs = ({ value, error }: Decoded<unknown>, output: unknown): boolean =>
   error === undefined && isDeepStrictEqual(value, output) && looksLike(value, output);
 
+/** Whether `input` has a field, at any depth, that `output` lacks. */
+function hasStripped(input: unknown, output: unknown): boolean {
+  if (output === undefined) return true;
+  if (Array.isArray(input) && Array.isArray(output)) return input.some((item, i) => hasStripped(item, output[i]));
+  return (
+    hasFields(input) &&
+    hasFields(output) &&
+    Object.keys(input).some((one) => hasStripped(input[one], fieldOf(output, one)))
+  );
+}
+
 /**
  * Adds the fields of `output` that `input` lacks. With `replaces`, it also takes the changed ones that are JSON. Fields that the
  * schema has stripped stay, because another version of the program may know them.
@@ -57,8 +68,11 @@ function merged(input: unknown, output: unknown, replaces: boolean): unknown {
     const names = [...new Set([...Object.keys(input), ...Object.keys(output)])];
     return Object.fromEntries(names.map((one) => [one, merged(fieldOf(input, one), fieldOf(output, one), replaces)]));
   }
-  if (Array.isArray(input) && isListOf(output, input.length))
-    return input.map((item, i) => merged(item, output[i], replaces));
+  if (Array.isArray(input) && isListOf(output, input.length)) {
+    // The schema may have reordered the items, and a stripped field must not move to another one.
+    const replacesItems = replaces && !hasStripped(input, output);
+    return input.map((item, i) => merged(item, output[i], replacesItems));
+  }
   if (input === undefined) return storable(output);
   return replaces && isJson(output) ? output : input;
 }

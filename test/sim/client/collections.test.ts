@@ -218,3 +218,14 @@ it('ends the wait for the next change at a timeout, a signal and a close', () =>
     cache.close();
     await expect(next).rejects.toMatchObject({ code: Code.canceled });
   }));
+
+it('a schema that sorts a list leaves the fields that it strips with their items', () =>
+  inScene(async ({ client }) => {
+    const sorted = z
+      .array(z.object({ name: z.string() }))
+      .transform((all) => all.toSorted((a, b) => a.name.localeCompare(b.name)));
+    const team = [{ name: 'zoe', admin: true }, { name: 'bob' }];
+    await client.collection('teams', sorted).put('a', team);
+    expect(await client.collection('teams').get('a')).toEqual(team);
+    expect(await client.collection('teams', sorted).get('a')).toEqual([{ name: 'bob' }, { name: 'zoe' }]);
+  }));
