@@ -160,6 +160,7 @@ describe('a request as JSON', () => {
     expect(put('{"prevKv":true}').prevKv).toBe(true);
     expect(put('{"prevKv":false,"prev_kv":true,"PREV_KV":true,"__proto__":{"ignoreLease":true}}')).toEqual(put('{}'));
     expect(LeaseGrantRequest.decode(encode('Lease/LeaseGrant', '{"TTL":5,"ID":"7","ttl":9}'))).toEqual({
+      ...LeaseGrantRequest.empty(),
       TTL: 5,
       ID: 7n,
     });

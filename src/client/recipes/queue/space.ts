@@ -1,7 +1,7 @@
 // The keys under the name of one queue, outbox or saga, and the IDs that order its entries.
 
-import { type SpaceReserve } from '../../../../proto/gen/rpc.js';
 import type { KeyValue } from '../../../../proto/gen/kv.js';
+import type { SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { getOrAdd } from '../../../collections.js';
 import { queueErrors } from '../../../errors/queue-errors.js';
 import { check, prefixName } from '../../arguments.js';
