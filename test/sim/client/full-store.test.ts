@@ -52,6 +52,22 @@ it('handlers that write without an acknowledgement drain their backlog, and prod
     expect(await queue.counts()).toMatchObject({ ready: 0, active: 0, dead: 0 });
   }));
 
+it.each(['before', 'after'])('a handler can add a job, and a producer that calls just %s it cannot', (order) =>
+  inScene(async ({ client, sleep }) => {
+    const [queue, next] = [client.queue.open<string>('app/queue'), client.queue.open<string>('app/next')];
+    for (const id of idsOf(3)) await queue.enqueue(id);
+    await fill(client, sleep);
+    const tick = sleep(1_000);
+    const produce = (): Promise<unknown> => tick.then(() => next.enqueue('new')).catch((error: unknown) => error);
+    const early = order === 'before' ? produce() : undefined;
+    await using _worker = queue.worker(({ value }) => tick.then(() => next.enqueue(value)), QUIET);
+    await sleep(500);
+    expect(await (early ?? produce())).toSatisfy(isQuotaFull);
+    await sleep(3_000);
+    expect([await queue.counts(), await next.counts()]).toMatchObject([{ ready: 0, active: 0, dead: 0 }, { ready: 3 }]);
+  }),
+);
+
 it('handlers get the reserve after a refusal, and lose it when the quota has space again', () =>
   inScene(async ({ client, sleep }) => {
     const queue = client.queue.open<string>('app/queue');

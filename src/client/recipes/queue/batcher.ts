@@ -6,6 +6,7 @@ import { withCallerStack } from '../../caller-stack.js';
 import type { Connection } from '../../connection/connection.js';
 import type { ClientEnvironment } from '../../connection/environment.js';
 import type { CallOptions } from '../../connection/options.js';
+import { isUsingReserve, usingReserve } from '../../connection/reserve-context.js';
 import { isRefused, whenAborted } from '../../connection/timing.js';
 import { resolveGuards } from '../../guard.js';
 
@@ -17,6 +18,8 @@ const TIMEOUT_STEP_MS = 10;
 interface Call<Item, Result> {
   readonly item: Item;
   readonly options: CallOptions;
+  /** A handler that may use the reserve of a quota shares no request with a producer, which may not. */
+  readonly hasReserve: boolean;
   resolve(result: Result): void;
   reject(error: unknown): void;
 }
@@ -48,7 +51,8 @@ export class Batcher<Item, Result> {
       return await new Promise<Result>((resolve, reject) => {
         stopListening = whenAborted(options.signal, () => reject(clientErrors.canceled()));
         const timeout = options.timeoutMs && Math.ceil(options.timeoutMs / TIMEOUT_STEP_MS);
-        this.#batchOf(`${lease} ${timeout}`).push({ item, options, resolve, reject });
+        const hasReserve = isUsingReserve();
+        this.#batchOf(`${lease} ${timeout} ${hasReserve}`).push({ item, options, hasReserve, resolve, reject });
       });
     } catch (error) {
       throw withCallerStack(error);
@@ -85,7 +89,8 @@ export class Batcher<Item, Result> {
     }
     try {
       const items = calls.map(({ item }) => item);
-      const results = await this.#send(items, options);
+      const send = (): Promise<readonly Result[]> => this.#send(items, options);
+      const results = await (calls[0].hasReserve ? usingReserve(send) : send());
       for (const [i, call] of calls.entries()) call.resolve(results[i] as Result);
     } catch (error) {
       for (const call of calls) {
