@@ -140,10 +140,10 @@ it('adds 123 jobs with IDs in one attempt, and acknowledges 122 in another', () 
     expect(await queue.counts()).toMatchObject({ ready: 1, active: 0 });
   }));
 
-it.each(['enqueue', 'enqueueIn'] as const)(
+it.each(['enqueue', 'enqueueIn', 'an enqueue that it does not await'] as const)(
   'the handler of a weekly job adds its successor with %s, as in 0.5.0',
   (method) =>
-    inScene(async ({ cluster, sleep }) => {
+    inScene(async ({ cluster, client: other, sleep }) => {
       const WEEK_MS = 7 * 24 * 60 * 60 * 1_000;
       let skippedMs = 0;
       const environment = simEnvironment(cluster.machine('app').runtime());
@@ -158,6 +158,7 @@ it.each(['enqueue', 'enqueueIn'] as const)(
         await using _worker = queue.worker(async (job) => {
           seen.push(job.value);
           await sleep(1_000);
+          if (method.startsWith('an ')) return void queue.enqueue(job.value + 1, options);
           if (method === 'enqueue') return queue.enqueue(job.value + 1, options);
           return client.atomically((tx) => {
             queue.enqueueIn(tx, job.value + 1, options);
@@ -165,10 +166,10 @@ it.each(['enqueue', 'enqueueIn'] as const)(
           });
         });
         await sleep(500);
-        // Only the handler may pass on the ID.
-        expect(await queue.tryEnqueue(0, options)).toBe(false);
+        // Only the worker's client may pass on the ID.
+        expect(await other.queue.open('q').tryEnqueue(0, options)).toBe(false);
         await sleep(1_000);
-        expect(await queue.tryEnqueue(0, options)).toBe(false);
+        expect(await other.queue.open('q').tryEnqueue(0, options)).toBe(false);
       }
       expect([seen, await queue.counts()]).toMatchObject([[1, 2, 3], { delayed: 1, ready: 0, active: 0 }]);
     }),

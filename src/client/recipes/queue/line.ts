@@ -17,6 +17,7 @@ import { type Ids, namingOf } from './ids.js';
 import { offerOp, scheduleOf, stateOf, wallMs } from './layout.js';
 import type { Space } from './space.js';
 import { ACTIVE, CLAIM, DATA, encodeState, NAMES, READY, SCHEDULED, WAITING } from './stored.js';
+import { noteClaim } from './successors.js';
 import { admitSuspect, interruptionOf, isSuspect } from './suspects.js';
 import { promoteDue, recoverAbandoned } from './upkeep.js';
 import { type Expectation, RECHECK_MS, Wakeups } from './wakeups.js';
@@ -281,6 +282,7 @@ export class Line {
     const token = claim?.createRevision ?? header?.revision ?? 0;
     const taken = { id, state, token, data: data?.value, naming: namingOf(name) };
     const claimed = new Claim(space, session, taken, this.#acks, this.#ids);
+    noteClaim(claimed);
     // A caller that enforces its own limit also knows what an interrupted attempt means.
     if (this.#attemptsMax === Number.POSITIVE_INFINITY) claimed.interruption = interruptionOf(state);
     return claimed;

@@ -13,7 +13,7 @@ import { type IdState, type Ids, KEEP_MS_DEFAULT } from './ids.js';
 import { createOps, wallMs } from './layout.js';
 import type { Space } from './space.js';
 import { ATTEMPTS_MAX_DEFAULT, DATA } from './stored.js';
-import { passingJob } from './successors.js';
+import { jobPassingOn } from './successors.js';
 
 export interface EnqueueOptions extends CallOptions {
   /**
@@ -73,8 +73,16 @@ export class Producer {
     return { job, create: { compare, success: [...createOps(space, job, json, attemptsMax, delayMs), ...taking] } };
   }
 
+  #passingJob({ id }: EnqueueOptions): string | undefined {
+    return id === undefined ? undefined : jobPassingOn(this.#space, id);
+  }
+
   /** The transaction adds the job unless its ID is taken at the commit. It then reads the job that has it. */
-  async #prepareUnique(json: string, options: EnqueueOptions): Promise<{ job: string; create: TxnRequestInit }> {
+  async #prepareUnique(
+    json: string,
+    options: EnqueueOptions,
+    passing = this.#passingJob(options),
+  ): Promise<{ job: string; create: TxnRequestInit }> {
     const { id } = options;
     if (id === undefined) return this.#prepare(json, options);
     const [{ job, create }, state] = await Promise.all([
@@ -82,20 +90,27 @@ export class Producer {
       this.#ids.read(id, callOf(options)),
     ]);
     const keys = this.#ids.keysOf(id);
-    const takesOver = state.job !== undefined && state.job === passingJob();
+    const takesOver = state.job !== undefined && state.job === passing;
     const compare = [...create.compare, ...(takesOver ? state.unchanged : keys.map((key) => when.missing(key)))];
     return { job, create: { compare, success: create.success, failure: keys.map((key) => op.get(key)) } };
   }
 
   /** Resolves to the new job, or to the earlier one with the same ID. */
-  async add(json: string, options: EnqueueOptions): Promise<{ job: string; isAdded: boolean }> {
+  async add(
+    json: string,
+    options: EnqueueOptions,
+    passing = this.#passingJob(options),
+  ): Promise<{ job: string; isAdded: boolean }> {
     const remaining = sharingTimeout(this.#space.environment, callOf(options));
-    const { job, create } = await this.#prepareUnique(json, options);
+    const { job, create } = await this.#prepareUnique(json, options, passing);
     const isSmall = Buffer.byteLength(json) <= SHARED_JOB_BYTES_MAX;
-    const { responses } = await (isSmall
+    const { succeeded, responses } = await (isSmall
       ? this.#commits.add(create, remaining())
       : commit(this.#space.connection, create, remaining()));
     const [earlier] = responses.flatMap(({ responseRange }) => responseRange?.kvs ?? []);
+    // The passing job has ended, or its ID was freed, since the ID was read.
+    if (!succeeded && passing !== undefined && (earlier === undefined || textOf(earlier.value) === passing))
+      return this.add(json, { ...options, ...remaining() }, passing);
     // A request that was sent again after a lost response finds its own job.
     const holder = earlier === undefined ? job : textOf(earlier.value);
     return { job: holder, isAdded: holder === job };
@@ -124,7 +139,8 @@ export class Producer {
     if (id !== undefined) {
       const { job } = await attempt.asRead(this.#expect(attempt, id, {}));
       const use = useOf(attempt, this.#space, id);
-      if (use.isEnqueued || (job !== undefined && job !== use.freedBy && job !== passingJob())) return false;
+      if (use.isEnqueued || (job !== undefined && job !== use.freedBy && job !== this.#passingJob(options)))
+        return false;
       use.isEnqueued = true;
     }
     attempt.include(async (call) => ({ op: op.txn((await this.#prepare(json, { ...options, ...call })).create) }));

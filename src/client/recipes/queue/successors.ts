@@ -1,17 +1,30 @@
-// Release 0.5.0 freed a job's ID 24 hours after the job was added. The handler of an older job could therefore add its successor
-// under the same ID, as a weekly job does. Such a handler still can, although its job now keeps the ID for everybody else.
+// Release 0.5.0 freed a job's ID 24 hours after the job was added. The worker of an older job could therefore add its successor
+// under the same ID, as a weekly job does. The client that has claimed such a job still can, although the job now keeps its ID for
+// all others.
 
-import { CallScope } from '../../connection/call-scope.js';
 import type { Claim } from './claim.js';
 import { KEEP_MS_DEFAULT } from './ids.js';
 import { wallMs } from './layout.js';
+import { perQueue, type Space } from './space.js';
 
-const handled = new CallScope<string>();
+/** As many as one worker can run. The oldest are dropped first, and have usually ended. */
+const CLAIMS_MAX = 10_000;
 
-/** The job whose handler is making this call, if it may pass on its ID. */
-export const passingJob = (): string | undefined => handled.value;
+/** The references are weak, because a claim has its job's value. */
+const lookUp = perQueue<Map<string, WeakRef<Claim>>>();
+const claimsOf = (space: Space): Map<string, WeakRef<Claim>> => lookUp(space, 'successors', () => new Map());
 
-export function allowingSuccessor<T>({ job, space }: Claim, handler: () => T | Promise<T>): T | Promise<T> {
-  const isOld = job.naming !== undefined && wallMs(space.environment) - job.naming.addedMs >= KEEP_MS_DEFAULT;
-  return isOld ? handled.run(job.id, handler) : handler();
+export function noteClaim(claim: Claim): void {
+  const { naming } = claim.job;
+  if (naming === undefined || wallMs(claim.space.environment) - naming.addedMs < KEEP_MS_DEFAULT) return;
+  const claims = claimsOf(claim.space);
+  claims.delete(naming.id);
+  claims.set(naming.id, new WeakRef(claim));
+  if (claims.size > CLAIMS_MAX) claims.delete(claims.keys().next().value as string);
+}
+
+/** The job that may pass `id` on to one that this client adds now. */
+export function jobPassingOn(space: Space, id: string): string | undefined {
+  const claim = claimsOf(space).get(id)?.deref();
+  return claim?.outcome === undefined && claim?.session.alive === true ? claim.job.id : undefined;
 }

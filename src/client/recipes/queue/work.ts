@@ -14,7 +14,6 @@ import type { Claim } from './claim.js';
 import { Job } from './job.js';
 import type { Line } from './line.js';
 import type { Space } from './space.js';
-import { allowingSuccessor } from './successors.js';
 
 export const RETRY_DELAY_MS_DEFAULT = 1_000;
 const RETRY_DELAY_FACTOR_MAX = 64;
@@ -65,7 +64,7 @@ async function attempt<T>(
   try {
     await startHandler(claim.space.environment, lifetime, timeoutMs, (signal) => {
       job = new Job(claim, value, signal);
-      return runHandler(claim.space, lifetime, () => allowingSuccessor(claim, () => handler(job)));
+      return runHandler(claim.space, lifetime, () => handler(job));
     });
     return undefined;
   } catch (error) {
