@@ -11,6 +11,7 @@ import type { Connection } from './connection/connection.js';
 import type { CallOptions } from './connection/options.js';
 import { affects, type Change, type Observer, type SentWrite, type SentWrites } from './connection/sent-writes.js';
 import { untilWoken, withEither } from './connection/timing.js';
+import { warnOnce } from './warnings.js';
 
 /** After this many conflicts, attempts are observed even if no write of the client explains them. */
 const UNOBSERVED_CONFLICTS_MAX = 3;
@@ -18,6 +19,9 @@ const UNOBSERVED_CONFLICTS_MAX = 3;
 const OWN_CONFLICTS_MAX = 5;
 /** How long a repeated write is held back. A function that has not ended by then is taken to wait for it. */
 const HOLD_MS = 1_000;
+
+const COMMITTED_BESIDE =
+  'a transaction has committed, but its function also writes a key directly that it has read, and has run more than once: write through the attempt';
 
 /** What an attempt has done so far. Keys are given as their `nameOf`, relative to the namespace. */
 export interface Footprint {
@@ -209,7 +213,14 @@ export class WritesBeside {
       if (watch.refusedKey === undefined) throw error;
     }
     if (watch.refusedKey !== undefined) throw errorOf(watch.refusedKey);
-    if (result === undefined) this.#conflicted(watch.overwritten(), footprint());
+    if (result !== undefined && this.#suspects.size === 0) return result;
+    const overwritten = watch.overwritten();
+    // An attempt with suspects is observed, so these are the function's own writes, which it has not waited for.
+    const repeated = [...overwritten.keys()].find((name) => this.#suspects.has(name));
+    if (result === undefined) {
+      if (repeated !== undefined) throw errorOf(repeated);
+      this.#conflicted(overwritten, footprint());
+    } else if (repeated !== undefined) warnOnce('HEXKEEP_WRITE_BESIDE', COMMITTED_BESIDE);
     return result;
   }
 

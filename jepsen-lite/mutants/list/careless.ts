@@ -88,8 +88,8 @@ export const carelessMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/client/writes-beside.ts',
-        find: 'if (result === undefined) this.#conflicted(watch.overwritten(), ',
-        replace: 'if (result === undefined) this.#conflicted(NONE, ',
+        find: 'const overwritten = watch.overwritten();',
+        replace: 'const overwritten = NONE;',
       },
     ],
     hint: { search: 'library' },

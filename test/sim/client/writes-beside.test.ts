@@ -129,16 +129,15 @@ it('refuses no write of a task that an attempt has started and does not wait for
   inScene(async ({ client, sleep }) => {
     const writes: Promise<unknown>[] = [];
     const flushSoon = (): void => void writes.push(sleep(50).then(() => client.kv.add(KEY, 1)));
-    let runs = 0;
-    flushSoon();
-    await client.atomically(async (tx) => {
+    const transaction = client.atomically(async (tx) => {
       const seen = await read(tx);
-      if (++runs <= 3 && runs > 1) flushSoon();
+      flushSoon();
       await sleep(500);
       tx.put('ledger', String(seen));
     });
+    await expect(transaction).rejects.toMatchObject(STOPPED);
     await Promise.all(writes);
-    expect([await client.kv.getText(KEY), await client.kv.getText('ledger')]).toEqual(['3', '3']);
+    expect([await client.kv.getText(KEY), await client.kv.getText('ledger')]).toEqual(['2', undefined]);
   }));
 
 it.each(['put', 'add'])('rejects only the transaction of a function that does not await its %s', (way) =>
@@ -153,21 +152,22 @@ it.each(['put', 'add'])('rejects only the transaction of a function that does no
     // The end of the function releases each write, long before it would be refused.
     await expect(Promise.race([client.atomically(action), sleep(900)])).rejects.toMatchObject(STOPPED);
     await Promise.all(writes);
-    expect([writes.length, await client.kv.get('ledger')]).toEqual([5, undefined]);
+    expect([writes.length, await client.kv.get('ledger')]).toEqual([2, undefined]);
   }),
 );
 
-it('does not let a commit overtake a conditional write that it has delayed', () =>
+it('stops after a repeated write that is not awaited, although a further attempt would commit', () =>
   inScene(async ({ client }) => {
     const writes: Promise<unknown>[] = [];
-    await client.atomically(async (tx) => {
+    const transaction = client.atomically(async (tx) => {
       const seen = await read(tx);
       if (seen < 3) writes.push(client.kv.add(KEY, 1));
       if (seen === 0) await writes[0];
       tx.put('ledger', String(seen));
     });
+    await expect(transaction).rejects.toMatchObject(STOPPED);
     await Promise.all(writes);
-    expect(await client.kv.getText('ledger')).toBe('3');
+    expect([await client.kv.getText(KEY), await client.kv.get('ledger')]).toEqual(['2', undefined]);
   }));
 
 it('needs no async context for a few conflicts with another client, and gives it up afterwards', () =>
