@@ -13,6 +13,9 @@ const SLACK_MS = 1_500;
 const EXPIRY_MS = TTL_SECONDS * 1_000 + SLACK_MS;
 /** The bound of docs/reference/library-details.md, which is deliberately not computed from the library's constants. */
 const unservedMsMax = (prepareMs: number): number => 10_000 + 2 * prepareMs + SLACK_MS;
+/** The bound does not hold if this many bad workers can be tried before a healthy one that has not prepared anything yet. */
+const BAD_IN_A_ROW = 3;
+const PREPARE_TIMEOUT_MS = 60_000;
 const STEPS = 6;
 const POLL_MS = 250;
 
@@ -22,6 +25,7 @@ interface Process {
   readonly name: string;
   readonly client: Client;
   condition: Condition;
+  hasServed?: true;
   worker?: OwnershipWorker;
 }
 
@@ -37,6 +41,8 @@ class Deploy {
   #expiredMs: number;
   /** When a healthy worker last stopped or broke, which may have ended a preparation. */
   #lostMs = 0;
+  /** When a step last left the group with enough bad workers for that. */
+  #exposedMs = Number.NEGATIVE_INFINITY;
 
   constructor(scene: Scene) {
     this.#scene = scene;
@@ -53,6 +59,7 @@ class Deploy {
     await this.#settle();
     for (let step = 0; step < STEPS; step++) {
       await this.#step();
+      this.#noteExposure();
       const untilMs = scene.nowMs + scene.random.float() * scene.pick([100, 8_000]);
       await (scene.chance(0.4) ? this.#settle() : this.#checkWhile(() => scene.nowMs < untilMs));
     }
@@ -101,7 +108,10 @@ class Deploy {
       joinDelayMs: this.#clients.length > 2 ? scene.pick([0, 5_000]) : 0,
       onError: () => {},
     };
-    process.worker = await group.join(options, (resource) => this.#serve(resource));
+    process.worker = await group.join(options, (resource) => {
+      process.hasServed = true;
+      this.#serve(resource);
+    });
   }
 
   async #prepare(condition: Condition): Promise<void> {
@@ -118,6 +128,14 @@ class Deploy {
     signal.addEventListener('abort', () => this.#unservedSinceMs.set(id, this.#scene.nowMs));
   }
 
+  /** Workers that have prepared before are tried first, so only a group without a healthy one of those may wait for a timeout. */
+  #noteExposure(): void {
+    const running = [...this.#running];
+    const bad = running.filter(({ condition }) => condition !== 'healthy');
+    const hasProven = running.some(({ condition, hasServed }) => condition === 'healthy' && hasServed);
+    if (bad.length >= BAD_IN_A_ROW && !hasProven) this.#exposedMs = this.#scene.nowMs;
+  }
+
   #settle(): Promise<void> {
     return this.#checkWhile(() => this.#leaving > 0 || this.#unservedSinceMs.size > 0);
   }
@@ -130,7 +148,8 @@ class Deploy {
         const isPlanned = sinceMs > this.#expiredMs;
         const dueMs = isPlanned
           ? sinceMs + SLACK_MS
-          : Math.max(this.#expiredMs, this.#lostMs) + unservedMsMax(this.#prepareMs);
+          : Math.max(this.#expiredMs, this.#lostMs, this.#exposedMs + PREPARE_TIMEOUT_MS) +
+            unservedMsMax(this.#prepareMs);
         if (scene.nowMs <= dueMs) continue;
         const cause = isPlanned ? 'a planned move' : 'a crash';
         throw new Error(

@@ -132,6 +132,8 @@ export function cell(scene: Scene): Backlog {
         .catch(scene.hasFaults ? () => {} : scene.report),
     async drain(keys, items) {
       const one = define(keys).at('one');
+      // After a restart of the store, a worker that has gone keeps the cell for a whole TTL, which is as long as a call waits.
+      if (scene.hasFaults) await one.count().catch(() => {});
       for (const item of items) {
         scene.operations++;
         // A call that only adds may be refused, but must not hold up the others.
