@@ -129,12 +129,17 @@ it('does not time out a running handler', async () => {
   expect(aborted).toEqual([false]);
 });
 
-it('remembers the ID of a job for a day from its own enqueue', async () => {
+it('remembers the ID of a job for a day from its end', async () => {
   const queue = client.queue.open('unique');
   const enqueue = (id: string) => queue.enqueue(1, { id });
-  const early = await enqueue('early');
+  const finishNext = async (): Promise<void> => {
+    await using session = await client.lease.session();
+    await (await queue.claim(session)).ack();
+  };
+  const [early, late] = [await enqueue('early'), await enqueue('late')];
+  await finishNext();
   await cluster.advanceTime(23 * HOUR_MS);
-  const late = await enqueue('late');
+  await finishNext();
   await cluster.advanceTime(2 * HOUR_MS);
   expect(await enqueue('early')).not.toBe(early);
   expect(await enqueue('late')).toBe(late);

@@ -54,7 +54,10 @@ describe('the rules, the dashboard and the guides', async () => {
       ...definitions.flatMap(({ name, buckets }) => [name, ...(buckets ? [`${name}_bucket`, `${name}_count`] : [])]),
       ...RULES.map(({ record }) => record),
     ]);
-    const text = [expressions, ...PAGES.map(read)].join('\n');
+    // One table lists the metrics of etcd that do not exist here. Its second column must name existing ones.
+    const withoutAbsent = (page: string): string =>
+      page.replace(/These metrics of etcd do not:\n\n(\|.*\n)+/, (table) => table.replace(/^\|[^|]*/gm, ''));
+    const text = [expressions, ...PAGES.map(read).map(withoutAbsent)].join('\n');
     const used = text.match(/\b(?:hexkeep[_:]|etcd_|grpc_server_)[\w:]+/g) ?? [];
     expect(used.length).toBeGreaterThan(100);
     expect(used.filter((name) => !known.has(name))).toEqual([]);

@@ -81,7 +81,8 @@ test('a program that ignores SIGTERM is killed, with its children', async () => 
 });
 
 test('one interrupt ends the program and its children, and releases the lock', async () => {
-  const outcome = await lock('stop', '', 'echo runs; sleep 60; echo late', { until: /runs\n/ });
+  // The child prints the line itself. One that started only after the interrupt would not get it.
+  const outcome = await lock('stop', '', "sh -c 'echo runs; exec sleep 60'; echo late", { until: /runs\n/ });
   expect(outcome).toEqual({ code: 130, stdout: 'runs\n', stderr: 'Error: signal: interrupt\n' });
   expect(await client.lease.list()).toEqual([]);
 });
