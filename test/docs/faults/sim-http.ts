@@ -60,6 +60,7 @@ export class SimHttp {
       const request = {
         method: init.method ?? 'GET',
         url: pathname,
+        headers: init.headers ?? {},
         async *[Symbol.asyncIterator]() {
           yield init.body;
         },
