@@ -166,6 +166,11 @@ export class StmAttempt {
     return this.#connection;
   }
 
+  /** The timeout and the signal of its reads. @internal */
+  get callOptions(): CallOptions {
+    return this.#options;
+  }
+
   /** @internal */
   get mayHaveWritten(): boolean {
     return this.#hasCommitted || this.#unknownOutcome !== undefined;

@@ -137,7 +137,7 @@ export class Producer {
   async tryAddIn(attempt: StmAttempt, json: string, options: EnqueueOptions): Promise<boolean> {
     const { id } = options;
     if (id !== undefined) {
-      const { job } = await attempt.asRead(this.#expect(attempt, id, {}));
+      const { job } = await attempt.asRead(this.#expect(attempt, id, attempt.callOptions));
       const use = useOf(attempt, this.#space, id);
       if (use.isEnqueued || (job !== undefined && job !== use.freedBy && job !== this.#passingJob(options)))
         return false;
