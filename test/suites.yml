@@ -10,7 +10,7 @@
 # A file's field replaces that of its folder.
 
 # `npm ci`, and every *.test.ts file with all seeds.
-testMinutes: 39
+testMinutes: 25
 # `npm test` under the other version of Node.js, with a build for each version.
 otherNodeMinutes: 6
 
