@@ -47,6 +47,13 @@ interface Prepared {
   readonly create: { readonly compare: CompareInit[]; readonly success: RequestOpInit[] };
 }
 
+interface Unique {
+  readonly job: string;
+  readonly create: TxnRequestInit;
+  /** The job from which the transaction takes over the ID. */
+  readonly passing?: string | undefined;
+}
+
 /** The values are JSON texts, and the options have been checked. */
 export class Producer {
   readonly #space: Space;
@@ -73,36 +80,26 @@ export class Producer {
     return { job, create: { compare, success: [...createOps(space, job, json, attemptsMax, delayMs), ...taking] } };
   }
 
-  #passingJob({ id }: EnqueueOptions): string | undefined {
-    return id === undefined ? undefined : jobPassingOn(this.#space, id);
-  }
-
   /** The transaction adds the job unless its ID is taken at the commit. It then reads the job that has it. */
-  async #prepareUnique(
-    json: string,
-    options: EnqueueOptions,
-    passing = this.#passingJob(options),
-  ): Promise<{ job: string; create: TxnRequestInit }> {
+  async #prepareUnique(json: string, options: EnqueueOptions, knownPassing?: string): Promise<Unique> {
     const { id } = options;
     if (id === undefined) return this.#prepare(json, options);
-    const [{ job, create }, state] = await Promise.all([
+    const [{ job, create }, state, passing] = await Promise.all([
       this.#prepare(json, options),
       this.#ids.read(id, callOf(options)),
+      knownPassing ?? jobPassingOn(this.#space, id, callOf(options)),
     ]);
     const keys = this.#ids.keysOf(id);
     const takesOver = state.job !== undefined && state.job === passing;
     const compare = [...create.compare, ...(takesOver ? state.unchanged : keys.map((key) => when.missing(key)))];
-    return { job, create: { compare, success: create.success, failure: keys.map((key) => op.get(key)) } };
+    const failure = keys.map((key) => op.get(key));
+    return { job, create: { compare, success: create.success, failure }, passing: takesOver ? passing : undefined };
   }
 
   /** Resolves to the new job, or to the earlier one with the same ID. */
-  async add(
-    json: string,
-    options: EnqueueOptions,
-    passing = this.#passingJob(options),
-  ): Promise<{ job: string; isAdded: boolean }> {
+  async add(json: string, options: EnqueueOptions, knownPassing?: string): Promise<{ job: string; isAdded: boolean }> {
     const remaining = sharingTimeout(this.#space.environment, callOf(options));
-    const { job, create } = await this.#prepareUnique(json, options, passing);
+    const { job, create, passing } = await this.#prepareUnique(json, options, knownPassing);
     const isSmall = Buffer.byteLength(json) <= SHARED_JOB_BYTES_MAX;
     const { succeeded, responses } = await (isSmall
       ? this.#commits.add(create, remaining())
@@ -137,10 +134,12 @@ export class Producer {
   async tryAddIn(attempt: StmAttempt, json: string, options: EnqueueOptions): Promise<boolean> {
     const { id } = options;
     if (id !== undefined) {
-      const { job } = await attempt.asRead(this.#expect(attempt, id, attempt.callOptions));
+      const call = attempt.callOptions;
+      const [{ job }, passing] = await attempt.asRead(
+        Promise.all([this.#expect(attempt, id, call), jobPassingOn(this.#space, id, call)]),
+      );
       const use = useOf(attempt, this.#space, id);
-      if (use.isEnqueued || (job !== undefined && job !== use.freedBy && job !== this.#passingJob(options)))
-        return false;
+      if (use.isEnqueued || (job !== undefined && job !== use.freedBy && job !== passing)) return false;
       use.isEnqueued = true;
     }
     attempt.include(async (call) => ({ op: op.txn((await this.#prepare(json, { ...options, ...call })).create) }));

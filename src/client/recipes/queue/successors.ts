@@ -2,10 +2,12 @@
 // under the same ID, as a weekly job does. The client that has claimed such a job still can, although the job now keeps its ID for
 // all others.
 
+import type { CallOptions } from '../../connection/options.js';
 import type { Claim } from './claim.js';
 import { KEEP_MS_DEFAULT } from './ids.js';
 import { wallMs } from './layout.js';
 import { perQueue, type Space } from './space.js';
+import { DATA } from './stored.js';
 
 /** As many as one worker can run. The oldest are dropped first, and have usually ended. */
 const CLAIMS_MAX = 10_000;
@@ -24,7 +26,10 @@ export function noteClaim(claim: Claim): void {
 }
 
 /** The job that may pass `id` on to one that this client adds now. */
-export function jobPassingOn(space: Space, id: string): string | undefined {
+export async function jobPassingOn(space: Space, id: string, options: CallOptions): Promise<string | undefined> {
   const claim = claimsOf(space).get(id)?.deref();
-  return claim?.outcome === undefined && claim?.session.alive === true ? claim.job.id : undefined;
+  if (claim === undefined || claim.outcome !== undefined || !claim.session.alive) return undefined;
+  // The caller's own transaction may have acknowledged the job.
+  const data = await space.kv.get(space.key(DATA, claim.job.id), { ...options, keysOnly: true });
+  return data && claim.job.id;
 }
