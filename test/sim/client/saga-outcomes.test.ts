@@ -1,6 +1,8 @@
 // A saga that ends as compensated has undone every step that has, or may have, taken effect.
 
 import { expect, it } from 'vitest';
+import { Scene } from '../../../jepsen-lite/search/library/scene.js';
+import { WorkerProcess } from '../../../jepsen-lite/search/library/worker-process.js';
 import { Code, RpcError, type SagaStep, textOf } from '../../../src/client/index.js';
 import { intercept, warnings } from '../../support/client-spies.js';
 import { inScene } from './recipe-scene.js';
@@ -192,4 +194,22 @@ it('does not commit the writes of a step without its record', () =>
     await saga.start('s', null);
     expect((await finish(saga, session)).error).toContain('must not call tx.commit()');
     expect(await client.kv.get('debit')).toBeUndefined();
+  }));
+
+it('starts no step of a saga that has moved while another step blocked the process', () =>
+  inScene(async ({ cluster, client, sleep }) => {
+    const blocked = new WorkerProcess(new Scene(cluster, false));
+    const started: string[] = [];
+    const run: SagaStep['run'] = ({ id }) => void (started.push(id) === 1 && blocked.block(15_000));
+    const saga = client.saga.define('s', [{ name: 'charge', run: () => {} }]);
+    for (const id of ['a', 'b']) await saga.start(id, null);
+    blocked.client.saga.define('s', [{ name: 'charge', run }]).worker({ concurrency: 2, onError: () => {} });
+    await sleep(1_000);
+    await using _rival = saga.worker();
+    await sleep(20_000);
+    expect([started.length, await saga.status('a'), await saga.status('b')]).toMatchObject([
+      1,
+      { state: 'completed' },
+      { state: 'completed' },
+    ]);
   }));

@@ -208,7 +208,7 @@ it('keeps a bounded number of tombstones, without changing the keys of a saga in
   inScene(async ({ client, cluster }) => {
     const space = new Space(cluster.connection('main'), client.watch, 'b');
     const saga = client.saga.define('b', [logged([], 'a')]);
-    const suffixOf = async (id: string) => (await readRun(space, id, {}, 2))?.suffix;
+    const suffixOf = async (id: string) => (await readRun(space, id, {}, { tombstonesMax: 2 }))?.suffix;
     await saga.start('early', null);
     for (const id of ['x', 'y', 'z'])
       await client.kv

@@ -7,6 +7,7 @@ import { errors, RpcError } from '../../../errors.js';
 import { atomically } from '../../atomically.js';
 import { nameOf } from '../../bytes.js';
 import { warnIfRejected } from '../../callbacks.js';
+import type { CallOptions } from '../../connection/options.js';
 import { isTransient, persistently, withEither } from '../../connection/timing.js';
 import type { StmAttempt } from '../../stm.js';
 import { op, when } from '../../txn.js';
@@ -16,7 +17,8 @@ import { retryDelayOf } from '../queue/queue.js';
 import { recordOf, type Space } from '../queue/space.js';
 import { repeatsLastAttempt } from '../queue/suspects.js';
 import { needsSpace, runHandler, waitForSpace } from '../worker/full-store.js';
-import { callHandler } from '../worker/worker.js';
+import { takeTurn } from '../worker/turns.js';
+import { startHandler } from '../worker/worker.js';
 import { doubtPrefix, hasUnknownOutcome, interruptionOf, leftInDoubt } from './doubt.js';
 import {
   afterDoubt,
@@ -81,6 +83,8 @@ export interface Definition<Input> {
 const WAIT_MS_MAX = 30_000;
 const WAIT_STEP_MS_MIN = 100;
 const WAIT_STEP_MS_MAX = 2_000;
+/** A step starts only this soon after the store has confirmed the claim. It is well below a default session's TTL. */
+const CONFIRMED_MS_MAX = 2_000;
 
 class Aborted extends Error {}
 /** The step has done its work, and only its record is missing. */
@@ -161,6 +165,8 @@ export class Runner<Input> {
   /** The version of the record, as far as this claim knows. */
   #version = 0;
   #keySuffix = '';
+  /** The claim was still held at this time or later. */
+  #confirmedAtMs = 0;
   /** Set with the fields above, when the record has been read. */
   #calls!: RunningCalls;
 
@@ -221,7 +227,9 @@ export class Runner<Input> {
 
   async #load(): Promise<Progress<Input> | undefined> {
     const [space, job] = [this.#space, this.#job];
-    const run = await persistently(space.environment, job.signal, (options) => readRun(space, job.value, options));
+    this.#confirmedAtMs = space.environment.nowMs();
+    const read = (options: CallOptions) => readRun(space, job.value, options, { guard: job.guard() });
+    const run = await persistently(space.environment, job.signal, read);
     if (run === undefined) return undefined;
     this.#createdAt = run.record.createRevision;
     this.#version = run.record.version;
@@ -337,7 +345,8 @@ export class Runner<Input> {
     });
     const { timeoutMs, attemptsMax } = this.#definition;
     const mayBeOvertaken = action === 'run' && step.compensate !== undefined && step.compensateOnFailure !== false;
-    const result = await callHandler(environment, lifetime, timeoutMs, (signal) => {
+    await this.#awaitTurn();
+    const result = await startHandler(environment, lifetime, timeoutMs, (signal) => {
       this.#job.ifInterrupted(interruptionOf(progress, attempt, attemptsMax));
       const running = runHandler(this.#space, lifetime, () => step[action]?.(contextOf(signal)));
       if (mayBeOvertaken) this.#calls.track(progress.at, running);
@@ -346,6 +355,22 @@ export class Runner<Input> {
     const stored = storable(action === 'run' ? result : undefined);
     if (!stored.isComplete) warnOfResult(step, 'was stored without the parts that JSON cannot hold');
     return stored;
+  }
+
+  /**
+   * A process that was blocked or paused may have lost its claim without knowing it. Another worker may have compensated the saga
+   * since, so a step that started now would leave its effect.
+   */
+  async #awaitTurn(): Promise<void> {
+    const [{ environment, kv }, job] = [this.#space, this.#job];
+    await takeTurn(environment);
+    if (environment.nowMs() - this.#confirmedAtMs > CONFIRMED_MS_MAX) {
+      this.#confirmedAtMs = environment.nowMs();
+      const confirm = (options: CallOptions) => kv.txn().if(job.guard()).commit(options);
+      if (!(await persistently(environment, job.signal, confirm)).succeeded) throw queueErrors.claimLost(job.id);
+      await takeTurn(environment);
+    }
+    job.signal.throwIfAborted();
   }
 
   /** Stores `next`, and retries until the outcome is known. */
@@ -374,6 +399,7 @@ export class Runner<Input> {
     const isSameSaga = when.createRevision(key, '=', this.#createdAt);
     // A commit that is applied late must not take the saga back.
     const isUnchanged = when.version(key, '=', this.#version);
+    let sentAtMs = 0;
     const action = async (tx: StmAttempt): Promise<Progress<Input>> => {
       job.signal.throwIfAborted();
       tx.reserve = SpaceReserve.HALF_RESERVE;
@@ -385,6 +411,7 @@ export class Runner<Input> {
         return { guard: [job.guard(), isSameSaga, isUnchanged], op: op.put(key, JSON.stringify(progress)) };
       });
       progress = { ...(await next(tx)), ...counts };
+      sentAtMs = space.environment.nowMs();
       if (progress.state === 'stuck') tx.include(() => ({ op: op.put(space.key(STUCK, job.value), '') }));
       if (!isActive(progress)) job.ackIn(tx);
       // Only an earlier claim can have left such keys.
@@ -393,6 +420,7 @@ export class Runner<Input> {
     };
     const progress = await atomically(space.connection, space.kv, action, { signal: job.signal });
     this.#version++;
+    this.#confirmedAtMs = sentAtMs;
     return progress;
   }
 }

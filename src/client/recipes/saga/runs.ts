@@ -6,7 +6,7 @@
 // run. [compat:peer]
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
-import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
+import type { CompareInit, RequestOpInit } from '../../../../proto/gen/rpc.js';
 import type { CallOptions } from '../../connection/options.js';
 import { op, when } from '../../txn.js';
 import type { Space } from '../queue/space.js';
@@ -21,15 +21,19 @@ export function tombstoneOp(space: Space, id: string, tombstonesMax = TOMBSTONES
   return op.txn({ compare: [when.version(counter, '<', tombstonesMax)], success });
 }
 
-/** Reads a saga's record, and the suffix of its idempotency keys, which is the same for as long as the record exists. */
+/**
+ * Reads a saga's record, and the suffix of its idempotency keys, which is the same for as long as the record exists.
+ * Resolves to undefined if there is no record, or `guard` fails.
+ */
 export async function readRun(
   space: Space,
   id: string,
   options: CallOptions,
-  tombstonesMax = TOMBSTONES_MAX,
+  { guard, tombstonesMax = TOMBSTONES_MAX }: { readonly guard?: CompareInit; readonly tombstonesMax?: number },
 ): Promise<{ readonly record: KeyValue; readonly suffix: string; readonly clusterId: bigint } | undefined> {
   const keys = [space.key(RECORDS, id), space.key(TOMBSTONES, id), space.key(TOMBSTONES, '')];
   const txn = space.kv.txn().do(...keys.map((key) => op.get(key)));
+  if (guard !== undefined) txn.if(guard);
   const { header, responses } = await txn.commit(options);
   const [record, tombstone, counter] = responses.map((one) => one.responseRange?.kvs[0]);
   if (record === undefined) return undefined;

@@ -13,7 +13,6 @@ import type { Watches } from '../../watch/watch.js';
 import { checkAccess } from './full-store.js';
 import { Host } from './host.js';
 import { Supervisor, sessionOpener } from './supervisor.js';
-import { takeTurn } from './turns.js';
 
 export interface WorkerOptions {
   /** A call of the handler fails after this long: its signal aborts, and the worker stops waiting for it. Default: no limit. */
@@ -73,18 +72,6 @@ export async function startHandler<T>(
     timer.cancel();
     stopListening();
   }
-}
-
-/** Waits for a turn, and then acts like `startHandler`. If `lifetime` has ended by then, it rejects with its reason. */
-export async function callHandler<T>(
-  environment: ClientEnvironment,
-  lifetime: AbortSignal,
-  timeoutMs: number | undefined,
-  handler: (signal: AbortSignal) => T | Promise<T>,
-): Promise<T> {
-  await takeTurn(environment);
-  lifetime.throwIfAborted();
-  return startHandler(environment, lifetime, timeoutMs, handler);
 }
 
 /**
