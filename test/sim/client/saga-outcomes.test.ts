@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import { Scene } from '../../../jepsen-lite/search/library/scene.js';
 import { WorkerProcess } from '../../../jepsen-lite/search/library/worker-process.js';
-import { Code, RpcError, type SagaStep, textOf } from '../../../src/client/index.js';
+import { Code, op, RpcError, type SagaStep, textOf } from '../../../src/client/index.js';
 import { intercept, warnings } from '../../support/client-spies.js';
 import { inScene } from './recipe-scene.js';
 import { finish, logged, throws } from './saga-steps.js';
@@ -196,20 +196,22 @@ it('does not commit the writes of a step without its record', () =>
     expect(await client.kv.get('debit')).toBeUndefined();
   }));
 
-it('starts no step of a saga that has moved while another step blocked the process', () =>
+it('starts no step of a saga that has moved while its process was blocked', () =>
   inScene(async ({ cluster, client, sleep }) => {
     const blocked = new WorkerProcess(new Scene(cluster, false));
     const started: string[] = [];
-    const run: SagaStep['run'] = ({ id }) => void (started.push(id) === 1 && blocked.block(15_000));
-    const saga = client.saga.define('s', [{ name: 'charge', run: () => {} }]);
-    for (const id of ['a', 'b']) await saga.start(id, null);
-    blocked.client.saga.define('s', [{ name: 'charge', run }]).worker({ concurrency: 2, onError: () => {} });
+    // The process blocks after the saga has committed its first step, and before it has started the second.
+    const first: SagaStep = { name: 'first', run: () => {} };
+    const run: SagaStep['run'] = ({ id }) => void started.push(id);
+    const blocking: SagaStep = {
+      ...first,
+      run: ({ tx }) => tx.include(() => ({ op: op.put('other', ''), onCommit: () => blocked.block(15_000) })),
+    };
+    const saga = client.saga.define('s', [first, { name: 'charge', run: () => {} }]);
+    await saga.start('a', null);
+    blocked.client.saga.define('s', [blocking, { name: 'charge', run }]).worker({ onError: () => {} });
     await sleep(1_000);
     await using _rival = saga.worker();
     await sleep(20_000);
-    expect([started.length, await saga.status('a'), await saga.status('b')]).toMatchObject([
-      1,
-      { state: 'completed' },
-      { state: 'completed' },
-    ]);
+    expect([started, await saga.status('a')]).toMatchObject([[], { state: 'completed' }]);
   }));
