@@ -399,7 +399,7 @@ export class Runner<Input> {
     const isSameSaga = when.createRevision(key, '=', this.#createdAt);
     // A commit that is applied late must not take the saga back.
     const isUnchanged = when.version(key, '=', this.#version);
-    let sentAtMs = 0;
+    const beganMs = space.environment.nowMs();
     const action = async (tx: StmAttempt): Promise<Progress<Input>> => {
       job.signal.throwIfAborted();
       tx.reserve = SpaceReserve.HALF_RESERVE;
@@ -411,7 +411,6 @@ export class Runner<Input> {
         return { guard: [job.guard(), isSameSaga, isUnchanged], op: op.put(key, JSON.stringify(progress)) };
       });
       progress = { ...(await next(tx)), ...counts };
-      sentAtMs = space.environment.nowMs();
       if (progress.state === 'stuck') tx.include(() => ({ op: op.put(space.key(STUCK, job.value), '') }));
       if (!isActive(progress)) job.ackIn(tx);
       // Only an earlier claim can have left such keys.
@@ -420,7 +419,7 @@ export class Runner<Input> {
     };
     const progress = await atomically(space.connection, space.kv, action, { signal: job.signal });
     this.#version++;
-    this.#confirmedAtMs = sentAtMs;
+    this.#confirmedAtMs = beganMs;
     return progress;
   }
 }
