@@ -15,8 +15,8 @@ const ENTRIES = ['.', './grpc'];
 /** The specifier of an import, of an export from another module, or of a call of `require`. */
 const SPECIFIER = /(?:\bfrom |^import |\b(?:import|require)\()["']([^"']+)["']/gm;
 const COMMENT = /^\s*(?:\/\/|\/?\*).*$/gm;
-/** Files of dependencies that nothing loads: source maps, TypeScript sources and builds for browsers. */
-const UNUSED = /\.map$|(?<!\.d)\.ts$|[/\\]protobufjs[/\\]dist$/;
+/** Files of dependencies that nothing loads: source maps, TypeScript sources, builds for browsers, tests and manuals. */
+const UNUSED = /\.map$|(?<!\.d)\.ts$|[/\\](protobufjs[/\\]dist|dist[/\\]umd|tests|(README|CHANGELOG)[\w.-]*\.md)$/;
 const SOURCE_MAP = /^\/\/# sourceMappingURL=.*$/m;
 
 const hexkeep = readJson('package.json');
