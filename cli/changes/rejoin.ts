@@ -11,8 +11,8 @@ import {
   type StandbyStatus,
 } from '../../proto/gen/standby.js';
 import { encodeSnapshot, SnapshotFormat } from '../../src/backup/snapshot-file.js';
+import { isTransient, pause } from '../../src/client/base/timing.js';
 import type { Connection } from '../../src/client/connection/connection.js';
-import { isTransient, pause } from '../../src/client/connection/timing.js';
 import { clientErrors, errors, messageOf } from '../../src/errors.js';
 import { limits } from '../../src/limits.js';
 import { WHOLE_CLUSTER } from '../../src/mvcc/apply/corrupt-alarm.js';

@@ -3,9 +3,9 @@
 import { ChangeBatch, type ChangesFragment, type ChangesRequestInit, ChangesService } from '../../proto/gen/changes.js';
 import { SnapshotBlock } from '../../proto/gen/snapshot.js';
 import type { ChangeSource, SourceOptions, SourceStatus } from '../../src/backup/changes/source.js';
+import { pause, whenAborted } from '../../src/client/base/timing.js';
 import { type Connection, EndpointsConnection } from '../../src/client/connection/connection.js';
 import type { ConnectionOptions } from '../../src/client/connection/options.js';
-import { pause, whenAborted } from '../../src/client/connection/timing.js';
 import { Code, clientErrors, errors, RpcError, recognise } from '../../src/errors.js';
 import { untilAborted } from '../../src/runtime/until-aborted.js';
 

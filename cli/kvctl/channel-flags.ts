@@ -1,6 +1,6 @@
 // Applies --auth-jwt-token, --max-request-bytes and --max-recv-bytes to every request and stream.
 
-import type { CallMetadata, Channel, ClientEnvironment } from '../../src/client/connection/environment.js';
+import type { CallMetadata, Channel, ClientEnvironment } from '../../src/client/base/environment.js';
 import { Code, clientErrors, errors, type RpcError, recognise } from '../../src/errors.js';
 import type { GlobalOptions } from './flag.js';
 

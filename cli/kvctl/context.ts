@@ -1,8 +1,8 @@
 // The context in which a command runs: its flags, its clients and its printer.
 
 import type { MethodDescriptor } from '../../proto/wire.js';
+import type { ClientEnvironment } from '../../src/client/base/environment.js';
 import type { Connection } from '../../src/client/connection/connection.js';
-import type { ClientEnvironment } from '../../src/client/connection/environment.js';
 import { cleanEndpoints } from '../../src/client/connection/flags.js';
 import type { CallKind, ConnectionOptions, UnaryOptions } from '../../src/client/connection/options.js';
 import { mayUseProxy } from '../../src/client/connection/proxy.js';

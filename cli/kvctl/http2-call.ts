@@ -1,7 +1,7 @@
 // One gRPC call on an HTTP/2 session: frames its messages, and turns its end into a status.
 
 import { type ClientHttp2Session, constants, type IncomingHttpHeaders, type OutgoingHttpHeaders } from 'node:http2';
-import type { ChannelStream, ChannelStreamHandlers } from '../../src/client/connection/environment.js';
+import type { ChannelStream, ChannelStreamHandlers } from '../../src/client/base/environment.js';
 import { PUSHBACK_TRAILER, STREAM_REFUSED, statusError } from '../../src/client/connection/status-error.js';
 import { Code, clientErrors, type RpcError } from '../../src/errors.js';
 import { VERSION } from '../../src/version.js';

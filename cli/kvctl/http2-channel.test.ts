@@ -8,7 +8,7 @@ import {
 } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { Channel } from '../../src/client/connection/environment.js';
+import type { Channel } from '../../src/client/base/environment.js';
 import { grpcEnvironment } from '../../src/client/connection/grpc-environment.js';
 import { Code } from '../../src/errors.js';
 import { http2Environment } from './http2-channel.js';

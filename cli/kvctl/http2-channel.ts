@@ -3,7 +3,6 @@
 
 import { type ClientHttp2Session, constants, type OutgoingHttpHeaders, connect as openSession } from 'node:http2';
 import { connect, type Socket } from 'node:net';
-import { hostOf, withoutZone } from '../../src/client/connection/address.js';
 import type {
   CallMetadata,
   CancellableCall,
@@ -13,8 +12,9 @@ import type {
   ChannelStreamHandlers,
   ClientEnvironment,
   ClientTimer,
-} from '../../src/client/connection/environment.js';
-import { secureRandom } from '../../src/client/connection/random.js';
+} from '../../src/client/base/environment.js';
+import { secureRandom } from '../../src/client/base/random.js';
+import { hostOf, withoutZone } from '../../src/client/connection/address.js';
 import { NO_CONNECTION, statusError } from '../../src/client/connection/status-error.js';
 import type { createSecurer, Securer } from '../../src/client/connection/tls.js';
 import { getOrAdd } from '../../src/collections.js';

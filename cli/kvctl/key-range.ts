@@ -1,6 +1,6 @@
 // Builds the key ranges of get, del and watch from byte strings.
 
-import { prefixEnd } from '../../src/client/bytes.js';
+import { prefixEnd } from '../../src/client/base/bytes.js';
 import { toBytes } from './text.js';
 
 export interface KeyRange {

@@ -1,6 +1,6 @@
 // Suggests the intended name for a misspelt one.
 
-import { editDistance } from '../../src/client/arguments.js';
+import { editDistance } from '../../src/client/base/arguments.js';
 
 /** Returns the candidate with the smallest edit distance to `name`, or undefined if none is close. */
 export function nearest(name: string, candidates: Iterable<string>): string | undefined {

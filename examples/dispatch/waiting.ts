@@ -1,7 +1,7 @@
 // The waits of both demos. Each gives up only after a time without progress, so a slow machine takes longer instead of failing.
 
 import { StallTimer } from '../../cli/kvctl/cluster/stall-timer.js';
-import { isTransient } from '../../src/client/connection/timing.js';
+import { isTransient } from '../../src/client/base/timing.js';
 import { pause } from '../../src/timer.js';
 
 export const POLL_MS = 100;

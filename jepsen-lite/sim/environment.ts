@@ -7,7 +7,7 @@ import type {
   ChannelStream,
   ChannelStreamHandlers,
   ClientEnvironment,
-} from '../../src/client/connection/environment.js';
+} from '../../src/client/base/environment.js';
 import { Code, clientErrors, RpcError } from '../../src/errors.js';
 import type { Link, Runtime, Timer } from '../../src/runtime/ports.js';
 import { SimLink } from '../runtime/sim-link.js';

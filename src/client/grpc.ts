@@ -31,12 +31,12 @@ import { UsageService } from '../../proto/gen/usage.js';
 import { ElectionService } from '../../proto/gen/v3election.js';
 import { LockService } from '../../proto/gen/v3lock.js';
 import type { MethodDescriptor } from '../../proto/wire.js';
-import { checkMessage } from './arguments.js';
-import type { TlsOptions } from './connection/environment.js';
+import { checkMessage } from './base/arguments.js';
+import type { TlsOptions } from './base/environment.js';
+import { messageWithToJson } from './base/json.js';
 import { createCredentials } from './connection/grpc-credentials.js';
 import { grpc } from './connection/grpc-js.js';
-import { resolveGuards } from './guard.js';
-import { messageWithToJson } from './json.js';
+import { resolveGuards } from './connection/guard.js';
 
 export type { TlsOptions };
 /** The copy of grpc-js that these clients use. Take credentials, metadata and status codes from it. */

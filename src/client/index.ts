@@ -2,20 +2,20 @@
 
 import { KVService, type TxnRequestInit } from '../../proto/gen/rpc.js';
 import type { MethodDescriptor } from '../../proto/wire.js';
-import { check, checkMessage, checkOptions, method as methodKind, oneOf } from './arguments.js';
-import { Cluster } from './cluster.js';
+import { Cluster } from './admin/cluster.js';
+import { Maintenance } from './admin/maintenance.js';
+import { Placements } from './admin/placement.js';
+import { Times } from './admin/time.js';
+import { Roles, Users } from './admin/users.js';
+import { check, checkMessage, checkOptions, method as methodKind, oneOf } from './base/arguments.js';
 import { EndpointsConnection } from './connection/connection.js';
 import { optionsFromEnv } from './connection/from-env.js';
+import { resolveGuards } from './connection/guard.js';
 import { type CallKind, type CallOptions, type ConnectionOptions, callOptions } from './connection/options.js';
 import { DEDUPLICATED } from './connection/requests.js';
 import { type ClosableConnection, detectingRestores } from './connection/restore-detection.js';
-import { resolveGuards } from './guard.js';
 import { Keys } from './keys.js';
 import { Leases } from './lease/lease.js';
-import { Maintenance } from './maintenance.js';
-import { Placements } from './placement.js';
-import { Times } from './time.js';
-import { Roles, Users } from './users.js';
 
 export { type Event, EventType, type KeyValue } from '../../proto/gen/kv.js';
 export type { Permission } from '../../proto/gen/permission.js';
@@ -36,14 +36,12 @@ export type {
   TxnResponse,
 } from '../../proto/gen/rpc.js';
 export { Code, RpcError } from '../errors.js';
-export { type Bytes, FROM_KEY, jsonOf, prefixEnd, prefixRange, textOf } from './bytes.js';
-export { Cluster } from './cluster.js';
-export { AttemptCollection } from './collection/attempt.js';
-export { CollectionCache } from './collection/cache.js';
-export { type CollectionChange, CollectionWatcher } from './collection/changes.js';
-export { InvalidValueError, type Schema, type SchemaResult, typed } from './collection/codec.js';
-export { Collection, type CollectionReadOptions, type CollectionScanOptions } from './collection/collection.js';
-export type { Credentials, CredentialsSource } from './connection/credentials.js';
+export { Cluster } from './admin/cluster.js';
+export { Maintenance } from './admin/maintenance.js';
+export { type PlacementOptions, type PlacementStatus, Placements, type SequencerStatus } from './admin/placement.js';
+export { Times } from './admin/time.js';
+export { type KeysOfPermission, type PermissionKind, Roles, Users } from './admin/users.js';
+export { type Bytes, FROM_KEY, jsonOf, prefixEnd, prefixRange, textOf } from './base/bytes.js';
 export type {
   CallMetadata,
   CancellableCall,
@@ -55,7 +53,14 @@ export type {
   ClientEnvironment,
   ClientTimer,
   TlsOptions,
-} from './connection/environment.js';
+} from './base/environment.js';
+export type { Sync, SyncOptions, SyncState, SyncStatus } from './base/sync.js';
+export { AttemptCollection } from './collection/attempt.js';
+export { CollectionCache } from './collection/cache.js';
+export { type CollectionChange, CollectionWatcher } from './collection/changes.js';
+export { InvalidValueError, type Schema, type SchemaResult, typed } from './collection/codec.js';
+export { Collection, type CollectionReadOptions, type CollectionScanOptions } from './collection/collection.js';
+export type { Credentials, CredentialsSource } from './connection/credentials.js';
 export type {
   Attempt,
   CallKind,
@@ -66,16 +71,22 @@ export type {
 } from './connection/options.js';
 export type { ClientSpan, ClientTracer } from './connection/tracing.js';
 export { Keys } from './keys.js';
-export { type AddOptions, type DeleteOptions, type GetOptions, Kv, type PutOptions, type RangeOptions } from './kv.js';
+export {
+  type AddOptions,
+  type DeleteOptions,
+  type GetOptions,
+  Kv,
+  type PutOptions,
+  type RangeOptions,
+} from './kv/kv.js';
+export type { RangeSelection } from './kv/range-options.js';
+export { type DeleteOpOptions, type Operator, op, type PutOpOptions, type SumBounds, Txn, when } from './kv/txn.js';
 export { type GrantOptions, Leases, type SessionOptions } from './lease/lease.js';
 export { Session } from './lease/session.js';
 export { Elections, Leadership } from './locks/election.js';
 export { Fence } from './locks/fence.js';
 export { Held, type WaitOptions } from './locks/held.js';
 export { HeldLock, type LockOptions, Locks, Semaphores } from './locks/lock.js';
-export { Maintenance } from './maintenance.js';
-export { type PlacementOptions, type PlacementStatus, Placements, type SequencerStatus } from './placement.js';
-export type { RangeSelection } from './range-options.js';
 export { Counter, type CounterAddOptions, Sequence } from './recipes/counters/counter.js';
 export { Counters, type SequenceOptions } from './recipes/counters/counters.js';
 export { MergeableCounter, type MergeableCounterOptions } from './recipes/counters/mergeable.js';
@@ -119,15 +130,11 @@ export type { ServiceCallOptions } from './recipes/service/request.js';
 export { type CellClient, type ServeOptions, Service } from './recipes/service/service.js';
 export { CellCollection } from './recipes/service/state.js';
 export { CellWorker } from './recipes/service/worker.js';
-export { RecipeWorker, type WorkerOptions } from './recipes/worker/worker.js';
+export { RecipeWorker, type WorkerOptions } from './recipes/shared/worker.js';
 export { type LinkedKeys, type LinkOptions, RegionLink } from './regions/link.js';
 export type { RegionalOptions, RegionOptions } from './regions/options.js';
 export { Region, RegionalClient } from './regions/regional-client.js';
-export { StmAttempt, type StmOptions, type StmPart } from './stm.js';
-export type { Sync, SyncOptions, SyncState, SyncStatus } from './sync.js';
-export { Times } from './time.js';
-export { type DeleteOpOptions, type Operator, op, type PutOpOptions, type SumBounds, Txn, when } from './txn.js';
-export { type KeysOfPermission, type PermissionKind, Roles, Users } from './users.js';
+export { StmAttempt, type StmOptions, type StmPart } from './stm/stm.js';
 export { type CacheChange, type CacheOptions, type Followed, NearCache } from './watch/near-cache.js';
 export { Watches, type WatchOptions } from './watch/watch.js';
 export { type WatchBatch, WatchCompactedError, Watcher, WatchRestoredError } from './watch/watcher.js';

@@ -1,24 +1,24 @@
 // What a client, a namespace and a region have in common: keys, watches and recipes.
 
-import { check, checkOptions, nonEmptyText, refuseOptions, signal } from './arguments.js';
-import { atomically, atomicallyWithRevision } from './atomically.js';
-import type { Bytes } from './bytes.js';
+import { check, checkOptions, nonEmptyText, refuseOptions, signal } from './base/arguments.js';
+import type { Bytes } from './base/bytes.js';
 import { Codec, type Schema, schemaKind, typed } from './collection/codec.js';
 import { Collection, type CollectionAccess } from './collection/collection.js';
 import type { Connection } from './connection/connection.js';
-import { Kv } from './kv.js';
+import { NamespacedConnection } from './connection/namespace.js';
+import { Kv } from './kv/kv.js';
 import { Candidates } from './locks/candidates.js';
 import { Elections } from './locks/election.js';
 import { Locks, Semaphores } from './locks/lock.js';
-import { NamespacedConnection } from './namespace.js';
 import { Counters } from './recipes/counters/counters.js';
 import { Outboxes } from './recipes/outbox/outbox.js';
 import { Ownership } from './recipes/ownership/ownership.js';
 import { Queues } from './recipes/queue/queue.js';
 import { Registry } from './recipes/registry/registry.js';
 import { Sagas } from './recipes/saga/saga.js';
-import { Host } from './recipes/worker/host.js';
-import type { StmAttempt, StmOptions } from './stm.js';
+import { Host } from './recipes/shared/host.js';
+import { atomically, atomicallyWithRevision } from './stm/atomically.js';
+import type { StmAttempt, StmOptions } from './stm/stm.js';
 import { type CacheOptions, cacheOptions, type Followed, NearCache, snapshotThenWatch } from './watch/near-cache.js';
 import { Watches } from './watch/watch.js';
 

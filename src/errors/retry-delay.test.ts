@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { IDLE_NODE } from '../../jepsen-lite/sim/idle-parts.js';
 import { Frame } from '../../proto/gen/peer.js';
 import { serve, unary } from '../../test/support/listener.js';
-import type { Channel } from '../client/connection/environment.js';
+import type { Channel } from '../client/base/environment.js';
 import { grpcEnvironment } from '../client/connection/grpc-environment.js';
 import { Pipeline } from '../client/connection/pipeline.js';
 import { Code, clientErrors, copyError, decodeError, errors, RpcError } from '../errors.js';

@@ -41,7 +41,7 @@ describe('the table', () => {
 /** The files of each commit, the newest first. */
 type Changes = readonly (readonly string[])[];
 
-const STM = 'src/client/stm.ts';
+const STM = 'src/client/stm/stm.ts';
 /** A push that changes everything else that is guarded, and in its oldest commit the library. */
 const LARGE_PUSH: Changes = [
   table.suites.flatMap(({ guards }) => guards).filter((path) => !path.startsWith('src/client')),

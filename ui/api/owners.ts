@@ -2,7 +2,7 @@
 
 import { type Layout, workerIdOf } from '../../src/client/recipes/ownership/layout.js';
 import { decodeProgress, decodeWorker } from '../../src/client/recipes/ownership/records.js';
-import { type Stored, utf8 } from '../../src/client/recipes/status/reader.js';
+import { type Stored, utf8 } from '../../src/client/recipes/shared/reader.js';
 import { utf8Of } from '../model/bytes.js';
 import { Compacted } from './gateway.js';
 import { storedOf } from './recipes.js';

@@ -1,6 +1,6 @@
 // The reads behind the status of recipes. The client library's own code interprets them.
 
-import type { Page, Range, Reader, Stored } from '../../src/client/recipes/status/reader.js';
+import type { Page, Range, Reader, Stored } from '../../src/client/recipes/shared/reader.js';
 import { type Found, findRecipes, READS_MAX } from '../../src/client/recipes/status/search.js';
 import { type Bytes, fromArray, fromBase64, toArray, under, utf8Of } from '../model/bytes.js';
 import { num } from '../model/format.js';

@@ -1,9 +1,9 @@
 // What all agents share: a session that lasts only while the program responds, the messages about the cluster, and the
 // end of the process.
 
-import { messageOf } from '../../../src/client/callbacks.js';
+import { messageOf } from '../../../src/client/base/callbacks.js';
+import { persistently, unlessAborted, whenAborted } from '../../../src/client/base/timing.js';
 import { grpcEnvironment } from '../../../src/client/connection/grpc-environment.js';
-import { persistently, unlessAborted, whenAborted } from '../../../src/client/connection/timing.js';
 import type { CallOptions, Region, Session, Sync, SyncStatus } from '../../../src/client/index.js';
 import { Code, RpcError } from '../../../src/errors.js';
 import type { Context } from '../context.js';

@@ -2,8 +2,8 @@
 // (docs/guide/recipes/languages.md).
 
 import type { Readable, Writable } from 'node:stream';
-import { messageOf } from '../../../src/client/callbacks.js';
-import { whenAborted } from '../../../src/client/connection/timing.js';
+import { messageOf } from '../../../src/client/base/callbacks.js';
+import { whenAborted } from '../../../src/client/base/timing.js';
 import { startTimer } from '../../../src/timer.js';
 
 export type Message = Readonly<Record<string, unknown>>;

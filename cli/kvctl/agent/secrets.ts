@@ -1,7 +1,7 @@
 // The agent's password, token and certificates. Their files are read again for each login or connection.
 
 import { statSync } from 'node:fs';
-import { messageOf } from '../../../src/client/callbacks.js';
+import { messageOf } from '../../../src/client/base/callbacks.js';
 import type { CredentialsSource } from '../../../src/client/connection/credentials.js';
 import type { TlsOptions } from '../../../src/client/index.js';
 import { readUserFile, type UserFile } from '../../../src/runtime/user-file.js';

@@ -1,6 +1,6 @@
 // `agent work`: a worker and producer of a queue, whose handler is a program.
 
-import { isTransient } from '../../../src/client/connection/timing.js';
+import { isTransient } from '../../../src/client/base/timing.js';
 import { type EnqueueOptions, type Job, type Queue, textOf } from '../../../src/client/index.js';
 import { isFenced } from '../../../src/client/regions/failover.js';
 import { pause } from '../../../src/timer.js';

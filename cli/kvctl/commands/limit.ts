@@ -1,7 +1,7 @@
 import { AuthService } from '../../../proto/gen/auth.js';
 import { Limit, LimitEach, LimitsService, type LimitUsage } from '../../../proto/gen/hexkeep.js';
 import { KVService } from '../../../proto/gen/rpc.js';
-import { prefixEnd } from '../../../src/client/bytes.js';
+import { prefixEnd } from '../../../src/client/base/bytes.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { refuse } from '../exit.js';

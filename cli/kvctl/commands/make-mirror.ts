@@ -2,8 +2,8 @@
 
 import { type Event, EventType } from '../../../proto/gen/kv.js';
 import { KVService, type RequestOpInit } from '../../../proto/gen/rpc.js';
-import { nameOf } from '../../../src/client/bytes.js';
-import { PAGE_KEYS_DEFAULT, readPages } from '../../../src/client/paged-range.js';
+import { nameOf } from '../../../src/client/base/bytes.js';
+import { PAGE_KEYS_DEFAULT, readPages } from '../../../src/client/kv/paged-range.js';
 import { isBeyondMemoryBudget } from '../../../src/errors.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';

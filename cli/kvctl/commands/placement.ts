@@ -1,5 +1,5 @@
 import { type PlacementListResponse, type PlacementRule, PlacementService } from '../../../proto/gen/hexkeep.js';
-import { areInEffect, isRemoved, STATE_NAMES } from '../../../src/client/placement.js';
+import { areInEffect, isRemoved, STATE_NAMES } from '../../../src/client/admin/placement.js';
 import { pause } from '../../../src/timer.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';

@@ -1,6 +1,6 @@
 // `region link`: copies the mirrored prefixes and the counters of the other regions into the local region's cluster.
 
-import { messageOf } from '../../../src/client/callbacks.js';
+import { messageOf } from '../../../src/client/base/callbacks.js';
 import { type LinkedKeys, RegionalClient, type RegionalOptions } from '../../../src/client/index.js';
 import { ConfigError } from '../../../src/errors.js';
 import { readUserFile } from '../../../src/runtime/user-file.js';

@@ -1,6 +1,6 @@
 import { type AuthRoleListResponse, AuthService } from '../../../proto/gen/auth.js';
 import { type Permission, Type as PermissionType } from '../../../proto/gen/permission.js';
-import { prefixEnd } from '../../../src/client/bytes.js';
+import { prefixEnd } from '../../../src/client/base/bytes.js';
 import { requestAndPrint } from '../auth-request.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';

@@ -1,7 +1,7 @@
 // Adds the findings about recipes, whose keys the members do not interpret.
 
 import { type Finding, Severity } from '../../../proto/gen/diagnostics.js';
-import { readerOf } from '../../../src/client/recipes/status/connection-reader.js';
+import { readerOf } from '../../../src/client/recipes/shared/connection-reader.js';
 import { DOCTOR_READS_MAX, diagnoseRecipes } from '../../../src/client/recipes/status/findings.js';
 import { findRecipes } from '../../../src/client/recipes/status/search.js';
 import type { Diagnosis } from './consult.js';

@@ -9,7 +9,7 @@ import {
   type QueueStatus,
   type SagaSummary,
 } from '../../../src/client/index.js';
-import { readerOf } from '../../../src/client/recipes/status/connection-reader.js';
+import { readerOf } from '../../../src/client/recipes/shared/connection-reader.js';
 import { findRecipes, type Recipe } from '../../../src/client/recipes/status/search.js';
 import type { Run } from '../command-spec.js';
 import { toBytes } from '../text.js';

@@ -8,8 +8,8 @@ import {
   type RangeResponse,
   type TxnRequestInit,
 } from '../../../proto/gen/rpc.js';
-import { hadNoEffect } from '../../../src/client/connection/timing.js';
-import { readPages } from '../../../src/client/paged-range.js';
+import { hadNoEffect } from '../../../src/client/base/timing.js';
+import { readPages } from '../../../src/client/kv/paged-range.js';
 import { isBeyondMemoryBudget } from '../../../src/errors.js';
 import type { KeyRange } from '../../../src/lock-queue/candidate.js';
 import type { Context } from '../context.js';

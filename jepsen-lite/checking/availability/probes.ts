@@ -3,7 +3,7 @@
 
 import { AuthService } from '../../../proto/gen/auth.js';
 import { LeaseService, WatchRequest, WatchResponse, WatchService } from '../../../proto/gen/rpc.js';
-import type { Channel } from '../../../src/client/connection/environment.js';
+import type { Channel } from '../../../src/client/base/environment.js';
 import { errors } from '../../../src/errors.js';
 import type { Link, Runtime } from '../../../src/runtime/ports.js';
 import { callOnce, channelTo } from '../../search/cluster/plain-calls.js';

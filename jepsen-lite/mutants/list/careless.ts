@@ -8,7 +8,7 @@ export const carelessMutants: readonly Mutant[] = [
     what: 'A put with a TTL revokes its lease after any failure: if only the response was lost, the key is deleted.',
     patches: [
       {
-        file: 'src/client/lease/expiring.ts',
+        file: 'src/client/kv/expiring.ts',
         find: '    if (hasResponse) await revokeIfUnused(connection, lease);',
         replace: `    void connection.unary(LeaseService.leaseRevoke, { ID: lease }, 'read').catch(() => {});
     if (hasResponse) await revokeIfUnused(connection, lease);`,
@@ -35,7 +35,7 @@ export const carelessMutants: readonly Mutant[] = [
     what: 'An attempt keeps the writes that its function has committed itself: `atomically` applies them again.',
     patches: [
       {
-        file: 'src/client/stm.ts',
+        file: 'src/client/stm/stm.ts',
         find: 'if (this.#uncommitted.get(name) === write) this.#uncommitted.delete(name);',
         replace: '',
       },
@@ -87,7 +87,7 @@ export const carelessMutants: readonly Mutant[] = [
     what: "A transaction does not notice that its function conflicts with itself: each retry repeats the function's direct write.",
     patches: [
       {
-        file: 'src/client/writes-beside.ts',
+        file: 'src/client/stm/writes-beside.ts',
         find: 'const overwritten = watch.overwritten();',
         replace: 'const overwritten = NONE;',
       },

@@ -36,7 +36,7 @@ export const queueMutants: readonly Mutant[] = [
     layer: 'client',
     what: 'All waiting handlers start in one tick: their synchronous work adds up, the session is lost, and they run again.',
     patches: [
-      { file: 'src/client/recipes/worker/turns.ts', find: 'usedMs >= SLICE_MS', replace: 'usedMs < -SLICE_MS' },
+      { file: 'src/client/recipes/shared/turns.ts', find: 'usedMs >= SLICE_MS', replace: 'usedMs < -SLICE_MS' },
     ],
     hint: { search: 'library' },
   },

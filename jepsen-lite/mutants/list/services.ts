@@ -30,7 +30,7 @@ export const servicesMutants: readonly Mutant[] = [
     'memory-keeps-unknown-commit',
     "A cell's memory keeps the values of a commit whose outcome is unknown: methods read what the store never had.",
     {
-      file: 'src/client/stm.ts',
+      file: 'src/client/stm/stm.ts',
       find: 'if (!hadNoEffect(error)) this.#unknownOutcome = error;',
       replace: `if (!hadNoEffect(error)) this.#unknownOutcome = error;
       if (!hadNoEffect(error) && this.#nested > 0)

@@ -1,7 +1,7 @@
 // Sends the model's requests to real members, over TLS and with a login, without the retries of the client library.
 
 import { WatchRequest, WatchResponse, WatchService } from '../../../proto/gen/rpc.js';
-import type { Channel } from '../../../src/client/connection/environment.js';
+import type { Channel } from '../../../src/client/base/environment.js';
 import { grpcEnvironment } from '../../../src/client/connection/grpc-environment.js';
 import { getOrAdd } from '../../../src/collections.js';
 import { Code, RpcError } from '../../../src/errors.js';

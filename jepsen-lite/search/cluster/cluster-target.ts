@@ -2,7 +2,7 @@
 
 import { KVService, WatchRequest, WatchResponse, WatchService } from '../../../proto/gen/rpc.js';
 import { MAX_STALENESS_MS } from '../../../proto/metadata.js';
-import type { Channel } from '../../../src/client/connection/environment.js';
+import type { Channel } from '../../../src/client/base/environment.js';
 import type { Client } from '../../../src/client/index.js';
 import { getOrAdd } from '../../../src/collections.js';
 import { Code, errors, RpcError } from '../../../src/errors.js';

@@ -1,7 +1,7 @@
 // Requests to one member of a simulated cluster, without the retries of the client library.
 
 import { KVService, LeaseService } from '../../../proto/gen/rpc.js';
-import type { Channel } from '../../../src/client/connection/environment.js';
+import type { Channel } from '../../../src/client/base/environment.js';
 import { errors, type RpcError, recognise } from '../../../src/errors.js';
 import type { Runtime } from '../../../src/runtime/ports.js';
 import { simEnvironment } from '../../sim/environment.js';

@@ -1,7 +1,7 @@
 // The faults that a client notices: lost connections and responses, requests that arrive late, elections, restarts and
 // password changes.
 
-import { isTransient } from '../../../src/client/connection/timing.js';
+import { isTransient } from '../../../src/client/base/timing.js';
 import type { Scene } from './scene.js';
 
 export async function restartGracefully(scene: Scene, name: string): Promise<void> {

@@ -2,7 +2,7 @@
 // effect, outlive their timeouts and block the event loop, while their processes are deployed and crash.
 
 import assert from 'node:assert/strict';
-import { isTransient } from '../../../src/client/connection/timing.js';
+import { isTransient } from '../../../src/client/base/timing.js';
 import type { Keys, RecipeWorker, Saga, SagaContext, SagaStep } from '../../../src/client/index.js';
 import type { Scene } from './scene.js';
 import { WorkerProcess } from './worker-process.js';

@@ -1,6 +1,6 @@
 // What the faults and the checks of one seed share: the cluster, a connection to each member, and the result.
 
-import type { Channel } from '../../../src/client/connection/environment.js';
+import type { Channel } from '../../../src/client/base/environment.js';
 import type { GroupHandle } from '../../../src/multiraft/group-handle.js';
 import type { Runtime } from '../../../src/runtime/ports.js';
 import { sleep } from '../../../src/runtime/sleep.js';

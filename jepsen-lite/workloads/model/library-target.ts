@@ -5,9 +5,9 @@ import { KVService, type WatchRequest, type WatchResponse, WatchService } from '
 import { IDEMPOTENCY_KEY } from '../../../proto/metadata.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import type { Connection } from '../../../src/client/connection/connection.js';
+import { NamespacedConnection } from '../../../src/client/connection/namespace.js';
 import type { CallKind } from '../../../src/client/connection/options.js';
 import type { ClientStream } from '../../../src/client/connection/stream.js';
-import { NamespacedConnection } from '../../../src/client/namespace.js';
 import { cancelError } from '../../../src/client/watch/watcher.js';
 import { RpcError } from '../../../src/errors.js';
 import type { Timers } from '../../../src/runtime/ports.js';

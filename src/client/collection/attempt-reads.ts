@@ -1,7 +1,7 @@
 // The stored values that each attempt has read through a collection, which a put of the same key may be an update of.
 
 import { getOrAdd } from '../../collections.js';
-import type { StmAttempt } from '../stm.js';
+import type { StmAttempt } from '../stm/stm.js';
 
 const readsByAttempt = new WeakMap<StmAttempt, Map<string, Uint8Array>>();
 

@@ -2,10 +2,10 @@
 
 import { types } from 'node:util';
 import { getOrAdd } from '../../collections.js';
-import { refuseOptions } from '../arguments.js';
-import { nameOf } from '../bytes.js';
+import { refuseOptions } from '../base/arguments.js';
+import { nameOf } from '../base/bytes.js';
 import type { Connection } from '../connection/connection.js';
-import { checkAttempt, type StmAttempt } from '../stm.js';
+import { checkAttempt, type StmAttempt } from '../stm/stm.js';
 import { readsOf } from './attempt-reads.js';
 import type { Codec } from './codec.js';
 import { type Encoded, storedBytes, unwrap } from './decoded.js';

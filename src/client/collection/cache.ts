@@ -1,13 +1,13 @@
 // The decoded values of a cached collection.
 
 import { clientErrors, type RpcError } from '../../errors.js';
-import { check, refuseOptions, text } from '../arguments.js';
-import { reporterOf } from '../callbacks.js';
+import { check, refuseOptions, text } from '../base/arguments.js';
+import { reporterOf } from '../base/callbacks.js';
+import type { ClientEnvironment } from '../base/environment.js';
+import type { Sync } from '../base/sync.js';
+import { unlessAborted, withCancellation } from '../base/timing.js';
 import type { Connection } from '../connection/connection.js';
-import type { ClientEnvironment } from '../connection/environment.js';
 import type { CallOptions } from '../connection/options.js';
-import { unlessAborted, withCancellation } from '../connection/timing.js';
-import type { Sync } from '../sync.js';
 import { ChangeListeners } from '../watch/listeners.js';
 import type { CacheChange, CacheOptions, NearCache } from '../watch/near-cache.js';
 import { type CollectionChange, decodeChanges, screened } from './changes.js';

@@ -1,6 +1,6 @@
 // Decodes the changes of a collection.
 
-import type { Sync } from '../sync.js';
+import type { Sync } from '../base/sync.js';
 import { type CacheChange, changesOf } from '../watch/near-cache.js';
 import type { Watcher } from '../watch/watcher.js';
 import type { Codec, InvalidValueError } from './codec.js';

@@ -1,10 +1,10 @@
 // Converts between the IDs and values of a collection and the keys and JSON texts in the store.
 
 import { types } from 'node:util';
-import { callback, check, type Kind, nonEmptyText, refusal, trailingOptions } from '../arguments.js';
-import { jsonText, textOf } from '../bytes.js';
-import { messageOf, warnIfRejected } from '../callbacks.js';
-import { warnOnce } from '../warnings.js';
+import { callback, check, type Kind, nonEmptyText, refusal, trailingOptions } from '../base/arguments.js';
+import { jsonText, textOf } from '../base/bytes.js';
+import { messageOf, warnIfRejected } from '../base/callbacks.js';
+import { warnOnce } from '../base/warnings.js';
 import { type Decoded, type Encoded, InvalidValueError, storedBytes } from './decoded.js';
 import { NESTING_ADVICE, type Nesting } from './nesting.js';
 import { storedForm } from './stored-form.js';

@@ -1,12 +1,12 @@
 // A collection: the keys under a prefix, whose values are JSON of one type.
 
 import { errors } from '../../errors.js';
-import { checkOptions, refuseOptions } from '../arguments.js';
-import type { Bytes } from '../bytes.js';
+import { checkOptions, refuseOptions } from '../base/arguments.js';
+import type { Bytes } from '../base/bytes.js';
 import type { Connection } from '../connection/connection.js';
 import { type ReadOptions, readOptions, type WriteOptions, writeOptions } from '../connection/options.js';
-import { getOptions, type Kv, type PutOptions, putOptions } from '../kv.js';
-import type { StmAttempt } from '../stm.js';
+import { getOptions, type Kv, type PutOptions, putOptions } from '../kv/kv.js';
+import type { StmAttempt } from '../stm/stm.js';
 import { type CacheOptions, cacheOptions, type NearCache } from '../watch/near-cache.js';
 import { type Watches, type WatchOptions, watchOptions } from '../watch/watch.js';
 import { AttemptCollection } from './attempt.js';

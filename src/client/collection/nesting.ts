@@ -2,10 +2,10 @@
 // with the ID `7/orders/1`, and the store does not say which. See docs/reference/collections.md.
 
 import { getOrAdd } from '../../collections.js';
-import { nameOf } from '../bytes.js';
+import { nameOf } from '../base/bytes.js';
+import { warnOnce } from '../base/warnings.js';
 import type { Connection } from '../connection/connection.js';
-import { storedKey } from '../namespace.js';
-import { warnOnce } from '../warnings.js';
+import { storedKey } from '../connection/namespace.js';
 
 /** What a program has declared: keys with a separator in their ID belong to other collections, or to this one. */
 export type Depth = 'shallow' | 'deep';

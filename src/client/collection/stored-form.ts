@@ -1,7 +1,7 @@
 // Chooses the JSON that a put stores, so that every later read gives the same value. See docs/reference/collections.md.
 
 import { isDeepStrictEqual, types } from 'node:util';
-import { jsonOf, jsonText } from '../bytes.js';
+import { jsonOf, jsonText } from '../base/bytes.js';
 import type { Decoded, Encoded } from './decoded.js';
 
 /** Yields each JSON text that it needs validated, so that one algorithm serves synchronous and asynchronous validators. */

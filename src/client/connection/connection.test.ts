@@ -5,8 +5,8 @@ import { KVService, PutResponse } from '../../../proto/gen/rpc.js';
 import { IDEMPOTENCY_CAPABILITY } from '../../../proto/metadata.js';
 import { clientErrors } from '../../errors/client.js';
 import { Code, RpcError } from '../../errors.js';
+import type { Channel, ClientEnvironment } from '../base/environment.js';
 import { EndpointsConnection } from './connection.js';
-import type { Channel, ClientEnvironment } from './environment.js';
 
 /** Simulates servers on which every request fails, by default with an unknown outcome. Each timer advances the clock at once. */
 class Silent {

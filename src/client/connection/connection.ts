@@ -16,15 +16,17 @@ import {
 } from '../../../proto/metadata.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import { afterEffect, Code, clientErrors, errors, RpcError, recognise } from '../../errors.js';
-import { check, checkOptions, texts } from '../arguments.js';
-import { callSafely } from '../callbacks.js';
-import { withCallerStack } from '../caller-stack.js';
-import { messageWithToJson } from '../json.js';
-import { warnOnce } from '../warnings.js';
+import { check, checkOptions, texts } from '../base/arguments.js';
+import { callSafely } from '../base/callbacks.js';
+import { withCallerStack } from '../base/caller-stack.js';
+import { type CallMetadata, type ClientEnvironment, tlsOptions } from '../base/environment.js';
+import { messageWithToJson } from '../base/json.js';
+import { waitForShared } from '../base/serial.js';
+import { backoffMs, hadNoEffect, isRefused, untilWoken, whenAborted } from '../base/timing.js';
+import { warnOnce } from '../base/warnings.js';
 import type { ClusterBinding } from './cluster-binding.js';
 import { checkCredentials } from './credentials.js';
 import { type Endpoint, Endpoints, parseEndpoint } from './endpoints.js';
-import { type CallMetadata, type ClientEnvironment, tlsOptions } from './environment.js';
 import { grpcEnvironment } from './grpc-environment.js';
 import { type NamedWrite, WriteNames } from './idempotency-keys.js';
 import { isSerializable, keyOf, Routes } from './leader-cache.js';
@@ -41,11 +43,9 @@ import {
 import { mayWrite } from './requests.js';
 import { isUsingReserve, withReserve } from './reserve-context.js';
 import { SentWrites } from './sent-writes.js';
-import { waitForShared } from './serial.js';
 import { Spreading } from './spreading.js';
 import { type ClientStream, openStream, type StreamHandlers } from './stream.js';
 import { testEnvironmentFor } from './test-environment.js';
-import { backoffMs, hadNoEffect, isRefused, untilWoken, whenAborted } from './timing.js';
 import { type ClientTracer, checkTracer, startAttemptSpan } from './tracing.js';
 
 interface EncodedRequest {

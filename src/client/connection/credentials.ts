@@ -1,6 +1,6 @@
 // The credentials that a client takes, and their validation.
 
-import { check, checkOptions, type Kind, record, secret, text } from '../arguments.js';
+import { check, checkOptions, type Kind, record, secret, text } from '../base/arguments.js';
 
 export interface Credentials {
   readonly username: string;

@@ -1,9 +1,9 @@
 // Tracks the connection and health of each endpoint, and selects the endpoint for the next request.
 
 import { clientErrors } from '../../errors.js';
-import type { CancellableCall, Channel, ChannelSettings, ClientEnvironment, TlsOptions } from './environment.js';
+import type { CancellableCall, Channel, ChannelSettings, ClientEnvironment, TlsOptions } from '../base/environment.js';
+import { backoffMs, untilWoken } from '../base/timing.js';
 import { Pipeline } from './pipeline.js';
-import { backoffMs, untilWoken } from './timing.js';
 
 /** How long an endpoint is avoided after its first failure, and the upper limit for repeated failures. */
 const BACKOFF_MS_MIN = 50;

@@ -1,7 +1,7 @@
 // What etcdctl's flags and variables for a connection mean. kvctl and `Client.fromEnv` share these rules.
 
+import type { TlsOptions } from '../base/environment.js';
 import type { Credentials } from './credentials.js';
-import type { TlsOptions } from './environment.js';
 
 /** In the order of precedence. An empty variable counts as unset. */
 export const VARIABLE_PREFIXES = ['KVCTL', 'ETCDCTL'] as const;

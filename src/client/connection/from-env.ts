@@ -2,8 +2,8 @@
 
 import { readUserFile } from '../../runtime/user-file.js';
 import type { Environment } from '../../x509/system-store.js';
-import { checkOptions, flag, refusal } from '../arguments.js';
-import type { TlsOptions } from './environment.js';
+import { checkOptions, flag, refusal } from '../base/arguments.js';
+import type { TlsOptions } from '../base/environment.js';
 import { boolOf, cleanEndpoints, credentialsOf, tlsOf, VARIABLE_PREFIXES, variableOf } from './flags.js';
 import { type ConnectionOptions, connectionOptions } from './options.js';
 

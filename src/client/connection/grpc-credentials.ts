@@ -1,7 +1,7 @@
 // Makes grpc-js encrypt its connections by the rules of tls.ts, and end the connection attempts of a closed channel.
 
 import type { Socket } from 'node:net';
-import type { TlsOptions } from './environment.js';
+import type { TlsOptions } from '../base/environment.js';
 import { grpc } from './grpc-js.js';
 import { createSecurer, type Securer } from './tls.js';
 

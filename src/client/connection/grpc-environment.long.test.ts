@@ -4,7 +4,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { Code, type RpcError } from '../../errors.js';
 import { pause } from '../../timer.js';
-import type { Channel } from './environment.js';
+import type { Channel } from '../base/environment.js';
 import { grpcEnvironment } from './grpc-environment.js';
 
 const settings = { connectTimeoutMs: 1_000, keepaliveTimeMs: 10_000, keepaliveTimeoutMs: 10_000 };

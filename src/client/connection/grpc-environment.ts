@@ -7,7 +7,6 @@ import { unpooled } from '../../../proto/buffers.js';
 import { HealthService } from '../../../proto/gen/health.js';
 import { explainTlsError, type RpcError } from '../../errors.js';
 import { NODE_TIMER_MS_MAX, startTimer } from '../../timer.js';
-import { hostOf, withoutZone } from './address.js';
 import type {
   CallMetadata,
   CancellableCall,
@@ -16,11 +15,12 @@ import type {
   ChannelStream,
   ChannelStreamHandlers,
   ClientEnvironment,
-} from './environment.js';
+} from '../base/environment.js';
+import { secureRandom } from '../base/random.js';
+import { hostOf, withoutZone } from './address.js';
 import { createCredentials } from './grpc-credentials.js';
 import { grpc } from './grpc-js.js';
 import { mayUseProxy } from './proxy.js';
-import { secureRandom } from './random.js';
 import { closeWhenSilent } from './silence.js';
 import { PUSHBACK_TRAILER, statusError } from './status-error.js';
 

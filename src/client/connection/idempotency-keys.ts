@@ -1,7 +1,7 @@
 // Generates idempotency keys, by which a server tells a retry from a new write (docs/reference/library-details.md).
 
 import { IDEMPOTENCY_KEY, IDEMPOTENCY_SETTLED } from '../../../proto/metadata.js';
-import type { CallMetadata, ClientEnvironment } from './environment.js';
+import type { CallMetadata, ClientEnvironment } from '../base/environment.js';
 
 const NAME_LENGTH = 12;
 /**

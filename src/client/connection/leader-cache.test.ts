@@ -3,9 +3,9 @@ import { RoutesResponse, type RoutesResponseInit } from '../../../proto/gen/hexk
 import { KVService } from '../../../proto/gen/rpc.js';
 import { SlotMap } from '../../../proto/slots.js';
 import { Code, RpcError } from '../../errors.js';
-import { op, when } from '../txn.js';
+import type { Channel, ClientEnvironment } from '../base/environment.js';
+import { op, when } from '../kv/txn.js';
 import type { Endpoint } from './endpoints.js';
-import type { Channel, ClientEnvironment } from './environment.js';
 import { isSerializable, keyOf, Routes } from './leader-cache.js';
 
 const b = (text: string): Buffer => Buffer.from(text);

@@ -4,8 +4,8 @@
 import { type RoutesResponse, ServerService } from '../../../proto/gen/hexkeep.js';
 import { KVService, type RangeRequestInit, type RequestOpInit, type TxnRequestInit } from '../../../proto/gen/rpc.js';
 import { SlotMap } from '../../../proto/slots.js';
+import type { CallMetadata, ClientEnvironment } from '../base/environment.js';
 import type { Endpoint } from './endpoints.js';
-import type { CallMetadata, ClientEnvironment } from './environment.js';
 
 /** The mean interval between refreshes. Leaders rarely change. */
 const FRESH_MS = 10_000;

@@ -5,13 +5,13 @@ import { ServerService } from '../../../proto/gen/hexkeep.js';
 import { KVService } from '../../../proto/gen/rpc.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import { Code, clientErrors, errors, type RpcError } from '../../errors.js';
-import { check, type Kind, record } from '../arguments.js';
-import { messageOf } from '../callbacks.js';
+import { check, type Kind, record } from '../base/arguments.js';
+import { messageOf } from '../base/callbacks.js';
+import type { CallMetadata, ClientEnvironment } from '../base/environment.js';
+import { waitForShared } from '../base/serial.js';
+import { isRefused } from '../base/timing.js';
 import { type Credentials, type CredentialsSource, checkCredentials } from './credentials.js';
-import type { CallMetadata, ClientEnvironment } from './environment.js';
 import type { CallKind, UnaryOptions } from './options.js';
-import { waitForShared } from './serial.js';
-import { isRefused } from './timing.js';
 
 /** The part of a connection that a login needs. */
 interface Sender {

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { Scheduler } from '../../../test/support/fakes/scheduler.js';
 import { Code, RpcError } from '../../errors.js';
+import type { Channel, ChannelSettings, ClientEnvironment } from '../base/environment.js';
 import { Endpoint } from './endpoints.js';
-import type { Channel, ChannelSettings, ClientEnvironment } from './environment.js';
 import { Nearest } from './nearest.js';
 
 /** Endpoints that respond as etcd does, each after the time in `delaysMs`. */

@@ -3,8 +3,8 @@
 
 import { ServerService } from '../../../proto/gen/hexkeep.js';
 import { Code, type RpcError } from '../../errors.js';
+import type { ClientEnvironment } from '../base/environment.js';
 import type { Endpoint } from './endpoints.js';
-import type { ClientEnvironment } from './environment.js';
 
 const MEASURE_EVERY_MS = 10_000;
 /** The interval for an endpoint whose last probe failed. */

@@ -14,10 +14,10 @@ import {
   record,
   texts,
   wholeNumber,
-} from '../arguments.js';
+} from '../base/arguments.js';
+import type { CallMetadata, ClientEnvironment, TlsOptions } from '../base/environment.js';
 import { type Credentials, type CredentialsSource, credentialsKind } from './credentials.js';
 import type { Endpoint } from './endpoints.js';
-import type { CallMetadata, ClientEnvironment, TlsOptions } from './environment.js';
 import type { ClientTracer } from './tracing.js';
 
 export interface ConnectionOptions {

@@ -8,7 +8,7 @@ import {
 import { seeded } from '../../../test/support/fakes/scheduler.js';
 import { seeds } from '../../../test/support/seeds.js';
 import { Code, RpcError } from '../../errors.js';
-import type { Channel, ChannelStreamHandlers, ClientEnvironment } from './environment.js';
+import type { Channel, ChannelStreamHandlers, ClientEnvironment } from '../base/environment.js';
 import { Pipeline } from './pipeline.js';
 
 interface Timer {

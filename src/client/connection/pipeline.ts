@@ -15,7 +15,7 @@ import type {
   ChannelStream,
   ClientEnvironment,
   ClientTimer,
-} from './environment.js';
+} from '../base/environment.js';
 
 type Done = Parameters<Channel['unary']>[3];
 

@@ -1,7 +1,7 @@
 // Lets the writes of a handler use the reserve of a quota, although its code does not ask for that (docs/design/limits.md).
 
 import { KVService, LeaseService, SpaceReserve } from '../../../proto/gen/rpc.js';
-import { CallScope } from './call-scope.js';
+import { CallScope } from '../base/call-scope.js';
 
 const reserving = new CallScope<true>();
 

@@ -2,9 +2,9 @@
 
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import type { RpcError } from '../../errors.js';
-import { withCallerStack } from '../caller-stack.js';
+import { withCallerStack } from '../base/caller-stack.js';
+import { whenAborted } from '../base/timing.js';
 import type { Connection } from './connection.js';
-import { whenAborted } from './timing.js';
 
 export interface ResponsesOptions {
   readonly signal: AbortSignal | undefined;

@@ -10,14 +10,14 @@ import { KVService, LeaseService, type ResponseHeader, type TxnRequestInit } fro
 import { INCARNATION } from '../../../proto/metadata.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import { Code, clientErrors, errors, RpcError, recognise } from '../../errors.js';
-import { bindingsOfGuards, failGuards } from '../guard.js';
+import type { ClientEnvironment } from '../base/environment.js';
+import { sharingTimeout, waitForShared } from '../base/serial.js';
 import { ClusterBinding, type Sighting } from './cluster-binding.js';
 import { type Connection, type OwnConnection, STANDING_STREAMS } from './connection.js';
 import type { Endpoint } from './endpoints.js';
-import type { ClientEnvironment } from './environment.js';
+import { bindingsOfGuards, failGuards } from './guard.js';
 import type { CallKind, CallOptions, ConnectionOptions, UnaryOptions } from './options.js';
 import { RollbackCheck } from './rollback-check.js';
-import { sharingTimeout, waitForShared } from './serial.js';
 import type { ClientStream, StreamHandlers } from './stream.js';
 
 const DESCRIBE_TIMEOUT_MS = 5_000;

@@ -17,11 +17,11 @@ import {
   WatchService,
 } from '../../../proto/gen/rpc.js';
 import { Code, errors, type RpcError } from '../../errors.js';
-import { FROM_KEY } from '../bytes.js';
+import { FROM_KEY } from '../base/bytes.js';
+import { pause } from '../base/timing.js';
 import type { ClusterBinding } from './cluster-binding.js';
 import type { Connection } from './connection.js';
 import type { Endpoint } from './endpoints.js';
-import { pause } from './timing.js';
 
 const RETRY_MS = 1_000;
 const TRANSIENT: ReadonlySet<Code> = new Set([Code.unavailable, Code.deadlineExceeded, Code.resourceExhausted]);

@@ -10,7 +10,7 @@ import {
   type TxnRequestInit,
   type TxnResponse,
 } from '../../../proto/gen/rpc.js';
-import { nameOf } from '../bytes.js';
+import { nameOf } from '../base/bytes.js';
 import type { CallOptions } from './options.js';
 import { onlyReads } from './requests.js';
 

@@ -4,7 +4,7 @@
 // longer than that timeout would lose a healthy connection, and with it its sessions.
 
 import { startTimer } from '../../timer.js';
-import type { ChannelSettings } from './environment.js';
+import type { ChannelSettings } from '../base/environment.js';
 
 /** The timeout is counted in this many checks. The event loop reads the socket between any two, however late they are. */
 const CHECKS = 4;

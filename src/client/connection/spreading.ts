@@ -5,8 +5,8 @@ import { KVService, type RangeRequestInit, type TxnRequestInit } from '../../../
 import { getOrAdd } from '../../collections.js';
 import { Code, clientErrors, type RpcError } from '../../errors.js';
 import { ReplicaBalancer } from '../../replica-balancer.js';
+import type { ClientEnvironment } from '../base/environment.js';
 import type { Endpoint } from './endpoints.js';
-import type { ClientEnvironment } from './environment.js';
 import type { Routes } from './leader-cache.js';
 
 /**

@@ -2,9 +2,9 @@
 
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import { Code, clientErrors, type RpcError } from '../../errors.js';
-import { messageWithToJson } from '../json.js';
+import type { CallMetadata } from '../base/environment.js';
+import { messageWithToJson } from '../base/json.js';
 import type { Endpoint } from './endpoints.js';
-import type { CallMetadata } from './environment.js';
 
 export interface StreamHandlers<Res> {
   readonly onMessage: (message: Res) => void;

@@ -1,7 +1,7 @@
 // The environment of a client whose cluster is an embedded one in the same process, and so may skip time.
 
 import { type SkippedTime, type TestLink, testLinkAt } from '../../runtime/test-links.js';
-import type { ClientEnvironment, ClientTimer } from './environment.js';
+import type { ClientEnvironment, ClientTimer } from '../base/environment.js';
 import { grpcEnvironment } from './grpc-environment.js';
 
 /** Some state of the recipes is per environment, and is meant to be shared by the clients of a process. */

@@ -7,9 +7,9 @@ import { connectVerified } from '../../x509/connect.js';
 import { chainIn, privateKeyIn } from '../../x509/pem.js';
 import { type Environment, systemCasForOpenSsl, systemStore } from '../../x509/system-store.js';
 import { TrustStore } from '../../x509/trust-store.js';
-import { checkOptions, pem } from '../arguments.js';
-import { messageOf, reporterOf } from '../callbacks.js';
-import type { Certificates, TlsOptions } from './environment.js';
+import { checkOptions, pem } from '../base/arguments.js';
+import { messageOf, reporterOf } from '../base/callbacks.js';
+import type { Certificates, TlsOptions } from '../base/environment.js';
 
 /** The name of a file in the place of what it holds is a common mistake. */
 const hintFor = (given: string | Uint8Array | undefined): string =>

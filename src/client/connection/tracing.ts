@@ -2,9 +2,9 @@
 // imports no OpenTelemetry package.
 
 import type { RpcError } from '../../errors.js';
-import { callback, check } from '../arguments.js';
-import { callSafely, warnIfRejected } from '../callbacks.js';
-import type { CallMetadata } from './environment.js';
+import { callback, check } from '../base/arguments.js';
+import { callSafely, warnIfRejected } from '../base/callbacks.js';
+import type { CallMetadata } from '../base/environment.js';
 
 /** The part of OpenTelemetry's `Span` that the client uses. */
 export interface ClientSpan {

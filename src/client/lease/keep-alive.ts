@@ -4,10 +4,10 @@
 import { type SessionKeepRequestInit, type SessionKeepResponse, SessionsService } from '../../../proto/gen/hexkeep.js';
 import { type LeaseKeepAliveRequestInit, type LeaseKeepAliveResponse, LeaseService } from '../../../proto/gen/rpc.js';
 import { clientErrors, errors, type RpcError, recognise } from '../../errors.js';
+import type { ClientTimer } from '../base/environment.js';
+import { backoffMs } from '../base/timing.js';
 import type { Connection } from '../connection/connection.js';
-import type { ClientTimer } from '../connection/environment.js';
 import { isTokenOutdated } from '../connection/login.js';
-import { backoffMs } from '../connection/timing.js';
 
 /** The interval between renewals, as a fraction of the TTL. */
 const RENEWAL_INTERVAL_OF_TTL = 1 / 3;

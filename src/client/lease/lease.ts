@@ -22,15 +22,15 @@ import {
   milliseconds,
   protective,
   seconds,
-} from '../arguments.js';
-import { type Bytes, toBytes } from '../bytes.js';
-import { withCallerStack } from '../caller-stack.js';
+} from '../base/arguments.js';
+import { type Bytes, toBytes } from '../base/bytes.js';
+import { withCallerStack } from '../base/caller-stack.js';
+import { withToJson } from '../base/json.js';
+import { sharingTimeout } from '../base/serial.js';
+import { pause, whenAborted } from '../base/timing.js';
 import type { Connection } from '../connection/connection.js';
 import { isTokenOutdated, RENEWALS_MAX } from '../connection/login.js';
 import { type CallOptions, callOptions, type UnaryOptions } from '../connection/options.js';
-import { sharingTimeout } from '../connection/serial.js';
-import { pause, whenAborted } from '../connection/timing.js';
-import { withToJson } from '../json.js';
 import { etcdLine, KeepAlives, type RenewalLine, sessionLine } from './keep-alive.js';
 import { Session } from './session.js';
 

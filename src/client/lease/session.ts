@@ -4,14 +4,14 @@ import { AsyncResource } from 'node:async_hooks';
 import { setMaxListeners } from 'node:events';
 import { LeaseService } from '../../../proto/gen/rpc.js';
 import { afterEffect, Code, clientErrors, errors, type RpcError } from '../../errors.js';
-import { cleanupOptions } from '../arguments.js';
+import { cleanupOptions } from '../base/arguments.js';
+import type { ClientTimer } from '../base/environment.js';
+import { withToJson } from '../base/json.js';
+import { type Sync, SyncTracker } from '../base/sync.js';
+import { persistently, withCancellation } from '../base/timing.js';
 import type { ClusterBinding } from '../connection/cluster-binding.js';
 import type { Connection } from '../connection/connection.js';
-import type { ClientTimer } from '../connection/environment.js';
 import { CALL_TIMEOUT_MS_DEFAULT, type CallOptions, callOptions } from '../connection/options.js';
-import { persistently, withCancellation } from '../connection/timing.js';
-import { withToJson } from '../json.js';
-import { type Sync, SyncTracker } from '../sync.js';
 import type { KeepAlives } from './keep-alive.js';
 
 /**

@@ -2,8 +2,8 @@
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import { explainForeignKey, isForeignKey } from '../../lock-queue/foreign-key.js';
-import { nameOf } from '../bytes.js';
-import { warnIfRejected } from '../callbacks.js';
+import { nameOf } from '../base/bytes.js';
+import { warnIfRejected } from '../base/callbacks.js';
 
 export type OnBlocked = (kv: KeyValue, explanation: string) => void;
 

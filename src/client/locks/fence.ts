@@ -1,7 +1,7 @@
 // Checks fencing tokens at a resource outside the cluster, such as a device, a file or another database.
 
 import { clientErrors } from '../../errors.js';
-import { check, refusal, refuseOptions, text } from '../arguments.js';
+import { check, refusal, refuseOptions, text } from '../base/arguments.js';
 
 /**
  * Rejects writers that have lost their lock without noticing. Each write carries its fencing token (`HeldLock.token` or

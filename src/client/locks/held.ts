@@ -14,14 +14,14 @@ import {
   refuseOptions,
   session as sessionKind,
   signal as signalKind,
-} from '../arguments.js';
-import { withCallerStack } from '../caller-stack.js';
-import type { ClientEnvironment } from '../connection/environment.js';
+} from '../base/arguments.js';
+import { withCallerStack } from '../base/caller-stack.js';
+import type { ClientEnvironment } from '../base/environment.js';
+import { withCancellation } from '../base/timing.js';
+import { bindKey } from '../connection/guard.js';
 import { type CallOptions, callOptions } from '../connection/options.js';
-import { withCancellation } from '../connection/timing.js';
-import { bindKey } from '../guard.js';
+import { when } from '../kv/txn.js';
 import type { Session } from '../lease/session.js';
-import { when } from '../txn.js';
 import type { AcquiredCandidate, Candidates } from './candidates.js';
 
 /** A lock or leadership. States: held; ended (released, or the session ended, as `signal.reason` says). */

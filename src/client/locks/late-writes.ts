@@ -6,7 +6,7 @@
 // reappears.
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
-import { nameOf } from '../bytes.js';
+import { nameOf } from '../base/bytes.js';
 import type { Session } from '../lease/session.js';
 import type { Watches } from '../watch/watch.js';
 import { WatchCompactedError } from '../watch/watcher.js';

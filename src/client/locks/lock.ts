@@ -2,8 +2,8 @@
 
 import { SpaceReserve } from '../../../proto/gen/rpc.js';
 import { type Admission, exclusive, PERMITS_MAX, permits, shared } from '../../lock-queue/candidate.js';
-import { check, type Fields, flag, type Kind } from '../arguments.js';
-import { type Bytes, keptBytes } from '../bytes.js';
+import { check, type Fields, flag, type Kind } from '../base/arguments.js';
+import { type Bytes, keptBytes } from '../base/bytes.js';
 import type { CallOptions } from '../connection/options.js';
 import type { Session } from '../lease/session.js';
 import type { Candidates } from './candidates.js';

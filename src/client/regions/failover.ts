@@ -5,8 +5,10 @@ import { PAIR, PAIR_EXISTS, PAIR_EXPECTED } from '../../../proto/metadata.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import { regionalErrors } from '../../errors/regional-client.js';
 import { Code, errors, messageOf, RpcError } from '../../errors.js';
+import type { ClientEnvironment } from '../base/environment.js';
+import { waitForShared } from '../base/serial.js';
+import { isRefused, pause } from '../base/timing.js';
 import { EndpointsConnection, type OwnConnection } from '../connection/connection.js';
-import type { ClientEnvironment } from '../connection/environment.js';
 import {
   CALL_TIMEOUT_MS_DEFAULT,
   type CallKind,
@@ -14,9 +16,7 @@ import {
   type StreamOptions,
   type UnaryOptions,
 } from '../connection/options.js';
-import { waitForShared } from '../connection/serial.js';
 import type { ClientStream, StreamHandlers } from '../connection/stream.js';
-import { isRefused, pause } from '../connection/timing.js';
 import { ClusterChoice } from './cluster-choice.js';
 import type { RegionOptions } from './options.js';
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { KVService, type TxnRequestInit } from '../../../proto/gen/rpc.js';
-import { FROM_KEY } from '../bytes.js';
-import { op, when } from '../txn.js';
+import { FROM_KEY } from '../base/bytes.js';
+import { op, when } from '../kv/txn.js';
 import { accessesOf, KeyMap } from './key-map.js';
 import { checkRegionalOptions, type RegionalOptions } from './options.js';
 

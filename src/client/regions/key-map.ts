@@ -2,7 +2,7 @@
 
 import { KVService, type RangeRequestInit, type RequestOpInit, type TxnRequestInit } from '../../../proto/gen/rpc.js';
 import { regionalErrors } from '../../errors/regional-client.js';
-import { nameOf, prefixEnd, toBytes } from '../bytes.js';
+import { nameOf, prefixEnd, toBytes } from '../base/bytes.js';
 import type { RegionalOptions } from './options.js';
 
 /** The keys in which links record what they have mirrored. */

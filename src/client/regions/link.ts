@@ -1,13 +1,13 @@
 // Copies the mirrored prefixes and the counters of the other regions into the local region's cluster.
 
 import { clientErrors } from '../../errors.js';
-import { atLeast, callback, checkOptions, type Fields } from '../arguments.js';
-import { callSafely, reporterOf } from '../callbacks.js';
+import { atLeast, callback, checkOptions, type Fields } from '../base/arguments.js';
+import { callSafely, reporterOf } from '../base/callbacks.js';
+import { type Sync, SyncTracker } from '../base/sync.js';
+import { pause } from '../base/timing.js';
 import type { Connection } from '../connection/connection.js';
-import { pause } from '../connection/timing.js';
-import { Kv } from '../kv.js';
+import { Kv } from '../kv/kv.js';
 import { copyTally } from '../recipes/counters/region-copy.js';
-import { type Sync, SyncTracker } from '../sync.js';
 import { Mirror } from './mirror.js';
 import type { RegionalOptions } from './options.js';
 

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { KeyValue } from '../../../proto/gen/kv.js';
 import { KVService, type RangeRequestInit, TxnRequest, type TxnRequestInit } from '../../../proto/gen/rpc.js';
-import { textOf } from '../bytes.js';
+import { textOf } from '../base/bytes.js';
 import type { Connection } from '../connection/connection.js';
-import { op } from '../txn.js';
+import { op } from '../kv/txn.js';
 import { changesBetween, Mirror } from './mirror.js';
 
 const kv = (key: string, value: string): KeyValue => ({

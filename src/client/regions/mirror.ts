@@ -4,11 +4,11 @@
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import type { RequestOpInit } from '../../../proto/gen/rpc.js';
 import { regionalErrors } from '../../errors/regional-client.js';
-import { nameOf, textOf } from '../bytes.js';
+import { nameOf, textOf } from '../base/bytes.js';
+import { pause, whenAborted } from '../base/timing.js';
 import type { Connection } from '../connection/connection.js';
-import { pause, whenAborted } from '../connection/timing.js';
-import { Kv } from '../kv.js';
-import { op, when } from '../txn.js';
+import { Kv } from '../kv/kv.js';
+import { op, when } from '../kv/txn.js';
 import { snapshotThenWatch } from '../watch/near-cache.js';
 import { Watches } from '../watch/watch.js';
 import { firstEvent } from '../watch/watcher.js';

@@ -1,6 +1,15 @@
 // The options of a client of several regional clusters. Without functions and bytes, they can be stored as JSON.
 
-import { callback, check, checkOptions, type Fields, keySegment, prefixName, record, texts } from '../arguments.js';
+import {
+  callback,
+  check,
+  checkOptions,
+  type Fields,
+  keySegment,
+  prefixName,
+  record,
+  texts,
+} from '../base/arguments.js';
 import { type ConnectionOptions, connectionOptions } from '../connection/options.js';
 
 export interface RegionOptions extends ConnectionOptions {

@@ -1,12 +1,12 @@
 // A client of one cluster per region (docs/guide/regions.md).
 
-import { refusal, refuseOptions } from '../arguments.js';
-import { type Bytes, toBytes } from '../bytes.js';
-import { callSafely } from '../callbacks.js';
+import { refusal, refuseOptions } from '../base/arguments.js';
+import { type Bytes, toBytes } from '../base/bytes.js';
+import { callSafely } from '../base/callbacks.js';
 import type { Connection } from '../connection/connection.js';
 import { type ClosableConnection, detectingRestores } from '../connection/restore-detection.js';
 import { Keys } from '../keys.js';
-import type { Kv } from '../kv.js';
+import type { Kv } from '../kv/kv.js';
 import { Leases } from '../lease/lease.js';
 import type { Watches } from '../watch/watch.js';
 import { FailoverConnection } from './failover.js';

@@ -3,12 +3,12 @@
 
 import type { KeyValue } from '../../../proto/gen/kv.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
-import { type Bytes, prefixRange, toBytes } from '../bytes.js';
+import { type Bytes, prefixRange, toBytes } from '../base/bytes.js';
+import type { ClientEnvironment } from '../base/environment.js';
 import type { Connection } from '../connection/connection.js';
-import type { ClientEnvironment } from '../connection/environment.js';
 import type { CallKind, UnaryOptions } from '../connection/options.js';
 import type { ClientStream, StreamHandlers } from '../connection/stream.js';
-import { Kv } from '../kv.js';
+import { Kv } from '../kv/kv.js';
 import type { Watches } from '../watch/watch.js';
 import type { Watcher } from '../watch/watcher.js';
 import { type Access, accessesOf, type KeyMap } from './key-map.js';

@@ -2,12 +2,12 @@
 
 import { AsyncResource } from 'node:async_hooks';
 import { clientErrors, type RpcError } from '../../errors.js';
-import { callback, check, checkOptions } from '../arguments.js';
-import { callSafely } from '../callbacks.js';
-import type { ClientEnvironment } from '../connection/environment.js';
+import { callback, check, checkOptions } from '../base/arguments.js';
+import { callSafely } from '../base/callbacks.js';
+import type { ClientEnvironment } from '../base/environment.js';
+import type { Sync } from '../base/sync.js';
+import { unlessAborted, whenAborted, withCancellation } from '../base/timing.js';
 import { type CallOptions, callOptions } from '../connection/options.js';
-import { unlessAborted, whenAborted, withCancellation } from '../connection/timing.js';
-import type { Sync } from '../sync.js';
 
 export class ChangeListeners<Change> {
   readonly #environment: ClientEnvironment;

@@ -11,17 +11,17 @@ import {
   type Fields,
   refuseOptions,
   wholeNumber,
-} from '../arguments.js';
-import { type Bytes, nameOf, prefixRange, toBytes } from '../bytes.js';
-import { reporterOf } from '../callbacks.js';
-import { withCallerStack } from '../caller-stack.js';
+} from '../base/arguments.js';
+import { type Bytes, nameOf, prefixRange, toBytes } from '../base/bytes.js';
+import { reporterOf } from '../base/callbacks.js';
+import { withCallerStack } from '../base/caller-stack.js';
+import { sharingTimeout } from '../base/serial.js';
+import { quoted, type Sync, SyncTracker } from '../base/sync.js';
+import { backoffMs, isTransient, pause, untilWoken, whenAborted, withCancellation } from '../base/timing.js';
 import type { Connection } from '../connection/connection.js';
 import { type CallOptions, callOptions } from '../connection/options.js';
-import { sharingTimeout } from '../connection/serial.js';
-import { backoffMs, isTransient, pause, untilWoken, whenAborted, withCancellation } from '../connection/timing.js';
-import type { Kv } from '../kv.js';
-import { readPages } from '../paged-range.js';
-import { quoted, type Sync, SyncTracker } from '../sync.js';
+import type { Kv } from '../kv/kv.js';
+import { readPages } from '../kv/paged-range.js';
 import { ChangeListeners } from './listeners.js';
 import type { Watches } from './watch.js';
 import { type Watcher, WatchRestoredError } from './watcher.js';

@@ -5,7 +5,7 @@
 // only when a later response arrives, and no event at or below it has arrived for half an interval.
 
 import type { WatchResponse } from '../../../proto/gen/rpc.js';
-import type { ClientEnvironment, ClientTimer } from '../connection/environment.js';
+import type { ClientEnvironment, ClientTimer } from '../base/environment.js';
 
 /** The watches with an ID below `idLimit` have received all their events up to `revision`. */
 export interface Position {

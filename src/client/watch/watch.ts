@@ -4,15 +4,15 @@
 import { unpooled } from '../../../proto/buffers.js';
 import { FilterType, type WatchRequestInit, type WatchResponse, WatchService } from '../../../proto/gen/rpc.js';
 import { clientErrors } from '../../errors.js';
-import { signal as abortSignal, checkOptions, type Fields, flag, wholeNumber } from '../arguments.js';
-import { type Bytes, prefixRange, toBytes } from '../bytes.js';
-import { reporterOf } from '../callbacks.js';
+import { signal as abortSignal, checkOptions, type Fields, flag, wholeNumber } from '../base/arguments.js';
+import { type Bytes, prefixRange, toBytes } from '../base/bytes.js';
+import { reporterOf } from '../base/callbacks.js';
+import type { ClientTimer } from '../base/environment.js';
+import { type Sync, SyncTracker } from '../base/sync.js';
+import { backoffMs, isRefused, whenAborted } from '../base/timing.js';
 import type { ClusterBinding } from '../connection/cluster-binding.js';
 import type { Connection } from '../connection/connection.js';
-import type { ClientTimer } from '../connection/environment.js';
 import type { ClientStream } from '../connection/stream.js';
-import { backoffMs, isRefused, whenAborted } from '../connection/timing.js';
-import { type Sync, SyncTracker } from '../sync.js';
 import { Progress } from './progress.js';
 import { cancelError, Watcher, type WatchOwner, WatchRestoredError } from './watcher.js';
 

@@ -3,8 +3,8 @@
 import type { Event } from '../../../proto/gen/kv.js';
 import type { ResponseHeader, WatchCreateRequestInit, WatchResponse } from '../../../proto/gen/rpc.js';
 import { Code, clientErrors, RpcError } from '../../errors.js';
-import { withCallerStack } from '../caller-stack.js';
-import { quoted, type Sync, SyncTracker } from '../sync.js';
+import { withCallerStack } from '../base/caller-stack.js';
+import { quoted, type Sync, SyncTracker } from '../base/sync.js';
 
 /** The events of one or more whole revisions, in order. */
 export interface WatchBatch {

@@ -4,7 +4,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { KVService, type TxnRequestInit } from '../../../proto/gen/rpc.js';
 import { EndpointsConnection } from '../../../src/client/connection/connection.js';
 import { Code } from '../../../src/client/index.js';
-import { StmAttempt } from '../../../src/client/stm.js';
+import { StmAttempt } from '../../../src/client/stm/stm.js';
 import { collect, inScene } from './recipe-scene.js';
 
 const CANCELED = { code: Code.canceled };

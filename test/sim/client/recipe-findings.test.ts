@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { prefixRange } from '../../../src/client/index.js';
-import { readerOf } from '../../../src/client/recipes/status/connection-reader.js';
+import { readerOf } from '../../../src/client/recipes/shared/connection-reader.js';
 import {
   AGE_MS_WARNING,
   diagnoseRecipes,

@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { type Client, op, prefixRange, textOf } from '../../../src/client/index.js';
-import { readerOf } from '../../../src/client/recipes/status/connection-reader.js';
+import { readerOf } from '../../../src/client/recipes/shared/connection-reader.js';
 import { findRecipes } from '../../../src/client/recipes/status/search.js';
 import { inScene } from './recipe-scene.js';
 

@@ -2,8 +2,8 @@
 
 import { expect, it } from 'vitest';
 import { Code, RpcError, type SagaStep, textOf } from '../../../src/client/index.js';
-import { Space } from '../../../src/client/recipes/queue/space.js';
 import { readRun, tombstoneOp } from '../../../src/client/recipes/saga/runs.js';
+import { Space } from '../../../src/client/recipes/shared/space.js';
 import { intercept } from '../../support/client-spies.js';
 import { collect, inScene } from './recipe-scene.js';
 import { finish, logged, throws } from './saga-steps.js';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { LimitsService } from '../../../../proto/gen/hexkeep.js';
 import { KVService, SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { op } from '../../../../src/client/index.js';
-import { isOutOfSpace } from '../../../../src/client/recipes/worker/full-store.js';
+import { isOutOfSpace } from '../../../../src/client/recipes/shared/full-store.js';
 import { limits } from '../../../../src/limits.js';
 import type { Scene } from '../scene.js';
 import { TENANT } from './recipes.js';

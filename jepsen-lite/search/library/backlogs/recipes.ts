@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { type Keys, type StmAttempt, typed } from '../../../../src/client/index.js';
-import { isOutOfSpace } from '../../../../src/client/recipes/worker/full-store.js';
+import { isOutOfSpace } from '../../../../src/client/recipes/shared/full-store.js';
 import type { Scene } from '../scene.js';
 
 /** The prefix of all recipes, and of the quota. */

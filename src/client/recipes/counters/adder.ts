@@ -3,14 +3,14 @@
 import { KVService, type TxnRequestInit, type TxnResponse } from '../../../../proto/gen/rpc.js';
 import { decodeInteger, encodeInteger } from '../../../../proto/integers.js';
 import { clientErrors, errors } from '../../../errors.js';
-import { nameOf } from '../../bytes.js';
-import { withCallerStack } from '../../caller-stack.js';
+import { nameOf } from '../../base/bytes.js';
+import { withCallerStack } from '../../base/caller-stack.js';
+import { Serial } from '../../base/serial.js';
+import { backoffMs, pause } from '../../base/timing.js';
 import type { Connection } from '../../connection/connection.js';
 import type { CallOptions, WriteOptions } from '../../connection/options.js';
-import { Serial } from '../../connection/serial.js';
-import { backoffMs, pause } from '../../connection/timing.js';
-import { Kv } from '../../kv.js';
-import { op, when } from '../../txn.js';
+import { Kv } from '../../kv/kv.js';
+import { op, when } from '../../kv/txn.js';
 
 /** After a server has refused an add, compare-and-set is used for this long. The cluster may be in an upgrade. */
 const FALLBACK_MS = 60_000;

@@ -3,7 +3,7 @@
 import { unpooled } from '../../../../proto/buffers.js';
 import { decodeInteger } from '../../../../proto/integers.js';
 import { errors } from '../../../errors.js';
-import { check, checkOptions, type Fields, protective, refuseOptions, wholeNumber } from '../../arguments.js';
+import { check, checkOptions, type Fields, protective, refuseOptions, wholeNumber } from '../../base/arguments.js';
 import { type ReadOptions, readOptions, type WriteOptions, writeOptions } from '../../connection/options.js';
 import type { Adder } from './adder.js';
 

@@ -1,7 +1,7 @@
 // The entry point of the counter recipes (docs/guide/recipes/counters.md).
 
-import { atLeast, callback, check, checkOptions, refusal, refuseOptions } from '../../arguments.js';
-import { type Bytes, toBytes } from '../../bytes.js';
+import { atLeast, callback, check, checkOptions, refusal, refuseOptions } from '../../base/arguments.js';
+import { type Bytes, toBytes } from '../../base/bytes.js';
 import type { Connection } from '../../connection/connection.js';
 import { Adder } from './adder.js';
 import { Counter, Sequence } from './counter.js';

@@ -3,12 +3,12 @@
 import { unpooled } from '../../../../proto/buffers.js';
 import { KVService, type TxnRequestInit } from '../../../../proto/gen/rpc.js';
 import { afterEffect, clientErrors } from '../../../errors.js';
-import { check, refuseOptions, wholeNumber } from '../../arguments.js';
-import { reporterOf } from '../../callbacks.js';
+import { check, refuseOptions, wholeNumber } from '../../base/arguments.js';
+import { reporterOf } from '../../base/callbacks.js';
+import { quoted, type Sync, SyncTracker } from '../../base/sync.js';
+import { hadNoEffect, pause } from '../../base/timing.js';
 import type { Connection } from '../../connection/connection.js';
-import { hadNoEffect, pause } from '../../connection/timing.js';
-import { quoted, type Sync, SyncTracker } from '../../sync.js';
-import { op, when } from '../../txn.js';
+import { op, when } from '../../kv/txn.js';
 import {
   encodeTally,
   isZero,

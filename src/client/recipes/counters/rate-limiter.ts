@@ -5,11 +5,11 @@ import { unpooled } from '../../../../proto/buffers.js';
 import { LeaseService } from '../../../../proto/gen/rpc.js';
 import { decodeInteger } from '../../../../proto/integers.js';
 import { clientErrors, errors } from '../../../errors.js';
-import { check, checkOptions } from '../../arguments.js';
-import { skippable } from '../../connection/environment.js';
+import { check, checkOptions } from '../../base/arguments.js';
+import { skippable } from '../../base/environment.js';
+import { backoffMs, untilWoken } from '../../base/timing.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
-import { backoffMs, untilWoken } from '../../connection/timing.js';
-import { op, when } from '../../txn.js';
+import { op, when } from '../../kv/txn.js';
 import { type Adder, Deadline } from './adder.js';
 
 export interface RateLimiterOptions {

@@ -1,8 +1,8 @@
 // Carries a mergeable counter from one cluster to another. The destination stores the sum of the source's own tallies
 // under the source's name, and its processes count that like any other tally.
 
-import type { Kv } from '../../kv.js';
-import { op, when } from '../../txn.js';
+import type { Kv } from '../../kv/kv.js';
+import { op, when } from '../../kv/txn.js';
 import { encodeTally, regionKeyOf, Tallies } from './tallies.js';
 
 /**

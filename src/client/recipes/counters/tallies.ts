@@ -5,7 +5,7 @@
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import type { TxnRequestInit } from '../../../../proto/gen/rpc.js';
 import { clientErrors } from '../../../errors.js';
-import { op, when } from '../../txn.js';
+import { op, when } from '../../kv/txn.js';
 
 /** Both totals only grow. */
 export interface Tally {

@@ -6,8 +6,8 @@
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import type { CallOptions } from '../../connection/options.js';
-import type { Space } from '../queue/space.js';
-import { NUMBER_DIGITS, sortable } from '../queue/stored.js';
+import { NUMBER_DIGITS, sortable } from '../shared/sortable.js';
+import type { Space } from '../shared/space.js';
 import { MESSAGES } from './status.js';
 
 const PAGE_KEYS = 256;

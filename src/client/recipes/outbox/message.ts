@@ -1,7 +1,7 @@
 // What the handler of an outbox is called with.
 
 import type { CompareInit, RequestOpInit } from '../../../../proto/gen/rpc.js';
-import type { StmAttempt } from '../../stm.js';
+import type { StmAttempt } from '../../stm/stm.js';
 
 /** A message that is being delivered. */
 export interface OutboxMessage<T = unknown> {

@@ -12,27 +12,26 @@ import {
   refuseOptions,
   session as sessionKind,
   signal,
-} from '../../arguments.js';
-import { jsonText } from '../../bytes.js';
-import { callSafely, reporterOf } from '../../callbacks.js';
+} from '../../base/arguments.js';
+import { jsonText } from '../../base/bytes.js';
+import { callSafely, reporterOf } from '../../base/callbacks.js';
+import { skippable } from '../../base/environment.js';
+import { sharingTimeout } from '../../base/serial.js';
+import { quoted, type SyncOptions, withSync } from '../../base/sync.js';
+import { pause, persistently, withEither } from '../../base/timing.js';
 import type { Connection } from '../../connection/connection.js';
-import { skippable } from '../../connection/environment.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
-import { sharingTimeout } from '../../connection/serial.js';
-import { pause, persistently, withEither } from '../../connection/timing.js';
+import { op } from '../../kv/txn.js';
 import type { Session } from '../../lease/session.js';
 import { type HeldLock, Locks } from '../../locks/lock.js';
-import { checkAttempt, type StmAttempt } from '../../stm.js';
-import { quoted, type SyncOptions, withSync } from '../../sync.js';
-import { op } from '../../txn.js';
+import { checkAttempt, type StmAttempt } from '../../stm/stm.js';
 import type { Watches } from '../../watch/watch.js';
-import { delay } from '../queue/layout.js';
-import { Space } from '../queue/space.js';
-import { within } from '../queue/waiting.js';
-import { RETRY_DELAY_MS_DEFAULT, retryDelayOf } from '../queue/work.js';
-import { readerOf } from '../status/connection-reader.js';
-import { needsSpace, waitForSpace } from '../worker/full-store.js';
-import { HANDLER_MS_DEFAULT, RecipeWorker, type WorkerOptions, workerOptions } from '../worker/worker.js';
+import { readerOf } from '../shared/connection-reader.js';
+import { delay, RETRY_DELAY_MS_DEFAULT, retryDelayOf } from '../shared/delays.js';
+import { needsSpace, waitForSpace } from '../shared/full-store.js';
+import { Space } from '../shared/space.js';
+import { within } from '../shared/waiting.js';
+import { HANDLER_MS_DEFAULT, RecipeWorker, type WorkerOptions, workerOptions } from '../shared/worker.js';
 import { BATCH_MESSAGES_MAX, Consumer, type Receiver } from './consumer.js';
 import type { OutboxBatch, OutboxMessage } from './message.js';
 import { CONSUMER, MESSAGES, type OutboxStatus, readOutbox } from './status.js';

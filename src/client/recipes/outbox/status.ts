@@ -1,6 +1,6 @@
 // Reads the state of an outbox, for the library, kvctl and the dashboard.
 
-import { AGE_KEYS, ageMsOf, folder, type Reader, readNamed, textAfter } from '../status/reader.js';
+import { AGE_KEYS, ageMsOf, folder, type Reader, readNamed, textAfter } from '../shared/reader.js';
 
 export const MESSAGES = 'messages';
 /** The lock that the consumer holds. */

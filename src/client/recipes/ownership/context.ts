@@ -1,10 +1,9 @@
 // What the parts of one worker share during one session.
 
 import { KVService, type TxnRequestInit, type TxnResponse } from '../../../../proto/gen/rpc.js';
-import { type Kind, keySegment } from '../../arguments.js';
+import { type Kind, keySegment } from '../../base/arguments.js';
 import type { Connection } from '../../connection/connection.js';
-import { grpcEnvironment } from '../../connection/grpc-environment.js';
-import type { Kv } from '../../kv.js';
+import type { Kv } from '../../kv/kv.js';
 import type { Session } from '../../lease/session.js';
 import type { Watches } from '../../watch/watch.js';
 import { GROUP_SEGMENT, type Layout } from './layout.js';
@@ -32,9 +31,6 @@ export interface Context extends GroupAccess {
 export const WRITES_PER_TXN_MAX = 120;
 /** A nested transaction counts against the same limit as its parent, so a list of them must leave space. */
 export const NESTED_PER_TXN_MAX = 60;
-
-/** The time of day only aligns load reports and shortens reservations, so a wrong clock cannot affect safety. */
-export const wallMsOf = ({ environment }: Connection): number => environment.wallMs?.() ?? grpcEnvironment.wallMs();
 
 /** Sends a transaction whose comparisons make it safe to repeat, so it is retried like a read, also on etcd. */
 export const commit = (

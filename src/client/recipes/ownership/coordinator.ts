@@ -5,11 +5,12 @@
 
 import { SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { errors } from '../../../errors.js';
-import { untilWoken } from '../../connection/timing.js';
-import { when } from '../../txn.js';
+import { wallMs } from '../../base/environment.js';
+import { untilWoken } from '../../base/timing.js';
+import { when } from '../../kv/txn.js';
 import { type CacheChange, NearCache } from '../../watch/near-cache.js';
-import { backOff } from '../worker/back-off.js';
-import { type Context, commit, wallMsOf } from './context.js';
+import { backOff } from '../shared/back-off.js';
+import { type Context, commit } from './context.js';
 import { Planner } from './planner.js';
 
 /** A worker's key and its create revision. */
@@ -35,7 +36,7 @@ export class Coordinator {
     const { connection, layout } = context;
     this.#planner = new Planner(layout, {
       nowMs: () => connection.environment.nowMs(),
-      wallMs: () => wallMsOf(connection),
+      wallMs: () => wallMs(connection.environment),
     });
   }
 

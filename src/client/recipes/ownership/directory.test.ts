@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { EventType, KeyValue } from '../../../../proto/gen/kv.js';
-import { SyncTracker } from '../../sync.js';
+import { SyncTracker } from '../../base/sync.js';
 import type { GroupAccess } from './context.js';
 import { OwnerDirectory } from './directory.js';
 import { Layout } from './layout.js';

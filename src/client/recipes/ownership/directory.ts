@@ -3,14 +3,14 @@
 
 import { ownershipErrors } from '../../../errors/ownership.js';
 import { clientErrors } from '../../../errors.js';
-import { callback, check, checkOptions, type Fields, refuseOptions, text, wholeNumber } from '../../arguments.js';
-import { callSafely, reporterOf } from '../../callbacks.js';
-import { LegacyTokens } from '../../compat/legacy-tokens.js';
+import { callback, check, checkOptions, type Fields, refuseOptions, text, wholeNumber } from '../../base/arguments.js';
+import { callSafely, reporterOf } from '../../base/callbacks.js';
+import { sharingTimeout, waitForShared } from '../../base/serial.js';
+import { quoted, type Sync, SyncTracker } from '../../base/sync.js';
+import { unlessAborted, whenAborted, withCancellation } from '../../base/timing.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
-import { sharingTimeout, waitForShared } from '../../connection/serial.js';
-import { unlessAborted, whenAborted, withCancellation } from '../../connection/timing.js';
-import { quoted, type Sync, SyncTracker } from '../../sync.js';
 import { type CacheChange, type CacheOptions, NearCache } from '../../watch/near-cache.js';
+import { LegacyTokens } from './compat/legacy-tokens.js';
 import type { GroupAccess } from './context.js';
 import { decodeProgress, decodeWorker, type Progress, type WorkerRecord } from './records.js';
 import type { Owner } from './status.js';

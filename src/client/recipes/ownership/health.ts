@@ -1,9 +1,9 @@
 // Judges a worker by its handlers. A resource whose handler fails repeatedly should move. If most handlers fail, the worker
 // itself is broken, and must not get other resources in exchange.
 
-import { messageOf } from '../../callbacks.js';
-import type { ClientEnvironment, ClientTimer } from '../../connection/environment.js';
-import { whenAborted } from '../../connection/timing.js';
+import { messageOf } from '../../base/callbacks.js';
+import type { ClientEnvironment, ClientTimer } from '../../base/environment.js';
+import { whenAborted } from '../../base/timing.js';
 
 /** A resource should move after this many failures in a row. */
 const FAILURES_MAX = 3;

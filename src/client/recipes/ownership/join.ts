@@ -8,9 +8,9 @@ import {
   nonEmptyText,
   protective,
   text,
-} from '../../arguments.js';
+} from '../../base/arguments.js';
 import type { Session } from '../../lease/session.js';
-import { sessionOpener } from '../worker/supervisor.js';
+import { sessionOpener } from '../shared/supervisor.js';
 import type { GroupAccess } from './context.js';
 import type { Handling } from './holdings.js';
 import type { OwnedResource, UpcomingResource } from './owned.js';

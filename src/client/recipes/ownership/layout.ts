@@ -12,7 +12,7 @@
 // With the routing rule `NAME/ +1`, the group's keys share one partition, and each owner key shares one with the other
 // keys of its resource.
 
-import { utf8 } from '../status/reader.js';
+import { utf8 } from '../shared/reader.js';
 
 /** The segment that holds the group's own keys. No resource may have this ID. */
 export const GROUP_SEGMENT = '.group';

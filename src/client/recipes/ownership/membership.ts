@@ -4,11 +4,12 @@
 import { SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { ownershipErrors } from '../../../errors/ownership.js';
 import { Code, RpcError } from '../../../errors.js';
-import { pause, whenAborted } from '../../connection/timing.js';
-import type { Sync } from '../../sync.js';
-import { op, when } from '../../txn.js';
+import { wallMs } from '../../base/environment.js';
+import type { Sync } from '../../base/sync.js';
+import { pause, whenAborted } from '../../base/timing.js';
+import { op, when } from '../../kv/txn.js';
 import { type CacheChange, NearCache } from '../../watch/near-cache.js';
-import { type Context, commit, wallMsOf } from './context.js';
+import { type Context, commit } from './context.js';
 import { Coordinator, type Registration } from './coordinator.js';
 import { Health } from './health.js';
 import { type Handling, Holdings } from './holdings.js';
@@ -145,7 +146,7 @@ export class Membership {
     while (!signal.aborted) {
       try {
         // A timer that fires slightly early must not cause a second sample.
-        const leftMs = loadEveryMs - (wallMsOf(connection) % loadEveryMs);
+        const leftMs = loadEveryMs - (wallMs(connection.environment) % loadEveryMs);
         await pause(connection.environment, leftMs < loadEveryMs / 2 ? leftMs + loadEveryMs : leftMs, signal);
         const loads = sampler.sample(this.holdings.meters, connection.environment.nowMs());
         if (loads === undefined) continue;

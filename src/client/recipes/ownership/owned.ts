@@ -1,10 +1,10 @@
 // One acquisition of a resource, as its handler sees it.
 
 import type { CompareInit } from '../../../../proto/gen/rpc.js';
-import { check, type Kind, refuseOptions } from '../../arguments.js';
-import { bindKey } from '../../guard.js';
+import { check, type Kind, refuseOptions } from '../../base/arguments.js';
+import { bindKey } from '../../connection/guard.js';
+import { when } from '../../kv/txn.js';
 import type { Session } from '../../lease/session.js';
-import { when } from '../../txn.js';
 import { Meter } from './meter.js';
 import { isLoad, LOAD_MAX } from './records.js';
 

@@ -10,17 +10,17 @@ import {
   prefixName,
   refuseOptions,
   text,
-} from '../../arguments.js';
+} from '../../base/arguments.js';
+import { withToJson } from '../../base/json.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
-import { withToJson } from '../../json.js';
-import type { Kv } from '../../kv.js';
-import { op, when } from '../../txn.js';
+import type { Kv } from '../../kv/kv.js';
+import { op, when } from '../../kv/txn.js';
 import { type CacheOptions, cacheOptions } from '../../watch/near-cache.js';
 import type { Watches } from '../../watch/watch.js';
 import { parseDefinition, type Schemas, type ServiceDefinition } from '../service/definition.js';
 import { Service } from '../service/service.js';
-import { readerOf } from '../status/connection-reader.js';
+import { readerOf } from '../shared/connection-reader.js';
 import { type GroupAccess, NESTED_PER_TXN_MAX, resourceId, WRITES_PER_TXN_MAX } from './context.js';
 import { OwnerDirectory } from './directory.js';
 import { type JoinOptions, joinGroup, weight } from './join.js';

@@ -2,7 +2,7 @@
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
-import { op } from '../../txn.js';
+import { op } from '../../kv/txn.js';
 import type { CacheChange } from '../../watch/near-cache.js';
 import { Balancer, type Intake, type Move } from './balancer.js';
 import { WRITES_PER_TXN_MAX } from './context.js';

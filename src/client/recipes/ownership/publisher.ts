@@ -2,9 +2,9 @@
 // never recreates a deleted key, and a delayed one cannot replace a later one.
 
 import { SpaceReserve } from '../../../../proto/gen/rpc.js';
-import { op, when } from '../../txn.js';
+import { op, when } from '../../kv/txn.js';
 import type { NearCache } from '../../watch/near-cache.js';
-import { backOff } from '../worker/back-off.js';
+import { backOff } from '../shared/back-off.js';
 import { type Context, commit, NESTED_PER_TXN_MAX } from './context.js';
 
 interface Entry {

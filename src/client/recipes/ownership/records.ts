@@ -1,7 +1,7 @@
 // The values of a group's keys, which are JSON objects. Invalid fields get their defaults, so that one bad key cannot stop
 // the group. Workers of protocol 1 read only `name`, `weight` and `zone`, and ignore the other fields and keys.
 
-import { utf8 } from '../status/reader.js';
+import { utf8 } from '../shared/reader.js';
 
 /** Workers of protocol 2 publish their tokens, and as coordinators apply loads, caps, draining and delays. */
 const PROTOCOL = 2;

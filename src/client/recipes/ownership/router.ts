@@ -3,11 +3,11 @@
 
 import { ownershipErrors } from '../../../errors/ownership.js';
 import { clientErrors } from '../../../errors.js';
-import { atLeast, callback, check, checkOptions, type Fields, protective, text } from '../../arguments.js';
-import type { ClientEnvironment } from '../../connection/environment.js';
+import { atLeast, callback, check, checkOptions, type Fields, protective, text } from '../../base/arguments.js';
+import type { ClientEnvironment } from '../../base/environment.js';
+import type { Sync } from '../../base/sync.js';
+import { backoffMs, unlessAborted, untilWoken, whenAborted, withCancellation } from '../../base/timing.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
-import { backoffMs, unlessAborted, untilWoken, whenAborted, withCancellation } from '../../connection/timing.js';
-import type { Sync } from '../../sync.js';
 import { type CacheOptions, cacheOptions } from '../../watch/near-cache.js';
 import type { GroupAccess } from './context.js';
 import { OwnerDirectory } from './directory.js';

@@ -1,6 +1,6 @@
 // Reads the state of a group, for the library, kvctl and the dashboard.
 
-import { oneKey, type Reader, type Stored, utf8 } from '../status/reader.js';
+import { oneKey, type Reader, type Stored, utf8 } from '../shared/reader.js';
 import { type AnyGroupKey, type Layout, workerIdOf } from './layout.js';
 import {
   decodeHome,

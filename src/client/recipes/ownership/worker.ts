@@ -1,12 +1,12 @@
 // A worker of an ownership group. It outlives its sessions: when one is lost, it opens another and joins again.
 
 import { ownershipErrors } from '../../../errors/ownership.js';
-import { check, checkOptions, text } from '../../arguments.js';
+import { check, checkOptions, text } from '../../base/arguments.js';
+import { quoted, type Sync } from '../../base/sync.js';
+import { pause, whenAborted, withCancellation } from '../../base/timing.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
-import { pause, whenAborted, withCancellation } from '../../connection/timing.js';
 import type { Session } from '../../lease/session.js';
-import { quoted, type Sync } from '../../sync.js';
-import { Supervisor } from '../worker/supervisor.js';
+import { Supervisor } from '../shared/supervisor.js';
 import type { GroupAccess } from './context.js';
 import type { Handling } from './holdings.js';
 import { DRAINED_POLL_MS, type MemberSettings, Membership } from './membership.js';

@@ -1,9 +1,9 @@
 // What one attempt of `atomically` does with the IDs of jobs. A server refuses a transaction that writes a key twice.
 
 import { getOrAdd } from '../../../collections.js';
-import { nameOf } from '../../bytes.js';
-import type { StmAttempt } from '../../stm.js';
-import type { Space } from './space.js';
+import { nameOf } from '../../base/bytes.js';
+import type { StmAttempt } from '../../stm/stm.js';
+import type { Space } from '../shared/space.js';
 import { HELD } from './stored.js';
 
 export interface IdUse {

@@ -2,20 +2,20 @@
 
 import { type CompareInit, type RequestOpInit, SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { queueErrors } from '../../../errors/queue-errors.js';
+import { Serial } from '../../base/serial.js';
+import { hadNoEffect, persistently } from '../../base/timing.js';
+import { bindKey } from '../../connection/guard.js';
 import type { CallOptions } from '../../connection/options.js';
-import { Serial } from '../../connection/serial.js';
-import { hadNoEffect, persistently } from '../../connection/timing.js';
-import { bindKey } from '../../guard.js';
+import { op, when } from '../../kv/txn.js';
 import type { Session } from '../../lease/session.js';
-import type { StmAttempt } from '../../stm.js';
-import { op, when } from '../../txn.js';
+import type { StmAttempt } from '../../stm/stm.js';
+import { type Commits, commit } from '../shared/batcher.js';
+import type { Space } from '../shared/space.js';
+import { within } from '../shared/waiting.js';
 import { useOf } from './attempt-ids.js';
-import { type Commits, commit } from './batcher.js';
 import type { Ids, Naming } from './ids.js';
 import { describeError, offerOp, retryOp } from './layout.js';
-import type { Space } from './space.js';
 import { ACTIVE, CLAIM, DATA, DEAD, encodeState, type JobState, NAMES } from './stored.js';
-import { within } from './waiting.js';
 
 interface Claimed {
   readonly id: string;

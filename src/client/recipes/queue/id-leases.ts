@@ -1,12 +1,12 @@
 // The leases that make a queue forget the IDs that producers have chosen. They are never renewed.
 
 import { LeaseService, SpaceReserve } from '../../../../proto/gen/rpc.js';
+import { sharingTimeout } from '../../base/serial.js';
 import type { Connection } from '../../connection/connection.js';
 import type { CallOptions } from '../../connection/options.js';
-import { sharingTimeout } from '../../connection/serial.js';
 import { withHome } from '../../lease/lease.js';
-import { Batcher } from './batcher.js';
-import { perQueue, type Space } from './space.js';
+import { Batcher } from '../shared/batcher.js';
+import { perQueue, type Space } from '../shared/space.js';
 import { IDS } from './stored.js';
 
 /** How long a lease takes new IDs. It lasts as long again, which leaves time for the commit of the last one. */

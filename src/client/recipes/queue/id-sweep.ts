@@ -1,10 +1,10 @@
 // Deletes the keys of IDs whose jobs have ended without doing so (ids.ts). Producers and workers do it in the background.
 
-import { prefixEnd } from '../../bytes.js';
-import { skippable } from '../../connection/environment.js';
-import { pause } from '../../connection/timing.js';
+import { prefixEnd } from '../../base/bytes.js';
+import { skippable } from '../../base/environment.js';
+import { pause } from '../../base/timing.js';
+import { perQueue, type Space } from '../shared/space.js';
 import { type Ids, namingOf } from './ids.js';
-import { perQueue, type Space } from './space.js';
 import { NAMES } from './stored.js';
 
 const PAGE_KEYS = 128;

@@ -8,16 +8,16 @@
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { type CompareInit, type RangeResponse, type RequestOpInit, SpaceReserve } from '../../../../proto/gen/rpc.js';
-import { textOf } from '../../bytes.js';
+import { textOf } from '../../base/bytes.js';
+import { wallMs } from '../../base/environment.js';
+import { sharingTimeout } from '../../base/serial.js';
+import { isTransient } from '../../base/timing.js';
 import type { CallOptions } from '../../connection/options.js';
-import { sharingTimeout } from '../../connection/serial.js';
-import { isTransient } from '../../connection/timing.js';
-import { op, when } from '../../txn.js';
-import { parsed } from '../status/reader.js';
-import { Batcher, type Commits, sharedCommits } from './batcher.js';
+import { op, when } from '../../kv/txn.js';
+import { Batcher, type Commits, sharedCommits } from '../shared/batcher.js';
+import { parsed } from '../shared/reader.js';
+import type { Space } from '../shared/space.js';
 import { leaseForId, SHARED_SECONDS_MAX } from './id-leases.js';
-import { wallMs } from './layout.js';
-import type { Space } from './space.js';
 import { DATA, HELD, IDS, NAMES } from './stored.js';
 
 /** Producers of 0.5.0 know only the IDS key, so a new one lasts this long whatever `keepMs` is. */

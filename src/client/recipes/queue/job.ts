@@ -1,11 +1,11 @@
 // A claimed job, as its worker sees it.
 
 import type { CompareInit, RequestOpInit } from '../../../../proto/gen/rpc.js';
-import { checkOptions, type Fields, flag, refuseOptions } from '../../arguments.js';
+import { checkOptions, type Fields, flag, refuseOptions } from '../../base/arguments.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
-import { checkAttempt, type StmAttempt } from '../../stm.js';
+import { checkAttempt, type StmAttempt } from '../../stm/stm.js';
+import { delay } from '../shared/delays.js';
 import type { Claim, Interruption } from './claim.js';
-import { delay } from './layout.js';
 
 export interface FailOptions extends CallOptions {
   /** How long the job waits before its next attempt. Default: 0. */

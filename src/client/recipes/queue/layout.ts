@@ -2,41 +2,22 @@
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
-import { atLeast, type Kind, milliseconds } from '../../arguments.js';
-import { messageOf } from '../../callbacks.js';
-import type { ClientEnvironment } from '../../connection/environment.js';
-import { grpcEnvironment } from '../../connection/grpc-environment.js';
-import { op } from '../../txn.js';
-import type { Space } from './space.js';
-import {
-  DATA,
-  DEAD,
-  decodeState,
-  dueMsOf,
-  encodeState,
-  type JobState,
-  NUMBER_DIGITS,
-  READY,
-  SCHEDULED,
-  sortable,
-} from './stored.js';
+import { atLeast, type Kind } from '../../base/arguments.js';
+import { messageOf } from '../../base/callbacks.js';
+import { wallMs } from '../../base/environment.js';
+import { op } from '../../kv/txn.js';
+import { NUMBER_DIGITS, sortable } from '../shared/sortable.js';
+import type { Space } from '../shared/space.js';
+import { DATA, DEAD, decodeState, dueMsOf, encodeState, type JobState, READY, SCHEDULED } from './stored.js';
 
 const ERROR_CHARS_MAX = 500;
-/** About 30 years, which keeps due times within the digits of a key. */
-const DELAY_MS_MAX = 1e12;
 
-export const delay: Kind = {
-  takes: `a number of milliseconds from 0 to ${DELAY_MS_MAX}`,
-  accepts: (value) => milliseconds.accepts(value) && (value as number) >= 0 && (value as number) <= DELAY_MS_MAX,
-};
 export const attemptLimit: Kind = atLeast(1);
 
 export const stateOf = ({ value }: KeyValue): JobState => decodeState(Buffer.from(value).toString());
 
 /** The text that is stored for a thrown value. */
 export const describeError = (error: unknown): string => messageOf(error).slice(0, ERROR_CHARS_MAX);
-
-export const wallMs = (environment: ClientEnvironment): number => environment.wallMs?.() ?? grpcEnvironment.wallMs();
 
 /** Makes a job ready, now or after `delayMs`. */
 export function offerOp(space: Space, id: string, state: JobState, delayMs = 0): RequestOpInit {

@@ -5,17 +5,18 @@
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { type RangeResponse, type RequestOpInit, SpaceReserve, type TxnResponse } from '../../../../proto/gen/rpc.js';
-import { textOf } from '../../bytes.js';
+import { textOf } from '../../base/bytes.js';
+import { wallMs } from '../../base/environment.js';
+import { waitForShared } from '../../base/serial.js';
+import { persistently, unlessAborted, whenAborted } from '../../base/timing.js';
 import type { CallOptions } from '../../connection/options.js';
-import { waitForShared } from '../../connection/serial.js';
-import { persistently, unlessAborted, whenAborted } from '../../connection/timing.js';
+import { op, when } from '../../kv/txn.js';
 import type { Session } from '../../lease/session.js';
-import { op, when } from '../../txn.js';
-import { Batcher, type Commits, commit, sharedCommits } from './batcher.js';
+import { Batcher, type Commits, commit, sharedCommits } from '../shared/batcher.js';
+import type { Space } from '../shared/space.js';
 import { Claim } from './claim.js';
 import { type Ids, namingOf } from './ids.js';
-import { offerOp, scheduleOf, stateOf, wallMs } from './layout.js';
-import type { Space } from './space.js';
+import { offerOp, scheduleOf, stateOf } from './layout.js';
 import { ACTIVE, CLAIM, DATA, encodeState, NAMES, READY, SCHEDULED, WAITING } from './stored.js';
 import { noteClaim } from './successors.js';
 import { admitSuspect, interruptionOf, isSuspect } from './suspects.js';

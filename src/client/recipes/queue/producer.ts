@@ -1,17 +1,18 @@
 // Adds jobs to a queue: in requests that concurrent calls share, or in the caller's transaction.
 
 import type { CompareInit, RequestOpInit, TxnRequestInit } from '../../../../proto/gen/rpc.js';
-import { nameOf, textOf } from '../../bytes.js';
+import { nameOf, textOf } from '../../base/bytes.js';
+import { wallMs } from '../../base/environment.js';
+import { sharingTimeout } from '../../base/serial.js';
 import type { CallOptions } from '../../connection/options.js';
-import { sharingTimeout } from '../../connection/serial.js';
-import type { StmAttempt } from '../../stm.js';
-import { op, when } from '../../txn.js';
+import { op, when } from '../../kv/txn.js';
+import type { StmAttempt } from '../../stm/stm.js';
+import { type Commits, commit, sharedCommits } from '../shared/batcher.js';
+import type { Space } from '../shared/space.js';
 import { useOf } from './attempt-ids.js';
-import { type Commits, commit, sharedCommits } from './batcher.js';
 import { sweepIfDue } from './id-sweep.js';
 import { type IdState, type Ids, KEEP_MS_DEFAULT } from './ids.js';
-import { createOps, wallMs } from './layout.js';
-import type { Space } from './space.js';
+import { createOps } from './layout.js';
 import { ATTEMPTS_MAX_DEFAULT, DATA } from './stored.js';
 import { jobPassingOn } from './successors.js';
 

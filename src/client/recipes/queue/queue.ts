@@ -11,27 +11,29 @@ import {
   refuseOptions,
   session as sessionKind,
   signal,
-} from '../../arguments.js';
-import { jsonText } from '../../bytes.js';
-import { callSafely, reporterOf } from '../../callbacks.js';
+} from '../../base/arguments.js';
+import { jsonText } from '../../base/bytes.js';
+import { callSafely, reporterOf } from '../../base/callbacks.js';
+import { sharingTimeout } from '../../base/serial.js';
+import { quoted, type SyncOptions, withSync } from '../../base/sync.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
-import { sharingTimeout } from '../../connection/serial.js';
+import { op, when } from '../../kv/txn.js';
 import type { Session } from '../../lease/session.js';
-import { checkAttempt, type StmAttempt } from '../../stm.js';
-import { quoted, type SyncOptions, withSync } from '../../sync.js';
-import { op, when } from '../../txn.js';
+import { checkAttempt, type StmAttempt } from '../../stm/stm.js';
 import type { Watches } from '../../watch/watch.js';
-import { readerOf } from '../status/connection-reader.js';
-import { Throttle } from '../worker/throttle.js';
-import { concurrency, HANDLER_MS_DEFAULT, RecipeWorker, type WorkerOptions, workerOptions } from '../worker/worker.js';
+import { readerOf } from '../shared/connection-reader.js';
+import { delay } from '../shared/delays.js';
+import { Space } from '../shared/space.js';
+import { Throttle } from '../shared/throttle.js';
+import { within } from '../shared/waiting.js';
+import { concurrency, HANDLER_MS_DEFAULT, RecipeWorker, type WorkerOptions, workerOptions } from '../shared/worker.js';
 import { sweepRegularly } from './id-sweep.js';
 import { Ids } from './ids.js';
 import { Job } from './job.js';
-import { attemptLimit, delay, offerOp, stateOf } from './layout.js';
+import { attemptLimit, offerOp, stateOf } from './layout.js';
 import { Line } from './line.js';
 import { type EnqueueOptions, Producer } from './producer.js';
-import { Space } from './space.js';
 import {
   type DeadLetter,
   type QueueCounts,
@@ -41,7 +43,6 @@ import {
   readQueue,
 } from './status.js';
 import { DATA, DEAD } from './stored.js';
-import { within } from './waiting.js';
 import { claimValue, type Handling, runLoops, type Taken, work } from './work.js';
 
 export type { EnqueueOptions } from './producer.js';
@@ -81,8 +82,6 @@ function checked(options: EnqueueOptions): EnqueueOptions {
   checkOptions(options, enqueueOptions);
   return { ...options };
 }
-
-export { RETRY_DELAY_MS_DEFAULT, retryDelayOf } from './work.js';
 
 export class Queues {
   readonly #connection: Connection;

@@ -11,7 +11,7 @@ import {
   readNamed,
   textAfter,
   utf8,
-} from '../status/reader.js';
+} from '../shared/reader.js';
 import { ACTIVE, DATA, DEAD, decodeState, dueMsOf, READY, SCHEDULED, WAITING } from './stored.js';
 
 export interface DeadLetter<T = unknown> {

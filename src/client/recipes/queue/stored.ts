@@ -5,6 +5,7 @@
 //
 // The dashboard bundles this file, so it uses nothing of Node.js.
 
+import { NUMBER_DIGITS, sortable } from '../shared/sortable.js';
 export const DATA = 'data';
 export const READY = 'ready';
 /** Follows READY in key order, so that one watch covers both. */
@@ -22,12 +23,6 @@ export const HELD = 'held';
 export const NAMES = 'names';
 
 export const ATTEMPTS_MAX_DEFAULT = 5;
-
-/** Enough for every safe integer. */
-export const NUMBER_DIGITS = 14;
-
-/** Formats a whole number so that the order of the texts is the order of the numbers. */
-export const sortable = (number: number): string => number.toString(16).padStart(NUMBER_DIGITS, '0');
 
 /** The due time in the name of a SCHEDULED key, or undefined if the name is malformed. */
 export function dueMsOf(name: string): number | undefined {

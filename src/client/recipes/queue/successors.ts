@@ -2,11 +2,11 @@
 // under the same ID, as a weekly job does. The client that has claimed such a job still can, although the job now keeps its ID for
 // all others.
 
+import { wallMs } from '../../base/environment.js';
 import type { CallOptions } from '../../connection/options.js';
+import { perQueue, type Space } from '../shared/space.js';
 import type { Claim } from './claim.js';
 import { KEEP_MS_DEFAULT } from './ids.js';
-import { wallMs } from './layout.js';
-import { perQueue, type Space } from './space.js';
 import { DATA } from './stored.js';
 
 /** As many as one worker can run. The oldest are dropped first, and have usually ended. */

@@ -5,7 +5,7 @@
 // every release keep that field.
 
 import { workerErrors } from '../../../errors/worker.js';
-import type { ClientEnvironment } from '../../connection/environment.js';
+import type { ClientEnvironment } from '../../base/environment.js';
 import type { Claim, Interruption } from './claim.js';
 import type { JobState } from './stored.js';
 

@@ -3,11 +3,11 @@
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { type RequestOpInit, SpaceReserve } from '../../../../proto/gen/rpc.js';
-import { prefixEnd, toBytes } from '../../bytes.js';
+import { prefixEnd, toBytes } from '../../base/bytes.js';
 import type { CallOptions } from '../../connection/options.js';
-import { op, when } from '../../txn.js';
+import { op, when } from '../../kv/txn.js';
+import type { Space } from '../shared/space.js';
 import { dueBefore, offerOp, retryOp, scheduleOf, stateOf } from './layout.js';
-import type { Space } from './space.js';
 import { ACTIVE, CLAIM, SCHEDULED } from './stored.js';
 import { afterLoss } from './suspects.js';
 

@@ -3,12 +3,12 @@
 // come or the workers ahead have left something undone.
 
 import { type Event, EventType, type KeyValue } from '../../../../proto/gen/kv.js';
-import { nameOf, prefixEnd } from '../../bytes.js';
-import { type ClientTimer, skippable } from '../../connection/environment.js';
-import { whenAborted } from '../../connection/timing.js';
+import { nameOf, prefixEnd } from '../../base/bytes.js';
+import { type ClientTimer, skippable, wallMs } from '../../base/environment.js';
+import { whenAborted } from '../../base/timing.js';
 import { WatchCompactedError, type Watcher } from '../../watch/watcher.js';
-import { scheduleOf, wallMs } from './layout.js';
-import type { Space } from './space.js';
+import type { Space } from '../shared/space.js';
+import { scheduleOf } from './layout.js';
 import { ACTIVE, CLAIM, READY, SCHEDULED } from './stored.js';
 
 /** How long a worker leaves a ready, due or abandoned job to the workers ahead before it reads the queue. */

@@ -1,29 +1,24 @@
 // Runs a handler for the jobs of a queue, and ends each attempt by the handler's result.
 
 import { ClaimLostError } from '../../../errors/queue-errors.js';
-import { warnIfRejected } from '../../callbacks.js';
-import type { ClientEnvironment } from '../../connection/environment.js';
-import { Serial, waitForShared } from '../../connection/serial.js';
-import { backoffMs, whenAborted, withEither } from '../../connection/timing.js';
+import { warnIfRejected } from '../../base/callbacks.js';
+import type { ClientEnvironment } from '../../base/environment.js';
+import { Serial, waitForShared } from '../../base/serial.js';
+import { whenAborted, withEither } from '../../base/timing.js';
 import type { Session } from '../../lease/session.js';
-import { parsed } from '../status/reader.js';
-import { isOutOfSpace, needsSpace, runHandler, waitForSpace } from '../worker/full-store.js';
-import { takeTurn } from '../worker/turns.js';
-import { startHandler } from '../worker/worker.js';
+import { RETRY_DELAY_MS_DEFAULT, retryDelayOf } from '../shared/delays.js';
+import { isOutOfSpace, needsSpace, runHandler, waitForSpace } from '../shared/full-store.js';
+import { parsed } from '../shared/reader.js';
+import { takeTurn } from '../shared/turns.js';
+import { startHandler } from '../shared/worker.js';
 import type { Claim } from './claim.js';
 import { Job } from './job.js';
 import type { Line } from './line.js';
-import type { Space } from './space.js';
 
-export const RETRY_DELAY_MS_DEFAULT = 1_000;
-const RETRY_DELAY_FACTOR_MAX = 64;
 /** How long the other handlers of a worker may go on after the server has refused one of its requests. */
 const DRAIN_MS_MAX = 10_000;
 /** The places that one worker takes in the line. Each costs two watches, and makes every read of the queue longer. */
 const PLACES_MAX = 64;
-
-export const retryDelayOf = ({ environment }: Space, attempt: number, firstMs: number): number =>
-  backoffMs(environment, attempt - 1, firstMs, firstMs * RETRY_DELAY_FACTOR_MAX);
 
 export interface Handling<T> {
   readonly handler: (job: Job<T>) => unknown;

@@ -2,10 +2,10 @@
 
 import { unpooled } from '../../../../proto/buffers.js';
 import type { KeyValue } from '../../../../proto/gen/kv.js';
-import { callback, check, refuseOptions } from '../../arguments.js';
-import { jsonOf, textOf } from '../../bytes.js';
+import { callback, check, refuseOptions } from '../../base/arguments.js';
+import { jsonOf, textOf } from '../../base/bytes.js';
+import type { Sync } from '../../base/sync.js';
 import type { CallOptions } from '../../connection/options.js';
-import type { Sync } from '../../sync.js';
 import type { NearCache } from '../../watch/near-cache.js';
 
 export interface Instance<T = unknown> {

@@ -2,20 +2,20 @@
 
 import { unpooled } from '../../../../proto/buffers.js';
 import { afterEffect, clientErrors, errors } from '../../../errors.js';
-import { cleanupOptions, refuseOptions } from '../../arguments.js';
-import { jsonText } from '../../bytes.js';
+import { cleanupOptions, refuseOptions } from '../../base/arguments.js';
+import { jsonText } from '../../base/bytes.js';
+import { Serial } from '../../base/serial.js';
+import { quoted, type Sync } from '../../base/sync.js';
+import { whenAborted } from '../../base/timing.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
-import { Serial } from '../../connection/serial.js';
-import { whenAborted } from '../../connection/timing.js';
-import type { Kv } from '../../kv.js';
+import type { Kv } from '../../kv/kv.js';
+import { op, when } from '../../kv/txn.js';
 import type { Session } from '../../lease/session.js';
-import { quoted, type Sync } from '../../sync.js';
-import { op, when } from '../../txn.js';
 import type { Watches } from '../../watch/watch.js';
 import { firstEvent } from '../../watch/watcher.js';
-import { Host } from '../worker/host.js';
-import { Supervisor } from '../worker/supervisor.js';
+import { Host } from '../shared/host.js';
+import { Supervisor } from '../shared/supervisor.js';
 
 export interface RegisterOptions {
   /** The instance is removed this long after its last keep-alive. Default: 10. */

@@ -2,11 +2,19 @@
 
 import { unpooled } from '../../../../proto/buffers.js';
 import type { KeyValue } from '../../../../proto/gen/kv.js';
-import { callback, check, checkOptions, type Fields, keySegment, milliseconds, prefixName } from '../../arguments.js';
-import { type Bytes, toBytes } from '../../bytes.js';
+import {
+  callback,
+  check,
+  checkOptions,
+  type Fields,
+  keySegment,
+  milliseconds,
+  prefixName,
+} from '../../base/arguments.js';
+import { type Bytes, toBytes } from '../../base/bytes.js';
 import type { Connection } from '../../connection/connection.js';
 import { type ReadOptions, readOptions } from '../../connection/options.js';
-import type { Kv } from '../../kv.js';
+import type { Kv } from '../../kv/kv.js';
 import type { CacheOptions, NearCache } from '../../watch/near-cache.js';
 import type { Watches } from '../../watch/watch.js';
 import { type Instance, InstanceList, instancesOf } from './instances.js';

@@ -7,7 +7,7 @@
 import { workerErrors } from '../../../errors/worker.js';
 import { Code, RpcError } from '../../../errors.js';
 import { isError } from '../../../value-kinds.js';
-import { hadNoEffect } from '../../connection/timing.js';
+import { hadNoEffect } from '../../base/timing.js';
 import type { Interruption } from '../queue/claim.js';
 import { wasLost } from '../queue/suspects.js';
 import type { Progress } from './progress.js';

@@ -1,6 +1,6 @@
 // What is stored of a step's result. A step whose function has returned has happened, so no result may make it fail.
 
-import { jsonText } from '../../bytes.js';
+import { jsonText } from '../../base/bytes.js';
 
 export interface StorableResult {
   readonly value: unknown;

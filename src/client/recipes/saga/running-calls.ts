@@ -6,13 +6,13 @@
 
 import { type RequestOpInit, SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { getOrAdd } from '../../../collections.js';
-import { prefixEnd } from '../../bytes.js';
-import type { ClientEnvironment } from '../../connection/environment.js';
-import { persistently } from '../../connection/timing.js';
-import { op } from '../../txn.js';
+import { prefixEnd } from '../../base/bytes.js';
+import type { ClientEnvironment } from '../../base/environment.js';
+import { persistently } from '../../base/timing.js';
+import { op } from '../../kv/txn.js';
 import type { Job } from '../queue/job.js';
-import type { Space } from '../queue/space.js';
-import { Host } from '../worker/host.js';
+import { Host } from '../shared/host.js';
+import type { Space } from '../shared/space.js';
 import { OVERDUE } from './progress.js';
 
 interface RunningCall {

@@ -8,8 +8,8 @@
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import type { CompareInit, RequestOpInit } from '../../../../proto/gen/rpc.js';
 import type { CallOptions } from '../../connection/options.js';
-import { op, when } from '../../txn.js';
-import type { Space } from '../queue/space.js';
+import { op, when } from '../../kv/txn.js';
+import type { Space } from '../shared/space.js';
 import { RECORDS, TOMBSTONES } from './progress.js';
 
 const TOMBSTONES_MAX = 100_000;

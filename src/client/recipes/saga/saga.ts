@@ -14,30 +14,31 @@ import {
   protective,
   refuseOptions,
   signal,
-} from '../../arguments.js';
-import { jsonCopy } from '../../bytes.js';
-import { callSafely, reporterOf } from '../../callbacks.js';
+} from '../../base/arguments.js';
+import { jsonCopy } from '../../base/bytes.js';
+import { callSafely, reporterOf } from '../../base/callbacks.js';
+import { sharingTimeout } from '../../base/serial.js';
+import type { SyncOptions } from '../../base/sync.js';
+import { warnOnce } from '../../base/warnings.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
-import { sharingTimeout } from '../../connection/serial.js';
+import { op, when } from '../../kv/txn.js';
 import type { Session } from '../../lease/session.js';
-import { checkAttempt, type StmAttempt } from '../../stm.js';
-import type { SyncOptions } from '../../sync.js';
-import { op, when } from '../../txn.js';
-import { warnOnce } from '../../warnings.js';
+import { checkAttempt, type StmAttempt } from '../../stm/stm.js';
 import type { Watches } from '../../watch/watch.js';
 import type { Job } from '../queue/job.js';
-import { attemptLimit, delay } from '../queue/layout.js';
-import { Queue, RETRY_DELAY_MS_DEFAULT } from '../queue/queue.js';
-import { Space } from '../queue/space.js';
+import { attemptLimit } from '../queue/layout.js';
+import { Queue } from '../queue/queue.js';
 import { ATTEMPTS_MAX_DEFAULT } from '../queue/stored.js';
+import { delay, RETRY_DELAY_MS_DEFAULT } from '../shared/delays.js';
+import { Space } from '../shared/space.js';
 import {
   concurrency,
   HANDLER_MS_DEFAULT,
   type RecipeWorker,
   type WorkerOptions,
   workerOptions,
-} from '../worker/worker.js';
+} from '../shared/worker.js';
 import { recordKey, runOps, SagaRecords } from './records.js';
 import { type Definition, Runner, type SagaStep } from './runner.js';
 

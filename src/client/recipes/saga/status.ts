@@ -1,7 +1,7 @@
 // Reads the state of all sagas of one name, for the library, kvctl and the dashboard.
 
 import { readQueue } from '../queue/status.js';
-import { folder, oneKey, parsed, type Reader, readNamed, type Stored, textAfter } from '../status/reader.js';
+import { folder, oneKey, parsed, type Reader, readNamed, type Stored, textAfter } from '../shared/reader.js';
 import { type Progress, RECORDS, type SagaStatus, STUCK, statusOf } from './progress.js';
 
 /** The entries of the index of stuck sagas that are checked against their records. */

@@ -4,7 +4,7 @@ import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { serviceErrors } from '../../../errors/service.js';
 import { Code, type RpcError } from '../../../errors.js';
-import type { ClientTimer } from '../../connection/environment.js';
+import type { ClientTimer } from '../../base/environment.js';
 import {
   hadNoEffect,
   isRefused,
@@ -14,11 +14,11 @@ import {
   untilWoken,
   whenAborted,
   withCancellation,
-} from '../../connection/timing.js';
-import { op, when } from '../../txn.js';
+} from '../../base/timing.js';
+import { op, when } from '../../kv/txn.js';
 import { commit, type GroupAccess } from '../ownership/context.js';
-import { type Commits, sharedCommits } from '../queue/batcher.js';
-import { backOff } from '../worker/back-off.js';
+import { backOff } from '../shared/back-off.js';
+import { type Commits, sharedCommits } from '../shared/batcher.js';
 import type { Expiry } from './expiry.js';
 import { type CellKeys, encodeError, objectOf, RESULT_SECONDS, type Request, type Result } from './protocol.js';
 import { Results } from './results.js';

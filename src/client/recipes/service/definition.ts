@@ -1,9 +1,9 @@
 // What a program declares about its service.
 
-import { callback, check, checkOptions, type Kind, keySegment, record } from '../../arguments.js';
+import { callback, check, checkOptions, type Kind, keySegment, record } from '../../base/arguments.js';
 import type { AttemptCollection } from '../../collection/attempt.js';
 import { type Schema, schemaKind } from '../../collection/codec.js';
-import type { StmAttempt } from '../../stm.js';
+import type { StmAttempt } from '../../stm/stm.js';
 import type { CellCollection } from './state.js';
 
 export type Schemas = Readonly<Record<string, Schema>>;

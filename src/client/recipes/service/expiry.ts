@@ -2,10 +2,10 @@
 
 import { LeaseService, SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { errors } from '../../../errors.js';
+import { skippable } from '../../base/environment.js';
 import type { Connection } from '../../connection/connection.js';
-import { skippable } from '../../connection/environment.js';
+import { storedKey } from '../../connection/namespace.js';
 import { withHome } from '../../lease/lease.js';
-import { storedKey } from '../../namespace.js';
 
 /** How long a lease takes new keys. */
 const SHARED_SECONDS = 20;

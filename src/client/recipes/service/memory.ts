@@ -2,7 +2,7 @@
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { getOrAdd } from '../../../collections.js';
-import { nameOf } from '../../bytes.js';
+import { nameOf } from '../../base/bytes.js';
 import type { CacheChange } from '../../watch/near-cache.js';
 import type { CellKeys } from './protocol.js';
 

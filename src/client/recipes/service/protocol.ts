@@ -6,10 +6,10 @@
 
 import { serviceErrors } from '../../../errors/service.js';
 import { type Code, RpcError, recognise } from '../../../errors.js';
-import { record } from '../../arguments.js';
-import { jsonOf, jsonText } from '../../bytes.js';
-import { messageOf } from '../../callbacks.js';
-import { isTransient } from '../../connection/timing.js';
+import { record } from '../../base/arguments.js';
+import { jsonOf, jsonText } from '../../base/bytes.js';
+import { messageOf } from '../../base/callbacks.js';
+import { isTransient } from '../../base/timing.js';
 import type { Layout } from '../ownership/layout.js';
 
 /** How long a result is kept, and so how long a repeated call gets it instead of running again. */

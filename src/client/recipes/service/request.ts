@@ -2,9 +2,9 @@
 
 import { serviceErrors } from '../../../errors/service.js';
 import { Code } from '../../../errors.js';
-import { checkOptions, type Fields, nonEmptyText, protective, signal } from '../../arguments.js';
-import { jsonText } from '../../bytes.js';
-import type { ClientEnvironment } from '../../connection/environment.js';
+import { checkOptions, type Fields, nonEmptyText, protective, signal } from '../../base/arguments.js';
+import { jsonText } from '../../base/bytes.js';
+import type { ClientEnvironment } from '../../base/environment.js';
 import { CALL_TIMEOUT_MS_DEFAULT } from '../../connection/options.js';
 import type { Request } from './protocol.js';
 

@@ -2,15 +2,15 @@
 
 import { getOrAdd } from '../../../collections.js';
 import { clientErrors } from '../../../errors.js';
-import { check, checkOptions, refuseOptions } from '../../arguments.js';
-import { reporterOf } from '../../callbacks.js';
+import { check, checkOptions, refuseOptions } from '../../base/arguments.js';
+import { reporterOf } from '../../base/callbacks.js';
 import { Codec } from '../../collection/codec.js';
 import { Collection } from '../../collection/collection.js';
 import type { Connection } from '../../connection/connection.js';
 import { NearCache } from '../../watch/near-cache.js';
 import { type GroupAccess, resourceId } from '../ownership/context.js';
 import { type JoinOptions, joinGroup, joinOptions } from '../ownership/join.js';
-import { Host } from '../worker/host.js';
+import { Host } from '../shared/host.js';
 import { Caller, type Calling } from './caller.js';
 import { Cell } from './cell.js';
 import type { Definition, Input, Output, Schemas } from './definition.js';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { Codec, typed } from '../../collection/codec.js';
-import type { Kv } from '../../kv.js';
-import { StmAttempt } from '../../stm.js';
+import type { Kv } from '../../kv/kv.js';
+import { StmAttempt } from '../../stm/stm.js';
 import { Layout } from '../ownership/layout.js';
 import { Memory } from './memory.js';
 import { keysOf } from './protocol.js';

@@ -1,13 +1,13 @@
 // A collection of a cell's state, as one call sees it: memory, overlaid with the writes of the attempt.
 
 import { serviceErrors } from '../../../errors/service.js';
-import { refuseOptions } from '../../arguments.js';
-import { nameOf, prefixEnd } from '../../bytes.js';
+import { refuseOptions } from '../../base/arguments.js';
+import { nameOf, prefixEnd } from '../../base/bytes.js';
 import { readsOf } from '../../collection/attempt-reads.js';
 import { type Codec, onErrorOf, valuesOf } from '../../collection/codec.js';
 import { type Decoded, type InvalidValueError, unwrap } from '../../collection/decoded.js';
-import type { StmAttempt } from '../../stm.js';
-import { when } from '../../txn.js';
+import { when } from '../../kv/txn.js';
+import type { StmAttempt } from '../../stm/stm.js';
 import type { Memory, Table } from './memory.js';
 
 const STATE_VALUES_MAX = 10_000;

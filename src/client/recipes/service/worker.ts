@@ -1,10 +1,10 @@
 // A process's membership in the group of a service.
 
 import { serviceErrors } from '../../../errors/service.js';
-import { check, keySegment } from '../../arguments.js';
-import type { ClientEnvironment } from '../../connection/environment.js';
+import { check, keySegment } from '../../base/arguments.js';
+import type { ClientEnvironment } from '../../base/environment.js';
+import type { Sync } from '../../base/sync.js';
 import type { CallOptions } from '../../connection/options.js';
-import type { Sync } from '../../sync.js';
 import type { OwnershipWorker } from '../ownership/worker.js';
 import type { Cell } from './cell.js';
 import { decodeResult } from './protocol.js';

@@ -8,8 +8,8 @@ import { Layout } from '../ownership/layout.js';
 import { type GroupStatus, readStatus } from '../ownership/status.js';
 import { type QueueStatus, readQueue } from '../queue/status.js';
 import { readSagas, type SagaSummary } from '../saga/status.js';
+import type { Reader } from '../shared/reader.js';
 import { imbalanceOf } from './balance.js';
-import type { Reader } from './reader.js';
 import type { Found, Recipe } from './search.js';
 
 export const AGE_MS_WARNING = 300_000;

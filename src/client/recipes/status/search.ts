@@ -3,22 +3,11 @@
 
 import { CONSUMER, MESSAGES } from '../outbox/status.js';
 import { GROUP_SEGMENT } from '../ownership/layout.js';
-import {
-  ACTIVE,
-  CLAIM,
-  DATA,
-  DEAD,
-  HELD,
-  IDS,
-  NAMES,
-  NUMBER_DIGITS,
-  READY,
-  SCHEDULED,
-  WAITING,
-} from '../queue/stored.js';
+import { ACTIVE, CLAIM, DATA, DEAD, HELD, IDS, NAMES, READY, SCHEDULED, WAITING } from '../queue/stored.js';
 import { OVERDUE, RECORDS, STUCK, TOMBSTONES } from '../saga/progress.js';
 import { progressIn } from '../saga/status.js';
-import { folder, type Range, type Reader } from './reader.js';
+import { folder, type Range, type Reader } from '../shared/reader.js';
+import { NUMBER_DIGITS } from '../shared/sortable.js';
 
 export interface Recipe {
   readonly kind: 'ownership' | 'queue' | 'outbox' | 'saga';

@@ -1,0 +1,79 @@
+// Runs a function on attempts of a transaction until one commits.
+
+import { Compare } from '../../../proto/gen/rpc.js';
+import { clientErrors, errors, RpcError } from '../../errors.js';
+import {
+  callback,
+  check,
+  checkMessage,
+  checkOptions,
+  type Fields,
+  protective,
+  record,
+  wholeNumber,
+} from '../base/arguments.js';
+import { withCallerStack } from '../base/caller-stack.js';
+import { hadNoEffect, pause } from '../base/timing.js';
+import type { Connection } from '../connection/connection.js';
+import { callOptions } from '../connection/options.js';
+import type { Kv } from '../kv/kv.js';
+import { StmAttempt, type StmOptions } from './stm.js';
+import { WritesBeside } from './writes-beside.js';
+
+const comparisons = protective(
+  {
+    takes: 'a comparison such as lock.guard(), or an array of comparisons',
+    accepts: (value) => [value].flat().every((one) => record.accepts(one) && !('token' in (one as object))),
+  },
+  (value) => Array.isArray(value) && value.length === 0,
+);
+const stmOptions: Fields<StmOptions> = { ...callOptions, attemptsMax: wholeNumber, guard: comparisons };
+
+const PAUSE_MS_MIN = 2;
+const PAUSE_MS_MAX = 200;
+
+/** The revision of the first read has been compacted, or the member that served a later read does not have it. */
+export const isRevisionMissing = (error: unknown): boolean =>
+  errors.compacted.is(error) || errors.futureRevision.is(error);
+
+/** See `Client.atomically`. Invariant: `action` never runs again once a commit may have taken effect. */
+export async function atomicallyWithRevision<T>(
+  connection: Connection,
+  kv: Kv,
+  action: (attempt: StmAttempt) => Promise<T> | T,
+  stm: StmOptions = {},
+): Promise<{ result: T; revision: number }> {
+  check('action', action, callback);
+  checkOptions(stm, stmOptions);
+  const { attemptsMax = 100, guard = [], ...options } = stm;
+  const guards = [guard].flat();
+  for (const one of guards) checkMessage('options.guard', one, Compare);
+  const { environment } = connection;
+  const beside = new WritesBeside(connection, options.signal);
+  for (let attempts = 1; ; attempts++) {
+    const attempt = new StmAttempt(kv, options, guards);
+    try {
+      const committed = await beside.attempt(
+        () => attempt.footprint,
+        (hooks) => attempt.run(connection, action, hooks),
+      );
+      if (committed !== undefined) return { result: committed.result, revision: attempt.revision };
+    } catch (error) {
+      if (attempt.mayHaveWritten && error instanceof RpcError && hadNoEffect(error))
+        throw clientErrors.failedAfterCommit(error);
+      if (!isRevisionMissing(error)) throw error;
+    }
+    if (attempt.mayHaveWritten) throw clientErrors.failedAfterCommit(clientErrors.tooManyConflicts(1));
+    if (attempts >= attemptsMax) throw beside.error ?? clientErrors.tooManyConflicts(attempts);
+    const pauseMsMax = Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** Math.min(attempts, 8));
+    try {
+      await pause(environment, environment.random() * pauseMsMax, options.signal);
+    } catch (error) {
+      throw withCallerStack(error);
+    }
+  }
+}
+
+export async function atomically<T>(...args: Parameters<typeof atomicallyWithRevision<T>>): Promise<T> {
+  return (await atomicallyWithRevision(...args)).result;
+}
