@@ -5,7 +5,7 @@ import { KVService, LeaseService, MaintenanceService, type ResponseHeader } from
 import type { SnapshotLease } from '../../proto/gen/snapshot.js';
 import type { MethodDescriptor } from '../../proto/wire.js';
 import { plainLease } from '../../src/backup/etcd/schema.js';
-import { whenAborted } from '../../src/client/base/timing.js';
+import { whenAborted } from '../../src/client/base/cancellation.js';
 import { type Connection, EndpointsConnection } from '../../src/client/connection/connection.js';
 import type { ConnectionOptions } from '../../src/client/connection/options.js';
 import type { ClientStream } from '../../src/client/connection/stream.js';

@@ -3,7 +3,8 @@
 import { ChangeBatch, type ChangesFragment, type ChangesRequestInit, ChangesService } from '../../proto/gen/changes.js';
 import { SnapshotBlock } from '../../proto/gen/snapshot.js';
 import type { ChangeSource, SourceOptions, SourceStatus } from '../../src/backup/changes/source.js';
-import { pause, whenAborted } from '../../src/client/base/timing.js';
+import { whenAborted } from '../../src/client/base/cancellation.js';
+import { pause } from '../../src/client/base/timing.js';
 import { type Connection, EndpointsConnection } from '../../src/client/connection/connection.js';
 import type { ConnectionOptions } from '../../src/client/connection/options.js';
 import { Code, clientErrors, errors, RpcError, recognise } from '../../src/errors.js';

@@ -2,7 +2,8 @@
 // end of the process.
 
 import { messageOf } from '../../../src/client/base/callbacks.js';
-import { persistently, unlessAborted, whenAborted } from '../../../src/client/base/timing.js';
+import { unlessAborted, whenAborted } from '../../../src/client/base/cancellation.js';
+import { persistently } from '../../../src/client/base/timing.js';
 import { grpcEnvironment } from '../../../src/client/connection/grpc-environment.js';
 import type { CallOptions, Region, Session, Sync, SyncStatus } from '../../../src/client/index.js';
 import { Code, RpcError } from '../../../src/errors.js';

@@ -3,7 +3,7 @@
 
 import type { Readable, Writable } from 'node:stream';
 import { messageOf } from '../../../src/client/base/callbacks.js';
-import { whenAborted } from '../../../src/client/base/timing.js';
+import { whenAborted } from '../../../src/client/base/cancellation.js';
 import { startTimer } from '../../../src/timer.js';
 
 export type Message = Readonly<Record<string, unknown>>;

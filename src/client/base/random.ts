@@ -1,6 +1,7 @@
-// The randomness of the default environments, from which the library draws its identities.
+// The library's random identities, and the randomness of the default environments from which it draws them.
 
 import { createHash, randomBytes } from 'node:crypto';
+import type { ClientEnvironment } from './environment.js';
 
 const BYTES = 6;
 
@@ -11,4 +12,12 @@ const BYTES = 6;
 export function secureRandom(): number {
   const hash = createHash('sha256').update(randomBytes(16)).update(`${process.hrtime.bigint()} ${Date.now()}`);
   return hash.digest().readUIntBE(0, BYTES) / 2 ** (8 * BYTES);
+}
+
+/**
+ * Returns digits and lower-case letters: `draws` random numbers below `range`, in base 36. With the default range, each
+ * is one character. A larger one needs fewer draws, which are slow, and gives a text of varying length.
+ */
+export function randomId(environment: Pick<ClientEnvironment, 'random'>, draws: number, range = 36): string {
+  return Array.from({ length: draws }, () => Math.floor(environment.random() * range).toString(36)).join('');
 }

@@ -1,33 +1,7 @@
 // Orders the overlapping calls of one object.
 
-import { Code, clientErrors } from '../../errors.js';
-import { withCallerStack } from './caller-stack.js';
+import { type WaitLimits, waitForShared } from './cancellation.js';
 import type { ClientEnvironment } from './environment.js';
-import { unlessAborted, withCancellation } from './timing.js';
-
-/** The options of a call that limit how long it waits. */
-interface WaitLimits {
-  readonly timeoutMs?: number;
-  readonly signal?: AbortSignal;
-}
-
-/**
- * Waits for work that other calls share, within the caller's own timeout and signal. The work continues either way.
- * `timeoutText` is the message of the DEADLINE_EXCEEDED error.
- */
-export async function waitForShared<T>(
-  environment: ClientEnvironment,
-  work: Promise<T>,
-  { signal, timeoutMs }: { readonly signal?: AbortSignal | undefined; readonly timeoutMs?: number | undefined },
-  timeoutText: string,
-): Promise<T> {
-  const timedOut = () => clientErrors.requestAborted(Code.deadlineExceeded, timeoutText, false);
-  try {
-    return await withCancellation(environment, [signal], timeoutMs, timedOut, (stop) => unlessAborted(work, stop));
-  } catch (error) {
-    throw withCallerStack(signal?.aborted === true ? clientErrors.canceled() : error);
-  }
-}
 
 /** Returns a function that gives each request of a call the rest of the call's timeout. */
 export function sharingTimeout(environment: ClientEnvironment, options: WaitLimits): () => WaitLimits {

@@ -1,43 +1,8 @@
 // Cancellable delays and retries.
 
-import { setMaxListeners } from 'node:events';
 import { Code, clientErrors, isQuotaFull, RpcError } from '../../errors.js';
+import { whenAborted } from './cancellation.js';
 import type { ClientEnvironment } from './environment.js';
-
-/**
- * The callbacks of one signal, behind one listener. Thousands of requests may share a signal, and Node.js scans all its
- * listeners to add or remove one. Invariant: the signal has that listener only while there are callbacks.
- */
-interface Callbacks {
-  readonly all: Set<() => void>;
-  readonly listener: () => void;
-}
-
-const callbacksBySignal = new WeakMap<AbortSignal, Callbacks>();
-
-function createCallbacks(signal: AbortSignal): Callbacks {
-  // A handler may pass its signal to many requests of its own, and Node.js warns above ten listeners.
-  setMaxListeners(0, signal);
-  const all = new Set<() => void>();
-  const listener = (): void => {
-    for (const callback of all) callback();
-    all.clear();
-  };
-  const callbacks = { all, listener };
-  callbacksBySignal.set(signal, callbacks);
-  return callbacks;
-}
-
-/** Calls `fn`, which must not throw, once when `signal` aborts. Returns a function that cancels that. */
-export function whenAborted(signal: AbortSignal | undefined, fn: () => void): () => void {
-  if (signal === undefined || signal.aborted) return () => {};
-  const { all, listener } = callbacksBySignal.get(signal) ?? createCallbacks(signal);
-  if (all.size === 0) signal.addEventListener('abort', listener, { once: true });
-  all.add(fn);
-  return () => {
-    if (all.delete(fn) && all.size === 0) signal.removeEventListener('abort', listener);
-  };
-}
 
 /** Exponential backoff up to `maxMs`, with jitter so that clients do not retry at the same time. */
 export const backoffMs = (environment: ClientEnvironment, attempt: number, minMs: number, maxMs: number): number =>
@@ -124,59 +89,4 @@ export async function persistently<T>(
     }
     await pause(environment, backoffMs(environment, attempt, RETRY_MS_MIN, RETRY_MS_MAX), signal);
   }
-}
-
-/** Returns a controller that aborts with the first of `signals`, and a function that removes its listeners from them. */
-function linkedTo(signals: readonly (AbortSignal | undefined)[]): [AbortController, () => void] {
-  const abort = new AbortController();
-  const stops = signals.map((signal) => {
-    if (signal?.aborted === true) abort.abort(signal.reason);
-    return whenAborted(signal, () => abort.abort(signal?.reason));
-  });
-  const unlink = (): void => {
-    for (const stop of stops) stop();
-  };
-  return [abort, unlink];
-}
-
-/**
- * Runs `action` with a signal that aborts with the reason of the first of `signals` that does, or with the result of
- * `timedOut` after `timeoutMs`.
- */
-export async function withCancellation<T>(
-  environment: ClientEnvironment,
-  signals: readonly (AbortSignal | undefined)[],
-  timeoutMs: number | undefined,
-  timedOut: (timeoutMs: number) => RpcError,
-  action: (signal: AbortSignal) => Promise<T>,
-): Promise<T> {
-  const [abort, unlink] = linkedTo(signals);
-  const timer =
-    timeoutMs === undefined ? undefined : environment.after(timeoutMs, () => abort.abort(timedOut(timeoutMs)));
-  try {
-    return await action(abort.signal);
-  } finally {
-    timer?.cancel();
-    unlink();
-  }
-}
-
-/** Runs `action` with a signal that aborts when one of two does. `AbortSignal.any` would stay referenced by a long-lived one. */
-export function withEither<T>(
-  first: AbortSignal | undefined,
-  second: AbortSignal | undefined,
-  action: (signal: AbortSignal | undefined) => Promise<T>,
-): Promise<T> {
-  if (first === undefined || second === undefined) return action(first ?? second);
-  const [abort, unlink] = linkedTo([first, second]);
-  return action(abort.signal).finally(unlink);
-}
-
-/** Settles like `promise`, but rejects as soon as `signal` aborts. The work behind the promise continues. */
-export function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const stop = whenAborted(signal, () => reject(signal.reason));
-    promise.then(resolve, reject).finally(stop);
-    if (signal.aborted) reject(signal.reason);
-  });
 }

@@ -3,9 +3,9 @@
 import { clientErrors, type RpcError } from '../../errors.js';
 import { check, refuseOptions, text } from '../base/arguments.js';
 import { reporterOf } from '../base/callbacks.js';
+import { unlessAborted, withCancellation } from '../base/cancellation.js';
 import type { ClientEnvironment } from '../base/environment.js';
 import type { Sync } from '../base/sync.js';
-import { unlessAborted, withCancellation } from '../base/timing.js';
 import type { Connection } from '../connection/connection.js';
 import type { CallOptions } from '../connection/options.js';
 import { ChangeListeners } from '../watch/listeners.js';

@@ -5,7 +5,7 @@ import { getOrAdd } from '../../collections.js';
 import { nameOf } from '../base/bytes.js';
 import { warnOnce } from '../base/warnings.js';
 import type { Connection } from '../connection/connection.js';
-import { storedKey } from '../connection/namespace.js';
+import { rootOf, storedKey } from '../connection/namespace.js';
 
 /** What a program has declared: keys with a separator in their ID belong to other collections, or to this one. */
 export type Depth = 'shallow' | 'deep';
@@ -32,7 +32,7 @@ export class Nesting {
     this.#prefix = prefix;
     this.#depth = depth;
     this.separator = prefix.endsWith(':') ? ':' : '/';
-    this.#opened = getOrAdd(openedByClient, connection.namespace?.root ?? connection, () => new Set());
+    this.#opened = getOrAdd(openedByClient, rootOf(connection), () => new Set());
     const name = this.#nameOf('');
     this.#opened.delete(name);
     this.#opened.add(name);

@@ -19,10 +19,10 @@ import { afterEffect, Code, clientErrors, errors, RpcError, recognise } from '..
 import { check, checkOptions, texts } from '../base/arguments.js';
 import { callSafely } from '../base/callbacks.js';
 import { withCallerStack } from '../base/caller-stack.js';
+import { waitForShared, whenAborted } from '../base/cancellation.js';
 import { type CallMetadata, type ClientEnvironment, tlsOptions } from '../base/environment.js';
 import { messageWithToJson } from '../base/json.js';
-import { waitForShared } from '../base/serial.js';
-import { backoffMs, hadNoEffect, isRefused, untilWoken, whenAborted } from '../base/timing.js';
+import { backoffMs, hadNoEffect, isRefused, untilWoken } from '../base/timing.js';
 import { warnOnce } from '../base/warnings.js';
 import type { ClusterBinding } from './cluster-binding.js';
 import { checkCredentials } from './credentials.js';

@@ -2,6 +2,7 @@
 
 import { IDEMPOTENCY_KEY, IDEMPOTENCY_SETTLED } from '../../../proto/metadata.js';
 import type { CallMetadata, ClientEnvironment } from '../base/environment.js';
+import { randomId } from '../base/random.js';
 
 const NAME_LENGTH = 12;
 /**
@@ -68,11 +69,8 @@ export class WriteNames {
     const idleMs = Math.max(Math.abs(nowMs - this.#lastMs), Math.abs(wallMs - this.#lastWallMs));
     this.#lastMs = nowMs;
     this.#lastWallMs = wallMs;
-    if (this.#series === undefined || idleMs > IDLE_MS_MAX) this.#series = new Series(this.#newName());
+    if (this.#series === undefined || idleMs > IDLE_MS_MAX)
+      this.#series = new Series(randomId(this.#environment, NAME_LENGTH));
     return this.#series.begin();
-  }
-
-  #newName(): string {
-    return Array.from({ length: NAME_LENGTH }, () => Math.floor(this.#environment.random() * 36).toString(36)).join('');
   }
 }

@@ -33,6 +33,9 @@ interface RangeInit {
   readonly rangeEnd?: Uint8Array | undefined;
 }
 
+/** The client's own connection, which all its namespaces share. */
+export const rootOf = (connection: Connection): Connection => connection.namespace?.root ?? connection;
+
 /** The key that the server stores for `key`, for places that a namespace does not translate. */
 export const storedKey = ({ namespace }: Connection, key: Bytes): Uint8Array =>
   Buffer.concat([namespace?.prefix ?? Buffer.of(), toBytes(key)]);

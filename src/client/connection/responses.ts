@@ -3,7 +3,7 @@
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import type { RpcError } from '../../errors.js';
 import { withCallerStack } from '../base/caller-stack.js';
-import { whenAborted } from '../base/timing.js';
+import { whenAborted } from '../base/cancellation.js';
 import type { Connection } from './connection.js';
 
 export interface ResponsesOptions {

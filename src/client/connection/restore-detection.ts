@@ -10,8 +10,9 @@ import { KVService, LeaseService, type ResponseHeader, type TxnRequestInit } fro
 import { INCARNATION } from '../../../proto/metadata.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import { Code, clientErrors, errors, RpcError, recognise } from '../../errors.js';
+import { waitForShared } from '../base/cancellation.js';
 import type { ClientEnvironment } from '../base/environment.js';
-import { sharingTimeout, waitForShared } from '../base/serial.js';
+import { sharingTimeout } from '../base/serial.js';
 import { ClusterBinding, type Sighting } from './cluster-binding.js';
 import { type Connection, type OwnConnection, STANDING_STREAMS } from './connection.js';
 import type { Endpoint } from './endpoints.js';

@@ -7,6 +7,7 @@ import { KVService, type RangeRequestInit, type RangeResponse } from '../../../p
 import { Code, clientErrors, RpcError } from '../../errors.js';
 import { FROM_KEY } from '../base/bytes.js';
 import type { Connection } from '../connection/connection.js';
+import { rootOf } from '../connection/namespace.js';
 import type { CallOptions } from '../connection/options.js';
 import { responsesOf } from '../connection/responses.js';
 import { type Page, readPages } from './paged-range.js';
@@ -40,7 +41,7 @@ export async function* scanRange(
     if (revision <= 0) revision = header?.revision ?? 0;
     break;
   }
-  const root = connection.namespace?.root ?? connection;
+  const root = rootOf(connection);
   if (!withoutStreams.has(root)) {
     const { signal, timeoutMs = SILENT_MS_MAX } = options;
     const waiting = { signal, interrupted: clientErrors.canceled, silentMsMax: Math.min(timeoutMs, SILENT_MS_MAX) };

@@ -25,9 +25,10 @@ import {
 } from '../base/arguments.js';
 import { type Bytes, toBytes } from '../base/bytes.js';
 import { withCallerStack } from '../base/caller-stack.js';
+import { whenAborted } from '../base/cancellation.js';
 import { withToJson } from '../base/json.js';
 import { sharingTimeout } from '../base/serial.js';
-import { pause, whenAborted } from '../base/timing.js';
+import { pause } from '../base/timing.js';
 import type { Connection } from '../connection/connection.js';
 import { isTokenOutdated, RENEWALS_MAX } from '../connection/login.js';
 import { type CallOptions, callOptions, type UnaryOptions } from '../connection/options.js';

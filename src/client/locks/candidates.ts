@@ -20,6 +20,7 @@ import type { ClientEnvironment } from '../base/environment.js';
 import { pause, persistently } from '../base/timing.js';
 import type { Connection } from '../connection/connection.js';
 import { absoluteKeyOf, anchorKey } from '../connection/guard.js';
+import { rootOf } from '../connection/namespace.js';
 import type { CallOptions } from '../connection/options.js';
 import type { Session } from '../lease/session.js';
 import type { Watches } from '../watch/watch.js';
@@ -109,7 +110,7 @@ export class Candidates {
   constructor(connection: Connection, watches: Watches) {
     this.#connection = connection;
     this.#watches = watches;
-    const root = connection.namespace?.root ?? connection;
+    const root = rootOf(connection);
     this.#lateWrites = lateWritesByClient.get(root) ?? this.#newLateWrites();
     lateWritesByClient.set(root, this.#lateWrites);
   }

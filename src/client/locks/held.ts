@@ -16,8 +16,8 @@ import {
   signal as signalKind,
 } from '../base/arguments.js';
 import { withCallerStack } from '../base/caller-stack.js';
+import { withCancellation } from '../base/cancellation.js';
 import type { ClientEnvironment } from '../base/environment.js';
-import { withCancellation } from '../base/timing.js';
 import { bindKey } from '../connection/guard.js';
 import { type CallOptions, callOptions } from '../connection/options.js';
 import { when } from '../kv/txn.js';

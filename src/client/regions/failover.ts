@@ -5,8 +5,8 @@ import { PAIR, PAIR_EXISTS, PAIR_EXPECTED } from '../../../proto/metadata.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import { regionalErrors } from '../../errors/regional-client.js';
 import { Code, errors, messageOf, RpcError } from '../../errors.js';
+import { waitForShared } from '../base/cancellation.js';
 import type { ClientEnvironment } from '../base/environment.js';
-import { waitForShared } from '../base/serial.js';
 import { isRefused, pause } from '../base/timing.js';
 import { EndpointsConnection, type OwnConnection } from '../connection/connection.js';
 import {

@@ -5,7 +5,9 @@ import type { KeyValue } from '../../../proto/gen/kv.js';
 import type { RequestOpInit } from '../../../proto/gen/rpc.js';
 import { regionalErrors } from '../../errors/regional-client.js';
 import { nameOf, textOf } from '../base/bytes.js';
-import { pause, whenAborted } from '../base/timing.js';
+import { whenAborted } from '../base/cancellation.js';
+import { WRITES_PER_TXN_MAX } from '../base/limits.js';
+import { pause } from '../base/timing.js';
 import type { Connection } from '../connection/connection.js';
 import { Kv } from '../kv/kv.js';
 import { op, when } from '../kv/txn.js';
@@ -14,8 +16,7 @@ import { Watches } from '../watch/watch.js';
 import { firstEvent } from '../watch/watcher.js';
 import { LINK_PREFIX } from './key-map.js';
 
-/** One transaction stays below the servers' default limits of 128 operations and 1.5 MiB. */
-const CHANGES_PER_TXN_MAX = 120;
+/** One transaction stays below the servers' default limit of 1.5 MiB. */
 const BYTES_PER_TXN_MAX = 1024 * 1024;
 /** The keys are compared at least this often, because a watch of a restored cluster may miss changes. */
 const COMPARE_MS_MAX = 60_000;
@@ -28,7 +29,7 @@ export function changesBetween(copy: readonly KeyValue[], original: readonly Key
   const add = (change: RequestOpInit, bytes: number): void => {
     const last = batches.at(-1);
     batchBytes += bytes;
-    if (last !== undefined && last.length < CHANGES_PER_TXN_MAX && batchBytes <= BYTES_PER_TXN_MAX) last.push(change);
+    if (last !== undefined && last.length < WRITES_PER_TXN_MAX && batchBytes <= BYTES_PER_TXN_MAX) last.push(change);
     else {
       batches.push([change]);
       batchBytes = bytes;

@@ -19,7 +19,8 @@ import {
 import { type Bytes, nameOf, toBytes } from '../base/bytes.js';
 import { callSafely } from '../base/callbacks.js';
 import { withCallerStack } from '../base/caller-stack.js';
-import { hadNoEffect, unlessAborted, withEither } from '../base/timing.js';
+import { unlessAborted, withEither } from '../base/cancellation.js';
+import { hadNoEffect } from '../base/timing.js';
 import { warnOnce } from '../base/warnings.js';
 import type { Connection } from '../connection/connection.js';
 import { resolveGuard } from '../connection/guard.js';

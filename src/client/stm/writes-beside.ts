@@ -7,7 +7,8 @@
 
 import { clientErrors, type RpcError } from '../../errors.js';
 import { nameOf } from '../base/bytes.js';
-import { untilWoken, withEither } from '../base/timing.js';
+import { withEither } from '../base/cancellation.js';
+import { untilWoken } from '../base/timing.js';
 import { warnOnce } from '../base/warnings.js';
 import type { Connection } from '../connection/connection.js';
 import type { CallOptions } from '../connection/options.js';

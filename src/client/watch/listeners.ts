@@ -4,9 +4,9 @@ import { AsyncResource } from 'node:async_hooks';
 import { clientErrors, type RpcError } from '../../errors.js';
 import { callback, check, checkOptions } from '../base/arguments.js';
 import { callSafely } from '../base/callbacks.js';
+import { unlessAborted, whenAborted, withCancellation } from '../base/cancellation.js';
 import type { ClientEnvironment } from '../base/environment.js';
 import type { Sync } from '../base/sync.js';
-import { unlessAborted, whenAborted, withCancellation } from '../base/timing.js';
 import { type CallOptions, callOptions } from '../connection/options.js';
 
 export class ChangeListeners<Change> {

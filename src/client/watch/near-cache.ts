@@ -15,9 +15,10 @@ import {
 import { type Bytes, nameOf, prefixRange, toBytes } from '../base/bytes.js';
 import { reporterOf } from '../base/callbacks.js';
 import { withCallerStack } from '../base/caller-stack.js';
+import { whenAborted, withCancellation } from '../base/cancellation.js';
 import { sharingTimeout } from '../base/serial.js';
 import { quoted, type Sync, SyncTracker } from '../base/sync.js';
-import { backoffMs, isTransient, pause, untilWoken, whenAborted, withCancellation } from '../base/timing.js';
+import { backoffMs, isTransient, pause, untilWoken } from '../base/timing.js';
 import type { Connection } from '../connection/connection.js';
 import { type CallOptions, callOptions } from '../connection/options.js';
 import type { Kv } from '../kv/kv.js';

@@ -5,6 +5,7 @@ import { KVService, type TxnRequestInit } from '../../../../proto/gen/rpc.js';
 import { afterEffect, clientErrors } from '../../../errors.js';
 import { check, refuseOptions, wholeNumber } from '../../base/arguments.js';
 import { reporterOf } from '../../base/callbacks.js';
+import { TXN_OPERATIONS_MAX } from '../../base/limits.js';
 import { quoted, type Sync, SyncTracker } from '../../base/sync.js';
 import { hadNoEffect, pause } from '../../base/timing.js';
 import type { Connection } from '../../connection/connection.js';
@@ -38,8 +39,7 @@ export interface MergeableCounterOptions {
 
 const SYNC_MS = 1_000;
 const FOLD_AFTER_MS = 600_000;
-/** Stays well below the servers' default limit of 128 operations in a transaction. */
-const FOLDED_AT_ONCE_MAX = 32;
+const FOLDED_AT_ONCE_MAX = TXN_OPERATIONS_MAX / 4;
 
 /**
  * A counter that keeps counting while the store is unreachable. All processes converge to the same value. Additions
@@ -162,7 +162,7 @@ export class MergeableCounter implements AsyncDisposable {
     const read = op.prefix(this.#prefix);
     while (!isZero(this.#unstored)) {
       const entry = this.#entry;
-      const id = entry?.id ?? newId(() => this.#connection.environment.random());
+      const id = entry?.id ?? newId(this.#connection.environment);
       const key = keyOf(this.#prefix, id);
       // A key is created empty. A delayed request can create it again after it was folded, and must then add nothing.
       const write = op.put(key, encodeTally(entry === undefined ? ZERO : this.#local));

@@ -5,6 +5,8 @@
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import type { TxnRequestInit } from '../../../../proto/gen/rpc.js';
 import { clientErrors } from '../../../errors.js';
+import type { ClientEnvironment } from '../../base/environment.js';
+import { randomId } from '../../base/random.js';
 import { op, when } from '../../kv/txn.js';
 
 /** Both totals only grow. */
@@ -34,8 +36,7 @@ const TALLY = /^(\d{1,40}) (\d{1,40})$/;
 /** How many folded tallies the base lists for their owners. */
 const FOLDED_MAX = 256;
 
-export const newId = (random: () => number): string =>
-  Array.from({ length: ID_LENGTH }, () => Math.floor(random() * 36).toString(36)).join('');
+export const newId = (environment: Pick<ClientEnvironment, 'random'>): string => randomId(environment, ID_LENGTH);
 
 export const keyOf = (prefix: Uint8Array, id: string): Uint8Array => Buffer.concat([prefix, Buffer.from(id)]);
 

@@ -7,6 +7,8 @@ import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { type CompareInit, type RequestOpInit, type ResponseOp, SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { queueErrors } from '../../../errors/queue-errors.js';
 import { Code, clientErrors, errors, type RpcError } from '../../../errors.js';
+import { within } from '../../base/cancellation.js';
+import { TXN_OPERATIONS_MAX } from '../../base/limits.js';
 import { persistently } from '../../base/timing.js';
 import { op, when } from '../../kv/txn.js';
 import type { HeldLock } from '../../locks/lock.js';
@@ -15,14 +17,12 @@ import { firstEvent } from '../../watch/watcher.js';
 import { runHandler } from '../shared/full-store.js';
 import { recordOf, type Space } from '../shared/space.js';
 import { takeTurn } from '../shared/turns.js';
-import { within } from '../shared/waiting.js';
 import { startHandler } from '../shared/worker.js';
 import { oldestMessages } from './commit-order.js';
 import type { OutboxBatch } from './message.js';
 import { MESSAGES } from './status.js';
 
-/** Half of the default limit on the operations of a transaction. */
-export const BATCH_MESSAGES_MAX = 64;
+export const BATCH_MESSAGES_MAX = TXN_OPERATIONS_MAX / 2;
 /** The size of a batch whose messages are as large as the largest of the previous batch. */
 const BATCH_BYTES = 1024 * 1024;
 /** A delivery starts within this time after the store has confirmed the lock, and its acknowledgement waits no longer. */

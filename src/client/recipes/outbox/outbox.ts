@@ -15,10 +15,11 @@ import {
 } from '../../base/arguments.js';
 import { jsonText } from '../../base/bytes.js';
 import { callSafely, reporterOf } from '../../base/callbacks.js';
+import { withEither, within } from '../../base/cancellation.js';
 import { skippable } from '../../base/environment.js';
 import { sharingTimeout } from '../../base/serial.js';
 import { quoted, type SyncOptions, withSync } from '../../base/sync.js';
-import { pause, persistently, withEither } from '../../base/timing.js';
+import { pause, persistently } from '../../base/timing.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { op } from '../../kv/txn.js';
@@ -30,7 +31,6 @@ import { readerOf } from '../shared/connection-reader.js';
 import { delay, RETRY_DELAY_MS_DEFAULT, retryDelayOf } from '../shared/delays.js';
 import { needsSpace, waitForSpace } from '../shared/full-store.js';
 import { Space } from '../shared/space.js';
-import { within } from '../shared/waiting.js';
 import { HANDLER_MS_DEFAULT, RecipeWorker, type WorkerOptions, workerOptions } from '../shared/worker.js';
 import { BATCH_MESSAGES_MAX, Consumer, type Receiver } from './consumer.js';
 import type { OutboxBatch, OutboxMessage } from './message.js';
@@ -174,8 +174,7 @@ export class Outbox<T = unknown> {
       const { error, id } = failure;
       failing = { id, attempts: id !== undefined && id === failing?.id ? failing.attempts + 1 : 1 };
       callSafely('onError', () => onError(error, id));
-      if (needsSpace(error))
-        await withEither(stop, lock.signal, (signal) => waitForSpace(space, signal as AbortSignal));
+      if (needsSpace(error)) await withEither(stop, lock.signal, (signal) => waitForSpace(space, signal));
       // The lock makes all workers wait. Its release then fences a handler that has timed out, and lets another worker try.
       const delayMs = retryDelayOf(space, failing.attempts, retryDelayMs);
       await withEither(stop, lock.signal, (signal) => pause(skippable(space.environment), delayMs, signal)).catch(

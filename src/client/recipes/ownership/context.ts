@@ -1,6 +1,5 @@
 // What the parts of one worker share during one session.
 
-import { KVService, type TxnRequestInit, type TxnResponse } from '../../../../proto/gen/rpc.js';
 import { type Kind, keySegment } from '../../base/arguments.js';
 import type { Connection } from '../../connection/connection.js';
 import type { Kv } from '../../kv/kv.js';
@@ -26,16 +25,3 @@ export interface Context extends GroupAccess {
   /** Reports an error from which the worker recovers by itself. */
   readonly report: (error: unknown) => void;
 }
-
-/** The operations in one transaction. The default limit of Hexkeep and etcd is 128. */
-export const WRITES_PER_TXN_MAX = 120;
-/** A nested transaction counts against the same limit as its parent, so a list of them must leave space. */
-export const NESTED_PER_TXN_MAX = 60;
-
-/** Sends a transaction whose comparisons make it safe to repeat, so it is retried like a read, also on etcd. */
-export const commit = (
-  connection: Connection,
-  request: TxnRequestInit,
-  signal: AbortSignal,
-  onUncertain?: () => void,
-): Promise<TxnResponse> => connection.unary(KVService.txn, request, 'read', { signal }, onUncertain);

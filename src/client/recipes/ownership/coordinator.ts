@@ -9,8 +9,9 @@ import { wallMs } from '../../base/environment.js';
 import { untilWoken } from '../../base/timing.js';
 import { when } from '../../kv/txn.js';
 import { type CacheChange, NearCache } from '../../watch/near-cache.js';
-import { backOff } from '../shared/back-off.js';
-import { type Context, commit } from './context.js';
+import { repeat } from '../shared/back-off.js';
+import { commitRepeatable } from '../shared/commits.js';
+import type { Context } from './context.js';
 import { Planner } from './planner.js';
 
 /** A worker's key and its create revision. */
@@ -41,21 +42,18 @@ export class Coordinator {
   }
 
   /** Resolves when the signal aborts. It never rejects. */
-  async run(): Promise<void> {
+  run(): Promise<void> {
     const { connection, report } = this.#context;
+    const signal = this.#signal;
+    const onFailure = (error: unknown): void => {
+      // A missing lease belongs to a worker that has just ended, which the view is about to show.
+      if (!signal.aborted && !errors.leaseNotFound.is(error)) report(error);
+    };
     let view: NearCache | undefined;
-    for (let failures = 0; !this.#signal.aborted; ) {
-      try {
-        view ??= await this.#open();
-        await this.#step(view);
-        failures = 0;
-      } catch (error) {
-        if (this.#signal.aborted) return;
-        // A missing lease belongs to a worker that has just ended, which the view is about to show.
-        if (!errors.leaseNotFound.is(error)) report(error);
-        await backOff(connection, failures++, this.#signal);
-      }
-    }
+    return repeat({ environment: connection.environment, signal, onFailure }, async () => {
+      view ??= await this.#open();
+      await this.#step(view);
+    });
   }
 
   async #open(): Promise<NearCache> {
@@ -88,7 +86,7 @@ export class Coordinator {
     // The plan key orders the batches. One that was computed before the view showed its predecessor has no effect, and
     // neither has a delayed attempt.
     const compare = [when.held(this.#self), when.modRevision(layout.plan, '=', seen)];
-    await commit(connection, { compare, success: writes, reserve: SpaceReserve.FULL_RESERVE }, this.#signal);
+    await commitRepeatable(connection, { compare, success: writes, reserve: SpaceReserve.FULL_RESERVE }, this.#signal);
     while (planRevision() === seen && !this.#signal.aborted) await this.#nextChange();
   }
 }

@@ -2,8 +2,8 @@
 // source) still serves it, while the other (the target) prepares. The balancer sees only the target, so it plans no
 // second move for the same reason. If the target's assignment goes away, the source has the resource again.
 
+import { WRITES_PER_TXN_MAX } from '../../base/limits.js';
 import type { Balancer, Move } from './balancer.js';
-import { WRITES_PER_TXN_MAX } from './context.js';
 import type { Progress } from './records.js';
 
 /** While this many moves are being prepared, no more begin for the sake of balance. */

@@ -2,8 +2,8 @@
 // itself is broken, and must not get other resources in exchange.
 
 import { messageOf } from '../../base/callbacks.js';
+import { whenAborted } from '../../base/cancellation.js';
 import type { ClientEnvironment, ClientTimer } from '../../base/environment.js';
-import { whenAborted } from '../../base/timing.js';
 
 /** A resource should move after this many failures in a row. */
 const FAILURES_MAX = 3;

@@ -2,8 +2,8 @@
 // an owner, it gets a further assignment, a hedge, and the worker that is ready first keeps it. A hedge uses up its worker's
 // cap, but is otherwise hidden from the handovers and the balancer until it replaces the regular assignment.
 
+import { WRITES_PER_TXN_MAX } from '../../base/limits.js';
 import type { Balancer, Move } from './balancer.js';
-import { WRITES_PER_TXN_MAX } from './context.js';
 import { type Assignment, type Handovers, isReady, serves } from './handovers.js';
 import { HEDGE_AFTER_MS, HEDGES_MAX } from './timeouts.js';
 

@@ -2,18 +2,19 @@
 // sequential loop, so a claim never overlaps a release of the same key.
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
-import { LeaseService, SpaceReserve } from '../../../../proto/gen/rpc.js';
+import { LeaseService, SpaceReserve, type TxnResponse } from '../../../../proto/gen/rpc.js';
 import { ownershipErrors } from '../../../errors/ownership.js';
 import { Code, RpcError } from '../../../errors.js';
 import { nameOf, toBytes } from '../../base/bytes.js';
+import { unlessAborted, whenAborted } from '../../base/cancellation.js';
 import type { ClientTimer } from '../../base/environment.js';
-import { pause, unlessAborted, whenAborted } from '../../base/timing.js';
+import { pause } from '../../base/timing.js';
 import { anchorKey } from '../../connection/guard.js';
 import { op, when } from '../../kv/txn.js';
 import { firstEvent } from '../../watch/watcher.js';
-import { backOff } from '../shared/back-off.js';
+import { backOff, type Repetition, repeat } from '../shared/back-off.js';
+import { type RepeatableCommits, type RepeatableTxn, sharedRepeatableCommits } from '../shared/commits.js';
 import { takeTurn } from '../shared/turns.js';
-import { Batches } from './batches.js';
 import type { Context } from './context.js';
 import type { Health } from './health.js';
 import { Meter } from './meter.js';
@@ -65,7 +66,7 @@ const isCancellation = (error: unknown, { reason }: AbortSignal): boolean =>
 export class Holdings {
   readonly #context: Context;
   readonly #handling: Handling;
-  readonly #batches: Batches;
+  readonly #commits: RepeatableCommits;
   readonly #slots = new Map<string, Slot>();
   readonly #health: Health;
   readonly #retries: Retries;
@@ -78,7 +79,7 @@ export class Holdings {
     this.#onProgress = onProgress;
     this.#context = context;
     this.#handling = handling;
-    this.#batches = new Batches(context.connection, context.session.signal);
+    this.#commits = sharedRepeatableCommits(context.connection);
     this.#retries = new Retries(context.connection.environment);
     void this.#auditRegularly();
   }
@@ -133,7 +134,7 @@ export class Holdings {
   }
 
   async #loop(id: string): Promise<void> {
-    const { connection, layout, report } = this.#context;
+    const { connection, layout, session } = this.#context;
     const key = anchorKey(toBytes(layout.owner(id)), connection.namespace?.prefix);
     const slot: Slot = {
       id,
@@ -146,25 +147,42 @@ export class Holdings {
       running: undefined,
     };
     this.#slots.set(id, slot);
-    for (let failures = 0; !this.#isStopped && (slot.isAssigned || slot.isUncertain); ) {
-      const beganMs = connection.environment.nowMs();
-      slot.hasFailed = false;
-      slot.step = new AbortController();
-      try {
-        await (slot.isAssigned ? this.#acquire(slot) : this.#removeLateClaim(slot));
-        failures = 0;
-      } catch (error) {
-        if (this.#context.session.signal.aborted) break;
-        report(error);
-        if (connection.environment.nowMs() - beganMs > STABLE_MS) failures = 0;
-        slot.step = new AbortController();
-        if (this.#isStopped) break;
-        const isPaced = slot.hasFailed && failures > 0 && this.#health.errorOf(id) !== undefined;
-        await (isPaced ? this.#retries.turn(slot.step.signal) : backOff(connection, failures, slot.step.signal));
-        failures++;
-      }
-    }
+    const isDone = (): boolean => this.#isStopped || session.signal.aborted || !(slot.isAssigned || slot.isUncertain);
+    const wait = (failures: number): Promise<void> => this.#waitToRetry(slot, failures);
+    const repetition = { ...this.#duringSession(), isDone, stableMs: STABLE_MS, wait };
+    // The resource may be assigned again just after `repeat` has ended.
+    while (!isDone()) await repeat(repetition, () => this.#step(slot));
     this.#slots.delete(id);
+  }
+
+  #step(slot: Slot): Promise<void> {
+    slot.hasFailed = false;
+    slot.step = new AbortController();
+    return slot.isAssigned ? this.#acquire(slot) : this.#removeLateClaim(slot);
+  }
+
+  /** A loop that reports its failures, and ends with the session. */
+  #duringSession(): Repetition {
+    const { connection, session, report } = this.#context;
+    const onFailure = (error: unknown): void => {
+      if (!session.signal.aborted) report(error);
+    };
+    return { environment: connection.environment, signal: session.signal, onFailure };
+  }
+
+  /** A handler that keeps failing takes turns with the others that do. A change of the assignment ends the wait. */
+  async #waitToRetry(slot: Slot, failures: number): Promise<void> {
+    slot.step = new AbortController();
+    if (this.#isStopped) return;
+    const { signal } = slot.step;
+    const keepsFailing = slot.hasFailed && failures > 0 && this.#health.errorOf(slot.id) !== undefined;
+    await (keepsFailing ? this.#retries.turn(signal) : backOff(this.#context.connection, failures, signal));
+  }
+
+  /** A retry is sent alone, because a shared transaction fails if any of its partitions is unavailable. */
+  #commit(txn: RepeatableTxn, isAlone: boolean): Promise<TxnResponse> {
+    const { lease, signal } = this.#context.session;
+    return this.#commits.add(txn, { signal }, isAlone ? 'alone' : lease);
   }
 
   /** Prepares, claims the key, runs the handler and releases the key. */
@@ -219,19 +237,14 @@ export class Holdings {
 
   /** A failed request must not end the step: the previous owner may already have stopped, relying on the preparation. */
   async #claimUntilInterrupted(slot: Slot): Promise<number | undefined> {
-    const { connection, session, report } = this.#context;
+    const { session } = this.#context;
     const { signal } = slot.step;
-    for (let failures = 0; !signal.aborted && !session.signal.aborted; ) {
-      try {
-        const token = await this.#claim(slot, failures > 0);
-        if (token !== undefined) return token;
-      } catch (error) {
-        if (session.signal.aborted) break;
-        report(error);
-        if (!signal.aborted) await backOff(connection, failures++, signal);
-      }
-    }
-    return undefined;
+    let token: number | undefined;
+    const isDone = (): boolean => token !== undefined || signal.aborted || session.signal.aborted;
+    await repeat({ ...this.#duringSession(), signal, isDone }, async (isRetry) => {
+      while (!isDone()) token = await this.#claim(slot, isRetry);
+    });
+    return token;
   }
 
   /** Resolves to the token. If another worker has the key, it waits for a change and resolves to undefined. */
@@ -248,7 +261,8 @@ export class Holdings {
     const onUncertain = (): void => {
       slot.isUncertain = true;
     };
-    const { response, revision } = await this.#batches.send({ request, isAlone, onUncertain });
+    const response = await this.#commit({ request, onUncertain }, isAlone);
+    const revision = response.header?.revision ?? 0;
     if (response.succeeded) return revision;
     const existing = response.responses[0]?.responseRange?.kvs[0] as KeyValue;
     // An existing key with this session's lease comes from an earlier attempt, whose response was lost.
@@ -265,7 +279,7 @@ export class Holdings {
   /** No worker writes an owner key without a lease, and such a key would block its resource forever. */
   async #removeUnleased({ id, key }: Slot, { modRevision }: KeyValue): Promise<void> {
     const request = { compare: [when.modRevision(key, '=', modRevision)], success: [op.delete(key)] };
-    const { response } = await this.#batches.send({ request, isAlone: true });
+    const response = await this.#commit({ request }, true);
     if (response.succeeded) this.#context.report(ownershipErrors.ownerKeyWithoutLease(id));
   }
 
@@ -328,17 +342,12 @@ export class Holdings {
    * until that is confirmed: a claim in between could adopt a key that is about to be deleted.
    */
   async #release({ key }: Slot, token: number): Promise<void> {
-    const { connection, session, report } = this.#context;
     const request = { compare: [when.held({ key, token })], success: [op.delete(key)] };
-    for (let failures = 0; !session.signal.aborted; failures++) {
-      try {
-        await this.#batches.send({ request, isAlone: failures > 0 });
-        return;
-      } catch (error) {
-        if (!session.signal.aborted) report(error);
-        await backOff(connection, failures, session.signal);
-      }
-    }
+    let isReleased = false;
+    await repeat({ ...this.#duringSession(), isDone: () => isReleased }, async (isRetry) => {
+      await this.#commit({ request }, isRetry);
+      isReleased = true;
+    });
   }
 
   /** A claim that is applied after its resource has moved on would block the next owner for the rest of the session. */

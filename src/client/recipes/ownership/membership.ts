@@ -4,12 +4,14 @@
 import { SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { ownershipErrors } from '../../../errors/ownership.js';
 import { Code, RpcError } from '../../../errors.js';
+import { whenAborted } from '../../base/cancellation.js';
 import { wallMs } from '../../base/environment.js';
 import type { Sync } from '../../base/sync.js';
-import { pause, whenAborted } from '../../base/timing.js';
+import { pause } from '../../base/timing.js';
 import { op, when } from '../../kv/txn.js';
 import { type CacheChange, NearCache } from '../../watch/near-cache.js';
-import { type Context, commit } from './context.js';
+import { commitRepeatable } from '../shared/commits.js';
+import type { Context } from './context.js';
 import { Coordinator, type Registration } from './coordinator.js';
 import { Health } from './health.js';
 import { type Handling, Holdings } from './holdings.js';
@@ -82,7 +84,7 @@ export class Membership {
     this.#isJoining = joiningMs > 0;
     const key = layout.worker(this.#id);
     const success = [op.put(key, this.#value, { lease: session.lease })];
-    const response = await commit(
+    const response = await commitRepeatable(
       connection,
       { compare: [when.missing(key)], success, failure: [op.get(key)], reserve: SpaceReserve.FULL_RESERVE },
       signal,
@@ -151,7 +153,7 @@ export class Membership {
         const loads = sampler.sample(this.holdings.meters, connection.environment.nowMs());
         if (loads === undefined) continue;
         const put = op.put(layout.loads(this.#id), encodeLoads(loads), { lease: session.lease });
-        await commit(connection, { success: [put], reserve: SpaceReserve.FULL_RESERVE }, signal);
+        await commitRepeatable(connection, { success: [put], reserve: SpaceReserve.FULL_RESERVE }, signal);
         sampler.stored(loads);
       } catch (error) {
         if (!signal.aborted) report(error);
@@ -246,7 +248,7 @@ export class Membership {
     // Without the worker's key, each resource moves as soon as its own handler returns. If the deletion fails, they all
     // move when the session is closed.
     const leave = { success: [op.delete(layout.worker(this.#id))] };
-    if (!session.signal.aborted) commit(connection, leave, session.signal).catch(() => {});
+    if (!session.signal.aborted) commitRepeatable(connection, leave, session.signal).catch(() => {});
     return this.#ended;
   }
 }

@@ -12,6 +12,7 @@ import {
   text,
 } from '../../base/arguments.js';
 import { withToJson } from '../../base/json.js';
+import { NESTED_PER_TXN_MAX, WRITES_PER_TXN_MAX } from '../../base/limits.js';
 import type { Connection } from '../../connection/connection.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import type { Kv } from '../../kv/kv.js';
@@ -21,7 +22,7 @@ import type { Watches } from '../../watch/watch.js';
 import { parseDefinition, type Schemas, type ServiceDefinition } from '../service/definition.js';
 import { Service } from '../service/service.js';
 import { readerOf } from '../shared/connection-reader.js';
-import { type GroupAccess, NESTED_PER_TXN_MAX, resourceId, WRITES_PER_TXN_MAX } from './context.js';
+import { type GroupAccess, resourceId } from './context.js';
 import { OwnerDirectory } from './directory.js';
 import { type JoinOptions, joinGroup, weight } from './join.js';
 import { Layout } from './layout.js';

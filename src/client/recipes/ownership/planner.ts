@@ -2,10 +2,10 @@
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import type { RequestOpInit } from '../../../../proto/gen/rpc.js';
+import { WRITES_PER_TXN_MAX } from '../../base/limits.js';
 import { op } from '../../kv/txn.js';
 import type { CacheChange } from '../../watch/near-cache.js';
 import { Balancer, type Intake, type Move } from './balancer.js';
-import { WRITES_PER_TXN_MAX } from './context.js';
 import { CrashLoops, STEADY_MS } from './crash-loops.js';
 import { Failures } from './failures.js';
 import { Handovers } from './handovers.js';

@@ -1,8 +1,9 @@
 // Paces the resources of one worker whose handlers keep failing. Every attempt writes to the store, and handlers usually
 // fail together, for example with their database. So they wait in a line, and one at a time tests whether the fault is over.
 
+import { whenAborted } from '../../base/cancellation.js';
 import { type ClientEnvironment, type ClientTimer, skippable } from '../../base/environment.js';
-import { backoffMs, untilWoken, whenAborted } from '../../base/timing.js';
+import { backoffMs, untilWoken } from '../../base/timing.js';
 
 /** The pause between two probes doubles from the first of these to the second. */
 const PROBE_MS_MIN = 100;

@@ -4,9 +4,10 @@
 import { ownershipErrors } from '../../../errors/ownership.js';
 import { clientErrors } from '../../../errors.js';
 import { atLeast, callback, check, checkOptions, type Fields, protective, text } from '../../base/arguments.js';
+import { unlessAborted, whenAborted, withCancellation } from '../../base/cancellation.js';
 import type { ClientEnvironment } from '../../base/environment.js';
 import type { Sync } from '../../base/sync.js';
-import { backoffMs, unlessAborted, untilWoken, whenAborted, withCancellation } from '../../base/timing.js';
+import { backoffMs, untilWoken } from '../../base/timing.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { type CacheOptions, cacheOptions } from '../../watch/near-cache.js';
 import type { GroupAccess } from './context.js';

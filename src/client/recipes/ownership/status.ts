@@ -1,5 +1,6 @@
 // Reads the state of a group, for the library, kvctl and the dashboard.
 
+import { WRITES_PER_TXN_MAX } from '../../base/limits.js';
 import { oneKey, type Reader, type Stored, utf8 } from '../shared/reader.js';
 import { type AnyGroupKey, type Layout, workerIdOf } from './layout.js';
 import {
@@ -15,8 +16,7 @@ import {
   type WorkerRecord,
 } from './records.js';
 
-/** Below the default limit of 128 operations in a transaction. */
-const OWNER_KEYS_PER_READ = 120;
+const OWNER_KEYS_PER_READ = WRITES_PER_TXN_MAX;
 
 export interface Owner {
   readonly name: string;

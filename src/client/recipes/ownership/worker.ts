@@ -2,8 +2,9 @@
 
 import { ownershipErrors } from '../../../errors/ownership.js';
 import { check, checkOptions, text } from '../../base/arguments.js';
+import { whenAborted, withCancellation } from '../../base/cancellation.js';
 import { quoted, type Sync } from '../../base/sync.js';
-import { pause, whenAborted, withCancellation } from '../../base/timing.js';
+import { pause } from '../../base/timing.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import type { Session } from '../../lease/session.js';
 import { Supervisor } from '../shared/supervisor.js';

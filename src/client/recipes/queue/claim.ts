@@ -2,6 +2,7 @@
 
 import { type CompareInit, type RequestOpInit, SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { queueErrors } from '../../../errors/queue-errors.js';
+import { within } from '../../base/cancellation.js';
 import { Serial } from '../../base/serial.js';
 import { hadNoEffect, persistently } from '../../base/timing.js';
 import { bindKey } from '../../connection/guard.js';
@@ -9,9 +10,8 @@ import type { CallOptions } from '../../connection/options.js';
 import { op, when } from '../../kv/txn.js';
 import type { Session } from '../../lease/session.js';
 import type { StmAttempt } from '../../stm/stm.js';
-import { type Commits, commit } from '../shared/batcher.js';
+import { type Commits, commitOnce } from '../shared/commits.js';
 import type { Space } from '../shared/space.js';
-import { within } from '../shared/waiting.js';
 import { useOf } from './attempt-ids.js';
 import type { Ids, Naming } from './ids.js';
 import { describeError, offerOp, retryOp } from './layout.js';
@@ -160,7 +160,7 @@ export class Claim {
       const txn = { compare: [this.guard()], success, failure, reserve: SpaceReserve.FULL_RESERVE };
       // Even a full etcd accepts acknowledgements, which only delete, so they share no request with the other endings.
       const sent =
-        outcome === 'acknowledged' ? this.#acks.add(txn, call, this.session.lease) : commit(connection, txn, call);
+        outcome === 'acknowledged' ? this.#acks.add(txn, call, this.session.lease) : commitOnce(connection, txn, call);
       const { succeeded, responses } = await sent.catch((error: unknown) => {
         if (!hadNoEffect(error)) this.#uncertain.add(outcome);
         throw error;

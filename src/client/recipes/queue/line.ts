@@ -6,13 +6,14 @@
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { type RangeResponse, type RequestOpInit, SpaceReserve, type TxnResponse } from '../../../../proto/gen/rpc.js';
 import { textOf } from '../../base/bytes.js';
+import { unlessAborted, waitForShared, whenAborted } from '../../base/cancellation.js';
 import { wallMs } from '../../base/environment.js';
-import { waitForShared } from '../../base/serial.js';
-import { persistently, unlessAborted, whenAborted } from '../../base/timing.js';
+import { persistently } from '../../base/timing.js';
 import type { CallOptions } from '../../connection/options.js';
 import { op, when } from '../../kv/txn.js';
 import type { Session } from '../../lease/session.js';
-import { Batcher, type Commits, commit, sharedCommits } from '../shared/batcher.js';
+import { Batcher } from '../shared/batcher.js';
+import { type Commits, commitOnce, sharedCommits } from '../shared/commits.js';
 import type { Space } from '../shared/space.js';
 import { Claim } from './claim.js';
 import { type Ids, namingOf } from './ids.js';
@@ -138,7 +139,7 @@ export class Line {
       );
     const sentAtMs = environment.nowMs();
     const { header, responses } = await (joining.length > 0
-      ? commit(space.connection, txn.request, options)
+      ? commitOnce(space.connection, txn.request, options)
       : txn.commit(options));
     type Ranges = [RangeResponse, RangeResponse, RangeResponse, RangeResponse, RangeResponse];
     const [line, ready, scheduled, active, claims] = responses.slice(-5).map((one) => one.responseRange) as Ranges;
@@ -276,7 +277,7 @@ export class Line {
     };
     // A retry is sent alone, because the values of a whole batch may have been too large to arrive in time.
     const send = (options: CallOptions, isRetry: boolean): Promise<TxnResponse> =>
-      isRetry ? commit(space.connection, txn, options) : this.#claims.add(txn, options, session.lease);
+      isRetry ? commitOnce(space.connection, txn, options) : this.#claims.add(txn, options, session.lease);
     const { succeeded, header, responses } = await persistently(space.environment, session.signal, send);
     const [data, name, claim] = responses.map(({ responseRange }) => responseRange?.kvs[0]);
     if (!succeeded && (claim === undefined || textOf(claim.value) !== waiterId)) return undefined;

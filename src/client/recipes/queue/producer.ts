@@ -7,7 +7,7 @@ import { sharingTimeout } from '../../base/serial.js';
 import type { CallOptions } from '../../connection/options.js';
 import { op, when } from '../../kv/txn.js';
 import type { StmAttempt } from '../../stm/stm.js';
-import { type Commits, commit, sharedCommits } from '../shared/batcher.js';
+import { type Commits, commitOnce, sharedCommits } from '../shared/commits.js';
 import type { Space } from '../shared/space.js';
 import { useOf } from './attempt-ids.js';
 import { sweepIfDue } from './id-sweep.js';
@@ -104,7 +104,7 @@ export class Producer {
     const isSmall = Buffer.byteLength(json) <= SHARED_JOB_BYTES_MAX;
     const { succeeded, responses } = await (isSmall
       ? this.#commits.add(create, remaining())
-      : commit(this.#space.connection, create, remaining()));
+      : commitOnce(this.#space.connection, create, remaining()));
     const [earlier] = responses.flatMap(({ responseRange }) => responseRange?.kvs ?? []);
     // The passing job has ended, or its ID was freed, since the ID was read.
     if (!succeeded && passing !== undefined && (earlier === undefined || textOf(earlier.value) === passing))

@@ -14,6 +14,7 @@ import {
 } from '../../base/arguments.js';
 import { jsonText } from '../../base/bytes.js';
 import { callSafely, reporterOf } from '../../base/callbacks.js';
+import { within } from '../../base/cancellation.js';
 import { sharingTimeout } from '../../base/serial.js';
 import { quoted, type SyncOptions, withSync } from '../../base/sync.js';
 import type { Connection } from '../../connection/connection.js';
@@ -26,7 +27,6 @@ import { readerOf } from '../shared/connection-reader.js';
 import { delay } from '../shared/delays.js';
 import { Space } from '../shared/space.js';
 import { Throttle } from '../shared/throttle.js';
-import { within } from '../shared/waiting.js';
 import { concurrency, HANDLER_MS_DEFAULT, RecipeWorker, type WorkerOptions, workerOptions } from '../shared/worker.js';
 import { sweepRegularly } from './id-sweep.js';
 import { Ids } from './ids.js';

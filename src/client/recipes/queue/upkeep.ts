@@ -4,6 +4,7 @@
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { type RequestOpInit, SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { prefixEnd, toBytes } from '../../base/bytes.js';
+import { TXN_OPERATIONS_MAX } from '../../base/limits.js';
 import type { CallOptions } from '../../connection/options.js';
 import { op, when } from '../../kv/txn.js';
 import type { Space } from '../shared/space.js';
@@ -11,8 +12,8 @@ import { dueBefore, offerOp, retryOp, scheduleOf, stateOf } from './layout.js';
 import { ACTIVE, CLAIM, SCHEDULED } from './stored.js';
 import { afterLoss } from './suspects.js';
 
-/** The jobs that one transaction moves: well below the default limit of 128 operations. */
-const MOVES_MAX = 48;
+/** The jobs that one transaction moves. Each is a nested transaction. */
+const MOVES_MAX = (TXN_OPERATIONS_MAX * 3) / 8;
 const PAGE_KEYS = 512;
 
 async function commitAll(space: Space, moves: readonly RequestOpInit[], options: CallOptions): Promise<void> {

@@ -4,8 +4,8 @@
 
 import { type Event, EventType, type KeyValue } from '../../../../proto/gen/kv.js';
 import { nameOf, prefixEnd } from '../../base/bytes.js';
+import { whenAborted } from '../../base/cancellation.js';
 import { type ClientTimer, skippable, wallMs } from '../../base/environment.js';
-import { whenAborted } from '../../base/timing.js';
 import { WatchCompactedError, type Watcher } from '../../watch/watcher.js';
 import type { Space } from '../shared/space.js';
 import { scheduleOf } from './layout.js';

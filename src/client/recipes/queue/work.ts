@@ -2,9 +2,9 @@
 
 import { ClaimLostError } from '../../../errors/queue-errors.js';
 import { warnIfRejected } from '../../base/callbacks.js';
+import { waitForShared, whenAborted, withEither } from '../../base/cancellation.js';
 import type { ClientEnvironment } from '../../base/environment.js';
-import { Serial, waitForShared } from '../../base/serial.js';
-import { whenAborted, withEither } from '../../base/timing.js';
+import { Serial } from '../../base/serial.js';
 import type { Session } from '../../lease/session.js';
 import { RETRY_DELAY_MS_DEFAULT, retryDelayOf } from '../shared/delays.js';
 import { isOutOfSpace, needsSpace, runHandler, waitForSpace } from '../shared/full-store.js';

@@ -3,6 +3,7 @@
 import { type RequestOpInit, SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { queueErrors } from '../../../errors/queue-errors.js';
 import { check, checkOptions, nonEmptyText, oneOf, protective } from '../../base/arguments.js';
+import { within } from '../../base/cancellation.js';
 import { persistently } from '../../base/timing.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import { op, when } from '../../kv/txn.js';
@@ -10,7 +11,6 @@ import { firstEvent } from '../../watch/watcher.js';
 import { createOps } from '../queue/layout.js';
 import { readerOf } from '../shared/connection-reader.js';
 import { recordOf, type Space } from '../shared/space.js';
-import { within } from '../shared/waiting.js';
 import { isActive, type Progress, RECORDS, type SagaState, type SagaStatus, STUCK, statusOf } from './progress.js';
 import { forgetOverdueOp } from './running-calls.js';
 import { tombstoneOp } from './runs.js';

@@ -6,8 +6,9 @@ import { ClaimLostError, queueErrors } from '../../../errors/queue-errors.js';
 import { errors, RpcError } from '../../../errors.js';
 import { nameOf } from '../../base/bytes.js';
 import { warnIfRejected } from '../../base/callbacks.js';
+import { withEither } from '../../base/cancellation.js';
 import { wallMs } from '../../base/environment.js';
-import { isTransient, persistently, withEither } from '../../base/timing.js';
+import { isTransient, persistently } from '../../base/timing.js';
 import type { CallOptions } from '../../connection/options.js';
 import { op, when } from '../../kv/txn.js';
 import { atomically } from '../../stm/atomically.js';
@@ -213,7 +214,7 @@ export class Runner<Input> {
           await this.#calls.announce().catch((failure) => job.signal.aborted || report(failure));
           if (waitsForSpace) {
             report(error);
-            await withEither(stop, job.signal, (signal) => waitForSpace(this.#space, signal as AbortSignal));
+            await withEither(stop, job.signal, (signal) => waitForSpace(this.#space, signal));
           }
         } finally {
           // A commit that timed out may still be applied. Ending the claim fences it, and the next claim reads the record.

@@ -9,6 +9,7 @@ import { getOrAdd } from '../../../collections.js';
 import { prefixEnd } from '../../base/bytes.js';
 import type { ClientEnvironment } from '../../base/environment.js';
 import { persistently } from '../../base/timing.js';
+import { rootOf } from '../../connection/namespace.js';
 import { op } from '../../kv/txn.js';
 import type { Job } from '../queue/job.js';
 import { Host } from '../shared/host.js';
@@ -70,7 +71,7 @@ export class RunningCalls {
     try {
       await persistently(environment, job.signal, (options) => put().commit(options));
     } finally {
-      const { closed } = Host.of(connection.namespace?.root ?? connection);
+      const { closed } = Host.of(rootOf(connection));
       const remove = () => persistently(environment, closed, (options) => kv.delete(key, options));
       // If the key stays, the saga is stuck instead of compensated.
       call.ended.then(remove).catch(() => {});

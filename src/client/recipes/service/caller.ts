@@ -4,21 +4,13 @@ import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { serviceErrors } from '../../../errors/service.js';
 import { Code, type RpcError } from '../../../errors.js';
+import { unlessAborted, whenAborted, withCancellation } from '../../base/cancellation.js';
 import type { ClientTimer } from '../../base/environment.js';
-import {
-  hadNoEffect,
-  isRefused,
-  isTransient,
-  persistently,
-  unlessAborted,
-  untilWoken,
-  whenAborted,
-  withCancellation,
-} from '../../base/timing.js';
+import { hadNoEffect, isRefused, isTransient, persistently, untilWoken } from '../../base/timing.js';
 import { op, when } from '../../kv/txn.js';
-import { commit, type GroupAccess } from '../ownership/context.js';
+import type { GroupAccess } from '../ownership/context.js';
 import { backOff } from '../shared/back-off.js';
-import { type Commits, sharedCommits } from '../shared/batcher.js';
+import { type Commits, commitRepeatable, sharedCommits } from '../shared/commits.js';
 import type { Expiry } from './expiry.js';
 import { type CellKeys, encodeError, objectOf, RESULT_SECONDS, type Request, type Result } from './protocol.js';
 import { Results } from './results.js';
@@ -195,7 +187,7 @@ export class Caller {
     const add = { compare: [when.missing(key)], success: [op.put(key, JSON.stringify({ weight: 1, zone: '' }))] };
     // A user may be allowed to call cells without being allowed to add any.
     kv.get(key, { signal })
-      .then(async (existing) => existing ?? commit(connection, add, signal))
+      .then(async (existing) => existing ?? commitRepeatable(connection, add, signal))
       .catch(() => {});
   }
 }

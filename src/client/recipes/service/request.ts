@@ -5,6 +5,7 @@ import { Code } from '../../../errors.js';
 import { checkOptions, type Fields, nonEmptyText, protective, signal } from '../../base/arguments.js';
 import { jsonText } from '../../base/bytes.js';
 import type { ClientEnvironment } from '../../base/environment.js';
+import { randomId } from '../../base/random.js';
 import { CALL_TIMEOUT_MS_DEFAULT } from '../../connection/options.js';
 import type { Request } from './protocol.js';
 
@@ -47,8 +48,6 @@ export function refusingCalls<T>(method: () => T): T {
   }
 }
 
-const randomText = (environment: ClientEnvironment): string => Math.floor(environment.random() * 2 ** 48).toString(36);
-
 export function requestOf(
   environment: ClientEnvironment,
   [cell, method]: readonly [string, string],
@@ -58,11 +57,7 @@ export function requestOf(
   if (isInMethod)
     throw new TypeError('a method must not call a service, which is outside its transaction: use neighbour or a queue');
   checkOptions(options, serviceCallOptions);
-  const {
-    id = randomText(environment) + randomText(environment),
-    timeoutMs = CALL_TIMEOUT_MS_DEFAULT,
-    signal,
-  } = options;
+  const { id = randomId(environment, 2, 2 ** 48), timeoutMs = CALL_TIMEOUT_MS_DEFAULT, signal } = options;
   const json = Buffer.from(jsonText('the call', { input }, { isExact: true }));
   if (signal?.aborted === true) throw serviceErrors.notRun(Code.canceled, cell);
   return { id, name: `${method}/${id}`, json, timeoutMs, signal };

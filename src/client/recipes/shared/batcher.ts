@@ -1,19 +1,40 @@
-// Lets the calls of one event-loop tick share a request. No call waits for a batch to fill, or for an earlier request.
+// Lets the calls of one event-loop tick share a request. No call waits for a batch to fill. It waits for an earlier
+// request only if the batcher has a limit on those in flight.
 
-import { KVService, type TxnRequestInit, type TxnResponse } from '../../../../proto/gen/rpc.js';
 import { Code, clientErrors, errors, RpcError } from '../../../errors.js';
 import { withCallerStack } from '../../base/caller-stack.js';
+import { whenAborted } from '../../base/cancellation.js';
 import type { ClientEnvironment } from '../../base/environment.js';
-import { isRefused, whenAborted } from '../../base/timing.js';
-import type { Connection } from '../../connection/connection.js';
-import { resolveGuards } from '../../connection/guard.js';
+import { TXN_OPERATIONS_MAX } from '../../base/limits.js';
+import { isRefused } from '../../base/timing.js';
 import type { CallOptions } from '../../connection/options.js';
 import { isUsingReserve, usingReserve } from '../../connection/reserve-context.js';
 
-/** Well below the default limit of 128 operations in a transaction. */
-const BATCH_CALLS_MAX = 32;
 /** Calls share a request only if their timeouts differ by less than this. */
 const TIMEOUT_STEP_MS = 10;
+
+export interface BatchRules {
+  readonly callsMax: number;
+  /** Further batches wait in their order, and take more calls meanwhile. */
+  readonly inFlightMax: number;
+  /** Whether the calls of a request that has failed with `error` are sent again, each alone. */
+  readonly isDivisible: (error: unknown) => boolean;
+}
+
+const RULES_DEFAULT: BatchRules = {
+  callsMax: TXN_OPERATIONS_MAX / 4,
+  inFlightMax: Number.POSITIVE_INFINITY,
+  // The request had no effect, and a part of it may succeed. etcd applies the write that exceeds its quota.
+  isDivisible: (error) =>
+    isRefused(error) ||
+    (error instanceof RpcError &&
+      error.code === Code.resourceExhausted &&
+      !error.retryable &&
+      !errors.noSpace.is(error)),
+};
+
+/** Only the calls with the same lease share a request. A call that is `alone` shares none. */
+type Sharing = bigint | 'alone';
 
 interface Call<Item, Result> {
   readonly item: Item;
@@ -24,27 +45,33 @@ interface Call<Item, Result> {
   reject(error: unknown): void;
 }
 
+interface Batch<Item, Result> {
+  /** What its calls have in common. Undefined if it takes no other call. */
+  readonly group: string | undefined;
+  readonly calls: Call<Item, Result>[];
+}
+
 /** Sends one request, and resolves to a result for each item. */
 type Send<Item, Result> = (items: readonly Item[], options: CallOptions) => Promise<readonly Result[]>;
-
-/** Whether a request had no effect, and a part of it may succeed. etcd applies the write that exceeds its quota. */
-const isDivisible = (error: unknown): boolean =>
-  isRefused(error) ||
-  (error instanceof RpcError && error.code === Code.resourceExhausted && !error.retryable && !errors.noSpace.is(error));
 
 export class Batcher<Item, Result> {
   readonly #environment: ClientEnvironment;
   readonly #send: Send<Item, Result>;
+  readonly #rules: BatchRules;
   /** The batches that take more calls. Invariant: none has been sent, so a request starts after all its calls. */
-  readonly #open = new Map<string, Call<Item, Result>[]>();
+  readonly #open = new Map<string | undefined, Batch<Item, Result>>();
+  /** The batches whose tick has ended and that wait to be sent, each with the time from which its timeout counts. */
+  readonly #due = new Map<Batch<Item, Result>, number>();
+  #inFlight = 0;
 
-  constructor(environment: ClientEnvironment, send: Send<Item, Result>) {
+  constructor(environment: ClientEnvironment, send: Send<Item, Result>, rules = RULES_DEFAULT) {
     this.#environment = environment;
     this.#send = send;
+    this.#rules = rules;
   }
 
-  /** Settles as a request for `item` alone would. Only the calls with the same `lease` share a request. */
-  async add(item: Item, options: CallOptions, lease = 0n): Promise<Result> {
+  /** Settles as a request for `item` alone would. */
+  async add(item: Item, options: CallOptions, sharing: Sharing = 0n): Promise<Result> {
     let stopListening = (): void => {};
     try {
       if (options.signal?.aborted === true) throw clientErrors.canceled();
@@ -52,7 +79,8 @@ export class Batcher<Item, Result> {
         stopListening = whenAborted(options.signal, () => reject(clientErrors.canceled()));
         const timeout = options.timeoutMs && Math.ceil(options.timeoutMs / TIMEOUT_STEP_MS);
         const hasReserve = isUsingReserve();
-        this.#batchOf(`${lease} ${timeout} ${hasReserve}`).push({ item, options, hasReserve, resolve, reject });
+        const group = sharing === 'alone' ? undefined : `${sharing} ${timeout} ${hasReserve}`;
+        this.#batchOf(group).calls.push({ item, options, hasReserve, resolve, reject });
       });
     } catch (error) {
       throw withCallerStack(error);
@@ -61,23 +89,31 @@ export class Batcher<Item, Result> {
     }
   }
 
-  #batchOf(group: string): Call<Item, Result>[] {
+  #batchOf(group: string | undefined): Batch<Item, Result> {
     const open = this.#open.get(group);
-    if (open !== undefined && open.length < BATCH_CALLS_MAX) return open;
-    const batch: Call<Item, Result>[] = [];
-    this.#open.set(group, batch);
+    if (open !== undefined && open.calls.length < this.#rules.callsMax) return open;
+    const batch: Batch<Item, Result> = { group, calls: [] };
+    if (group !== undefined) this.#open.set(group, batch);
     this.#environment.defer(() => {
-      if (this.#open.get(group) === batch) this.#open.delete(group);
-      void this.#run(batch, this.#environment.nowMs());
+      this.#due.set(batch, this.#environment.nowMs());
+      this.#sendDue();
     });
     return batch;
   }
 
-  /** The request is cancelled when all its callers have given up. */
-  async #run(batch: readonly Call<Item, Result>[], beginMs: number): Promise<void> {
-    const calls = batch.filter(({ options }) => options.signal?.aborted !== true);
-    if (calls[0] === undefined) return;
-    const options = { ...calls[0].options };
+  #sendDue(): void {
+    for (const [batch, beginMs] of this.#due) {
+      if (this.#inFlight >= this.#rules.inFlightMax) return;
+      this.#due.delete(batch);
+      if (this.#open.get(batch.group) === batch) this.#open.delete(batch.group);
+      const calls = batch.calls.filter(({ options }) => options.signal?.aborted !== true);
+      if (calls[0] !== undefined) void this.#run(calls, calls[0], beginMs);
+    }
+  }
+
+  /** The request has the options of the `first` call, and is cancelled when all its callers have given up. */
+  async #run(calls: readonly Call<Item, Result>[], first: Call<Item, Result>, beginMs: number): Promise<void> {
+    const options = { ...first.options };
     if (options.timeoutMs !== undefined) options.timeoutMs -= this.#environment.nowMs() - beginMs;
     const signals = new Set(calls.map((call) => call.options.signal));
     let stops: (() => void)[] = [];
@@ -87,35 +123,21 @@ export class Batcher<Item, Result> {
       let left = signals.size;
       stops = [...signals].map((signal) => whenAborted(signal, () => --left === 0 && abandoned.abort()));
     }
+    this.#inFlight++;
     try {
       const items = calls.map(({ item }) => item);
       const send = (): Promise<readonly Result[]> => this.#send(items, options);
-      const results = await (calls[0].hasReserve ? usingReserve(send) : send());
+      const results = await (first.hasReserve ? usingReserve(send) : send());
       for (const [i, call] of calls.entries()) call.resolve(results[i] as Result);
     } catch (error) {
+      const isDivided = calls.length > 1 && this.#rules.isDivisible(error);
       for (const call of calls) {
-        if (calls.length > 1 && isDivisible(error)) void this.#run([call], beginMs);
+        if (isDivided) this.#due.set({ group: undefined, calls: [call] }, beginMs);
         else call.reject(error);
       }
-    } finally {
-      for (const stop of stops) stop();
     }
+    for (const stop of stops) stop();
+    this.#inFlight--;
+    this.#sendDue();
   }
 }
-
-export const commit = (connection: Connection, request: TxnRequestInit, options: CallOptions): Promise<TxnResponse> =>
-  connection.unary(KVService.txn, resolveGuards(request), 'once', options).catch((error: RpcError) => {
-    // A server may drop a large response before a retry fetches it. The caller then does not know which comparisons held.
-    throw errors.responseNotKept.is(error) ? clientErrors.unknownOutcome(error) : error;
-  });
-
-export type Commits = Batcher<TxnRequestInit, TxnResponse>;
-
-/** Nests concurrent transactions in one, in which each keeps its own comparisons. */
-export const sharedCommits = (connection: Connection): Commits =>
-  new Batcher(connection.environment, async (requests, options) => {
-    if (requests.length === 1) return [await commit(connection, requests[0] as TxnRequestInit, options)];
-    const success = requests.map((requestTxn) => ({ requestTxn }));
-    const { header, responses } = await commit(connection, { success }, options);
-    return responses.map(({ responseTxn }) => ({ ...(responseTxn as TxnResponse), header }));
-  });

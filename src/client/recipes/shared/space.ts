@@ -7,8 +7,10 @@ import { queueErrors } from '../../../errors/queue-errors.js';
 import { check, prefixName } from '../../base/arguments.js';
 import { jsonOf, nameOf, prefixRange, toBytes } from '../../base/bytes.js';
 import type { ClientEnvironment } from '../../base/environment.js';
+import { randomId } from '../../base/random.js';
 import type { Connection } from '../../connection/connection.js';
 import { absoluteKeyOf, anchorKey } from '../../connection/guard.js';
+import { rootOf } from '../../connection/namespace.js';
 import type { CallOptions } from '../../connection/options.js';
 import { Kv } from '../../kv/kv.js';
 import { readPages } from '../../kv/paged-range.js';
@@ -44,7 +46,7 @@ const SHARED_OBJECTS_MAX = 1_024;
 export function perQueue<T>(): (space: Space, variant: string, create: () => T) => T {
   const byClient = new WeakMap<Connection, Map<string, T>>();
   return (space, variant, create) => {
-    const client = space.connection.namespace?.root ?? space.connection;
+    const client = rootOf(space.connection);
     const objects = byClient.get(client) ?? new Map<string, T>();
     byClient.set(client, objects);
     if (objects.size > SHARED_OBJECTS_MAX) objects.clear();
@@ -105,11 +107,11 @@ export class Space {
 
   /** A unique text. Those of one client sort in the order of their creation. */
   unique(): string {
-    const client = this.connection.namespace?.root ?? this.connection;
+    const client = rootOf(this.connection);
     const count = (idCounts.get(client) ?? 0) + 1;
     idCounts.set(client, count);
     const digits = count.toString(36);
-    return `${digits.length.toString(36)}${digits}-${Math.floor(this.environment.random() * 2 ** 52).toString(36)}`;
+    return `${digits.length.toString(36)}${digits}-${randomId(this.environment, 1, 2 ** 52)}`;
   }
 
   /**

@@ -3,13 +3,12 @@
 import { clientErrors } from '../../../errors.js';
 import { callback, check, cleanupOptions, type Kind, session as sessionKind } from '../../base/arguments.js';
 import { reporterOf } from '../../base/callbacks.js';
+import { waitForShared, whenAborted } from '../../base/cancellation.js';
 import type { ClientEnvironment } from '../../base/environment.js';
-import { waitForShared } from '../../base/serial.js';
 import { SyncTracker } from '../../base/sync.js';
-import { whenAborted } from '../../base/timing.js';
 import { type CallOptions, callOptions } from '../../connection/options.js';
 import type { Session } from '../../lease/session.js';
-import { backOff } from './back-off.js';
+import { repeat } from './back-off.js';
 
 export const sessionOpener: Kind = {
   ...callback,
@@ -83,19 +82,10 @@ export class Supervisor {
   }
 
   /** Repeats `round` until the work stops, with a backoff after each failure. It never rejects. */
-  async repeat(round: () => Promise<void>): Promise<void> {
+  repeat(round: () => Promise<void>): Promise<void> {
     const { environment } = this.#work;
-    for (let failures = 0; !this.signal.aborted; ) {
-      const beganMs = environment.nowMs();
-      try {
-        await round();
-        failures = 0;
-      } catch (error) {
-        this.interrupted(error);
-        if (environment.nowMs() - beganMs >= STABLE_MS) failures = 0;
-        await backOff(this.#work, failures++, this.signal);
-      }
-    }
+    const onFailure = (error: unknown): void => this.interrupted(error);
+    return repeat({ environment, signal: this.signal, onFailure, stableMs: STABLE_MS }, round);
   }
 
   interrupted(reason: unknown): void {

@@ -2,8 +2,8 @@
 // starts of handlers. What they do after an `await` of I/O or a timer can meet in one tick, and would do so in every session.
 
 import { workerErrors } from '../../../errors/worker.js';
+import { unlessAborted, whenAborted, withEither } from '../../base/cancellation.js';
 import type { ClientEnvironment, ClientTimer } from '../../base/environment.js';
-import { unlessAborted, whenAborted, withEither } from '../../base/timing.js';
 import type { Session } from '../../lease/session.js';
 
 /** A session survives ticks of up to this part of its TTL. A longer one counts as a block. */

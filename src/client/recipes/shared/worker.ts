@@ -3,9 +3,9 @@
 import { workerErrors } from '../../../errors/worker.js';
 import { clientErrors } from '../../../errors.js';
 import { type Fields, type Kind, signal } from '../../base/arguments.js';
+import { unlessAborted, whenAborted, withCancellation } from '../../base/cancellation.js';
 import type { ClientEnvironment } from '../../base/environment.js';
 import { quoted, type Sync } from '../../base/sync.js';
-import { unlessAborted, whenAborted, withCancellation } from '../../base/timing.js';
 import type { Connection } from '../../connection/connection.js';
 import type { CallOptions } from '../../connection/options.js';
 import type { Session } from '../../lease/session.js';

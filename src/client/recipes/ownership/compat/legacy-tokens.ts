@@ -1,6 +1,6 @@
 // Workers of protocol 1 do not publish their tokens, so a directory watches the owner key of each of their resources.
 
-import { whenAborted } from '../../../base/timing.js';
+import { whenAborted } from '../../../base/cancellation.js';
 import { NearCache } from '../../../watch/near-cache.js';
 import { backOff } from '../../shared/back-off.js';
 import type { GroupAccess } from '../context.js';

@@ -1,6 +1,6 @@
 import { getEventListeners } from 'node:events';
 import { expect, it } from 'vitest';
-import { whenAborted } from './timing.js';
+import { whenAborted } from './cancellation.js';
 
 it('callbacks share one listener, which is removed with the last of them', () => {
   const { signal } = new AbortController();

@@ -1,0 +1,100 @@
+// Leases with which many keys expire: the IDs of jobs, and the calls and results of services. They are never renewed.
+
+import { LeaseService, SpaceReserve } from '../../../../proto/gen/rpc.js';
+import { skippable } from '../../base/environment.js';
+import { sharingTimeout } from '../../base/serial.js';
+import type { Connection } from '../../connection/connection.js';
+import type { CallOptions } from '../../connection/options.js';
+import { withHome } from '../../lease/lease.js';
+
+/** The keys of a lease are deleted in one step, which must stay short. */
+const KEYS_PER_LEASE_MAX = 1_000;
+
+export interface Lifetime {
+  /** A lease lasts at least this long after it was handed out. */
+  readonly seconds: number;
+  /** How long a lease takes new keys, and so how much longer a key may last. */
+  readonly sharedSeconds: number;
+}
+
+interface SharedLease {
+  readonly id: Promise<bigint>;
+  /** When it stops taking keys, by this process's clock. */
+  readonly untilMs: number;
+  keys: number;
+}
+
+/** Hands out the leases for keys of one lifetime. */
+export class LeasePool {
+  readonly #connection: Connection;
+  readonly #home: Uint8Array;
+  readonly #lifetime: Lifetime;
+  #latest: SharedLease | undefined;
+
+  /** The leases are kept in the regions of the stored key `home`. */
+  constructor(connection: Connection, home: Uint8Array, lifetime: Lifetime) {
+    this.#connection = connection;
+    this.#home = home;
+    this.#lifetime = lifetime;
+  }
+
+  /**
+   * Resolves to a lease for one more key, usually without a request. The lease may have been revoked, or lost in a restore.
+   * The caller must then call `forget`, and repeat its write.
+   */
+  lease(): Promise<bigint> {
+    const reused = this.#addToLatest(1);
+    if (reused !== undefined && this.#nowMs() < reused.untilMs) return reused.id;
+    const granted = this.#grant(1, {});
+    this.#latest = granted;
+    granted.id.catch(() => this.forget());
+    return granted.id;
+  }
+
+  /** Resolves to a lease for more `keys` that the store has just confirmed, for a write that cannot be repeated. */
+  async checkedLease(keys: number, options: CallOptions): Promise<bigint> {
+    const remaining = sharingTimeout(this.#connection.environment, options);
+    const reused = this.#addToLatest(keys);
+    if (reused !== undefined) {
+      const ID = await reused.id;
+      const { TTL } = await this.#connection.unary(LeaseService.leaseTimeToLive, { ID }, 'read', remaining());
+      if (TTL >= this.#lifetime.seconds) return ID;
+    }
+    const granted = this.#grant(keys, remaining());
+    // Others must not wait for this grant, because its caller may cancel it.
+    const id = await granted.id;
+    this.#latest = granted;
+    return id;
+  }
+
+  /** Later keys get a new lease. */
+  forget(): void {
+    this.#latest = undefined;
+  }
+
+  /** Returns the latest lease if it has space for `keys`, and counts them. */
+  #addToLatest(keys: number): SharedLease | undefined {
+    const latest = this.#latest;
+    if (latest === undefined || latest.keys + keys > KEYS_PER_LEASE_MAX) return undefined;
+    latest.keys += keys;
+    return latest;
+  }
+
+  #grant(keys: number, options: CallOptions): SharedLease {
+    const { seconds, sharedSeconds } = this.#lifetime;
+    const untilMs = this.#nowMs() + sharedSeconds * 1_000;
+    const request = { TTL: seconds + sharedSeconds, reserve: SpaceReserve.FULL_RESERVE };
+    // A repeated grant leaves only an empty lease, so it is retried like a read.
+    const granted = this.#connection.unary(
+      LeaseService.leaseGrant,
+      request,
+      'read',
+      withHome({ ...options, home: this.#home }),
+    );
+    return { id: granted.then(({ ID }) => ID), untilMs, keys };
+  }
+
+  #nowMs(): number {
+    return skippable(this.#connection.environment).nowMs();
+  }
+}
