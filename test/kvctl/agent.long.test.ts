@@ -157,6 +157,33 @@ it('keeps its work through a password change, and reports that it is stale until
   expect(own.messages.filter(({ type }) => type === 'stop')).toEqual([]);
 });
 
+it('goes on after a lost session, waits for its last job when it leaves, and ends at a refusal', async () => {
+  const queue = client.queue.open('letters');
+  const work = new Conversation(cluster, 'work', 'letters', '--concurrency=2');
+  await queue.enqueue(1);
+  const lost = await work.next({ type: 'start', value: 1 });
+  await client.lease.revoke((await client.kv.get(lost['key'] as string))?.lease as bigint);
+  await work.next({ type: 'stop', token: lost['token'] });
+  const repeated = await work.next({ type: 'start', value: 1, attempt: 2 });
+  work.send({ type: 'leave' });
+  // The result shows that the agent has read "leave".
+  work.send({ type: 'enqueue', request: 1, value: 2 });
+  await work.next({ type: 'result', request: 1 });
+  work.send({ ...repeated, type: 'done' });
+  expect(await work.exited).toBe(0);
+  expect(await queue.counts()).toMatchObject({ ready: 1, active: 0 });
+
+  await using guarded = await Cluster.start({ kind: 'hexkeep', size: 1 });
+  using admin = new Client({ endpoints: guarded.endpoints });
+  await admin.users.add('root', 'root');
+  await admin.users.grantRole('root', 'root');
+  await admin.users.add('guest', 'guest');
+  await admin.users.enable();
+  const refused = new Conversation(guarded, 'work', 'letters', '--user=guest:guest');
+  expect(await refused.exited).toBe(1);
+  expect(refused.stderr).toContain('the user needs permissions for the prefix letters/');
+});
+
 it('follows a forced promotion, and names the standby only when the old guards fail there', async () => {
   await using source = await Cluster.start({ kind: 'hexkeep', size: 1 });
   const flags = [`--standby-of=http://${source.endpoints[0]}`];

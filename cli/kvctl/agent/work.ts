@@ -1,9 +1,10 @@
 // `agent work`: a worker and producer of a queue, whose handler is a program.
 
+import { whenAborted } from '../../../src/client/base/cancellation.js';
 import { isTransient } from '../../../src/client/base/timing.js';
-import { type EnqueueOptions, type Job, type Queue, textOf } from '../../../src/client/index.js';
+import { type EnqueueOptions, type Job, type Queue, type Session, textOf } from '../../../src/client/index.js';
 import { isFenced } from '../../../src/client/regions/failover.js';
-import { pause } from '../../../src/timer.js';
+import { Code, RpcError } from '../../../src/errors.js';
 import type { Run } from '../command-spec.js';
 import { refuse } from '../exit.js';
 import { anyAbort } from '../signals.js';
@@ -17,33 +18,38 @@ interface Options {
 }
 
 const CONCURRENCY_MAX = 1_000;
-const REOPEN_MS = 500;
 
-function interrupted(agent: Agent, error: unknown): void {
-  agent.sendSync({ state: 'stale', error });
-  agent.report(error);
-}
-
-/** Handles jobs until the agent leaves or one session ends. Rejects if the server refuses a request. */
-async function workInSession(agent: Agent, queue: Queue, { concurrency, retryDelay }: Options): Promise<void> {
-  const session = await agent.openSession();
+/** Handles jobs until the agent has left. Rejects if the server refuses a request, from which a worker would try to recover. */
+function handleJobs(agent: Agent, queue: Queue, { concurrency, retryDelay }: Options): Promise<void> {
+  let latest: Session | undefined;
+  const session = async (): Promise<Session> => {
+    latest = await agent.openSession();
+    return latest;
+  };
   const handle = (job: Job): Promise<void> => {
     const { id, token, value, attempt, lastError, signal } = job;
     const key = textOf(job.guard().key as Uint8Array);
     agent.announce();
     return agent.program.run({ id, key, token, value, attempt, lastError }, signal, signal);
   };
-  // The program has reported the errors of its jobs itself.
-  const options = { signal: agent.leaving, retryDelayMs: retryDelay, onError: () => {}, onSync: agent.sendSync };
-  agent.sendSync({ state: 'current' });
-  try {
-    await Promise.all(Array.from({ length: concurrency }, () => queue.work(session, handle, options)));
-  } catch (error) {
-    if (session.alive) throw error;
-    interrupted(agent, error);
-  } finally {
-    await session.close().catch(agent.report);
-  }
+  // ABORTED is the worker's own notice that it has lowered its concurrency.
+  const isRecoverable = (error: unknown): boolean =>
+    error === latest?.signal.reason ||
+    isTransient(error) ||
+    (error instanceof RpcError && error.code === Code.aborted) ||
+    (agent.hasStandby && isFenced(error));
+  return new Promise((resolve, reject) => {
+    const onError = (error: unknown, job?: Job): void => {
+      // The program has reported the errors of its jobs itself.
+      if (job !== undefined) return;
+      if (isRecoverable(error)) agent.report(error);
+      else void worker.close().then(() => reject(error));
+    };
+    const worker = queue.worker(handle, { concurrency, retryDelayMs: retryDelay, session, onError });
+    agent.follow(worker.sync);
+    // The program decides how long its last jobs take.
+    whenAborted(agent.leaving, () => resolve(worker.close({ timeoutMs: Number.POSITIVE_INFINITY })));
+  });
 }
 
 export const work: Run = async (context, [given = '']) => {
@@ -56,16 +62,6 @@ export const work: Run = async (context, [given = '']) => {
     agent.program.onRequest('enqueue', ({ value, delayMs, attemptsMax }) =>
       queue.enqueue(value, { delayMs, ...(attemptsMax !== undefined && { attemptsMax }) } as EnqueueOptions),
     );
-    return async () => {
-      if (options.concurrency === 0) await anyAbort(agent.leaving);
-      while (!agent.leaving.aborted) {
-        await workInSession(agent, queue, options).catch(async (error: unknown) => {
-          if (error === agent.leaving.reason) return;
-          if (!isTransient(error) && !(agent.hasStandby && isFenced(error))) throw error;
-          interrupted(agent, error);
-          await pause(REOPEN_MS);
-        });
-      }
-    };
+    return () => (options.concurrency === 0 ? anyAbort(agent.leaving) : handleJobs(agent, queue, options));
   });
 };

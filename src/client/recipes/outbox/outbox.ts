@@ -174,7 +174,7 @@ export class Outbox<T = unknown> {
       const { error, id } = failure;
       failing = { id, attempts: id !== undefined && id === failing?.id ? failing.attempts + 1 : 1 };
       callSafely('onError', () => onError(error, id));
-      if (needsSpace(error)) await withEither(stop, lock.signal, (signal) => waitForSpace(space, signal));
+      if (needsSpace(error)) await waitForSpace(space, lock.signal, stop);
       // The lock makes all workers wait. Its release then fences a handler that has timed out, and lets another worker try.
       const delayMs = retryDelayOf(space, failing.attempts, retryDelayMs);
       await withEither(stop, lock.signal, (signal) => pause(skippable(space.environment), delayMs, signal)).catch(

@@ -34,9 +34,28 @@ export interface Taken<T> {
   readonly value: T;
 }
 
-interface Failure<T> {
-  readonly error: unknown;
-  readonly job: Job<T>;
+/** How a call of the handler has ended. */
+type Result<T> =
+  | { readonly state: 'returned' }
+  | { readonly state: 'threw'; readonly error: unknown; readonly job: Job<T> };
+
+/** The worker has stopped waiting for the handler, and has returned its job to the queue. */
+interface Interrupted {
+  readonly state: 'interrupted';
+}
+
+/** What stays the same while one loop handles its jobs. */
+interface Loop<T> {
+  readonly line: Line;
+  readonly session: Session;
+  readonly handling: Handling<T>;
+  readonly place: Serial | undefined;
+  /** The caller's request to take no more jobs. */
+  readonly stop: AbortSignal | undefined;
+  /** Aborts with `stop` or the session. */
+  readonly taking: AbortSignal;
+  /** The signal of the handlers. It aborts with `handling.cutOff` or the session. */
+  readonly lifetime: AbortSignal;
 }
 
 /** Claims the next job that has a value. */
@@ -50,37 +69,43 @@ export async function claimValue<T>(line: Line, ...how: Parameters<Line['claim']
   }
 }
 
-async function attempt<T>(
-  { claim, value }: Taken<T>,
-  { handler, timeoutMs }: Handling<T>,
-  lifetime: AbortSignal,
-): Promise<Failure<T> | undefined> {
-  let job!: Job<T>;
+/**
+ * Resolves to undefined once the loop is stopped. `previousEnd` is the end of the previous claim, which may still be on its way.
+ * If that fails, so does this call.
+ */
+async function claimNext<T>(loop: Loop<T>, previousEnd: Promise<void> | undefined): Promise<Taken<T> | undefined> {
+  const { line, session, place, stop, taking } = loop;
+  const claim = () => claimValue<T>(line, session, taking, true, previousEnd);
   try {
-    await startHandler(claim.space.environment, lifetime, timeoutMs, (signal) => {
-      job = new Job(claim, value, signal);
-      return runHandler(claim.space, lifetime, () => handler(job));
-    });
-    return undefined;
+    return await (place === undefined ? claim() : place.run({}, claim));
   } catch (error) {
-    return { error, job };
+    await previousEnd;
+    if (stop?.aborted === true) return undefined;
+    throw session.signal.aborted ? session.signal.reason : error;
   }
 }
 
-const INTERRUPTED = Symbol('interrupted');
+async function callHandler<T>({ handling, lifetime }: Loop<T>, { claim, value }: Taken<T>): Promise<Result<T>> {
+  let job!: Job<T>;
+  try {
+    await startHandler(claim.space.environment, lifetime, handling.timeoutMs, (signal) => {
+      job = new Job(claim, value, signal);
+      return runHandler(claim.space, lifetime, () => handling.handler(job));
+    });
+    return { state: 'returned' };
+  } catch (error) {
+    return { state: 'threw', error, job };
+  }
+}
 
 /**
  * Settles like `running`, unless `cutOff` aborts first. The job is then returned before the handler can react to its signal
  * with an error, which would count as a failure, or with a return, which would count as success.
  */
-function unlessInterrupted<T>(
-  claim: Claim,
-  running: Promise<T>,
-  cutOff?: AbortSignal,
-): Promise<T | typeof INTERRUPTED> {
+function unlessInterrupted<T>(claim: Claim, running: Promise<T>, cutOff?: AbortSignal): Promise<T | Interrupted> {
   if (cutOff === undefined) return running;
   return new Promise((resolve) => {
-    const stopListening = whenAborted(cutOff, () => resolve(claim.interrupt().then(() => INTERRUPTED)));
+    const stopListening = whenAborted(cutOff, () => resolve(claim.interrupt().then(() => ({ state: 'interrupted' }))));
     void running.then((result) => {
       stopListening();
       resolve(result);
@@ -89,36 +114,66 @@ function unlessInterrupted<T>(
 }
 
 /** Ends the claim by the handler's result, unless it has ended. */
-async function conclude<T>(claim: Claim, failure: Failure<T> | undefined, retryDelayMs: number): Promise<void> {
+async function conclude<T>(claim: Claim, result: Result<T>, retryDelayMs: number): Promise<void> {
   if (claim.outcome !== undefined) return;
   try {
     // A call that the handler has not awaited, or that has timed out, still says what became of the job.
     if (claim.endAsRequested !== undefined) await claim.endAsRequested();
-    else if (failure === undefined) await claim.ack({});
-    else await claim.fail(failure.error, retryDelayOf(claim.space, failure.job.attempt, retryDelayMs), {});
+    else if (result.state === 'returned') await claim.ack({});
+    else await claim.fail(result.error, retryDelayOf(claim.space, result.job.attempt, retryDelayMs), {});
   } catch (error) {
     // The handler's own transaction has acknowledged the job, or the session is about to report its loss.
     if (!(error instanceof ClaimLostError)) throw error;
   }
 }
 
-async function end<T>(
-  claim: Claim,
-  failure: Failure<T> | undefined,
-  handling: Handling<T>,
-  stop: AbortSignal,
-): Promise<void> {
+/** Ends the claim, and reports the handler's error. A job that has failed for lack of space stays claimed until there is some. */
+async function end<T>({ handling, taking }: Loop<T>, claim: Claim, result: Result<T>): Promise<void> {
   const { onError, retryDelayMs = RETRY_DELAY_MS_DEFAULT } = handling;
-  const report = (): void => failure && warnIfRejected('onError', onError(failure.error, failure.job));
+  if (result.state === 'returned') return conclude(claim, result, retryDelayMs);
+  const report = (): void => warnIfRejected('onError', onError(result.error, result.job));
   const isUndecided = claim.outcome === undefined && claim.endAsRequested === undefined;
-  if (!isUndecided || !needsSpace(failure?.error)) return conclude(claim, failure, retryDelayMs).finally(report);
+  const waitsForSpace = isUndecided && needsSpace(result.error);
+  if (!waitsForSpace) return conclude(claim, result, retryDelayMs).finally(report);
   try {
     report();
-    await waitForSpace(claim.space, stop);
-    if (stop.aborted) await claim.interrupt();
+    await waitForSpace(claim.space, taking);
+    if (taking.aborted) await claim.interrupt();
   } finally {
     // If `onError` throws, the job would otherwise stay claimed for as long as the caller's session lasts.
-    await conclude(claim, failure, retryDelayMs);
+    await conclude(claim, result, retryDelayMs);
+  }
+}
+
+/** Whether the loop may join the line for its next job while the end of `claim` is on its way. */
+function mayOverlap<T>({ place }: Loop<T>, claim: Claim, result: Result<T>): boolean {
+  // A job that returns to the queue must be there for the next read.
+  const hasFailed = result.state === 'threw';
+  const hasChosenItsEnd = claim.endAsRequested !== undefined;
+  // A loop that waits for its place would not notice that the acknowledgement is refused.
+  const mustWaitForPlace = place !== undefined && !place.isIdle;
+  return !hasFailed && !hasChosenItsEnd && !mustWaitForPlace;
+}
+
+async function handleJobs<T>(loop: Loop<T>): Promise<void> {
+  const { line, taking, handling } = loop;
+  let previousEnd: Promise<void> | undefined;
+  for (;;) {
+    const next = await claimNext(loop, previousEnd);
+    if (next === undefined) return line.released();
+    const { claim } = next;
+    await takeTurn(claim.space.environment);
+    if (taking.aborted) {
+      line.release(Promise.resolve(claim));
+      continue;
+    }
+    const result = await unlessInterrupted(claim, callHandler(loop, next), handling.cutOff);
+    if (result.state === 'interrupted') return;
+    const overlaps = mayOverlap(loop, claim, result);
+    previousEnd = end(loop, claim, result);
+    // The next claim waits for an end that overlaps it, and gets its error.
+    if (overlaps) previousEnd.catch(() => {});
+    else await previousEnd;
   }
 }
 
@@ -130,32 +185,10 @@ export function work<T>(
   handling: Handling<T>,
   place?: Serial,
 ): Promise<void> {
-  const { cutOff } = handling;
-  const loop = async (either: AbortSignal, lifetime: AbortSignal): Promise<void> => {
-    let ended: Promise<void> | undefined;
-    const claim = () => claimValue<T>(line, session, either, true, ended);
-    for (;;) {
-      const next = await (place?.run({}, claim) ?? claim()).catch(async (error) => {
-        await ended;
-        if (stop?.aborted !== true) throw session.signal.aborted ? session.signal.reason : error;
-      });
-      if (next === undefined) return line.released();
-      await takeTurn(next.claim.space.environment);
-      if (either.aborted) {
-        line.release(Promise.resolve(next.claim));
-        continue;
-      }
-      const failure = await unlessInterrupted(next.claim, attempt(next, handling, lifetime), cutOff);
-      if (failure === INTERRUPTED) return;
-      // A job that returns to the queue must be there for the next read. A loop that waits for its place would not notice a refusal.
-      const overlaps = failure === undefined && next.claim.endAsRequested === undefined && place?.isIdle !== false;
-      ended = end(next.claim, failure, handling, either);
-      if (overlaps) ended.catch(() => {});
-      else await ended;
-    }
-  };
-  return withEither(session.signal, stop, (either) =>
-    withEither(session.signal, cutOff, (lifetime) => loop(either as AbortSignal, lifetime as AbortSignal)),
+  return withEither(stop, session.signal, (taking) =>
+    withEither(handling.cutOff, session.signal, (lifetime) =>
+      handleJobs({ line, session, handling, place, stop, taking, lifetime }),
+    ),
   );
 }
 
@@ -165,7 +198,7 @@ export function runLoops(
   count: number,
   stop: AbortSignal,
   cutOff: AbortSignal,
-  loop: (stop: AbortSignal | undefined, place: Serial | undefined, index: number) => Promise<void>,
+  loop: (stop: AbortSignal, place: Serial | undefined, index: number) => Promise<void>,
 ): Promise<void> {
   const failed = new AbortController();
   return withEither(stop, failed.signal, async (either) => {

@@ -6,7 +6,6 @@ import { ClaimLostError, queueErrors } from '../../../errors/queue-errors.js';
 import { errors, RpcError } from '../../../errors.js';
 import { nameOf } from '../../base/bytes.js';
 import { warnIfRejected } from '../../base/callbacks.js';
-import { withEither } from '../../base/cancellation.js';
 import { wallMs } from '../../base/environment.js';
 import { isTransient, persistently } from '../../base/timing.js';
 import type { CallOptions } from '../../connection/options.js';
@@ -140,6 +139,15 @@ interface Call {
   usesTx: boolean;
 }
 
+interface FailedAttempt<Input> {
+  readonly progress: Progress<Input>;
+  readonly attempt: number;
+  /** Whether the job's error already held a doubt about this step. */
+  readonly wasInDoubt: boolean;
+  readonly call: Call;
+  readonly error: unknown;
+}
+
 const warnedSteps = new WeakSet<object>();
 
 function warnOfResult(step: { readonly name: string }, problem: string): void {
@@ -205,30 +213,46 @@ export class Runner<Input> {
           ? this.#advance(progress, attempt, call, report)
           : this.#waitFor(progress, running));
       } catch (error) {
-        const isInDoubt = call.isInDoubt || call.hasReturned === true || leavesInDoubt(error);
-        const prefix = isInDoubt && progress?.state === 'running' ? doubtPrefix(progress.at) : '';
-        const waitsForSpace = needsSpace(error);
-        // A release keeps the job's earlier error, so it cannot store a new doubt. A limit of 1 means at most once.
-        const mayRelease = waitsForSpace && (prefix === '' || wasInDoubt) && this.#definition.attemptsMax > 1;
-        try {
-          await this.#calls.announce().catch((failure) => job.signal.aborted || report(failure));
-          if (waitsForSpace) {
-            report(error);
-            await withEither(stop, job.signal, (signal) => waitForSpace(this.#space, signal));
-          }
-        } finally {
-          // A commit that timed out may still be applied. Ending the claim fences it, and the next claim reads the record.
-          // If `onError` has thrown, the queue would end the claim with that error, which drops the doubt.
-          if (mayRelease && stop?.aborted) await job.release().catch(ignoreLostClaim);
-          else await this.#fail(prefix + describe(error), this.#delayAfter(attempt));
-        }
-        return waitsForSpace ? undefined : report(error);
+        return this.#endAttempt(
+          { progress: progress as Progress<Input>, attempt, wasInDoubt, call, error },
+          stop,
+          report,
+        );
       }
     }
   }
 
+  /** Returns the job to the queue, with what is known about the effect of the call. */
+  async #endAttempt(
+    { progress, attempt, wasInDoubt, call, error }: FailedAttempt<Input>,
+    stop: AbortSignal | undefined,
+    report: (error: unknown) => void,
+  ): Promise<void> {
+    const job = this.#job;
+    const isInDoubt = call.isInDoubt || call.hasReturned === true || leavesInDoubt(error);
+    const storesDoubt = isInDoubt && progress.state === 'running';
+    const prefix = storesDoubt ? doubtPrefix(progress.at) : '';
+    const waitsForSpace = needsSpace(error);
+    // A release keeps the job's earlier error, so it cannot store a new doubt. A limit of 1 means at most once.
+    const mayRelease = waitsForSpace && (!storesDoubt || wasInDoubt) && this.#definition.attemptsMax > 1;
+    try {
+      await this.#calls.announce().catch((failure) => job.signal.aborted || report(failure));
+      if (waitsForSpace) {
+        report(error);
+        await waitForSpace(this.#space, job.signal, stop);
+      }
+    } finally {
+      // A commit that timed out may still be applied. Ending the claim fences it, and the next claim reads the record.
+      // If `onError` has thrown, the queue would end the claim with that error, which drops the doubt.
+      if (mayRelease && stop?.aborted) await job.release().catch(ignoreLostClaim);
+      else await this.#fail(prefix + describe(error), this.#delayAfter(attempt));
+    }
+    if (!waitsForSpace) report(error);
+  }
+
   async #load(): Promise<Progress<Input> | undefined> {
-    const [space, job] = [this.#space, this.#job];
+    const space = this.#space;
+    const job = this.#job;
     this.#confirmedAtMs = space.environment.nowMs();
     const read = (options: CallOptions) => readRun(space, job.value, options, { guard: job.guard() });
     const run = await persistently(space.environment, job.signal, read);
@@ -350,6 +374,7 @@ export class Runner<Input> {
     await this.#awaitTurn();
     const result = await startHandler(environment, lifetime, timeoutMs, (signal) => {
       this.#job.ifInterrupted(interruptionOf(progress, attempt, attemptsMax));
+      // The queue's own `runHandler` never sees the error of a step, and does not notice a shortage that begins between steps.
       const running = runHandler(this.#space, lifetime, () => step[action]?.(contextOf(signal)));
       if (mayBeOvertaken) this.#calls.track(progress.at, running);
       return running;
@@ -364,7 +389,8 @@ export class Runner<Input> {
    * since, so a step that started now would leave its effect.
    */
   async #awaitTurn(): Promise<void> {
-    const [{ environment, kv }, job] = [this.#space, this.#job];
+    const { environment, kv } = this.#space;
+    const job = this.#job;
     await takeTurn(environment);
     if (environment.nowMs() - this.#confirmedAtMs > CONFIRMED_MS_MAX) {
       this.#confirmedAtMs = environment.nowMs();
@@ -377,7 +403,8 @@ export class Runner<Input> {
 
   /** Stores `next`, and retries until the outcome is known. */
   #record(next: Progress<Input>): Promise<Progress<Input>> {
-    const [space, job] = [this.#space, this.#job];
+    const space = this.#space;
+    const job = this.#job;
     return persistently(space.environment, job.signal, async (options) => {
       const kv = await space.kv.get(space.key(RECORDS, job.value), options);
       if (kv?.createRevision !== this.#createdAt || kv.version === this.#version) return this.#commit(async () => next);
@@ -396,7 +423,8 @@ export class Runner<Input> {
       waitingSinceMs: undefined,
     },
   ): Promise<Progress<Input>> {
-    const [space, job] = [this.#space, this.#job];
+    const space = this.#space;
+    const job = this.#job;
     const key = space.key(RECORDS, job.value);
     const isSameSaga = when.createRevision(key, '=', this.#createdAt);
     // A commit that is applied late must not take the saga back.

@@ -3,6 +3,7 @@
 
 import { KVService, SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { errors, isQuotaFull } from '../../../errors.js';
+import { withEither } from '../../base/cancellation.js';
 import { isTransient } from '../../base/timing.js';
 import type { Connection } from '../../connection/connection.js';
 import { usingReserve } from '../../connection/reserve-context.js';
@@ -91,16 +92,18 @@ export const needsSpace = (error: unknown): boolean =>
   isOutOfSpace(error) && !refusedWithoutReserve.has(error as object);
 
 /**
- * Waits until the recipe has space without the reserve, or `signal` aborts. A handler that has failed for lack of space would
- * otherwise be repeated in vain, and a whole backlog would use up its attempts. It never rejects.
+ * Waits until the recipe has space without the reserve, or one of the signals aborts. A handler that has failed for lack of
+ * space would otherwise be repeated in vain, and a whole backlog would use up its attempts. It never rejects.
  */
-export async function waitForSpace(recipe: Recipe, signal: AbortSignal): Promise<void> {
-  for (let checks = 0; !signal.aborted; checks++) {
-    try {
-      return await checkWrite(recipe, SpaceReserve.NO_RESERVE, signal);
-    } catch (error) {
-      if (!isOutOfSpace(error) && !isTransient(error)) return;
+export function waitForSpace(recipe: Recipe, lifetime: AbortSignal, stop?: AbortSignal): Promise<void> {
+  return withEither(stop, lifetime, async (signal) => {
+    for (let checks = 0; !signal.aborted; checks++) {
+      try {
+        return await checkWrite(recipe, SpaceReserve.NO_RESERVE, signal);
+      } catch (error) {
+        if (!isOutOfSpace(error) && !isTransient(error)) return;
+      }
+      await backOff(recipe.connection, checks, signal);
     }
-    await backOff(recipe.connection, checks, signal);
-  }
+  });
 }

@@ -40,7 +40,10 @@ export class Throttle {
     let timer: ClientTimer;
     const measure = (): void => {
       const nowMs = environment.nowMs();
-      if (nowMs - checkedMs > ttlMs * (CHECK_OF_TTL + BLOCK_OF_TTL)) [blockedMs, calmSinceMs] = [nowMs, nowMs];
+      if (nowMs - checkedMs > ttlMs * (CHECK_OF_TTL + BLOCK_OF_TTL)) {
+        blockedMs = nowMs;
+        calmSinceMs = nowMs;
+      }
       checkedMs = nowMs;
     };
     const check = (): void => {
@@ -79,9 +82,7 @@ export class Throttle {
   ): Promise<void> {
     if (index >= this.#limit) {
       const admitted = new Promise<void>((wake) => this.#waiting.set(index, wake));
-      await withEither(session.signal, stop, (signal) => unlessAborted(admitted, signal as AbortSignal)).catch(
-        () => {},
-      );
+      await withEither(stop, session.signal, (signal) => unlessAborted(admitted, signal)).catch(() => {});
     }
     return loop();
   }
