@@ -35,7 +35,7 @@ export const carelessMutants: readonly Mutant[] = [
     what: 'An attempt keeps the writes that its function has committed itself: `atomically` applies them again.',
     patches: [
       {
-        file: 'src/client/stm/stm.ts',
+        file: 'src/client/stm/write-set.ts',
         find: 'if (this.#uncommitted.get(name) === write) this.#uncommitted.delete(name);',
         replace: '',
       },

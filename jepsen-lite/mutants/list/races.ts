@@ -19,7 +19,7 @@ export const raceMutants: readonly Mutant[] = [
     name: 'attempt-reads-two-revisions',
     layer: 'client',
     what: 'Overlapping reads of `atomically` each use the current revision: committed updates are lost.',
-    patches: [{ file: 'src/client/stm/stm.ts', find: 'if (!isInSnapshot)', replace: 'if (readAt < 0)' }],
+    patches: [{ file: 'src/client/stm/read-set.ts', find: 'if (!isInSnapshot)', replace: 'if (readAt < 0)' }],
     hint: { search: 'library' },
   },
 ];

@@ -30,11 +30,11 @@ export const servicesMutants: readonly Mutant[] = [
     'memory-keeps-unknown-commit',
     "A cell's memory keeps the values of a commit whose outcome is unknown: methods read what the store never had.",
     {
-      file: 'src/client/stm/stm.ts',
+      file: 'src/client/stm/commit.ts',
       find: 'if (!hadNoEffect(error)) this.#unknownOutcome = error;',
       replace: `if (!hadNoEffect(error)) this.#unknownOutcome = error;
-      if (!hadNoEffect(error) && this.#nested > 0)
-        for (const [name, { value }] of batch.writes) Object.assign(this.#reads.get(name) ?? {}, value && { value });`,
+      if (!hadNoEffect(error) && this.needsSeparateCommits !== undefined)
+        for (const [name, { value }] of contents.writes) Object.assign(reads.get(name) ?? {}, value && { value });`,
     },
   ),
   mutant(

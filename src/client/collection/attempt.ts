@@ -5,7 +5,8 @@ import { getOrAdd } from '../../collections.js';
 import { refuseOptions } from '../base/arguments.js';
 import { nameOf } from '../base/bytes.js';
 import type { Connection } from '../connection/connection.js';
-import { checkAttempt, type StmAttempt } from '../stm/stm.js';
+import { checkAttempt, internalsOf } from '../stm/internals.js';
+import type { StmAttempt } from '../stm/stm.js';
 import { readsOf } from './attempt-reads.js';
 import type { Codec } from './codec.js';
 import { type Encoded, storedBytes, unwrap } from './decoded.js';
@@ -34,7 +35,7 @@ export class AttemptCollection<T, Input = T> {
     this.#attempt = attempt;
     this.#codec = codec;
     this.#own = connection.namespace?.prefix ?? Buffer.of();
-    this.#outer = (attempt.connection ?? connection).namespace?.prefix ?? Buffer.of();
+    this.#outer = (internalsOf(attempt).connection ?? connection).namespace?.prefix ?? Buffer.of();
     if (!this.#absolute(codec.prefix).subarray(0, this.#outer.length).equals(this.#outer))
       throw new TypeError('the collection is outside the namespace of the attempt: call atomically on the client');
   }
@@ -48,7 +49,7 @@ export class AttemptCollection<T, Input = T> {
   }
 
   #written(name: string): Uint8Array | undefined {
-    return this.#attempt.assume(name, undefined, false);
+    return internalsOf(this.#attempt).writes.visible(name)?.value;
   }
 
   /** The put that the attempt's value of the key comes from, if its stored form is not in place yet. */
@@ -59,21 +60,24 @@ export class AttemptCollection<T, Input = T> {
 
   /** Resolves to undefined if there is no such value. Rejects with InvalidValueError if the stored one does not fit. */
   async get(id: string): Promise<T | undefined> {
-    const [attempt, key] = [this.#attempt, this.#keyOf(id)];
+    const attempt = this.#attempt;
+    const { misuse } = internalsOf(attempt);
+    const key = this.#keyOf(id);
     const pending = this.#pending(nameOf(key));
     let bytes = await attempt.get(key);
     if (bytes === undefined) return undefined;
-    if (pending !== undefined) bytes = storedBytes(await attempt.asRead(pending.stored));
+    if (pending !== undefined) bytes = storedBytes(await misuse.asRead(pending.stored));
     readsOf(attempt).set(nameOf(key), bytes);
     const decoded = this.#codec.decode(id, bytes);
-    return unwrap(types.isPromise(decoded) ? await attempt.asRead(decoded) : decoded);
+    return unwrap(types.isPromise(decoded) ? await misuse.asRead(decoded) : decoded);
   }
 
   /**
    * Throws InvalidValueError if the value does not fit. With an asynchronous validator, `atomically` rejects instead.
    */
   put(id: string, value: Input, options: { readonly lease?: bigint; readonly keepLease?: boolean } = {}): void {
-    const [attempt, key] = [this.#attempt, this.#keyOf(id)];
+    const attempt = this.#attempt;
+    const key = this.#keyOf(id);
     const name = nameOf(key);
     const { bytes: input, decoded: stored } = this.#codec.encode(id, value, readsOf(attempt).get(name));
     if (!types.isPromise(stored)) {
@@ -83,9 +87,10 @@ export class AttemptCollection<T, Input = T> {
     attempt.put(key, input, options);
     const pending = { written: this.#written(name), stored };
     getOrAdd(pendingByAttempt, attempt, () => new Map()).set(name, pending);
-    attempt.require(async () => {
+    const { writes } = internalsOf(attempt);
+    writes.require(async () => {
       const bytes = storedBytes(await stored);
-      if (this.#pending(name) === pending && !bytes.equals(input)) attempt.amend(name, bytes);
+      if (this.#pending(name) === pending && !bytes.equals(input)) writes.amend(name, bytes);
     });
   }
 

@@ -17,6 +17,7 @@ import { hadNoEffect, pause } from '../base/timing.js';
 import type { Connection } from '../connection/connection.js';
 import { callOptions } from '../connection/options.js';
 import type { Kv } from '../kv/kv.js';
+import { internalsOf } from './internals.js';
 import { StmAttempt, type StmOptions } from './stm.js';
 import { WritesBeside } from './writes-beside.js';
 
@@ -51,19 +52,21 @@ export async function atomicallyWithRevision<T>(
   const { environment } = connection;
   const beside = new WritesBeside(connection, options.signal);
   for (let attempts = 1; ; attempts++) {
-    const attempt = new StmAttempt(kv, options, guards);
+    const tx = new StmAttempt(kv, options, guards);
+    const attempt = internalsOf(tx);
+    const { committer } = attempt;
     try {
       const committed = await beside.attempt(
         () => attempt.footprint,
-        (hooks) => attempt.run(connection, action, hooks),
+        (hooks) => attempt.run(connection, () => action(tx), hooks),
       );
-      if (committed !== undefined) return { result: committed.result, revision: attempt.revision };
+      if (committed !== undefined) return { result: committed.result, revision: committer.revision };
     } catch (error) {
-      if (attempt.mayHaveWritten && error instanceof RpcError && hadNoEffect(error))
+      if (committer.mayHaveWritten && error instanceof RpcError && hadNoEffect(error))
         throw clientErrors.failedAfterCommit(error);
       if (!isRevisionMissing(error)) throw error;
     }
-    if (attempt.mayHaveWritten) throw clientErrors.failedAfterCommit(clientErrors.tooManyConflicts(1));
+    if (committer.mayHaveWritten) throw clientErrors.failedAfterCommit(clientErrors.tooManyConflicts(1));
     if (attempts >= attemptsMax) throw beside.error ?? clientErrors.tooManyConflicts(attempts);
     const pauseMsMax = Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** Math.min(attempts, 8));
     try {

@@ -6,6 +6,7 @@ import { wallMs } from '../../base/environment.js';
 import { sharingTimeout } from '../../base/serial.js';
 import type { CallOptions } from '../../connection/options.js';
 import { op, when } from '../../kv/txn.js';
+import { internalsOf } from '../../stm/internals.js';
 import type { StmAttempt } from '../../stm/stm.js';
 import { type Commits, commitOnce, sharedCommits } from '../shared/commits.js';
 import type { Space } from '../shared/space.js';
@@ -135,8 +136,8 @@ export class Producer {
   async tryAddIn(attempt: StmAttempt, json: string, options: EnqueueOptions): Promise<boolean> {
     const { id } = options;
     if (id !== undefined) {
-      const call = attempt.callOptions;
-      const [{ job }, passing] = await attempt.asRead(
+      const { options: call, misuse } = internalsOf(attempt);
+      const [{ job }, passing] = await misuse.asRead(
         Promise.all([this.#expect(attempt, id, call), jobPassingOn(this.#space, id, call)]),
       );
       const use = useOf(attempt, this.#space, id);
@@ -152,7 +153,7 @@ export class Producer {
     const state = await this.#ids.read(id, options);
     for (const comparison of state.unchanged) {
       const name = `the ID key ${nameOf(comparison.key as Uint8Array)} at ${comparison.modRevision}`;
-      attempt.expect(name, () => comparison);
+      internalsOf(attempt).reads.expect(name, () => comparison);
     }
     return state;
   }

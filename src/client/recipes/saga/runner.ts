@@ -11,6 +11,7 @@ import { isTransient, persistently } from '../../base/timing.js';
 import type { CallOptions } from '../../connection/options.js';
 import { op, when } from '../../kv/txn.js';
 import { atomically } from '../../stm/atomically.js';
+import { internalsOf } from '../../stm/internals.js';
 import type { StmAttempt } from '../../stm/stm.js';
 import type { Job } from '../queue/job.js';
 import { describeError } from '../queue/layout.js';
@@ -432,7 +433,7 @@ export class Runner<Input> {
     const beganMs = space.environment.nowMs();
     const action = async (tx: StmAttempt): Promise<Progress<Input>> => {
       job.signal.throwIfAborted();
-      tx.reserve = SpaceReserve.HALF_RESERVE;
+      internalsOf(tx).committer.reserve = SpaceReserve.HALF_RESERVE;
       let progress: Progress<Input> | undefined;
       // Included before the step runs, so that its writes cannot commit without the record.
       tx.include(() => {

@@ -13,7 +13,11 @@ import { WRITES_PER_TXN_MAX } from '../../base/limits.js';
 import { AttemptCollection } from '../../collection/attempt.js';
 import { Codec } from '../../collection/codec.js';
 import { isRevisionMissing } from '../../stm/atomically.js';
-import { type Included, StmAttempt, type StmPart } from '../../stm/stm.js';
+import { internalsOf } from '../../stm/internals.js';
+import { assume, writtenNames } from '../../stm/services/cached-reads.js';
+import { deletesKey, recreatesKey, SharedAttempt } from '../../stm/services/shared-attempt.js';
+import type { StmAttempt } from '../../stm/stm.js';
+import type { Included, StmPart } from '../../stm/write-set.js';
 import { type GroupAccess, resourceId } from '../ownership/context.js';
 import type { OwnedResource } from '../ownership/owned.js';
 import { takeTurn } from '../shared/turns.js';
@@ -64,8 +68,8 @@ const methodOf = ({ name }: Call): string => Buffer.from(name).toString().split(
  * of them could commit without the second. They get it if they add little, because their result replaces them.
  */
 function reserveFor(tx: StmAttempt, result: Uint8Array): SpaceReserve {
-  const { operations, bytes } = tx.size;
-  if (operations > 0 && !tx.deletesKey) return SpaceReserve.NO_RESERVE;
+  const { operations, bytes } = internalsOf(tx).writes;
+  if (operations > 0 && !deletesKey(tx)) return SpaceReserve.NO_RESERVE;
   const isSmall = operations <= SMALL_CALL_WRITES_MAX && bytes + result.length <= SMALL_CALL_BYTES_MAX;
   return isSmall ? SpaceReserve.FULL_RESERVE : SpaceReserve.HALF_RESERVE;
 }
@@ -82,7 +86,7 @@ export class Batch {
   readonly #serving: Serving;
   readonly #memory: Memory;
   readonly #resource: OwnedResource;
-  readonly #attempt: StmAttempt;
+  readonly #attempt: SharedAttempt;
   /** The batch then takes no more calls, because the timeout may have cancelled a read in `#neighbours`. */
   #hasTimedOut = false;
   /** Set when the first method starts, because the wait for a turn must not make the batch smaller. */
@@ -94,16 +98,17 @@ export class Batch {
     this.#serving = serving;
     this.#memory = memory;
     this.#resource = resource;
-    this.#attempt = new StmAttempt(serving.kv, {}, [resource.guard()]);
-    this.#attempt.reserve = SpaceReserve.FULL_RESERVE;
+    this.#attempt = new SharedAttempt(serving.connection, serving.kv, [resource.guard()]);
+    this.#attempt.internals.committer.reserve = SpaceReserve.FULL_RESERVE;
   }
 
   /** Runs as many calls as fit. Resolves to the revision that memory must reach, or to undefined after a conflict. */
   async commit(waiting: Iterable<Call>, callsMax: number): Promise<number | undefined> {
     const fill = (): Promise<void> => this.#fill(waiting, callsMax);
-    if ((await this.#attempt.run(this.#serving.connection, fill)) === undefined) return undefined;
+    const { tx, internals } = this.#attempt;
+    if ((await internals.run(this.#serving.connection, fill)) === undefined) return undefined;
     const watched = nameOf(Buffer.from(this.#memory.keys.owner));
-    return [...this.#attempt.written].some((name) => name.startsWith(watched)) ? this.#attempt.revision : 0;
+    return [...writtenNames(tx)].some((name) => name.startsWith(watched)) ? internals.committer.revision : 0;
   }
 
   async #fill(waiting: Iterable<Call>, callsMax: number): Promise<void> {
@@ -123,16 +128,17 @@ export class Batch {
 
   /** Resolves to false if the call has to wait for the next commit. */
   async #add(call: Call): Promise<boolean> {
-    const [attempt, { keys, calls }] = [this.#attempt, this.#memory];
+    const attempt = this.#attempt.tx;
+    const { keys, calls } = this.#memory;
     const [callKey, resultKey] = [keyOf(keys.calls, call), keyOf(keys.results, call)];
     const callName = nameOf(callKey);
     // A direct call also answers a stored one with the same ID.
-    const isStored = attempt.assume(callName, calls.get(callName)) !== undefined;
+    const isStored = assume(attempt, callName, calls.get(callName)) !== undefined;
     if (!isStored && call.resolve === undefined) return true;
     call.hasRun = true;
     this.calls.push(call);
     if (!isStored) this.#limitReserve(SpaceReserve.HALF_RESERVE);
-    let result = attempt.assume(nameOf(resultKey), call.earlier);
+    let result = assume(attempt, nameOf(resultKey), call.earlier);
     if (result === undefined || isFailure(result)) {
       const lease = await this.#serving.expiry.lease(RESULT_SECONDS);
       result = call.failure === undefined ? await this.#run(call) : encodeError(call.failure);
@@ -161,7 +167,7 @@ export class Batch {
     const [{ ranMs = 0 }, beganMs] = [call, connection.environment.nowMs()];
     const prepare = (part: Included): Promise<StmPart> => this.#prepare(call, part);
     const act = async (tx: StmAttempt, signal: AbortSignal): Promise<Uint8Array> => {
-      const neighbour = (id: string): Promise<object> => tx.asRead(this.#neighbour(tx, id, signal));
+      const neighbour = (id: string): Promise<object> => internalsOf(tx).misuse.asRead(this.#neighbour(tx, id, signal));
       const context = {
         ...this.#collections(tx, this.#memory),
         cell,
@@ -171,7 +177,7 @@ export class Batch {
         signal,
       };
       const value = await refusingCalls(() => method(context, request.input));
-      if (tx.recreatesKey) throw POSTPONED;
+      if (recreatesKey(tx)) throw POSTPONED;
       const result = encodeValue(value);
       this.#limitReserve(reserveFor(tx, result));
       return result;
@@ -192,7 +198,8 @@ export class Batch {
 
   /** A commit gets the smallest reserve of its calls. If it is refused, the cell commits them separately. */
   #limitReserve(reserve: SpaceReserve): void {
-    if (reserve < this.#attempt.reserve) this.#attempt.reserve = reserve;
+    const { committer } = this.#attempt.internals;
+    if (reserve < committer.reserve) committer.reserve = reserve;
   }
 
   /** The parts of all calls are prepared together, just before the commit, so that they can share requests. */

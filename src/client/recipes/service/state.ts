@@ -7,6 +7,8 @@ import { readsOf } from '../../collection/attempt-reads.js';
 import { type Codec, onErrorOf, valuesOf } from '../../collection/codec.js';
 import { type Decoded, type InvalidValueError, unwrap } from '../../collection/decoded.js';
 import { when } from '../../kv/txn.js';
+import { internalsOf } from '../../stm/internals.js';
+import { assume, writtenNames } from '../../stm/services/cached-reads.js';
 import type { StmAttempt } from '../../stm/stm.js';
 import type { Memory, Table } from './memory.js';
 
@@ -43,7 +45,7 @@ export class CellCollection<T, Input = T> {
   }
 
   #read(name: string): Uint8Array | undefined {
-    return this.#attempt.assume(name, this.#table.get(name));
+    return assume(this.#attempt, name, this.#table.get(name));
   }
 
   #decode(id: string, name: string, bytes: Uint8Array): Decoded<T> {
@@ -118,22 +120,22 @@ export class CellCollection<T, Input = T> {
     for (const [name, kv] of this.#table) {
       const passed = passedKeys.get(attempt) ?? 0;
       if (passed >= COMPARED_KEYS_MAX) this.#compareAll();
-      const bytes = attempt.assume(name, kv, passed < COMPARED_KEYS_MAX);
+      const bytes = assume(attempt, name, kv, passed < COMPARED_KEYS_MAX);
       if (bytes === undefined) continue;
       passedKeys.set(attempt, passed + 1);
       yield [name, bytes];
     }
     this.#compareAll();
-    for (const name of attempt.written) {
+    for (const name of writtenNames(attempt)) {
       if (!name.startsWith(this.#prefix) || name === this.#prefix || this.#table.has(name)) continue;
-      const bytes = attempt.assume(name, undefined);
+      const bytes = assume(attempt, name, undefined);
       if (bytes !== undefined) yield [name, bytes];
     }
   }
 
   #compareAll(): void {
     const { prefix } = this.#codec;
-    this.#attempt.expect(prefix, () =>
+    internalsOf(this.#attempt).reads.expect(prefix, () =>
       when.all(when.modRevision(prefix, '<', this.#memory.revision + 1), prefixEnd(prefix)),
     );
   }

@@ -1,10 +1,10 @@
 // Finds out whether the parts of several nested attempts can share a commit. No attempt sees what a part writes, and the
 // comparisons of a part see no write of their own commit.
 
-import type { CompareInit, RequestOpInit } from '../../../proto/gen/rpc.js';
-import { nameOf } from '../base/bytes.js';
-import type { Connection } from '../connection/connection.js';
-import { isAbsoluteKey, resolveGuard } from '../connection/guard.js';
+import type { CompareInit, RequestOpInit } from '../../../../proto/gen/rpc.js';
+import { nameOf } from '../../base/bytes.js';
+import type { Connection } from '../../connection/connection.js';
+import { isAbsoluteKey, resolveGuard } from '../../connection/guard.js';
 
 interface Access extends Pick<CompareInit, 'key' | 'rangeEnd'> {
   readonly isWrite: boolean;
@@ -35,7 +35,9 @@ export function dependOnOrder(
 ): boolean {
   const prefix = nameOf(namespace?.prefix ?? Buffer.of());
   /** The first operation that has used each absolute key. */
-  const [writers, users] = [new Map<string, number>(), new Map<string, number>()];
+  const users = new Map<string, number>();
+  /** The operation that has written each absolute key. */
+  const writers = new Map<string, number>();
   for (const [i, operation] of operations.entries()) {
     for (const { key = Buffer.of(), rangeEnd, isWrite } of accessesOf(operation)) {
       if ((rangeEnd?.length ?? 0) > 0) return true;

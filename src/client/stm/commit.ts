@@ -1,0 +1,212 @@
+// Builds the transaction that commits an attempt, sends it, and names its outcome.
+
+import { type CompareInit, type RequestOpInit, SpaceReserve } from '../../../proto/gen/rpc.js';
+import { clientErrors, errors, type RpcError } from '../../errors.js';
+import { callback, check, checkOption, record } from '../base/arguments.js';
+import { callSafely } from '../base/callbacks.js';
+import { hadNoEffect } from '../base/timing.js';
+import type { CallOptions } from '../connection/options.js';
+import type { Kv } from '../kv/kv.js';
+import { op, Txn, when } from '../kv/txn.js';
+import { isDenied, type MisuseDetector } from './misuse.js';
+import type { ReadSet } from './read-set.js';
+import type { Included, StmPart, Write, WriteSet } from './write-set.js';
+import type { AttemptHooks } from './writes-beside.js';
+
+/**
+ * - `committed`: the writes have taken effect, or there were none.
+ * - `conflict`: nothing was written, and another attempt may succeed.
+ * - `guardFailed`: nothing was written, because a guard does not hold.
+ */
+export type Outcome = 'committed' | 'conflict' | 'guardFailed';
+
+/** The outcome as a program gets it: false for a conflict, and FAILED_PRECONDITION for a guard. */
+export function committedOrThrow(outcome: Outcome): boolean {
+  if (outcome === 'guardFailed') throw clientErrors.guardFailed();
+  return outcome === 'committed';
+}
+
+/** What a commit needs of its attempt. */
+interface Source {
+  readonly kv: Kv;
+  readonly options: CallOptions;
+  readonly guards: readonly CompareInit[];
+  readonly reads: ReadSet;
+  readonly writes: WriteSet;
+  readonly misuse: MisuseDetector;
+}
+
+/** What one commit sends. It may take several requests, and none of them may include a later write. */
+interface Contents {
+  readonly writes: ReadonlyMap<string, Write>;
+  readonly parts: readonly StmPart[];
+  readonly guards: readonly CompareInit[];
+}
+
+/** The current lease of each of some keys, or 0n if a key has none or does not exist. */
+type LeasesByWrite = ReadonlyMap<Write, bigint>;
+
+/** Commits one attempt. It does so more than once only for the deprecated `StmAttempt.commit`. */
+export class Committer {
+  /** How far the commit may exceed a quota. */
+  reserve: SpaceReserve = SpaceReserve.NO_RESERVE;
+  hooks: AttemptHooks | undefined;
+  /** If it returns true for the prepared parts, nothing is sent and the outcome is `conflict`. Only services set it. */
+  needsSeparateCommits: ((parts: readonly StmPart[]) => boolean) | undefined;
+  readonly #source: Source;
+  #isCallingParts = false;
+  /** That of the last commit that has written. */
+  #committedRevision: number | undefined;
+  /** The error of a request that may have taken effect. Every later commit fails with it. */
+  #unknownOutcome: RpcError | undefined;
+
+  constructor(source: Source) {
+    this.#source = source;
+  }
+
+  /** Whether the caller is a function that was passed to `include`, before its first `await`. */
+  get isCallingParts(): boolean {
+    return this.#isCallingParts;
+  }
+
+  get mayHaveWritten(): boolean {
+    return this.#committedRevision !== undefined || this.#unknownOutcome !== undefined;
+  }
+
+  /** The revision of the last commit, or else that of the reads. */
+  get revision(): number {
+    return this.#committedRevision || this.#source.reads.revision;
+  }
+
+  /** Commits what is uncommitted. Calls must not overlap. After a rejection, see `mayHaveWritten`. */
+  async commit(): Promise<Outcome> {
+    if (this.#unknownOutcome !== undefined) throw this.#unknownOutcome;
+    const { writes: writeSet, misuse } = this.#source;
+    this.#isCallingParts = true;
+    const prepared = writeSet.included.map((part) => this.#prepare(part));
+    this.#isCallingParts = false;
+    const parts = prepared.length === 0 ? [] : await Promise.all(prepared);
+    for (const validate of writeSet.validations) await validate();
+    const writes = new Map(writeSet.uncommitted);
+    misuse.refuseUnreadWrites();
+    if (this.needsSeparateCommits?.(parts)) return 'conflict';
+    const guards = [...this.#source.guards, ...parts.flatMap(({ guard = [] }) => guard)];
+    misuse.onWritesFixed();
+
+    if (writes.size === 0 && parts.length === 0) {
+      // An earlier commit has verified the guards.
+      if (this.#committedRevision !== undefined) return 'committed';
+      // An attempt without writes cannot conflict, because all its reads saw one revision.
+      return (await this.#guardsHold(guards)) ? 'committed' : 'guardFailed';
+    }
+    const succeeded = await this.#write({ writes, parts, guards });
+    if (succeeded) return 'committed';
+    return (await this.#guardsHold(guards)) ? 'conflict' : 'guardFailed';
+  }
+
+  async #prepare(include: Included): Promise<StmPart> {
+    const part = await include(this.#source.options);
+    check('the part', part, record);
+    checkOption('the onCommit of the part', part.onCommit, callback);
+    return part;
+  }
+
+  /**
+   * Resolves to whether the transaction has succeeded. A put can only keep the lease of a key that exists, and the attempt
+   * knows nothing about keys that it has not read. The commit assumes that those have no lease and verifies that, so the
+   * usual case needs no additional request.
+   */
+  async #write(contents: Contents): Promise<boolean> {
+    const unread = [...contents.writes].flatMap(([name, write]) =>
+      write.lease === undefined && !this.#source.reads.has(name) ? [write] : [],
+    );
+    try {
+      const first = await this.#send(contents, new Map(unread.map((write) => [write, 0n])), 'verified');
+      if (first.succeeded || [...first.leases.values()].every((lease) => lease === 0n)) return first.succeeded;
+      return (await this.#send(contents, first.leases, 'verified')).succeeded;
+    } catch (error) {
+      // The comparisons of leases can exceed the server's limit on operations, and they need permission to read.
+      if (unread.length === 0 || !(errors.tooManyOps.is(error) || isDenied(error))) throw error;
+      return this.#writeUnverified(contents, unread);
+    }
+  }
+
+  /** Reads the leases of `unread` in separate requests before the commit. A key that the user may not read loses its lease. */
+  async #writeUnverified(contents: Contents, unread: readonly Write[]): Promise<boolean> {
+    const { kv, options } = this.#source;
+    const leaseOf = async (write: Write): Promise<[Write, bigint]> => {
+      try {
+        return [write, (await kv.get(write.key, { ...options, keysOnly: true }))?.lease ?? 0n];
+      } catch (error) {
+        if (!isDenied(error)) throw error;
+        return [write, 0n];
+      }
+    };
+    try {
+      const leases = new Map(await Promise.all(unread.map(leaseOf)));
+      return (await this.#send(contents, leases, 'unverified')).succeeded;
+    } catch (error) {
+      // A key whose lease was to be kept has been deleted since it was read.
+      if (errors.keyNotFound.is(error)) return false;
+      throw error;
+    }
+  }
+
+  /** If they are `verified`, the transaction fails unless the keys have the `assumed` leases, and returns their actual ones. */
+  async #send(
+    contents: Contents,
+    assumed: LeasesByWrite,
+    leasesAre: 'verified' | 'unverified',
+  ): Promise<{ succeeded: boolean; leases: LeasesByWrite }> {
+    const { kv, options, reads } = this.#source;
+    const verified = leasesAre === 'verified' ? [...assumed] : [];
+    const comparisons = [
+      ...reads.unchanged(),
+      ...verified.map(([{ key }, lease]) => when.lease(key, '=', lease)),
+      ...reads.expected.values(),
+      ...contents.guards,
+    ];
+    const ops = [...contents.writes].map(([name, write]) =>
+      operationOf(write, assumed.get(write) ?? reads.get(name)?.lease ?? 0n),
+    );
+    const txn = Txn.withReserve(kv.txn(), this.reserve)
+      .do(...ops, ...contents.parts.map((part) => part.op))
+      .else(...verified.map(([{ key }]) => ({ requestRange: { key, keysOnly: true } })));
+    if (comparisons.length > 0) txn.if(...comparisons);
+    const send = () => txn.commit(options);
+    const { succeeded, responses, header } = await (this.hooks?.commit(send) ?? send()).catch((error: RpcError) => {
+      if (!hadNoEffect(error)) this.#unknownOutcome = error;
+      throw error;
+    });
+    if (succeeded) this.#onCommitted(contents, header?.revision ?? 0);
+    const leases = new Map(verified.map(([write], i) => [write, responses[i]?.responseRange?.kvs[0]?.lease ?? 0n]));
+    return { succeeded, leases };
+  }
+
+  /** Ensures that another commit neither repeats these contents nor conflicts with them. */
+  #onCommitted({ writes, parts }: Contents, modRevision: number): void {
+    const { reads, writes: writeSet } = this.#source;
+    this.#committedRevision = modRevision;
+    writeSet.markCommitted(writes, parts.length);
+    for (const [name, write] of writes) {
+      const { value, lease = reads.get(name)?.lease ?? 0n } = write;
+      if (reads.has(name)) reads.set(name, value && { value, lease, modRevision });
+    }
+    for (const { onCommit } of parts) if (onCommit !== undefined) callSafely('onCommit', onCommit);
+  }
+
+  async #guardsHold(guards: readonly CompareInit[]): Promise<boolean> {
+    const { kv, options } = this.#source;
+    const [first] = guards;
+    if (first === undefined) return true;
+    // etcd evaluates a transaction without operations on a member's local state. The read makes it linearizable.
+    const read = { requestRange: { key: first.key, countOnly: true } };
+    const txn = kv.txn().if(...guards);
+    return (await txn.do(read).commit(options)).succeeded;
+  }
+}
+
+function operationOf({ key, value, lease }: Write, currentLease: bigint): RequestOpInit {
+  if (value === undefined) return op.delete(key);
+  return op.put(key, value, lease ? { lease } : { keepLease: lease === undefined && currentLease !== 0n });
+}

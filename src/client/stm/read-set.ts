@@ -1,0 +1,93 @@
+// What an attempt has read: one snapshot of the store, and the comparisons with which its commit verifies that snapshot.
+
+import type { KeyValue } from '../../../proto/gen/kv.js';
+import type { CompareInit } from '../../../proto/gen/rpc.js';
+import { getOrAdd } from '../../collections.js';
+import { withEither } from '../base/cancellation.js';
+import type { CallOptions } from '../connection/options.js';
+import type { Kv } from '../kv/kv.js';
+import { when } from '../kv/txn.js';
+
+export type Read = Pick<KeyValue, 'value' | 'modRevision' | 'lease'>;
+
+/** Keys are given as their `nameOf`. A key that has been read and does not exist has the entry undefined. */
+export class ReadSet {
+  /** Called when the first response has fixed the revision. */
+  onSnapshot: (() => void) | undefined;
+  readonly #kv: Pick<Kv, 'range'>;
+  /**
+   * Invariant: each entry is the state of its key at `#revision`, or after the attempt's own commit of the key, or a state
+   * that a service has assumed. No entry is removed.
+   */
+  readonly #entries = new Map<string, Read | undefined>();
+  readonly #expected = new Map<string, CompareInit>();
+  #revision = 0;
+
+  constructor(kv: Pick<Kv, 'range'>) {
+    this.#kv = kv;
+  }
+
+  /** The revision of the snapshot. As in a request, it is 0 while there is none. It is constant afterwards. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  get entries(): ReadonlyMap<string, Read | undefined> {
+    return this.#entries;
+  }
+
+  /** The comparisons of `expect`. */
+  get expected(): ReadonlyMap<string, CompareInit> {
+    return this.#expected;
+  }
+
+  has(name: string): boolean {
+    return this.#entries.has(name);
+  }
+
+  get(name: string): Read | undefined {
+    return this.#entries.get(name);
+  }
+
+  /** Records a state that is known without a read. The commit verifies it like any other. */
+  set(name: string, read: Read | undefined): void {
+    this.#entries.set(name, read);
+  }
+
+  /** Adds a comparison whose failure is a conflict, once for each `label`. */
+  expect(label: string, comparison: () => CompareInit): void {
+    getOrAdd(this.#expected, label, comparison);
+  }
+
+  /** The comparisons that hold while no entry has changed. */
+  unchanged(): CompareInit[] {
+    return [...this.#entries].map(([name, read]) =>
+      when.modRevision(Buffer.from(name, 'latin1'), '=', read?.modRevision ?? 0),
+    );
+  }
+
+  /** Adds the key's state in the snapshot. Calls may overlap. Either signal cancels it, and the timeout of `own` comes first. */
+  async fetch(key: Uint8Array, name: string, ofAttempt: CallOptions, own: CallOptions): Promise<void> {
+    const { timeoutMs = ofAttempt.timeoutMs } = own;
+    const revision = this.#revision;
+    const { kvs, header } = await withEither(ofAttempt.signal, own.signal, (signal) =>
+      this.#kv.range(key, Buffer.concat([key, Buffer.of(0)]), {
+        ...(timeoutMs !== undefined && { timeoutMs }),
+        ...(signal !== undefined && { signal }),
+        revision,
+      }),
+    );
+    const [kv] = kvs;
+    const readAt = revision > 0 ? revision : (header?.revision ?? 0);
+    if (this.#revision === 0) {
+      this.#revision = readAt;
+      this.onSnapshot?.();
+    }
+    // An overlapping read may have set another revision. The response shows the key's state from its last change up to
+    // `readAt`. It does not show since when a key has been missing.
+    const isInSnapshot =
+      readAt === this.#revision || (readAt > this.#revision && kv !== undefined && kv.modRevision <= this.#revision);
+    if (!isInSnapshot) await this.fetch(key, name, ofAttempt, own);
+    else if (!this.#entries.has(name)) this.#entries.set(name, kv);
+  }
+}
