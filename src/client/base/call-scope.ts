@@ -1,11 +1,23 @@
-// A value that is visible to a call of the program's code, and to the tasks that it starts, until that call has ended.
+// A value that is visible to a call of the program's code, and to the tasks that it starts.
 
 import { AsyncLocalStorage } from 'node:async_hooks';
+
+/**
+ * What a task sees once the call that started it has ended.
+ * - `call`: no value.
+ * - `tasks`: the same value, as long as any other call of the scope runs.
+ */
+type Lifetime = 'call' | 'tasks';
 
 export class CallScope<Value> {
   /** Invariant: it is enabled only while `#running` is above 0, because on Node.js 20 it slows every promise. */
   readonly #context = new AsyncLocalStorage<{ value: Value | undefined }>();
+  readonly #lifetime: Lifetime;
   #running = 0;
+
+  constructor(lifetime: Lifetime = 'call') {
+    this.#lifetime = lifetime;
+  }
 
   /** Undefined outside `run`. */
   get value(): Value | undefined {
@@ -18,9 +30,14 @@ export class CallScope<Value> {
     try {
       return await this.#context.run(scope, call);
     } finally {
-      scope.value = undefined;
+      if (this.#lifetime === 'call') scope.value = undefined;
       // Some runtimes other than Node.js lack `disable`.
       if (--this.#running === 0) this.#context.disable?.();
     }
+  }
+
+  /** Inside `run`, gives `call` and its tasks another value, which has the lifetime `tasks`. */
+  replace<T>(value: Value, call: () => T): T {
+    return this.#running === 0 ? call() : this.#context.run({ value }, call);
   }
 }

@@ -41,7 +41,7 @@ import {
   type UnaryOptions,
 } from './options.js';
 import { mayWrite } from './requests.js';
-import { isUsingReserve, withReserve } from './reserve-context.js';
+import { isUsingReserve, withDefaultReserve } from './reserve-context.js';
 import { SentWrites } from './sent-writes.js';
 import { Spreading } from './spreading.js';
 import { type ClientStream, openStream, type StreamHandlers } from './stream.js';
@@ -205,7 +205,7 @@ export class EndpointsConnection implements OwnConnection {
     if (!isUsingReserve() || options.idempotencyKey !== undefined)
       return this.#unary(method, request, kind, options, onUncertain);
     if (method.path !== KVService.put.path)
-      return this.#unary(method, withReserve(method.path, request), kind, options, onUncertain);
+      return this.#unary(method, withDefaultReserve(method.path, request), kind, options, onUncertain);
     // Only a transaction can ask for the reserve.
     const txn = { success: [{ requestPut: request as PutRequestInit }] };
     return this.unary(KVService.txn, txn, kind, options, onUncertain).then(({ header, responses }) =>

@@ -11,7 +11,7 @@ export const usingReserve = <T>(action: () => T | Promise<T>): Promise<T> => res
 export const isUsingReserve = (): boolean => reserving.value === true;
 
 /** Adds the reserve to a transaction or a grant that does not name one. */
-export function withReserve<Request>(path: string, request: Request): Request {
+export function withDefaultReserve<Request>(path: string, request: Request): Request {
   if (path !== KVService.txn.path && path !== LeaseService.leaseGrant.path) return request;
   const { reserve = SpaceReserve.HALF_RESERVE } = request as { readonly reserve?: SpaceReserve };
   return { ...request, reserve };

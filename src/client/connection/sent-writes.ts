@@ -1,6 +1,5 @@
 // Shows a client's writes to its transactions, which look among them for the cause of a conflict (writes-beside.ts).
 
-import { AsyncLocalStorage } from 'node:async_hooks';
 import {
   type DeleteRangeRequestInit,
   KVService,
@@ -11,6 +10,7 @@ import {
   type TxnResponse,
 } from '../../../proto/gen/rpc.js';
 import { nameOf } from '../base/bytes.js';
+import { CallScope } from '../base/call-scope.js';
 import type { CallOptions } from './options.js';
 import { onlyReads } from './requests.js';
 
@@ -123,9 +123,8 @@ interface Observation {
   readonly observer: Observer;
 }
 
-/** Invariant: it is enabled only while `observing` is above 0, because on Node.js 20 it slows every promise. */
-const context = new AsyncLocalStorage<readonly Observation[]>();
-let observing = 0;
+/** A task that outlasts an inner transaction is still observed by an outer one. */
+const observed = new CallScope<readonly Observation[]>('tasks');
 
 /** The writes of one client. It records none unless a transaction asks for them. */
 export class SentWrites {
@@ -145,7 +144,7 @@ export class SentWrites {
     request: unknown,
     options: CallOptions,
   ): { readonly write: SentWrite; readonly admitted: Promise<unknown> | undefined } | undefined {
-    const observations = observing === 0 ? undefined : context.getStore();
+    const observations = observed.value;
     if (this.#recordings === 0 && observations === undefined) return undefined;
     const operation = operationOf(path, request);
     if (operation === undefined) return undefined;
@@ -173,21 +172,15 @@ export class SentWrites {
   }
 
   /** Shows `observer` the writes of `action` and of the tasks that it starts, which may outlast it. */
-  async observe<T>(observer: Observer, action: () => Promise<T>): Promise<T> {
-    const outer = observing++ === 0 ? [] : (context.getStore() ?? []);
-    try {
-      return await context.run([...outer, { of: this, observer }], action);
-    } finally {
-      // Some runtimes other than Node.js lack `disable`.
-      if (--observing === 0) context.disable?.();
-    }
+  observe<T>(observer: Observer, action: () => Promise<T>): Promise<T> {
+    return observed.run([...(observed.value ?? []), { of: this, observer }], action);
   }
 
   /** Hides the writes of `action` from `observer`. Those that observe its caller still see them. */
   unobserved<T>(observer: Observer, action: () => T): T {
-    const observations = observing === 0 ? undefined : context.getStore();
+    const observations = observed.value;
     if (observations === undefined) return action();
     const others = observations.filter((one) => one.observer !== observer);
-    return context.run(others, action);
+    return observed.replace(others, action);
   }
 }

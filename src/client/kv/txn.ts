@@ -246,7 +246,7 @@ export class Txn {
   }
 
   /** Lets the transaction exceed a quota, because it belongs to work that frees space. @internal */
-  static withReserve(txn: Txn, reserve: SpaceReserve): Txn {
+  static setReserve(txn: Txn, reserve: SpaceReserve): Txn {
     txn.#reserve = reserve;
     return txn;
   }

@@ -169,7 +169,7 @@ export class Committer {
     const ops = [...contents.writes].map(([name, write]) =>
       operationOf(write, assumed.get(write) ?? reads.get(name)?.lease ?? 0n),
     );
-    const txn = Txn.withReserve(kv.txn(), this.reserve)
+    const txn = Txn.setReserve(kv.txn(), this.reserve)
       .do(...ops, ...contents.parts.map((part) => part.op))
       .else(...verified.map(([{ key }]) => ({ requestRange: { key, keysOnly: true } })));
     if (comparisons.length > 0) txn.if(...comparisons);

@@ -82,7 +82,7 @@ export class Space {
 
   /** A transaction that may exceed a quota, because it belongs to work that frees space. */
   txn(reserve: SpaceReserve): Txn {
-    return Txn.withReserve(this.kv.txn(), reserve);
+    return Txn.setReserve(this.kv.txn(), reserve);
   }
 
   /** The prefix of one kind of key, relative to the namespace. */
