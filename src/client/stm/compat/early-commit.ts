@@ -21,11 +21,9 @@ export class CommitSequence {
   async commitEarly(phase: Phase): Promise<boolean> {
     // The commit that has called the part is not in `#last` yet, so both would send the same writes.
     if (this.#committer.isCallingParts) throw new TypeError('a part must not call commit(): it is a part of one');
-    if (phase !== 'ended') {
-      const commit = (): Promise<Outcome> => this.#committer.commit();
-      this.#last = this.#last?.then(commit, commit) ?? commit();
-    }
-    if (this.#last === undefined) throw new TypeError(ENDED);
+    if (phase === 'ended') return this.#last?.then(committedOrThrow) ?? Promise.reject(new TypeError(ENDED));
+    const commit = (): Promise<Outcome> => this.#committer.commit();
+    this.#last = this.#last?.then(commit, commit) ?? commit();
     return committedOrThrow(await this.#last);
   }
 
