@@ -2,12 +2,13 @@
 
 import type { FailoverState } from '../../proto/gen/standby.js';
 import { isSwitchedOver } from '../mvcc/apply/corrupt-alarm.js';
+import { isFormerPrimary } from '../mvcc/tables/standby-table.js';
 import type { GroupHandle } from './group-handle.js';
 
 type Store = GroupHandle['store'];
 
-/** Whether the cluster has served clients, and is now a standby or has paused to become one. */
-export const isDemoted = ({ standby }: Store): boolean => standby.isReadOnly && standby.failover.hasServed;
+/** Whether the cluster has served its pair's clients, and is now a standby or has paused to become one. */
+export const isDemoted = ({ standby }: Store): boolean => standby.isReadOnly && isFormerPrimary(standby.failover);
 
 const refusesClients = (system: Store): boolean => isDemoted(system) || isSwitchedOver(system);
 

@@ -55,6 +55,10 @@ const isUnchanged = (a: Counterpart | undefined, b: Counterpart): boolean =>
 /** Whether the cluster serves, or may resume by itself. */
 export const isPrimary = ({ isReadOnly, state }: Role): boolean => !isReadOnly || state.pause !== undefined;
 
+/** Whether the pair's clients have used the cluster. They do not use a detached one, so a drill leaves no trace. */
+export const hasServedPair = (role: Role): boolean =>
+  role.state.hasServed || (isPrimary(role) && !isDetached(role.state));
+
 /** Whether `a` follows `b`, or has taken over from it. */
 export const comesFrom = (a: Role, b: Role): boolean => isSameCluster(a.state.counterpart, b.cluster);
 
@@ -110,6 +114,14 @@ export function supersededState(own: Role, by: Role): FailoverState {
     lostHistories: own.state.lostHistories + 1,
   };
 }
+
+/** The state of a cluster whose rejoin begins to replace its data. The fork is then used only by `isFormerPrimary`. */
+export const reloadingState = (state: FailoverState, reloads: boolean): FailoverState => ({
+  ...state,
+  superseded: false,
+  reloads,
+  forkRevision: Math.max(state.forkRevision, 1),
+});
 
 /** The state of a standby after its promotion (X1). */
 export function promotedState({ state, revision }: Role, isForced: boolean, hasDiverged = false): FailoverState {

@@ -6,7 +6,7 @@ import { features, isEnabled } from '../../features.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
 import { clientIncarnationOf } from '../../multiraft/switched-over.js';
-import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
+import { isFormerPrimary, StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import { retry, retryPauses } from '../../runtime/retry.js';
 import { SerialQueue } from '../../runtime/serial.js';
 import { sleep } from '../../runtime/sleep.js';
@@ -14,6 +14,7 @@ import type { Copier } from './copier.js';
 import {
   comesFrom,
   hasHandedOver,
+  hasServedPair,
   isPrimary,
   newsOf,
   promotedState,
@@ -44,11 +45,13 @@ export class Failover {
   }
 
   get state(): FailoverState {
-    const { role, phase } = this.#copier.partition.store.standby;
+    const { role, phase, isReadOnly } = this.#copier.partition.store.standby;
     // A partition recovery may have emptied the first partition of a restored cluster.
     const stored = role.failover ?? this.#copier.system.store.standby.role.failover;
     // A promotion from before cluster version 9 counts as the first.
-    return stored ?? { ...FailoverState.empty(), epoch: Number(phase === StandbyPhase.promoted) };
+    if (stored === undefined) return { ...FailoverState.empty(), epoch: Number(phase === StandbyPhase.promoted) };
+    // The next change of the role corrects what a drill under release 0.5.0 has left. [compat:data]
+    return isReadOnly ? { ...stored, hasServed: isFormerPrimary(stored) } : stored;
   }
 
   get role(): Role {
@@ -137,7 +140,7 @@ export class Failover {
   detach(): Promise<void> {
     return this.exclusively(async () => {
       if (this.role.isReadOnly) throw errors.standbyRejected('not detached: this cluster has stopped serving');
-      await this.record(DETACHED);
+      await this.record({ ...DETACHED, hasServed: hasServedPair(this.role) });
     });
   }
 

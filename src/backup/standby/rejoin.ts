@@ -17,7 +17,7 @@ import { runWithin } from '../../runtime/within.js';
 import type { SourceStatus } from '../changes/source.js';
 import type { StandbyServices } from './copier.js';
 import type { CounterpartAccess, Counterparts } from './counterparts.js';
-import { comesFrom, isPrimary, type Role, roleOf, supersededState } from './epochs.js';
+import { comesFrom, hasServedPair, isPrimary, type Role, reloadingState, roleOf, supersededState } from './epochs.js';
 import type { Failover } from './failover.js';
 import type { Follower } from './follower.js';
 import { bytesOf, copyOf, isSame, ownKeysAt, readKeyPage, tombstoneOf } from './key-pages.js';
@@ -172,7 +172,7 @@ export class Rejoin {
       const state = {
         ...supersededState(own, other),
         epoch: Math.max(own.state.epoch, other.state.epoch),
-        hasServed: own.state.hasServed || isPrimary(own),
+        hasServed: hasServedPair(own),
         forkRevision: 0,
       };
       return follower.copier.roles.demote({ source: other.cluster, failover: state });
@@ -214,7 +214,7 @@ export class Rejoin {
       if (!failover.state.superseded) return;
       // A cluster without keys takes its source's partitions in a first load.
       const reloads = this.#store.revision > 1;
-      await follower.copier.roles.reload({ ...failover.state, superseded: false, reloads });
+      await follower.copier.roles.reload(reloadingState(failover.state, reloads));
     });
   }
 

@@ -41,6 +41,13 @@ export function putFirstFailover(batch: StateBatch, failover: FailoverStateInit)
   batch.put(ROLE, StandbyRole.encode({ failover }));
 }
 
+/**
+ * Whether a read-only cluster has served the clients of its pair. Release 0.5.0 also stored `hasServed` after a drill, and
+ * no fork. Later releases give a fork to every former primary that follows (`reloadingState`). [compat:data]
+ */
+export const isFormerPrimary = ({ hasServed, forkRevision, superseded, pause }: FailoverState): boolean =>
+  hasServed && (forkRevision > 0 || superseded || pause !== undefined);
+
 /** Listeners are notified when the phase or the role changes. */
 export class StandbyTable extends Followed {
   phase: StandbyPhase = StandbyPhase.none;
