@@ -33,6 +33,9 @@ const N2 = { ...N1, memberId: 0xa2n, name: 'n2', release: '0.3.0', newestCluster
 /** What n1 responds once n2 has been upgraded. */
 const BEGUN: Partial<UpgradeStatus> = { clusterVersion: 7, members: [N1, N2] };
 const N1_IS_OLD = 'member n1 runs release 0.2.0, which supports cluster versions up to 7: upgrade it';
+/** Both releases support the same cluster version. */
+const MIXED = [N1, { ...N2, release: '0.2.1', newestClusterVersion: 7 }];
+const MIXED_TEXT = 'members run different releases: 0.2.0 on n1; 0.2.1 on n2. Start them all with the same release';
 
 /** Runs a command against a server that responds with `response`. */
 function start(run: Run, response: Partial<UpgradeStatus>, writeOut = 'simple') {
@@ -58,6 +61,28 @@ describe('kvctl upgrade status', () => {
         N1_TEXT,
         'Member n2: release 0.3.0, supports cluster versions up to 8',
         `The upgrade cannot be finished yet: ${N1_IS_OLD}`,
+      ],
+    ],
+    [
+      'different releases with one cluster version',
+      { clusterVersion: 7, members: MIXED },
+      [
+        'Cluster version: 7',
+        REVERSIBLE,
+        N1_TEXT,
+        'Member n2: release 0.2.1, supports cluster versions up to 7',
+        `The upgrade cannot be finished yet: ${MIXED_TEXT}`,
+      ],
+    ],
+    [
+      'that different releases do not stop the period',
+      { members: MIXED, finishesAutomatically: true, finishesInMs: 23 * 3_600_000 },
+      [
+        'Cluster version: 5',
+        REVERSIBLE,
+        N1_TEXT,
+        'Member n2: release 0.2.1, supports cluster versions up to 7',
+        `The upgrade cannot be finished yet: ${MIXED_TEXT}. The cluster version rises anyway in 23 hours`,
       ],
     ],
     [
@@ -146,7 +171,29 @@ describe('kvctl upgrade finish', () => {
   it('prints the new cluster version', async () => {
     const { ask, output } = start(finish, { clusterVersion: 7 });
     expect(await output).toBe('The upgrade is finished: the cluster is at version 7\n');
-    expect(ask.mock.calls).toEqual([[UpgradeService.finish, {}, 'read']]);
+    expect(ask.mock.calls).toEqual([
+      [UpgradeService.status, {}, 'read'],
+      [UpgradeService.finish, {}, 'read'],
+    ]);
+  });
+
+  it.each([5, 7])('sends no request to finish while members run different releases at version %i', async (version) => {
+    const { ask, output } = start(finish, { clusterVersion: version, members: MIXED });
+    const message = `the upgrade cannot be finished yet: ${MIXED_TEXT}`;
+    await expect(output).rejects.toMatchObject({ exit: Exit.error, message });
+    expect(ask.mock.calls).toEqual([[UpgradeService.status, {}, 'read']]);
+  });
+
+  it('counts a member that is down with its last release', async () => {
+    const members = [N1, { ...N1, name: 'n2', release: '0.1.9', connected: false }];
+    await expect(start(finish, { clusterVersion: 7, members }).output).rejects.toThrow('0.1.9 on n2 (not connected)');
+  });
+
+  it('names a member whose release is unknown', async () => {
+    const members = [N1, { ...N1, name: 'n2', release: '', connected: false }];
+    expect(await start(finish, { clusterVersion: 7, members }).output).toContain(
+      '\nMember n2 is not connected, so its release is unknown\n',
+    );
   });
 
   it('fails if the responding member has not been upgraded, and others have', async () => {

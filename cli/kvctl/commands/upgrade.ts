@@ -4,7 +4,7 @@ import {
   UpgradeService,
   type UpgradeStatus,
 } from '../../../proto/gen/upgrade.js';
-import { bytesText, durationText } from '../../../src/observability/doctor/wording.js';
+import { bytesText, durationText, listText } from '../../../src/observability/doctor/wording.js';
 import type { Run } from '../command-spec.js';
 import { Exit, ExitError } from '../exit.js';
 import { printsJson, writeLine } from '../plain-output.js';
@@ -20,11 +20,14 @@ const conversionJson = ({ isPending, isConverting, remainingBytes, problem }: Co
 
 const isConverting = ({ members }: UpgradeStatus): boolean => members.some(({ conversion }) => conversion?.isPending);
 
+const isFinished = ({ clusterVersion, newestClusterVersion, obstacle }: UpgradeStatus): boolean =>
+  clusterVersion >= newestClusterVersion && obstacle === '';
+
 const jsonOf = (status: UpgradeStatus): string =>
   JSON.stringify({
     cluster_version: status.clusterVersion,
     newest_cluster_version: status.newestClusterVersion,
-    finished: status.clusterVersion >= status.newestClusterVersion,
+    finished: isFinished(status),
     has_leader: status.hasLeader,
     obstacle: status.obstacle,
     finishes_in_ms: status.finishesAutomatically ? status.finishesInMs : null,
@@ -54,7 +57,11 @@ function memberText({ name, connected, release, newestClusterVersion, conversion
 }
 
 function nextStep({ obstacle, finishesAutomatically, finishesInMs }: UpgradeStatus): string {
-  if (obstacle !== '') return `The upgrade cannot be finished yet: ${obstacle}`;
+  if (obstacle !== '') {
+    // The members go only by the cluster versions that they support.
+    const rise = finishesAutomatically ? `. The cluster version rises anyway in ${durationText(finishesInMs)}` : '';
+    return `The upgrade cannot be finished yet: ${obstacle}${rise}`;
+  }
   const when = finishesAutomatically ? `in ${durationText(finishesInMs)} unless a member restarts, or` : 'only';
   return `The upgrade finishes ${when} when you run "kvctl upgrade finish"`;
 }
@@ -72,26 +79,54 @@ function withBegunUpgrade(status: UpgradeStatus): UpgradeStatus {
   return { ...status, newestClusterVersion, obstacle };
 }
 
+/**
+ * Releases can share a cluster version, so that number does not show that every member has been upgraded. A member that is
+ * down counts with the release that it last ran.
+ */
+function mixedReleases({ members }: UpgradeStatus): string {
+  const releases = [...new Set(members.map(({ release }) => release))].filter((release) => release !== '');
+  if (releases.length < 2) return '';
+  const nameOf = ({ name, connected }: MemberRelease): string => (connected ? name : `${name} (not connected)`);
+  const runs = releases.map(
+    (one) => `${one} on ${listText(members.filter(({ release }) => release === one).map(nameOf))}`,
+  );
+  return `members run different releases: ${runs.join('; ')}. Start them all with the same release`;
+}
+
+function withObstacles(response: UpgradeStatus): UpgradeStatus {
+  const status = withBegunUpgrade(response);
+  return { ...status, obstacle: status.obstacle || mixedReleases(status) };
+}
+
+const notFinished = (obstacle: string): ExitError =>
+  new ExitError(Exit.error, `the upgrade cannot be finished yet: ${obstacle}`);
+
 export const status: Run = async (context) => {
   const isJson = printsJson(context);
-  const found = withBegunUpgrade(await context.ask(UpgradeService.status, {}, 'read'));
+  const found = withObstacles(await context.ask(UpgradeService.status, {}, 'read'));
   if (isJson) return writeLine(jsonOf(found));
-  const isFinished = found.clusterVersion >= found.newestClusterVersion;
   writeLine(`Cluster version: ${found.clusterVersion}`);
   const finished = isConverting(found)
     ? 'upgrade finished; members are converting their data'
     : 'no upgrade in progress';
-  writeLine(`State: ${isFinished ? finished : found.hasLeader ? REVERSIBLE : UNKNOWN}`);
+  writeLine(`State: ${isFinished(found) ? finished : found.hasLeader ? REVERSIBLE : UNKNOWN}`);
   for (const member of found.members) writeLine(memberText(member));
-  if (!isFinished) writeLine(nextStep(found));
+  if (!isFinished(found)) writeLine(nextStep(found));
 };
 
 export const finish: Run = async (context) => {
   const isJson = printsJson(context);
+  // A member refuses the irreversible request for its own obstacles, but does not compare releases.
+  const before = await context.ask(UpgradeService.status, {}, 'read');
+  const { obstacle } = withObstacles(before);
+  if (before.obstacle === '' && obstacle !== '') throw notFinished(obstacle);
   // The request is idempotent, so it is retried like a read.
-  const found = withBegunUpgrade(await context.ask(UpgradeService.finish, {}, 'read'));
-  if (found.obstacle !== '') throw new ExitError(Exit.error, `the upgrade cannot be finished yet: ${found.obstacle}`);
-  writeLine(isJson ? jsonOf(found) : `The upgrade is finished: the cluster is at version ${found.clusterVersion}`);
-  if (!isJson && isConverting(found))
+  const found = withObstacles(await context.ask(UpgradeService.finish, {}, 'read'));
+  if (found.obstacle !== '') throw notFinished(found.obstacle);
+  if (isJson) return writeLine(jsonOf(found));
+  writeLine(`The upgrade is finished: the cluster is at version ${found.clusterVersion}`);
+  for (const { name, release } of found.members)
+    if (release === '') writeLine(`Member ${name} is not connected, so its release is unknown`);
+  if (isConverting(found))
     writeLine('The members now convert their data in the background. "kvctl upgrade status" shows their progress');
 };
