@@ -152,6 +152,8 @@ export interface NodeConfig {
   readonly zone?: string;
   /** This member's region, which placement rules refer to. Default none. */
   readonly region?: string;
+  /** Set by `runMember`, so that the doctor knows how a member is replaced. */
+  readonly hasAutomaticMembership?: boolean;
   /** How long a member may be down before its replicas are replaced. Default limits.replaceAfterMsDefault. */
   readonly replaceAfterMs?: number;
   /**

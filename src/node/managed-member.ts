@@ -123,7 +123,8 @@ class ManagedMember {
       identified: (identity) => this.#identified(identity),
       manage: (services, host, identity) => this.#manage(services, host, identity),
     };
-    const node = await startNode(this.#config, this.#runtime, { ...this.#deps, joinHooks });
+    const config = { ...this.#config, hasAutomaticMembership: true };
+    const node = await startNode(config, this.#runtime, { ...this.#deps, joinHooks });
     this.#deps.onNode?.(node);
     node.ready.then(this.#resolveReady, () => {});
     await Promise.race([node.stopped, this.#stopRequest]);

@@ -23,6 +23,7 @@ export function settingsOf(config: NodeConfig): Setting[] {
     'data-dir': config.dataDir,
     'wal-dir': config.walDir ?? `${config.dataDir}/member/log`,
     'initial-cluster-state': config.initialClusterState,
+    'automatic-membership': config.hasAutomaticMembership,
     'listen-peer-urls': config.listenPeerUrls,
     'initial-advertise-peer-urls': config.advertisePeerUrls,
     'listen-client-urls': config.listenClientUrls,

@@ -31,6 +31,8 @@ interface Scene {
   /** Round trips in milliseconds, by `from-to` or `a=b`. -1 is disconnected. */
   readonly links?: Readonly<Record<string, number>>;
   readonly stored?: StoredUsage;
+  /** For how long the disconnected peers have been down. */
+  readonly downMs?: number;
 }
 
 const group = (more: Partial<GroupReport> = {}): GroupReport => ({
@@ -43,7 +45,8 @@ const group = (more: Partial<GroupReport> = {}): GroupReport => ({
   ...more,
 });
 
-function evidenceOf({ size = 3, absent = {}, report = {}, recent = {}, store, links = {}, stored }: Scene): Evidence {
+function evidenceOf(scene: Scene): Evidence {
+  const { size = 3, absent = {}, report = {}, recent = {}, store, links = {}, stored, downMs = 40_000 } = scene;
   const numbers = Array.from({ length: size }, (_, i) => i + 1);
   const peerOf = (from: number, to: number) => {
     const isDown = absent[to] === Absence.DISCONNECTED || absent[to] === Absence.NOT_STARTED;
@@ -52,7 +55,7 @@ function evidenceOf({ size = 3, absent = {}, report = {}, recent = {}, store, li
       memberId: BigInt(to),
       isConnected: ms >= 0,
       roundTripMicros: Math.max(0, 1_000 * ms),
-      downMs: ms < 0 ? 40_000 : 0,
+      downMs: ms < 0 ? downMs : 0,
     };
   };
   const reportOf = (n: number): MemberReportInit => ({
@@ -486,11 +489,30 @@ it.each(['data', 'log'])('finds a full %s disk beside another that has space', (
   ]);
 });
 
-it('suggests removing a member only while the cluster has the quorum for that', () => {
-  const actionsWith = (absent: Record<number, typeof DOWN>): string =>
-    diagnose(evidenceOf({ absent }))
-      .findings.map(({ action }) => action)
-      .join();
-  expect(actionsWith({ 3: DOWN })).toContain('kvctl member remove n3');
-  expect(actionsWith({ 2: DOWN, 3: DOWN })).not.toContain('member remove');
+describe('the advice for a member that is down', () => {
+  const automatic = { settings: [{ name: 'automatic-membership', value: 'true' }] };
+  const KEEP = 'Keep its data directory, because';
+
+  it.each<[string, Scene, string]>([
+    ['is to wait during a restart', { downMs: 299_000 }, 'If it is being restarted or upgraded, wait for it.'],
+    ['names the removal later', {}, 'Only if its data is lost, run "kvctl member remove n3" and add a new member.'],
+    ['needs no removal with --join', { report: { 0: automatic } }, 'an empty data directory, and it joins again'],
+    ['is to keep the data that a quorum needs', { absent: { 2: DOWN, 3: DOWN } }, `${KEEP} the cluster cannot`],
+    [
+      'is to keep the only replica of a partition, also at once',
+      { downMs: 1_000, report: { 0: { groups: [group(), group({ group: 2, voters: [3n] })] } } },
+      `${KEEP} partition 2 cannot`,
+    ],
+    [
+      'names no removal while another member holds up a partition',
+      { size: 5, absent: { 2: DOWN, 3: DOWN }, report: { 0: { groups: [group({ group: 2, voters: [2n] })] } } },
+      'start it again or fix its network.',
+    ],
+  ])('%s', (_, scene, advice) => {
+    const { findings } = diagnose(evidenceOf({ absent: { 3: DOWN }, downMs: 300_000, ...scene }));
+    const { action } = findings.find(({ summary }) => summary === 'Member n3 is down.') ?? expect.fail('no finding');
+    expect(action).toContain(advice);
+    for (const risky of ['member remove', 'an empty data directory', KEEP])
+      expect(action.includes(risky), risky).toBe(advice.includes(risky));
+  });
 });

@@ -19,6 +19,9 @@ const SHARED_SETTINGS = [
   'max-txn-ops',
 ];
 const GROUPS_NAMED_MAX = 4;
+/** A member that has been down for less may be restarting, perhaps with its machine. */
+const RESTART_MS_MAX = 5 * 60_000;
+const RESTART = 'Read its log. Unless it is repairing its state, start it again or fix its network.';
 
 /** The newest view of each group. */
 function groupsOf({ reports }: Evidence): GroupReport[] {
@@ -100,6 +103,22 @@ export const noLeader: Check = (evidence) => {
   ];
 };
 
+/** A replacement discards the member's data, so it is advised only if the member stays away and no quorum needs it. */
+function adviceForDown(evidence: Evidence, { name, memberId }: AbsentMember, downMs: number): string {
+  const lost = groupsOf(evidence).filter((group) => spareVoters(evidence, group) < 0);
+  const needing = lost.filter(({ voters, votersOutgoing }) => [...voters, ...votersOutgoing].includes(memberId));
+  if (needing.length > 0)
+    return `${RESTART} Keep its data directory, because ${groupsText(evidence, needing)} cannot regain a quorum from empty members.`;
+  if (downMs < RESTART_MS_MAX)
+    return 'If it is being restarted or upgraded, wait for it. Otherwise read its log, which says why it stopped or cannot connect.';
+  // Removing a member needs a quorum.
+  if (lost.length > 0) return RESTART;
+  const replace = evidence.reports.some((report) => settingOf(report, 'automatic-membership') === 'true')
+    ? 'start it with the same settings and an empty data directory, and it joins again by itself'
+    : `run "kvctl member remove ${name}" and add a new member`;
+  return `${RESTART} Only if its data is lost, ${replace}.`;
+}
+
 function describeAbsence(evidence: Evidence, member: AbsentMember): Omit<Problem, 'severity'> {
   const { name, reason, memberId } = member;
   if (reason === Absence.NOT_STARTED) {
@@ -118,13 +137,10 @@ function describeAbsence(evidence: Evidence, member: AbsentMember): Omit<Problem
   }
   const views = evidence.reports.flatMap(({ peers }) => peers.filter((peer) => peer.memberId === memberId));
   const downMs = Math.max(0, ...views.map((peer) => peer.downMs));
-  // Removing a member needs a quorum.
-  const hasQuorum = groupsOf(evidence).every((group) => spareVoters(evidence, group) >= 0);
-  const replace = hasQuorum ? ` If its data is lost, run "kvctl member remove ${name}" and add a new member.` : '';
   return {
     summary: `Member ${name} is down.`,
     cause: `No member that responded is connected to it${downMs > 0 ? `, for at least ${durationText(downMs)}` : ''}.`,
-    action: `Read its log. Unless it is repairing its state, start it again or fix its network.${replace}`,
+    action: adviceForDown(evidence, member, downMs),
   };
 }
 
