@@ -49,6 +49,7 @@ USER 1000:1000
 # Selects the image's defaults, which every flag, variable and configuration file overrides (cli/kvd/image-defaults.ts).
 ENV HEXKEEP_IMAGE_VOLUME=/data
 VOLUME /data
-HEALTHCHECK --interval=5s --timeout=3s --start-period=20s --retries=3 \
+# The start period includes the ten seconds for which a restarted member is cold.
+HEALTHCHECK --interval=5s --timeout=3s --start-period=30s --retries=3 \
   CMD ["node", "/opt/hexkeep/dist/cli/kvd/image-health.js"]
 ENTRYPOINT ["kvd"]

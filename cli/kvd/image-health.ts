@@ -1,5 +1,7 @@
 // The health check of the container image. It finds the member through the container's ETCD_* variables, and exits
-// with 0 if the member is ready. It has no client certificate, so with TLS it checks only that the port is open.
+// with 0 if the member is ready for the next restart of a rollout, whatever its cluster's role. An orchestrator may replace
+// an unhealthy container, so a standby's first copy must pass. The check has no client certificate, so with TLS it checks
+// only that the port is open.
 
 import { once } from 'node:events';
 import { get } from 'node:http';
@@ -18,7 +20,7 @@ const urls = parseUrls(
 const plain = urls.find((url) => url.startsWith('http:'));
 if (plain !== undefined) {
   // With NODE_USE_ENV_PROXY, `fetch` and the default agent would send this through a proxy.
-  const [response] = await once(get(`${plain}/readyz`, { agent: false }), 'response').catch(() => []);
+  const [response] = await once(get(`${plain}/readyz?for=restart`, { agent: false }), 'response').catch(() => []);
   process.exit(response?.statusCode === 200 ? 0 : 1);
 }
 

@@ -24,7 +24,7 @@ import type { CurrentRevision } from '../txn/read-snapshots.js';
 import type { WatchHub } from '../watch/hub.js';
 import type { CheckedClock } from './time/checked-clock.js';
 
-type LinkFigures = Pick<Peer, 'startedMs' | 'reconnects' | 'queuedBytes' | 'dialError'>;
+type LinkFigures = Pick<Peer, 'startedMs' | 'runsSinceMs' | 'reconnects' | 'queuedBytes' | 'dialError'>;
 
 export interface NodeServices {
   readonly clusterId: bigint;
@@ -57,6 +57,8 @@ export interface NodeServices {
   hasGroup(partition: number): boolean;
   /** How many more members can fail before some request loses its quorum. */
   failuresTolerated(): number;
+  /** When this member started, on the monotonic clock. */
+  readonly runsSinceMs: number;
   /** The connection to another member. */
   peer(member: bigint): (Pick<Peer, 'up' | 'call' | 'clusterVersion'> & Partial<LinkFigures>) | undefined;
   readonly membership: Pick<Membership, 'add' | 'update' | 'promote' | 'remove'>;

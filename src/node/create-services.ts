@@ -109,6 +109,7 @@ export function createServices(options: ServicesOptions): {
     recovery,
     hasGroup: (partition) => placement.existing.has(partition),
     failuresTolerated: () => failuresTolerated(router, isSound),
+    runsSinceMs: host.transport.runsSinceMs,
     peer: (id) => host.peer(id),
     diskBytes: () => data.usedBytes(),
     disks: host.disks,

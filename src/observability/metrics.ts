@@ -55,8 +55,10 @@ type Services = Pick<
   | 'lessor'
   | 'links'
   | 'memberId'
+  | 'peer'
   | 'revisions'
   | 'router'
+  | 'runsSinceMs'
   | 'runtime'
   | 'watch'
 >;

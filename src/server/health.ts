@@ -34,7 +34,7 @@ export const namePartitions = (ids: readonly number[]): string =>
 
 const knowsLeader = ({ isHere, leadership }: GroupHandle): boolean => isHere && leadership.leader !== NO_NODE;
 
-type Services = Pick<NodeServices, 'router' | 'runtime' | 'memberId' | 'disks' | 'links'>;
+type Services = Pick<NodeServices, 'router' | 'runtime' | 'memberId' | 'disks' | 'links' | 'peer' | 'runsSinceMs'>;
 
 export class Health {
   readonly #services: Services;
@@ -110,6 +110,22 @@ export class Health {
   async unreadiness(): Promise<string | undefined> {
     const outage = await this.outage();
     return outage?.isPartial === true ? undefined : outage?.message;
+  }
+
+  /**
+   * Resolves to a reason while this member is cold and has started beside a warm one, as in a rollout. Members that have
+   * started together gain nothing by waiting, and a Kubernetes Service would have no endpoint meanwhile.
+   */
+  async coldness(): Promise<string | undefined> {
+    await this.waitBrieflyForJoin();
+    const { router, runtime, runsSinceMs } = this.#services;
+    const leftMs = runsSinceMs + limits.coldAfterStartMs - runtime.clock.monotonicMs();
+    const wasWarm = (id: bigint): boolean => {
+      const peer = this.#services.peer(id);
+      return peer?.up === true && (peer.runsSinceMs ?? runsSinceMs) + limits.coldAfterStartMs <= runsSinceMs;
+    };
+    if (leftMs <= 0 || ![...router.system.store.memberTable.members.keys()].some(wasWarm)) return undefined;
+    return `the member has just started, and is cold for another ${Math.ceil(leftMs / 1_000)} s`;
   }
 
   /** Whether some partition works here, and this member reaches every member that the others reach. */

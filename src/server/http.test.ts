@@ -82,6 +82,11 @@ describe('/health', () => {
   });
 });
 
+it('/readyz refuses an unknown purpose', async () => {
+  const refusal = 'the parameter "for" must be "clients" or "restart"\n';
+  expect((await request('/readyz?for=client')).slice(0, 2)).toEqual([400, refusal]);
+});
+
 describe('/livez and /readyz', () => {
   const all = '[+]data_corruption ok\n[+]serializable_read ok\n[+]linearizable_read ok\n[+]non_learner ok\n';
   it.each([
@@ -90,6 +95,8 @@ describe('/livez and /readyz', () => {
     ['/livez/serializable_read', 'ok\n'],
     ['/readyz', 'ok\n'],
     ['/readyz?verbose', `${all}ok\n`],
+    ['/readyz?verbose&for=restart', `${all}[+]warm ok\nok\n`],
+    ['/readyz?verbose&for=clients', `${all}[+]primary ok\n[+]non_detached ok\nok\n`],
     ['/readyz?verbose&exclude=non_learner&exclude=later', `${all.replace('[+]non_learner ok\n', '')}ok\n`],
     ['/readyz/linearizable_read?verbose', '[+]linearizable_read ok\nok\n'],
   ])('%s', async (path, body) => {

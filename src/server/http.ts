@@ -5,7 +5,7 @@ import type { HttpRequest, HttpResponse, HttpRoutes } from '../rpc/handlers.js';
 import { clusterVersionOf, reportedBy } from '../version.js';
 import type { Api } from './api.js';
 import { CORS } from './gateway/over-http.js';
-import type { ProbeCheck } from './serving.js';
+import type { ProbeChecks } from './serving.js';
 
 /** The part of observability/ that these endpoints need. */
 export interface MetricsText {
@@ -36,12 +36,13 @@ export function getOnly(route: Route): Route {
 }
 
 // /livez and /readyz: liveness and readiness probes, as in etcd 3.5.11 and later. Each check also has its own subpath.
-// `?verbose` lists the checks that passed, and `?exclude=NAME` skips a check.
+// `?verbose` lists the checks that passed, and `?exclude=NAME` skips a check. `?for=PURPOSE` selects other checks.
+// It is a parameter because release 0.5.0 and etcd ignore those, so the same probe works during an upgrade or rollback.
 
-type Checks = Readonly<Record<string, ProbeCheck>>;
+const UNKNOWN_PURPOSE = 'the parameter "for" must be "clients" or "restart"\n';
 
 /** Runs all named checks, even after a failure, so that the response lists every problem. */
-async function runChecks(checks: Checks, names: readonly string[]): Promise<{ isWell: boolean; text: string }> {
+async function runChecks(checks: ProbeChecks, names: readonly string[]): Promise<{ isWell: boolean; text: string }> {
   const failures = await Promise.all(names.map((name) => checks[name]?.()));
   const text = names.map((name, i) =>
     failures[i] === undefined ? `[+]${name} ok\n` : `[-]${name} failed: ${failures[i]}\n`,
@@ -49,32 +50,28 @@ async function runChecks(checks: Checks, names: readonly string[]): Promise<{ is
   return { isWell: failures.every((failure) => failure === undefined), text: text.join('') };
 }
 
-async function answer(checks: Checks, names: readonly string[], { query }: HttpRequest): Promise<HttpResponse> {
+async function answer(checks: ProbeChecks, names: readonly string[], { query }: HttpRequest): Promise<HttpResponse> {
   const { isWell, text } = await runChecks(checks, names);
   return isWell ? plain(200, `${query.has('verbose') ? text : ''}ok\n`) : plain(503, `${text}\n`);
 }
 
-function routesOf(root: string, checks: Checks): HttpRoutes {
-  const all = Object.keys(checks);
-  return new Map([
-    [
-      root,
-      // Excluding an unknown check is allowed, because it may exist in a later release.
-      (request) => {
-        const excluded = request.query.getAll('exclude');
-        return answer(
-          checks,
-          all.filter((name) => !excluded.includes(name)),
-          request,
-        );
-      },
-    ],
-    ...all.map((name) => [`${root}/${name}`, (request: HttpRequest) => answer(checks, [name], request)] as const),
-  ]);
+/** `purposes` has the checks for each value of `for`. */
+function routesOf(root: string, usual: ProbeChecks, purposes?: ReadonlyMap<string, ProbeChecks>): HttpRoutes {
+  const all: Route = async (request) => {
+    const checks = purposes === undefined ? usual : purposes.get(request.query.get('for') ?? '');
+    // A probe with a misspelt purpose must not pass at a standby.
+    if (checks === undefined) return plain(400, UNKNOWN_PURPOSE);
+    // Excluding an unknown check is allowed, because it may exist in a later release.
+    const excluded = request.query.getAll('exclude');
+    const names = Object.keys(checks).filter((name) => !excluded.includes(name));
+    return answer(checks, names, request);
+  };
+  const one = (name: string): [string, Route] => [`${root}/${name}`, (request) => answer(usual, [name], request)];
+  return new Map([[root, all], ...Object.keys(usual).map(one)]);
 }
 
 /** The state is in memory, so a member that can respond can also serve a serializable read. */
-const LIVENESS: Checks = { serializable_read: () => undefined };
+const LIVENESS: ProbeChecks = { serializable_read: () => undefined };
 
 /** The body of /version. From etcd 3.6 on, it includes the storage version. */
 function versions(release: string): Readonly<Record<string, string>> {
@@ -83,7 +80,9 @@ function versions(release: string): Readonly<Record<string, string>> {
   return Number(release.split('.')[1]) < 6 ? both : { ...both, storage: cluster };
 }
 
-export function createHttpRoutes(api: Api, metrics: MetricsText): HttpRoutes {
+type RoutesApi = Pick<Api, 'services' | 'serving'> & { readonly interceptor: Pick<Api['interceptor'], 'http'> };
+
+export function createHttpRoutes(api: RoutesApi, metrics: MetricsText): HttpRoutes {
   const { services, interceptor, serving } = api;
   const health: Route = async ({ query }) => {
     const excluded = new Set(query.getAll('exclude').map((name) => name.toUpperCase()));
@@ -106,7 +105,7 @@ export function createHttpRoutes(api: Api, metrics: MetricsText): HttpRoutes {
   const routes: [path: string, route: Route][] = [
     ['/health', health],
     ...routesOf('/livez', LIVENESS),
-    ...routesOf('/readyz', serving.readiness),
+    ...routesOf('/readyz', serving.readiness, serving.readinessFor),
     ['/version', version],
     ['/metrics', metricsRoute],
   ];

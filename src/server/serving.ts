@@ -3,32 +3,38 @@
 // A cell names the error that a client gets, or says whether a probe passes. test/sim/server/serving.test.ts puts a
 // member into each state, and compares it with this table.
 //
-//   state              serializable read  other read          write               watch               /health  /readyz
-//   serving            ok                 ok                  ok                  ok                  ok       ok
-//   not joined         noLeader           noLeader            noLeader            noLeader            fails    fails
-//   corrupt            memberCorrupt      memberCorrupt       memberCorrupt       memberCorrupt       fails    fails
-//   loading            standbyLoading     standbyLoading      standbyLoading      standbyLoading      fails    fails
-//   standby            ok                 ok                  standbyReadOnly     ok                  ok       ok
-//   marked             switchedOver       switchedOver        switchedOver        switchingOver       fails    ok
-//   former primary     ok                 switchedOver        switchedOver        switchingOver       fails    ok
-//   superseded         ok                 switchedOver        switchedOver        switchingOver       fails    ok
-//   other incarnation  otherIncarnation   otherIncarnation    otherIncarnation    otherIncarnation    ok       ok
-//   full disk          ok                 memberDiskFull      memberDiskFull      memberDiskFull      fails    fails
-//   learner            ok                 learnerUnsupported  learnerUnsupported  learnerUnsupported  ok       fails
-//   leaderless         noLeader           noLeader            noLeader            noLeader            fails    fails
+//   state              serializable read  other read          write               watch               /health  /readyz  restart  clients
+//   serving            ok                 ok                  ok                  ok                  ok       ok       ok       ok
+//   cold               ok                 ok                  ok                  ok                  ok       ok       fails    ok
+//   not joined         noLeader           noLeader            noLeader            noLeader            fails    fails    fails    fails
+//   corrupt            memberCorrupt      memberCorrupt       memberCorrupt       memberCorrupt       fails    fails    fails    fails
+//   loading            standbyLoading     standbyLoading      standbyLoading      standbyLoading      fails    fails    ok       fails
+//   standby            ok                 ok                  standbyReadOnly     ok                  ok       ok       ok       fails
+//   detached           ok                 ok                  ok                  ok                  ok       ok       ok       fails
+//   marked             switchedOver       switchedOver        switchedOver        switchingOver       fails    ok       ok       fails
+//   former primary     ok                 switchedOver        switchedOver        switchingOver       fails    ok       ok       fails
+//   superseded         ok                 switchedOver        switchedOver        switchingOver       fails    ok       ok       fails
+//   other incarnation  otherIncarnation   otherIncarnation    otherIncarnation    otherIncarnation    ok       ok       ok       ok
+//   full disk          ok                 memberDiskFull      memberDiskFull      memberDiskFull      fails    fails    fails    fails
+//   learner            ok                 learnerUnsupported  learnerUnsupported  learnerUnsupported  ok       fails    fails    fails
+//   leaderless         noLeader           noLeader            noLeader            noLeader            fails    fails    fails    fails
 //
 // - A state that refuses a watch also ends the open ones. Keep-alives are like watches, except that a standby refuses
 //   them, and a member with a full disk still forwards them. Traits in method-table.ts exempt an operator's requests.
 // - "Marked" is a source that a switchover has stopped with alarms. A source that has paused is like a former primary.
+// - "Standby" includes one that has rejoined after a drill, during which it was "detached".
 // - "Other incarnation" applies only to callers that name another history, and "leaderless" only to those that require
 //   a leader. Their streams end after a delay (leaderless-streams.ts). The requests of other callers wait for a leader.
 // - "Full disk" applies only if the member's groups go on without it. Otherwise clients need it to renew their leases.
 // - /health says whether a linearizable read would succeed, except that a learner passes, as in etcd.
 // - /readyz and gRPC health choose among the members of one cluster. They pass after a switchover, because the other
-//   cluster and the operator reach this one through the same load balancer, and a rolling update waits for them.
+//   cluster and the operator reach this one through the same load balancer.
+// - "Restart" is /readyz?for=restart: a rollout may stop the next member. It does not depend on the cluster's role.
+// - "Clients" is /readyz?for=clients: it also chooses among the clusters of a pair.
 // - /livez passes in every state, because a restart ends none of them.
 
 import { AlarmType, RangeRequest } from '../../proto/gen/rpc.js';
+import { isDetached } from '../backup/standby/pairs.js';
 import { STARTING } from '../errors/waiting-reasons.js';
 import { errors } from '../errors.js';
 import { activeAlarms } from '../kv/alarms.js';
@@ -46,12 +52,17 @@ import { type MethodInfo, RANGE } from './method-info.js';
 import { mayBeOutdated, onSwitchover, switchoverRefusal, unlessSwitchedOver } from './switchover.js';
 
 type Unary = UnaryHandler<unknown, unknown>;
+type SystemStore = NodeServices['router']['system']['store'];
 
 /** Returns the reason why the check fails, or undefined. */
 export type ProbeCheck = () => string | undefined | Promise<string | undefined>;
 
+export type ProbeChecks = Readonly<Record<string, ProbeCheck>>;
+
 /** Metadata with which a client refuses to be served by a member that knows no leader. */
 const REQUIRE_LEADER = 'hasleader';
+
+const DETACHED = 'the cluster is a detached copy';
 
 const requiresLeader = ({ metadata }: Caller): boolean => metadata.get(REQUIRE_LEADER) === 'true';
 
@@ -78,6 +89,14 @@ export function isCorrupt(services: Pick<NodeServices, 'router' | 'memberId'>): 
   if (isQuarantined(services)) return true;
   if (isSwitchedOver(store)) return false;
   return corruptionStopsWrites(store) || inUse.every(({ id }) => hasTieAlarm(store.alarms, id));
+}
+
+function whyNotPrimary(system: SystemStore): string | undefined {
+  const { isReadOnly, failover } = system.standby;
+  if (isSwitchedOver(system)) return 'the cluster has been switched over';
+  if (!isReadOnly) return undefined;
+  if (failover.pause !== undefined) return 'the cluster has paused for a switchover';
+  return failover.superseded ? 'the cluster is superseded' : 'the cluster is a standby';
 }
 
 export class Serving {
@@ -246,19 +265,41 @@ export class Serving {
     return failure && `RANGE ERROR:${failure.message}`;
   }
 
-  /** The checks of /readyz and gRPC health, under etcd's names. */
-  readonly readiness: Readonly<Record<string, ProbeCheck>> = {
+  /** The checks that do not depend on the cluster's role. */
+  readonly #memberChecks = {
     data_corruption: () => (isCorrupt(this.#services) ? 'alarm activated: CORRUPT' : undefined),
     serializable_read: async () => {
       await this.#health.waitBrieflyForJoin();
       return this.#health.hasJoined ? undefined : STARTING;
     },
-    linearizable_read: async () => (await this.#health.unreadiness()) ?? this.#standbyRefusal(RANGE)?.message,
+    linearizable_read: () => this.#health.unreadiness(),
     non_learner: () => (this.isLearner ? errors.learnerUnsupported().message : undefined),
+  } satisfies ProbeChecks;
+
+  /** The checks of a plain /readyz, under etcd's names. */
+  readonly readiness: ProbeChecks = {
+    ...this.#memberChecks,
+    linearizable_read: async () => (await this.#health.unreadiness()) ?? this.#standbyRefusal(RANGE)?.message,
   };
 
-  async isReady(): Promise<boolean> {
-    const failures = await Promise.all(Object.values(this.readiness).map((check) => check()));
-    return failures.every((failure) => failure === undefined);
+  /** The checks for each value of `for` in /readyz, which is also a service name in gRPC health. */
+  readonly readinessFor: ReadonlyMap<string, ProbeChecks> = new Map([
+    ['', this.readiness],
+    ['restart', { ...this.#memberChecks, warm: () => this.#health.coldness() }],
+    [
+      'clients',
+      {
+        ...this.readiness,
+        primary: () => this.#whenCurrent(whyNotPrimary),
+        // The rejoin that ends a drill deletes what the pair's clients would write here.
+        non_detached: () => this.#whenCurrent(({ standby }) => (isDetached(standby.failover) ? DETACHED : undefined)),
+      },
+    ],
+  ]);
+
+  /** Shares the quorum round of `linearizable_read`, in which this member may learn of another role. */
+  async #whenCurrent(check: (system: SystemStore) => string | undefined): Promise<string | undefined> {
+    await this.#health.outage();
+    return check(this.#services.router.system.store);
   }
 }

@@ -1,4 +1,4 @@
-// grpc.health.v1.Health: the server is serving while /readyz would pass.
+// grpc.health.v1.Health: the server is serving while /readyz would pass. A service name is a value of its parameter `for`.
 
 import { HealthService, ServingStatus } from '../../../proto/gen/health.js';
 import { errors } from '../../errors.js';
@@ -6,14 +6,25 @@ import { limits } from '../../limits.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
 import { sleep } from '../../runtime/sleep.js';
 import type { Api } from '../api.js';
+import type { ProbeChecks } from '../serving.js';
 
-type Watcher = (status: ServingStatus) => void;
+interface Watcher {
+  readonly checks: ProbeChecks;
+  notify(status: ServingStatus): void;
+}
+
+async function statusOf(checks: ProbeChecks): Promise<ServingStatus> {
+  const failures = await Promise.all(Object.values(checks).map((check) => check()));
+  return failures.every((failure) => failure === undefined) ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
+}
 
 export function createHealthMethods({ interceptor, serving, services }: Api): RpcMethod[] {
-  const status = async (): Promise<ServingStatus> =>
-    (await serving.isReady()) ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
-
   const watchers = new Set<Watcher>();
+  const update = async (checks: ProbeChecks): Promise<void> => {
+    const now = await statusOf(checks);
+    for (const watcher of watchers) if (watcher.checks === checks) watcher.notify(now);
+  };
+
   let isPolling = false;
   /** One polling loop serves all health watches, and stops when none is left. */
   const poll = async (): Promise<void> => {
@@ -21,27 +32,30 @@ export function createHealthMethods({ interceptor, serving, services }: Api): Rp
     for (;;) {
       await sleep(services.runtime.timers, limits.healthWatchIntervalMs);
       if (watchers.size === 0) break;
-      const now = await status();
-      for (const watcher of watchers) watcher(now);
+      const watched = new Set(Array.from(watchers, ({ checks }) => checks));
+      await Promise.all(Array.from(watched, update));
     }
     isPolling = false;
   };
 
   return [
     interceptor.unary(HealthService.check, async (request) => {
-      if (request.service !== '') throw errors.unknownHealthService();
-      return { status: await status() };
+      const checks = serving.readinessFor.get(request.service);
+      if (checks === undefined) throw errors.unknownHealthService();
+      return { status: await statusOf(checks) };
     }),
     interceptor.serverStream(HealthService.watch, (request, out, context) => {
-      if (request.service !== '') return void out.send({ status: ServingStatus.SERVICE_UNKNOWN });
+      const checks = serving.readinessFor.get(request.service);
+      if (checks === undefined) return void out.send({ status: ServingStatus.SERVICE_UNKNOWN });
       let sent: ServingStatus | undefined;
-      const watcher: Watcher = (now) => {
+      const notify = (now: ServingStatus): void => {
         if (now !== sent && watchers.has(watcher)) out.send({ status: now });
         sent = now;
       };
+      const watcher: Watcher = { checks, notify };
       watchers.add(watcher);
       context.onCancel(() => watchers.delete(watcher));
-      void status().then(watcher);
+      void statusOf(checks).then(notify);
       if (!isPolling) void poll();
     }),
   ];

@@ -15,6 +15,7 @@ import {
 import { formatIdentity } from '../../../proto/identity.js';
 import { INCARNATION } from '../../../proto/metadata.js';
 import { errors } from '../../../src/errors.js';
+import { limits } from '../../../src/limits.js';
 import { switchoverMarkOf, WHOLE_CLUSTER } from '../../../src/mvcc/apply/corrupt-alarm.js';
 import type { HttpRequest, RpcListenerOptions } from '../../../src/rpc/handlers.js';
 import { describeHistory } from '../../../src/server/incarnation-check.js';
@@ -94,8 +95,8 @@ class Scene extends TwoSites {
     return (await route(request as HttpRequest)).status === 200 ? 'ok' : 'fails';
   }
 
-  async grpcHealth(): Promise<string> {
-    const response = await this.#caller.unary(HealthService.check.path).catch(() => undefined);
+  async grpcHealth(service: string): Promise<string> {
+    const response = await this.#caller.unary(HealthService.check.path, { service }).catch(() => undefined);
     return response?.status === ServingStatus.SERVING ? 'ok' : 'fails';
   }
 
@@ -111,12 +112,18 @@ class Scene extends TwoSites {
       watch,
       await this.probe('/health'),
       await this.probe('/readyz'),
+      await this.probe('/readyz', 'for=restart'),
+      await this.probe('/readyz', 'for=clients'),
     ];
   }
 
   async raiseCorrupt(memberID: bigint): Promise<void> {
     const request = { action: AlarmAction.ACTIVATE, alarm: AlarmType.CORRUPT, memberID };
     await operatorOf(this.cluster).call(MaintenanceService.alarm, request, 'write');
+  }
+
+  nowAt(name: string): number {
+    return this.services(name).runtime.clock.monotonicMs();
   }
 
   services(name: string) {
@@ -127,6 +134,21 @@ class Scene extends TwoSites {
 /** How to enter each state, starting from the cluster n1 to n3. */
 const STATES: Record<string, (scene: Scene) => Promise<void>> = {
   serving: (scene) => scene.openWatch('n1'),
+  cold: async (scene) => {
+    const restart = async (): Promise<void> => {
+      scene.cluster.crash('n1');
+      await scene.powerOn(scene.cluster);
+      await scene.sleep(1_000);
+      scene.choose('n1');
+    };
+    await scene.sleep(limits.coldAfterStartMs);
+    await restart();
+    await scene.sleep(scene.services('n1').runsSinceMs + limits.coldAfterStartMs - 500 - scene.nowAt('n1'));
+    expect(await scene.probe('/readyz', 'for=restart')).toBe('fails');
+    await scene.sleep(1_000);
+    expect(await scene.probe('/readyz', 'for=restart')).toBe('ok');
+    await restart();
+  },
   'not joined': async (scene) => {
     scene.powerOff(scene.cluster);
     await scene.cluster.start('n1');
@@ -148,6 +170,12 @@ const STATES: Record<string, (scene: Scene) => Promise<void>> = {
   standby: async (scene) => {
     await scene.startStandby(scene.other, scene.cluster);
     await scene.openWatch('s1');
+  },
+  detached: async (scene) => {
+    await scene.startStandby(scene.other, scene.cluster);
+    await promote(scene.other, { force: true, detach: true });
+    await scene.openWatch('s1');
+    expect(await scene.probe('/readyz', 'for=clients&exclude=non_detached')).toBe('ok');
   },
   marked: async (scene) => {
     await scene.openWatch('n1');
@@ -211,7 +239,7 @@ it.each(ROWS)('a member in the state "%s" behaves as its row says', async (state
   const compare = async (): Promise<void> => {
     await STATES[state]?.(scene);
     expect(await scene.cells()).toEqual(cells);
-    expect(await scene.grpcHealth()).toBe(cells.at(-1));
+    expect(await Promise.all(['', 'restart', 'clients'].map((one) => scene.grpcHealth(one)))).toEqual(cells.slice(-3));
     expect(await scene.probe('/livez')).toBe('ok');
   };
   try {

@@ -167,6 +167,7 @@ export class FakeNode {
       }),
       hasGroup: () => true,
       failuresTolerated: () => 0,
+      runsSinceMs: 0,
       peer: () => undefined,
       diskBytes: async () => 4_096,
     };

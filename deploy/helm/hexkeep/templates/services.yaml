@@ -1,3 +1,5 @@
+# It leads to the ready pods of a standby too, because the operator and the other cluster must reach them. A load balancer
+# in front of both clusters checks /readyz?for=clients.
 apiVersion: v1
 kind: Service
 metadata:

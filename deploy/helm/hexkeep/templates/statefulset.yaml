@@ -120,8 +120,10 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 6
+          # A rollout waits for this until the restarted member is warm. minReadySeconds would not do that, because
+          # Kubernetes has long ignored it for parallel pods. Release 0.5.0 ignores the parameter.
           readinessProbe:
-            httpGet: { path: /readyz, port: metrics }
+            httpGet: { path: '/readyz?for=restart', port: metrics }
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 3
