@@ -28,6 +28,8 @@ export class Pair {
   readonly keys: KeptKeys;
   /** The epoch that each cluster had at the last check, or that the data has with which it has continued since. */
   readonly epochs = new Map<Site, number>();
+  /** Whether a cluster has been in charge. It has no entry if it has gone back to earlier data since. */
+  readonly hasServed = new Map<Site, boolean>();
   /** The cluster that the operator has put in charge. It runs between any two ways. */
   active: Site;
   other: Site;
@@ -64,6 +66,7 @@ export class Pair {
   /** For a fault or a procedure that replaces the data of a cluster. */
   goBack(site: Site, epoch: number): void {
     this.keys.forget(site);
+    this.hasServed.delete(site);
     this.epochs.set(site, epoch);
   }
 

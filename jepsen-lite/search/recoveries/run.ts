@@ -18,6 +18,7 @@ import { changeLayout } from './layout-changes.js';
 import { Pair } from './pair.js';
 import { PairChecks } from './pair-checks.js';
 import { PairWays } from './pair-ways.js';
+import { Probes } from './probes.js';
 import { RIDES } from './rides.js';
 import { ABANDONED, saveData } from './saved.js';
 import { type Clusters, drawClusters } from './shapes.js';
@@ -39,6 +40,7 @@ class Run {
   readonly #scene: Scene;
   readonly #apps: Applications;
   readonly #archive: Archive;
+  readonly #probes: Probes;
   readonly #trace: Trace;
   #pair: Pair | undefined;
   /** What the large shape stores, in key order. */
@@ -58,6 +60,7 @@ class Run {
     this.#trace = trace;
     this.#scene = new Scene(cluster, true, trace);
     this.#archive = new Archive(this.#scene, shape);
+    this.#probes = new Probes(this.#scene, cluster);
     const hasGrace = standby !== undefined && shape !== 'large' && this.#scene.chance(0.3);
     this.#apps = new Applications(this.#scene, standby?.connectionOptions('operator').endpoints, hasGrace);
   }
@@ -120,6 +123,7 @@ class Run {
       if (this.#anomalies.length > 0) return;
       if (this.#archive.data.length === 0 || scene.chance(0.3)) await this.#step('saving', () => ways.save());
     }
+    await this.#step('probing', () => new Probes(scene, cluster, { hasRounds: true }).after('the last way', pair));
   }
 
   async #start(): Promise<void> {
@@ -181,6 +185,7 @@ class Run {
     await this.#step(`the checks after ${name}`, async () => {
       await check?.();
       await this.#checkClients(name);
+      await this.#probes.after(name, this.#pair);
       scene.expect(await apps.contend(), `after ${name}, no client gets a free lock`);
       const found = this.#data.length > 0 && difference(await apps.read('G'), this.#data);
       scene.expect(!found, `after ${name}, the data${found}`);

@@ -20,6 +20,7 @@ export function newStandby(pair: Pair): Way {
     const partitions = shape === 'small' ? scene.random.below(2) : 0;
     other.empty();
     pair.goBack(other, 0);
+    pair.hasServed.set(other, false);
     other.reconfigure({ partitions, grows: partitions === 0 });
     other.hasPartitionsFlag = true;
     other.standbyOf = active;
