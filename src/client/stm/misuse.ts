@@ -1,9 +1,9 @@
 // Detects mistakes in the function of an attempt: a missing await, a late write, a lost update, an ignored failure of a read.
 
-import { getOrAdd } from '../../collections.js';
 import { Code, RpcError } from '../../errors.js';
 import { warnOnce } from '../base/warnings.js';
 import type { Connection } from '../connection/connection.js';
+import { LostUpdates } from './lost-update.js';
 import type { ReadSet } from './read-set.js';
 import type { WriteSet } from './write-set.js';
 
@@ -16,13 +16,6 @@ export const ENDED = 'the attempt has ended: use it only inside the function of 
 /** The state of the attempt's function. An attempt that a program has constructed itself has none, and stays `standalone`. */
 export type Phase = 'standalone' | 'running' | 'ended';
 
-/** The calls of `get` for one key. */
-interface KeyUse {
-  readsSinceWrite: number;
-  /** Those between the last write and the one before it. */
-  readsBeforeWrite: number;
-}
-
 export const isDenied = (error: unknown): boolean => error instanceof RpcError && error.code === Code.permissionDenied;
 
 /** Follows the calls of one attempt. Keys are given as their `nameOf`. */
@@ -34,7 +27,7 @@ export class MisuseDetector {
   readonly #reading = new Map<Promise<unknown>, string | undefined>();
   /** The errors of the keys that could not be read. */
   readonly #failedReads = new Map<string, unknown>();
-  readonly #uses = new Map<string, KeyUse>();
+  readonly #lostUpdates = new LostUpdates();
   /** A read has needed no request, so `#reading` does not show whether its caller has finished. */
   #hasReadLocally = false;
   /** The calls of `put`, `delete` and `include`. */
@@ -49,7 +42,7 @@ export class MisuseDetector {
   /** `get` has been called. A local read needs no request. */
   onGet(name: string, isLocal: boolean): void {
     this.#hasReadLocally ||= isLocal;
-    getOrAdd(this.#uses, name, () => ({ readsSinceWrite: 0, readsBeforeWrite: 0 })).readsSinceWrite++;
+    this.#lostUpdates.onGet(name, isLocal);
   }
 
   onReadStarted(reading: Promise<unknown>, name: string): void {
@@ -76,11 +69,7 @@ export class MisuseDetector {
     if (this.#warnsOfNextWrite) warnOnce('HEXKEEP_LATE_WRITE', LATE_WRITE);
     this.#warnsOfNextWrite = false;
     this.#changes++;
-    const use = this.#uses.get(name);
-    if (use === undefined) return;
-    if (use.readsSinceWrite === 0 && use.readsBeforeWrite > 1) warnOnce('HEXKEEP_LOST_UPDATE', LOST_UPDATE);
-    use.readsBeforeWrite = use.readsSinceWrite;
-    use.readsSinceWrite = 0;
+    if (this.#lostUpdates.onWrite(name)) warnOnce('HEXKEEP_LOST_UPDATE', LOST_UPDATE);
   }
 
   onInclude(): void {

@@ -167,6 +167,12 @@ it('overlapping updates of one key in one attempt cause a warning, and consecuti
   inScene(async ({ client }) => {
     const warned = warnings();
     await client.atomically((tx) => debit(tx).then(() => debit(tx)));
+    await client.atomically(async (tx) => {
+      await tx.get('b');
+      await tx.get('b');
+      tx.put('b', '1');
+      tx.put('b', '2');
+    });
     expect(warned).toEqual([]);
     await client.atomically((tx) => Promise.all([debit(tx), debit(tx)]));
     expect(warned).toEqual([expect.stringContaining('loses the first write')]);
