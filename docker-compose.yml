@@ -36,6 +36,7 @@ services:
       - --join-token-file=/join-token
       - --bootstrap-expect=3
       - --auto-compaction-retention=1h
+      - --compact-before-quota
       - --cors=loopback,${HEXKEEP_CORS:-}
       - --host-whitelist=private,node1,node2,node3,${HEXKEEP_HOST_WHITELIST:-}
     ports: ['127.0.0.1:2379:2379']
@@ -55,6 +56,7 @@ services:
       - --join-token-file=/join-token
       - --bootstrap-expect=3
       - --auto-compaction-retention=1h
+      - --compact-before-quota
       - --cors=loopback,${HEXKEEP_CORS:-}
       - --host-whitelist=private,node1,node2,node3,${HEXKEEP_HOST_WHITELIST:-}
     ports: ['127.0.0.1:22379:2379']
@@ -74,6 +76,7 @@ services:
       - --join-token-file=/join-token
       - --bootstrap-expect=3
       - --auto-compaction-retention=1h
+      - --compact-before-quota
       - --cors=loopback,${HEXKEEP_CORS:-}
       - --host-whitelist=private,node1,node2,node3,${HEXKEEP_HOST_WHITELIST:-}
     ports: ['127.0.0.1:32379:2379']

@@ -10,9 +10,10 @@ join: http://10.0.0.1:2380,http://10.0.0.2:2380,http://10.0.0.3:2380
 bootstrap-expect: 3
 # hexkeep.service provides /etc/hexkeep/join-token at this path. Without systemd, name that file itself.
 join-token-file: /run/credentials/hexkeep.service/join-token
-# Keep an hour of history.
+# Keep an hour of history, or less if that would fill the quota.
 auto-compaction-mode: periodic
 auto-compaction-retention: 1h
+compact-before-quota: true
 # For TLS (docs/guide/security.md), use https:// in all URLs above and uncomment these settings.
 # cert-file: /etc/hexkeep/certs/server-10.0.0.1.pem
 # key-file: /etc/hexkeep/certs/server-10.0.0.1-key.pem

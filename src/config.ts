@@ -188,6 +188,8 @@ export interface NodeConfig {
   /** Memory that the member may hold for its callers. Default: derived from the memory of the process. */
   readonly memoryBudgetBytes?: number | undefined;
   readonly autoCompaction: AutoCompaction;
+  /** Whether the member compacts the oldest history before it fills the quota, whatever its age. Default false. */
+  readonly compactsBeforeQuota?: boolean | undefined;
   /** Whether this member, as leader, extends the map from time to revision. Default true. */
   readonly recordsTimes?: boolean;
   /** The cluster version at which a new cluster starts, for simulating upgrades. Default: the newest. @internal */

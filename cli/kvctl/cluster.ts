@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { ConfigError, errors } from '../../src/errors.js';
 import { pause } from '../../src/timer.js';
-import { isHealthy, LocalCluster, type UpOptions } from './cluster/local-cluster.js';
+import { isHealthy, LocalCluster, retentionFlag, type UpOptions } from './cluster/local-cluster.js';
 import { LocalRegions } from './cluster/local-regions.js';
 import { type AllowedPages, checkAllowedPages } from './cluster/page-flags.js';
 import type { Run } from './command-spec.js';
@@ -65,7 +65,7 @@ function allowedPages(context: Context): AllowedPages {
 export const up: Run = async (context) => {
   const { nodes, basePort, history } = context.options<{ nodes: number; basePort: number; history: number }>();
   if (history < 0) refuse('--history: write 0 or more');
-  const options = { ...dirOption(context), nodes, basePort, flags: [`--auto-compaction-retention=${history}ms`] };
+  const options = { ...dirOption(context), nodes, basePort, flags: [retentionFlag(history)] };
   if (context.options<RegionFlags>().regions.length > 0 || LocalRegions.existIn(folderOf(context)))
     return upRegions(context, options);
   const running = await LocalCluster.up(resolve(options.dir), options, allowedPages(context));

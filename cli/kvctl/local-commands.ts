@@ -153,7 +153,7 @@ export const LOCAL_COMMANDS: readonly CommandSpec[] = [
       new Flag('base-port', 'count', '0', 'first port of a new cluster; 0 picks free ports'),
       new Flag('cors', 'list', '', 'also allow the web pages of these origins; * allows all'),
       new Flag('host-whitelist', 'list', '', 'also accept these public names in the Host header; * accepts all'),
-      new Flag('history', 'duration', '1h', 'how long a new cluster keeps history; 0 never compacts it'),
+      new Flag('history', 'duration', '1h', 'how long a new cluster keeps history at most; 0 never compacts it'),
       new Flag('regions', 'list', '', 'start one cluster for each of these regions'),
       new Flag('round-trip', 'duration', '80ms', 'the delay between new regions'),
     ],

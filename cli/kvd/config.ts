@@ -180,6 +180,7 @@ export function toNodeConfig(
     maxRequestBytes: read.atLeast('max-request-bytes', 1),
     memoryBudgetBytes: memoryBudget(read),
     autoCompaction: autoCompaction(read),
+    ...(read.bool('compact-before-quota') && { compactsBeforeQuota: true }),
     watchProgressIntervalMs: progressInterval(read),
     authToken: authToken(read.text('auth-token'), positive(read, 'auth-token-ttl'), read.warn),
     authProtectStatus: read.bool('auth-protect-status'),

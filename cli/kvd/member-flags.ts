@@ -120,6 +120,12 @@ export const MEMBER_FLAGS = [
     "How much history to keep. In periodic mode, a duration such as '5m', or a number of hours; in revision mode, a number of revisions. 0 keeps everything.",
   ],
   [
+    'compact-before-quota',
+    'bool',
+    'false',
+    'Compact the oldest history, whatever its age, before it fills --quota-backend-bytes. Set it on every member.',
+  ],
+  [
     'watch-progress-notify-interval',
     'duration',
     '10m',

@@ -1,6 +1,6 @@
 // When partitions are split and merged automatically. Use these limits through src/limits.ts.
 
-import { fixed, local, POLICY } from './declare.js';
+import { fixed, local, NO_BRANCH, POLICY, TIMEOUT } from './declare.js';
 
 export const growthLimits = {
   /** The maximum number of partitions in a cluster that splits partitions automatically. */
@@ -27,6 +27,11 @@ export const growthLimits = {
   spaceReportShare: fixed(0.005, POLICY),
   /** How long a write waits for the report of a member that may be full. */
   spaceQueryTimeoutMs: fixed(500, POLICY),
+  /** The interval at which a member with --compact-before-quota checks the size of its history. */
+  historyCheckMs: fixed(1_000, POLICY),
+  /** How long a write waits for a compaction to free the quota before it is refused, and how often it looks. */
+  historyWaitMs: fixed(5_000, TIMEOUT),
+  historyPollMs: fixed(5, NO_BRANCH),
   /** How long the keys of an operator's move are measured, if they might not fit. */
   moveMeasureMs: fixed(3_000, POLICY),
   /** The consecutive samples in which the data must fit before NOSPACE is disarmed. */

@@ -45,6 +45,17 @@ export async function compact(services: Services, revision: number, raw?: Uint8A
   return { physical: () => Promise.all([decided, ...followed].map((c) => c.physical())) };
 }
 
+/** Like `compact`, but resolves to false if another request has already compacted this revision. */
+export async function compactUnlessDone(services: Services, revision: number): Promise<boolean> {
+  try {
+    await compact(services, revision);
+    return true;
+  } catch (error) {
+    if (errors.compacted.is(error)) return false;
+    throw error;
+  }
+}
+
 async function propose(group: GroupHandle, payload: Uint8Array, timeoutMs?: number): Promise<Compacted> {
   const { error, response } = await group.propose(CommandKind.compact, payload, timeoutMs);
   if (error !== undefined) throw error;
@@ -73,7 +84,7 @@ export async function completeCompaction(
   return behind.length > 0;
 }
 
-type WithRuntime = Services & Pick<NodeServices, 'config' | 'runtime' | 'jobs'>;
+type WithRuntime = Services & Pick<NodeServices, 'config' | 'runtime' | 'jobs' | 'historyBound'>;
 
 const FOLLOW_MS = 1_000;
 
@@ -82,6 +93,7 @@ export function startCompaction(services: WithRuntime): void {
   const { router, revisions, jobs } = services;
   const { store } = router.system;
   startAutoCompaction(services);
+  services.historyBound?.start();
   if (revisions === undefined) return;
   jobs.periodic({
     name: 'partition-compaction',
@@ -119,10 +131,7 @@ function startAutoCompaction(services: WithRuntime): void {
       },
       async run(_, revision) {
         const beganMs = clock.monotonicMs();
-        await compact(services, revision).catch((error: unknown) => {
-          // Ignore the error if another request has already compacted this revision.
-          if (!errors.compacted.is(error)) throw error;
-        });
+        await compactUnlessDone(services, revision);
         logger.info({ revision }, 'auto-compaction: compacted');
         lastMs = beganMs;
       },

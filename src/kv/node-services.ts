@@ -22,6 +22,7 @@ import type { Revisions } from '../sequencer/sequencer.js';
 import type { Transactions } from '../txn/coordinator.js';
 import type { CurrentRevision } from '../txn/read-snapshots.js';
 import type { WatchHub } from '../watch/hub.js';
+import type { HistoryBound } from './history-bound.js';
 import type { CheckedClock } from './time/checked-clock.js';
 
 type LinkFigures = Pick<Peer, 'startedMs' | 'runsSinceMs' | 'reconnects' | 'queuedBytes' | 'dialError'>;
@@ -47,6 +48,8 @@ export interface NodeServices {
   /** Undefined with a single partition. */
   readonly driver?: Pick<PlacementDriver, 'view' | 'waiting'> | undefined;
   readonly space: ClusterSpace;
+  /** Undefined unless the member compacts before its quota is full. */
+  readonly historyBound?: HistoryBound | undefined;
   readonly watch: WatchHub;
   readonly lessor: Lessor;
   readonly auth: Auth;

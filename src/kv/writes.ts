@@ -30,7 +30,7 @@ import {
   putsOf,
   spansOf,
 } from '../mvcc/eval/request-checks.js';
-import { reserveOf, usesReserve } from '../mvcc/eval/reserve.js';
+import { allowedExcess, reserveOf, usesReserve } from '../mvcc/eval/reserve.js';
 import { withOrigin } from '../mvcc/format/alarm-origin.js';
 import { responseOfDeletion } from '../mvcc/format/long-responses.js';
 import { txnOfDeletion } from '../mvcc/read/deferred-reads.js';
@@ -53,7 +53,16 @@ import { WriteReads, type Written } from './serve-write-reads.js';
 
 type Services = Pick<
   NodeServices,
-  'auth' | 'config' | 'disks' | 'lessor' | 'revisions' | 'router' | 'runtime' | 'space' | 'transactions'
+  | 'auth'
+  | 'config'
+  | 'disks'
+  | 'historyBound'
+  | 'lessor'
+  | 'revisions'
+  | 'router'
+  | 'runtime'
+  | 'space'
+  | 'transactions'
 >;
 
 /** Bytes that a lease counts against the space quota, as in etcd. */
@@ -314,18 +323,30 @@ export class Writes {
   }
 
   async #confirmSpace(bytes: number, requested: SpaceReserve, doubtful: readonly bigint[]): Promise<void> {
-    const { router, space } = this.#services;
-    const { system } = router;
+    const { system } = this.#services.router;
     // Alarms and writes are in different logs, so catch up first: an alarm that was disarmed before this request must
     // not reject it.
     if (system.store.alarms.length > 0) await system.readIndex();
     const reserve = this.#hasReserve ? requested : SpaceReserve.NO_RESERVE;
     if (system.store.hasAlarm(AlarmType.NOSPACE) && !usesReserve(reserve)) throw errors.noSpace();
     if (corruptionStopsWrites(system.store)) throw errors.corrupt();
-    const full = doubtful.length > 0 ? await space.findFull(doubtful, bytes, reserve) : undefined;
+    const full = doubtful.length > 0 ? await this.#findFull(doubtful, bytes, reserve) : undefined;
     if (full === undefined) return;
     await this.#raiseNoSpaceAlarm(full);
     throw errors.noSpace();
+  }
+
+  /** The first of these members that has no space for the write, even after the compactions that it may make. */
+  async #findFull(ids: readonly bigint[], bytes: number, reserve: SpaceReserve): Promise<bigint | undefined> {
+    const { space, historyBound, runtime } = this.#services;
+    const giveUpMs = runtime.clock.monotonicMs() + limits.historyWaitMs;
+    for (;;) {
+      const full = await space.findFull(ids, bytes, reserve);
+      if (full === undefined || historyBound === undefined) return full;
+      const neededBytes = bytes - allowedExcess(reserve, space.reports.of(full)?.quotaBytes ?? 0);
+      if (!(await historyBound.makeRoomAt(full, neededBytes))) return full;
+      if (runtime.clock.monotonicMs() >= giveUpMs) throw errors.tooManyRequests();
+    }
   }
 
   /** An operator's NOSPACE alarm is meant to stop writes, so it has no exception. */

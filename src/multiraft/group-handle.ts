@@ -127,6 +127,8 @@ export const PeerMethod = {
   // 107 is reserved: releases 0.2.0 and 0.3.0 ask for the status of a conversion, and pass over a member without one.
   /** To any member: get its SpaceReport (proto/peer.proto). Requires `features.spaceReports` at the receiver. */
   memberSpace: 122,
+  /** To any member: compact until a write fits into its quota; see kv/history-bound.ts. */
+  makeRoom: 123,
 } as const;
 /** Open-ended, because each release may add methods. @internal */
 export type PeerMethod = (typeof PeerMethod)[keyof typeof PeerMethod];

@@ -68,6 +68,7 @@ export class MultiRaft implements GroupHost<Group> {
   /** Set when the node's services are created. */
   spareVoters: SpareVoters | undefined;
   space: { readonly recent: SpaceReport } | undefined;
+  historyBound: GroupHost<Group>['historyBound'];
   readonly transfers: TransferDriver = new TransferDriver(this);
   /** The election timeout in Raft ticks. */
   readonly electionTicks: number;

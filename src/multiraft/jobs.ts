@@ -69,10 +69,12 @@ export class Jobs {
     });
   }
 
-  /** Like `periodic`, for work that every member does, also on a standby. */
-  onEveryMember(name: string, intervalMs: number, run: () => unknown): void {
+  /** Like `periodic`, for work that every member does, also on a standby. The returned function runs it early. */
+  onEveryMember(name: string, intervalMs: number, run: () => unknown): () => void {
     const start = this.#starter(name);
-    this.#every(intervalMs, () => start(run));
+    const check = (): void => void (this.#isClosed || start(run));
+    this.#every(intervalMs, check);
+    return check;
   }
 
   /**

@@ -47,6 +47,8 @@ export async function openMvcc(options: MvccOptions): Promise<MvccStore> {
 }
 
 export class MvccStore extends MvccReads {
+  /** Set while writes wait for the removal of compacted history. Watches must then not delay it. */
+  isShortOfSpace = false;
   readonly #logger: Logger | undefined;
   readonly #mayBeMiscounted: () => boolean;
   readonly #executor: Executor;
@@ -203,6 +205,16 @@ export class MvccStore extends MvccReads {
   /** Resolves when no history is being removed or collected. */
   backgroundWork(): Promise<void> {
     return this.#background.idle();
+  }
+
+  /** Resolves when the compacted history no longer counts towards the quota. Undefined if that is so already. */
+  get historyRemoval(): Promise<void> | undefined {
+    return this.#background.removal;
+  }
+
+  /** Estimates the size of the changes after `revision`, which must not be below the compaction revision. */
+  bytesAfter(revision: number): number {
+    return this.memory.history.bytesAfter(revision);
   }
 
   /** What counts towards the quota. How much of the history a late removal will leave is unknown, so none of it counts. */

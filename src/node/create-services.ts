@@ -3,6 +3,7 @@
 import { Auth } from '../auth/auth.js';
 import { minTtlSeconds, type NodeConfig, upgradeFinishAfterMs } from '../config.js';
 import type { DataDirectory } from '../data-directory/data-directory.js';
+import { HistoryBound } from '../kv/history-bound.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { CheckedClock } from '../kv/time/checked-clock.js';
 import { startTimeRecorder } from '../kv/time/recorder.js';
@@ -75,6 +76,11 @@ export function createServices(options: ServicesOptions): {
   const recovery = register(new PartitionRecovery({ host, groups, system, placement, revisions, watch, jobs }));
   const upgrade = createUpgrade(options, jobs);
   const isSound = (id: bigint): boolean => (id === self || host.peer(id)?.up === true) && !host.disks.isStalled(id);
+  const peer: NodeServices['peer'] = (id) => host.peer(id);
+  const historyBound = config.compactsBeforeQuota
+    ? new HistoryBound({ memberId: self, router, revisions, runtime, jobs, peer })
+    : undefined;
+  host.historyBound = historyBound;
   let crossPartitionWrites = 0;
   const services: NodeServices = {
     clusterId,
@@ -100,6 +106,7 @@ export function createServices(options: ServicesOptions): {
     growth,
     driver: placement.driver,
     space,
+    historyBound,
     watch,
     lessor,
     auth,
@@ -110,7 +117,7 @@ export function createServices(options: ServicesOptions): {
     hasGroup: (partition) => placement.existing.has(partition),
     failuresTolerated: () => failuresTolerated(router, isSound),
     runsSinceMs: host.transport.runsSinceMs,
-    peer: (id) => host.peer(id),
+    peer,
     diskBytes: () => data.usedBytes(),
     disks: host.disks,
     links: host.links,

@@ -39,6 +39,8 @@ export interface EmbeddedOptions {
   readonly regions?: readonly string[];
   /** Origins whose web pages may use the cluster, besides those on loopback; `*` allows all. Default: none. */
   readonly cors?: readonly string[];
+  /** Whether the oldest history is compacted before it fills the quota of 2 GiB. Default true. */
+  readonly compactsBeforeQuota?: boolean;
 }
 
 interface NodeSlot {
@@ -50,7 +52,7 @@ interface NodeSlot {
   ended: Promise<void>;
 }
 
-const MINIMUMS: Readonly<Record<Exclude<keyof EmbeddedOptions, 'regions' | 'cors'>, number>> = {
+const MINIMUMS: Readonly<Record<Exclude<keyof EmbeddedOptions, 'regions' | 'cors' | 'compactsBeforeQuota'>, number>> = {
   nodes: 1,
   partitions: 1,
   replicationFactor: 1,
@@ -60,7 +62,8 @@ const MINIMUMS: Readonly<Record<Exclude<keyof EmbeddedOptions, 'regions' | 'cors
 /** About 30 years in all, so that due times still fit into the keys of a queue. */
 const SKIPPED_MS_MAX = 1e12;
 
-function check({ regions, cors = [], ...options }: EmbeddedOptions): void {
+function check({ regions, cors = [], compactsBeforeQuota = true, ...options }: EmbeddedOptions): void {
+  if (typeof compactsBeforeQuota !== 'boolean') throw new TypeError('compactsBeforeQuota: give true or false');
   if (!(Array.isArray(cors) && cors.every((origin) => typeof origin === 'string' && isOriginEntry(origin))))
     throw new RangeError('cors: give an array of origins, such as https://example.com:8443');
   const count = options.nodes ?? regions?.length;
@@ -69,7 +72,9 @@ function check({ regions, cors = [], ...options }: EmbeddedOptions): void {
   for (const [name, value] of Object.entries(options)) {
     const minimum = MINIMUMS[name as keyof typeof MINIMUMS];
     if (minimum === undefined)
-      throw new TypeError(`${name} is not known: there are ${Object.keys(MINIMUMS).join(', ')}, regions, cors`);
+      throw new TypeError(
+        `${name} is not known: there are ${Object.keys(MINIMUMS).join(', ')}, regions, cors, compactsBeforeQuota`,
+      );
     const isValid = value === undefined || (Number.isSafeInteger(value) && value >= minimum);
     if (!isValid) throw new RangeError(`${name} is ${String(value)}: give ${minimum} or more`);
   }
@@ -255,6 +260,7 @@ function slotsOf(count: number, ports: readonly number[], folder: string, option
       ...(replicationFactor === undefined ? {} : { replicationFactor }),
       region: options.regions?.[i] ?? '',
       electionMs,
+      compactsBeforeQuota: options.compactsBeforeQuota ?? true,
       unsafeNoFsync: true,
       ...localPagePolicy(options.cors),
     }),

@@ -51,6 +51,7 @@ type Services = Pick<
   | 'disks'
   | 'driver'
   | 'failuresTolerated'
+  | 'historyBound'
   | 'jobs'
   | 'lessor'
   | 'links'
@@ -229,6 +230,16 @@ function addMvcc(sources: Sources, services: Services): void {
   );
   sources.gauge('etcd_mvcc_db_total_size_in_use_in_bytes', 'Equal to the total size, which has no free pages.', () =>
     countedBytes(services.router.groups),
+  );
+  sources.gauge(
+    'hexkeep_compactable_history_bytes',
+    'The part of the total size that this member compacts before it fills the quota; 0 without --compact-before-quota.',
+    () => services.historyBound?.historyBytes ?? 0,
+  );
+  sources.counter(
+    'hexkeep_early_compactions_total',
+    'Compactions that this member has made because history would have filled its quota.',
+    () => services.historyBound?.compactions ?? 0,
   );
   sources.gauge('etcd_debugging_mvcc_keys_total', 'Total number of keys.', () =>
     sum(services, (group) => group.store.keyCount),

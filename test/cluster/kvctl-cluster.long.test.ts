@@ -63,7 +63,9 @@ describe('a cluster of three', { timeout: 60_000 }, () => {
     expect(out).toMatch(/^node1 {2}http:\/\/127\.0\.0\.1:\d+ {2}pid \d+$/m);
     expect(await states()).toEqual({ node1: 'serving', node2: 'serving', node3: 'serving' });
     const [, pid] = /pid (\d+)/.exec(out) ?? [];
-    expect(readFileSync(`/proc/${pid}/cmdline`, 'utf8')).toContain('--auto-compaction-retention=3600000ms');
+    expect(readFileSync(`/proc/${pid}/cmdline`, 'utf8')).toContain(
+      '--compact-before-quota\0--auto-compaction-retention=3600000ms',
+    );
     using client = new Client({ endpoints });
     await client.kv.put('a', '1');
   });

@@ -48,6 +48,7 @@ describe('docker-compose.yml', () => {
       expect(config.corsOrigins).toEqual(['loopback']);
       expect(config.hostWhitelist).toEqual(['private', ...services.map(([name]) => name)]);
       expect(config.autoCompaction).toEqual({ mode: 'periodic', retentionMs: 3_600_000 });
+      expect(config.compactsBeforeQuota).toBe(true);
     }
   });
 
@@ -175,5 +176,6 @@ describe('deploy/kvd.yml', () => {
     expect(settings.get('join')?.split(',')).toHaveLength(3);
     expect(settings.get('bootstrap-expect')).toBe('3');
     expect(config.autoCompaction).toEqual({ mode: 'periodic', retentionMs: 3_600_000 });
+    expect(config.compactsBeforeQuota).toBe(true);
   });
 });

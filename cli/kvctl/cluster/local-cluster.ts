@@ -94,6 +94,9 @@ function readRecord(file: string): Record {
   throw new ConfigError(`${file} is damaged, or another release of kvctl wrote it: choose another --dir`);
 }
 
+/** With 0, a local cluster keeps all history, also at its quota. */
+export const retentionFlag = (historyMs: number): string => `--auto-compaction-retention=${historyMs}ms`;
+
 /** Controls a local cluster. Its methods report failures as ConfigError, with a message for the user. */
 export class LocalCluster {
   readonly folder: string;
@@ -239,6 +242,8 @@ export class LocalCluster {
       kvdPath(),
       ...memberFlags({ ...member, initialCluster, token, clusterState }),
       ...member.pageFlags,
+      // This flag is not recorded, because release 0.5.0 would not start the cluster with it. [compat:program]
+      ...(flags.includes(retentionFlag(0)) ? [] : ['--compact-before-quota']),
       ...flags,
     ];
     member.pid = startInBackground(args, member.logFile, { ...process.env, ...this.environmentOf(member) });

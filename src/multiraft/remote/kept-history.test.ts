@@ -30,6 +30,20 @@ it('releases the history of each compaction when it has been read, or at the tim
   expect([await readable(), kept.isKeeping]).toEqual([[false, false, true], false]);
 });
 
+it('releases the history that a watch needs when writes wait for its space', async () => {
+  const scheduler = new Scheduler();
+  const replica = await Replica.on();
+  const kept = new KeptHistory(replica.store, scheduler.host().runtime.timers, () => 1);
+  kept.open();
+  for (let i = 0; i < 4; i++) await replica.run(CommandKind.put, PutRequest.encode({ key: Buffer.from('k') }));
+  await replica.run(CommandKind.compact, CompactionRequest.encode({ revision: 4 }));
+  await scheduler.advance(1_000);
+  expect(kept.isKeeping).toBe(true);
+  replica.store.isShortOfSpace = true;
+  await scheduler.advance(limits.watchKeptHistoryCheckMs);
+  expect(kept.isKeeping).toBe(false);
+});
+
 it('keeps the previous value of an event at the compaction revision', async () => {
   const replica = await Replica.on();
   const { store } = replica;

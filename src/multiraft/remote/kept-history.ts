@@ -16,7 +16,7 @@ interface Kept {
 }
 
 export class KeptHistory {
-  readonly #store: Pick<MvccStore, 'pinHistory'>;
+  readonly #store: Pick<MvccStore, 'pinHistory' | 'isShortOfSpace'>;
   readonly #timers: Pick<Timers, 'after'>;
   readonly #neededAfter: () => number;
   /** Oldest first. Invariant: empty while closed; otherwise only the last is at the store's compaction revision. */
@@ -25,7 +25,7 @@ export class KeptHistory {
 
   /** `neededAfter` returns the revision after which events are still needed. */
   constructor(
-    store: Pick<MvccStore, 'pinHistory' | 'onCompact' | 'onReset'>,
+    store: Pick<MvccStore, 'pinHistory' | 'isShortOfSpace' | 'onCompact' | 'onReset'>,
     timers: Pick<Timers, 'after'>,
     neededAfter: () => number,
   ) {
@@ -65,10 +65,10 @@ export class KeptHistory {
     this.#timer = undefined;
   }
 
-  /** Releases the history that is no longer needed, or has been kept for too long. */
+  /** Releases the history that is no longer needed, has been kept for too long, or takes space that writes wait for. */
   trim(): void {
     if (!this.isKeeping) return;
-    const needed = this.#neededAfter();
+    const needed = this.#store.isShortOfSpace ? Number.POSITIVE_INFINITY : this.#neededAfter();
     for (let [oldest, next] = this.#kept; oldest !== undefined && next !== undefined; [oldest, next] = this.#kept) {
       if (needed < next.pin.compactRevision && oldest.ageMs < limits.watchKeptHistoryMsMax) return this.#trimLater();
       oldest.pin.release();

@@ -36,7 +36,7 @@ import { historyOf, sizeOf } from './history-response.js';
 import { readSharing } from './read-sharing.js';
 import { attachmentsIn, leaseIdsIn, type ReadAnswer, readNow } from './replica-reader.js';
 import { atLeader, fromOneReplica, ReplicaView } from './replica-view.js';
-import { serveSubmitted } from './submit.js';
+import { type MakeRoom, serveSubmitted } from './submit.js';
 
 export interface ReadServerOptions {
   readonly group: GroupHandle;
@@ -47,6 +47,7 @@ export interface ReadServerOptions {
   readonly groups: () => Iterable<GroupHandle>;
   readonly disks: Pick<DiskStatus, 'alarms'>;
   readonly pauses: Pick<Pauses, 'checkArrival'>;
+  readonly makeRoom?: MakeRoom;
 }
 
 /** Yields the parts of a response, and returns the last one. */
@@ -65,7 +66,7 @@ export class ReadServer {
   readonly #remainders: Cursors<RangeParts>;
   readonly #admission: AdmissionQueue;
 
-  constructor({ group, self, seen, runtime, groups, disks, pauses }: ReadServerOptions) {
+  constructor({ group, self, seen, runtime, groups, disks, pauses, makeRoom }: ReadServerOptions) {
     this.#group = group;
     this.#seen = seen;
     this.#self = self;
@@ -80,7 +81,7 @@ export class ReadServer {
       admission: this.#admission,
       closedRevision: (known) => this.#forClient(closedRevision(known)),
     });
-    serveSubmitted(group, groups, disks, pauses);
+    serveSubmitted(group, groups, disks, pauses, makeRoom);
     const { kept } = new FollowServer({ group, timers: runtime.timers, sharing, closedRevision });
     new PartServer({ group, self, runtime, reach: (revision) => this.#reach(revision) });
     const serve = (method: PeerMethod, handler: LeaderHandler): void =>

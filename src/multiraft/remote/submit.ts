@@ -38,23 +38,30 @@ import type { Pauses } from '../pauses.js';
  */
 const Tag = { outcome: 0x0a, applied: 0x0a, deletion: 0x3a, txn: 0x42 } as const;
 
+/** Waits until a compaction has freed the quota for a write of `bytes`. Resolves to whether it has. */
+export type MakeRoom = (bytes: number) => Promise<boolean>;
+
 /** Registers the leader's handlers. The client side is in replica/propose.ts. */
 export function serveSubmitted(
   group: GroupHandle,
   all: () => Iterable<GroupHandle>,
   disks: Pick<DiskStatus, 'alarms'>,
   pauses: Pick<Pauses, 'checkArrival'>,
+  makeRoom: MakeRoom = async () => false,
 ): void {
+  const proposeAfterCompaction = async (command: Submit, bytes: number): Promise<ApplyResult> => {
+    if (await makeRoom(bytes)) return propose(command, Number.POSITIVE_INFINITY);
+    const { appliedIndex: index, appliedTerm: term, revision } = group.store;
+    return { index, term, revision, error: errors.noSpace(), response: { kind: 'none' } };
+  };
   const propose = (command: Submit, bytesLeft: number): Promise<ApplyResult> => {
     const { kind, payload, waitMs, fence, trace } = command;
     const { store } = group;
     try {
       if (!isKnownKind(kind) || !Number.isSafeInteger(fence)) throw errors.malformedPeerCommand();
       // The sender has no report of this member's space if it has just connected, or runs a release before 0.4.0.
-      if (payload.length >= bytesLeft && exceedsReserve(kind, payload, payload.length - bytesLeft, store.quotaBytes)) {
-        const { appliedIndex: index, appliedTerm: term, revision } = store;
-        return Promise.resolve({ index, term, revision, error: errors.noSpace(), response: { kind: 'none' } });
-      }
+      const bytes = payload.length >= bytesLeft ? bytesBeyondReserve(kind, payload, store.quotaBytes) : undefined;
+      if (bytes !== undefined && bytes >= bytesLeft) return proposeAfterCompaction(command, bytes);
       // Thrown, because noSpace as a result would make the sender raise the lasting alarm of the quota.
       if (disks.alarms.length > 0 && reserveFor(kind, payload) !== undefined) throw errors.noSpace();
       const write = kind === CommandKind.once ? OnceWrite.decode(payload).id : undefined;
@@ -147,10 +154,10 @@ function reserveFor(kind: number, payload: Uint8Array): SpaceReserve | undefined
   return reserveFor(write.kind, write.request);
 }
 
-/** Whether a command that would exceed the quota by `excessBytes` must be refused. */
-function exceedsReserve(kind: number, payload: Uint8Array, excessBytes: number, quotaBytes: number): boolean {
+/** How much of the quota itself a command needs, which may be negative. Undefined if it cannot grow the store. */
+function bytesBeyondReserve(kind: number, payload: Uint8Array, quotaBytes: number): number | undefined {
   const reserve = reserveFor(kind, payload);
-  return reserve !== undefined && excessBytes >= allowedExcess(reserve, quotaBytes);
+  return reserve === undefined ? undefined : payload.length - allowedExcess(reserve, quotaBytes);
 }
 
 /** Encodes a Submitted message. */

@@ -6,6 +6,7 @@ import type { GroupHandle } from '../group-handle.js';
 import type { SpareVoters } from '../leadership/spare-voters.js';
 import type { TransferDriver } from '../leadership/transfer-driver.js';
 import type { Pauses } from '../pauses.js';
+import type { MakeRoom } from '../remote/submit.js';
 import type { SeenRevision } from '../seen-revision.js';
 import type { LeaderClientHost } from '../transport/leader-client.js';
 import type { WriteRounds } from '../write-rounds.js';
@@ -16,6 +17,8 @@ export interface GroupHost<G extends GroupHandle> extends LeaderClientHost {
   readonly rounds: WriteRounds;
   readonly disks: Pick<DiskPolicy, 'stall' | 'alarms' | 'isExhausted' | 'readFailed'>;
   readonly pauses: Pauses;
+  /** Undefined unless the member compacts before its quota is full. */
+  readonly historyBound?: { readonly makeRoom: MakeRoom } | undefined;
   readonly groups: Iterable<G>;
   readonly ticks: number;
   readonly beatsPerElection: number;

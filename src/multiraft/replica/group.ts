@@ -182,7 +182,8 @@ export class Group implements GroupHandle {
     this.reader = new ReplicaReader(this, host.seen);
     if (ask !== undefined) {
       const { self, seen, runtime, disks, pauses } = host;
-      new ReadServer({ group: this, self, seen, runtime, disks, pauses, groups: () => host.groups });
+      const makeRoom = async (bytes: number): Promise<boolean> => host.historyBound?.makeRoom(bytes) ?? false;
+      new ReadServer({ group: this, self, seen, runtime, disks, pauses, makeRoom, groups: () => host.groups });
     }
     parts.store.onApplied((command, result) => this.proposals.completed(command.request, result));
   }

@@ -276,7 +276,7 @@ export interface Change {
   readonly moved?: boolean | undefined;
 }
 
-const CHANGE_HEAD_BYTES = 29;
+export const CHANGE_HEAD_BYTES = 29;
 /** Change types: put, delete, moved in (followed by the key's own revision and its original put), and moved out. */
 const [PUT, DELETE, MOVED_IN, MOVED_OUT] = [0, 1, 2, 3];
 const MOVED_IN_HEAD_BYTES = 9;

@@ -108,6 +108,8 @@ export interface History {
   written(): void;
   /** With a view, which must be taken between flushes, it reads exactly that. Otherwise it also sees unflushed changes. */
   open(view?: StateSnapshot): HistoryReader;
+  /** Estimates the `changeBytes` of the changes after `revision`, removed or not. It never rises with `revision`. */
+  bytesAfter(revision: number): number;
   /** Removes what no read at or above revision `to` can see. */
   remove(to: number, work: Maintenance): Promise<void>;
   /** Frees the disk space of removed changes: of all of them with `isThorough`. It may end early once `mustYield`. */

@@ -19,6 +19,8 @@ export class BackgroundWork {
   #yields = 0;
   /** The unfinished removals that are late. */
   #lateRemovals = 0;
+  /** The newest removal, until it has ended. */
+  removal: Promise<void> | undefined;
 
   constructor(memory: Memory, writes: WriteBehind, logger: Logger | undefined) {
     this.#memory = memory;
@@ -111,6 +113,11 @@ export class BackgroundWork {
       await Promise.all([work.flushed(), memory.pins.released(to)]);
       if (!work.isCancelled()) await memory.history.remove(to, work);
     });
+    this.removal = removed;
+    const forget = (): void => {
+      if (this.removal === removed) this.removal = undefined;
+    };
+    removed.then(forget, forget);
     if (isLate) {
       this.#lateRemovals++;
       const ended = () => this.#lateRemovals--;

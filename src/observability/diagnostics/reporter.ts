@@ -101,7 +101,7 @@ export class Reporter {
     const { sizeBytes, inUseBytes, quotaBytes, keys, revision } = recent;
     const { memberTable, alarms } = router.system.store;
     const compactRevision = Math.max(0, ...router.groups.map(({ store }) => store.compactRevision));
-    const hasAutoCompaction = config.autoCompaction.mode !== 'off';
+    const hasAutoCompaction = config.autoCompaction.mode !== 'off' || config.compactsBeforeQuota === true;
     return {
       memberId,
       name: config.name,

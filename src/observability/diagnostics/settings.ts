@@ -46,6 +46,7 @@ export function settingsOf(config: NodeConfig): Setting[] {
     'max-concurrent-streams': config.callsPerConnectionMax,
     'memory-budget-bytes': config.memoryBudgetBytes,
     'auto-compaction': compactionText(config.autoCompaction),
+    'compact-before-quota': config.compactsBeforeQuota === true,
     'auth-token-type': config.authToken?.jwt === undefined ? 'simple' : `jwt, ${config.authToken.jwt.algorithm}`,
     'encryption-at-rest': config.encryption !== undefined && config.encryption.isOff !== true,
     'snapshot-format': config.snapshotFormat,

@@ -15,6 +15,7 @@ const SHARED_SETTINGS = [
   'heartbeat-interval',
   'election-timeout',
   'auto-compaction',
+  'compact-before-quota',
   'max-request-bytes',
   'max-txn-ops',
 ];
@@ -258,7 +259,9 @@ export const versionSkew: Check = ({ reports }) => {
 
 export const settingsSkew: Check = ({ reports }) =>
   SHARED_SETTINGS.flatMap((setting) => {
-    const values = differences(reports.map((report) => [report.name, settingOf(report, setting)]));
+    // An earlier release does not report every setting.
+    const known = reports.filter((report) => settingOf(report, setting) !== '');
+    const values = differences(known.map((report) => [report.name, settingOf(report, setting)]));
     if (values === undefined) return [];
     const action = 'Give all members the same value, and restart them one at a time.';
     return { severity: Severity.WARNING, summary: `Members differ in ${setting}.`, cause: `It is ${values}.`, action };

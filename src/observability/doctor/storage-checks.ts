@@ -40,12 +40,15 @@ const CERTIFICATE_MS_CRITICAL = 7 * DAY_MS;
 
 /** A compaction frees the quota by itself. A defragmentation does not change the size that counts against it. */
 const COMPACT = 'Run "kvctl compaction <revision>".';
-const SHORTEN_HISTORY = `${COMPACT} Set --auto-compaction-retention, or shorten it.`;
+const SHORTEN_HISTORY = `${COMPACT} Set --compact-before-quota, or a shorter --auto-compaction-retention.`;
 
 const quotaShare = (store: StoreReport | undefined): number =>
   store === undefined || store.quotaBytes === 0 ? 0 : store.sizeBytes / store.quotaBytes;
 const fullestStore = (reports: readonly MemberReport[]): StoreReport | undefined =>
   highest(reports, ({ store }) => store?.sizeBytes ?? 0)?.store;
+
+const isBoundedBySize = (reports: readonly MemberReport[]): boolean =>
+  reports.every((report) => settingOf(report, 'compact-before-quota') === 'true');
 
 /** Whether a check may need `Evidence.stored`, which can be expensive to compute. */
 export function needsStoredUsage(reports: readonly MemberReport[]): boolean {
@@ -54,9 +57,10 @@ export function needsStoredUsage(reports: readonly MemberReport[]): boolean {
 }
 
 /** Says what takes the space, and how to free it. */
-function explainSpace({ stored }: Evidence, store: StoreReport): Pick<Problem, 'cause' | 'action'> {
+function explainSpace({ stored, reports }: Evidence, store: StoreReport): Pick<Problem, 'cause' | 'action'> {
   const raise = 'or raise --quota-backend-bytes.';
-  if (stored === undefined && store.inUseBytes < store.sizeBytes / 2) {
+  const mayBeHistory = !isBoundedBySize(reports);
+  if (mayBeHistory && stored === undefined && store.inUseBytes < store.sizeBytes / 2) {
     const cause = `Only ${bytesText(store.inUseBytes)} are current data; the rest is history that has not been compacted.`;
     return { cause, action: SHORTEN_HISTORY };
   }
@@ -75,7 +79,7 @@ function explainSpace({ stored }: Evidence, store: StoreReport): Pick<Problem, '
       ? 'No prefix stands out; the store has'
       : `The prefix ${keyText(largest.prefix)} takes ${percentText(share)} of it:`;
   const cause = `${subject} ${bytesText(liveBytes)} in ${countText(keys, 'key')}, and ${bytesText(historyBytes)} of history.`;
-  if (historyBytes > liveBytes) return { cause, action: SHORTEN_HISTORY };
+  if (mayBeHistory && historyBytes > liveBytes) return { cause, action: SHORTEN_HISTORY };
   return {
     cause,
     action: `Delete keys that are not needed and compact, ${raise} "kvctl limit set" gives a prefix its own quota.`,
@@ -86,7 +90,9 @@ export const quota: Check = (evidence) => {
   const store = fullestStore(evidence.reports);
   const share = quotaShare(store);
   if (store === undefined || share < QUOTA_SHARE_NOTABLE) return [];
-  const hasTrend = store.growthBytes > 0 && store.growthMs >= GROWTH_OBSERVED_MS_MIN;
+  // History that is bounded by size stops growing by itself.
+  const mayFill = !isBoundedBySize(evidence.reports) || store.inUseBytes > store.quotaBytes / 2;
+  const hasTrend = mayFill && store.growthBytes > 0 && store.growthMs >= GROWTH_OBSERVED_MS_MIN;
   const fullInMs = hasTrend ? ((store.quotaBytes - store.sizeBytes) * store.growthMs) / store.growthBytes : Infinity;
   if (share < QUOTA_SHARE_WARNING && fullInMs > FULL_WITHIN_MS) return [];
   const trend =
@@ -115,7 +121,7 @@ export const compaction: Check = ({ reports, stored }) => {
       severity: Severity.WARNING,
       summary: 'Most of the store is history, and automatic compaction is off.',
       cause: `It has ${bytesText(historyBytes)} of history for ${bytesText(liveBytes)} of current data, and ${last}.`,
-      action: `${COMPACT} Start the members with --auto-compaction-retention=1h, unless a client such as Kubernetes compacts.`,
+      action: `${COMPACT} Start the members with --auto-compaction-retention=1h and --compact-before-quota, unless a client such as Kubernetes compacts.`,
     },
   ];
 };

@@ -52,7 +52,7 @@ const HISTORY = 'bytes of history';
 type Reservations = Readonly<Record<'all' | 'certain', Reserved>>;
 
 export class Quotas {
-  readonly #services: Pick<NodeServices, 'router' | 'runtime' | 'watch'>;
+  readonly #services: Pick<NodeServices, 'historyBound' | 'router' | 'runtime' | 'watch'>;
   readonly #usage: Usage;
   readonly #candidates: CandidateReservations;
   readonly #reserved = new WeakMap<Limit, Reservations>();
@@ -61,7 +61,7 @@ export class Quotas {
   /** Cached number of watches by prefix and of all watches. Both include the prefix's watches opened since the count. */
   readonly #watches = new Map<string, { countedMs: number; count: number; total: number }>();
 
-  constructor(services: Pick<NodeServices, 'router' | 'runtime' | 'watch'>) {
+  constructor(services: Pick<NodeServices, 'historyBound' | 'router' | 'runtime' | 'watch'>) {
     this.#services = services;
     this.#candidates = new CandidateReservations(services.runtime.timers);
     this.#usage = new Usage(services, this.#candidates.follow);
@@ -205,7 +205,8 @@ export class Quotas {
   /** The limit's own quota for history, or else the share of each member's space that a prefix may take. */
   #historyQuotas({ prefix, bytes, historyBytes }: Limit, totalBytes: number): [used: number, allowed: number][] {
     if (historyBytes > 0) return [[totalBytes, historyBytes]];
-    if (bytes === 0) return [];
+    // A member that compacts by size cannot be filled with history.
+    if (bytes === 0 || this.#services.historyBound !== undefined) return [];
     return this.#usage.historySpaces(prefix).map(({ usedBytes, freeBytes }) => {
       const shareBytes = ((usedBytes + freeBytes) * HISTORY_PER_FREE_BYTE) / (HISTORY_PER_FREE_BYTE + 1);
       return [usedBytes, Math.max(bytes, Math.floor(shareBytes))];

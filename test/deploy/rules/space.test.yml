@@ -63,6 +63,30 @@ tests:
               summary: Member a uses over 80% of its space quota.
               runbook: docs/guide/runbooks.md#hexkeepquotaalmostfull
 
+  - name: history that is bounded by size grows on one member, and current keys on another
+    interval: 1m
+    input_series:
+      - series: 'etcd_server_quota_backend_bytes{job="hexkeep", instance="a"}'
+        values: '1000x200'
+      - series: 'etcd_mvcc_db_total_size_in_bytes{job="hexkeep", instance="a"}'
+        values: '0+5x150'
+      - series: 'hexkeep_compactable_history_bytes{job="hexkeep", instance="a"}'
+        values: '0+4x150'
+      - series: 'etcd_server_quota_backend_bytes{job="hexkeep", instance="b"}'
+        values: '1000x200'
+      - series: 'etcd_mvcc_db_total_size_in_bytes{job="hexkeep", instance="b"}'
+        values: '0+5x150'
+      - series: 'hexkeep_compactable_history_bytes{job="hexkeep", instance="b"}'
+        values: '10x150'
+    alert_rule_test:
+      - alertname: HexkeepQuotaFillingUp
+        eval_time: 140m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: hexkeep, instance: b }
+            exp_annotations:
+              summary: Member b will reach its space quota within four hours.
+              runbook: docs/guide/runbooks.md#hexkeepquotafillingup
+
   - name: the store is large but stable
     interval: 1m
     input_series:

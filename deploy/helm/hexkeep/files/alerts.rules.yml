@@ -131,13 +131,15 @@ groups:
         annotations:
           summary: Member {{ $labels.instance }} uses over 80% of its space quota.
           runbook: docs/guide/runbooks.md#hexkeepquotaalmostfull
-      # Below half of the quota, growth between two compactions is normal.
+      # Below half of the quota, growth between two compactions is normal. History that is bounded by size does not count.
       - alert: HexkeepQuotaFillingUp
         expr: |
           predict_linear(etcd_mvcc_db_total_size_in_bytes{job=~".*hexkeep.*"}[1h], 4 * 3600)
           > (etcd_server_quota_backend_bytes{job=~".*hexkeep.*"} > 0)
           and etcd_mvcc_db_total_size_in_bytes{job=~".*hexkeep.*"}
           > etcd_server_quota_backend_bytes / 2
+          unless etcd_mvcc_db_total_size_in_bytes - hexkeep_compactable_history_bytes
+          <= etcd_server_quota_backend_bytes / 2
         for: 10m
         labels: { severity: warning }
         annotations:

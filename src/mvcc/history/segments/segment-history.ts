@@ -83,6 +83,10 @@ export class SegmentHistory implements History {
     return segment;
   }
 
+  bytesAfter(revision: number): number {
+    return this.list.all.reduce((sum, segment) => sum + segment.bytesAfter(revision), 0);
+  }
+
   reserve(): void {
     this.#tail?.close();
   }

@@ -236,6 +236,17 @@ export class Segment {
     return Math.max(0, firstIndex(0, revisions.length, isPast) - 1);
   }
 
+  /** Estimates the `changeBytes` of the changes after `revision`, as if its blocks, and their revisions, had equal sizes. */
+  bytesAfter(revision: number): number {
+    if (revision >= this.lastRevision) return 0;
+    if (revision < this.first.revision) return this.bytes;
+    const { revisions } = this.#loaded;
+    const block = this.blockOf({ revision, sub: Number.POSITIVE_INFINITY });
+    const [start, end] = [revisions[block] as number, revisions[block + 1] ?? this.lastRevision + 1];
+    const blocksUpTo = block + (revision + 1 - start) / (end - start);
+    return this.bytes * (1 - blocksUpTo / revisions.length);
+  }
+
   firstOfBlock(number: number): Position {
     return { revision: this.#loaded.revisions[number] as number, sub: this.#loaded.subs[number] as number };
   }
