@@ -161,6 +161,11 @@ describe('toNodeConfig', () => {
     expect(made.autoCompaction).toEqual(expected);
   });
 
+  it('compacts by size only if asked to, as etcd keeps all history', () => {
+    const made = [config(), config('--auto-compaction-retention=1h'), config('--compact-before-quota')];
+    expect(made.map(({ compactsBeforeQuota }) => compactsBeforeQuota)).toEqual([undefined, undefined, true]);
+  });
+
   it.each([
     [['--name='], '--name must not be empty'],
     [

@@ -30,8 +30,8 @@ Examples:
     kvd --listen-client-urls=https://localhost:2379 --advertise-client-urls=https://localhost:2379 \\
       --cert-file=certs/server-localhost.pem --key-file=certs/server-localhost-key.pem
 
-  Keep only the last hour of history:
-    kvd --auto-compaction-retention=1h
+  Keep the last hour of history, or less if it would fill the quota:
+    kvd --auto-compaction-retention=1h --compact-before-quota
 `;
 
 function row(flag: Flag): string {

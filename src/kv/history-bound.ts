@@ -14,7 +14,7 @@ import { sleep } from '../runtime/sleep.js';
 import { within } from '../runtime/within.js';
 import { compactUnlessDone } from './compaction.js';
 import { canMakeRoom, excessHistory, historyBytesOf, type QuotaUse, revisionAfter } from './history-budget.js';
-import type { NodeServices } from './node-services.js';
+import type { NodeServices, SizeCompaction } from './node-services.js';
 
 type Services = Pick<NodeServices, 'memberId' | 'router' | 'revisions' | 'runtime' | 'jobs' | 'peer'>;
 
@@ -24,7 +24,7 @@ type Store = GroupHandle['store'];
  * Each member decides for itself, because only it knows what its replicas hold. Members with the same replicas choose
  * about the same revision, and the later compactions then remove little or nothing.
  */
-export class HistoryBound {
+export class HistoryBound implements SizeCompaction {
   /** The compactions that this member has made since its start. */
   compactions = 0;
   /** When it made the last one, on the monotonic clock. */

@@ -22,10 +22,18 @@ import type { Revisions } from '../sequencer/sequencer.js';
 import type { Transactions } from '../txn/coordinator.js';
 import type { CurrentRevision } from '../txn/read-snapshots.js';
 import type { WatchHub } from '../watch/hub.js';
-import type { HistoryBound } from './history-bound.js';
 import type { CheckedClock } from './time/checked-clock.js';
 
 type LinkFigures = Pick<Peer, 'startedMs' | 'runsSinceMs' | 'reconnects' | 'queuedBytes' | 'dialError'>;
+
+/** See history-bound.ts. */
+export interface SizeCompaction {
+  readonly compactions: number;
+  readonly lastMs: number | undefined;
+  readonly historyBytes: number;
+  start(): void;
+  makeRoomAt(member: bigint, bytes: number): Promise<boolean>;
+}
 
 export interface NodeServices {
   readonly clusterId: bigint;
@@ -49,7 +57,7 @@ export interface NodeServices {
   readonly driver?: Pick<PlacementDriver, 'view' | 'waiting'> | undefined;
   readonly space: ClusterSpace;
   /** Undefined unless the member compacts before its quota is full. */
-  readonly historyBound?: HistoryBound | undefined;
+  readonly historyBound?: SizeCompaction | undefined;
   readonly watch: WatchHub;
   readonly lessor: Lessor;
   readonly auth: Auth;

@@ -7,6 +7,7 @@ import { AuditLogs } from './audit.js';
 import { useGateway } from './gateway.js';
 import { MemoryAccounts } from './memory.js';
 import { operator } from './operator.js';
+import { endsWithOverwrites, overwrites } from './overwrites.js';
 import { runProcedure } from './procedures.js';
 import { quotas } from './quotas.js';
 import { regionLinks } from './region-links.js';
@@ -69,7 +70,7 @@ export async function runSeed(
     ...(dice.chance(0.3) ? [quotas(scene)] : []),
     ...(scenario.hasStandby ? [standby(scene)] : []),
     memory.activity(scene),
-    { check: () => runProcedure(scene) },
+    { check: () => (endsWithOverwrites(seed) && !scenario.hasStandby ? overwrites(scene) : runProcedure(scene)) },
   ];
   const requests = Math.min(scenario.requests, requestsMax);
   return runScenario({ ...scenario, requests }, { dice, profile, activities, prepare, trace });

@@ -259,7 +259,7 @@ export const versionSkew: Check = ({ reports }) => {
 
 export const settingsSkew: Check = ({ reports }) =>
   SHARED_SETTINGS.flatMap((setting) => {
-    // An earlier release does not report every setting.
+    // Release 0.5.0 does not report compact-before-quota. [compat:peer]
     const known = reports.filter((report) => settingOf(report, setting) !== '');
     const values = differences(known.map((report) => [report.name, settingOf(report, setting)]));
     if (values === undefined) return [];

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { LimitsService } from '../../../proto/gen/hexkeep.js';
-import { AlarmType, KVService, WatchCreateRequest, WatchRequest, type WatchResponse } from '../../../proto/gen/rpc.js';
+import { AlarmType, WatchCreateRequest, WatchRequest, type WatchResponse } from '../../../proto/gen/rpc.js';
 import { MemberBackup } from '../../../src/backup/continuous/member-backup.js';
 import { MemoryStore } from '../../../src/backup/repository/memory-store.js';
 import { Repository } from '../../../src/backup/repository/repository.js';
@@ -214,15 +214,18 @@ it.each(['n1', 'n2', 'n3'])('raises NOSPACE for %s if only that member lacks the
 
 it('raises no alarm, and compacts no further, while compacted history cannot be removed', async () => {
   const load = await Load.on(1, {});
-  const { store } = load.first.router.system;
-  const pin = store.pinHistory();
-  const client = load.cluster.client('once', { callTimeoutMs: 20_000 });
-  const request = { key: Buffer.from('k0/x'), value: Buffer.alloc(QUOTA_BYTES / 10) };
+  const { router, historyBound = expect.unreachable(), memberId } = load.first;
+  const pin = router.system.store.pinHistory();
   await load.overwrite(90, { size: 10, writers: 1, pauseMs: 1_000 });
-  await expect(load.wait(client.call(KVService.put, request, 'once'))).rejects.toSatisfy(errors.tooManyRequests.is);
-  expect([load.hasAlarm, load.compactions]).toEqual([false, 1]);
+  // The client repeats the write after the refusal.
+  const written = load.put('k0/x', 10);
+  const room = historyBound.makeRoomAt(memberId, QUOTA_BYTES / 10);
+  await expect(load.wait(room)).rejects.toSatisfy(errors.tooManyRequests.is);
+  await load.cluster.world.advance(1_000);
+  expect([load.hasAlarm, load.compactions, router.system.store.isShortOfSpace]).toEqual([false, 1, true]);
   pin.release();
-  await load.wait(client.call(KVService.put, request, 'once'));
+  await load.wait(written);
+  expect(router.system.store.isShortOfSpace).toBe(false);
 });
 
 it('compacts nothing while there is room, and then only the oldest part', async () => {
