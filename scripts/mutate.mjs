@@ -1,4 +1,4 @@
-// `npm run mutate`: checks that the tests notice sampled mechanical mutations. See CONTRIBUTING.md.
+// `npm run mutate`: checks that the tests notice sampled mechanical mutations. See test/README.md.
 // The exit code is 1 if a mutation survives, and 2 if the command could not run.
 import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';

@@ -21,6 +21,7 @@ export const PAGES = [
   'CHANGELOG.md',
   'SECURITY.md',
   'CONTRIBUTING.md',
+  'test/README.md',
   ...pagesIn('docs'),
   ...pagesIn('examples'),
 ];
@@ -75,7 +76,7 @@ export function sidebar() {
         ...under('docs/design'),
       ],
     },
-    { text: 'The project', collapsed: true, pages: ['CONTRIBUTING.md', ...PAGES] },
+    { text: 'The project', collapsed: true, pages: ['CONTRIBUTING.md', 'test/README.md', ...PAGES] },
   ];
   const unlisted = new Set(PAGES);
   return groups

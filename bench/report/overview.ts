@@ -143,7 +143,8 @@ const HEADLINES: Readonly<Record<string, string>> = {
   get64: 'linearizable gets',
   'go-put': "puts with TLS, authentication and etcd's Go client",
   'go-first-puts': "the same in a new cluster's first seconds",
-  'warm-mix': 'a Kubernetes-shaped mix',
+  'cold-mix': 'a Kubernetes-shaped mix, first 9,000 requests',
+  'warm-mix': 'its next 9,000 requests',
   fill: 'a bulk fill',
   gap: 'time without writes after `kill -9` of the leader',
 };
