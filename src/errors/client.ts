@@ -9,6 +9,9 @@ const fixed = (code: Code, text: string) => (): RpcError => new RpcError(code, t
 /** Tells a function that conflicts with itself, and must not run again, from other errors with the same code. */
 export class WroteBesideError extends RpcError {}
 
+/** The call itself has had no effect, which is all that the library's own retries need to know. */
+export class IdUnconfirmedError extends RpcError {}
+
 /** The errors with which a server rejects a request before proposing it, so that a retry is safe. */
 const REFUSED = new Set([
   'etcdserver: no leader',
@@ -58,6 +61,14 @@ export const clientErrors = {
     const text = `the outcome of the write is unknown; the last attempt failed with: ${cause.message}`;
     return new RpcError(code, text, false, { cause });
   },
+  /** A call with an ID or an idempotency key that the caller has chosen failed with `cause`, and had no effect itself. */
+  idUnconfirmed: (cause: RpcError): RpcError =>
+    new IdUnconfirmedError(
+      cause.code,
+      `${cause.message}; an earlier call with the same ID or idempotency key may have taken effect`,
+      false,
+      { cause },
+    ),
   /** Has the message of Go's gRPC library. `action` is how that message begins. */
   messageTooLarge: (action: string, bytes: number, max: number): RpcError =>
     new RpcError(Code.resourceExhausted, `${action} message larger than max (${bytes} vs. ${max})`),

@@ -31,7 +31,8 @@ const retryDelays = new WeakMap<RpcError, number>();
 
 /**
  * An error with a gRPC code. `retryable` is true only where the same request, sent again, may
- * succeed and the first attempt is known to have had no effect.
+ * succeed and the first attempt is known to have had no effect. An outage is never `retryable` for a call with an
+ * idempotency key or an ID that the caller has chosen, because an earlier call with it may have taken effect.
  */
 export class RpcError extends Error {
   override readonly name = 'RpcError';

@@ -26,12 +26,18 @@ interface CallTraits {
   readonly takes?: 'signal' | 'nothing';
   /** The timeout of a call that could otherwise wait forever. */
   readonly waitMs?: number;
+  /** Other calls use the same ID, so only the store may say that this one is `retryable`. */
+  readonly hasChosenId?: boolean;
   /** Whether the model allows this error. */
   readonly allows?: (error: RpcError) => boolean;
 }
 
 /** The issuer has had an outdated password, or the password has changed before the first use of its token. */
 const isRefusedToken = (error: RpcError): boolean => error.code === Code.unauthenticated;
+
+/** The error promises that there was no effect, although it reports neither a conflict nor a limit of the store. */
+const deniesEffect = ({ code, retryable }: RpcError): boolean =>
+  retryable && code !== Code.aborted && code !== Code.resourceExhausted;
 
 export class Application {
   readonly name: string;
@@ -121,7 +127,7 @@ export class Application {
   async call<T>(
     what: string,
     action: (options: CallOptions) => Promise<T>,
-    { session, takes, waitMs, allows }: CallTraits = {},
+    { session, takes, waitMs, hasChosenId, allows }: CallTraits = {},
   ): Promise<{ readonly value: T } | undefined> {
     const scene = this.#scene;
     const { nowMs: startMs, floor } = scene;
@@ -161,6 +167,7 @@ export class Application {
       scene.trace?.(`${this.name} ${what}: ${error}`);
       if (!(error instanceof RpcError)) throw error;
       scene.expect(hasReason(error), `${this.name}: ${what} failed without a reason: ${error.code} ${error.message}`);
+      scene.expect(!hasChosenId || !deniesEffect(error), `${this.name}: ${what} denies an effect: ${error.message}`);
       return undefined;
     } finally {
       this.pending.delete(entry);

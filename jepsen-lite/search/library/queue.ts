@@ -36,7 +36,8 @@ export function queue(scene: Scene): Activity {
       scene.chance(0.5)
         ? queueOf(app).enqueue(id, { ...options, ...settings })
         : app.keys.atomically((attempt) => queueOf(app).enqueueIn(attempt, id, settings), options);
-    if (await app.call(`enqueue ${id}`, action, { takes: 'signal' })) accepted.add(id);
+    const traits = { takes: 'signal', hasChosenId: settings.id !== undefined } as const;
+    if (await app.call(`enqueue ${id}`, action, traits)) accepted.add(id);
   };
 
   const claimed = (job: Job<number>, session: Holder): { isEnding: boolean } => {

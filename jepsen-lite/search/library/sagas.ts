@@ -38,7 +38,8 @@ export function sagas(scene: Scene): Activity {
     const [id, saga] = [String(scene.nextId()), app.shared('saga', define)];
     const results = await scene.overlapping(2, async () => {
       const input = scene.random.below(5);
-      const result = await app.call(`start ${id}`, (options) => saga.start(id, input, options), { takes: 'signal' });
+      const traits = { takes: 'signal', hasChosenId: true } as const;
+      const result = await app.call(`start ${id}`, (options) => saga.start(id, input, options), traits);
       if (result?.value !== true) return result;
       assert(!started.has(id), `saga ${id} was started twice`);
       return started.set(id, input);

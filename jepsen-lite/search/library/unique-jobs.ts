@@ -30,7 +30,8 @@ export function uniqueJobs(scene: Scene): (app: Application) => Promise<void> {
       ending === undefined && scene.chance(0.5)
         ? queue.tryEnqueue(value, { ...options, ...settings })
         : app.keys.atomically(inAttempt, options);
-    const traits = { takes: 'signal', allows: () => ending?.signal.aborted === true || scene.hasFaults } as const;
+    const allows = (): boolean => ending?.signal.aborted === true || scene.hasFaults;
+    const traits = { takes: 'signal', hasChosenId: true, allows } as const;
     const result = await app.call(`add ${value.serial} as ${id}`, action, traits);
     if (result === undefined) return;
     reports.set(value.serial, result.value);

@@ -1,5 +1,6 @@
 // Cancellable delays and retries.
 
+import { IdUnconfirmedError } from '../../errors/client.js';
 import { Code, clientErrors, isQuotaFull, RpcError } from '../../errors.js';
 import { whenAborted } from './cancellation.js';
 import type { ClientEnvironment } from './environment.js';
@@ -47,10 +48,12 @@ export function untilWoken(
 const RETRY_MS_MIN = 50;
 const RETRY_MS_MAX = 1_000;
 
+const isSafeToRepeat = (error: RpcError): boolean => error.retryable || error instanceof IdUnconfirmedError;
+
 /** Whether the failure comes from an outage or an overload, so that the same request may succeed later. */
 export const isTransient = (error: unknown): boolean =>
   error instanceof RpcError &&
-  (error.retryable ||
+  (isSafeToRepeat(error) ||
     error.code === Code.unavailable ||
     error.code === Code.deadlineExceeded ||
     // etcd reports some timeouts without a status code.
@@ -71,9 +74,9 @@ const REFUSALS: ReadonlySet<Code> = new Set([
  */
 export const isRefused = (error: unknown): boolean => error instanceof RpcError && REFUSALS.has(error.code);
 
-/** Whether the error of a write shows that it was not applied, and never will be. */
+/** Whether the error of a write shows that it was not applied, and never will be. An earlier call with its ID may have been. */
 export const hadNoEffect = (error: unknown): boolean =>
-  error instanceof RpcError && (error.retryable || isRefused(error) || isQuotaFull(error));
+  error instanceof RpcError && (isSafeToRepeat(error) || isRefused(error) || isQuotaFull(error));
 
 /** Sends a request until it gets a response or `signal` aborts. The request must be safe to apply more than once. */
 export async function persistently<T>(

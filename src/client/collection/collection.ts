@@ -3,6 +3,7 @@
 import { errors } from '../../errors.js';
 import { checkOptions, refuseOptions } from '../base/arguments.js';
 import type { Bytes } from '../base/bytes.js';
+import { rejectingForChosenId } from '../base/chosen-ids.js';
 import type { Connection } from '../connection/connection.js';
 import { type ReadOptions, readOptions, type WriteOptions, writeOptions } from '../connection/options.js';
 import { getOptions, type Kv, type PutOptions, putOptions } from '../kv/kv.js';
@@ -93,7 +94,8 @@ export class Collection<T, Input = T> {
       if (!errors.idempotencyKeyReused.is(error) || bytes.equals(input)) throw error;
       // The first call may have generated other defaults. The server recognises the repetition only by the same bytes.
       const { signal, timeoutMs } = options;
-      const first = await kv.get(key, { ...(signal && { signal }), ...(timeoutMs !== undefined && { timeoutMs }) });
+      const reading = kv.get(key, { ...(signal && { signal }), ...(timeoutMs !== undefined && { timeoutMs }) });
+      const first = await rejectingForChosenId(reading);
       if (first === undefined || !haveOneInput(input, bytes, first.value)) throw error;
       return { revision: (await kv.put(key, first.value, options)).revision };
     }

@@ -16,6 +16,7 @@ import {
   wholeNumber,
 } from '../base/arguments.js';
 import { type Bytes, FROM_KEY, jsonOf, jsonText, prefixRange, textOf, toBytes } from '../base/bytes.js';
+import { withChosenId } from '../base/chosen-ids.js';
 import { withToJson } from '../base/json.js';
 import type { Connection } from '../connection/connection.js';
 import {
@@ -179,7 +180,7 @@ export class Kv {
     if (conflict !== undefined)
       throw new TypeError(`options.ttlSeconds and options.${conflict} are mutually exclusive`);
     const response = await (ttlSeconds === undefined
-      ? this.#connection.unary(KVService.put, request, 'once', options)
+      ? withChosenId(options.idempotencyKey, this.#connection.unary(KVService.put, request, 'once', options))
       : putExpiring(this.#connection, request, ttlSeconds, options));
     return { revision: response.header?.revision ?? 0, prevKv: response.prevKv };
   }
@@ -209,12 +210,11 @@ export class Kv {
     checkOptions(options, addOptions);
     const { min, max, ...write } = options;
     const success = [op.add(key, delta, { ...(min !== undefined && { min }), ...(max !== undefined && { max }) })];
-    const { header, responses } = await this.#connection
-      .unary(KVService.txn, { success }, 'once', write)
-      .catch((error: unknown) => {
-        // This is how a server rejects an operation that it does not know.
-        throw errors.keyNotFound.is(error) ? clientErrors.addUnknown() : error;
-      });
+    const adding = this.#connection.unary(KVService.txn, { success }, 'once', write);
+    const { header, responses } = await withChosenId(options.idempotencyKey, adding).catch((error: unknown) => {
+      // This is how a server rejects an operation that it does not know.
+      throw errors.keyNotFound.is(error) ? clientErrors.addUnknown() : error;
+    });
     const sum = responses[0]?.responseAdd?.sum;
     if (sum === undefined) throw clientErrors.malformedResponse(undefined);
     return withToJson({ revision: header?.revision ?? 0, sum });
@@ -251,7 +251,8 @@ export class Kv {
     options: DeleteOptions,
   ): Promise<{ revision: number; deleted: number; prevKvs: KeyValue[] }> {
     const request = { ...range, prevKv: options.prevKv };
-    const response = await this.#connection.unary(KVService.deleteRange, request, 'once', options);
+    const deleting = this.#connection.unary(KVService.deleteRange, request, 'once', options);
+    const response = await withChosenId(options.idempotencyKey, deleting);
     return { revision: response.header?.revision ?? 0, deleted: response.deleted, prevKvs: response.prevKvs };
   }
 

@@ -35,6 +35,7 @@ import {
   wholeNumber,
 } from '../base/arguments.js';
 import { type Bytes, prefixRange, toBytes } from '../base/bytes.js';
+import { carriesChosenId, rejectingForChosenId } from '../base/chosen-ids.js';
 import { warnOnce, warnUnprotected } from '../base/warnings.js';
 import type { Connection } from '../connection/connection.js';
 import { resolveGuards } from '../connection/guard.js';
@@ -268,7 +269,9 @@ export class Txn {
     const { request } = this;
     const kind = onlyReads(request) ? 'read' : 'once';
     const metadata = stalenessMetadata(options);
-    return this.#connection.unary(KVService.txn, resolveGuards(request), kind, { ...options, metadata });
+    const committing = this.#connection.unary(KVService.txn, resolveGuards(request), kind, { ...options, metadata });
+    const hasChosenId = kind === 'once' && (options.idempotencyKey !== undefined || containsChosenId(request));
+    return hasChosenId ? rejectingForChosenId(committing) : committing;
   }
 }
 
@@ -277,6 +280,12 @@ Object.defineProperty(Txn.prototype, 'then', {
   get: () =>
     warnOnce('HEXKEEP_NOT_COMMITTED', 'a transaction is awaited or returned as a promise: only its commit() sends it'),
 });
+
+function containsChosenId({ success = [], failure = [] }: TxnRequestInit): boolean {
+  const hasOne = (one: RequestOpInit): boolean =>
+    carriesChosenId(one) || (one.requestTxn !== undefined && containsChosenId(one.requestTxn));
+  return success.some(hasOne) || failure.some(hasOne);
+}
 
 function checkOperations(ops: readonly RequestOpInit[]): void {
   for (const [i, one] of ops.entries()) checkMessage(`operation ${i + 1}`, one, RequestOp);

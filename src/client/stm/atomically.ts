@@ -13,6 +13,7 @@ import {
   wholeNumber,
 } from '../base/arguments.js';
 import { withCallerStack } from '../base/caller-stack.js';
+import { carriesChosenId, forChosenId } from '../base/chosen-ids.js';
 import { hadNoEffect, pause } from '../base/timing.js';
 import type { Connection } from '../connection/connection.js';
 import { callOptions } from '../connection/options.js';
@@ -51,6 +52,7 @@ export async function atomicallyWithRevision<T>(
   for (const one of guards) checkMessage('options.guard', one, Compare);
   const { environment } = connection;
   const beside = new WritesBeside(connection, options.signal);
+  let hasChosenId = false;
   for (let attempts = 1; ; attempts++) {
     const tx = new StmAttempt(kv, options, guards);
     const attempt = internalsOf(tx);
@@ -64,9 +66,10 @@ export async function atomicallyWithRevision<T>(
     } catch (error) {
       if (committer.mayHaveWritten && error instanceof RpcError && hadNoEffect(error))
         throw clientErrors.failedAfterCommit(error);
-      if (!isRevisionMissing(error)) throw error;
+      if (!isRevisionMissing(error)) throw hasChosenId || carriesChosenId(tx) ? forChosenId(error) : error;
     }
     if (committer.mayHaveWritten) throw clientErrors.failedAfterCommit(clientErrors.tooManyConflicts(1));
+    hasChosenId ||= carriesChosenId(tx);
     if (attempts >= attemptsMax) throw beside.error ?? clientErrors.tooManyConflicts(attempts);
     const pauseMsMax = Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** Math.min(attempts, 8));
     try {

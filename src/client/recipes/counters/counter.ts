@@ -4,6 +4,7 @@ import { unpooled } from '../../../../proto/buffers.js';
 import { decodeInteger } from '../../../../proto/integers.js';
 import { errors } from '../../../errors.js';
 import { check, checkOptions, type Fields, protective, refuseOptions, wholeNumber } from '../../base/arguments.js';
+import { withChosenId } from '../../base/chosen-ids.js';
 import { type ReadOptions, readOptions, type WriteOptions, writeOptions } from '../../connection/options.js';
 import type { Adder } from './adder.js';
 
@@ -43,7 +44,8 @@ export class Counter {
     checkOptions(options, addOptions);
     const { min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER, ...write } = options;
     if (min > max) throw new RangeError(`options.min is ${min}: give at most options.max, which is ${max}`);
-    return (await this.#adder.add({ key: this.#key, delta, min, max }, write)) as number;
+    const adding = this.#adder.add({ key: this.#key, delta, min, max }, write);
+    return (await withChosenId(options.idempotencyKey, adding)) as number;
   }
 
   /** Returns the current value, which is 0 if the key does not exist. */

@@ -15,6 +15,7 @@ import {
 import { jsonText } from '../../base/bytes.js';
 import { callSafely, reporterOf } from '../../base/callbacks.js';
 import { within } from '../../base/cancellation.js';
+import { carrying, withChosenId } from '../../base/chosen-ids.js';
 import { sharingTimeout } from '../../base/serial.js';
 import { quoted, type SyncOptions, withSync } from '../../base/sync.js';
 import type { Connection } from '../../connection/connection.js';
@@ -124,12 +125,17 @@ export class Queue<T = unknown> {
    * may exist although the call timed out. Concurrent calls on one object share their requests.
    */
   async enqueue(value: T, options: EnqueueOptions = {}): Promise<string> {
-    return (await this.#producer.add(jsonText('value', value), checked(options))).job;
+    return (await this.#add(value, options)).job;
   }
 
   /** Like `enqueue`, but resolves to whether this call has added the job. It is false if `options.id` is taken. */
   async tryEnqueue(value: T, options: EnqueueOptions = {}): Promise<boolean> {
-    return (await this.#producer.add(jsonText('value', value), checked(options))).isAdded;
+    return (await this.#add(value, options)).isAdded;
+  }
+
+  #add(value: T, options: EnqueueOptions): ReturnType<Producer['add']> {
+    const adding = this.#producer.add(jsonText('value', value), checked(options));
+    return withChosenId(options.id, adding);
   }
 
   /**
@@ -137,7 +143,9 @@ export class Queue<T = unknown> {
    * response has `succeeded` unless `id` is taken. The server refuses a transaction with two operations for one `id`.
    */
   async enqueueOp(value: T, options: EnqueueOptions = {}): Promise<RequestOpInit> {
-    return this.#producer.addOp(jsonText('value', value), checked(options));
+    const preparing = this.#producer.addOp(jsonText('value', value), checked(options));
+    const { id } = options;
+    return carrying(id, await withChosenId(id, preparing));
   }
 
   /**
@@ -147,7 +155,7 @@ export class Queue<T = unknown> {
   enqueueIn(attempt: StmAttempt, value: T, options: Omit<EnqueueOptions, keyof CallOptions> = {}): void {
     checkAttempt(attempt, this.#space.connection);
     checkOptions(options, jobOptions);
-    this.#producer.addIn(attempt, jsonText('value', value), { ...options });
+    this.#producer.addIn(carrying(options.id, attempt), jsonText('value', value), { ...options });
   }
 
   /**
@@ -161,7 +169,7 @@ export class Queue<T = unknown> {
   ): Promise<boolean> {
     checkAttempt(attempt, this.#space.connection);
     checkOptions(options, jobOptions);
-    return this.#producer.tryAddIn(attempt, jsonText('value', value), { ...options });
+    return this.#producer.tryAddIn(carrying(options.id, attempt), jsonText('value', value), { ...options });
   }
 
   /**

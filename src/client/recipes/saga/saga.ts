@@ -17,6 +17,7 @@ import {
 } from '../../base/arguments.js';
 import { jsonCopy } from '../../base/bytes.js';
 import { callSafely, reporterOf } from '../../base/callbacks.js';
+import { carrying, withChosenId } from '../../base/chosen-ids.js';
 import { sharingTimeout } from '../../base/serial.js';
 import type { SyncOptions } from '../../base/sync.js';
 import { warnOnce } from '../../base/warnings.js';
@@ -157,14 +158,14 @@ export class Saga<Input = unknown> extends SagaRecords<Input> {
   /** Like `start`, as an operation for the caller's transaction. It is valid in every namespace. */
   async startOp(id: string, input: Input, options: CallOptions = {}): Promise<RequestOpInit> {
     checkOptions(options, callOptions);
-    return this.#prepare(id, input)(options);
+    return carrying(id, await withChosenId(id, this.#prepare(id, input)(options)));
   }
 
   /** Like `start`, in the commit of `atomically`. */
   startIn(attempt: StmAttempt, id: string, input: Input): void {
     checkAttempt(attempt, this.#space.connection);
     const startOp = this.#prepare(id, input);
-    attempt.include(async (options) => ({ op: await startOp(options) }));
+    carrying(id, attempt).include(async (options) => ({ op: await startOp(options) }));
   }
 
   /**
