@@ -1,5 +1,8 @@
-import { expect, it } from 'vitest';
-import { CLIENT_EXCEPTIONS, checkClientLayers } from './client-layers.js';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { ROOT } from '../support/harness/paths.js';
+import { CLIENT_EXCEPTIONS, CLIENT_LAYERS, checkClientLayers } from './client-layers.js';
 import { productSources } from './product-sources.js';
 
 const sources = productSources().filter(({ path }) => path.startsWith('src/client/'));
@@ -24,4 +27,30 @@ it.each([
   ['recipes/timers/a.ts', '', 'recipes/timers is no layer'],
 ])('reports in %s: %s', (file, text, expected) => {
   expect(checkClientLayers(`src/client/${file}`, text)).toEqual([expect.stringContaining(expected)]);
+});
+
+describe('the design page', () => {
+  const page = readFileSync(join(ROOT, 'docs/design/client.md'), 'utf8');
+
+  it('lists the layers in the order that is enforced', () => {
+    const listed = [...page.matchAll(/^\| (\d+) \| `([^`]+?)\/?` \|/gm)].map(([, row, name]) => `${row} ${name}`);
+    const enforced = CLIENT_LAYERS.map((names, i) => names.map((name) => `${i + 1} ${name}`));
+    expect(listed).toEqual(enforced.toReversed().flat());
+  });
+
+  it('names the exceptions', () => {
+    const named = [...page.matchAll(/`(\S+)` imports `(\S+)\/`/g)].map(([, file, folder]) => [file, folder]);
+    expect(named).toEqual(Object.entries(CLIENT_EXCEPTIONS));
+  });
+
+  it('names the files that export the shared mechanisms', () => {
+    const rows = [...page.matchAll(/^\| [a-z][^|]* \| ([^|]*) \| `(\S+\.ts)` \|$/gm)];
+    const missing = rows.flatMap(([, mechanisms = '', file]) => {
+      const text = sources.find(({ path }) => path === `src/client/${file}`)?.text ?? '';
+      const names = [...mechanisms.matchAll(/`(\w+)`/g)].map(([, name]) => name);
+      return names.filter((name) => !new RegExp(`^export [a-z ]+ ${name}\\b`, 'm').test(text));
+    });
+    expect(rows.length).toBeGreaterThan(10);
+    expect(missing).toEqual([]);
+  });
 });
