@@ -16,7 +16,9 @@ it('keeps a result for five minutes, and recovers from revoked leases', () =>
     const count = () => dispatch.at('north').count(undefined, { id: 'a' });
     await count();
     const { lease = 0n } = (await client.kv.get('cells/north/results/count/a')) ?? {};
-    expect(await client.lease.timeToLive(lease)).toMatchObject({ grantedTtlSeconds: 320 });
+    const { grantedTtlSeconds } = await client.lease.timeToLive(lease);
+    expect(grantedTtlSeconds).toBeGreaterThan(300);
+    expect(grantedTtlSeconds).toBeLessThanOrEqual(320);
     for (const id of await client.lease.list()) await client.lease.revoke(id);
     expect(await count()).toBe(2);
   }));

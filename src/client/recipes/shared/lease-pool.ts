@@ -6,14 +6,15 @@ import { sharingTimeout } from '../../base/serial.js';
 import type { Connection } from '../../connection/connection.js';
 import type { CallOptions } from '../../connection/options.js';
 import { withHome } from '../../lease/lease.js';
+import { fitsOneLease } from './lease-size.js';
 
-/** The keys of a lease are deleted in one step, which must stay short. */
-const KEYS_PER_LEASE_MAX = 1_000;
+/** The part of `sharedSeconds` for which every lease takes keys. A smaller one would spread the leases further, but need more. */
+const SHARED_PART_MIN = 1 / 4;
 
 export interface Lifetime {
   /** A lease lasts at least this long after it was handed out. */
   readonly seconds: number;
-  /** How long a lease takes new keys, and so how much longer a key may last. */
+  /** The longest time for which a lease takes new keys, and so how much longer a key may last. */
   readonly sharedSeconds: number;
 }
 
@@ -30,12 +31,15 @@ export class LeasePool {
   readonly #home: Uint8Array;
   readonly #lifetime: Lifetime;
   #latest: SharedLease | undefined;
+  /** Rises with each grant. It starts at an arbitrary number, so that processes which need only one lease differ too. */
+  #turn: number;
 
   /** The leases are kept in the regions of the stored key `home`. */
   constructor(connection: Connection, home: Uint8Array, lifetime: Lifetime) {
     this.#connection = connection;
     this.#home = home;
     this.#lifetime = lifetime;
+    this.#turn = Math.abs(Math.floor(connection.environment.nowMs()));
   }
 
   /**
@@ -75,13 +79,14 @@ export class LeasePool {
   /** Returns the latest lease if it has space for `keys`, and counts them. */
   #addToLatest(keys: number): SharedLease | undefined {
     const latest = this.#latest;
-    if (latest === undefined || latest.keys + keys > KEYS_PER_LEASE_MAX) return undefined;
+    if (latest === undefined || !fitsOneLease(this.#connection, latest.keys + keys)) return undefined;
     latest.keys += keys;
     return latest;
   }
 
   #grant(keys: number, options: CallOptions): SharedLease {
-    const { seconds, sharedSeconds } = this.#lifetime;
+    const { seconds } = this.#lifetime;
+    const sharedSeconds = this.#nextSharedSeconds();
     const untilMs = this.#nowMs() + sharedSeconds * 1_000;
     const request = { TTL: seconds + sharedSeconds, reserve: SpaceReserve.FULL_RESERVE };
     // A repeated grant leaves only an empty lease, so it is retried like a read.
@@ -92,6 +97,16 @@ export class LeasePool {
       withHome({ ...options, home: this.#home }),
     );
     return { id: granted.then(({ ID }) => ID), untilMs, keys };
+  }
+
+  /**
+   * Successive leases get different TTLs. A restore, and on etcd every election, starts the TTLs of all leases again, so
+   * equal ones would end at one moment.
+   */
+  #nextSharedSeconds(): number {
+    const longest = this.#lifetime.sharedSeconds;
+    const shortest = Math.ceil(longest * SHARED_PART_MIN);
+    return shortest + (this.#turn++ % (longest - shortest + 1));
   }
 
   #nowMs(): number {
