@@ -22,7 +22,8 @@ function mayTrace(message: string): boolean {
 /** The innermost frame outside the library. In a bundle, all frames are in one file, so all are returned. */
 function callerLocation(): string {
   const frames = [...String(new Error().stack).matchAll(FRAME)].filter(([, place]) => !place?.startsWith('node:'));
-  const library = frames[0]?.[2] ?? '';
+  // The first frame is in this file, whose folder is one below the library's.
+  const library = frames[0]?.[2]?.replace(/(?<=[/\\]client[/\\])base[/\\]$/, '') ?? '';
   const caller = frames.find(([, , folder]) => !folder?.startsWith(library));
   return caller?.[1] ?? frames.map(([, place]) => place).join(' < ');
 }
