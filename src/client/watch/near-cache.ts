@@ -41,6 +41,17 @@ export const changesOf = (events: readonly Event[], revision = 0): CacheChange[]
       : [{ key: kv.key, kv: type === EventType.DELETE ? undefined : kv }],
   );
 
+/** A decoded key shares its memory with its whole response, all of which a cache would retain for as long as it has the key. */
+function withOwnMemory(change: CacheChange): CacheChange {
+  if (change.kv === undefined) return change;
+  const { key, value } = change.kv;
+  const bytes = Buffer.allocUnsafeSlow(key.length + value.length);
+  bytes.set(key);
+  bytes.set(value, key.length);
+  const kv = { ...change.kv, key: bytes.subarray(0, key.length), value: bytes.subarray(key.length) };
+  return { key: kv.key, kv };
+}
+
 export interface CacheOptions extends CallOptions {
   /**
    * Called when the server refuses to reload the keys, for example because a permission was revoked or the password
@@ -337,7 +348,8 @@ export class NearCache implements Disposable {
     this.#apply([...gone, ...changed.map((kv) => ({ key: kv.key, kv }))], revision);
   }
 
-  #apply(changes: readonly CacheChange[], revision: number): void {
+  #apply(received: readonly CacheChange[], revision: number): void {
+    const changes = received.map(withOwnMemory);
     for (const { key, kv } of changes) {
       if (kv === undefined) this.#kvs.delete(nameOf(key));
       else this.#kvs.set(nameOf(key), kv);
