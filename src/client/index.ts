@@ -124,6 +124,7 @@ export { SagaRecords } from './recipes/saga/records.js';
 export type { SagaContext, SagaStep } from './recipes/saga/runner.js';
 export { Saga, type SagaOptions, Sagas, type SagaWorkerOptions, type SagaWorkOptions } from './recipes/saga/saga.js';
 export type { SagaSummary } from './recipes/saga/status.js';
+export type { FinishedCall } from './recipes/service/call.js';
 export type { CellState, MethodContext, ServiceDefinition } from './recipes/service/definition.js';
 export { MethodError } from './recipes/service/protocol.js';
 export type { ServiceCallOptions } from './recipes/service/request.js';

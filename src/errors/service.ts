@@ -17,18 +17,60 @@ export const serviceErrors = {
   cellTooLarge: (cell: string, keysMax: number, mibMax: number): RpcError =>
     new RpcError(
       Code.resourceExhausted,
-      `the state of ${quoted(cell)} has reached ${keysMax} values or ${mibMax} MiB: delete some, or declare a collection as "stored"`,
+      `the state of ${quoted(cell)} would exceed ${keysMax} values or ${mibMax} MiB: delete some, or declare a collection as "stored"`,
     ),
   backlogFull: (cell: string, callsMax: number): RpcError =>
     new RpcError(Code.resourceExhausted, `${callsMax} calls are already waiting for ${quoted(cell)}`, true),
   notOwner: (cell: string): RpcError =>
     new RpcError(Code.unavailable, `this worker does not own ${quoted(cell)}`, true),
-  notRun: (code: Code, cell: string): RpcError =>
+  otherService: (worker: string, names: readonly string[]): RpcError =>
     new RpcError(
-      code,
-      `the call ended before an owner of ${quoted(cell)} had completed it, and had no effect: check that a process serves it`,
+      Code.failedPrecondition,
+      `the group already has another service, with ${names.join(', ')}, on the worker ${quoted(worker)}: use another group, or keep one of those names if this is its next version`,
+    ),
+  tooManyConflicts: (method: string, cell: string, conflicts: number, key: string | undefined): RpcError =>
+    new RpcError(
+      Code.aborted,
+      `the method ${quoted(method)} of ${quoted(cell)} conflicted with other writers ${conflicts} times${key === undefined ? '' : `, last at ${quoted(key)}`}`,
       true,
     ),
-  outcomeUnknown: (code: Code, cell: string, id: string): RpcError =>
-    new RpcError(code, `the outcome of the call to ${quoted(cell)} is unknown: repeat it with the ID ${quoted(id)}`),
+  callTooLarge: (method: string, cell: string, cause: RpcError): RpcError =>
+    new RpcError(
+      cause.code,
+      `the method ${quoted(method)} of ${quoted(cell)} writes too many bytes, or reads too many keys outside its state, for one transaction: ${cause.message}`,
+    ),
+  /** It is not retryable, because the direct write has taken effect. */
+  wroteBeside: (method: string, cell: string, key: string): RpcError =>
+    new RpcError(
+      Code.aborted,
+      `the method ${quoted(method)} of ${quoted(cell)} wrote ${quoted(key)} directly with the client, and another run would repeat that: write through its collections or tx. Its direct writes have taken effect, and the others have not`,
+    ),
+  cancelled: (cell: string): RpcError =>
+    new RpcError(Code.canceled, `the call to ${quoted(cell)} was cancelled, and had no effect`, true),
+  /** `reason` says why. */
+  timedOut: (cell: string, reason: string, cause?: unknown): RpcError =>
+    new RpcError(
+      Code.deadlineExceeded,
+      `the call to ${quoted(cell)} timed out, and had no effect: ${reason}`,
+      true,
+      cause === undefined ? undefined : { cause },
+    ),
+  /** The cause of an unknown outcome, so it says nothing about the effect. */
+  noResponse: (cause?: unknown): RpcError =>
+    new RpcError(
+      Code.deadlineExceeded,
+      cause instanceof RpcError ? cause.message : 'the store did not respond in time',
+    ),
+  outcomeUnknown: (code: Code, cell: string, id: string, cause: RpcError): RpcError =>
+    new RpcError(
+      code,
+      `the outcome of the call to ${quoted(cell)} is unknown: repeat it with the ID ${quoted(id)} (${cause.message})`,
+      false,
+      { cause },
+    ),
+  /** Only `onCall` gets these two. */
+  withdrawn: (cell: string): RpcError =>
+    new RpcError(Code.deadlineExceeded, `the caller gave up before ${quoted(cell)} had completed the call`),
+  commitUnknown: (cell: string): RpcError =>
+    new RpcError(Code.unavailable, `the owner of ${quoted(cell)} has not learned the outcome of the call's commit`),
 } as const;

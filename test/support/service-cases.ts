@@ -29,7 +29,7 @@ export function dispatchOf(keys: Keys) {
         counts.put('calls', count);
         if (defect === 'throws') throw new Error('thrown');
         if (defect === 'hangs') await new Promise(() => {});
-        if (defect === 'many keys') for (let i = 0; i < 20_000; i++) tx.delete(`other/${i}`);
+        if (defect === 'many keys') await Promise.all(upTo(200).map((i) => tx.get(`other/${i}`)));
         if (defect === 'large') tx.put('large', 'x'.repeat(1_900_000));
         if (defect === 'commits') await tx.commit();
         return defect === 'no JSON' ? Number.NaN : count;
@@ -82,8 +82,8 @@ export const SERVICE_CASES: Record<string, (owner: Keys, caller: Keys) => Promis
     const messages = {
       throws: 'thrown',
       hangs: 'did not return within 1000 ms',
-      'many keys': 'too many operations',
-      large: 'too large',
+      'many keys': /"count" of "north" writes too many bytes, or reads too many keys.*too many operations/,
+      large: /"count" of "north" writes too many bytes.*too large/,
       'no JSON': 'what JSON can hold',
       commits: 'must not call commit',
     };
@@ -118,6 +118,49 @@ export const SERVICE_CASES: Record<string, (owner: Keys, caller: Keys) => Promis
     expect((await dispatch.at('north').drivers()).sort()).toEqual(['bad', 'bob']);
   },
 
+  async 'lets one call read all of a full state, and change thousands of values'(owner, caller) {
+    const ids = (from: number, to: number): string[] => upTo(to - from).map((i) => String(from + i));
+    const serviceOf = (keys: Keys) =>
+      keys.ownership.group('cells').service({
+        state: { free: typed<number>() },
+        methods: {
+          put({ free }, [from, to]: [number, number]) {
+            for (const id of ids(from, to)) free.put(id, (free.get(id) ?? 0) + 1);
+          },
+          sum: ({ free }) => ids(0, 10_001).reduce((sum, id) => sum + (free.get(id) ?? 0), 0),
+          deleteFirst({ free, tx }, count: number) {
+            for (const [id] of [...free.entries()].slice(0, count)) free.delete(id);
+            keys.queue.open('jobs').enqueueIn(tx, count, { id: 'first' });
+            return free.size;
+          },
+        },
+      });
+    await using _ = await serviceOf(owner).serve({ timeoutMs: 60_000 });
+    const north = serviceOf(caller).at('north');
+    const options = { timeoutMs: 60_000 };
+    const { free } = serviceOf(caller).collections('north');
+    await free.put('2000', 0, { ttlSeconds: 600 });
+    const { lease } = (await caller.kv.get(`${free.prefix}2000`)) ?? {};
+    await north.put([0, 5_000], options);
+    await expect(north.put([4_000, 10_001], options)).rejects.toThrow('"north" would exceed 10000 values');
+    await north.put([4_000, 10_000], options);
+    expect(await north.sum(undefined, options)).toBe(11_000);
+    expect((await caller.kv.get(`${free.prefix}2000`))?.lease).toBe(lease);
+    expect(await north.deleteFirst(3_000, options)).toBe(7_000);
+    expect((await caller.kv.prefix(free.prefix, { countOnly: true })).count).toBe(7_001);
+  },
+
+  async 'refuses a second service, and accepts the next version of the first'(owner, caller) {
+    const group = caller.ownership.group('cells');
+    await using first = await dispatchOf(owner).serve({ name: 'rides' });
+    await expect(group.service({ methods: { quote: () => 7 } }).serve()).rejects.toMatchObject({
+      code: Code.failedPrecondition,
+      message: expect.stringMatching(/another service, with addDriver\(\).* on the worker "rides"/),
+    });
+    await using _ = await group.service({ state: { free: Driver }, methods: { quote: () => 7 } }).serve();
+    expect([(await group.workers()).length, first.sync.state]).toEqual([2, 'current']);
+  },
+
   async 'withdraws a call at its deadline'(owner, caller) {
     const north = dispatchOf(caller).at('north');
     const timedOut = north.count(undefined, { id: 'a', timeoutMs: 300 });
@@ -127,7 +170,7 @@ export const SERVICE_CASES: Record<string, (owner: Keys, caller: Keys) => Promis
   },
 
   async 'keeps state, order and results through a deploy that adds a method'(owner, caller) {
-    const methods = { ping: () => 'pong' };
+    const methods = { drivers: () => [] };
     const old = await owner.ownership.group('cells').service({ methods }).serve();
     const north = dispatchOf(caller).at('north');
     await expect(north.count(undefined, { id: 'a' })).rejects.toMatchObject({
@@ -148,7 +191,7 @@ export const SERVICE_CASES: Record<string, (owner: Keys, caller: Keys) => Promis
     await using worker = await dispatchOf(owner).serve();
     const north = dispatchOf(caller).at('north');
     const direct = (id: string) => worker.handle('north', 'count', undefined, { id });
-    await expect(direct('a')).rejects.toMatchObject({ code: Code.unavailable, retryable: true });
+    await expect(direct('a')).rejects.toMatchObject({ code: Code.unavailable, retryable: false });
     expect(await north.count(undefined, { id: 'a' })).toBe(1);
     expect(await Promise.all([direct('a'), direct('b'), direct('b'), north.count(undefined, { id: 'b' })])).toEqual([
       1, 2, 2, 2,

@@ -22,8 +22,8 @@ export const servicesMutants: readonly Mutant[] = [
     'A direct call gets its result when the method returns: after a conflict, the store has another result or none.',
     {
       file: `${FOLDER}/batch.ts`,
-      find: 'this.results.push(result);',
-      replace: 'this.results.push(result);\n    call.resolve?.(result);',
+      find: 'this.answers.push(answer);',
+      replace: "this.answers.push(answer);\n    if (call.origin.kind === 'direct') call.origin.resolve(answer.result);",
     },
   ),
   mutant(

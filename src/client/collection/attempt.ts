@@ -96,6 +96,8 @@ export class AttemptCollection<T, Input = T> {
 
   delete(id: string): void {
     this.#attempt.delete(this.#keyOf(id));
+    if (!this.#codec.marksDeletions) return;
+    this.#attempt.put(this.#absolute(this.#codec.prefix).subarray(this.#outer.length), '', { keepLease: false });
   }
 }
 

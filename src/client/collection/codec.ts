@@ -91,7 +91,14 @@ export class Codec<T> {
   /** Undefined for the collections of a method, under which no other can be. */
   readonly #nesting: Nesting | undefined;
 
-  constructor(prefix: string, schema: Schema<T, unknown>, nesting?: Nesting) {
+  /**
+   * Set for the state of a cell. Its owner compares a collection as a whole, which sees only the keys that exist, so each
+   * deletion also rewrites the key that equals the prefix. @internal
+   */
+  readonly marksDeletions: boolean;
+
+  constructor(prefix: string, schema: Schema<T, unknown>, nesting?: Nesting, marksDeletions = false) {
+    this.marksDeletions = marksDeletions;
     this.prefix = prefix;
     this.#schema = schema;
     this.#nesting = nesting;
@@ -99,7 +106,7 @@ export class Codec<T> {
 
   /** @internal */
   with(nesting: Nesting): Codec<T> {
-    return new Codec(this.prefix, this.#schema, nesting);
+    return new Codec(this.prefix, this.#schema, nesting, this.marksDeletions);
   }
 
   /** Throws TypeError for an ID that `shallow` leaves out. */

@@ -1,5 +1,6 @@
 // A collection: the keys under a prefix, whose values are JSON of one type.
 
+import { SpaceReserve } from '../../../proto/gen/rpc.js';
 import { errors } from '../../errors.js';
 import { checkOptions, refuseOptions } from '../base/arguments.js';
 import type { Bytes } from '../base/bytes.js';
@@ -7,6 +8,7 @@ import { rejectingForChosenId } from '../base/chosen-ids.js';
 import type { Connection } from '../connection/connection.js';
 import { type ReadOptions, readOptions, type WriteOptions, writeOptions } from '../connection/options.js';
 import { getOptions, type Kv, type PutOptions, putOptions } from '../kv/kv.js';
+import { op, Txn, when } from '../kv/txn.js';
 import type { StmAttempt } from '../stm/stm.js';
 import { type CacheOptions, cacheOptions, type NearCache } from '../watch/near-cache.js';
 import { type Watches, type WatchOptions, watchOptions } from '../watch/watch.js';
@@ -103,8 +105,20 @@ export class Collection<T, Input = T> {
 
   async delete(id: string, options: WriteOptions = {}): Promise<{ revision: number; deleted: number }> {
     checkOptions(options, writeOptions);
-    const { revision, deleted } = await this.#access.kv.delete(this.#codec.keyOf(id), options);
+    const key = this.#codec.keyOf(id);
+    if (this.#codec.marksDeletions) return this.#deleteAndMark(key, options);
+    const { revision, deleted } = await this.#access.kv.delete(key, options);
     return { revision, deleted };
+  }
+
+  async #deleteAndMark(key: string, options: WriteOptions): Promise<{ revision: number; deleted: number }> {
+    // A deletion must be possible in a full store.
+    const txn = Txn.setReserve(this.#access.kv.txn(), SpaceReserve.FULL_RESERVE);
+    const { succeeded, header } = await txn
+      .if(when.exists(key))
+      .do(op.delete(key), op.put(this.prefix, ''))
+      .commit(options);
+    return { revision: header?.revision ?? 0, deleted: Number(succeeded) };
   }
 
   /** Iterates over any number of values, in the order of their IDs and at one revision. */

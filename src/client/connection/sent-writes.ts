@@ -126,6 +126,14 @@ interface Observation {
 /** A task that outlasts an inner transaction is still observed by an outer one. */
 const observed = new CallScope<readonly Observation[]>('tasks');
 
+/** Those that observe the current task. Code that sends a request for it later must do so in `asObservedBy`. */
+export type Observers = readonly Observation[] | undefined;
+
+export const currentObservers = (): Observers => observed.value;
+
+export const asObservedBy = <T>(observers: Observers, send: () => T): T =>
+  observers === observed.value ? send() : observed.replace(observers ?? [], send);
+
 /** The writes of one client. It records none unless a transaction asks for them. */
 export class SentWrites {
   readonly #read: Read;

@@ -53,6 +53,8 @@ export class Committer {
   hooks: AttemptHooks | undefined;
   /** If it returns true for the prepared parts, nothing is sent and the outcome is `conflict`. Only services set it. */
   needsSeparateCommits: ((parts: readonly StmPart[]) => boolean) | undefined;
+  /** Rearranges the puts and deletions of a transaction with so many comparisons and parts. Only services set it. */
+  arrangeWrites: ((writes: RequestOpInit[], comparisons: number, parts: number) => RequestOpInit[]) | undefined;
   readonly #source: Source;
   #isCallingParts = false;
   /** That of the last commit that has written. */
@@ -169,8 +171,9 @@ export class Committer {
     const ops = [...contents.writes].map(([name, write]) =>
       operationOf(write, assumed.get(write) ?? reads.get(name)?.lease ?? 0n),
     );
+    const arranged = this.arrangeWrites?.(ops, comparisons.length, contents.parts.length) ?? ops;
     const txn = Txn.setReserve(kv.txn(), this.reserve)
-      .do(...ops, ...contents.parts.map((part) => part.op))
+      .do(...arranged, ...contents.parts.map((part) => part.op))
       .else(...verified.map(([{ key }]) => ({ requestRange: { key, keysOnly: true } })));
     if (comparisons.length > 0) txn.if(...comparisons);
     const send = () => txn.commit(options);

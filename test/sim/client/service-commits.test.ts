@@ -99,15 +99,16 @@ describe.each([
 
   /** Starts a call of `method` every `gapMs`, until `test` has ended. */
   async function beside(
-    { client, sleep }: Scene,
+    { client, cluster, sleep }: Scene,
     [method, gapMs, timeoutMs]: readonly [Method, number, number],
     test: (call: (method: Method) => Promise<unknown>) => Promise<void>,
   ): Promise<void> {
+    const writer = cluster.client('writer');
     const conflict =
       (ms: number): Step =>
       async ({ tx }) => {
         await tx.get('hot');
-        await Promise.all([client.kv.put('hot', ''), sleep(ms)]);
+        await Promise.all([writer.kv.put('hot', ''), sleep(ms)]);
       };
     const failInPart: Step = ({ tx }) => tx.include(() => sleep(100).then(() => Promise.reject(new Error('failed'))));
     const methods = { ping: () => 'pong', conflict: conflict(0), slowConflict: conflict(100), failInPart };
@@ -143,7 +144,10 @@ describe.each([
     it(`that succeed, a ${other} call that always conflicts is still isolated`, () =>
       inScene((scene) =>
         beside(scene, ['ping', 5, 3_000], (call) =>
-          expect(call('conflict')).rejects.toMatchObject({ code: Code.aborted }),
+          expect(call('conflict')).rejects.toMatchObject({
+            code: Code.aborted,
+            message: expect.stringContaining('20 times, last at "hot"'),
+          }),
         ),
       ));
 });

@@ -4,14 +4,14 @@ import { expect, it } from 'vitest';
 import { Code, typed } from '../../../src/client/index.js';
 import { inScene, type Scene } from './recipe-scene.js';
 
-const serviceOf = ({ client, sleep }: Scene) =>
+const serviceOf = ({ client, cluster, sleep }: Scene) =>
   client.ownership.group('cells').service({
     state: { free: typed<string>() },
     methods: {
       work: (_, ms: number) => sleep(ms),
       async conflict({ tx }) {
         await tx.get('hot');
-        await Promise.all([client.kv.put('hot', ''), sleep(1_000)]);
+        await Promise.all([cluster.client('writer').kv.put('hot', ''), sleep(1_000)]);
       },
       hangInPart: ({ tx }) => tx.include(() => new Promise(() => {})),
       add: ({ free }, driver: string) => free.put(driver, driver),
@@ -87,3 +87,64 @@ it('answers a call at once although another with its ID has been withdrawn', () 
     await using _ = await serviceOf(scene).serve();
     expect(await Promise.race([patient, scene.sleep(1_000)])).toBe('none');
   }));
+
+/** Sends a call every `gapMs` for `forMs`. Resolves to the duration of each, or to undefined if it failed. */
+async function stream(
+  scene: Scene,
+  { gapMs, forMs }: { gapMs: number; forMs: number },
+  call: () => Promise<unknown>,
+): Promise<(number | undefined)[]> {
+  const { world } = scene.cluster;
+  const durations: Promise<number | undefined>[] = [];
+  for (const endMs = world.nowMs + forMs; world.nowMs < endMs; await scene.sleep(gapMs)) {
+    const beganMs = world.nowMs;
+    durations.push(
+      call().then(
+        () => world.nowMs - beganMs,
+        () => undefined,
+      ),
+    );
+  }
+  return Promise.all(durations);
+}
+
+it('serves a busy cell in order after a call was cancelled during its commit', () =>
+  inScene(async (scene) => {
+    await using _ = await serviceOf(scene).serve();
+    const north = serviceOf(scene).at('north');
+    let slowestMs = 0;
+    const loops = Array.from({ length: 16 }, async () => {
+      for (let i = 0; i < 15; i++) {
+        const beganMs = scene.cluster.world.nowMs;
+        await north.work(20);
+        slowestMs = Math.max(slowestMs, scene.cluster.world.nowMs - beganMs);
+      }
+    });
+    await scene.sleep(500);
+    await expect(north.work(200, { timeoutMs: 450 })).rejects.toThrow('"worker" is overloaded');
+    await Promise.all(loops);
+    expect(slowestMs).toBeLessThan(800);
+  }));
+
+it.each(['timeout', 'signal', 'direct'] as const)('keeps most of its rate under overload, and recovers (%s)', (kind) =>
+  inScene(async (scene) => {
+    await using worker = await serviceOf(scene).serve();
+    const north = serviceOf(scene).at('north');
+    await north.work(0);
+    let ids = 0;
+    const call = (): Promise<unknown> => {
+      if (kind === 'direct') return worker.handle('north', 'work', 20, { id: String(ids++), timeoutMs: 1_000 });
+      if (kind === 'timeout') return north.work(20, { timeoutMs: 1_000 });
+      const impatient = new AbortController();
+      void scene.sleep(1_000).then(() => impatient.abort());
+      return north.work(20, { signal: impatient.signal });
+    };
+    const patient = scene.sleep(3_000).then(() => north.work(20, { timeoutMs: 2_000 }));
+    // The cell can complete fewer than 50 calls a second, and gets 100.
+    const overloaded = await stream(scene, { gapMs: 10, forMs: 6_000 }, call);
+    expect(overloaded.slice(300).filter((ms) => ms !== undefined).length).toBeGreaterThan(110);
+    await patient;
+    const recovered = await stream(scene, { gapMs: 50, forMs: 1_000 }, call);
+    expect(recovered.filter((ms) => ms === undefined || ms > 100)).toEqual([]);
+  }),
+);

@@ -98,12 +98,13 @@ export const joinOptions: Fields<JoinOptions> = {
   onError: callback,
 };
 
-/** See `OwnershipGroup.join`. */
+/** See `OwnershipGroup.join`. `service` is for the worker's record. */
 export async function joinGroup<Prepared>(
   access: GroupAccess,
   closed: AbortSignal,
   options: JoinOptions<Prepared>,
   run: (resource: OwnedResource<Prepared>, prepared: Prepared) => unknown,
+  service?: readonly string[],
 ): Promise<OwnershipWorker<Prepared>> {
   checkOptions(options, joinOptions);
   const { name, session, weight = 1, zone = '', handoverTimeoutMs = HANDOVER_TIMEOUT_MS_DEFAULT, onError } = options;
@@ -113,6 +114,6 @@ export async function joinGroup<Prepared>(
   const { prepare, prepareTimeoutMs } = options;
   const handling = { prepare, prepareTimeoutMs, run: run as Handling['run'], handoverTimeoutMs };
   const successionMsMax = options.handoverTimeoutMs;
-  const settings = { ...options, ...handling, successionMsMax, name, session, weight, zone, onError };
+  const settings = { ...options, ...handling, successionMsMax, name, session, weight, zone, onError, service };
   return OwnershipWorker.start(access, settings, closed) as Promise<OwnershipWorker<Prepared>>;
 }

@@ -55,6 +55,8 @@ export interface Offer extends Traits {
   readonly prepares?: boolean;
   /** Undefined for the default, and for workers of release 0.3.0. [compat:peer] */
   readonly prepareTimeoutMs?: number | undefined;
+  /** The methods and collections of the worker's service, if it has one. */
+  readonly service?: readonly string[] | undefined;
 }
 
 const PHASES = ['active', 'joining', 'draining', 'failing', 'recovering'] as const;
@@ -69,7 +71,7 @@ export interface WorkerRecord extends Offer {
 }
 
 export const encodeWorker = (
-  { name, weight, zone, address, resourcesMax, restartDelayMs, prepares, prepareTimeoutMs }: Offer,
+  { name, weight, zone, address, resourcesMax, restartDelayMs, prepares, prepareTimeoutMs, service }: Offer,
   phase: Phase,
 ): string =>
   JSON.stringify({
@@ -83,11 +85,12 @@ export const encodeWorker = (
     restartDelayMs,
     prepares,
     prepareTimeoutMs,
+    service,
   });
 
 export function decodeWorker(value: Uint8Array): WorkerRecord {
   const fields = fieldsOf(value);
-  const { name, address, resourcesMax, restartDelayMs, prepares, prepareTimeoutMs, phase, protocol } = fields;
+  const { name, address, resourcesMax, restartDelayMs, prepares, prepareTimeoutMs, phase, protocol, service } = fields;
   return {
     ...traitsOf(fields),
     name: asText(name),
@@ -96,6 +99,7 @@ export function decodeWorker(value: Uint8Array): WorkerRecord {
     restartDelayMs: isDelay(restartDelayMs) ? restartDelayMs : 0,
     prepares: prepares === true,
     prepareTimeoutMs: isDelay(prepareTimeoutMs) ? prepareTimeoutMs : undefined,
+    service: Array.isArray(service) ? service.map(asText) : undefined,
     phase: PHASES.find((known) => known === phase) ?? 'active',
     isLegacy: !isCount(protocol) || protocol < PROTOCOL,
   };

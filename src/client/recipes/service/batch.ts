@@ -1,7 +1,6 @@
 // One commit of a cell: it runs calls one after another in nested attempts, and stores their effects with their results.
 
-import type { KeyValue } from '../../../../proto/gen/kv.js';
-import { SpaceReserve } from '../../../../proto/gen/rpc.js';
+import { type CompareInit, SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { getOrAdd } from '../../../collections.js';
 import { serviceErrors } from '../../../errors/service.js';
 import type { RpcError } from '../../../errors.js';
@@ -18,15 +17,16 @@ import { assume, writtenNames } from '../../stm/services/cached-reads.js';
 import { deletesKey, recreatesKey, SharedAttempt } from '../../stm/services/shared-attempt.js';
 import type { StmAttempt } from '../../stm/stm.js';
 import type { Included, StmPart } from '../../stm/write-set.js';
-import { type GroupAccess, resourceId } from '../ownership/context.js';
+import { resourceId } from '../ownership/context.js';
 import type { OwnedResource } from '../ownership/owned.js';
 import { takeTurn } from '../shared/turns.js';
-import type { Definition } from './definition.js';
-import type { Expiry } from './expiry.js';
+import type { Answer, Call } from './call.js';
 import { Memory } from './memory.js';
+import { keyWrittenBeside } from './method-scope.js';
 import { encodeError, encodeValue, isFailure, keysOf, objectOf, RESULT_SECONDS } from './protocol.js';
-import { refusingCalls } from './request.js';
+import type { Serving } from './serving.js';
 import { CellCollection } from './state.js';
+import { type StateUse, stateUseOf } from './state-use.js';
 
 /** A commit takes no more calls beyond this size or age. The default limit of a request is 1.5 MiB. */
 const BATCH_BYTES_MAX = 512 * 1024;
@@ -34,34 +34,6 @@ const BATCH_MS_MAX = 50;
 /** The deletion of a value takes two writes, so a small call adds at most one key more than it deletes. */
 const SMALL_CALL_WRITES_MAX = 4;
 const SMALL_CALL_BYTES_MAX = 2_048;
-
-/** What the cells of one worker share. */
-export interface Serving extends GroupAccess, Definition {
-  readonly expiry: Expiry;
-  readonly timeoutMs: number;
-  readonly report: (error: unknown) => void;
-}
-
-export interface Call {
-  /** `METHOD/ID` */
-  readonly name: Uint8Array;
-  readonly json: Uint8Array;
-  /** Set for a call that has not come through the store. */
-  readonly resolve?: (result: Uint8Array) => void;
-  /** The call's result as it was last read. The commit verifies it, and also that there is none. */
-  earlier?: KeyValue | undefined;
-  /** The method does not run again, and this becomes the result. */
-  failure?: unknown;
-  /** The failed commits that had only this call. */
-  failedAlone?: number;
-  hasRun?: boolean;
-  /** The duration of all its runs so far, during which other calls had to wait. */
-  ranMs?: number;
-}
-
-export const keyOf = (prefix: string, { name }: Call): Uint8Array => Buffer.concat([Buffer.from(prefix), name]);
-
-const methodOf = ({ name }: Call): string => Buffer.from(name).toString().split('/', 1)[0] as string;
 
 /**
  * At a full quota, a method may write only if it also deletes. Stored calls can fill the first half of the reserve, and none
@@ -77,12 +49,15 @@ function reserveFor(tx: StmAttempt, result: Uint8Array): SpaceReserve {
 /** Discards the writes of a call that has to wait for the next commit. */
 const POSTPONED = Symbol('postponed');
 
+/** A method may throw any value, also undefined. */
+const failed = (error: unknown): Answer => ({ result: encodeError(error), error: error ?? new Error(String(error)) });
+
 export class Batch {
   /** The commit was not sent because of a call, whose `failure` is now set. */
   hasFailedPart = false;
-  /** The calls so far. Invariant: no result is used unless `commit` has succeeded. */
+  /** The calls so far, and an answer for each. Invariant: no answer is used unless `commit` has succeeded. */
   readonly calls: Call[] = [];
-  readonly results: Uint8Array[] = [];
+  readonly answers: Answer[] = [];
   readonly #serving: Serving;
   readonly #memory: Memory;
   readonly #resource: OwnedResource;
@@ -92,6 +67,11 @@ export class Batch {
   /** Set when the first method starts, because the wait for a turn must not make the batch smaller. */
   #endMs: number | undefined;
   readonly #neighbours = new Map<string, Promise<Memory>>();
+  #onEnd = (): void => {};
+  /** Resolves when `commit` has ended. */
+  readonly #ended = new Promise<void>((resolve) => {
+    this.#onEnd = resolve;
+  });
 
   /** `memory` must not change until `commit` has ended. */
   constructor(serving: Serving, memory: Memory, resource: OwnedResource) {
@@ -102,24 +82,40 @@ export class Batch {
     this.#attempt.internals.committer.reserve = SpaceReserve.FULL_RESERVE;
   }
 
-  /** Runs as many calls as fit. Resolves to the revision that memory must reach, or to undefined after a conflict. */
-  async commit(waiting: Iterable<Call>, callsMax: number): Promise<number | undefined> {
-    const fill = (): Promise<void> => this.#fill(waiting, callsMax);
+  /** Runs as many calls as fit, and commits them. */
+  async commit(waiting: Iterable<Call>, callsMax: number): Promise<'committed' | 'conflict'> {
+    try {
+      const done = await this.#attempt.internals.run(this.#serving.connection, () => this.#fill(waiting, callsMax));
+      return done === undefined ? 'conflict' : 'committed';
+    } finally {
+      this.#onEnd();
+    }
+  }
+
+  /** After the commit, the revision that memory must reach. It is 0 if no key in memory has changed. */
+  get revision(): number {
     const { tx, internals } = this.#attempt;
-    if ((await internals.run(this.#serving.connection, fill)) === undefined) return undefined;
     const watched = nameOf(Buffer.from(this.#memory.keys.owner));
     return [...writtenNames(tx)].some((name) => name.startsWith(watched)) ? internals.committer.revision : 0;
   }
 
+  /** What the commit requires of the keys that it has read. */
+  get comparisons(): CompareInit[] {
+    const { reads } = this.#attempt.internals;
+    return [...reads.unchanged(), ...reads.expected.values()];
+  }
+
   async #fill(waiting: Iterable<Call>, callsMax: number): Promise<void> {
     const { environment } = this.#serving.connection;
-    let [before, growthMax] = [0, 0];
+    let operationsBefore = 0;
+    let growthMax = 0;
     for (const call of waiting) {
       const fits = await this.#add(call);
       this.#resource.signal.throwIfAborted();
       if (!fits) return;
       const { operations, bytes } = this.#attempt.size;
-      [before, growthMax] = [operations, Math.max(growthMax, operations - before)];
+      growthMax = Math.max(growthMax, operations - operationsBefore);
+      operationsBefore = operations;
       if (operations + growthMax > WRITES_PER_TXN_MAX || bytes > BATCH_BYTES_MAX) return;
       const isLate = this.#endMs !== undefined && environment.nowMs() >= this.#endMs;
       if (this.calls.length >= callsMax || this.#hasTimedOut || isLate) return;
@@ -130,70 +126,93 @@ export class Batch {
   async #add(call: Call): Promise<boolean> {
     const attempt = this.#attempt.tx;
     const { keys, calls } = this.#memory;
-    const [callKey, resultKey] = [keyOf(keys.calls, call), keyOf(keys.results, call)];
+    const callKey = call.keyUnder(keys.calls);
+    const resultKey = call.keyUnder(keys.results);
     const callName = nameOf(callKey);
     // A direct call also answers a stored one with the same ID.
     const isStored = assume(attempt, callName, calls.get(callName)) !== undefined;
-    if (!isStored && call.resolve === undefined) return true;
-    call.hasRun = true;
     this.calls.push(call);
-    if (!isStored) this.#limitReserve(SpaceReserve.HALF_RESERVE);
-    let result = assume(attempt, nameOf(resultKey), call.earlier);
-    if (result === undefined || isFailure(result)) {
-      const lease = await this.#serving.expiry.lease(RESULT_SECONDS);
-      result = call.failure === undefined ? await this.#run(call) : encodeError(call.failure);
-      if (result === undefined) {
-        this.calls.pop();
-        return false;
-      }
-      attempt.put(resultKey, result, { lease });
+    if (!isStored && call.origin.kind === 'direct') this.#limitReserve(SpaceReserve.HALF_RESERVE);
+    const earlier = assume(attempt, nameOf(resultKey), call.earlier);
+    // After an error a call runs again, unless that error is from this commit and has replaced the stored call.
+    const isAnswered = earlier !== undefined && (!isFailure(earlier) || (!isStored && call.origin.kind === 'stored'));
+    const answer = isAnswered ? { result: earlier } : await this.#runAndStore(call, resultKey);
+    if (answer === undefined) {
+      this.calls.pop();
+      return false;
     }
     if (isStored) attempt.delete(callKey);
-    this.results.push(result);
+    this.answers.push(answer);
     return true;
   }
 
-  async #run(call: Call): Promise<Uint8Array | undefined> {
+  async #runAndStore(call: Call, resultKey: Uint8Array): Promise<Answer | undefined> {
+    const lease = await this.#serving.expiry.lease(RESULT_SECONDS);
+    const answer = call.failure === undefined ? await this.#run(call) : failed(call.failure);
+    if (answer !== undefined) this.#attempt.tx.put(resultKey, answer.result, { lease });
+    return answer;
+  }
+
+  /** Resolves to undefined if the call is postponed. */
+  async #run(call: Call): Promise<Answer | undefined> {
     const { methods, connection, timeoutMs } = this.#serving;
+    const { environment } = connection;
     const { cell, calls } = this.#memory.keys;
-    const name = methodOf(call);
-    const [method, request] = [methods.get(name), objectOf<{ input?: unknown }>(call.json)];
-    if (method === undefined) return encodeError(serviceErrors.unknownMethod(name, cell));
-    if (request === undefined) return encodeError(serviceErrors.malformedCall(keyOf(calls, call).toString()));
+    const method = methods.get(call.method);
+    if (method === undefined) return failed(serviceErrors.unknownMethod(call.method, cell));
+    const request = objectOf<{ input?: unknown }>(call.json);
+    if (request === undefined) return failed(serviceErrors.malformedCall(call.keyUnder(calls).toString()));
     if (this.#endMs === undefined) {
-      await takeTurn(connection.environment);
-      this.#endMs = connection.environment.nowMs() + BATCH_MS_MAX;
+      await takeTurn(environment);
+      this.#endMs = environment.nowMs() + BATCH_MS_MAX;
     }
-    const [{ ranMs = 0 }, beganMs] = [call, connection.environment.nowMs()];
+    const writtenKey = keyWrittenBeside(call);
+    if (writtenKey !== undefined) return failed(serviceErrors.wroteBeside(call.method, cell, writtenKey));
+
+    const beganMs = environment.nowMs();
+    call.firstRunMs ??= beganMs;
+    call.runs++;
     const prepare = (part: Included): Promise<StmPart> => this.#prepare(call, part);
-    const act = async (tx: StmAttempt, signal: AbortSignal): Promise<Uint8Array> => {
-      const neighbour = (id: string): Promise<object> => internalsOf(tx).misuse.asRead(this.#neighbour(tx, id, signal));
-      const context = {
-        ...this.#collections(tx, this.#memory),
-        cell,
-        token: this.#resource.token,
-        tx,
-        neighbour,
-        signal,
-      };
-      const value = await refusingCalls(() => method(context, request.input));
-      if (recreatesKey(tx)) throw POSTPONED;
-      const result = encodeValue(value);
-      this.#limitReserve(reserveFor(tx, result));
-      return result;
-    };
     try {
-      return await this.#within(call, Math.max(0, timeoutMs - ranMs), (signal) =>
-        this.#attempt.nest(signal, prepare, (tx) => act(tx, signal)),
+      const { result, use } = await this.#within(call, Math.max(0, timeoutMs - call.runMs), (signal) =>
+        this.#attempt.nest(signal, prepare, (tx) =>
+          this.#act(call, tx, signal, (context) => method(context, request.input)),
+        ),
       );
+      use.keep();
+      return { result };
     } catch (error) {
       if (isRevisionMissing(error)) throw error;
-      // These are usually bugs, and the caller does not get their stack.
+      // These are nearly always bugs, which a caller may ignore.
       if (isErrorOf(TypeError, error) || isErrorOf(ReferenceError, error)) this.#serving.report(error);
-      return error === POSTPONED ? undefined : encodeError(error);
+      return error === POSTPONED ? undefined : failed(error);
     } finally {
-      call.ranMs = ranMs + connection.environment.nowMs() - beganMs;
+      call.runMs += environment.nowMs() - beganMs;
     }
+  }
+
+  /** One run of a method, in its nested attempt `tx`. */
+  async #act(
+    call: Call,
+    tx: StmAttempt,
+    signal: AbortSignal,
+    method: (context: object) => unknown,
+  ): Promise<{ result: Uint8Array; use: StateUse }> {
+    const neighbour = (id: string): Promise<object> => internalsOf(tx).misuse.asRead(this.#neighbour(tx, id, signal));
+    const { cell } = this.#memory.keys;
+    const context = {
+      ...this.#collections(tx, this.#memory),
+      cell,
+      token: this.#resource.token,
+      tx,
+      neighbour,
+      signal,
+    };
+    const value = await this.#serving.scopes.run(call, () => method(context), this.#ended);
+    if (recreatesKey(tx)) throw POSTPONED;
+    const result = encodeValue(value);
+    this.#limitReserve(reserveFor(tx, result));
+    return { result, use: stateUseOf(tx) };
   }
 
   /** A commit gets the smallest reserve of its calls. If it is refused, the cell commits them separately. */
@@ -219,8 +238,9 @@ export class Batch {
   #within<T>(call: Call, leftMs: number, action: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const { connection, timeoutMs } = this.#serving;
     const timedOut = (): RpcError => {
-      const error = serviceErrors.methodTimedOut(methodOf(call), timeoutMs);
-      [call.failure, this.#hasTimedOut] = [error, true];
+      const error = serviceErrors.methodTimedOut(call.method, timeoutMs);
+      call.failure = error;
+      this.#hasTimedOut = true;
       return error;
     };
     return withCancellation(connection.environment, [this.#resource.signal], leftMs, timedOut, action);

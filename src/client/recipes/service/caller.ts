@@ -3,40 +3,68 @@
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { serviceErrors } from '../../../errors/service.js';
-import { Code, type RpcError } from '../../../errors.js';
+import { Code, clientErrors, type RpcError } from '../../../errors.js';
+import { messageOf } from '../../base/callbacks.js';
 import { unlessAborted, whenAborted, withCancellation } from '../../base/cancellation.js';
 import type { ClientTimer } from '../../base/environment.js';
 import { hadNoEffect, isRefused, isTransient, persistently, untilWoken } from '../../base/timing.js';
 import { op, when } from '../../kv/txn.js';
 import type { GroupAccess } from '../ownership/context.js';
 import { backOff } from '../shared/back-off.js';
-import { type Commits, commitRepeatable, sharedCommits } from '../shared/commits.js';
+import { type Commits, sharedCommits } from '../shared/commits.js';
 import type { Expiry } from './expiry.js';
-import { type CellKeys, encodeError, objectOf, RESULT_SECONDS, type Request, type Result } from './protocol.js';
+import { CELL_IDLE_MS, wakeCell } from './idle.js';
+import {
+  type CellKeys,
+  encodeError,
+  isFailure,
+  objectOf,
+  RESULT_SECONDS,
+  type Request,
+  type Result,
+} from './protocol.js';
+import { unsentError } from './request.js';
 import { Results } from './results.js';
 
 const WAITING_CALLS_MAX = 10_000;
 /** A waiting call repeats its request this often, in case the watch has failed or the call was lost in a restore. */
 const REPEAT_MS = 2_000;
 /** How long a call may exceed its deadline to learn its outcome. */
-const WITHDRAW_MS = 1_000;
+const SETTLE_MS = 1_000;
 /** How long the watch stays open without calls. */
 const IDLE_MS = 10_000;
+/** A cell that had a waiting call this recently has not left its group for being idle. */
+const AWAKE_MS = CELL_IDLE_MS / 2;
 
 export interface Calling extends GroupAccess {
   readonly expiry: Expiry;
   readonly closed: AbortSignal;
 }
 
+/** What is known of a call's key. The states follow each other in this order. */
+type Delivery =
+  /** No request of the call has taken effect, or can. */
+  | { readonly state: 'unsent' }
+  /** A request may have stored the call, or may still do so. */
+  | { readonly state: 'uncertain' }
+  /** The call was waiting at `revision`, so a later result is its own. */
+  | { readonly state: 'waiting'; readonly revision: number };
+
+/** Why a call has stopped waiting. */
+type Ending =
+  | { readonly reason: 'cancelled' | 'timedOut' }
+  /** The store has answered with an error that a repetition would not change. */
+  | { readonly reason: 'failed'; readonly error: RpcError };
+
 interface Pending {
   readonly request: Request;
   readonly callKey: string;
   readonly resultKey: string;
-  /** The revision of the failure that the call replaces, or 0. Invariant: every request of the call compares it. */
-  replaces: number;
-  /** A revision at which the call was waiting. A later result is its own. */
-  waitedAt: number;
-  mayBeStored: boolean;
+  delivery: Delivery;
+  /** The stored error that the call replaces. Invariant: every request of the call compares its revision. */
+  replaces: KeyValue | undefined;
+  /** Why its last request has failed. */
+  lastError: unknown;
 }
 
 export class Caller {
@@ -47,7 +75,8 @@ export class Caller {
   readonly #close: () => void;
   #idle: ClientTimer | undefined;
   #waiting = 0;
-  #addedAtMs: number | undefined;
+  /** When it last looked for the cell in its group, and why the cell could not be added then. */
+  #wake: { readonly atMs: number; error?: unknown } | undefined;
 
   /** It closes by itself when it is idle, and then calls `onClose`. */
   constructor(calling: Calling, keys: CellKeys, onClose: () => void) {
@@ -66,37 +95,33 @@ export class Caller {
 
   /** Resolves to the stored result. */
   async call(request: Request): Promise<Uint8Array> {
-    const [{ connection, closed }, { cell, calls, results }] = [this.#calling, this.#keys];
+    const { connection, closed } = this.#calling;
+    const { cell, calls, results } = this.#keys;
     const { environment } = connection;
-    if (this.#waiting >= WAITING_CALLS_MAX) throw serviceErrors.backlogFull(cell, WAITING_CALLS_MAX);
-    const [callKey, resultKey] = [calls + request.name, results + request.name];
-    const pending = {
+    if (this.#waiting >= WAITING_CALLS_MAX)
+      throw unsentError(cell, request, serviceErrors.backlogFull(cell, WAITING_CALLS_MAX));
+    const pending: Pending = {
       request,
-      callKey,
-      resultKey,
-      replaces: 0,
-      waitedAt: Number.POSITIVE_INFINITY,
-      mayBeStored: false,
+      callKey: calls + request.name,
+      resultKey: results + request.name,
+      delivery: { state: 'unsent' },
+      replaces: undefined,
+      lastError: undefined,
     };
     const beganMs = environment.nowMs();
-    const timedOut = (): RpcError => serviceErrors.notRun(Code.deadlineExceeded, cell);
+    let deadline: RpcError | undefined;
+    const timedOut = (): RpcError => (deadline = serviceErrors.noResponse());
     this.#waiting++;
     this.#idle?.cancel();
     try {
       return await withCancellation(environment, [closed, request.signal], request.timeoutMs, timedOut, (signal) =>
         this.#untilResult(pending, signal),
       );
-    } catch (thrown) {
-      const isCancelled = closed.aborted || request.signal?.aborted === true;
-      const error = isCancelled ? serviceErrors.notRun(Code.canceled, cell) : (thrown as RpcError);
-      if (!pending.mayBeStored) throw error;
-      const result = await withCancellation(environment, [closed], WITHDRAW_MS, timedOut, (signal) =>
-        persistently(environment, signal, () => this.#withdraw(pending, error, signal)),
-      ).catch(() => undefined);
-      // The result of a process that was paused for so long may have expired.
-      const isLate = environment.nowMs() - beganMs >= RESULT_SECONDS * 1_000;
-      if (result !== undefined && !isLate) return result;
-      throw serviceErrors.outcomeUnknown(isRefused(error) ? Code.unavailable : error.code, cell, request.id);
+    } catch (error) {
+      if (closed.aborted || request.signal?.aborted === true)
+        return await this.#settle(pending, { reason: 'cancelled' }, beganMs);
+      if (error === deadline) return await this.#settle(pending, { reason: 'timedOut' }, beganMs);
+      return await this.#settle(pending, { reason: 'failed', error: error as RpcError }, beganMs);
     } finally {
       if (--this.#waiting === 0 && !closed.aborted) this.#idle = environment.after(IDLE_MS, this.#close);
     }
@@ -110,21 +135,22 @@ export class Caller {
       watched = result;
       for (const wake of sleeping) wake();
     });
-    const own = (): KeyValue | undefined => ((watched?.modRevision ?? 0) > pending.waitedAt ? watched : undefined);
+    const own = (): KeyValue | undefined => (watched !== undefined && isOwn(pending, watched) ? watched : undefined);
     try {
       for (let round = 0, failures = 0; ; round++) {
         signal.throwIfAborted();
         try {
           watched = undefined;
-          this.#addCell(round > 0);
           let result = await this.#submit(pending, signal);
+          if (result === undefined) this.#wakeCell(round === 0 ? AWAKE_MS : REPEAT_MS / 2);
           if (result === undefined && own() === undefined && !signal.aborted)
             await untilWoken(connection.environment, sleeping, REPEAT_MS, signal);
           result ??= own();
           if (result !== undefined && isFinal(pending, result)) return result.value;
-          pending.replaces = result?.modRevision ?? 0;
+          pending.replaces = result;
         } catch (error) {
           if (!signal.aborted && !isTransient(error) && !expiry.recoversFrom(error)) throw error;
+          if (!signal.aborted) pending.lastError = error;
           await backOff(connection, failures++, signal);
         }
       }
@@ -135,34 +161,95 @@ export class Caller {
 
   /** Stores the call unless it is waiting or has another result than the one that it replaces. Resolves to that result. */
   async #submit(pending: Pending, signal: AbortSignal): Promise<KeyValue | undefined> {
-    const { request, callKey, resultKey, replaces, mayBeStored } = pending;
+    const { request, callKey, resultKey, replaces, delivery } = pending;
     const lease = await unlessAborted(this.#calling.expiry.lease(request.timeoutMs / 1_000), signal);
     const txn = {
-      compare: [when.modRevision(resultKey, '=', replaces), when.missing(callKey)],
-      success: [op.put(callKey, request.json, { lease }), ...(replaces > 0 ? [op.delete(resultKey)] : [])],
+      compare: [when.modRevision(resultKey, '=', replaces?.modRevision ?? 0), when.missing(callKey)],
+      success: [op.put(callKey, request.json, { lease }), ...(replaces === undefined ? [] : [op.delete(resultKey)])],
       failure: [op.get(resultKey)],
       // Only the owner can tell whether the method frees space.
       reserve: SpaceReserve.HALF_RESERVE,
     };
-    pending.mayBeStored = true;
+    if (delivery.state === 'unsent') pending.delivery = { state: 'uncertain' };
     const { succeeded, responses, header } = await this.#commits.add(txn, { signal }, lease).catch((error: unknown) => {
-      if (hadNoEffect(error)) pending.mayBeStored = mayBeStored;
+      if (hadNoEffect(error)) pending.delivery = delivery;
       throw error;
     });
+    pending.lastError = undefined;
     const result = succeeded ? undefined : responses[0]?.responseRange?.kvs[0];
-    if (result !== undefined && result.modRevision !== replaces) return result;
-    pending.waitedAt = header?.revision ?? 0;
-    this.#results.followFrom(pending.waitedAt);
+    if (result !== undefined && result.modRevision !== replaces?.modRevision) return result;
+    const revision = header?.revision ?? 0;
+    pending.delivery = { state: 'waiting', revision };
+    this.#results.followFrom(revision);
     return undefined;
   }
 
-  /** Replaces the call with `error`, unless it has a result. No earlier request of the call can succeed afterwards. */
-  async #withdraw(pending: Pending, error: RpcError, signal: AbortSignal): Promise<Uint8Array> {
+  /** Adds the cell to its group, unless that was tried in the last `ms`. The call must be waiting already: see idle.ts. */
+  #wakeCell(ms: number): void {
+    const { connection, closed } = this.#calling;
+    const atMs = connection.environment.nowMs();
+    if (this.#wake !== undefined && atMs - this.#wake.atMs < ms) return;
+    const wake: { readonly atMs: number; error?: unknown } = { atMs };
+    this.#wake = wake;
+    wakeCell(this.#calling, this.#keys.cell, closed).catch((error: unknown) => {
+      wake.error = error;
+    });
+  }
+
+  /** Ends a call that has stopped waiting. Resolves to its result if it has one after all, and otherwise rejects. */
+  async #settle(pending: Pending, ending: Ending, beganMs: number): Promise<Uint8Array> {
+    const { connection, closed } = this.#calling;
+    const { environment } = connection;
+    const { request, delivery } = pending;
+    if (delivery.state === 'unsent' && !request.isIdChosen) throw this.#errorOf(pending, ending);
+
+    // A store that has refused the call may be full, and a withdrawal for each refusal would use up its reserve.
+    const isLookUpEnough = delivery.state === 'unsent' && ending.reason === 'failed';
+    const ask = (signal: AbortSignal): Promise<Uint8Array | RpcError> =>
+      isLookUpEnough ? this.#lookUp(pending, ending.error, signal) : this.#withdraw(pending, ending, signal);
+    let answer: Uint8Array | RpcError;
+    try {
+      answer = await withCancellation(
+        environment,
+        [closed],
+        SETTLE_MS,
+        () => serviceErrors.noResponse(),
+        (signal) => persistently(environment, signal, () => ask(signal)),
+      );
+    } catch (error) {
+      throw this.#unknown(pending, ending, error as RpcError);
+    }
+    // The result of a process that was paused for so long may have expired.
+    if (environment.nowMs() - beganMs >= RESULT_SECONDS * 1_000) throw this.#unknown(pending, ending, undefined);
+    if (answer instanceof Error) throw answer;
+    return answer;
+  }
+
+  /** Resolves to the result of an earlier call with the ID, or else to `refusal`. Rejects if such a call is waiting. */
+  async #lookUp(
+    { callKey, resultKey }: Pending,
+    refusal: RpcError,
+    signal: AbortSignal,
+  ): Promise<Uint8Array | RpcError> {
+    const read = this.#calling.kv.txn().do(op.get(resultKey), op.get(callKey)).commit({ signal });
+    const response = await read.catch((error: unknown) => {
+      // The error of a user who may not read the cell says nothing about any call.
+      if (!isRefused(error)) throw error;
+    });
+    const [result, call] = (response?.responses ?? []).map(({ responseRange }) => responseRange?.kvs[0]);
+    if (result !== undefined && !isFailure(result.value)) return result.value;
+    if (call !== undefined) throw refusal;
+    return refusal;
+  }
+
+  /** Replaces the call with an error, unless it has a result. No earlier request with its ID can succeed afterwards. */
+  async #withdraw(pending: Pending, ending: Ending, signal: AbortSignal): Promise<Uint8Array | RpcError> {
     const { callKey, resultKey, replaces } = pending;
+    const { cell } = this.#keys;
     const lease = await unlessAborted(this.#calling.expiry.lease(RESULT_SECONDS), signal);
-    const withdrawn = encodeError(error, true);
+    const withdrawn = encodeError(serviceErrors.cancelled(cell), true);
     const txn = {
-      compare: [when.modRevision(resultKey, '=', replaces)],
+      compare: [when.modRevision(resultKey, '=', replaces?.modRevision ?? 0)],
       success: [op.delete(callKey), op.put(resultKey, withdrawn, { lease })],
       failure: [op.get(resultKey)],
       reserve: SpaceReserve.FULL_RESERVE,
@@ -170,30 +257,58 @@ export class Caller {
     const response = await this.#commits.add(txn, { signal }, lease).catch((refusal: unknown) => {
       if (!this.#calling.expiry.recoversFrom(refusal)) throw refusal;
     });
-    if (response?.succeeded) return withdrawn;
-    const result = response?.responses[0]?.responseRange?.kvs[0];
-    if (result !== undefined && isFinal(pending, result)) return result.value;
-    pending.replaces = result?.modRevision ?? 0;
-    return this.#withdraw(pending, error, signal);
+    if (response?.succeeded) return this.#explain(pending, ending, signal);
+    const found = response?.responses[0]?.responseRange?.kvs[0];
+    if (found !== undefined && isFinal(pending, found)) return found.value;
+    pending.replaces = found;
+    return this.#withdraw(pending, ending, signal);
   }
 
-  /** Adds the cell to its group, with the first call and again if calls wait in vain. */
-  #addCell(isWaiting: boolean): void {
-    const { connection, kv, layout, closed: signal } = this.#calling;
-    const nowMs = connection.environment.nowMs();
-    if (this.#addedAtMs !== undefined && !(isWaiting && nowMs - this.#addedAtMs >= REPEAT_MS / 2)) return;
-    this.#addedAtMs = nowMs;
-    const key = layout.resource(this.#keys.cell);
-    const add = { compare: [when.missing(key)], success: [op.put(key, JSON.stringify({ weight: 1, zone: '' }))] };
-    // A user may be allowed to call cells without being allowed to add any.
-    kv.get(key, { signal })
-      .then(async (existing) => existing ?? commitRepeatable(connection, add, signal))
-      .catch(() => {});
+  /** The error of a call that is known to have had no effect. */
+  #errorOf({ delivery, lastError }: Pending, ending: Ending): RpcError {
+    const { cell } = this.#keys;
+    if (ending.reason === 'failed') return ending.error;
+    if (ending.reason === 'cancelled') return serviceErrors.cancelled(cell);
+    if (delivery.state === 'waiting') return serviceErrors.timedOut(cell, 'no owner has completed it');
+    return serviceErrors.timedOut(cell, serviceErrors.noResponse(lastError).message, lastError);
+  }
+
+  /** Like `#errorOf`, but for a call that has waited in vain, it finds out whether the cell has an owner. It never rejects. */
+  async #explain(pending: Pending, ending: Ending, signal: AbortSignal): Promise<RpcError> {
+    const { cell, owner: ownerKey } = this.#keys;
+    if (ending.reason !== 'timedOut' || pending.delivery.state !== 'waiting') return this.#errorOf(pending, ending);
+    let owner: string | undefined;
+    try {
+      owner = await this.#calling.kv.getText(ownerKey, { signal });
+    } catch {
+      return this.#errorOf(pending, ending);
+    }
+    if (owner !== undefined)
+      return serviceErrors.timedOut(cell, `its owner ${JSON.stringify(owner)} is overloaded or stalled`);
+    const cause = this.#wake?.error;
+    if (cause !== undefined)
+      return serviceErrors.timedOut(cell, `the cell could not be added to its group: ${messageOf(cause)}`, cause);
+    return serviceErrors.timedOut(cell, 'the cell has no owner, so check that a process serves it');
+  }
+
+  /** `failure` says why the outcome could not be learned. */
+  #unknown({ request, lastError }: Pending, ending: Ending, failure: RpcError | undefined): RpcError {
+    const unknown = (code: Code, cause: RpcError): RpcError =>
+      serviceErrors.outcomeUnknown(code, this.#keys.cell, request.id, cause);
+    // The code of a refusal would deny an effect.
+    if (ending.reason === 'failed')
+      return unknown(isRefused(ending.error) ? Code.unavailable : ending.error.code, ending.error);
+    if (ending.reason === 'cancelled') return unknown(Code.canceled, clientErrors.canceled());
+    const isExplained = isRefused(failure) || failure?.code === Code.resourceExhausted;
+    return unknown(Code.deadlineExceeded, serviceErrors.noResponse(isExplained ? failure : lastError));
   }
 }
 
+const isOwn = ({ delivery }: Pending, { modRevision }: KeyValue): boolean =>
+  delivery.state === 'waiting' && modRevision > delivery.revision;
+
 /** A failure ends only the calls that were waiting for it, because it has changed nothing. */
-function isFinal({ waitedAt }: Pending, { value, modRevision }: KeyValue): boolean {
-  const { error, withdrawn } = objectOf<Result>(value) ?? {};
-  return !error || (modRevision > waitedAt && withdrawn !== true);
+function isFinal(pending: Pending, result: KeyValue): boolean {
+  const { error, withdrawn } = objectOf<Result>(result.value) ?? {};
+  return !error || (isOwn(pending, result) && withdrawn !== true);
 }

@@ -1,56 +1,61 @@
 // One acquisition of a cell: it follows the cell's keys, and commits the waiting calls until the cell moves.
 
-import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { serviceErrors } from '../../../errors/service.js';
-import { Code, clientErrors, isQuotaFull, type RpcError } from '../../../errors.js';
+import { Code, errors, isQuotaFull, type RpcError } from '../../../errors.js';
 import { nameOf } from '../../base/bytes.js';
 import { waitForShared, whenAborted } from '../../base/cancellation.js';
-import { WRITES_PER_TXN_MAX } from '../../base/limits.js';
 import { backoffMs, hadNoEffect, isTransient, pause } from '../../base/timing.js';
 import { op } from '../../kv/txn.js';
 import { type CacheChange, NearCache } from '../../watch/near-cache.js';
 import type { OwnedResource, UpcomingResource } from '../ownership/owned.js';
 import { backOff } from '../shared/back-off.js';
-import { Batch, type Call, keyOf, type Serving } from './batch.js';
+import { BACKLOG_CALLS_MAX, Backlog, type Ended } from './backlog.js';
+import { Batch } from './batch.js';
+import { type Answer, Call } from './call.js';
+import { findConflict } from './conflicts.js';
+import { CrashGuard } from './crash-guard.js';
+import { IdleRemoval } from './idle.js';
 import { Memory } from './memory.js';
-import { type CellKeys, encodeError, isFailure, keysOf, RESULT_SECONDS, type Request } from './protocol.js';
+import { CONFLICTS_MAX, FULL_PACE, nextStep, type Outcome, type Pace, REFUSALS_MAX } from './next-step.js';
+import { type CellKeys, crashError, encodeError, isFailure, keysOf, RESULT_SECONDS, type Request } from './protocol.js';
+import type { Serving } from './serving.js';
 
-const BACKLOG_CALLS_MAX = 10_000;
-/** A call fails after this many commits of its own. The first refusal may be due to the lease of its result. */
-const CONFLICTS_MAX = 20;
-const REFUSALS_MAX = 2;
 const CONFLICT_PAUSE_MS_MAX = 50;
 /** The lease of a commit's results ends within this time, and the commit cannot be applied without it. */
 const DOUBT_MS = 2 * RESULT_SECONDS * 1_000;
 
+/** What exists from the moment at which the worker owns the cell. Before that, the cell only follows its keys. */
+interface Ownership {
+  readonly resource: OwnedResource;
+  readonly crashes: CrashGuard;
+  readonly idle: IdleRemoval;
+}
+
 export class Cell {
   readonly #serving: Serving;
+  readonly #keys: CellKeys;
   readonly #cache: NearCache;
-  /** Invariant: with `#changes` applied, it has the keys of `#cache`. */
+  /** Invariant: with `#changes` applied, these two have the keys of `#cache`. */
   readonly #memory: Memory;
-  readonly #changes: (readonly CacheChange[])[] = [];
-  readonly #stored = new WeakMap<KeyValue, Call>();
-  /** The calls of `handle`, each with the function that rejects it. */
-  readonly #direct = new Map<Call, (error: RpcError) => void>();
-  #isDirectFirst = false;
-  /**
-   * Set from a commit that has met an expired call until no call waits. The oldest calls are then about to expire, and each
-   * that does makes its whole commit conflict.
-   */
-  #isNewestFirst = false;
-  #callsMax = WRITES_PER_TXN_MAX;
-  /** Failed commits since the last successful one. */
-  #failures = 0;
-  /** Until then, a commit with an unknown outcome may still be applied. */
-  #doubtUntilMs = Number.NEGATIVE_INFINITY;
-  #onChange = (): void => this.#refresh();
+  readonly #backlog: Backlog;
+  readonly #changes: { readonly changes: readonly CacheChange[]; readonly atMs: number }[] = [];
+  #pace: Pace = FULL_PACE;
+  /** Set after a commit with an unknown outcome, which may be applied until then. */
+  #doubtUntilMs: number | undefined;
+  #onChange = (): void => void this.#refresh();
 
   private constructor(serving: Serving, keys: CellKeys, cache: NearCache) {
     this.#serving = serving;
+    this.#keys = keys;
     this.#cache = cache;
     this.#memory = new Memory(keys, cache.values(), cache.revision);
+    this.#backlog = new Backlog(keys.calls);
+    this.#backlog.apply(
+      Array.from(this.#memory.calls.values(), (kv) => ({ key: kv.key, kv })),
+      this.#nowMs(),
+    );
     cache.onChange((changes) => {
-      this.#changes.push(changes);
+      this.#changes.push({ changes, atMs: this.#nowMs() });
       this.#onChange();
     });
     whenAborted(cache.signal, () => this.#onChange());
@@ -62,151 +67,245 @@ export class Cell {
     return new Cell(serving, keys, await NearCache.open(connection, kv, watches, keys.owner, { signal, onError }));
   }
 
+  #nowMs(): number {
+    return this.#serving.connection.environment.nowMs();
+  }
+
   /** Runs a call that has not come through the store, and resolves to its stored result. */
   async handle(request: Request): Promise<Uint8Array> {
-    const { cell } = this.#memory.keys;
-    if (this.#direct.size >= BACKLOG_CALLS_MAX) throw serviceErrors.backlogFull(cell, BACKLOG_CALLS_MAX);
+    const { cell } = this.#keys;
+    const unknown = (cause: RpcError): RpcError => serviceErrors.outcomeUnknown(cause.code, cell, request.id, cause);
+    if (this.#backlog.size >= BACKLOG_CALLS_MAX) throw unknown(serviceErrors.backlogFull(cell, BACKLOG_CALLS_MAX));
     let call!: Call;
     const result = new Promise<Uint8Array>((resolve, reject) => {
-      call = { name: Buffer.from(request.name), json: request.json, resolve };
-      this.#direct.set(call, reject);
+      call = new Call(Buffer.from(request.name), request.json, { kind: 'direct', resolve, reject }, this.#nowMs());
     });
+    this.#backlog.add(call);
     this.#onChange();
     try {
       return await waitForShared(this.#serving.connection.environment, result, request, 'the call has timed out');
     } catch (error) {
-      this.#direct.delete(call);
-      const { code } = error as RpcError;
-      throw call.hasRun ? serviceErrors.outcomeUnknown(code, cell, request.id) : serviceErrors.notRun(code, cell);
+      this.#backlog.remove(call, this.#nowMs(), true);
+      throw unknown(error as RpcError);
     }
   }
 
   async serve(resource: OwnedResource): Promise<void> {
-    this.#onChange = () => {};
+    let ownership: Ownership | undefined;
     try {
       // The event of the owner key follows all writes of earlier owners.
       await this.#cache.delivered(resource.token);
+      this.#refresh();
+      this.#onChange = () => {};
+      ownership = this.#own(resource);
       while (!this.#cache.signal.aborted) {
-        this.#refresh();
-        if (this.#memory.calls.size + this.#direct.size > 0) await this.#commit(resource);
+        for (const ended of this.#refresh()) this.#finish(ownership, ended);
+        if (this.#backlog.size > 0) await this.#advance(ownership);
         else await new Promise<void>((resolve) => (this.#onChange = resolve));
       }
     } finally {
-      for (const reject of this.#direct.values()) reject(serviceErrors.notOwner(resource.id));
+      const released = ownership?.crashes.release();
+      for (const call of this.#backlog.calls) {
+        if (call.answer !== undefined) this.#backlog.remove(call, this.#nowMs());
+        else if (call.origin.kind === 'direct') call.origin.reject(serviceErrors.notOwner(resource.id));
+      }
+      for (const ended of this.#backlog.takeEnded()) if (ownership !== undefined) this.#finish(ownership, ended);
+      await released;
     }
   }
 
-  #refresh(): void {
-    this.#memory.apply(this.#changes.splice(0).flat(), this.#cache.revision);
-    if (this.#memory.calls.size === 0) this.#isNewestFirst = false;
+  #own(resource: OwnedResource): Ownership {
+    const attempts = this.#cache.get(this.#keys.attempts)?.value;
+    return {
+      resource,
+      crashes: new CrashGuard(this.#serving, this.#keys, resource, attempts, this.#backlog.calls),
+      idle: new IdleRemoval(this.#serving, this.#keys, resource),
+    };
   }
 
-  /**
-   * The two kinds of call take turns at coming first, so that neither starves the other. A turn ends when a commit succeeds, or
-   * fails with a single call. If every failure ended it, the other kind's successes would undo the narrowing.
-   */
-  *#waiting(): Generator<Call> {
-    const { keys, calls } = this.#memory;
-    if (this.#isDirectFirst) yield* this.#direct.keys();
-    let excess = calls.size - BACKLOG_CALLS_MAX;
-    for (const kv of this.#isNewestFirst ? [...calls.values()].reverse() : calls.values()) {
-      const call = this.#stored.get(kv) ?? { name: kv.key.subarray(Buffer.byteLength(keys.calls)), json: kv.value };
-      this.#stored.set(kv, call);
-      if (excess-- > 0) call.failure = serviceErrors.backlogFull(keys.cell, BACKLOG_CALLS_MAX);
+  /** Brings memory up to date, and returns the calls that have ended. No commit may be in flight. */
+  #refresh(): Ended[] {
+    const batches = this.#changes.splice(0);
+    for (const { changes, atMs } of batches) this.#backlog.apply(changes, atMs);
+    this.#memory.apply(
+      batches.flatMap(({ changes }) => changes),
+      this.#cache.revision,
+    );
+    return this.#backlog.takeEnded();
+  }
+
+  #finish({ resource, idle }: Ownership, { call, atMs }: Ended): void {
+    const { cell } = this.#keys;
+    // Withdrawn calls count too. Otherwise a cell with a slow method would seem to have little load.
+    resource.countLoad();
+    idle.onActivity();
+    // A direct call cannot add the cell again.
+    if (call.origin.kind === 'direct') idle.stop();
+    const { onCall } = this.#serving;
+    if (onCall === undefined) return;
+    if (call.answer !== undefined) onCall(call.finished(cell, atMs, call.answer.error));
+    else if (call.isInDoubt) onCall(call.finished(cell, atMs, serviceErrors.commitUnknown(cell)));
+    else onCall(call.finished(cell, atMs, serviceErrors.withdrawn(cell)));
+  }
+
+  /** Takes one step for the first waiting call: a commit, or what an inherited call needs before that. */
+  async #advance(ownership: Ownership): Promise<void> {
+    const { resource, crashes } = ownership;
+    const nowMs = this.#nowMs();
+    const [first] = this.#backlog.inOrder(nowMs);
+    const standing = first === undefined || this.#backlog.isExcess(first) ? 'admitted' : crashes.standingOf(first);
+    if (standing === 'admitted' || standing === 'crashing')
+      return this.#commit(resource, this.#admitted(crashes, nowMs));
+    try {
+      if (standing === 'inherited') await crashes.count(this.#backlog.inOrder(nowMs));
+      else await crashes.runAlone(first as Call, () => this.#commit(resource, this.#stillWaiting(first as Call)));
+    } catch (error) {
+      if (resource.signal.aborted) return;
+      this.#pace = nextStep(this.#pace, 'storeFailed', 0).pace;
+      await this.#backOff([], error, resource);
+    }
+  }
+
+  #stillWaiting(call: Call): Call[] {
+    return this.#backlog.calls.has(call) ? [call] : [];
+  }
+
+  /** The next calls that may share a commit. Those that must not run have their `failure`. */
+  *#admitted(crashes: CrashGuard, nowMs: number): Generator<Call> {
+    const { cell } = this.#keys;
+    for (const call of this.#backlog.inOrder(nowMs)) {
+      const standing = crashes.standingOf(call);
+      if (this.#backlog.isExcess(call)) call.failure = serviceErrors.backlogFull(cell, BACKLOG_CALLS_MAX);
+      else if (standing === 'crashing') call.failure = crashError(cell, call.method);
+      else if (standing !== 'admitted') return;
       yield call;
     }
-    if (!this.#isDirectFirst) yield* this.#direct.keys();
   }
 
-  async #commit(resource: OwnedResource): Promise<void> {
+  /** Commits the first of `waiting`, and does what `nextStep` says about the outcome. */
+  async #commit(resource: OwnedResource, waiting: Iterable<Call>): Promise<void> {
     const batch = new Batch(this.#serving, this.#memory, resource);
-    let revision: number | undefined;
+    const { calls } = batch;
+    const beganMs = this.#nowMs();
+    let outcome: Outcome;
+    let error: unknown;
     try {
-      revision = await batch.commit(this.#waiting(), this.#callsMax);
-      if (revision === undefined) return await this.#afterConflict(batch.calls);
-    } catch (error) {
-      // Without narrowing, each next commit could take in a new call whose part fails.
-      if (batch.hasFailedPart) return this.#narrow(batch.calls);
-      return this.#afterError(batch.calls, error, resource);
+      outcome = await batch.commit(waiting, this.#pace.callsMax);
+      this.#backlog.onCommit(this.#nowMs() - beganMs);
+    } catch (thrown) {
+      error = thrown ?? 'the commit has failed';
+      outcome = batch.hasFailedPart ? 'partFailed' : this.#outcomeOf(error, calls, resource);
     }
-    for (const [i, call] of batch.calls.entries()) {
-      this.#direct.delete(call);
-      call.resolve?.(batch.results[i] as Uint8Array);
+    const { action, pace, charge } = nextStep(this.#pace, outcome, calls.length);
+    this.#pace = pace;
+    if (action === 'answer') return this.#answerAll(batch);
+    try {
+      if (action === 'catchUp') await this.#catchUp(batch);
+      else if (action === 'pauseAndCatchUp') await this.#pauseAndCatchUp(batch);
+      else if (action === 'passOnRefusal') await this.#passOnRefusal(calls[0] as Call, error);
+      else if (action === 'backOff') await this.#backOff(calls, error, resource);
+    } catch (failure) {
+      if (resource.signal.aborted) return;
+      this.#pace = nextStep(pace, 'storeFailed', calls.length).pace;
+      await this.#backOff([], failure, resource);
     }
-    resource.countLoad(batch.calls.length);
-    this.#failures = 0;
-    this.#callsMax = Math.min(WRITES_PER_TXN_MAX, this.#callsMax * 2);
-    this.#isDirectFirst = !this.#isDirectFirst;
+    if (charge !== undefined) this.#charge(calls[0] as Call, charge, error);
+  }
+
+  /** Whatever has happened, the next commit succeeds only for calls that still have no result. */
+  #outcomeOf(error: unknown, calls: readonly Call[], { signal }: OwnedResource): Outcome {
+    this.#serving.expiry.recoversFrom(error);
+    if (!hadNoEffect(error)) {
+      this.#doubtUntilMs = this.#nowMs() + DOUBT_MS;
+      for (const call of calls) call.isInDoubt = true;
+    }
+    if (signal.aborted)
+      return error === signal.reason || (error as RpcError).code === Code.canceled ? 'cancelled' : 'storeFailed';
+    if (isQuotaFull(error) && this.#mayPassOnRefusal(calls)) return 'directCallRefused';
+    const hasOnlyErrors = calls.every(({ failure }) => failure !== undefined);
+    return isTransient(error) || hasOnlyErrors ? 'storeFailed' : 'refused';
+  }
+
+  /** Only a stored error stops a late commit, or a stored call with the same ID. */
+  #mayPassOnRefusal([call, ...others]: readonly Call[]): boolean {
+    if (call?.origin.kind !== 'direct' || others.length > 0) return false;
+    const isInDoubt = this.#doubtUntilMs !== undefined && this.#nowMs() < this.#doubtUntilMs;
+    return !isInDoubt && !this.#memory.calls.has(nameOf(call.keyUnder(this.#keys.calls)));
+  }
+
+  #answer(call: Call, answer: Answer): void {
+    call.answer = answer;
+    if (call.origin.kind !== 'direct') return;
+    // A stored call leaves with the event of its deletion.
+    this.#backlog.remove(call, this.#nowMs());
+    call.origin.resolve(answer.result);
+  }
+
+  async #answerAll({ calls, answers, revision }: Batch): Promise<void> {
+    for (const [i, call] of calls.entries()) this.#answer(call, answers[i] as Answer);
     await this.#cache.delivered(revision);
   }
 
-  /** The cause may be a commit of these calls whose outcome was unknown, so their results are read too. */
-  async #afterConflict(calls: readonly Call[]): Promise<void> {
-    const [{ kv, connection }, { signal }] = [this.#serving, this.#cache];
-    const { environment } = connection;
-    if (this.#failures++ > 0) {
-      this.#isolate(calls, CONFLICTS_MAX, clientErrors.tooManyConflicts(CONFLICTS_MAX));
-      await pause(environment, backoffMs(environment, this.#failures - 2, 1, CONFLICT_PAUSE_MS_MAX), signal);
+  async #pauseAndCatchUp(batch: Batch): Promise<void> {
+    const { environment } = this.#serving.connection;
+    const pauseMs = backoffMs(environment, this.#pace.conflicts - 2, 1, CONFLICT_PAUSE_MS_MAX);
+    await pause(environment, pauseMs, this.#cache.signal);
+    await this.#catchUp(batch);
+  }
+
+  /** The cause of a conflict may be a commit of these calls whose outcome was unknown, so their results are read too. */
+  async #catchUp(batch: Batch): Promise<void> {
+    const { kv, onCall } = this.#serving;
+    const { signal } = this.#cache;
+    const { calls } = batch;
+    const reads = calls.map((call) => op.get(call.keyUnder(this.#keys.results)));
+    const isKeyWanted =
+      onCall !== undefined || calls.some(({ conflictsAlone }) => conflictsAlone === CONFLICTS_MAX - 1);
+    const [{ responses, header }, conflictingKey] = await Promise.all([
+      kv
+        .txn()
+        .do(...reads)
+        .commit({ signal }),
+      isKeyWanted ? findConflict(kv, batch.comparisons, signal).catch(() => undefined) : undefined,
+    ]);
+    for (const [i, call] of calls.entries()) {
+      call.earlier = responses[i]?.responseRange?.kvs[0];
+      call.conflictingKey = conflictingKey ?? call.conflictingKey;
     }
-    const reads = calls.map((call) => op.get(keyOf(this.#memory.keys.results, call)));
-    const { responses, header } = await kv
-      .txn()
-      .do(...reads)
-      .commit({ signal });
-    for (const [i, call] of calls.entries()) call.earlier = responses[i]?.responseRange?.kvs[0];
     await this.#cache.caughtUp(header?.revision ?? 0);
-    const isGone = (call: Call): boolean => this.#cache.get(keyOf(this.#memory.keys.calls, call)) === undefined;
-    this.#isNewestFirst ||= calls.some((call) => call.resolve === undefined && isGone(call));
   }
 
-  /** Whatever the outcome was, the next commit succeeds only for calls that still have no result. */
-  async #afterError(calls: readonly Call[], error: unknown, resource: OwnedResource): Promise<void> {
-    const { expiry, report, connection } = this.#serving;
-    if (resource.signal.aborted && (error === resource.signal.reason || (error as RpcError)?.code === Code.canceled))
-      return;
-    expiry.recoversFrom(error);
-    if (!hadNoEffect(error)) this.#doubtUntilMs = connection.environment.nowMs() + DOUBT_MS;
-    if (isQuotaFull(error) && (await this.#refusesDirectCall(calls, error))) return;
-    // If not even an error can be stored, no call is the cause.
-    const isGeneral =
-      resource.signal.aborted || isTransient(error) || calls.every(({ failure }) => failure !== undefined);
-    if (!isGeneral) return this.#isolate(calls, REFUSALS_MAX, error ?? 'the commit has failed');
-    for (const call of calls) [call.failure, call.ranMs] = [undefined, 0];
-    report(error);
-    await backOff(connection, this.#failures++, resource.signal);
-  }
-
-  /** Ends a lone direct call without storing `refusal`, because such results would use up the reserve of the quota. */
-  async #refusesDirectCall([call, ...others]: readonly Call[], refusal: unknown): Promise<boolean> {
-    const [{ kv, connection }, { keys, calls }] = [this.#serving, this.#memory];
-    if (call?.resolve === undefined || others.length > 0) return false;
-    // Only a stored error stops a late commit, or a stored call with the same ID.
-    if (connection.environment.nowMs() < this.#doubtUntilMs || calls.has(nameOf(keyOf(keys.calls, call)))) return false;
-    try {
-      call.earlier = await kv.get(keyOf(keys.results, call), { signal: this.#cache.signal });
-    } catch {
-      return false;
-    }
-    this.#narrow([call]);
+  /** Ends a direct call without storing `refusal`, because such results would use up the reserve of the quota. */
+  async #passOnRefusal(call: Call, refusal: unknown): Promise<void> {
+    call.earlier = await this.#serving.kv.get(call.keyUnder(this.#keys.results), { signal: this.#cache.signal });
     // The next commit confirms the result of a call that is repeated after its success.
-    if (call.earlier !== undefined && !isFailure(call.earlier.value)) return true;
-    this.#direct.delete(call);
-    call.resolve(encodeError(refusal));
-    return true;
+    if (call.earlier === undefined || isFailure(call.earlier.value))
+      this.#answer(call, { result: encodeError(refusal), error: refusal });
   }
 
-  /** Halves the next commit, until the call that makes it fail is alone. The other kind of call then comes first. */
-  #narrow(calls: readonly Call[]): void {
-    this.#callsMax = Math.ceil(calls.length / 2);
-    if (calls.length === 1) this.#isDirectFirst = calls[0]?.resolve === undefined;
+  /** The calls are not to blame, so they get another chance. */
+  async #backOff(calls: readonly Call[], error: unknown, { signal }: OwnedResource): Promise<void> {
+    for (const call of calls) {
+      call.failure = undefined;
+      call.runMs = 0;
+    }
+    this.#serving.report(error);
+    await backOff(this.#serving.connection, this.#pace.storeFailures - 1, signal);
   }
 
-  /** Narrows the next commit. A call that has failed alone `failuresMax` times gets `error` as its result. */
-  #isolate(calls: readonly Call[], failuresMax: number, error: unknown): void {
-    this.#narrow(calls);
-    const [call] = calls;
-    if (call === undefined || calls.length > 1) return;
-    call.failedAlone = (call.failedAlone ?? 0) + 1;
-    if (call.failedAlone >= failuresMax) call.failure ??= error;
+  #charge(call: Call, charge: 'conflict' | 'refusal', refusal: unknown): void {
+    const { cell } = this.#keys;
+    if (charge === 'conflict') {
+      if (++call.conflictsAlone < CONFLICTS_MAX) return;
+      call.failure ??= serviceErrors.tooManyConflicts(call.method, cell, CONFLICTS_MAX, call.conflictingKey);
+    } else if (++call.refusalsAlone >= REFUSALS_MAX) {
+      call.failure ??= isTooLarge(refusal) ? serviceErrors.callTooLarge(call.method, cell, refusal) : refusal;
+    }
   }
 }
+
+const isTooLarge = (error: unknown): error is RpcError =>
+  errors.tooManyOps.is(error) ||
+  errors.requestTooLarge.is(error) ||
+  errors.txnTooLarge.is(error) ||
+  ((error as RpcError).code === Code.resourceExhausted && /message larger than max/.test((error as RpcError).message));

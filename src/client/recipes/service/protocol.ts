@@ -1,6 +1,7 @@
 // The keys and values through which callers and owners communicate. See docs/reference/services.md.
 //   GROUP/CELL/owner/calls/METHOD/ID   a waiting call
 //   GROUP/CELL/owner/state/NAME/ID     a value that the owner keeps in memory
+//   GROUP/CELL/owner/attempts          how often owners have started the calls that they inherited
 //   GROUP/CELL/stored/NAME/ID          a value that methods read by its ID
 //   GROUP/CELL/results/METHOD/ID       the result of a call
 
@@ -15,11 +16,13 @@ import type { Layout } from '../ownership/layout.js';
 /** How long a result is kept, and so how long a repeated call gets it instead of running again. */
 export const RESULT_SECONDS = 300;
 const MESSAGE_CHARS_MAX = 2_000;
+const STACK_CHARS_MAX = 1_000;
 
 export interface CellKeys {
   readonly cell: string;
-  /** The owner key, which is also the prefix of `calls` and `state`. */
+  /** The owner key, which is also the prefix of `attempts`, `calls` and `state`. */
   readonly owner: string;
+  readonly attempts: string;
   readonly calls: string;
   readonly state: string;
   readonly stored: string;
@@ -27,14 +30,24 @@ export interface CellKeys {
 }
 
 export function keysOf(layout: Layout, cell: string): CellKeys {
-  const [owner, prefix] = [layout.owner(cell), layout.prefix(cell)];
-  const [stored, results] = [`${prefix}stored/`, `${prefix}results/`];
-  return { cell, owner, calls: `${owner}/calls/`, state: `${owner}/state/`, stored, results };
+  const owner = layout.owner(cell);
+  const prefix = layout.prefix(cell);
+  return {
+    cell,
+    owner,
+    attempts: `${owner}/attempts`,
+    calls: `${owner}/calls/`,
+    state: `${owner}/state/`,
+    stored: `${prefix}stored/`,
+    results: `${prefix}results/`,
+  };
 }
 
 /** A call, ready to be stored or run. */
 export interface Request {
   readonly id: string;
+  /** The program has chosen the ID, so an earlier call may have used it. */
+  readonly isIdChosen: boolean;
   /** `METHOD/ID` */
   readonly name: string;
   readonly json: Uint8Array;
@@ -42,7 +55,7 @@ export interface Request {
   readonly signal: AbortSignal | undefined;
 }
 
-/** A method has thrown, and changed nothing. This error has the `name`, `message` and `code` of what it threw. */
+/** A method has thrown, and changed nothing. This error has the `name`, `message` and `code` of what it threw, and the start of its stack. */
 export class MethodError extends Error {
   readonly code: string | number | undefined;
 
@@ -54,9 +67,17 @@ export class MethodError extends Error {
   }
 }
 
+/** It is the method's own error, which a router does not repeat on yet another worker. */
+export const crashError = (cell: string, method: string): Error =>
+  new MethodError(
+    'Error',
+    `the owners of ${JSON.stringify(cell)} keep ending while they run this call of ${JSON.stringify(method)}, so it was given up: look for an unhandled rejection or an endless loop`,
+    'HEXKEEP_CRASHES_OWNER',
+  );
+
 export interface Result {
   readonly value?: unknown;
-  readonly error?: { name: string; message: string; code?: string | number; retryable?: boolean };
+  readonly error?: { name: string; message: string; code?: string | number; retryable?: boolean; stack?: string };
   /** A caller has given up, which says nothing to other callers with the same ID. */
   readonly withdrawn?: boolean;
 }
@@ -77,6 +98,16 @@ export const isFailure = (result: Uint8Array): boolean => Boolean(objectOf<Resul
 export const encodeValue = (value: unknown): Uint8Array =>
   Buffer.from(jsonText('the result', { value }, { isExact: true }));
 
+/** The innermost frames of an error of the program. */
+function framesOf(thrown: unknown): string | undefined {
+  const { stack } = Object(thrown) as { stack?: unknown };
+  if (typeof stack !== 'string' || thrown instanceof RpcError || thrown instanceof MethodError) return undefined;
+  const start = stack.search(/^ +at /m);
+  if (start < 0) return undefined;
+  const end = `${stack}\n`.lastIndexOf('\n', start + STACK_CHARS_MAX);
+  return end > start ? stack.slice(start, end) : undefined;
+}
+
 export function encodeError(thrown: unknown, withdrawn?: true): Uint8Array {
   const { name, code } = Object(thrown) as { name?: unknown; code?: unknown };
   const error = {
@@ -84,6 +115,7 @@ export function encodeError(thrown: unknown, withdrawn?: true): Uint8Array {
     message: messageOf(thrown).slice(0, MESSAGE_CHARS_MAX),
     code: typeof code === 'string' || typeof code === 'number' ? code : undefined,
     retryable: thrown instanceof RpcError ? isTransient(thrown) : undefined,
+    stack: framesOf(thrown),
   };
   return Buffer.from(JSON.stringify({ error, withdrawn }));
 }
@@ -93,8 +125,10 @@ export function decodeResult(bytes: Uint8Array): unknown {
   const result = objectOf<Result>(bytes);
   if (result === undefined) throw serviceErrors.malformedResult();
   if (!result.error) return result.value;
-  const { name, message, code, retryable } = result.error;
-  throw retryable === undefined
-    ? new MethodError(name, message, code)
-    : recognise(serviceErrors.stored(code as Code, message, retryable));
+  const { name, message, code, retryable, stack } = result.error;
+  if (retryable !== undefined) throw recognise(serviceErrors.stored(code as Code, message, retryable));
+  const error = new MethodError(name, message, code);
+  if (typeof stack === 'string')
+    error.stack = `${name}: ${message}\n${stack}\n${framesOf({ stack: error.stack }) ?? ''}`;
+  throw error;
 }

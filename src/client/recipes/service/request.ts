@@ -1,7 +1,7 @@
 // Checks the arguments of a call.
 
 import { serviceErrors } from '../../../errors/service.js';
-import { Code } from '../../../errors.js';
+import { clientErrors, type RpcError } from '../../../errors.js';
 import { checkOptions, type Fields, nonEmptyText, protective, signal } from '../../base/arguments.js';
 import { jsonText } from '../../base/bytes.js';
 import type { ClientEnvironment } from '../../base/environment.js';
@@ -36,29 +36,24 @@ export const serviceCallOptions: Fields<ServiceCallOptions> = {
   signal,
 };
 
-let isInMethod = false;
-
-/** Refuses the calls that `method` makes before its first `await`. To find later ones would slow every promise on Node.js 20. */
-export function refusingCalls<T>(method: () => T): T {
-  isInMethod = true;
-  try {
-    return method();
-  } finally {
-    isInMethod = false;
-  }
-}
-
 export function requestOf(
   environment: ClientEnvironment,
   [cell, method]: readonly [string, string],
   input: unknown,
   options: ServiceCallOptions = {},
 ): Request {
-  if (isInMethod)
-    throw new TypeError('a method must not call a service, which is outside its transaction: use neighbour or a queue');
   checkOptions(options, serviceCallOptions);
   const { id = randomId(environment, 2, 2 ** 48), timeoutMs = CALL_TIMEOUT_MS_DEFAULT, signal } = options;
   const json = Buffer.from(jsonText('the call', { input }, { isExact: true }));
-  if (signal?.aborted === true) throw serviceErrors.notRun(Code.canceled, cell);
-  return { id, name: `${method}/${id}`, json, timeoutMs, signal };
+  const request = { id, isIdChosen: options.id !== undefined, name: `${method}/${id}`, json, timeoutMs, signal };
+  if (signal?.aborted === true)
+    throw unsentError(cell, request, clientErrors.canceled(), serviceErrors.cancelled(cell));
+  return request;
 }
+
+/**
+ * The error of a call that has ended for `cause` before the store has seen it. That is `ordinary`, unless the program has
+ * chosen the ID: only the store can say that no call with that ID has taken effect.
+ */
+export const unsentError = (cell: string, { id, isIdChosen }: Request, cause: RpcError, ordinary = cause): RpcError =>
+  isIdChosen ? serviceErrors.outcomeUnknown(cause.code, cell, id, cause) : ordinary;

@@ -1,9 +1,9 @@
 // A cell service: methods that run in the owner of each cell, and that any process can call. See docs/design/services.md.
 
 import { getOrAdd } from '../../../collections.js';
-import { clientErrors } from '../../../errors.js';
-import { check, checkOptions, refuseOptions } from '../../base/arguments.js';
-import { reporterOf } from '../../base/callbacks.js';
+import { Code, clientErrors, type RpcError } from '../../../errors.js';
+import { callback, check, checkOptions, refuseOptions } from '../../base/arguments.js';
+import { callSafely, reporterOf } from '../../base/callbacks.js';
 import { Codec } from '../../collection/codec.js';
 import { Collection } from '../../collection/collection.js';
 import type { Connection } from '../../connection/connection.js';
@@ -11,12 +11,16 @@ import { NearCache } from '../../watch/near-cache.js';
 import { type GroupAccess, resourceId } from '../ownership/context.js';
 import { type JoinOptions, joinGroup, joinOptions } from '../ownership/join.js';
 import { Host } from '../shared/host.js';
+import type { FinishedCall } from './call.js';
 import { Caller, type Calling } from './caller.js';
 import { Cell } from './cell.js';
 import type { Definition, Input, Output, Schemas } from './definition.js';
 import { Expiry } from './expiry.js';
+import { MethodScopes, refusalOfCall } from './method-scope.js';
+import { namesOf, refuseOtherService } from './one-service.js';
 import { decodeResult, keysOf } from './protocol.js';
-import { requestOf, type ServiceCallOptions, serviceCallOptions } from './request.js';
+import { requestOf, type ServiceCallOptions, serviceCallOptions, unsentError } from './request.js';
+import type { Serving } from './serving.js';
 import { CellWorker } from './worker.js';
 
 /**
@@ -26,6 +30,8 @@ import { CellWorker } from './worker.js';
 export interface ServeOptions extends Partial<Omit<JoinOptions, 'prepare'>> {
   /** A call whose runs take longer in total fails, and the cell's other calls continue. Default: 5,000. */
   readonly timeoutMs?: number;
+  /** Called for each call that ends in this worker, with its wait, runs and error. It suits metrics and logs. */
+  readonly onCall?: (call: FinishedCall) => void;
 }
 
 /** The methods of a service as callers see them. A method without an input takes `undefined` before its options. */
@@ -43,7 +49,7 @@ const GRACE_MS = 250;
 const METHOD_TIMEOUT_MS_DEFAULT = 5_000;
 
 const { prepare: _prepare, ...joinFields } = joinOptions;
-const serveOptions = { ...joinFields, timeoutMs: serviceCallOptions.timeoutMs };
+const serveOptions = { ...joinFields, timeoutMs: serviceCallOptions.timeoutMs, onCall: callback };
 
 type Shared = Calling & { readonly callers: Map<string, Caller> };
 
@@ -71,15 +77,15 @@ export class Service<Collections extends Schemas = Schemas, M = unknown> {
   }
 
   /**
-   * Returns the methods of a cell. A call goes through the store, adds the cell to the group if it is new, and waits for an owner.
+   * Returns the methods of a cell. A call goes through the store, adds the cell to the group if it is new or idle, and waits for an owner.
    * It rejects with MethodError if the method throws, and otherwise with an RpcError, which is `retryable` if a later call may
-   * succeed and this one had no effect.
+   * succeed and no call with its ID has taken effect.
    */
   at(cell: string): CellClient<M> {
     check('cell', cell, resourceId);
     const methods = [...this.#definition.methods.keys()].map((method) => [
       method,
-      (input: unknown, options?: ServiceCallOptions) => this.#call(cell, method, input, options),
+      (input: unknown, options?: ServiceCallOptions) => refusalOfCall() ?? this.#call(cell, method, input, options),
     ]);
     return Object.fromEntries(methods);
   }
@@ -87,7 +93,7 @@ export class Service<Collections extends Schemas = Schemas, M = unknown> {
   async #call(cell: string, method: string, input: unknown, options?: ServiceCallOptions): Promise<unknown> {
     const { connection, layout, closed, callers } = this.#calling;
     const request = requestOf(connection.environment, [cell, method], input, options);
-    if (closed.aborted) throw clientErrors.closed();
+    if (closed.aborted) throw unsentError(cell, request, clientErrors.closed());
     const open = (): Caller => new Caller(this.#calling, keysOf(layout, cell), () => callers.delete(cell));
     return decodeResult(await getOrAdd(callers, cell, open).call(request));
   }
@@ -103,12 +109,15 @@ export class Service<Collections extends Schemas = Schemas, M = unknown> {
     const collectionsOf = (kind: 'state' | 'stored') =>
       [...this.#definition[kind]].map(([name, schema]) => [
         name,
-        new Collection(access, new Codec(`${keys[kind]}${name}/`, schema), 'deep'),
+        new Collection(access, new Codec(`${keys[kind]}${name}/`, schema, undefined, kind === 'state'), 'deep'),
       ]);
     return Object.fromEntries([...collectionsOf('state'), ...collectionsOf('stored')]);
   }
 
-  /** Joins the group, and serves a share of its cells, balanced by their calls. Rejects if the worker cannot be registered. */
+  /**
+   * Joins the group, and serves a share of its cells, balanced by their calls. Rejects if the worker cannot be registered, and with
+   * FAILED_PRECONDITION if the group has another service.
+   */
   async serve(options: ServeOptions = {}): Promise<CellWorker> {
     checkOptions(options, serveOptions);
     const { connection, layout, closed } = this.#calling;
@@ -116,12 +125,30 @@ export class Service<Collections extends Schemas = Schemas, M = unknown> {
       name = connection.environment.processName?.() ?? 'worker',
       session = () => Host.of(connection).workerSession(layout.group, closed, GRACE_MS),
       timeoutMs = METHOD_TIMEOUT_MS_DEFAULT,
+      onCall,
       ...join
     } = options;
     const report = reporterOf(`the service worker ${JSON.stringify(name)}`, join.onError);
-    const serving = { ...this.#calling, ...this.#definition, timeoutMs, report };
+    const serving: Serving = {
+      ...this.#calling,
+      ...this.#definition,
+      scopes: new MethodScopes(connection),
+      timeoutMs,
+      // A router only waits for the owner of a cell, and so could not bring an idle one back.
+      removesIdleCells: !join.address,
+      report,
+      onCall: onCall && ((call) => callSafely('onCall', () => onCall(call))),
+    };
     const settings: JoinOptions<Cell> = { ...join, name, session, prepare: (resource) => Cell.load(serving, resource) };
-    const worker = await joinGroup(this.#calling, closed, settings, (resource, cell) => cell.serve(resource));
+    const names = namesOf(this.#definition);
+    await refuseOtherService(this.#calling, names);
+    const worker = await joinGroup(this.#calling, closed, settings, (resource, cell) => cell.serve(resource), names);
+    // Another service may have started at the same time.
+    await refuseOtherService(this.#calling, names).catch(async (error: RpcError) => {
+      if (error.code !== Code.failedPrecondition) return;
+      await worker.close().catch(report);
+      throw error;
+    });
     return new CellWorker(connection.environment, worker);
   }
 }

@@ -18,9 +18,9 @@ it.each([
   const kvs = Array.from({ length }, (_, id) => ({ ...stored, key: Buffer.from(codec.keyOf(String(id))) }));
   const memory = new Memory(keys, kvs, 1);
   const free = new CellCollection(new StmAttempt({} as Kv, {}), memory, codec);
-  expect(() => free.put('new', 1)).toThrow('the state of "north" has reached 10000 values or 16 MiB');
+  expect(() => free.put('new', 1)).toThrow('the state of "north" would exceed 10000 values or 16 MiB');
   free.put('1', 7);
-  memory.apply([{ key: Buffer.from(codec.keyOf('0')), kv: undefined }], 2);
+  free.delete('0');
   free.put('new', 8);
   expect([free.get('1'), free.get('new'), free.size]).toEqual([7, 8, length]);
   expect([free.delete('new'), free.delete('new')]).toEqual([true, false]);

@@ -11,13 +11,16 @@ import { internalsOf } from '../../stm/internals.js';
 import { assume, writtenNames } from '../../stm/services/cached-reads.js';
 import type { StmAttempt } from '../../stm/stm.js';
 import type { Memory, Table } from './memory.js';
+import { type StateUse, stateUseOf } from './state-use.js';
 
 const STATE_VALUES_MAX = 10_000;
 const STATE_MIB_MAX = 16;
-/** The iterations of one call compare this many keys one by one, and beyond that each collection as a whole. */
-const COMPARED_KEYS_MAX = 32;
-
-const passedKeys = new WeakMap<StmAttempt, number>();
+/**
+ * A call's commit compares so many of the keys that it has looked up or iterated over one by one, and beyond that each
+ * collection as a whole. Single comparisons are cheaper in a large collection, and do not conflict with writes of other keys.
+ */
+const COMPARED_LOOKUPS_MAX = 64;
+const COMPARED_PASSES_MAX = 32;
 
 /**
  * A collection in the owner's memory. It sends no request. Each read returns a copy, so a change needs a `put`. Use it only
@@ -29,6 +32,7 @@ export class CellCollection<T, Input = T> {
   readonly #codec: Codec<T>;
   readonly #prefix: string;
   readonly #table: Table;
+  readonly #use: StateUse;
 
   // The unused parameter is part of the declarations of 0.5.0.
   /** @deprecated Not part of the public API. */
@@ -38,6 +42,7 @@ export class CellCollection<T, Input = T> {
     this.#codec = codec;
     this.#prefix = nameOf(Buffer.from(codec.prefix));
     this.#table = memory.table(this.#prefix);
+    this.#use = stateUseOf(attempt);
   }
 
   #nameOf(id: string): string {
@@ -45,7 +50,31 @@ export class CellCollection<T, Input = T> {
   }
 
   #read(name: string): Uint8Array | undefined {
-    return assume(this.#attempt, name, this.#table.get(name));
+    const { reads, writes } = internalsOf(this.#attempt);
+    const isNew = !reads.has(name) && writes.visible(name) === undefined;
+    const isCompared = this.#use.comparedLookups < COMPARED_LOOKUPS_MAX;
+    if (isNew && isCompared) this.#use.comparedLookups++;
+    else if (isNew) this.#compareAll();
+    return assume(this.#attempt, name, this.#table.get(name), isCompared);
+  }
+
+  /** A put keeps the lease of its key. The commit finds it out by itself only for a key that it compares singly. */
+  #leaseOptionsOf(name: string): { lease?: bigint; keepLease?: boolean } {
+    const { reads, writes } = internalsOf(this.#attempt);
+    if (reads.has(name) || writes.visible(name) !== undefined) return {};
+    const lease = this.#table.get(name)?.lease ?? 0n;
+    return lease === 0n ? { keepLease: false } : { lease };
+  }
+
+  /** Accounts for the change of one value. Throws if that would enlarge the state beyond a limit. */
+  #resize(name: string, old: Uint8Array | undefined, next: Uint8Array | undefined): void {
+    const bytesOf = (value: Uint8Array | undefined): number => (value === undefined ? 0 : name.length + value.length);
+    const before = this.#use.sizeOf(this.#memory);
+    const values = before.values + Number(next !== undefined) - Number(old !== undefined);
+    const bytes = before.bytes + bytesOf(next) - bytesOf(old);
+    if (values > Math.max(before.values, STATE_VALUES_MAX) || bytes > Math.max(before.bytes, STATE_MIB_MAX * 2 ** 20))
+      throw serviceErrors.cellTooLarge(this.#memory.keys.cell, STATE_VALUES_MAX, STATE_MIB_MAX);
+    this.#use.setSize(this.#memory, { values, bytes });
   }
 
   #decode(id: string, name: string, bytes: Uint8Array): Decoded<T> {
@@ -64,23 +93,21 @@ export class CellCollection<T, Input = T> {
     return this.#read(this.#nameOf(id)) !== undefined;
   }
 
-  /** Throws InvalidValueError if the value does not fit, and RESOURCE_EXHAUSTED if it would enlarge a full cell. */
+  /** Throws InvalidValueError if the value does not fit, and RESOURCE_EXHAUSTED if it would make the cell's state too large. */
   put(id: string, value: Input): void {
     const name = this.#nameOf(id);
     const old = this.#read(name);
     const bytes = this.#codec.encodeNow(id, value, readsOf(this.#attempt).get(name));
-    const memory = this.#memory;
-    if (
-      (memory.values >= STATE_VALUES_MAX && old === undefined) ||
-      (memory.bytes >= STATE_MIB_MAX * 2 ** 20 && bytes.length > (old?.length ?? 0))
-    )
-      throw serviceErrors.cellTooLarge(memory.keys.cell, STATE_VALUES_MAX, STATE_MIB_MAX);
-    this.#attempt.put(this.#codec.keyOf(id), bytes);
+    this.#resize(name, old, bytes);
+    this.#attempt.put(this.#codec.keyOf(id), bytes, this.#leaseOptionsOf(name));
   }
 
   /** Returns whether the value existed. */
   delete(id: string): boolean {
-    if (!this.has(id)) return false;
+    const name = this.#nameOf(id);
+    const old = this.#read(name);
+    if (old === undefined) return false;
+    this.#resize(name, old, undefined);
     this.#attempt.delete(this.#codec.keyOf(id));
     // The comparison of a whole collection sees only the keys that exist.
     this.#attempt.put(this.#codec.prefix, '', { keepLease: false });
@@ -118,11 +145,11 @@ export class CellCollection<T, Input = T> {
   *#all(): Generator<[string, Uint8Array]> {
     const attempt = this.#attempt;
     for (const [name, kv] of this.#table) {
-      const passed = passedKeys.get(attempt) ?? 0;
-      if (passed >= COMPARED_KEYS_MAX) this.#compareAll();
-      const bytes = assume(attempt, name, kv, passed < COMPARED_KEYS_MAX);
+      const isCompared = this.#use.passedKeys < COMPARED_PASSES_MAX;
+      if (!isCompared) this.#compareAll();
+      const bytes = assume(attempt, name, kv, isCompared);
       if (bytes === undefined) continue;
-      passedKeys.set(attempt, passed + 1);
+      this.#use.passedKeys++;
       yield [name, bytes];
     }
     this.#compareAll();

@@ -7,8 +7,9 @@ import type { Sync } from '../../base/sync.js';
 import type { CallOptions } from '../../connection/options.js';
 import type { OwnershipWorker } from '../ownership/worker.js';
 import type { Cell } from './cell.js';
+import { refusalOfCall } from './method-scope.js';
 import { decodeResult } from './protocol.js';
-import { requestOf, type ServiceCallOptions } from './request.js';
+import { requestOf, type ServiceCallOptions, unsentError } from './request.js';
 
 /** Serves its share of the cells until it or its client is closed. It recovers from every error. */
 export class CellWorker implements AsyncDisposable {
@@ -33,17 +34,21 @@ export class CellWorker implements AsyncDisposable {
    * Runs a call that a router has sent over the application's own transport. Pass the caller's `id`, because a router repeats
    * requests. Rejects like a call through the store, or with UNAVAILABLE if the worker does not own the cell.
    */
-  async handle(
+  handle(
     cell: string,
     method: string,
     input: unknown,
     options: ServiceCallOptions & { readonly id: string },
   ): Promise<unknown> {
+    return refusalOfCall() ?? this.#handle(cell, method, input, options);
+  }
+
+  async #handle(cell: string, method: string, input: unknown, options: ServiceCallOptions): Promise<unknown> {
     check('cell', cell, keySegment);
     check('method', method, keySegment);
     const request = requestOf(this.#environment, [cell, method], input, options);
     const owned = this.#worker.get(cell);
-    if (owned === undefined) throw serviceErrors.notOwner(cell);
+    if (owned === undefined) throw unsentError(cell, request, serviceErrors.notOwner(cell));
     return decodeResult(await owned.prepared.handle(request));
   }
 

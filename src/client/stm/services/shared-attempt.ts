@@ -8,6 +8,7 @@ import type { Kv } from '../../kv/kv.js';
 import { type AttemptInternals, internalsOf } from '../internals.js';
 import { StmAttempt } from '../stm.js';
 import type { Included, StmPart } from '../write-set.js';
+import { nestWrites } from './nest-writes.js';
 import { dependOnOrder } from './part-order.js';
 
 export class SharedAttempt {
@@ -23,6 +24,7 @@ export class SharedAttempt {
     this.tx = new StmAttempt(kv, {}, guards);
     this.internals = internalsOf(this.tx);
     this.internals.committer.needsSeparateCommits = (parts) => this.#nested > 1 && this.#dependsOnOrder(parts);
+    this.internals.committer.arrangeWrites = nestWrites;
   }
 
   /** What the commit would count against the server's limits, without the contents of parts. */

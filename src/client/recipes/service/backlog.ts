@@ -1,0 +1,143 @@
+// The waiting calls of one cell, and the order in which they run: first come, first served.
+//
+// In an overloaded cell the oldest calls are about to be withdrawn, and each that is makes its whole commit fail. The owner
+// knows no deadlines, because a caller may also cancel with a signal. It learns the age at which callers give up, and passes
+// over the calls of about that age. A call whose caller is more patient outgrows that age, and then comes first again.
+
+import { nameOf } from '../../base/bytes.js';
+import type { CacheChange } from '../../watch/near-cache.js';
+import { Call } from './call.js';
+
+export const BACKLOG_CALLS_MAX = 10_000;
+/** The overload has ended when no caller has given up for this long, plus the margin. */
+const RECOVERY_MS = 1_000;
+/** A call needs this many times the duration of a commit, plus a constant, to be sure of its result. */
+const MARGIN_COMMITS = 2;
+const MARGIN_MS_MIN = 20;
+/** One quick commit shortens the estimate only to this fraction. */
+const COMMIT_MS_DECAY = 0.9;
+
+/** A call that has left the backlog. */
+export interface Ended {
+  readonly call: Call;
+  readonly atMs: number;
+  /** Its caller has stopped waiting, whatever a commit in flight does with it. */
+  readonly isAbandoned: boolean;
+}
+
+/** The latest call that was withdrawn when it was its turn. A single one is not an overload. */
+interface Withdrawal {
+  readonly atMs: number;
+  readonly ageMs: number;
+  readonly isRepeated: boolean;
+}
+
+export class Backlog {
+  readonly #prefix: string;
+  /** The oldest first. */
+  readonly #calls = new Set<Call>();
+  /** The calls that arrived when `#calls` was full. They only wait for their error. */
+  readonly #excess = new Set<Call>();
+  /** By the `nameOf` their keys. Invariant: each is in `#calls` or in `#excess`. */
+  readonly #stored = new Map<string, Call>();
+  readonly #passedOver = new WeakSet<Call>();
+  #ended: Ended[] = [];
+  #withdrawal: Withdrawal | undefined;
+  #commitMs = 0;
+
+  /** `prefix` is that of the cell's stored calls. */
+  constructor(prefix: string) {
+    this.#prefix = nameOf(Buffer.from(prefix));
+  }
+
+  get size(): number {
+    return this.#calls.size + this.#excess.size;
+  }
+
+  /** The calls that wait for a run, the oldest first. */
+  get calls(): ReadonlySet<Call> {
+    return this.#calls;
+  }
+
+  isExcess(call: Call): boolean {
+    return this.#excess.has(call);
+  }
+
+  add(call: Call): void {
+    (this.#calls.size < BACKLOG_CALLS_MAX ? this.#calls : this.#excess).add(call);
+  }
+
+  /** Does nothing for a call that has already been removed. */
+  remove(call: Call, atMs: number, isAbandoned = false): void {
+    if (this.#calls.delete(call) || this.#excess.delete(call)) this.#ended.push({ call, atMs, isAbandoned });
+  }
+
+  /** Follows the changes of the cell's keys that have arrived at `atMs`. */
+  apply(changes: readonly CacheChange[], atMs: number): void {
+    const arrived: [name: string, call: Call, revision: number][] = [];
+    for (const [name, kv] of new Map(changes.map(({ key, kv }) => [nameOf(key), kv]))) {
+      if (!name.startsWith(this.#prefix) || name === this.#prefix) continue;
+      const known = this.#stored.get(name);
+      if (known?.origin.kind === 'stored' && known.origin.createRevision === kv?.createRevision) {
+        known.json = kv.value;
+        continue;
+      }
+      this.#stored.delete(name);
+      if (known !== undefined) this.remove(known, atMs);
+      if (kv === undefined) continue;
+      const origin = { kind: 'stored', createRevision: kv.createRevision } as const;
+      arrived.push([name, new Call(kv.key.subarray(this.#prefix.length), kv.value, origin, atMs), kv.createRevision]);
+    }
+    // A read lists keys by name, not by age.
+    for (const [name, call] of arrived.sort(([, , a], [, , b]) => a - b)) {
+      this.#stored.set(name, call);
+      this.add(call);
+    }
+  }
+
+  /** Returns the calls that have left since the last time. No commit may be in flight, because it may still answer them. */
+  takeEnded(): Ended[] {
+    const ended = this.#ended;
+    this.#ended = [];
+    for (const { call, atMs, isAbandoned } of ended) {
+      const hadItsTurn = call.runs > 0 || this.#passedOver.has(call);
+      const isWithdrawn = isAbandoned || (call.answer === undefined && !call.isInDoubt);
+      if (!isWithdrawn || !hadItsTurn) continue;
+      this.#withdrawal = { atMs, ageMs: atMs - call.arrivedMs, isRepeated: this.#isRecent(atMs) };
+    }
+    return ended;
+  }
+
+  /** Records how long the methods and the request of a commit have taken. */
+  onCommit(durationMs: number): void {
+    this.#commitMs = Math.max(durationMs, this.#commitMs * COMMIT_MS_DECAY);
+  }
+
+  get #marginMs(): number {
+    return MARGIN_COMMITS * this.#commitMs + MARGIN_MS_MIN;
+  }
+
+  #isRecent(nowMs: number): boolean {
+    return this.#withdrawal !== undefined && nowMs - this.#withdrawal.atMs < RECOVERY_MS + this.#marginMs;
+  }
+
+  /** The calls for a commit that starts at `nowMs`. It yields at least one if any waits, and also those that arrive meanwhile. */
+  *inOrder(nowMs: number): Generator<Call> {
+    yield* this.#excess;
+    const withdrawal = this.#withdrawal;
+    const isOverloaded = withdrawal?.isRepeated === true && this.#isRecent(nowMs);
+    const endangered: Call[] = [];
+    let hasYielded = false;
+    for (const call of this.#calls) {
+      if (isOverloaded && Math.abs(nowMs - call.arrivedMs - withdrawal.ageMs) < this.#marginMs) {
+        this.#passedOver.add(call);
+        endangered.push(call);
+      } else {
+        hasYielded = true;
+        yield call;
+      }
+    }
+    // The youngest have the most time left.
+    if (!hasYielded) yield* endangered.reverse().filter((call) => this.#calls.has(call));
+  }
+}

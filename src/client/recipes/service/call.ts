@@ -1,0 +1,90 @@
+// A call in its owner's memory, from its arrival until it has a result or its caller has given up.
+
+import type { KeyValue } from '../../../../proto/gen/kv.js';
+import type { RpcError } from '../../../errors.js';
+import type { SentWrite } from '../../connection/sent-writes.js';
+
+/** What `onCall` gets for each call that has ended in this worker. */
+export interface FinishedCall {
+  readonly cell: string;
+  readonly method: string;
+  readonly id: string;
+  /** From its arrival in this worker until its first run, or until its end if it never ran. */
+  readonly waitMs: number;
+  /** How often the method ran. Above 1, commits have failed. */
+  readonly runs: number;
+  /** The duration of all runs. */
+  readonly runMs: number;
+  /** The key or prefix whose change caused the last conflict of a commit with this call. */
+  readonly conflictingKey: string | undefined;
+  /** Undefined after a success. Otherwise it is what the method threw, with its stack, or an RpcError. */
+  readonly error: unknown;
+}
+
+/** How a call has reached the owner: through the store, or through `CellWorker.handle`. */
+export type Origin =
+  | { readonly kind: 'stored'; readonly createRevision: number }
+  | {
+      readonly kind: 'direct';
+      readonly resolve: (result: Uint8Array) => void;
+      readonly reject: (error: RpcError) => void;
+    };
+
+/** The result of a call, and the error that it encodes. */
+export interface Answer {
+  readonly result: Uint8Array;
+  readonly error?: unknown;
+}
+
+export class Call {
+  /** `METHOD/ID` */
+  readonly name: Buffer;
+  readonly origin: Origin;
+  readonly arrivedMs: number;
+  json: Uint8Array;
+  /** The call's result as it was last read. The commit verifies it, and also that there is none. */
+  earlier: KeyValue | undefined;
+  /** The method does not run again, and this becomes the result. */
+  failure: unknown;
+  /** Set once the result is committed. */
+  answer: Answer | undefined;
+  /** It was in a commit whose outcome is unknown. */
+  isInDoubt = false;
+
+  firstRunMs: number | undefined;
+  runs = 0;
+  /** The duration of all its runs so far, during which other calls had to wait. */
+  runMs = 0;
+  conflictingKey: string | undefined;
+  /** What its method has sent directly with the client, instead of through its transaction. */
+  readonly writesBeside: SentWrite[] = [];
+  /** The commits that had only this call, and have conflicted. */
+  conflictsAlone = 0;
+  /** The commits that had only this call, and were refused. */
+  refusalsAlone = 0;
+
+  constructor(name: Uint8Array, json: Uint8Array, origin: Origin, arrivedMs: number) {
+    this.name = Buffer.from(name);
+    this.json = json;
+    this.origin = origin;
+    this.arrivedMs = arrivedMs;
+  }
+
+  get method(): string {
+    return this.name.toString().split('/', 1)[0] as string;
+  }
+
+  get id(): string {
+    return this.name.toString().slice(this.method.length + 1);
+  }
+
+  keyUnder(prefix: string): Uint8Array {
+    return Buffer.concat([Buffer.from(prefix), this.name]);
+  }
+
+  finished(cell: string, endedMs: number, error: unknown): FinishedCall {
+    const { method, id, runs, runMs, conflictingKey } = this;
+    const waitMs = (this.firstRunMs ?? endedMs) - this.arrivedMs;
+    return { cell, method, id, waitMs, runs, runMs, conflictingKey, error };
+  }
+}

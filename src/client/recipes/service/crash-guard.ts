@@ -1,0 +1,147 @@
+// Keeps a call that crashes its process from crashing one owner of its cell after another.
+//
+// An owner counts an attempt in the store before it runs a call that it has inherited. The first such attempt runs with the
+// other calls, because most owners end for other reasons. After that the call is a suspect: it runs alone in its cell, and a
+// process runs one suspect at a time. If that owner ends too, the call fails.
+//
+// The counts never decide whether a call has taken effect. Only its result does.
+
+import { SpaceReserve } from '../../../../proto/gen/rpc.js';
+import { waitForShared } from '../../base/cancellation.js';
+import type { ClientEnvironment } from '../../base/environment.js';
+import { WRITES_PER_TXN_MAX } from '../../base/limits.js';
+import { Serial } from '../../base/serial.js';
+import { isTransient } from '../../base/timing.js';
+import type { CallOptions } from '../../connection/options.js';
+import { op, Txn } from '../../kv/txn.js';
+import type { OwnedResource } from '../ownership/owned.js';
+import type { Call } from './call.js';
+import { type CellKeys, objectOf, RESULT_SECONDS } from './protocol.js';
+import type { Serving } from './serving.js';
+
+/** A call fails when this many owners have ended during their counted attempts. */
+const ATTEMPTS_MAX = 2;
+/** A router repeats a direct call as soon as the cell has a new owner. Those that arrive this early count as inherited. */
+const DIRECT_CALLS_INHERITED_MS = 3_000;
+/** How long a handover may wait to take back its counts. */
+const RELEASE_MS = 1_000;
+
+/**
+ * - `admitted`: it may run with other calls.
+ * - `inherited`: it needs `count` first.
+ * - `suspect`: it needs `runAlone`.
+ * - `crashing`: it must fail without a run.
+ */
+export type Standing = 'admitted' | 'inherited' | 'suspect' | 'crashing';
+
+/** The clients of a process share one environment. */
+const suspectsByProcess = new WeakMap<ClientEnvironment, Serial>();
+
+/** A later call with the same ID has another revision, and so a count of its own. */
+const entryOf = ({ origin, name }: Call): string =>
+  `${origin.kind === 'stored' ? origin.createRevision : origin.kind}/${name.toString()}`;
+
+export class CrashGuard {
+  readonly #serving: Serving;
+  readonly #keys: CellKeys;
+  readonly #resource: OwnedResource;
+  readonly #waiting: ReadonlySet<Call>;
+  readonly #beganMs: number;
+  /** The attempts of earlier owners, by `entryOf`. */
+  readonly #earlier: ReadonlyMap<string, number>;
+  /** The calls whose attempt by this owner is counted. */
+  readonly #counted = new WeakSet<Call>();
+
+  /** `stored` is the value of the cell's attempts key. `waiting` must stay up to date. */
+  constructor(
+    serving: Serving,
+    keys: CellKeys,
+    resource: OwnedResource,
+    stored: Uint8Array | undefined,
+    waiting: ReadonlySet<Call>,
+  ) {
+    this.#serving = serving;
+    this.#keys = keys;
+    this.#resource = resource;
+    this.#waiting = waiting;
+    this.#beganMs = serving.connection.environment.nowMs();
+    const counts = Object.entries((stored && objectOf<Record<string, number>>(stored)) ?? {});
+    this.#earlier = new Map(counts.filter(([, attempts]) => Number.isSafeInteger(attempts)));
+  }
+
+  #attemptsOf(call: Call): number {
+    return this.#earlier.size === 0 ? 0 : (this.#earlier.get(entryOf(call)) ?? 0);
+  }
+
+  #isInherited({ origin, arrivedMs }: Call): boolean {
+    if (origin.kind === 'stored') return origin.createRevision < this.#resource.token;
+    return arrivedMs < this.#beganMs + DIRECT_CALLS_INHERITED_MS;
+  }
+
+  standingOf(call: Call): Standing {
+    if (!this.#isInherited(call) || this.#counted.has(call)) return 'admitted';
+    const attempts = this.#attemptsOf(call);
+    if (attempts >= ATTEMPTS_MAX) return 'crashing';
+    return attempts > 0 ? 'suspect' : 'inherited';
+  }
+
+  /** Counts the first attempts of the inherited ones among `calls`, for as many as fit in a commit. */
+  count(calls: Iterable<Call>): Promise<void> {
+    const inherited: Call[] = [];
+    for (const call of calls) {
+      if (this.standingOf(call) === 'inherited') inherited.push(call);
+      if (inherited.length === WRITES_PER_TXN_MAX) break;
+    }
+    return this.#count(inherited);
+  }
+
+  /** Counts the attempt of a suspect, and calls `commit`, while the process runs no other suspect. */
+  runAlone(suspect: Call, commit: () => Promise<void>): Promise<void> {
+    const { environment } = this.#serving.connection;
+    const suspects = suspectsByProcess.get(environment) ?? new Serial(environment);
+    suspectsByProcess.set(environment, suspects);
+    return suspects.run({ signal: this.#resource.signal }, async () => {
+      await this.#count([suspect]);
+      await commit();
+    });
+  }
+
+  /** Takes back the attempts of this owner, which has not crashed. It never rejects. */
+  async release(): Promise<void> {
+    const isAnyCounted = [...this.#waiting].some((call) => this.#counted.has(call));
+    if (isAnyCounted) await this.#store(() => false, { timeoutMs: RELEASE_MS }).catch(() => {});
+  }
+
+  async #count(calls: readonly Call[]): Promise<void> {
+    const added = new Set(calls);
+    try {
+      await this.#store((call) => added.has(call) || this.#counted.has(call), { signal: this.#resource.signal });
+    } catch (error) {
+      // A store that refuses the counts must not stop calls that it would accept.
+      const mayPass = this.#resource.signal.aborted || isTransient(error) || this.#serving.expiry.recoversFrom(error);
+      if (mayPass) throw error;
+    }
+    for (const call of calls) this.#counted.add(call);
+  }
+
+  async #store(isCounted: (call: Call) => boolean, options: CallOptions): Promise<void> {
+    const { kv, expiry, connection } = this.#serving;
+    // Those direct calls may still be on their way.
+    const isEarly = connection.environment.nowMs() < this.#beganMs + DIRECT_CALLS_INHERITED_MS;
+    const counts = new Map([...this.#earlier].filter(([entry]) => isEarly && entry.startsWith('direct/')));
+    for (const call of this.#waiting) {
+      const attempts = this.#attemptsOf(call) + Number(isCounted(call));
+      if (attempts > 0) counts.set(entryOf(call), attempts);
+    }
+    const lease = await waitForShared(
+      connection.environment,
+      expiry.lease(RESULT_SECONDS),
+      options,
+      'no lease was granted',
+    );
+    await Txn.setReserve(kv.txn(), SpaceReserve.FULL_RESERVE)
+      .if(this.#resource.guard())
+      .do(op.put(this.#keys.attempts, JSON.stringify(Object.fromEntries(counts)), { lease }))
+      .commit(options);
+  }
+}

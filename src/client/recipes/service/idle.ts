@@ -1,0 +1,97 @@
+// How a cell joins its group with a call, and leaves it again when it is idle. Its state stays in the store.
+//
+// Invariant: a waiting call is not stranded. The owner removes a cell only while no call waits, and a caller looks for the cell
+// only after its call waits. So the removal either fails, or comes before the look.
+
+import { SpaceReserve } from '../../../../proto/gen/rpc.js';
+import { prefixEnd } from '../../base/bytes.js';
+import { whenAborted } from '../../base/cancellation.js';
+import type { ClientTimer } from '../../base/environment.js';
+import { isTransient } from '../../base/timing.js';
+import { op, Txn, when } from '../../kv/txn.js';
+import type { GroupAccess } from '../ownership/context.js';
+import type { OwnedResource } from '../ownership/owned.js';
+import { commitRepeatable } from '../shared/commits.js';
+import type { CellKeys } from './protocol.js';
+import type { Serving } from './serving.js';
+
+/** A cell leaves after this long without a call. */
+export const CELL_IDLE_MS = 120_000;
+
+/** The resource of a cell that a call has added. `group.add` and plain clients write another value, so their cells stay. */
+const ADDED_BY_CALL = JSON.stringify({ weight: 1, zone: '', addedByCall: true });
+
+/** Adds the cell to its group, unless it is there. */
+export async function wakeCell(
+  { connection, kv, layout }: GroupAccess,
+  cell: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const key = layout.resource(cell);
+  // A user may be allowed to call cells without being allowed to add any.
+  if ((await kv.get(key, { signal })) !== undefined) return;
+  // A call that frees space must be able to reach its cell in a full store.
+  const reserve = SpaceReserve.HALF_RESERVE;
+  await commitRepeatable(
+    connection,
+    { compare: [when.missing(key)], success: [op.put(key, ADDED_BY_CALL)], reserve },
+    signal,
+  );
+}
+
+/** Removes one cell from its group when it has been idle. */
+export class IdleRemoval {
+  readonly #serving: Serving;
+  readonly #keys: CellKeys;
+  readonly #resource: OwnedResource;
+  #activeMs = 0;
+  /** Undefined before the first activity, and from a removal that was not possible until the next one. */
+  #timer: ClientTimer | undefined;
+  #isStopped = false;
+
+  constructor(serving: Serving, keys: CellKeys, resource: OwnedResource) {
+    this.#serving = serving;
+    this.#keys = keys;
+    this.#resource = resource;
+    this.#isStopped = !serving.removesIdleCells || resource.signal.aborted;
+    whenAborted(resource.signal, () => this.stop());
+    this.onActivity();
+  }
+
+  onActivity(): void {
+    this.#activeMs = this.#serving.connection.environment.nowMs();
+    if (this.#timer === undefined) this.#checkAfter(CELL_IDLE_MS);
+  }
+
+  /** The cell stays for the rest of this acquisition. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  #checkAfter(delayMs: number): void {
+    if (!this.#isStopped) this.#timer = this.#serving.connection.environment.after(delayMs, () => void this.#check());
+  }
+
+  async #check(): Promise<void> {
+    const activeMs = this.#activeMs;
+    const leftMs = activeMs + CELL_IDLE_MS - this.#serving.connection.environment.nowMs();
+    if (leftMs > 0) return this.#checkAfter(leftMs);
+    // A removed cell may be added again before its worker has been told to release it.
+    const triesAgain = await this.#remove().catch(isTransient);
+    if (triesAgain || this.#activeMs !== activeMs) this.#checkAfter(CELL_IDLE_MS);
+    else this.#timer = undefined;
+  }
+
+  async #remove(): Promise<boolean> {
+    const { kv, layout } = this.#serving;
+    const { cell, calls } = this.#keys;
+    const resourceKey = layout.resource(cell);
+    const noCallWaits = when.all(when.missing(calls), prefixEnd(calls));
+    const { succeeded } = await Txn.setReserve(kv.txn(), SpaceReserve.FULL_RESERVE)
+      .if(this.#resource.guard(), when.value(resourceKey, '=', ADDED_BY_CALL), noCallWaits)
+      .do(op.delete(resourceKey))
+      .commit({ signal: this.#resource.signal });
+    return succeeded;
+  }
+}

@@ -1,0 +1,99 @@
+// Notices what a method does beside its transaction, which each of its runs would repeat: calls to services, and writes.
+//
+// That takes an async context, which on Node.js 20 slows every promise of the process. A method runs without one only while it
+// has always returned synchronously and written nothing beside, and only in the first run of a call.
+
+import { types } from 'node:util';
+import { CallScope } from '../../base/call-scope.js';
+import type { Connection } from '../../connection/connection.js';
+import { rootOf } from '../../connection/namespace.js';
+import type { SentWrite } from '../../connection/sent-writes.js';
+import type { Call } from './call.js';
+
+const CALLS_SERVICE = 'a method must not call a service, which is outside its transaction: use neighbour or a queue';
+
+interface Run {
+  /** Set if the method has called a service. */
+  refusal?: TypeError;
+}
+
+const asyncRuns = new CallScope<Run>();
+/** Set during the synchronous part of a method. */
+let currentRun: Run | undefined;
+
+/** In a method, returns the error for its call to a service. The method's own call then fails with that error too. */
+export function refusalOfCall(): Promise<never> | undefined {
+  const run = currentRun ?? asyncRuns.value;
+  if (run === undefined) return undefined;
+  run.refusal ??= new TypeError(CALLS_SERVICE);
+  const refused = Promise.reject(run.refusal);
+  // The method may not await it, which must not end the process.
+  refused.catch(() => {});
+  return refused;
+}
+
+/** A key that the method of `call` has changed directly, or may have. */
+export function keyWrittenBeside({ writesBeside }: Call): string | undefined {
+  const [change] = writesBeside.flatMap(({ changes }) => changes);
+  return change && Buffer.from(change.from, 'latin1').toString();
+}
+
+/** Runs the methods of one worker. */
+export class MethodScopes {
+  readonly #connection: Connection;
+  /** By name, once a method has run. */
+  readonly #needsContext = new Map<string, boolean>();
+  readonly #warned = new Set<string>();
+
+  constructor(connection: Connection) {
+    this.#connection = rootOf(connection);
+  }
+
+  /** Records the direct writes of `method` in `call` until `committed` resolves, because it may not have awaited them. */
+  async run(call: Call, method: () => unknown, committed: Promise<void>): Promise<unknown> {
+    const name = call.method;
+    const run: Run = {};
+    const invoke = (): unknown => {
+      currentRun = run;
+      try {
+        const value = method();
+        if (this.#needsContext.get(name) !== true) this.#needsContext.set(name, types.isPromise(value));
+        return value;
+      } finally {
+        currentRun = undefined;
+      }
+    };
+    const isObserved = this.#needsContext.get(name) !== false || call.runs > 1;
+    const value = await (isObserved ? this.#observe(call, () => asyncRuns.run(run, invoke), committed) : invoke());
+    if (run.refusal !== undefined) throw run.refusal;
+    return value;
+  }
+
+  #warnOfWrite(method: string): void {
+    if (this.#warned.has(method)) return;
+    this.#warned.add(method);
+    process.emitWarning(
+      `the method ${JSON.stringify(method)} writes directly with the client, so its call fails if it has to run again: write through its collections or tx`,
+      { code: 'HEXKEEP_WRITE_BESIDE' },
+    );
+  }
+
+  #observe(call: Call, action: () => Promise<unknown>, committed: Promise<void>): Promise<unknown> {
+    const { sentWrites } = this.#connection;
+    if (sentWrites === undefined) return action();
+    let isOpen = true;
+    const record = (write: SentWrite): undefined => {
+      if (!isOpen) return;
+      this.#warnOfWrite(call.method);
+      this.#needsContext.set(call.method, true);
+      call.writesBeside.push(write);
+    };
+    return new Promise((resolve) => {
+      void sentWrites.observe(record, async () => {
+        resolve(action());
+        await committed;
+        isOpen = false;
+      });
+    });
+  }
+}

@@ -1,0 +1,19 @@
+// What the cells of one worker share.
+
+import type { GroupAccess } from '../ownership/context.js';
+import type { FinishedCall } from './call.js';
+import type { Definition } from './definition.js';
+import type { Expiry } from './expiry.js';
+import type { MethodScopes } from './method-scope.js';
+
+export interface Serving extends GroupAccess, Definition {
+  readonly expiry: Expiry;
+  readonly scopes: MethodScopes;
+  /** The limit for all runs of one call. */
+  readonly timeoutMs: number;
+  /** Whether idle cells leave the group. */
+  readonly removesIdleCells: boolean;
+  readonly report: (error: unknown) => void;
+  /** It does not throw. */
+  readonly onCall: ((call: FinishedCall) => void) | undefined;
+}
