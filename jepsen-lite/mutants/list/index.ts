@@ -14,6 +14,7 @@ import { outageMutants } from './outages.js';
 import { ownershipMutants } from './ownership.js';
 import { pairsMutants } from './pairs.js';
 import { partitionsMutants } from './partitions.js';
+import { probesMutants } from './probes.js';
 import { queueMutants } from './queue.js';
 import { raceMutants } from './races.js';
 import { regionsMutants } from './regions.js';
@@ -50,4 +51,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...outageMutants,
   ...failoverMutants,
   ...pairsMutants,
+  ...probesMutants,
 ];

@@ -4,19 +4,14 @@ import type { NodeServices } from '../../../src/kv/node-services.js';
 import type { HttpRequest, HttpRoutes } from '../../../src/rpc/handlers.js';
 import { Health, type Outage } from '../../../src/server/health.js';
 import { createHttpRoutes } from '../../../src/server/http.js';
-import { Serving } from '../../../src/server/serving.js';
+import { isLoading, Serving } from '../../../src/server/serving.js';
 import type { Scene } from '../library/scene.js';
 import type { Pair } from './pair.js';
 import type { Site } from './site.js';
 
 /** A large cluster may be out of space, and a member may just have started. Neither depends on the role. */
-const PROBES = [
-  '/livez',
-  '/readyz?for=restart&exclude=warm',
-  '/readyz',
-  '/readyz?for=clients',
-  '/health?exclude=NOSPACE',
-] as const;
+const RESTART = '/readyz?for=restart&exclude=warm';
+const PROBES = ['/livez', RESTART, '/readyz', '/readyz?for=clients', '/health?exclude=NOSPACE'] as const;
 
 /** Whether each of PROBES passes. Undefined allows both. */
 const EXPECTED = {
@@ -96,12 +91,17 @@ export class Probes {
   }
 
   #routesOf(services: NodeServices): HttpRoutes {
-    let routes = this.#routes.get(services);
-    if (routes === undefined) {
-      const serving = new Serving(services, new this.#Health(services));
-      routes = createHttpRoutes({ services, serving, interceptor: { http: (_, route) => route } }, NO_METRICS);
-      this.#routes.set(services, routes);
-    }
+    const known = this.#routes.get(services);
+    if (known !== undefined) return known;
+    const serving = new Serving(services, new this.#Health(services));
+    const routes = createHttpRoutes({ services, serving, interceptor: { http: (_, route) => route } }, NO_METRICS);
+    this.#routes.set(services, routes);
+    // Few steps end during a load, so this probe is also checked when one begins.
+    services.router.system.store.standby.onChange(() => {
+      if (!isLoading(services)) return;
+      const problem = `${RESTART} fails at ${services.config.name}, whose cluster has begun to load`;
+      void passes(routes, RESTART).then((isPassed) => this.#scene.expect(isPassed, problem));
+    });
     return routes;
   }
 }
