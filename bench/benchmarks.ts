@@ -24,6 +24,7 @@ export const BENCHMARKS = {
   'big-range': ['scenarios/big-range', 'the latency of small requests while one client reads 100 MB'],
   'catch-up': ['scenarios/catch-up', 'the time in which a member that was down, and a watch, catch up'],
   leases: ['scenarios/leases', 'the cost of granting and renewing a million leases'],
+  'lease-expiry': ['scenarios/lease-expiry', 'reads, writes and takeovers while a million keys expire together'],
   overload: ['scenarios/overload', 'puts, reads and lease renewals while a client sends more than the peak rate'],
   recovery: ['scenarios/recovery', "a backup's lag and its effect on writes, and the time of a restore"],
   restore: ['scenarios/restore', 'the rate and memory of a restore, and the write rate that a standby keeps up with'],

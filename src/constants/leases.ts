@@ -1,6 +1,6 @@
 // Limits of leases, locks and elections. Use them through src/limits.ts.
 
-import { CONTRACT, fixed, local, REAL_IO, REPORTING, shared, TIMEOUT } from './declare.js';
+import { CONTRACT, fixed, local, NO_BRANCH, REAL_IO, REPORTING, shared, TIMEOUT } from './declare.js';
 import { MiB } from './units.js';
 
 export const leaseLimits = {
@@ -9,8 +9,19 @@ export const leaseLimits = {
   leaseTtlMsMin: fixed(100, CONTRACT),
   /** Lease revocations that the leader proposes per second (etcd's figure). */
   leaseRevocationsPerSecondMax: local(1_000, [20, 100], 'slows'),
+  /** The keys of ending leases that a member has in the log at a time, in each lane of src/lease/turns.ts. */
+  leaseTurnKeys: local(1_000, [2, 20], 'slows'),
+  /** A lane admits `leaseTurnKeys` more for each such time that its next lease has waited. */
+  leaseTurnGrowthMs: local(60_000, [100, 1_000]),
+  /** A turn ends after this time for each `leaseTurnKeys` keys, even if they are not deleted yet. */
+  leaseTurnMsMax: fixed(250, TIMEOUT),
+  /** The shortest turn, and the longest pause at its end. */
+  leaseTurnMsPerKeyMin: fixed(0.02, NO_BRANCH),
+  leaseTurnRestMsMax: fixed(1_000, NO_BRANCH),
+  /** The keys that a partition deletes at a time for one request of a home. */
+  leaseCutKeysMax: local(4_000, [1, 20], 'slows'),
   leasesMax: shared(2_000_000, [20, 100], 'rejects'),
-  /** Keep-alive requests on one node that await the leader's response. Time-to-live requests have a separate limit of the same size. */
+  /** Keep-alive requests on one node that await the leader's response. Time-to-live requests and revocations each have a limit of the same size. */
   leaseCallsPendingMax: local(100_000, [2, 16], 'rejects'),
   /** Requests on one node that wait for a lock. Election campaigns have a separate limit of the same size. */
   lockWaitersMax: local(100_000, [2, 8], 'rejects'),

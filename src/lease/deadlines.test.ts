@@ -49,8 +49,8 @@ it('takeDue examines a bounded number of renewed leases at a time', () => {
   }
   deadlines.add(0n, 11, false);
   nowMs = 11_000;
-  expect([deadlines.takeDue(nowMs, 5), deadlines.nextCheckMs]).toEqual([[], nowMs]);
-  expect(deadlines.takeDue(nowMs, 5)).toMatchObject([{ id: 0n }]);
+  expect([deadlines.takeDue(nowMs), deadlines.nextCheckMs]).toEqual([[], nowMs]);
+  expect(deadlines.takeDue(nowMs)).toMatchObject([{ id: 0n }]);
 });
 
 it.each([1, 2 ** 21 - 1, 2 ** 21, 2 ** 32 + 5])('numbers the renewals of a lease consecutively in term %i', (term) => {

@@ -200,12 +200,12 @@ export class Deadlines {
   }
 
   /**
-   * Removes and returns up to `max` leases whose deadline has passed. The caller must expire each of them or put it
+   * Removes and returns the leases whose deadline has passed. The caller must expire each of them or put it
    * back. After `leasesExaminedMax` leases it returns early, and `nextCheckMs` is then still in the past.
    */
-  takeDue(nowMs: number, max: number): LeaseDeadline[] {
+  takeDue(nowMs: number): LeaseDeadline[] {
     const due: LeaseDeadline[] = [];
-    for (let left = limits.leasesExaminedMax; left > 0 && due.length < max; left--) {
+    for (let left = limits.leasesExaminedMax; left > 0; left--) {
       const first = this.#heap.peek();
       if (first === undefined || first.checkAtMs > nowMs) break;
       if (first.deadlineMs > nowMs) {
@@ -219,7 +219,7 @@ export class Deadlines {
   }
 
   putBack(lease: LeaseDeadline, checkAtMs: number): void {
-    if (!this.holds(lease) || lease.revoking) return;
+    if (!this.holds(lease) || lease.revoking || lease.place >= 0) return;
     lease.checkAtMs = checkAtMs;
     this.#heap.push(lease);
   }

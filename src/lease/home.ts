@@ -69,8 +69,9 @@ export class LeaseHome {
         this.#leading.now?.expiry.wake();
       },
       revoking: (lease) => {
+        const isRequested = this.#leading.now?.deadlines.get(lease.id)?.ending === false;
         this.#leading.now?.deadlines.revoking(lease.id);
-        this.#leading.now?.revocations.add(lease);
+        this.#leading.now?.revocations.add(lease, isRequested);
       },
       revoked: (id) => {
         this.#count--;
@@ -134,7 +135,7 @@ export class LeaseHome {
 
   /** F8: a new leader continues from a lease's checkpoint. Without one, it gives the lease a full TTL. */
   #begin(term: LeaderTerm): HomeTerm {
-    const { runtime, checkpoints: policy } = this.#options;
+    const { runtime, turns, checkpoints: policy } = this.#options;
     const deadlines = new Deadlines(term.number, this.#clock);
     const checkpoints = new Checkpoints({
       group: this.#group,
@@ -151,7 +152,7 @@ export class LeaseHome {
       else checkpoints.add(lease, false);
     }
     if (this.#count > 0) void checkpoints.writeInherited();
-    const expiry = new Expiry({ group: this.#group, term, deadlines, rate: this.#rate, runtime });
+    const expiry = new Expiry({ group: this.#group, term, deadlines, turns, rate: this.#rate, runtime });
     const unapplied = new UnappliedEntries(this.#group);
     return { term, deadlines, checkpoints, expiry, unapplied, revocations: new Revocations(term, this.#options) };
   }

@@ -1,10 +1,13 @@
-import { describe, expect, it } from 'vitest';
+import { aroundEach, describe, expect, it } from 'vitest';
+import { withLimits } from '../../jepsen-lite/sim/tight-limits.js';
+import { LeaseGrantRequest, LeaseRevokeRequest } from '../../proto/gen/rpc.js';
 import { FakeCluster, type FakeMember } from '../../test/support/fakes/group.js';
 import { testJobs } from '../../test/support/fakes/jobs.js';
 import { limits } from '../limits.js';
 import { PeerMethod } from '../multiraft/group-handle.js';
 import { unpackNumbers } from '../multiraft/transport/wire.js';
 import { encodeLeaseIds } from '../mvcc/format/command.js';
+import { CommandKind } from '../mvcc/state-machine-types.js';
 import { sleep } from '../runtime/sleep.js';
 import { KEEP_ALIVE_FIGURES, UNDECIDED } from './lease-messages.js';
 import { createLessor, type Lessor } from './lessor.js';
@@ -182,6 +185,72 @@ describe('expiry', () => {
     await cluster.scheduler.advance(1_000);
     expect(alive(leader, 7n)).toBe(false);
     expect(await now(cluster, answer)).toBe(0);
+  });
+});
+
+describe('leases that end together', () => {
+  aroundEach((test) => withLimits({ leaseTurnKeys: 10 }, test));
+
+  /** Grants leases with the IDs from 1 on, each of which needs a turn of its own. */
+  function grantLarge({ members }: FakeCluster, count: number, ttlSeconds = 5): void {
+    for (const { store } of members) {
+      for (let id = 1n; id <= count; id++) {
+        store.grantLease(id, ttlSeconds);
+        for (let i = 0; i < limits.leaseTurnKeys; i++) store.put(`${id}/${i}`, '', id);
+      }
+    }
+  }
+
+  it('do not delay a session while they wait for the rate limit', async () => {
+    const { cluster } = start();
+    const { store } = cluster.leader;
+    for (let i = 1; i <= 5_000; i++) store.grantLease(BigInt(i), 5);
+    await cluster.scheduler.advance(4_000);
+    store.grantLease(9_000n, 2);
+    await cluster.scheduler.advance(2_100);
+    expect([alive(cluster.leader, 9_000n), alive(cluster.leader, 3_000n)]).toEqual([false, true]);
+  });
+
+  it('can be renewed until their turn, and then last a full TTL', async () => {
+    const { cluster, lessors } = start();
+    grantLarge(cluster, 10);
+    await cluster.scheduler.advance(5_000);
+    const waiting = [...cluster.leader.store.leases()].map(({ id }) => id);
+    expect(waiting.length).toBe(9);
+    expect(await now(cluster, lessors[0]!.keepAlive(waiting[4]!))).toBe(5);
+    await cluster.scheduler.advance(4_990);
+    expect([...cluster.leader.store.leases()].map(({ id }) => id)).toEqual([waiting[4]]);
+    await cluster.scheduler.advance(20);
+    expect([...cluster.leader.store.leases()]).toEqual([]);
+  });
+
+  it('are not expired by a leader that lost its term while they waited', async () => {
+    const { cluster } = start(3, { leaseCheckpoints: false });
+    grantLarge(cluster, 10);
+    await cluster.scheduler.advance(5_000);
+    const old = cluster.leader;
+    cluster.elect(cluster.members[1]!);
+    cluster.elect(old);
+    await cluster.scheduler.advance(4_990);
+    expect([...old.store.leases()].length).toBe(9);
+    await cluster.scheduler.advance(1_000);
+    expect([...old.store.leases()]).toEqual([]);
+  });
+
+  it('are all revoked even if that outlasts the timeout of a request, except for an ID that was granted again', async () => {
+    const { cluster, lessors } = start();
+    const { leader, scheduler } = cluster;
+    grantLarge(cluster, 50, 600);
+    const real = leader.group.propose;
+    (leader.group as { propose: typeof real }).propose = (...args) =>
+      sleep(leader.host.runtime.timers, limits.leaseTurnMsMax).then(() => real(...args));
+    const outcomes = Promise.allSettled(Array.from({ length: 50 }, (_, i) => lessors[0]!.revoke(BigInt(i + 1))));
+    await scheduler.advance(limits.requestTimeoutMs + 1);
+    await now(cluster, real(CommandKind.leaseRevoke, LeaseRevokeRequest.encode({ ID: 50n })));
+    await now(cluster, real(CommandKind.leaseGrant, LeaseGrantRequest.encode({ ID: 50n, TTL: 600 })));
+    await scheduler.advance(20_000);
+    expect((await outcomes).flatMap(({ status }, i) => (status === 'rejected' ? i + 1 : []))).toEqual([50]);
+    expect([...leader.store.leases()].map(({ id }) => id)).toEqual([50n]);
   });
 });
 

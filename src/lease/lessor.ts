@@ -20,6 +20,7 @@ import { type CurrentRevision, newestRevision } from '../txn/read-snapshots.js';
 import { Attacher } from './attacher.js';
 import { byHome, LeaderCalls, untilDecided } from './calls.js';
 import { LeaseHome } from './home.js';
+import { KeyCounts } from './key-counts.js';
 import {
   type Abandoned,
   encodeAbandoned,
@@ -30,7 +31,9 @@ import {
 import { asOwner, LeasePermissions } from './lease-permissions.js';
 import { hasPlacedLeases, pickLeaseId } from './new-ids.js';
 import { LeasePartition } from './partition.js';
+import { RevokeRequests } from './revoke-requests.js';
 import { markTimeCritical } from './time-critical.js';
+import { Turns } from './turns.js';
 
 export interface LessorOptions {
   readonly router: Router;
@@ -95,6 +98,9 @@ class NodeLessor {
   readonly inspectHere: LeasePermissions['inspectHere'];
   readonly #attacher: Attacher;
   readonly #permissions: LeasePermissions;
+  /** Paces the expiries and revocations of the homes that this member leads. */
+  readonly #turns: Turns;
+  readonly #revokeRequests: RevokeRequests;
   readonly #partitions: readonly LeasePartition[];
   readonly #unmarkTimeCritical: readonly (() => void)[];
   #onExpired: ((lateMs: number) => void) | undefined;
@@ -124,7 +130,19 @@ class NodeLessor {
     this.inspectHere = this.#permissions.inspectHere;
     const onExpired = (lateMs: number): void => this.#onExpired?.(lateMs);
     const checkpoints = { isEnabled: leaseCheckpoints };
-    const shared = { system: router.system, partition, runtime, transactions, checkpoints, onExpired };
+    const [turns, keyCounts] = [new Turns(runtime), new KeyCounts(timers)];
+    this.#turns = turns;
+    this.#revokeRequests = new RevokeRequests({ runtime, partition, keyCounts });
+    const shared = {
+      system: router.system,
+      partition,
+      runtime,
+      transactions,
+      turns,
+      keyCounts,
+      checkpoints,
+      onExpired,
+    };
     const homeIn = (group: GroupHandle): Home => ({
       group,
       home: new LeaseHome({ home: group, ...shared }),
@@ -226,6 +244,10 @@ class NodeLessor {
 
   /** Rejects with permissionDenied unless the requester may write all attached keys. */
   async revoke(id: bigint, requester = SERVER): Promise<{ revision: number }> {
+    return this.#revokeRequests.run(this.#homeOf(id).group, id, () => this.#revoke(id, requester));
+  }
+
+  async #revoke(id: bigint, requester: Requester): Promise<{ revision: number }> {
     const result = await untilDecided<ApplyResult>(this.#runtime, () =>
       this.#proposeRevocation(id, requester).then((one) => (errors.misrouted.is(one.error) ? AGAIN : one)),
     );
@@ -344,6 +366,8 @@ class NodeLessor {
     this.#closed = true;
     for (const { home } of this.#homes.values()) home.close();
     for (const partition of this.#partitions) partition.close();
+    this.#turns.close();
+    this.#revokeRequests.close();
     for (const unmark of this.#unmarkTimeCritical) unmark();
   }
 

@@ -66,8 +66,9 @@ export class LeasePartition {
       return NOTHING;
     });
     group.setLeaderHandler(PeerMethod.leaseSettle, async (body) => {
-      await this.#settle(this.#leading.get(), decodeLeaseLives(body));
-      return NOTHING;
+      const lives = decodeLeaseLives(body);
+      await this.#settle(this.#leading.get(), lives);
+      return packNumbers(...lives.map(({ id }) => group.store.leaseKeyCount(id)));
     });
     jobs.periodic({
       name: 'lease-stub-check',
@@ -177,7 +178,27 @@ export class LeasePartition {
   async #cut(attempts: Attempts, lives: readonly LeaseLife[]): Promise<void> {
     await this.#settle(attempts, lives);
     // Log the deletion even if there is no stub, because one may be in the log but not yet applied (F3).
-    await logWithOwnRevisions(this.#group, attempts.term, CommandKind.leaseCut, lives);
+    for (const part of this.#inParts(lives))
+      await logWithOwnRevisions(this.#group, attempts.term, CommandKind.leaseCut, part);
+  }
+
+  /**
+   * Divides leases into parts of at most `leaseCutKeysMax` keys, or of one lease. The home paces its requests, but cannot
+   * count the keys of a partition that is unreachable, and sends all that has accumulated when it returns.
+   */
+  *#inParts(lives: readonly LeaseLife[]): Generator<LeaseLife[]> {
+    let part: LeaseLife[] = [];
+    let keys = 0;
+    for (const life of lives) {
+      const count = this.#group.store.leaseKeyCount(life.id);
+      if (keys > 0 && keys + count > limits.leaseCutKeysMax) {
+        yield part;
+        [part, keys] = [[], 0];
+      }
+      part.push(life);
+      keys += count;
+    }
+    yield part;
   }
 
   // ---- F9: periodic cleanup of stubs whose lease was deleted without this partition being notified ----

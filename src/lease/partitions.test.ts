@@ -1,6 +1,7 @@
 // Leases with keys in several partitions. Each test forces one of the races that rules F1 to F9 prevent.
 
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { withLimits } from '../../jepsen-lite/sim/tight-limits.js';
 import { RoutingTable } from '../../proto/gen/routing.js';
 import { PutRequest } from '../../proto/gen/rpc.js';
 import type { FakeMember } from '../../test/support/fakes/group.js';
@@ -372,12 +373,51 @@ describe('a lease with keys in several partitions', () => {
     expect(revoked.value).toBeDefined();
   });
 
+  it('waits only once for a partition that does not tell its number of keys', async () => {
+    await now(Promise.all([put('2/a'), put('3/a')]));
+    Object.defineProperty(world.nodes[0]!.member(3).group, 'isHere', { value: false });
+    holdCalls(3, PeerMethod.leaseSettle);
+    track(lessors[0]!.revoke(LEASE));
+    await world.scheduler.advance(limits.leasePartitionWaitMs + 100);
+    expect([asked, has('2/a')]).toEqual([[], false]);
+  });
+
   it('is revoked per partition if the transaction fails', async () => {
     failure = new Error('a partition has no leader');
     await now(Promise.all([put('1/a'), put('2/a'), put('3/a')]));
     expect((await now(lessors[1]!.revoke(LEASE))).value).toBeDefined();
     expect(['1/a', '2/a', '3/a'].filter(has)).toEqual([]);
     expect(leader(HOME).store.lease(LEASE)).toBeUndefined();
+  });
+});
+
+describe('the keys of leases in another partition', () => {
+  const KEYS = 10;
+  const ids = [3n, 6n, 9n, 12n];
+
+  beforeEach(async () => {
+    await now(Promise.all(ids.map((id) => lessors[0]!.grant(id, 5))));
+    await now(Promise.all(ids.flatMap((id) => Array.from({ length: KEYS }, (_, i) => put(`2/${id}/${i}`, id)))));
+  });
+
+  it('are deleted a few leases at a time, if one request names many', () =>
+    withLimits({ leaseCutKeysMax: 2 * KEYS }, async () => {
+      const lives = encodeLeaseLives(ids.map((id) => leader(HOME).store.lease(id)!));
+      const release = holdProposals(2, CommandKind.leaseCut);
+      const proposed = vi.spyOn(leader(2).group, 'propose');
+      await now(leader(2).callHere(PeerMethod.leaseCut, lives));
+      expect(proposed).toHaveBeenCalledTimes(2);
+      release();
+      await world.scheduler.advance(100);
+      expect(leader(2).store.current.size).toBe(0);
+    }));
+
+  it('are deleted if its leader runs a release that does not count them', async () => {
+    Object.defineProperty(world.nodes[0]!.member(2).group, 'isHere', { value: false });
+    const settle = vi.fn(() => Buffer.alloc(0));
+    leader(2).group.setLeaderHandler(PeerMethod.leaseSettle, settle);
+    await world.scheduler.advance(5_000);
+    expect([settle.mock.calls.length > 0, leader(2).store.current.size]).toEqual([true, 0]);
   });
 });
 

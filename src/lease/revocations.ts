@@ -4,7 +4,7 @@
 //
 // If several partitions hold keys, a cross-partition transaction deletes them all in one revision, as etcd does. If
 // that does not succeed quickly, each partition proceeds on its own, so that one unavailable partition does not keep
-// locks held in the others.
+// locks held in the others. Either way, the lease first waits for its turn (turns.ts).
 
 import { getOrAdd } from '../collections.js';
 import { limits } from '../limits.js';
@@ -16,7 +16,9 @@ import type { Runtime } from '../runtime/ports.js';
 import { retry } from '../runtime/retry.js';
 import type { Transactions } from '../txn/coordinator.js';
 import { Batches } from './calls.js';
+import { type KeyCounts, keysHere } from './key-counts.js';
 import { logWithOwnRevisions } from './own-revisions.js';
+import type { Turns } from './turns.js';
 
 export interface RevocationsOptions {
   readonly home: GroupHandle;
@@ -24,6 +26,9 @@ export interface RevocationsOptions {
   readonly partition: (id: number) => GroupHandle;
   readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'logger'>;
   readonly transactions: Pick<Transactions, 'endLeases'>;
+  /** Shared by all homes that this member leads. */
+  readonly turns: Turns;
+  readonly keyCounts: KeyCounts;
 }
 
 /** A revocation in progress. */
@@ -34,6 +39,8 @@ interface Ending {
   readonly left: Set<number>;
   /** If false, no key in the home partition is attached to the lease, and none ever will be. */
   readonly mayHaveKeys: boolean;
+  /** Set once its turn has begun. Reports that the work of the turn is over. */
+  finish?: () => void;
 }
 
 const FIRST_PAUSE_MS = 50;
@@ -65,26 +72,55 @@ export class Revocations {
     this.#forgets = this.#logged(CommandKind.leaseForget);
     this.#drops = this.#logged(CommandKind.leaseDrop);
     this.#keyDeletions = this.#logged(CommandKind.leaseDeleteKeys);
-    for (const lease of options.home.store.leases()) if (lease.revoking) this.add(lease);
+    term.onEnd(() => {
+      for (const { finish } of this.#ending.values()) finish?.();
+    });
+    for (const lease of options.home.store.leases()) if (lease.revoking) this.add(lease, false);
   }
 
   /**
    * Starts revoking a lease whose `revoking` entry is applied. From then on, no more partitions can register for it.
+   * `isRequested` means that a client waits for the revocation.
    */
-  add(lease: LeaseRecord): void {
+  add(lease: LeaseRecord, isRequested: boolean): void {
     const { id, grantIndex, partitions } = lease;
     // On a standby, the deletions come from the source.
     if (this.#ending.has(id) || this.#options.home.store.standby.isReadOnly) return;
     const mayHaveKeys = this.#mayHaveKeys(id);
     this.#ending.set(id, { grantIndex, left: new Set(partitions), mayHaveKeys });
-    const isSpread = partitions.length > (mayHaveKeys ? 0 : 1);
-    if (!isSpread) return this.#revokePerPartition(lease);
+    // It rejects only when the member stops.
+    this.#revokeInTurn(lease, isRequested ? 0 : lease.ttlSeconds * 1_000).catch(() => {});
+  }
+
+  async #revokeInTurn(lease: LeaseRecord, ttlMs: number): Promise<void> {
+    const { home, partition, turns, keyCounts } = this.#options;
+    const { id } = lease;
+    const others = lease.partitions.map(partition);
+    const unknown = others.filter(({ isHere }) => !isHere);
+    const known = [home, ...others.filter(({ isHere }) => isHere)];
+    const counts = unknown.length === 0 ? [] : await Promise.all(unknown.map((group) => keyCounts.ask(group, id)));
+    const elsewhere = counts.reduce((sum: number, count) => sum + (count ?? 0), 0);
+    const keys = (): number => (this.#term.isOver ? 0 : elsewhere + keysHere(known, id));
+    await turns.run({ keys, ttlMs, groups: known }, () => this.#revoke(lease, !counts.includes(undefined)));
+  }
+
+  /** Resolves when the lease is deleted or the term ends. A transaction is tried only if all partitions `areReachable`. */
+  async #revoke(lease: LeaseRecord, areReachable: boolean): Promise<void> {
+    const ending = this.#endingOf(lease);
+    if (ending === undefined || this.#term.isOver) return;
+    const finished = new Promise<void>((resolve) => {
+      ending.finish = resolve;
+    });
+    const isSpread = lease.partitions.length > (ending.mayHaveKeys ? 0 : 1);
+    if (!isSpread || !areReachable) this.#revokePerPartition(lease);
     // All leases of this event-loop tick share one transaction, in which each has its own revision.
-    if (this.#spread.push(lease) === 1) this.#options.runtime.timers.defer(() => this.#flushSpread());
+    else if (this.#spread.push(lease) === 1) this.#options.runtime.timers.defer(() => this.#flushSpread());
+    await finished;
   }
 
   /** Called when the home partition has deleted the lease. */
   ended(id: bigint): void {
+    this.#ending.get(id)?.finish?.();
     this.#ending.delete(id);
   }
 

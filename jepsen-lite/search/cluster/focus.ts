@@ -38,7 +38,13 @@ export const FOCUSES: readonly Focus[] = [
   {
     name: 'leases across partitions',
     partitions: [2, 3, 4],
-    limits: ['leaseStubCheckIntervalMs', 'leaseRevocationsPerSecondMax', 'leaseKeysUnsortedMax'],
+    limits: [
+      'leaseStubCheckIntervalMs',
+      'leaseRevocationsPerSecondMax',
+      'leaseKeysUnsortedMax',
+      'leaseTurnKeys',
+      'leaseCutKeysMax',
+    ],
     faults: ['moveLeader', 'moveSlots', 'delay', 'reset', 'isolate'],
     weights: LEASE_WEIGHTS,
     chances: { lease: 0.9, shortTtl: 0.5, fillLease: 0.1 },
