@@ -20,6 +20,9 @@ type Services = Pick<NodeServices, 'memberId' | 'router' | 'revisions' | 'runtim
 
 type Store = GroupHandle['store'];
 
+const isFullyCompacted = ({ revision, compactRevision, historyRemoval }: Store): boolean =>
+  compactRevision >= revision && historyRemoval === undefined;
+
 /**
  * Each member decides for itself, because only it knows what its replicas hold. Members with the same replicas choose
  * about the same revision, and the later compactions then remove little or nothing.
@@ -36,7 +39,7 @@ export class HistoryBound implements SizeCompaction {
   readonly #waiting = new Set<{ readonly bytes: number }>();
   #pause: Promise<void> | undefined;
   readonly #requests = new Map<NodeId, Promise<boolean>>();
-  /** What looks like history but has survived a compaction of everything, such as the deletions of the newest revision. */
+  /** What looks like history but has survived a compaction of everything, such as the heads of keys that have moved in. */
   #residueBytes = 0;
 
   constructor(services: Services) {
@@ -74,6 +77,7 @@ export class HistoryBound implements SizeCompaction {
         this.#pause ??= this.#hurry();
         await this.#pause;
         if (bytes < quotaBytesLeft(this.#groups)) return true;
+        if (this.#stores.every(isFullyCompacted)) break;
       }
       return false;
     } finally {
@@ -166,7 +170,8 @@ export class HistoryBound implements SizeCompaction {
       runtime.logger.info({ revision, ...use }, 'auto-compaction: compacted early, to stay within the space quota');
     }
     await this.#untilRemoved();
-    if (revision >= newest) this.#residueBytes = Math.max(0, this.#use().historyBytes - bytesAfter(revision));
+    // The deletions of this revision stay until a later compaction.
+    if (revision >= newest) this.#residueBytes = Math.max(0, this.#use().historyBytes - bytesAfter(revision - 1));
     return true;
   }
 
