@@ -37,6 +37,10 @@ resources:
 # extraEnv replace this.
 historyRetention: 1h
 
+# Whether the oldest history is compacted early if it would otherwise fill the quota and stop all writes. auto: unless
+# the retention is empty or 0. An image of 0.5.0 ignores this.
+compactBeforeQuota: auto
+
 # More flags of kvd, such as --log-level=debug.
 extraArgs: []
 

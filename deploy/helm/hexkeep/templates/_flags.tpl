@@ -59,3 +59,21 @@
 {{- end }}
 {{- end }}
 {{- end -}}
+
+{{/*
+Not empty if the chart sets --compact-before-quota. It does so with a variable, because an image of 0.5.0 would not start
+with the flag. With --reuse-values, a release of an earlier chart has no compactBeforeQuota, which counts as auto.
+*/}}
+{{- define "hexkeep.compactsBeforeQuota" -}}
+{{- $retention := toString (.Values.historyRetention | default "") -}}
+{{- $choice := toString .Values.compactBeforeQuota -}}
+{{- range .Values.extraEnv -}}
+{{- if eq (toString .name) "ETCD_AUTO_COMPACTION_RETENTION" }}{{ $retention = toString .value }}{{ end -}}
+{{- if eq (toString .name) "ETCD_COMPACT_BEFORE_QUOTA" }}{{ $choice = "false" }}{{ end -}}
+{{- end -}}
+{{- range .Values.extraArgs -}}
+{{- if hasPrefix "--auto-compaction-retention=" . }}{{ $retention = trimPrefix "--auto-compaction-retention=" . }}{{ end -}}
+{{- if hasPrefix "--compact-before-quota" . }}{{ $choice = "false" }}{{ end -}}
+{{- end -}}
+{{- if or (eq $choice "true") (and (ne $choice "false") (not (regexMatch "^(0+[a-z]*)*$" $retention))) }}true{{ end -}}
+{{- end -}}
