@@ -1,6 +1,6 @@
 import type { Mutant } from '../types.js';
 
-/** Bugs of the reserve that lets a backlog drain at a full quota. */
+/** Bugs at a full quota: of the reserve that lets a backlog drain, and of compaction by size. */
 export const backlogsMutants: readonly Mutant[] = [
   {
     name: 'quota-without-reserve',
@@ -21,5 +21,18 @@ export const backlogsMutants: readonly Mutant[] = [
     what: 'A request that asks for the reserve may exceed a quota by any amount: one client can fill the disk.',
     patches: [{ file: 'src/mvcc/eval/reserve.ts', find: 'Math.max(minimum,', replace: 'Math.max(minimum * 1e6,' }],
     hint: { search: 'library' },
+  },
+  {
+    name: 'burst-does-not-wait-for-compaction',
+    layer: 'api',
+    what: 'A write that only history keeps out does not wait for the compaction: a burst between two checks raises NOSPACE.',
+    patches: [
+      {
+        file: 'src/kv/writes.ts',
+        find: 'if (!(await historyBound.makeRoomAt(full, neededBytes))) return full;',
+        replace: 'if (neededBytes > 0) return full;',
+      },
+    ],
+    hint: { search: 'cluster' },
   },
 ];
