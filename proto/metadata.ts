@@ -47,3 +47,6 @@ export const PIPELINE_CAPABILITY = 'pipeline';
 
 /** Capability: the server reports which partitions it leads. */
 export const ROUTES_CAPABILITY = 'routes';
+
+/** Listed with the capabilities if the member compacts nothing by itself, and no client has ever compacted. */
+export const KEEPS_ALL_HISTORY = 'keeps-all-history';

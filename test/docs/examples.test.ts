@@ -113,7 +113,7 @@ beforeAll(async () => {
   write('files.ts', FILES);
   write('main.ts', MAIN);
   for (const [i, example] of examples.entries()) write(`example-${i}.ts`, moduleOf(example));
-  cluster = await Cluster.start({ kind: 'hexkeep', size: 1 });
+  cluster = await Cluster.start({ kind: 'hexkeep', size: 1, flags: ['--compact-before-quota'] });
 }, 40_000);
 
 afterAll(async () => {

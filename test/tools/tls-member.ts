@@ -35,6 +35,7 @@ export async function startTlsMember(folder: string): Promise<TlsMember> {
     `--key-file=${key}`,
     `--trusted-ca-file=${ca}`,
     '--client-cert-auth',
+    '--compact-before-quota',
   ];
   return {
     cluster: await Cluster.start({ kind: 'hexkeep', size: 1, flags }),

@@ -308,6 +308,14 @@ const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
   ],
   ['slow growth', { store: { sizeBytes: 40 * MiB, growthBytes: MiB, growthMs: HOUR_MS / 2 } }, []],
   [
+    'fast growth of history that is bounded by size',
+    {
+      report: { 0: { settings: [{ name: 'compact-before-quota', value: 'true' }] } },
+      store: { sizeBytes: 70 * MiB, inUseBytes: 5 * MiB, growthBytes: 20 * MiB, growthMs: HOUR_MS / 2 },
+    },
+    [],
+  ],
+  [
     'history without compaction',
     { store: { sizeBytes: 50 * MiB }, stored: usage(5, 45) },
     ['warning compaction'],

@@ -6,7 +6,12 @@ import {
   ServerService,
   Standing,
 } from '../../../proto/gen/hexkeep.js';
-import { IDEMPOTENCY_CAPABILITY, PIPELINE_CAPABILITY, ROUTES_CAPABILITY } from '../../../proto/metadata.js';
+import {
+  IDEMPOTENCY_CAPABILITY,
+  KEEPS_ALL_HISTORY,
+  PIPELINE_CAPABILITY,
+  ROUTES_CAPABILITY,
+} from '../../../proto/metadata.js';
 import { FIRST_PARTITION } from '../../../proto/slots.js';
 import { describePair } from '../../backup/standby/pairs.js';
 import type { GroupHandle } from '../../multiraft/group-handle.js';
@@ -37,12 +42,19 @@ function describeRole({ store }: GroupHandle): DescribeResponseInit {
   };
 }
 
+/** Whether history is bound to fill the quota. A standby follows the compactions of its source. */
+function keepsAllHistory({ config, router }: Api['services']): boolean {
+  const { compactRevision, quotaBytes, standby } = router.system.store;
+  const compacts = config.autoCompaction.mode !== 'off' || config.compactsBeforeQuota === true;
+  return !compacts && compactRevision <= 0 && quotaBytes > 0 && !standby.isReadOnly;
+}
+
 export function createDescribeMethods({ interceptor, services }: Api): RpcMethod[] {
   const { router } = services;
   const capabilities = [IDEMPOTENCY_CAPABILITY, PIPELINE_CAPABILITY, ROUTES_CAPABILITY];
   const describe = (): DescribeResponseInit => ({
     version: VERSION,
-    capabilities,
+    capabilities: keepsAllHistory(services) ? [...capabilities, KEEPS_ALL_HISTORY] : capabilities,
     region: services.config.region,
     ...describeHistory(services),
     ...describeRole(router.system),

@@ -2,8 +2,9 @@
 
 import { describe, expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
-import { LimitsService } from '../../../proto/gen/hexkeep.js';
+import { LimitsService, ServerService } from '../../../proto/gen/hexkeep.js';
 import { AlarmType, WatchCreateRequest, WatchRequest, type WatchResponse } from '../../../proto/gen/rpc.js';
+import { KEEPS_ALL_HISTORY } from '../../../proto/metadata.js';
 import { MemberBackup } from '../../../src/backup/continuous/member-backup.js';
 import { MemoryStore } from '../../../src/backup/repository/memory-store.js';
 import { Repository } from '../../../src/backup/repository/repository.js';
@@ -228,6 +229,20 @@ it('raises no alarm, and compacts no further, while compacted history cannot be 
   expect(router.system.store.isShortOfSpace).toBe(false);
 });
 
+it('raises NOSPACE at once for what no compaction can remove', async () => {
+  const load = await Load.on(1, {});
+  for (let i = 0; i < 90; i++) await load.wait(load.client.kv.put(`k${i}`.padEnd(QUOTA_BYTES / 100), ''));
+  // The deletions of the newest revision stay, and are as large as these keys.
+  await load.wait(load.client.kv.deletePrefix('k'));
+  await load.cluster.world.advance(5_000);
+  const { compactions } = load;
+  await expect(load.wait(load.put('large', 20))).rejects.toSatisfy(errors.noSpace.is);
+  await load.cluster.world.advance(30_000);
+  expect([load.compactions, load.hasAlarm]).toEqual([compactions, false]);
+  await load.wait(load.put('small', 1));
+  await load.wait(load.put('large', 20));
+});
+
 it('compacts nothing while there is room, and then only the oldest part', async () => {
   const load = await Load.on(3, {});
   await load.overwrite(73, { writers: 1, pauseMs: 300 });
@@ -293,4 +308,15 @@ it('lets workers drain a backlog that has filled the store', async () => {
   await load.cluster.world.until('the backlog is drained', 600_000, () => done >= ready && !load.hasAlarm);
   await enqueue();
   await load.wait(Promise.resolve(worker[Symbol.asyncDispose]()));
+});
+
+it.each<[Partial<NodeConfig>, boolean]>([
+  [{}, true],
+  [{ compactsBeforeQuota: true }, false],
+  [{ autoCompaction: { mode: 'revision', retention: 10 } }, false],
+  [{ quotaBytes: -1 }, false],
+])('with %j, a member tells clients that it keeps all history: %s', async (config, keepsAll) => {
+  const load = await Load.on(1, { compactsBeforeQuota: false, ...config });
+  const { capabilities } = await load.wait(load.client.call(ServerService.describe, {}, 'read'));
+  expect(capabilities.includes(KEEPS_ALL_HISTORY)).toBe(keepsAll);
 });

@@ -10,6 +10,7 @@ import {
   text,
 } from '../../base/arguments.js';
 import type { Session } from '../../lease/session.js';
+import { warnOfUnboundedHistory } from '../shared/history-warning.js';
 import { sessionOpener } from '../shared/supervisor.js';
 import type { GroupAccess } from './context.js';
 import type { Handling } from './holdings.js';
@@ -115,5 +116,6 @@ export async function joinGroup<Prepared>(
   const handling = { prepare, prepareTimeoutMs, run: run as Handling['run'], handoverTimeoutMs };
   const successionMsMax = options.handoverTimeoutMs;
   const settings = { ...options, ...handling, successionMsMax, name, session, weight, zone, onError, service };
+  warnOfUnboundedHistory(access.connection);
   return OwnershipWorker.start(access, settings, closed) as Promise<OwnershipWorker<Prepared>>;
 }

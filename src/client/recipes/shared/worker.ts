@@ -11,6 +11,7 @@ import type { CallOptions } from '../../connection/options.js';
 import type { Session } from '../../lease/session.js';
 import type { Watches } from '../../watch/watch.js';
 import { checkAccess } from './full-store.js';
+import { warnOfUnboundedHistory } from './history-warning.js';
 import { Host } from './host.js';
 import { Supervisor, sessionOpener } from './supervisor.js';
 
@@ -98,6 +99,7 @@ export class RecipeWorker implements AsyncDisposable {
     const openSession = async (stop: AbortSignal): Promise<Session> => {
       // A session needs no permission, and would make the worker current until its first request is refused.
       await checkAccess(recipe, stop);
+      warnOfUnboundedHistory(connection);
       return session === undefined ? host.workerSession(`${name}/`, stop, GRACE_MS) : session();
     };
     const resource = `a worker of ${quoted(name)}`;
