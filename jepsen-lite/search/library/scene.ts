@@ -8,6 +8,7 @@ import { APPLICATION } from '../../sim/authentication.js';
 import type { SimCluster } from '../../sim/cluster.js';
 import type { SeedResult } from '../types.js';
 import { History } from './history.js';
+import { withUnstoredFrames } from './stacks.js';
 
 /** The prefix of the keys that reads, writes, transactions, watches and caches share. */
 export const DATA = 'data';
@@ -132,10 +133,12 @@ export class Scene {
   /** Advances the simulation until `run` ends, has an anomaly, or stays in one phase for `stuckMs`. */
   async drive(run: Promise<void>, stuckMs: number): Promise<SeedResult> {
     run.then(() => this.enter('done'), this.report);
-    while (this.progress.phase !== 'done' && this.anomalies.length === 0) {
-      await this.cluster.world.advance(100);
-      this.expect(this.nowMs - this.progress.atMs < stuckMs, `no progress in ${this.progress.phase}`);
-    }
+    await withUnstoredFrames(async () => {
+      while (this.progress.phase !== 'done' && this.anomalies.length === 0) {
+        await this.cluster.world.advance(100);
+        this.expect(this.nowMs - this.progress.atMs < stuckMs, `no progress in ${this.progress.phase}`);
+      }
+    });
     return { operations: this.operations, anomalies: [...this.cluster.failures, ...this.anomalies] };
   }
 

@@ -8,6 +8,7 @@ import { Application } from '../application.js';
 import { changeOf } from '../history.js';
 import { checkSagaEffects } from '../saga-effects.js';
 import { Scene } from '../scene.js';
+import { withUnstoredFrames } from '../stacks.js';
 import { writeBeside } from '../writes-beside.js';
 import { Agreement, type Observed } from './agreement.js';
 import { type Call, fieldOf, titleOf } from './calls.js';
@@ -78,8 +79,10 @@ export async function runCarelessSeed(
     runPrograms(scene, ledger)
       .then(() => (seed % 4 === 2 ? runKnownMistakes(scene) : undefined))
       .then(() => scene.enter('done'), scene.report);
-    while (scene.progress.phase !== 'done' && scene.anomalies.length === 0)
-      await cluster.world.advance(100).catch(onUncaught);
+    await withUnstoredFrames(async () => {
+      while (scene.progress.phase !== 'done' && scene.anomalies.length === 0)
+        await cluster.world.advance(100).catch(onUncaught);
+    });
     return { operations: scene.operations, anomalies: [...cluster.failures, ...scene.anomalies], calls: ledger.calls };
   } finally {
     process.emitWarning = emitWarning;
