@@ -13,8 +13,10 @@ export const leaseLimits = {
   leaseTurnKeys: local(1_000, [2, 20], 'slows'),
   /** A lane admits `leaseTurnKeys` more for each such time that its next lease has waited. */
   leaseTurnGrowthMs: local(60_000, [100, 1_000]),
-  /** A turn ends after this time for each `leaseTurnKeys` keys, even if they are not deleted yet. */
-  leaseTurnMsMax: fixed(250, TIMEOUT),
+  /** For each lane, the time after which a turn ends even if its keys are not deleted yet. */
+  leaseSmallTurnMsMax: fixed(250, TIMEOUT),
+  leaseLargeTurnMsMax: fixed(1_000, TIMEOUT),
+  leaseSweptTurnMsMax: fixed(5_000, TIMEOUT),
   /** The shortest turn, and the longest pause at its end. */
   leaseTurnMsPerKeyMin: fixed(0.02, NO_BRANCH),
   leaseTurnRestMsMax: fixed(1_000, NO_BRANCH),

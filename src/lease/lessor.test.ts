@@ -243,7 +243,7 @@ describe('leases that end together', () => {
     grantLarge(cluster, 50, 600);
     const real = leader.group.propose;
     (leader.group as { propose: typeof real }).propose = (...args) =>
-      sleep(leader.host.runtime.timers, limits.leaseTurnMsMax).then(() => real(...args));
+      sleep(leader.host.runtime.timers, limits.requestTimeoutMs / 40).then(() => real(...args));
     const outcomes = Promise.allSettled(Array.from({ length: 50 }, (_, i) => lessors[0]!.revoke(BigInt(i + 1))));
     await scheduler.advance(limits.requestTimeoutMs + 1);
     await now(cluster, real(CommandKind.leaseRevoke, LeaseRevokeRequest.encode({ ID: 50n })));

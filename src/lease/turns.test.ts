@@ -8,7 +8,7 @@ import { sleep } from '../runtime/sleep.js';
 import { EndQueue } from './end-queue.js';
 import { Turns } from './turns.js';
 
-const { leaseTurnKeys: TURN_KEYS, leaseTurnMsMax: TURN_MS_MAX } = limits;
+const { leaseTurnKeys: TURN_KEYS, leaseLargeTurnMsMax: TURN_MS_MAX } = limits;
 const NEVER = new Promise<void>(() => {});
 
 function start() {
@@ -64,18 +64,18 @@ describe('turns', () => {
 
   it('end if their work does not, and delay no lease of another lane', async () => {
     const { scheduler, run, began } = start();
-    for (const keys of [TURN_KEYS, TURN_KEYS, 1, 0, 1_000_000]) void run(keys, () => NEVER);
-    await scheduler.advance(1_000);
-    expect(began).toEqual([0, 0, 0, 0, TURN_MS_MAX]);
+    for (const keys of [TURN_KEYS, TURN_KEYS, 1, 0, 1e6, 1e6, 1e6]) void run(keys, () => NEVER);
+    await scheduler.advance(10_000);
+    expect(began).toEqual([0, 0, 0, 0, 0, TURN_MS_MAX, limits.leaseSweptTurnMsMax]);
   });
 
   it('include the sweep of a very large lease, for which its caller does not wait', async () => {
     const { scheduler, run, began, lasting } = start();
-    const swept = lasting(5_000)();
+    const swept = lasting(8_000)();
     const [first] = [1, 2, 3].map(() => run(100_000, () => Promise.resolve(), swept));
     await first;
     await scheduler.advance(10_000);
-    expect(began).toEqual([0, 0, 5_000 + limits.leaseTurnRestMsMax]);
+    expect(began).toEqual([0, 0, 8_000 + limits.leaseTurnRestMsMax]);
   });
 
   it('grow while a backlog lasts', async () => {

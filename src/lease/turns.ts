@@ -50,9 +50,9 @@ export class Turns {
   readonly #swept: Lane;
 
   constructor(runtime: TurnRuntime) {
-    this.#small = new Lane(runtime, false);
-    this.#large = new Lane(runtime, false);
-    this.#swept = new Lane(runtime, true);
+    this.#small = new Lane(runtime, limits.leaseSmallTurnMsMax, false);
+    this.#large = new Lane(runtime, limits.leaseLargeTurnMsMax, false);
+    this.#swept = new Lane(runtime, limits.leaseSweptTurnMsMax, true);
   }
 
   /** Runs `work`, which deletes the lease's keys, in its turn. That may be at once. Rejects like `work`, or with stopped. */
@@ -73,6 +73,7 @@ export class Turns {
 
 class Lane {
   readonly #runtime: TurnRuntime;
+  readonly #workMsMax: number;
   readonly #isSwept: boolean;
   readonly #waiting = new EndQueue<Waiting>();
   /** Turns that have ended are removed only when their capacity is needed, so a lane with capacity needs no timer. */
@@ -84,8 +85,9 @@ class Lane {
   #timer: Timer | undefined;
   #wakeAtMs = Number.POSITIVE_INFINITY;
 
-  constructor(runtime: TurnRuntime, isSwept: boolean) {
+  constructor(runtime: TurnRuntime, workMsMax: number, isSwept: boolean) {
     this.#runtime = runtime;
+    this.#workMsMax = workMsMax;
     this.#isSwept = isSwept;
   }
 
@@ -130,16 +132,20 @@ class Lane {
   async #take({ ending, start, reject }: Waiting, keys: number, weight: number): Promise<void> {
     const beganMs = this.#nowMs();
     // A partition without a quorum must not stop the others, so a turn also ends if its work does not.
-    const turn: Turn = { weight, endMs: beganMs + limits.leaseTurnMsMax * Math.max(1, keys / limits.leaseTurnKeys) };
+    const turn: Turn = { weight, endMs: beganMs + this.#workMsMax };
     this.#turns.add(turn);
     this.#weight += weight;
     this.#firstEndMs = Math.min(this.#firstEndMs, turn.endMs);
     await start().catch(reject);
-    if (this.#isSwept) await Promise.allSettled(ending.groups.map(({ store }) => store.massDeletion));
+    if (this.#isSwept) {
+      // A sweep needs no quorum, so it needs no time limit.
+      turn.endMs = Number.POSITIVE_INFINITY;
+      await Promise.allSettled(ending.groups.map(({ store }) => store.massDeletion));
+    }
     const nowMs = this.#nowMs();
     // The time per key stands in for a sweep that this member cannot see, because it has no replica.
     const restMs = Math.min(nowMs - beganMs, limits.leaseTurnRestMsMax);
-    turn.endMs = Math.min(turn.endMs, Math.max(nowMs + restMs, beganMs + keys * limits.leaseTurnMsPerKeyMin));
+    turn.endMs = Math.max(nowMs + restMs, beganMs + keys * limits.leaseTurnMsPerKeyMin);
     this.#firstEndMs = Math.min(this.#firstEndMs, turn.endMs);
     if (!this.#waiting.isEmpty) this.#wakeAtFirstEnd();
   }
