@@ -157,6 +157,7 @@ export class Application {
     scene.trace?.(`${this.name} calls ${what}`);
     try {
       const value = await action({
+        ...(hasChosenId && scene.chosenIdTimeoutMs !== undefined && { timeoutMs: scene.chosenIdTimeoutMs }),
         ...(abort && { signal: abort.signal }),
         ...(timeoutMs !== undefined && { timeoutMs }),
       });

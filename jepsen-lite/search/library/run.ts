@@ -52,6 +52,8 @@ export interface Plan {
   readonly checksDeploys?: boolean;
   /** Whether the seed may end with a lasting fault. */
   readonly endsWithFault?: boolean;
+  /** Calls with a chosen ID give up during a fault. */
+  readonly hurriesChosenIds?: boolean;
   /** Default: drawn. */
   readonly hasUsers?: boolean;
   /** The steps of all tasks together. */
@@ -62,6 +64,8 @@ export interface Plan {
 const STUCK_MS = 90_000;
 /** Time for delayed requests to arrive, for elections, and for the timers of closed clients. */
 const SETTLE_MS = 6_000;
+/** Shorter than most faults. */
+const HURRIED_MS = 30;
 
 export function planOf(seed: number): Plan {
   const random = new SimRandom(seed);
@@ -76,6 +80,7 @@ export function planOf(seed: number): Plan {
     hasUsers: random.float() < 0.4,
     checksDeploys: random.float() < 0.3,
     endsWithFault: true,
+    hurriesChosenIds: seed % 24 === 13 || seed % 24 === 16,
     steps: 400,
   };
 }
@@ -213,6 +218,7 @@ function runPlan(seed: number, trace: ((line: string) => void) | undefined, plan
   const run = async (): Promise<SeedResult> => {
     const cluster = new SimCluster(seed, plan.members, { partitions: plan.partitions });
     const scene = new Scene(cluster, plan.hasFaults, trace);
+    if (plan.hurriesChosenIds && plan.hasFaults) scene.chosenIdTimeoutMs = HURRIED_MS;
     try {
       await cluster.startAll();
       if (plan.hasUsers ?? scene.chance(0.25)) await enableAuthentication(cluster);

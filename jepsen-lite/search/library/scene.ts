@@ -21,6 +21,8 @@ export class Scene {
   readonly hasFaults: boolean;
   /** The share of calls that get a short timeout or are aborted. */
   readonly impatience: number;
+  /** The timeout of each request of a call with a chosen ID. The default one outlasts every fault. */
+  chosenIdTimeoutMs: number | undefined;
   /** The namespace of all applications; empty for none. */
   readonly namespace: string;
   /** In key order. They may lie in different partitions. */
