@@ -23,6 +23,19 @@ export const queueMutants: readonly Mutant[] = [
     hint: { search: 'library' },
   },
   {
+    name: 'outage-denies-chosen-id',
+    layer: 'client',
+    what: "A call with the caller's own ID reports an outage as retryable: the caller takes a job or a saga that exists for missing.",
+    patches: [
+      {
+        file: 'src/client/base/chosen-ids.ts',
+        find: '? clientErrors.idUnconfirmed(error)',
+        replace: "? clientErrors.about('the call', error)",
+      },
+    ],
+    hint: { search: 'library' },
+  },
+  {
     name: 'discarded-job-keeps-its-id',
     layer: 'client',
     what: 'A discarded dead letter keeps its ID: the corrected job is never added.',

@@ -182,7 +182,7 @@ it('a repeated collection.put is not retryable if it cannot read the defaults of
   inScene(async ({ client }) => {
     let next = 0;
     const validate = (value: unknown) => ({ value: { serial: next++, ...(value as object) } });
-    const orders = client.collection('c/', { '~standard': { version: 1, vendor: 'test', validate } });
+    const orders = client.collection<object>('c/', { '~standard': { validate } });
     await orders.put('a', {}, KEY);
     failRequests(clientErrors.noConnection('n1'), KVService.range.path);
     expect(await errorOf(orders.put('a', {}, KEY))).toMatchObject({ code: Code.unavailable, retryable: false });
