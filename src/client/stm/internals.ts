@@ -13,8 +13,7 @@ import { Committer, committedOrThrow } from './commit.js';
 import { CommitSequence } from './compat/early-commit.js';
 import { MisuseDetector } from './misuse.js';
 import { ReadSet } from './read-set.js';
-import type { StmAttempt } from './stm.js';
-import { type Write, WriteSet } from './write-set.js';
+import { type Included, type Write, WriteSet } from './write-set.js';
 import type { AttemptHooks, Footprint } from './writes-beside.js';
 
 export class AttemptInternals {
@@ -99,15 +98,20 @@ export class AttemptInternals {
 /** Registered globally, because a program may load both the ES module and the CommonJS build. */
 export const INTERNALS = Symbol.for('hexkeep.attemptInternals');
 
+/** A `StmAttempt`, as far as this file needs to know it. */
+interface Attempt {
+  include(part: Included): void;
+}
+
 /** What a recipe may be given as an attempt. */
-interface AnyAttempt {
+interface AnyAttempt extends Attempt {
   readonly [INTERNALS]?: AttemptInternals;
   /** Only in an attempt of release 0.5.0, to which recipes can still add their parts. */
   readonly connection?: Connection;
 }
 
 /** The result may belong to another copy of the library, so call its methods, and do not test its class. */
-export function internalsOf(attempt: StmAttempt): AttemptInternals {
+export function internalsOf(attempt: Attempt): AttemptInternals {
   const internals = (attempt as AnyAttempt)[INTERNALS];
   if (internals !== undefined) return internals;
   throw new TypeError('the attempt belongs to another release of the library: use one release for both');
@@ -122,7 +126,7 @@ const stmAttempt: Kind = {
  * Throws TypeError if `attempt` commits to another cluster than that of a recipe, where no worker would look for its job or
  * message. Any namespace will do, because recipes use absolute keys.
  */
-export function checkAttempt(attempt: StmAttempt, connection: Connection): void {
+export function checkAttempt(attempt: Attempt, connection: Connection): void {
   check('attempt', attempt, stmAttempt);
   const given = attempt as AnyAttempt;
   const own = (given[INTERNALS] ?? given).connection;
