@@ -1,7 +1,14 @@
 // What a service tells its callers, and how it protects its workers from crashing calls, mistakes and idle cells.
 
 import { describe, expect, it } from 'vitest';
-import { type Client, Code, type FinishedCall, MethodError, typed } from '../../../src/client/index.js';
+import {
+  type Client,
+  type ClientEnvironment,
+  Code,
+  type FinishedCall,
+  MethodError,
+  typed,
+} from '../../../src/client/index.js';
 import { inScene, type Scene } from './recipe-scene.js';
 
 const IDLE_MS = 120_000;
@@ -25,6 +32,23 @@ const errorOf = (call: Promise<unknown>): Promise<Error> =>
     () => new Error('the call has succeeded'),
     (error: Error) => error,
   );
+
+/** Its watches deliver nothing while `isStalled`. */
+function stallingWatches(inner: ClientEnvironment | undefined, isStalled: () => boolean): ClientEnvironment {
+  const environment = inner as ClientEnvironment;
+  const channel: ClientEnvironment['channel'] = (...settings) => {
+    const opened = environment.channel(...settings);
+    const stream = opened.stream.bind(opened);
+    opened.stream = (path, needsLeader, handlers, metadata) => {
+      const onMessage = (message: Uint8Array): void => {
+        if (!isStalled() || !path.endsWith('/Watch')) handlers.onMessage(message);
+      };
+      return stream(path, needsLeader, { ...handlers, onMessage }, metadata);
+    };
+    return opened;
+  };
+  return { ...environment, channel };
+}
 
 describe('a repeated ID', () => {
   it('is never told that it had no effect unless the store says so', () =>
@@ -108,6 +132,34 @@ describe('a call that crashes its owner', () => {
       }
       await using _ = await bankOf(client).serve();
       expect(await call).toBe(1);
+    }));
+
+  it('is not suspected because earlier owners have answered direct calls with its ID', () =>
+    inScene(async ({ client, sleep }) => {
+      await client.ownership.group('bank').add(['ada']);
+      const refuse = (): never => {
+        throw new RangeError('no funds');
+      };
+      for (let i = 0; i < 4; i++) {
+        await using worker = await bankOf(client, refuse).serve();
+        while (worker.owned.length === 0) await sleep(50);
+        await expect(worker.handle('ada', 'pay', undefined, { id: 'a' })).rejects.toThrow('no funds');
+      }
+    }));
+
+  it('is not run by a worker whose count shows that it has lost the cell', () =>
+    inScene(async ({ client, cluster, sleep }) => {
+      await client.ownership.group('bank').add(['ada']);
+      let [isWatchStalled, runs] = [false, 0];
+      const environment = stallingWatches(cluster.connectionOptions('late').environment, () => isWatchStalled);
+      const late = cluster.client('late', { environment });
+      const worker = await bankOf(late, () => runs++).serve({ onError: () => {} });
+      while (worker.owned.length === 0) await sleep(50);
+      await sleep(100);
+      isWatchStalled = true;
+      await client.kv.delete('bank/ada/owner');
+      await errorOf(worker.handle('ada', 'pay', undefined, { id: 'a', timeoutMs: 500 }));
+      expect(runs).toBe(0);
     }));
 });
 
@@ -231,6 +283,32 @@ it('reports each finished call, and gives its caller the stack of its error', ()
       { id: 'throw', runs: 1, error: expect.any(RangeError) },
     ]);
   }));
+
+it.each([
+  ['returns', 'quick'],
+  ['returns', 'slow'],
+  ['throws', 'quick'],
+  ['throws', 'slow'],
+])('reports the same outcome for a direct and a stored call with one ID, if it %s and is %s', (outcome, speed) =>
+  inScene(async ({ client, sleep }) => {
+    const error = outcome === 'throws' ? new RangeError('no funds') : undefined;
+    const during = async (note: string | undefined): Promise<void> => {
+      // A slow method leaves no time for a second call in its commit.
+      if (note === 'block' || note === 'slow') await sleep(200);
+      if (note === speed && error !== undefined) throw error;
+    };
+    const finished: FinishedCall[] = [];
+    await using worker = await bankOf(client, during).serve({ onCall: (call) => finished.push(call) });
+    const ada = bankOf(client).at('ada');
+    await ada.pay();
+    await sleep(5_000);
+    const blocking = ada.pay('block');
+    await sleep(50);
+    await Promise.allSettled([blocking, worker.handle('ada', 'pay', speed, { id: 'a' }), ada.pay(speed, { id: 'a' })]);
+    await sleep(100);
+    expect(finished.filter(({ id }) => id === 'a').map((call) => call.error)).toEqual([error, error]);
+  }),
+);
 
 it.each(['directly', 'in a transaction'])('runs a call again that has counted a value which is deleted %s', (way) =>
   inScene(async ({ client, sleep }) => {

@@ -63,6 +63,11 @@ export class Backlog {
     return this.#excess.has(call);
   }
 
+  /** The stored call with the method and ID of `call`. A commit of a direct call ends that one too. */
+  storedLike({ name }: Call): Call | undefined {
+    return this.#stored.get(this.#prefix + nameOf(name));
+  }
+
   add(call: Call): void {
     (this.#calls.size < BACKLOG_CALLS_MAX ? this.#calls : this.#excess).add(call);
   }

@@ -136,7 +136,7 @@ export class Batch {
     const earlier = assume(attempt, nameOf(resultKey), call.earlier);
     // After an error a call runs again, unless that error is from this commit and has replaced the stored call.
     const isAnswered = earlier !== undefined && (!isFailure(earlier) || (!isStored && call.origin.kind === 'stored'));
-    const answer = isAnswered ? { result: earlier } : await this.#runAndStore(call, resultKey);
+    const answer = isAnswered ? this.#repeated(call, earlier) : await this.#runAndStore(call, resultKey);
     if (answer === undefined) {
       this.calls.pop();
       return false;
@@ -144,6 +144,12 @@ export class Batch {
     if (isStored) attempt.delete(callKey);
     this.answers.push(answer);
     return true;
+  }
+
+  /** The answer of a call whose ID has `result` already. If that is an error, an earlier call of this commit has it. */
+  #repeated({ name }: Call, result: Uint8Array): Answer {
+    if (!isFailure(result)) return { result };
+    return this.answers.findLast((_, i) => this.calls[i]?.name.equals(name)) ?? { result };
   }
 
   async #runAndStore(call: Call, resultKey: Uint8Array): Promise<Answer | undefined> {

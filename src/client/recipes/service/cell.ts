@@ -2,7 +2,6 @@
 
 import { serviceErrors } from '../../../errors/service.js';
 import { Code, errors, isQuotaFull, type RpcError } from '../../../errors.js';
-import { nameOf } from '../../base/bytes.js';
 import { waitForShared, whenAborted } from '../../base/cancellation.js';
 import { backoffMs, hadNoEffect, isTransient, pause } from '../../base/timing.js';
 import { op } from '../../kv/txn.js';
@@ -217,7 +216,7 @@ export class Cell {
     this.#serving.expiry.recoversFrom(error);
     if (!hadNoEffect(error)) {
       this.#doubtUntilMs = this.#nowMs() + DOUBT_MS;
-      for (const call of calls) call.isInDoubt = true;
+      for (const call of calls) for (const one of [call, this.#backlog.storedLike(call) ?? call]) one.isInDoubt = true;
     }
     if (signal.aborted)
       return error === signal.reason || (error as RpcError).code === Code.canceled ? 'cancelled' : 'storeFailed';
@@ -230,12 +229,14 @@ export class Cell {
   #mayPassOnRefusal([call, ...others]: readonly Call[]): boolean {
     if (call?.origin.kind !== 'direct' || others.length > 0) return false;
     const isInDoubt = this.#doubtUntilMs !== undefined && this.#nowMs() < this.#doubtUntilMs;
-    return !isInDoubt && !this.#memory.calls.has(nameOf(call.keyUnder(this.#keys.calls)));
+    return !isInDoubt && this.#backlog.storedLike(call) === undefined;
   }
 
   #answer(call: Call, answer: Answer): void {
     call.answer = answer;
     if (call.origin.kind !== 'direct') return;
+    const stored = this.#backlog.storedLike(call);
+    if (stored !== undefined) stored.answer ??= answer;
     // A stored call leaves with the event of its deletion.
     this.#backlog.remove(call, this.#nowMs());
     call.origin.resolve(answer.result);

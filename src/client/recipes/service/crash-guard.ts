@@ -7,6 +7,7 @@
 // The counts never decide whether a call has taken effect. Only its result does.
 
 import { SpaceReserve } from '../../../../proto/gen/rpc.js';
+import { serviceErrors } from '../../../errors/service.js';
 import { waitForShared } from '../../base/cancellation.js';
 import type { ClientEnvironment } from '../../base/environment.js';
 import { WRITES_PER_TXN_MAX } from '../../base/limits.js';
@@ -51,6 +52,8 @@ export class CrashGuard {
   readonly #earlier: ReadonlyMap<string, number>;
   /** The calls whose attempt by this owner is counted. */
   readonly #counted = new WeakSet<Call>();
+  /** The count of a direct call outlasts it, and would be charged to a repetition of its ID. */
+  #hasCountedDirectCall = false;
 
   /** `stored` is the value of the cell's attempts key. `waiting` must stay up to date. */
   constructor(
@@ -108,12 +111,13 @@ export class CrashGuard {
 
   /** Takes back the attempts of this owner, which has not crashed. It never rejects. */
   async release(): Promise<void> {
-    const isAnyCounted = [...this.#waiting].some((call) => this.#counted.has(call));
+    const isAnyCounted = this.#hasCountedDirectCall || [...this.#waiting].some((call) => this.#counted.has(call));
     if (isAnyCounted) await this.#store(() => false, { timeoutMs: RELEASE_MS }).catch(() => {});
   }
 
   async #count(calls: readonly Call[]): Promise<void> {
     const added = new Set(calls);
+    this.#hasCountedDirectCall ||= calls.some(({ origin }) => origin.kind === 'direct');
     try {
       await this.#store((call) => added.has(call) || this.#counted.has(call), { signal: this.#resource.signal });
     } catch (error) {
@@ -139,9 +143,11 @@ export class CrashGuard {
       options,
       'no lease was granted',
     );
-    await Txn.setReserve(kv.txn(), SpaceReserve.FULL_RESERVE)
+    const { succeeded } = await Txn.setReserve(kv.txn(), SpaceReserve.FULL_RESERVE)
       .if(this.#resource.guard())
       .do(op.put(this.#keys.attempts, JSON.stringify(Object.fromEntries(counts)), { lease }))
       .commit(options);
+    // A worker that has not yet learned of its loss would run the calls without a count.
+    if (!succeeded) throw serviceErrors.notOwner(this.#keys.cell);
   }
 }
