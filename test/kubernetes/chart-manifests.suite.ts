@@ -286,6 +286,13 @@ describe('the chart', () => {
     expect((await install('updated', {})).spec).toMatchObject({ updateStrategy: { rollingUpdate: { partition: 0 } } });
   });
 
+  it('lets a rollout wait until a member is warm, and restarts only a process that does not respond', async () => {
+    expect((await install('probed', {})).spec.template.spec.containers[0]).toMatchObject({
+      livenessProbe: { httpGet: { path: '/livez' } },
+      readinessProbe: { httpGet: { path: '/readyz?for=restart' } },
+    });
+  });
+
   it('refuses an upgrade that would change the peer URLs', async () => {
     await install('moved', {});
     for (const values of [{ tls: { peer: { enabled: true } } }, { clusterDomain: 'example.com' }])

@@ -100,6 +100,10 @@ class Scene extends TwoSites {
     return response?.status === ServingStatus.SERVING ? 'ok' : 'fails';
   }
 
+  watchHealth(service: string): FakeStream {
+    return this.#caller.stream(HealthService.watch.path, { service }, {});
+  }
+
   /** The cells of the member's row. An open watch and a new one must fare alike. */
   async cells(): Promise<string[]> {
     const open = this.#watch && this.#watchOutcome;
@@ -185,8 +189,13 @@ const STATES: Record<string, (scene: Scene) => Promise<void>> = {
   'former primary': async (scene) => {
     await scene.startStandby(scene.other, scene.cluster);
     await scene.openWatch('n1');
+    const watches = ['', 'restart', 'clients'].map((service) => scene.watchHealth(service));
     await promote(scene.other);
     await scene.becomes(scene.cluster, 'following');
+    await scene.sleep(2 * limits.healthWatchIntervalMs);
+    const { SERVING, NOT_SERVING } = ServingStatus;
+    const statuses = watches.map(({ sent }) => sent.map(({ status }) => status));
+    expect(statuses).toEqual([[SERVING], [SERVING], [SERVING, NOT_SERVING]]);
     expect(await scene.probe('/health', 'exclude=SWITCHOVER')).toBe('ok');
     expect(await scene.probe('/health', 'serializable=true')).toBe('ok');
   },
