@@ -174,7 +174,7 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
   it('ends a NOSPACE alarm that history has caused before the flag was set', async () => {
     const load = await Load.on(3, { partitions, compactsBeforeQuota: false });
     // The usual budget for history would leave these keys above the mark at which the alarm ends.
-    await load.insert(96);
+    await load.insert(97);
     await expect(load.overwrite(20, { size: 0.1, writers: 1 })).rejects.toSatisfy(errors.noSpace.is);
     load.cluster.reconfigure({ compactsBeforeQuota: true });
     for (const name of load.cluster.names) load.cluster.crash(name);
@@ -227,6 +227,17 @@ it('raises no alarm, and compacts no further, while compacted history cannot be 
   pin.release();
   await load.wait(written);
   expect(router.system.store.isShortOfSpace).toBe(false);
+});
+
+it("does not compact for history that a client's compaction is about to remove", async () => {
+  const load = await Load.on(1, {});
+  const pin = load.first.router.system.store.pinHistory();
+  await load.overwrite(70, { size: 10, writers: 1 });
+  await load.wait(load.client.kv.compact(load.revision - 3));
+  await load.overwrite(20, { size: 10, writers: 1, pauseMs: 2_000 });
+  pin.release();
+  await load.cluster.world.advance(2_000);
+  expect([load.compactions, Math.round(load.fill)]).toEqual([0, 60]);
 });
 
 it('raises NOSPACE at once for what no compaction can remove', async () => {
