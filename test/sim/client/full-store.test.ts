@@ -300,6 +300,39 @@ it('a direct call that is repeated at a full quota gets the result of its succes
     await expect(worker.handle('one', 'add', 'third', { id: 'new' })).rejects.toSatisfy(isQuotaFull);
   }));
 
+it('a direct call is refused at once at a full quota, also after the response to a commit was lost', () =>
+  inScene(async ({ client, cluster, sleep }) => {
+    const shelf = shelfOf(cluster.client('worker'));
+    await using worker = await shelf.serve({ ...QUIET, session: () => client.lease.session(60) });
+    await shelf.at('one').add('first');
+    await fillHandlersReserve(client, sleep);
+    await sleep(3_000);
+    const add = (id: string): Promise<unknown> => worker.handle('one', 'add', id, { id, timeoutMs: 3_000 });
+    cluster.network.cutOneWay('n1', 'worker');
+    const doubtful = expect(add('doubtful')).rejects.toSatisfy(isQuotaFull);
+    await sleep(50);
+    cluster.network.reset('worker', 'n1');
+    cluster.network.healAll();
+    await doubtful;
+    await expect(add('other')).rejects.toSatisfy(isQuotaFull);
+    // Only a stored error stops a commit that is still on its way.
+    const stored = await client.kv.prefix('app/cells/one/results/');
+    expect(stored.kvs.map(({ value }) => String(value).includes('raise the limit')).filter(Boolean)).toHaveLength(1);
+  }));
+
+it('calls that a full store refuses get that reason, and store no error', () =>
+  inScene(async ({ client }) => {
+    const shelf = shelfOf(client);
+    await using worker = await shelf.serve(QUIET);
+    await shelf.at('one').add('first', { id: 'first' });
+    const alarm = { action: AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE, memberID: 1n };
+    await client.call(MaintenanceService.alarm, alarm, 'write');
+    await expect(shelf.at('one').add('stored')).rejects.toSatisfy(errors.noSpace.is);
+    await expect(worker.handle('one', 'add', 'direct', { id: 'direct' })).rejects.toSatisfy(errors.noSpace.is);
+    await expect(shelf.at('one').add('first', { id: 'first' })).resolves.toBeUndefined();
+    await client.call(MaintenanceService.alarm, { ...alarm, action: AlarmAction.DEACTIVATE }, 'write');
+  }));
+
 it("an operator's NOSPACE alarm has no reserve", () =>
   inScene(async ({ client }) => {
     const alarm = { action: AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE, memberID: 1n };

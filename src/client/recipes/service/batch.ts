@@ -132,7 +132,8 @@ export class Batch {
     // A direct call also answers a stored one with the same ID.
     const isStored = assume(attempt, callName, calls.get(callName)) !== undefined;
     this.calls.push(call);
-    if (!isStored && call.origin.kind === 'direct') this.#limitReserve(SpaceReserve.HALF_RESERVE);
+    const isNeededError = call.needsStoredError && call.failure !== undefined;
+    if (!isStored && call.origin.kind === 'direct' && !isNeededError) this.#limitReserve(SpaceReserve.HALF_RESERVE);
     const earlier = assume(attempt, nameOf(resultKey), call.earlier);
     // After an error a call runs again, unless that error is from this commit and has replaced the stored call.
     const isAnswered = earlier !== undefined && (!isFailure(earlier) || (!isStored && call.origin.kind === 'stored'));

@@ -50,6 +50,8 @@ export class Call {
   answer: Answer | undefined;
   /** It was in a commit whose outcome is unknown. */
   isInDoubt = false;
+  /** A full store has refused it, but an earlier commit of its ID may still be applied. Its error may use the whole reserve. */
+  needsStoredError = false;
 
   firstRunMs: number | undefined;
   runs = 0;

@@ -3,7 +3,7 @@
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { serviceErrors } from '../../../errors/service.js';
-import { Code, clientErrors, type RpcError } from '../../../errors.js';
+import { Code, clientErrors, errors, type RpcError } from '../../../errors.js';
 import { messageOf } from '../../base/callbacks.js';
 import { unlessAborted, whenAborted, withCancellation } from '../../base/cancellation.js';
 import type { ClientTimer } from '../../base/environment.js';
@@ -45,6 +45,8 @@ export interface Calling extends GroupAccess {
 type Delivery =
   /** No request of the call has taken effect, or can. */
   | { readonly state: 'unsent' }
+  /** A full store has refused its request. etcd may have stored the call all the same, but does not do so later. */
+  | { readonly state: 'refused' }
   /** A request may have stored the call, or may still do so. */
   | { readonly state: 'uncertain' }
   /** The call was waiting at `revision`, so a later result is its own. */
@@ -173,6 +175,7 @@ export class Caller {
     if (delivery.state === 'unsent') pending.delivery = { state: 'uncertain' };
     const { succeeded, responses, header } = await this.#commits.add(txn, { signal }, lease).catch((error: unknown) => {
       if (hadNoEffect(error)) pending.delivery = delivery;
+      else if (delivery.state === 'unsent' && errors.noSpace.is(error)) pending.delivery = { state: 'refused' };
       throw error;
     });
     pending.lastError = undefined;
@@ -204,7 +207,7 @@ export class Caller {
     if (delivery.state === 'unsent' && !request.isIdChosen) throw this.#errorOf(pending, ending);
 
     // A store that has refused the call may be full, and a withdrawal for each refusal would use up its reserve.
-    const isLookUpEnough = delivery.state === 'unsent' && ending.reason === 'failed';
+    const isLookUpEnough = (delivery.state === 'unsent' || delivery.state === 'refused') && ending.reason === 'failed';
     const ask = (signal: AbortSignal): Promise<Uint8Array | RpcError> =>
       isLookUpEnough ? this.#lookUp(pending, ending.error, signal) : this.#withdraw(pending, ending, signal);
     let answer: Uint8Array | RpcError;

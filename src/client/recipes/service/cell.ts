@@ -13,15 +13,14 @@ import { Batch } from './batch.js';
 import { type Answer, Call } from './call.js';
 import { findConflict } from './conflicts.js';
 import { CrashGuard } from './crash-guard.js';
+import { Doubts } from './doubts.js';
 import { IdleRemoval } from './idle.js';
 import { Memory } from './memory.js';
 import { CONFLICTS_MAX, FULL_PACE, nextStep, type Outcome, type Pace, REFUSALS_MAX } from './next-step.js';
-import { type CellKeys, crashError, encodeError, isFailure, keysOf, RESULT_SECONDS, type Request } from './protocol.js';
+import { type CellKeys, crashError, encodeError, isFailure, keysOf, type Request } from './protocol.js';
 import type { Serving } from './serving.js';
 
 const CONFLICT_PAUSE_MS_MAX = 50;
-/** The lease of a commit's results ends within this time, and the commit cannot be applied without it. */
-const DOUBT_MS = 2 * RESULT_SECONDS * 1_000;
 
 /** What exists from the moment at which the worker owns the cell. Before that, the cell only follows its keys. */
 interface Ownership {
@@ -39,8 +38,7 @@ export class Cell {
   readonly #backlog: Backlog;
   readonly #changes: { readonly changes: readonly CacheChange[]; readonly atMs: number }[] = [];
   #pace: Pace = FULL_PACE;
-  /** Set after a commit with an unknown outcome, which may be applied until then. */
-  #doubtUntilMs: number | undefined;
+  readonly #doubts = new Doubts();
   #onChange = (): void => void this.#refresh();
 
   private constructor(serving: Serving, keys: CellKeys, cache: NearCache) {
@@ -215,12 +213,14 @@ export class Cell {
   #outcomeOf(error: unknown, calls: readonly Call[], { signal }: OwnedResource): Outcome {
     this.#serving.expiry.recoversFrom(error);
     if (!hadNoEffect(error)) {
-      this.#doubtUntilMs = this.#nowMs() + DOUBT_MS;
+      // etcd may have applied the commit that it refuses for lack of space, but it does not do so later.
+      if (!errors.noSpace.is(error)) this.#doubts.add(calls, this.#nowMs());
       for (const call of calls) for (const one of [call, this.#backlog.storedLike(call) ?? call]) one.isInDoubt = true;
     }
     if (signal.aborted)
       return error === signal.reason || (error as RpcError).code === Code.canceled ? 'cancelled' : 'storeFailed';
-    if (isQuotaFull(error) && this.#mayPassOnRefusal(calls)) return 'directCallRefused';
+    const isFull = isQuotaFull(error) || errors.noSpace.is(error);
+    if (isFull && this.#mayPassOnRefusal(calls)) return 'directCallRefused';
     const hasOnlyErrors = calls.every(({ failure }) => failure !== undefined);
     return isTransient(error) || hasOnlyErrors ? 'storeFailed' : 'refused';
   }
@@ -228,8 +228,8 @@ export class Cell {
   /** Only a stored error stops a late commit, or a stored call with the same ID. */
   #mayPassOnRefusal([call, ...others]: readonly Call[]): boolean {
     if (call?.origin.kind !== 'direct' || others.length > 0) return false;
-    const isInDoubt = this.#doubtUntilMs !== undefined && this.#nowMs() < this.#doubtUntilMs;
-    return !isInDoubt && this.#backlog.storedLike(call) === undefined;
+    call.needsStoredError = this.#doubts.has(call, this.#nowMs());
+    return !call.needsStoredError && this.#backlog.storedLike(call) === undefined;
   }
 
   #answer(call: Call, answer: Answer): void {

@@ -15,7 +15,7 @@ export type Outcome =
   | 'partFailed'
   /** The store has refused the commit, which one of the calls may have caused. */
   | 'refused'
-  /** A quota has refused a lone direct call, and no earlier commit can still take effect. */
+  /** A full store or quota has refused a lone direct call, and no earlier commit of its ID can still take effect. */
   | 'directCallRefused'
   /** The store is unavailable, the outcome is unknown, or not even errors can be stored. No call is the cause. */
   | 'storeFailed'
