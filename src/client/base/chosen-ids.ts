@@ -5,8 +5,8 @@
 
 import { Code, clientErrors, errors, RpcError } from '../../errors.js';
 
-/** The operations and attempts that contain a job or a saga with a chosen ID. */
-const carriers = new WeakSet<object>();
+/** Marks the operations and attempts with a job or a saga whose ID is chosen. Another copy of the library may commit them. */
+const CARRIES_ID = Symbol.for('hexkeep.carriesChosenId');
 
 /** The store has responded, with a limit or with conflicts. That concerns only this call, like any other refusal. */
 const isFromStore = (error: RpcError): boolean =>
@@ -31,8 +31,8 @@ export const withChosenId = <T>(id: string | undefined, call: Promise<T>): Promi
 
 /** Records that the commit of an operation or an attempt is a call with `id`, if the caller has chosen one. */
 export function carrying<Carrier extends object>(id: string | undefined, carrier: Carrier): Carrier {
-  if (id !== undefined) carriers.add(carrier);
+  if (id !== undefined) Object.defineProperty(carrier, CARRIES_ID, { value: true });
   return carrier;
 }
 
-export const carriesChosenId = (carrier: object): boolean => carriers.has(carrier);
+export const carriesChosenId = (carrier: object): boolean => CARRIES_ID in carrier;

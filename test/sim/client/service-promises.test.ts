@@ -108,6 +108,18 @@ describe('a call that crashes its owner', () => {
       expect([crashed.length, totals]).toEqual([3, [2, 3, 2]]);
     }));
 
+  it('fails too if its caller gives up before each takeover, and repeats it', () =>
+    inScene(async (scene) => {
+      const { crashed } = await startWorkers(scene, 5);
+      const ada = bankOf(scene.client).at('ada');
+      await ada.pay();
+      let error: unknown;
+      for (let i = 0; i < 100 && !(error instanceof MethodError); i++)
+        error = await errorOf(ada.pay('crash', { id: 'a', timeoutMs: 700 }));
+      const again = await errorOf(ada.pay('crash', { id: 'a' }));
+      expect([crashed.length, error, again]).toMatchObject([3, ...Array(2).fill({ code: 'HEXKEEP_CRASHES_OWNER' })]);
+    }));
+
   it('fails too if a router repeats it on each new owner', () =>
     inScene(async (scene) => {
       const { crashed, workers } = await startWorkers(scene, 5);
@@ -239,6 +251,17 @@ describe('an idle cell', () => {
         return cluster.world.nowMs - beganMs;
       });
       expect(Math.max(...(await Promise.all(durations)))).toBeLessThan(1_000);
+    }));
+
+  it('comes back after its removal also for calls with short timeouts', () =>
+    inScene(async ({ client, sleep }) => {
+      await using _ = await bankOf(client).serve();
+      const pay = () => bankOf(client).at('ada').pay(undefined, { timeoutMs: 1_000 });
+      await pay();
+      await client.ownership.group('bank').remove(['ada']);
+      await sleep(500);
+      await expect(pay()).rejects.toThrow('has no owner');
+      expect(await pay()).toBe(2);
     }));
 
   it('stays with a worker that a router can reach', () =>

@@ -17,8 +17,8 @@ it('keeps a result for five minutes, and recovers from revoked leases', () =>
     await count();
     const { lease = 0n } = (await client.kv.get('cells/north/results/count/a')) ?? {};
     const { grantedTtlSeconds } = await client.lease.timeToLive(lease);
-    expect(grantedTtlSeconds).toBeGreaterThan(300);
-    expect(grantedTtlSeconds).toBeLessThanOrEqual(320);
+    expect(grantedTtlSeconds).toBeGreaterThan(310);
+    expect(grantedTtlSeconds).toBeLessThanOrEqual(330);
     for (const id of await client.lease.list()) await client.lease.revoke(id);
     expect(await count()).toBe(2);
   }));

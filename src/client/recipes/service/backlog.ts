@@ -44,6 +44,8 @@ export class Backlog {
   #ended: Ended[] = [];
   #withdrawal: Withdrawal | undefined;
   #commitMs = 0;
+  /** Commits take turns, so that neither a flood of errors nor a full backlog starves the other. */
+  #isExcessFirst = true;
 
   /** `prefix` is that of the cell's stored calls. */
   constructor(prefix: string) {
@@ -116,6 +118,7 @@ export class Backlog {
   /** Records how long the methods and the request of a commit have taken. */
   onCommit(durationMs: number): void {
     this.#commitMs = Math.max(durationMs, this.#commitMs * COMMIT_MS_DECAY);
+    this.#isExcessFirst = !this.#isExcessFirst;
   }
 
   get #marginMs(): number {
@@ -128,7 +131,7 @@ export class Backlog {
 
   /** The calls for a commit that starts at `nowMs`. It yields at least one if any waits, and also those that arrive meanwhile. */
   *inOrder(nowMs: number): Generator<Call> {
-    yield* this.#excess;
+    if (this.#isExcessFirst || this.#calls.size === 0) yield* this.#excess;
     const withdrawal = this.#withdrawal;
     const isOverloaded = withdrawal?.isRepeated === true && this.#isRecent(nowMs);
     const endangered: Call[] = [];

@@ -23,8 +23,8 @@ import { takeTurn } from '../shared/turns.js';
 import type { Answer, Call } from './call.js';
 import { Memory } from './memory.js';
 import { keyWrittenBeside } from './method-scope.js';
-import { encodeError, encodeValue, isFailure, keysOf, objectOf, RESULT_SECONDS } from './protocol.js';
-import type { Serving } from './serving.js';
+import { encodeError, encodeValue, isFailure, keysOf, objectOf } from './protocol.js';
+import { resultLease, type Serving } from './serving.js';
 import { CellCollection } from './state.js';
 import { type StateUse, stateUseOf } from './state-use.js';
 
@@ -99,6 +99,10 @@ export class Batch {
     return [...writtenNames(tx)].some((name) => name.startsWith(watched)) ? internals.committer.revision : 0;
   }
 
+  get hasParts(): boolean {
+    return this.#attempt.internals.writes.included.length > 0;
+  }
+
   /** What the commit requires of the keys that it has read. */
   get comparisons(): CompareInit[] {
     const { reads } = this.#attempt.internals;
@@ -154,7 +158,7 @@ export class Batch {
   }
 
   async #runAndStore(call: Call, resultKey: Uint8Array): Promise<Answer | undefined> {
-    const lease = await this.#serving.expiry.lease(RESULT_SECONDS);
+    const lease = await resultLease(this.#serving);
     const answer = call.failure === undefined ? await this.#run(call) : failed(call.failure);
     if (answer !== undefined) this.#attempt.tx.put(resultKey, answer.result, { lease });
     return answer;

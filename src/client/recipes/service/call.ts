@@ -11,7 +11,7 @@ export interface FinishedCall {
   readonly id: string;
   /** From its arrival in this worker until its first run, or until its end if it never ran. */
   readonly waitMs: number;
-  /** How often the method ran. Above 1, commits have failed. */
+  /** How often the method ran. It runs again after a failed commit, or if it did not fit in one. */
   readonly runs: number;
   /** The duration of all runs. */
   readonly runMs: number;

@@ -77,6 +77,8 @@ export class Caller {
   readonly #close: () => void;
   #idle: ClientTimer | undefined;
   #waiting = 0;
+  /** Whether the latest call to end has got its result from an owner. */
+  #isServed = false;
   /** When it last looked for the cell in its group, and why the cell could not be added then. */
   #wake: { readonly atMs: number; error?: unknown } | undefined;
 
@@ -120,6 +122,7 @@ export class Caller {
         this.#untilResult(pending, signal),
       );
     } catch (error) {
+      this.#isServed = false;
       if (closed.aborted || request.signal?.aborted === true)
         return await this.#settle(pending, { reason: 'cancelled' }, beganMs);
       if (error === deadline) return await this.#settle(pending, { reason: 'timedOut' }, beganMs);
@@ -144,11 +147,14 @@ export class Caller {
         try {
           watched = undefined;
           let result = await this.#submit(pending, signal);
-          if (result === undefined) this.#wakeCell(round === 0 ? AWAKE_MS : REPEAT_MS / 2);
+          if (result === undefined) this.#wakeCell(round === 0 && this.#isServed ? AWAKE_MS : REPEAT_MS / 2);
           if (result === undefined && own() === undefined && !signal.aborted)
             await untilWoken(connection.environment, sleeping, REPEAT_MS, signal);
           result ??= own();
-          if (result !== undefined && isFinal(pending, result)) return result.value;
+          if (result !== undefined && isFinal(pending, result)) {
+            this.#isServed ||= isOwn(pending, result);
+            return result.value;
+          }
           pending.replaces = result;
         } catch (error) {
           if (!signal.aborted && !isTransient(error) && !expiry.recoversFrom(error)) throw error;

@@ -29,6 +29,13 @@ interface Ownership {
   readonly idle: IdleRemoval;
 }
 
+/** A commit that has ended. */
+interface Commit {
+  readonly batch: Batch;
+  readonly outcome: Outcome;
+  readonly error?: unknown;
+}
+
 export class Cell {
   readonly #serving: Serving;
   readonly #keys: CellKeys;
@@ -101,13 +108,12 @@ export class Cell {
         else await new Promise<void>((resolve) => (this.#onChange = resolve));
       }
     } finally {
-      const released = ownership?.crashes.release();
       for (const call of this.#backlog.calls) {
         if (call.answer !== undefined) this.#backlog.remove(call, this.#nowMs());
         else if (call.origin.kind === 'direct') call.origin.reject(serviceErrors.notOwner(resource.id));
       }
       for (const ended of this.#backlog.takeEnded()) if (ownership !== undefined) this.#finish(ownership, ended);
-      await released;
+      await ownership?.crashes.release();
     }
   }
 
@@ -131,10 +137,11 @@ export class Cell {
     return this.#backlog.takeEnded();
   }
 
-  #finish({ resource, idle }: Ownership, { call, atMs }: Ended): void {
+  #finish({ resource, crashes, idle }: Ownership, { call, atMs }: Ended): void {
     const { cell } = this.#keys;
     // Withdrawn calls count too. Otherwise a cell with a slow method would seem to have little load.
     resource.countLoad();
+    crashes.onEnded(call);
     idle.onActivity();
     // A direct call cannot add the cell again.
     if (call.origin.kind === 'direct') idle.stop();
@@ -152,15 +159,18 @@ export class Cell {
     const [first] = this.#backlog.inOrder(nowMs);
     const standing = first === undefined || this.#backlog.isExcess(first) ? 'admitted' : crashes.standingOf(first);
     if (standing === 'admitted' || standing === 'crashing')
-      return this.#commit(resource, this.#admitted(crashes, nowMs));
+      return this.#react(resource, await this.#commit(resource, this.#admitted(crashes, nowMs)));
+    const suspect = first as Call;
+    let commit: Commit;
     try {
-      if (standing === 'inherited') await crashes.count(this.#backlog.inOrder(nowMs));
-      else await crashes.runAlone(first as Call, () => this.#commit(resource, this.#stillWaiting(first as Call)));
+      if (standing === 'inherited') return await crashes.count(this.#backlog.inOrder(nowMs));
+      commit = await crashes.runAlone(suspect, () => this.#commit(resource, this.#stillWaiting(suspect)));
     } catch (error) {
-      if (resource.signal.aborted) return;
-      this.#pace = nextStep(this.#pace, 'storeFailed', 0).pace;
-      await this.#backOff([], error, resource);
+      return this.#afterFailedRequest(resource, error);
     }
+    const acquitted = crashes.acquit(suspect);
+    await this.#react(resource, commit);
+    await acquitted;
   }
 
   #stillWaiting(call: Call): Call[] {
@@ -179,20 +189,48 @@ export class Cell {
     }
   }
 
-  /** Commits the first of `waiting`, and does what `nextStep` says about the outcome. */
-  async #commit(resource: OwnedResource, waiting: Iterable<Call>): Promise<void> {
+  /** Runs the first of `waiting`, and commits them. It never rejects. */
+  async #commit(resource: OwnedResource, waiting: Iterable<Call>): Promise<Commit> {
     const batch = new Batch(this.#serving, this.#memory, resource);
-    const { calls } = batch;
     const beganMs = this.#nowMs();
-    let outcome: Outcome;
-    let error: unknown;
     try {
-      outcome = await batch.commit(waiting, this.#pace.callsMax);
+      const outcome = await batch.commit(waiting, this.#pace.callsMax);
       this.#backlog.onCommit(this.#nowMs() - beganMs);
+      return { batch, outcome };
     } catch (thrown) {
-      error = thrown ?? 'the commit has failed';
-      outcome = batch.hasFailedPart ? 'partFailed' : this.#outcomeOf(error, calls, resource);
+      const error = thrown ?? 'the commit has failed';
+      if (batch.hasFailedPart) return { batch, outcome: 'partFailed', error };
+      this.#serving.expiry.recoversFrom(error);
+      if (!hadNoEffect(error)) this.#doubt(batch.calls, error);
+      return { batch, outcome: this.#outcomeOf(error, batch, resource), error };
     }
+  }
+
+  /** Records that a commit of `calls` may have been applied. */
+  #doubt(calls: readonly Call[], error: unknown): void {
+    // etcd may have applied the commit that it refuses for lack of space, but it does not do so later.
+    if (!errors.noSpace.is(error)) this.#doubts.add(calls, this.#nowMs());
+    for (const call of calls) {
+      call.isInDoubt = true;
+      const stored = this.#backlog.storedLike(call);
+      if (stored !== undefined) stored.isInDoubt = true;
+    }
+  }
+
+  #outcomeOf(error: unknown, { calls, hasParts }: Batch, { signal }: OwnedResource): Outcome {
+    const { code } = error as RpcError;
+    if (signal.aborted) return error === signal.reason || code === Code.canceled ? 'cancelled' : 'storeFailed';
+    // A part may have a guard of its own, and its call is then found like any other that is refused.
+    if (code === Code.failedPrecondition && !hasParts) return 'guardFailed';
+    const isFull = isQuotaFull(error) || errors.noSpace.is(error);
+    if (isFull && this.#mayPassOnRefusal(calls)) return 'directCallRefused';
+    const hasOnlyErrors = calls.every(({ failure }) => failure !== undefined);
+    return isTransient(error) || hasOnlyErrors ? 'storeFailed' : 'refused';
+  }
+
+  /** Does what `nextStep` says. Whatever has happened, the next commit succeeds only for calls that still have no result. */
+  async #react(resource: OwnedResource, { batch, outcome, error }: Commit): Promise<void> {
+    const { calls } = batch;
     const { action, pace, charge } = nextStep(this.#pace, outcome, calls.length);
     this.#pace = pace;
     if (action === 'answer') return this.#answerAll(batch);
@@ -202,27 +240,16 @@ export class Cell {
       else if (action === 'passOnRefusal') await this.#passOnRefusal(calls[0] as Call, error);
       else if (action === 'backOff') await this.#backOff(calls, error, resource);
     } catch (failure) {
-      if (resource.signal.aborted) return;
-      this.#pace = nextStep(pace, 'storeFailed', calls.length).pace;
-      await this.#backOff([], failure, resource);
+      await this.#afterFailedRequest(resource, failure);
     }
     if (charge !== undefined) this.#charge(calls[0] as Call, charge, error);
   }
 
-  /** Whatever has happened, the next commit succeeds only for calls that still have no result. */
-  #outcomeOf(error: unknown, calls: readonly Call[], { signal }: OwnedResource): Outcome {
-    this.#serving.expiry.recoversFrom(error);
-    if (!hadNoEffect(error)) {
-      // etcd may have applied the commit that it refuses for lack of space, but it does not do so later.
-      if (!errors.noSpace.is(error)) this.#doubts.add(calls, this.#nowMs());
-      for (const call of calls) for (const one of [call, this.#backlog.storedLike(call) ?? call]) one.isInDoubt = true;
-    }
-    if (signal.aborted)
-      return error === signal.reason || (error as RpcError).code === Code.canceled ? 'cancelled' : 'storeFailed';
-    const isFull = isQuotaFull(error) || errors.noSpace.is(error);
-    if (isFull && this.#mayPassOnRefusal(calls)) return 'directCallRefused';
-    const hasOnlyErrors = calls.every(({ failure }) => failure !== undefined);
-    return isTransient(error) || hasOnlyErrors ? 'storeFailed' : 'refused';
+  /** For a request other than a commit. */
+  async #afterFailedRequest(resource: OwnedResource, error: unknown): Promise<void> {
+    if (resource.signal.aborted) return;
+    this.#pace = nextStep(this.#pace, 'storeFailed', 0).pace;
+    await this.#backOff([], error, resource);
   }
 
   /** Only a stored error stops a late commit, or a stored call with the same ID. */

@@ -18,14 +18,16 @@ import { op, Txn } from '../../kv/txn.js';
 import type { OwnedResource } from '../ownership/owned.js';
 import type { Call } from './call.js';
 import { type CellKeys, objectOf, RESULT_SECONDS } from './protocol.js';
-import type { Serving } from './serving.js';
+import { resultLease, type Serving } from './serving.js';
 
 /** A call fails when this many owners have ended during their counted attempts. */
 const ATTEMPTS_MAX = 2;
 /** A router repeats a direct call as soon as the cell has a new owner. Those that arrive this early count as inherited. */
 const DIRECT_CALLS_INHERITED_MS = 3_000;
-/** How long a handover may wait to take back its counts. */
-const RELEASE_MS = 1_000;
+/** How long an owner may wait to take back a count. */
+const CORRECTION_MS = 1_000;
+/** An owner forgets the counts after this long, so that an ID can be used again once its method is fixed. */
+const REMEMBERED_MS = RESULT_SECONDS * 1_000;
 
 /**
  * - `admitted`: it may run with other calls.
@@ -38,9 +40,8 @@ export type Standing = 'admitted' | 'inherited' | 'suspect' | 'crashing';
 /** The clients of a process share one environment. */
 const suspectsByProcess = new WeakMap<ClientEnvironment, Serial>();
 
-/** A later call with the same ID has another revision, and so a count of its own. */
-const entryOf = ({ origin, name }: Call): string =>
-  `${origin.kind === 'stored' ? origin.createRevision : origin.kind}/${name.toString()}`;
+/** `METHOD/ID`. A caller may have withdrawn a crashing call, and repeated it, before the next owner starts. */
+const entryOf = ({ name }: Call): string => name.toString();
 
 export class CrashGuard {
   readonly #serving: Serving;
@@ -48,12 +49,12 @@ export class CrashGuard {
   readonly #resource: OwnedResource;
   readonly #waiting: ReadonlySet<Call>;
   readonly #beganMs: number;
-  /** The attempts of earlier owners, by `entryOf`. */
-  readonly #earlier: ReadonlyMap<string, number>;
+  /** The attempts of earlier owners, by `entryOf`, without the calls that have since been completed. */
+  readonly #earlier: Map<string, number>;
   /** The calls whose attempt by this owner is counted. */
   readonly #counted = new WeakSet<Call>();
-  /** The count of a direct call outlasts it, and would be charged to a repetition of its ID. */
-  #hasCountedDirectCall = false;
+  /** A counted call has ended without success, so its count would be charged to a repetition of its ID. */
+  #hasStaleCount = false;
 
   /** `stored` is the value of the cell's attempts key. `waiting` must stay up to date. */
   constructor(
@@ -72,6 +73,10 @@ export class CrashGuard {
     this.#earlier = new Map(counts.filter(([, attempts]) => Number.isSafeInteger(attempts)));
   }
 
+  get #ageMs(): number {
+    return this.#serving.connection.environment.nowMs() - this.#beganMs;
+  }
+
   #attemptsOf(call: Call): number {
     return this.#earlier.size === 0 ? 0 : (this.#earlier.get(entryOf(call)) ?? 0);
   }
@@ -82,10 +87,12 @@ export class CrashGuard {
   }
 
   standingOf(call: Call): Standing {
-    if (!this.#isInherited(call) || this.#counted.has(call)) return 'admitted';
+    if (this.#earlier.size > 0 && this.#ageMs >= REMEMBERED_MS) this.#earlier.clear();
+    if (this.#counted.has(call)) return 'admitted';
     const attempts = this.#attemptsOf(call);
     if (attempts >= ATTEMPTS_MAX) return 'crashing';
-    return attempts > 0 ? 'suspect' : 'inherited';
+    if (attempts > 0) return 'suspect';
+    return this.#isInherited(call) ? 'inherited' : 'admitted';
   }
 
   /** Counts the first attempts of the inherited ones among `calls`, for as many as fit in a commit. */
@@ -99,25 +106,35 @@ export class CrashGuard {
   }
 
   /** Counts the attempt of a suspect, and calls `commit`, while the process runs no other suspect. */
-  runAlone(suspect: Call, commit: () => Promise<void>): Promise<void> {
+  async runAlone<T>(suspect: Call, commit: () => Promise<T>): Promise<T> {
     const { environment } = this.#serving.connection;
     const suspects = suspectsByProcess.get(environment) ?? new Serial(environment);
     suspectsByProcess.set(environment, suspects);
     return suspects.run({ signal: this.#resource.signal }, async () => {
       await this.#count([suspect]);
-      await commit();
+      return commit();
     });
+  }
+
+  /** The process has survived the suspect, so a later owner must not hold this attempt against its ID. It never rejects. */
+  async acquit(suspect: Call): Promise<void> {
+    this.#earlier.delete(entryOf(suspect));
+    await this.#store((call) => this.#counted.has(call), { timeoutMs: CORRECTION_MS }).catch(() => {});
+  }
+
+  onEnded(call: Call): void {
+    const hasSucceeded = call.answer !== undefined && call.answer.error === undefined;
+    this.#hasStaleCount ||= !hasSucceeded && this.#counted.has(call);
   }
 
   /** Takes back the attempts of this owner, which has not crashed. It never rejects. */
   async release(): Promise<void> {
-    const isAnyCounted = this.#hasCountedDirectCall || [...this.#waiting].some((call) => this.#counted.has(call));
-    if (isAnyCounted) await this.#store(() => false, { timeoutMs: RELEASE_MS }).catch(() => {});
+    const isAnyCounted = this.#hasStaleCount || [...this.#waiting].some((call) => this.#counted.has(call));
+    if (isAnyCounted) await this.#store(() => false, { timeoutMs: CORRECTION_MS }).catch(() => {});
   }
 
   async #count(calls: readonly Call[]): Promise<void> {
     const added = new Set(calls);
-    this.#hasCountedDirectCall ||= calls.some(({ origin }) => origin.kind === 'direct');
     try {
       await this.#store((call) => added.has(call) || this.#counted.has(call), { signal: this.#resource.signal });
     } catch (error) {
@@ -129,17 +146,17 @@ export class CrashGuard {
   }
 
   async #store(isCounted: (call: Call) => boolean, options: CallOptions): Promise<void> {
-    const { kv, expiry, connection } = this.#serving;
-    // Those direct calls may still be on their way.
-    const isEarly = connection.environment.nowMs() < this.#beganMs + DIRECT_CALLS_INHERITED_MS;
-    const counts = new Map([...this.#earlier].filter(([entry]) => isEarly && entry.startsWith('direct/')));
+    const { kv, connection } = this.#serving;
+    // The calls that do not wait may still be repeated. Those with the most attempts matter most.
+    const absent = [...this.#earlier].sort(([, a], [, b]) => b - a).slice(0, WRITES_PER_TXN_MAX);
+    const counts = new Map(absent);
     for (const call of this.#waiting) {
       const attempts = this.#attemptsOf(call) + Number(isCounted(call));
-      if (attempts > 0) counts.set(entryOf(call), attempts);
+      if (attempts > (counts.get(entryOf(call)) ?? 0)) counts.set(entryOf(call), attempts);
     }
     const lease = await waitForShared(
       connection.environment,
-      expiry.lease(RESULT_SECONDS),
+      resultLease(this.#serving),
       options,
       'no lease was granted',
     );

@@ -1,6 +1,6 @@
 // Notices what a method does beside its transaction, which each of its runs would repeat: calls to services, and writes.
 //
-// That takes an async context, which on Node.js 20 slows every promise of the process. A method runs without one only while it
+// That takes an async context, which before Node.js 24 slows every promise of the process. There, a method runs without one while it
 // has always returned synchronously and written nothing beside, and only in the first run of a call.
 
 import { types } from 'node:util';
@@ -11,6 +11,8 @@ import type { SentWrite } from '../../connection/sent-writes.js';
 import type { Call } from './call.js';
 
 const CALLS_SERVICE = 'a method must not call a service, which is outside its transaction: use neighbour or a queue';
+
+const IS_CONTEXT_CHEAP = Number.parseInt(process.versions.node, 10) >= 24;
 
 interface Run {
   /** Set if the method has called a service. */
@@ -63,7 +65,7 @@ export class MethodScopes {
         currentRun = undefined;
       }
     };
-    const isObserved = this.#needsContext.get(name) !== false || call.runs > 1;
+    const isObserved = IS_CONTEXT_CHEAP || this.#needsContext.get(name) !== false || call.runs > 1;
     const value = await (isObserved ? this.#observe(call, () => asyncRuns.run(run, invoke), committed) : invoke());
     if (run.refusal !== undefined) throw run.refusal;
     return value;

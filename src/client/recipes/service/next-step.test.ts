@@ -16,6 +16,7 @@ it('the design page has a row for each outcome', () => {
     committed: true,
     conflict: true,
     partFailed: true,
+    guardFailed: true,
     refused: true,
     directCallRefused: true,
     storeFailed: true,

@@ -13,11 +13,13 @@ export type Outcome =
   | 'conflict'
   /** The commit was not sent, because the part of one call has failed. That call has its error. */
   | 'partFailed'
-  /** The store has refused the commit, which one of the calls may have caused. */
+  /** The ownership has ended, which the worker is about to learn. */
+  | 'guardFailed'
+  /** The commit has failed for a reason that is no outage, and that one of the calls may have caused. */
   | 'refused'
   /** A full store or quota has refused a lone direct call, and no earlier commit of its ID can still take effect. */
   | 'directCallRefused'
-  /** The store is unavailable, the outcome is unknown, or not even errors can be stored. No call is the cause. */
+  /** The store is unavailable or has not responded, or not even errors can be stored. No call is the cause. */
   | 'storeFailed'
   /** The worker has lost the cell. */
   | 'cancelled';
@@ -34,7 +36,9 @@ export type Action =
   /** Give the call the refusal, without storing it. */
   | 'passOnRefusal'
   /** Report the error, and wait. */
-  | 'backOff';
+  | 'backOff'
+  /** Leave the waiting calls to the next owner. */
+  | 'stop';
 
 /** All that a cell carries from one commit to the next. */
 export interface Pace {
@@ -77,9 +81,10 @@ export function nextStep(pace: Pace, outcome: Outcome, calls: number): Step {
       return { action: 'retry', pace: halved, ...(isAlone && { charge: 'refusal' }) };
     case 'directCallRefused':
       return { action: 'passOnRefusal', pace: halved };
+    case 'guardFailed':
     case 'storeFailed':
       return { action: 'backOff', pace: { ...pace, storeFailures: pace.storeFailures + 1 } };
     case 'cancelled':
-      return { action: 'retry', pace };
+      return { action: 'stop', pace };
   }
 }

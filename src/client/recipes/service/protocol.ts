@@ -71,7 +71,7 @@ export class MethodError extends Error {
 export const crashError = (cell: string, method: string): Error =>
   new MethodError(
     'Error',
-    `the owners of ${JSON.stringify(cell)} keep ending while they run this call of ${JSON.stringify(method)}, so it was given up: look for an unhandled rejection or an endless loop`,
+    `the owners of ${JSON.stringify(cell)} keep ending or losing their sessions while they run this call of ${JSON.stringify(method)}, so it was given up: look for an unhandled rejection or an endless loop`,
     'HEXKEEP_CRASHES_OWNER',
   );
 

@@ -5,6 +5,7 @@ import type { FinishedCall } from './call.js';
 import type { Definition } from './definition.js';
 import type { Expiry } from './expiry.js';
 import type { MethodScopes } from './method-scope.js';
+import { RESULT_SECONDS } from './protocol.js';
 
 export interface Serving extends GroupAccess, Definition {
   readonly expiry: Expiry;
@@ -17,3 +18,7 @@ export interface Serving extends GroupAccess, Definition {
   /** It does not throw. */
   readonly onCall: ((call: FinishedCall) => void) | undefined;
 }
+
+/** A result takes its lease before its method runs, and must last for RESULT_SECONDS after the commit. */
+export const resultLease = ({ expiry, timeoutMs }: Serving): Promise<bigint> =>
+  expiry.lease(RESULT_SECONDS + timeoutMs / 1_000);

@@ -1,7 +1,7 @@
 // How many keys may share a lease, which depends on the server.
 
 import { ServerService } from '../../../../proto/gen/hexkeep.js';
-import { Code, type RpcError } from '../../../errors.js';
+import { isTransient } from '../../base/timing.js';
 import type { Connection } from '../../connection/connection.js';
 import { rootOf } from '../../connection/namespace.js';
 
@@ -13,14 +13,14 @@ const ETCD_KEYS_MAX = 64;
 /** The limit of each client. It is etcd's until the server has identified itself. */
 const limits = new WeakMap<Connection, number>();
 
-/** Asks the server in the background. After a failure, the next call asks again. */
+/** Asks the server in the background. After an outage, the next call asks again. */
 function identify(client: Connection): void {
   limits.set(client, ETCD_KEYS_MAX);
   client.unary(ServerService.describe, {}, 'read').then(
     () => limits.set(client, HEXKEEP_KEYS_MAX),
-    ({ code }: RpcError) => {
-      // etcd does not implement this RPC.
-      if (code !== Code.unimplemented) limits.delete(client);
+    (error: unknown) => {
+      // etcd does not implement this RPC, and a proxy may refuse it.
+      if (isTransient(error)) limits.delete(client);
     },
   );
 }
