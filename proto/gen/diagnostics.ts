@@ -1243,6 +1243,8 @@ export interface StoreReport {
   growthBytes: number;
   growthMs: number;
   movedBytes: number;
+  earlyCompactions: number;
+  earlyCompactionAgeMs: number;
 }
 
 /** StoreReport as input to the encoder: omitted fields have their zero value. */
@@ -1257,13 +1259,15 @@ export interface StoreReportInit {
   growthBytes?: number | undefined;
   growthMs?: number | undefined;
   movedBytes?: number | undefined;
+  earlyCompactions?: number | undefined;
+  earlyCompactionAgeMs?: number | undefined;
 }
 
 export const StoreReport: Codec<StoreReport, StoreReportInit> = {
   name: 'hexkeep.diagnostics.v1.StoreReport',
-  fields: { sizeBytes: 'number', inUseBytes: 'number', quotaBytes: 'number', keys: 'number', revision: 'number', compactRevision: 'number', hasAutoCompaction: 'bool', growthBytes: 'number', growthMs: 'number', movedBytes: 'number' },
+  fields: { sizeBytes: 'number', inUseBytes: 'number', quotaBytes: 'number', keys: 'number', revision: 'number', compactRevision: 'number', hasAutoCompaction: 'bool', growthBytes: 'number', growthMs: 'number', movedBytes: 'number', earlyCompactions: 'number', earlyCompactionAgeMs: 'number' },
   empty(): StoreReport {
-    return { sizeBytes: 0, inUseBytes: 0, quotaBytes: 0, keys: 0, revision: 0, compactRevision: 0, hasAutoCompaction: false, growthBytes: 0, growthMs: 0, movedBytes: 0 };
+    return { sizeBytes: 0, inUseBytes: 0, quotaBytes: 0, keys: 0, revision: 0, compactRevision: 0, hasAutoCompaction: false, growthBytes: 0, growthMs: 0, movedBytes: 0, earlyCompactions: 0, earlyCompactionAgeMs: 0 };
   },
   encodeTo(m: StoreReportInit, w: Writer): Writer {
     if (m.sizeBytes !== undefined && m.sizeBytes !== 0) writeNumber(w.uint32(8), m.sizeBytes);
@@ -1276,6 +1280,8 @@ export const StoreReport: Codec<StoreReport, StoreReportInit> = {
     if (m.growthBytes !== undefined && m.growthBytes !== 0) writeNumber(w.uint32(64), m.growthBytes);
     if (m.growthMs !== undefined && m.growthMs !== 0) writeNumber(w.uint32(72), m.growthMs);
     if (m.movedBytes !== undefined && m.movedBytes !== 0) writeNumber(w.uint32(80), m.movedBytes);
+    if (m.earlyCompactions !== undefined && m.earlyCompactions !== 0) writeNumber(w.uint32(88), m.earlyCompactions);
+    if (m.earlyCompactionAgeMs !== undefined && m.earlyCompactionAgeMs !== 0) writeNumber(w.uint32(96), m.earlyCompactionAgeMs);
     return w;
   },
   encode(m: StoreReportInit): Uint8Array {
@@ -1320,8 +1326,14 @@ export const StoreReport: Codec<StoreReport, StoreReportInit> = {
         case 80:
           m.movedBytes = readUint64(r);
           break;
+        case 88:
+          m.earlyCompactions = readUint64(r);
+          break;
+        case 96:
+          m.earlyCompactionAgeMs = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.StoreReport');

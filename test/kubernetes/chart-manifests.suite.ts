@@ -218,6 +218,20 @@ describe('the chart', () => {
     expect(await helm.template(values)).not.toContain('--auto-compaction-retention=1h');
   });
 
+  it.each([
+    [{}, true],
+    [{ compactBeforeQuota: null }, true],
+    [{ extraArgs: ['--auto-compaction-retention=72h'] }, true],
+    [{ historyRetention: '', compactBeforeQuota: true }, true],
+    [{ historyRetention: '' }, false],
+    [{ historyRetention: '0h' }, false],
+    [{ extraEnv: [{ name: 'ETCD_AUTO_COMPACTION_RETENTION', value: '0' }] }, false],
+    [{ extraArgs: ['--compact-before-quota=false'] }, false],
+    [{ compactBeforeQuota: false }, false],
+  ])('with %j, bounds the history by size: %s', async (values, isBounded) => {
+    expect((await helm.template(values)).includes('ETCD_COMPACT_BEFORE_QUOTA')).toBe(isBounded);
+  });
+
   it('runs the recipe exporter as a client with its own credentials, under a job that is not a cluster', async () => {
     const manifests = await helm.template({
       tls: { client: { enabled: true, existingSecret: 'client', requireCertificates: true } },

@@ -30,6 +30,7 @@ import { alarmName, Timeline } from './timeline.js';
 export type ReporterServices = Pick<
   NodeServices,
   | 'config'
+  | 'historyBound'
   | 'crossPartitionWrites'
   | 'disks'
   | 'driver'
@@ -91,7 +92,7 @@ export class Reporter {
   }
 
   async report(): Promise<MemberReport> {
-    const { memberId, config, router, runtime } = this.#services;
+    const { memberId, config, router, runtime, historyBound } = this.#services;
     const { machine } = this.#sources.figures;
     const read = async <T>(list: Promise<readonly T[]> | undefined): Promise<readonly T[]> =>
       list === undefined ? [] : within(list, FILE_SYSTEM_TIMEOUT_MS, runtime.timers).catch(() => []);
@@ -124,6 +125,8 @@ export class Reporter {
         compactRevision,
         hasAutoCompaction,
         movedBytes: movedBytesOf(router.groups),
+        earlyCompactions: historyBound?.compactions ?? 0,
+        earlyCompactionAgeMs: Math.round(runtime.clock.monotonicMs() - (historyBound?.lastMs ?? this.#startedMs)),
         ...this.sampler.growth(),
       },
       alarms: alarms.map(({ memberID, alarm }) => ({ memberId: memberID, alarm: alarmName(alarm) })),

@@ -316,6 +316,17 @@ const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
     [],
   ],
   [
+    'a recent early compaction',
+    { store: { hasAutoCompaction: true, earlyCompactions: 3, earlyCompactionAgeMs: HOUR_MS / 2 } },
+    ['note compaction'],
+    '30 minutes ago',
+  ],
+  [
+    'an old early compaction',
+    { store: { hasAutoCompaction: true, earlyCompactions: 3, earlyCompactionAgeMs: DAY_MS } },
+    [],
+  ],
+  [
     'history without compaction',
     { store: { sizeBytes: 50 * MiB }, stored: usage(5, 45) },
     ['warning compaction'],

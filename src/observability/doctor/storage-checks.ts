@@ -24,6 +24,7 @@ const QUOTA_SHARE_NOTABLE = 0.25;
 const NOTABLE_BYTES = 512 * MiB;
 const FULL_WITHIN_MS = 4 * HOUR_MS;
 const GROWTH_OBSERVED_MS_MIN = 300_000;
+const EARLY_COMPACTION_REPORTED_MS = HOUR_MS;
 const DISK_FREE_SHARE_MIN = 0.1;
 /** A large disk with more than this free is not short of space, whatever its share. */
 const DISK_FREE_BYTES_ENOUGH = 4_096 * MiB;
@@ -106,10 +107,25 @@ export const quota: Check = (evidence) => {
   ];
 };
 
+function earlyCompactions(reports: readonly MemberReport[]): Problem[] {
+  const stores = reports.flatMap(({ store }) => (store !== undefined && store.earlyCompactions > 0 ? store : []));
+  const last = highest(stores, ({ earlyCompactionAgeMs }) => -earlyCompactionAgeMs);
+  if (last === undefined || last.earlyCompactionAgeMs > EARLY_COMPACTION_REPORTED_MS) return [];
+  return [
+    {
+      severity: Severity.NOTE,
+      summary: `History is compacted early, because it would fill the quota of ${bytesText(last.quotaBytes)}.`,
+      cause: `That last happened ${durationText(last.earlyCompactionAgeMs)} ago. The history reaches from revision ${last.compactRevision} to ${last.revision}.`,
+      action:
+        'If reads of the past, or the outages of a backup or a standby, need more history, raise --quota-backend-bytes. "kvctl top" shows who writes most.',
+    },
+  ];
+}
+
 export const compaction: Check = ({ reports, stored }) => {
+  if (reports.some((report) => report.store?.hasAutoCompaction)) return earlyCompactions(reports);
   const store = fullestStore(reports);
-  if (store === undefined || stored === undefined || reports.some((report) => report.store?.hasAutoCompaction))
-    return [];
+  if (store === undefined || stored === undefined) return [];
   const { liveBytes, historyBytes } = stored.total;
   if (historyBytes <= liveBytes) return [];
   const last =

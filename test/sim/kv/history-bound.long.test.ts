@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { DiagnosticsService } from '../../../proto/gen/diagnostics.js';
 import { LimitsService, ServerService } from '../../../proto/gen/hexkeep.js';
 import { AlarmType, WatchCreateRequest, WatchRequest, type WatchResponse } from '../../../proto/gen/rpc.js';
 import { KEEPS_ALL_HISTORY } from '../../../proto/metadata.js';
@@ -263,6 +264,8 @@ it('compacts nothing while there is room, and then only the oldest part', async 
   await load.overwrite(100, { writers: 1, pauseMs: 300 });
   // One for each tenth of the quota, though every member decides for itself.
   expect(load.compactions).toBeLessThanOrEqual(12);
+  const { findings } = await load.wait(load.client.call(DiagnosticsService.doctor, {}, 'read'));
+  expect(findings.map(({ summary }) => summary)).toEqual([expect.stringContaining('History is compacted early')]);
 });
 
 it('gets past old changes that free nothing', async () => {

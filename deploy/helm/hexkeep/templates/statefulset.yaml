@@ -146,6 +146,10 @@ spec:
             - name: KVCTL_CACERT
               value: /etc/hexkeep/client-tls/ca.crt
             {{- end }}
+            {{- if include "hexkeep.compactsBeforeQuota" . }}
+            - name: ETCD_COMPACT_BEFORE_QUOTA
+              value: 'true'
+            {{- end }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
