@@ -1,10 +1,13 @@
-// Keeps uncollected garbage within a member's memory limit. V8 lets 64 MiB of dead buffers and more accumulate whatever
-// the limit, and its heap limit cannot be changed once the process runs.
+// Keeps uncollected garbage within what a member's load needs, and within its memory limit. V8 lets 64 MiB of dead buffers
+// and more accumulate whatever the limit, and its heap limit cannot be changed once the process runs.
 
-import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+import { setFlagsFromString } from 'node:v8';
 import { SLAB_BYTES } from '../../proto/buffers.js';
-import { setUnlessGiven } from './v8-flags.js';
+import { EventLoop } from '../../src/runtime/event-loop.js';
+import type { Workload } from '../../src/runtime/ports.js';
+import { LoadAllowance, SAMPLE_MS } from './load-allowance.js';
+import { FULL_BYTES } from './memory-limit.js';
+import { V8Heap } from './v8-heap.js';
 
 const CHECK_MS = 10;
 /**
@@ -24,45 +27,11 @@ function garbageBytesMax(residentBytes: number, limitBytes: number): number {
   return limitBytes * (isNearLimit(residentBytes, limitBytes) ? GARBAGE_PART.least : GARBAGE_PART.usual);
 }
 
-function usedBytes(): number {
-  const { used_heap_size, external_memory } = getHeapStatistics();
-  return used_heap_size + external_memory;
-}
-
-/**
- * V8 usually compacts only pages that are mostly empty, so over time the heap takes far more memory than its objects.
- * With this flag, a collection also moves a few MiB out of fuller pages, unless V8 has already begun it.
- */
-function collectAndCompact(collect: () => void): void {
-  setUnlessGiven(['--optimize-for-size']);
-  collect();
-  setUnlessGiven(['--no-optimize-for-size']);
-}
-
-/**
- * Under load, Node.js 24 doubles the young generation up to 128 MiB, and its pages stay resident after a collection.
- * That maximum is fixed at startup, but the growth factor is not.
- */
-function youngGrowthFactor(limitBytes: number): number {
-  const bytes = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')?.space_size ?? 0;
-  return 2 * bytes <= YOUNG_PART * limitBytes ? 2 : 1;
-}
-
-/** Collects garbage whenever it exceeds `garbageBytesMax`, for as long as the process runs. */
-export function limitGarbage(limitBytes: number): void {
-  // Each small buffer that is still in use retains a slab of this size, which no budget counts.
-  Buffer.poolSize = SLAB_BYTES;
-  setFlagsFromString('--expose-gc');
-  // Otherwise dead buffers would still count after a collection.
-  setFlagsFromString('--no-concurrent-array-buffer-sweeping');
-  const collect = runInNewContext('gc') as (options?: { type: 'minor' }) => void;
-  let liveBytes = usedBytes();
-  let growthFactor = 2;
-  setInterval(() => {
-    const factor = youngGrowthFactor(limitBytes);
-    if (factor !== growthFactor) setUnlessGiven([`--semi-space-growth-factor=${factor}`]);
-    growthFactor = factor;
-    const bytes = usedBytes();
+/** Returns a function that collects garbage if it exceeds `garbageBytesMax`. */
+function limitCheck(heap: V8Heap, limitBytes: number): () => void {
+  let liveBytes = heap.usedBytes();
+  return () => {
+    const bytes = heap.usedBytes();
     liveBytes = Math.min(liveBytes, bytes);
     // The resident size costs a system call.
     if (bytes - liveBytes < GARBAGE_PART.least * limitBytes) return;
@@ -70,10 +39,33 @@ export function limitGarbage(limitBytes: number): void {
     const allowedBytes = garbageBytesMax(residentBytes, limitBytes);
     if (bytes - liveBytes < allowedBytes) return;
     // This is much cheaper, and often enough.
-    collect({ type: 'minor' });
-    if (usedBytes() - liveBytes < 0.75 * allowedBytes) return;
-    if (isNearLimit(residentBytes, limitBytes)) collectAndCompact(collect);
-    else collect();
-    liveBytes = usedBytes();
+    heap.collectYoung();
+    if (heap.usedBytes() - liveBytes < 0.75 * allowedBytes) return;
+    heap.collect(isNearLimit(residentBytes, limitBytes));
+    liveBytes = heap.usedBytes();
+  };
+}
+
+/** Lasts as long as the process runs. */
+export function limitGarbage(limitBytes: number, workload: Pick<Workload, 'busy'> = new EventLoop()): void {
+  const heap = new V8Heap();
+  const allowance = new LoadAllowance(heap);
+  const isSmall = limitBytes < FULL_BYTES;
+  const youngBytesMax = isSmall ? YOUNG_PART * limitBytes : Number.POSITIVE_INFINITY;
+  const limitYoung = (): void =>
+    heap.letYoungGrow(2 * heap.youngBytes() <= Math.min(youngBytesMax, allowance.youngBytes));
+  setInterval(() => {
+    allowance.sample(workload.busy);
+    limitYoung();
+  }, SAMPLE_MS).unref();
+  if (!isSmall) return;
+  // Each small buffer that is still in use retains a slab of this size, which no budget counts.
+  Buffer.poolSize = SLAB_BYTES;
+  // Otherwise dead buffers would still count after a collection.
+  setFlagsFromString('--no-concurrent-array-buffer-sweeping');
+  const checkLimit = limitCheck(heap, limitBytes);
+  setInterval(() => {
+    limitYoung();
+    checkLimit();
   }, CHECK_MS).unref();
 }

@@ -25,7 +25,7 @@ import { helpText, versionText } from './help.js';
 import { expandPath, expandPaths } from './home-paths.js';
 import { IMAGE_VOLUME, withImageDefaults } from './image-defaults.js';
 import { joinSettingsOf, withInitialCluster } from './join-settings.js';
-import { FULL_BYTES, memoryLimitOf, sizesFor, warnOfArenas } from './memory-limit.js';
+import { memoryLimitOf, sizesFor, warnOfArenas } from './memory-limit.js';
 import { checkResolvedOwnUrls } from './own-urls.js';
 import { rootPasswordOf } from './root-password.js';
 import { parseArguments, parseEnvironment, type Settings, type Warn } from './settings.js';
@@ -93,7 +93,7 @@ function withDefaults(settings: Settings, args: readonly string[], env: NodeJS.P
 function fitMemory(limitBytes: number): void {
   setMemoryLimit(limitBytes);
   Object.assign(limits, sizesFor(limitBytes));
-  if (limitBytes < FULL_BYTES) limitGarbage(limitBytes);
+  limitGarbage(limitBytes);
 }
 
 /** Runs the node until it stops. `warnings` is emptied once its entries are logged. */

@@ -65,6 +65,11 @@ export const diskLimits = {
   reopenWaitMs: fixed(50, REAL_IO),
   /** How long writes wait for the flush before that. */
   reopenFlushMs: fixed(500, REAL_IO),
+  /** Up to this rate, reads of single keys add no blocks to LevelDB's cache. */
+  uncachedReadsPerSecondMax: fixed(1_000, REAL_IO),
+  /** A write buffer is flushed at this size already, if less than that was written in the last interval. */
+  earlyFlushBytes: fixed(2 * MiB, REAL_IO),
+  earlyFlushIntervalMs: fixed(10_000, REAL_IO),
   /** The share of the open-file limit that the scrub may use. */
   scrubOpenShareMax: fixed(1 / 16, REAL_IO),
 } as const;

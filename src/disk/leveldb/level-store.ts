@@ -7,6 +7,7 @@ import { ClassicLevel } from 'classic-level';
 import { asBuffer } from '../../bytes.js';
 import { isFailedRead, SHORTAGES } from '../../errors/failed-reads.js';
 import { CorruptionError, errors } from '../../errors.js';
+import { limits } from '../../limits.js';
 import { explainFull, explainIo, explainOpenFailure, inUse, isFull, systemCodeOf } from '../../runtime/io-errors.js';
 import { openFilesMax } from '../../runtime/open-file-limit.js';
 import type {
@@ -30,6 +31,7 @@ import { cutsOf, type LevelTable, tablesIn, unusedKeyIn } from './defragment.js'
 import { FrozenView } from './frozen-view.js';
 import { Gate } from './gate.js';
 import { LevelBatch, NativeBatches, type Pace } from './level-batch.js';
+import { LightUse } from './light-use.js';
 import { checkReplay, protectLogs, releaseLogs } from './log-replay.js';
 import { lookUp } from './lookup.js';
 import { cachedTablesMax } from './open-tables.js';
@@ -156,6 +158,7 @@ class LevelStore implements OrderedStore {
   /** Undefined without a scrub: such a store is open only for a short time. */
   readonly #reopening: Reopening | undefined;
   readonly #gates = { reads: new Gate(), writes: new Gate() };
+  readonly #use = new LightUse();
   readonly #isPatient: boolean;
   readonly #reserve: ReserveOf;
   /** The `getMany` calls in flight. Their iterators keep tables on disk. */
@@ -214,7 +217,10 @@ class LevelStore implements OrderedStore {
   readonly #getSync = (key: Uint8Array, snapshot?: AbstractSnapshot): Uint8Array | undefined => {
     try {
       if (this.#db.status !== 'open' && this.#check !== undefined) return this.#check.lookUp(asBuffer(key));
-      const value = this.#db.getSync(asBuffer(key), (snapshot && { snapshot }) as never) as Buffer | undefined;
+      const fillCache = this.#use.read();
+      // The binding is faster without options.
+      const options = fillCache && snapshot === undefined ? undefined : { fillCache, snapshot };
+      const value = this.#db.getSync(asBuffer(key), options as never) as Buffer | undefined;
       this.#check?.key(asBuffer(key));
       return value;
     } catch (error) {
@@ -244,8 +250,19 @@ class LevelStore implements OrderedStore {
   readonly #pace: Pace = (write, bytes) => {
     const start = this.#isPatient ? () => backgroundWrites.run(write) : write;
     const admitted = (): Promise<void> => this.#reserve()?.admit(bytes, start) ?? start();
+    if (this.#use.wrote(bytes)) this.#flushEarly();
     return this.#gates.writes.run(admitted).then(this.#written, this.#writeFailed);
   };
+
+  /** If it fails, the records stay in the log, and the next write reports an error that lasts. */
+  #flushEarly(): void {
+    const flush = async (): Promise<void> => {
+      // The flush needs space, and LevelDB would accept no further write after it has failed.
+      if (this.#reserve()?.shortage !== undefined) return;
+      if ((this.#check?.logBytes ?? 0) >= limits.earlyFlushBytes) await this.#merge(LAST_KEY, LAST_KEY, []);
+    };
+    longWork.run(flush).catch(() => {});
+  }
 
   /** Under heavy writes a table may live for less than a round of the scrub. */
   readonly #written = (): void => {

@@ -86,7 +86,7 @@ it('does not grow when keys are overwritten with values of about the same size',
   expect(hits(cache, names)).toBeGreaterThan(0.99 * names.length);
 });
 
-it('stays within four times a small state, or 4 MiB, however many keys come and go', () => {
+it('stays within twice a small state, or 4 MiB, however many keys come and go', () => {
   let neededBytes = 0;
   const cache = new CurrentCache(32 * KiB * KiB, undefined, () => neededBytes);
   const miBAfterChurn = (needed: number): number => {
@@ -98,7 +98,7 @@ it('stays within four times a small state, or 4 MiB, however many keys come and 
     }
     return Math.round(cache.bytes / KiB / KiB);
   };
-  expect([10 * KiB, 3 * KiB * KiB, 20 * KiB * KiB, 10 * KiB].map(miBAfterChurn)).toEqual([4, 12, 32, 4]);
+  expect([10 * KiB, 3 * KiB * KiB, 20 * KiB * KiB, 10 * KiB].map(miBAfterChurn)).toEqual([4, 6, 32, 4]);
 });
 
 it('keeps keys that are read while many others pass through', () => {

@@ -30,7 +30,7 @@ const NEEDED_MARGIN = 1.5;
  * Replaced and deleted versions stay until their chunk is dropped. So that they do not fill the cache of a small state, it
  * holds at most this multiple of the state, or else this many bytes.
  */
-const USEFUL = { factor: 4, bytesMin: 4 * 1024 * 1024 };
+const USEFUL = { factor: 2, bytesMin: 4 * 1024 * 1024 };
 const NOWHERE = 0;
 
 /** Approximate cache size needed to hold `keyCount` keys whose names and values total `liveBytes`. */
