@@ -6,6 +6,7 @@ import { Command } from 'commander';
 export const BENCHMARKS = {
   rows: ['rows', 'throughput, latency and CPU time of single workloads, beside etcd'],
   report: ['report', 'the comparison with etcd that docs/benchmarks.md publishes'],
+  steady: ['steady', 'the memory and CPU time of members under a light load of any duration, beside etcd'],
   cost: ['cost', 'the code, allocations and I/O of each request in two builds; repeatable under load'],
   'cost-growth': [
     'cost-growth',

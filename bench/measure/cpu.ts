@@ -43,7 +43,7 @@ const machineTicks = (): number[] =>
 export const stolenUs = (): number => (machineTicks()[7] ?? 0) * TICK_US;
 
 /** CPU time of all processes on the machine plus steal time, in µs. */
-function machineCpuUs(): number {
+export function machineCpuUs(): number {
   const [user = 0, nice = 0, system = 0, , , irq = 0, softirq = 0, steal = 0] = machineTicks();
   // Interrupt time is included because interrupts handled for the measured processes are also charged to those
   // processes.

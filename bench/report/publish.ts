@@ -9,12 +9,13 @@ import { note } from '../note.js';
 import { scaleOutChart } from '../scale-out/chart.js';
 import { merge, type Point } from '../scale-out/results.js';
 import { scaleOutSections } from '../scale-out/tables.js';
+import { type SteadyResults, steadySections } from '../steady/results.js';
 import type { Comparison, Scaling } from './results.js';
 import { comparisonSections, readmeSections, scalingSections, withSections } from './sections.js';
 
 export const DOCS = join(ROOT, 'docs');
 
-type Name = 'comparison' | 'scaling' | 'encrypted-scaling' | 'scale-out';
+type Name = 'comparison' | 'scaling' | 'encrypted-scaling' | 'scale-out' | 'steady';
 
 const PAGE = 'benchmarks.md';
 
@@ -78,7 +79,11 @@ const current = <T>(folder: string, name: Name): T =>
 /** It shows the figures as they are saved, or rounding could change them when they are rendered again. */
 function writePage(folder: string): void {
   const points = current<Point[]>(folder, 'scale-out');
-  const sections = { ...comparisonSections(current(folder, 'comparison')), ...scaleOutSections(points) };
+  const sections = {
+    ...comparisonSections(current(folder, 'comparison')),
+    ...steadySections(current(folder, 'steady')),
+    ...scaleOutSections(points),
+  };
   write(join(folder, PAGE), withSections(readFileSync(join(DOCS, PAGE), 'utf8'), sections));
   write(join(folder, 'images', 'scale-out.svg'), scaleOutChart(points));
 }
@@ -87,6 +92,11 @@ function writePage(folder: string): void {
 export function publishScaleOut(folder: string, points: readonly Point[]): void {
   const own = points.filter(({ server }) => server === OURS || server.startsWith(PEER));
   save(folder, 'scale-out', merge(current(folder, 'scale-out'), own));
+  writePage(folder);
+}
+
+export function publishSteady(folder: string, results: SteadyResults): void {
+  save(folder, 'steady', results);
   writePage(folder);
 }
 

@@ -176,7 +176,7 @@ describe('the page', () => {
   });
 
   it('has the markers of every section', () => {
-    const names = Object.keys({ ...comparisonSections({}), ...scaleOutSections([]) });
+    const names = [...Object.keys({ ...comparisonSections({}), ...scaleOutSections([]) }), 'steady'];
     const page = readFileSync(join(DOCS, 'benchmarks.md'), 'utf8');
     expect([...page.matchAll(/<!-- begin (\S+) -->/g)].map(([, name]) => name).sort()).toEqual(names.sort());
   });
