@@ -56,4 +56,42 @@ export const servicesMutants: readonly Mutant[] = [
     'A caller that gives up leaves its call in the store: the call takes effect after an error that denies it.',
     { file: `${FOLDER}/caller.ts`, find: 'op.delete(callKey), ', replace: '' },
   ),
+  mutant(
+    'unsent-call-denies-its-id',
+    'A call that has not reached the store is told that it had no effect, although an earlier one with its ID had.',
+    { file: `${FOLDER}/caller.ts`, find: ' && !request.isIdChosen', replace: '' },
+  ),
+  mutant(
+    'inherited-calls-not-counted',
+    "A cell's new owner runs the waiting calls without counting their attempts: one call crashes every worker.",
+    {
+      file: `${FOLDER}/crash-guard.ts`,
+      find: 'this.#earlier.size === 0 ? 0',
+      replace: 'this.#earlier.size >= 0 ? 0',
+    },
+  ),
+  mutant(
+    'suspects-are-blamed',
+    'A call fails after one counted attempt, instead of running alone: the calls beside a crashing one are blamed too.',
+    { file: `${FOLDER}/crash-guard.ts`, find: 'const ATTEMPTS_MAX = 2;', replace: 'const ATTEMPTS_MAX = 1;' },
+  ),
+  mutant(
+    'newest-call-first',
+    'After one withdrawal, a cell runs its newest calls first: the oldest wait as long as it is busy.',
+    {
+      file: `${FOLDER}/backlog.ts`,
+      find: 'for (const call of this.#calls) {',
+      replace: 'for (const call of withdrawal === undefined ? this.#calls : [...this.#calls].reverse()) {',
+    },
+  ),
+  mutant(
+    'overload-passes-over-nothing',
+    'An overloaded cell runs the calls that are about to be withdrawn: hardly any commit succeeds.',
+    { file: `${FOLDER}/backlog.ts`, find: 'isRepeated: this.#isRecent(atMs)', replace: 'isRepeated: false' },
+  ),
+  mutant(
+    'idle-removal-ignores-calls',
+    'An owner removes an idle cell although a call has just arrived: the call waits for a cell without an owner.',
+    { file: `${FOLDER}/idle.ts`, find: ', noCallWaits)', replace: ', ...[noCallWaits].slice(1))' },
+  ),
 ];

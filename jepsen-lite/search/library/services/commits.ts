@@ -4,7 +4,18 @@
 import assert from 'node:assert/strict';
 import { getOrAdd } from '../../../../src/collections.js';
 import type { Change } from '../history.js';
-import { GROUP, OUTBOX, type Records, type Run, type Scan } from './records.js';
+import {
+  CRASHES_OWNER,
+  callsOf,
+  OUTBOX,
+  ownerKeyOf,
+  RESULT_MS,
+  type Records,
+  type Run,
+  resourceKeyOf,
+  resultsOf,
+  type Scan,
+} from './records.js';
 
 /** The iterations of a call may miss a recent plain deletion beyond this many keys. See docs/design/services.md. */
 const COMPARED_KEYS = 32;
@@ -14,9 +25,10 @@ export interface Commit {
   readonly hasThrown: boolean;
 }
 
-/** A change, with the number of restores before it. */
+/** A change, with the number of restores before it, and the time at which the observer has got it. */
 export interface EraChange extends Change {
   readonly era: number;
+  readonly atMs: number;
 }
 
 interface Version {
@@ -32,8 +44,8 @@ class Replay {
   readonly #store = new Map<string, Version>();
   /** The writes of the runs so far in the current commit. */
   #writes = new Map<string, string | undefined>();
-  /** The result keys of the calls that have taken effect. */
-  readonly #succeeded = new Set<string>();
+  /** The runs that have taken effect, by the keys of their results, until those expire. */
+  readonly #succeeded = new Map<string, Run>();
   readonly #unusedWrites: Records['outsideWrites'];
   /** The revision at which a write without a call last deleted each key. */
   readonly #deletedAt = new Map<string, number>();
@@ -64,10 +76,21 @@ class Replay {
         `revision ${revision} has other writes than its methods have made`,
       );
     }
-    for (const { key, value } of changes) {
-      if (value === undefined) this.#store.delete(key);
+    for (const change of changes) {
+      const { key, value } = change;
+      if (value === undefined) this.#delete(change);
       else this.#store.set(key, { value, createRevision: this.#store.get(key)?.createRevision ?? revision });
     }
+  }
+
+  #delete({ key, revision, atMs }: EraChange): void {
+    const { startMs = Number.NEGATIVE_INFINITY } = this.#succeeded.get(key)?.call ?? {};
+    assert(atMs >= startMs + RESULT_MS, `revision ${revision} deletes ${key} only ${atMs - startMs} ms after its call`);
+    const removed = this.#records.cells.find((cell) => key === resourceKeyOf(cell));
+    const stranded = removed && [...this.#store.keys()].find((other) => other.startsWith(callsOf(removed)));
+    assert(stranded === undefined, `revision ${revision} removes ${removed} from its group while ${stranded} waits`);
+    this.#succeeded.delete(key);
+    this.#store.delete(key);
   }
 
   /** Checks a stored result, and returns its run. The library's own errors have none. */
@@ -75,19 +98,19 @@ class Replay {
     if (value === undefined || !key.includes('/results/')) return undefined;
     assert(!this.#succeeded.has(key), `${key} has taken effect, and gets another result at revision ${revision}`);
     const { value: returned, error } = JSON.parse(value);
-    if (error?.retryable !== undefined) return undefined;
+    if (error?.retryable !== undefined || error?.code === CRASHES_OWNER) return undefined;
     const run = this.#records.runs.get(error?.code ?? returned);
     assert(run !== undefined, `no method has produced ${value} at revision ${revision}`);
     const { cell, id } = run.call;
-    assert.equal(key, `${GROUP}/${cell}/results/act/${id}`);
-    const owner = this.#store.get(`${GROUP}/${cell}/owner`);
+    assert.equal(key, resultsOf(cell) + id);
+    const owner = this.#store.get(ownerKeyOf(cell));
     assert(
       owner?.value === run.worker && owner.createRevision === run.token,
       `${run.worker} has committed revision ${revision} after it had lost ${cell}`,
     );
     assert(era === run.era, `run ${run.number} began before a restore, and was committed after it`);
     assert(!this.commits.has(run), `run ${run.number} was committed twice`);
-    if (error === undefined) this.#succeeded.add(key);
+    if (error === undefined) this.#succeeded.set(key, run);
     this.commits.set(run, { revision, hasThrown: error !== undefined });
     return run;
   }
@@ -126,7 +149,7 @@ class Replay {
   #checkScan(run: Run, { prefix, entries, isComplete }: Scan, compared: number): void {
     const { cell, id, isDirect } = run.call;
     const ageOf = (key: string): number => this.#store.get(key)?.createRevision ?? Number.POSITIVE_INFINITY;
-    const calledAt = isDirect ? 0 : ageOf(`${GROUP}/${cell}/owner/calls/act/${id}`);
+    const calledAt = isDirect ? 0 : ageOf(callsOf(cell) + id);
     const unseen = new Set(
       this.#records.ids.map((one) => prefix + one).filter((key) => this.#valueOf(key) !== undefined),
     );

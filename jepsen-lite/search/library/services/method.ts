@@ -13,14 +13,20 @@ import { archiveOf, type Call, GROUP, itemsOf, OUTBOX, type Records, type Run, t
 
 export const METHOD_TIMEOUT_MS = 300;
 
+/** A commit compares so many values one by one, and a list of a transaction holds twice as many writes. */
+const COMPARED_VALUES = 64;
+
 const state = { items: typed<number>() };
 const stored = { archive: typed<number>() };
 type Collections = CellState<typeof state, typeof stored>;
+type Context = MethodContext<typeof state, typeof stored>;
 
 /** The process in which the method runs. */
 interface Place {
   readonly name: string;
   sleep(ms: number): Promise<void>;
+  /** Ends the process, as an unhandled rejection does. */
+  crash(): void;
 }
 
 function scan(scene: Scene, cell: string, { items }: Collections): Step {
@@ -47,6 +53,26 @@ async function access(
   return { kind: 'write', key, value };
 }
 
+/** Reads or writes more values of the state than one list of a transaction holds. */
+function accessMany(scene: Scene, { cell, items }: Context, ids: readonly string[]): Step[] {
+  const [writeShare, deleteShare] = [scene.pick([0, 0.05, 1]), scene.pick([0, 0.2, 0.9])];
+  return ids.slice(scene.random.below(ids.length - COMPARED_VALUES)).map((id) => {
+    const key = itemsOf(cell) + id;
+    if (!scene.chance(writeShare)) return { kind: 'read', key, value: items.get(id) };
+    const value = scene.chance(deleteShare) ? undefined : scene.nextId();
+    if (value === undefined) items.delete(id);
+    else items.put(id, value);
+    return { kind: 'write', key, value };
+  });
+}
+
+function deleteOldest({ cell, items }: Context): Step[] {
+  const [id] = items.entries().next().value ?? [];
+  if (id === undefined) return [];
+  items.delete(id);
+  return [{ kind: 'write', key: itemsOf(cell) + id, value: undefined }];
+}
+
 /** Must be the last step of a run, whose own reads would not see it. The server refuses a second write of one key. */
 function writeInPart(scene: Scene, tx: StmAttempt, key: string, { steps }: Run): void {
   if (steps.some((step) => step.kind === 'write' && step.key === key)) return;
@@ -60,7 +86,7 @@ export function defineService(scene: Scene, records: Records, keys: Keys, place:
   const outbox = keys.outbox.open<number>(OUTBOX);
   const neighbourShare = scene.pick([0, 0.1, 0.4]);
 
-  const step = async (context: MethodContext<typeof state, typeof stored>, isWrite: boolean): Promise<Step> => {
+  const step = async (context: Context, isWrite: boolean): Promise<Step> => {
     if (isWrite && scene.chance(0.15)) {
       const value = scene.nextId();
       outbox.addIn(context.tx, value);
@@ -72,17 +98,9 @@ export function defineService(scene: Scene, records: Records, keys: Keys, place:
     return access(scene, cell, collections, scene.pick(records.ids), isWrite);
   };
 
-  const act = async (context: MethodContext<typeof state, typeof stored>, input: number): Promise<number> => {
-    const call = records.calls.get(input) as Call;
-    const run: Run = {
-      number: scene.nextId(),
-      call,
-      worker: place.name,
-      token: context.token,
-      era: records.era,
-      steps: [],
-    };
-    records.runs.set(run.number, run);
+  const takeRandomSteps = async (context: Context, run: Run): Promise<void> => {
+    if (records.ids.length > COMPARED_VALUES && scene.chance(0.1))
+      run.steps.push(...accessMany(scene, context, records.ids));
     const writeShare = scene.pick([0, 0.5, 0.5, 0.8]);
     for (let steps = 1 + scene.random.below(4); steps > 0; steps--) {
       if (scene.chance(0.1)) await place.sleep(scene.random.float() * 5);
@@ -92,9 +110,27 @@ export function defineService(scene: Scene, records: Records, keys: Keys, place:
     }
     if (scene.chance(0.15))
       writeInPart(scene, context.tx, scene.pick([itemsOf, archiveOf])(context.cell) + scene.pick(records.ids), run);
-    scene.trace?.(`${place.name} has run ${run.number} for call ${input}: ${JSON.stringify(run.steps)}`);
+    scene.trace?.(`${place.name} has run ${run.number} for call ${run.call.start}: ${JSON.stringify(run.steps)}`);
     if (!records.isCalm && scene.chance(0.12))
       throw Object.assign(new Error('the method gives up'), { code: run.number });
+  };
+
+  const act = async (context: Context, input: number): Promise<number> => {
+    const call = records.calls.get(input) as Call;
+    const { task } = call;
+    const run: Run = {
+      number: scene.nextId(),
+      call,
+      worker: place.name,
+      token: context.token,
+      era: records.era,
+      steps: [],
+    };
+    records.runs.set(run.number, run);
+    if (task.kind === 'random') await takeRandomSteps(context, run);
+    else if (task.kind === 'slow') await place.sleep(task.ms);
+    else if (task.kind === 'free') run.steps.push(...deleteOldest(context));
+    else await new Promise(() => place.crash());
     return run.number;
   };
 

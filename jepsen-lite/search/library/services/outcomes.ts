@@ -2,9 +2,23 @@
 
 import assert from 'node:assert/strict';
 import type { Commit } from './commits.js';
-import type { Call, Records, Run } from './records.js';
+import { type Call, hasSameId, RESULT_MS, type Records, type Run } from './records.js';
 
-const hasSameId = (a: Call, b: Call): boolean => a.cell === b.cell && a.id === b.id;
+/**
+ * An error that denies an effect does so for the call itself, and for the earlier ones with its ID: those that had ended or
+ * taken effect before it began, unless their result may have expired.
+ */
+function checkDenial(denied: Call, commits: ReadonlyMap<Run, Commit>): void {
+  for (const [{ call }, { revision, hasThrown }] of commits) {
+    if (hasThrown || !hasSameId(call, denied)) continue;
+    assert(call !== denied, `call ${call.start} has taken effect, although its error denies that`);
+    const isEarlier = call.end < denied.start || revision <= denied.startRevision;
+    assert(
+      !isEarlier || denied.endMs >= call.startMs + RESULT_MS,
+      `call ${call.start} has taken effect, although its repetition ${denied.start} was told: ${denied.error}`,
+    );
+  }
+}
 
 /** `commits` are those of the history after `era` restores. Throws at the first anomaly. */
 export function checkOutcomes(records: Records, era: number, commits: ReadonlyMap<Run, Commit>): void {
@@ -13,15 +27,11 @@ export function checkOutcomes(records: Records, era: number, commits: ReadonlyMa
   const spansRestore = (call: Call): boolean =>
     records.restores.some(({ start, end }) => call.start < end && call.end > start);
   const calls = all.filter((call) => call.era === era && !spansRestore(call));
-  const effective = new Set([...commits].flatMap(([{ call }, { hasThrown }]) => (hasThrown ? [] : call)));
   const revisionOf = ({ run }: Call): number => (run && commits.get(run)?.revision) ?? 0;
 
   for (const call of calls) {
     const { start, run, outcome } = call;
-    assert(
-      outcome !== 'no effect' || !effective.has(call),
-      `call ${start} has taken effect, although its error denies that`,
-    );
+    if (outcome === 'no effect') checkDenial(call, commits);
     if (run === undefined) continue;
     assert(hasSameId(run.call, call), `call ${start} has got the result of call ${run.call.start}`);
     const commit = commits.get(run);

@@ -1,6 +1,14 @@
 // One process that serves cells, calls them and writes their keys. It has a machine of its own, which can be paused or killed.
 
-import { type CellWorker, type Client, Code, MethodError, RpcError } from '../../../../src/client/index.js';
+import {
+  type CellWorker,
+  type Client,
+  Code,
+  type FinishedCall,
+  MethodError,
+  RpcError,
+} from '../../../../src/client/index.js';
+import { isOutOfSpace } from '../../../../src/client/recipes/shared/full-store.js';
 import { sleep } from '../../../../src/runtime/sleep.js';
 import type { SimNode } from '../../../runtime/sim-node.js';
 import { simEnvironment } from '../../../sim/environment.js';
@@ -8,13 +16,29 @@ import { isClear, outcomeOf } from '../careless/errors.js';
 import { type Loss, losingResponses } from '../careless/lost-responses.js';
 import type { Scene } from '../scene.js';
 import { defineService, METHOD_TIMEOUT_MS } from './method.js';
-import { archiveOf, type Call, itemsOf, type Records } from './records.js';
+import { archiveOf, type Call, CRASHES_OWNER, itemsOf, type Records, type Task } from './records.js';
 
 const TIMEOUT_MS = 10_000;
 /** A call may take a second beyond its deadline to learn its outcome. */
 const OVERDUE_MS_MAX = 1_050;
 /** Well within the five minutes for which a result is kept. */
 const REPEATED_WITHIN_MS = 60_000;
+
+/** `retryable` and the codes of refusals deny an effect, unless the message says that the outcome is unknown. */
+const deniesEffect = (error: unknown): boolean =>
+  error instanceof RpcError && error.code === Code.resourceExhausted && !error.retryable
+    ? !error.message.includes('is unknown')
+    : outcomeOf(error) === 'refused';
+
+export interface CallPlan {
+  readonly isDirect?: boolean;
+  /** The ID of an earlier call. */
+  readonly id?: string | undefined;
+  /** Default: random steps. */
+  readonly task?: Task;
+  /** When the caller gives up, by a timeout or a signal. Default: drawn. */
+  readonly limitMs?: number;
+}
 
 export class Process {
   readonly name: string;
@@ -23,6 +47,10 @@ export class Process {
   worker: CellWorker | undefined;
   /** The number of calls in progress. */
   pending = 0;
+  /** Resolves when it has been killed or has crashed. Its calls then never end. */
+  readonly ended: Promise<undefined>;
+  #onEnd = (): void => {};
+  #hasEnded = false;
   readonly #scene: Scene;
   readonly #records: Records;
   readonly #client: Client;
@@ -33,6 +61,7 @@ export class Process {
     this.#records = records;
     this.name = `p${scene.nextId()}`;
     this.machine = scene.cluster.machine(this.name);
+    this.ended = new Promise((resolve) => (this.#onEnd = () => resolve(undefined)));
     const runtime = this.machine.runtime();
     this.sleep = (ms) => sleep(runtime.timers, ms);
     const lossShare = scene.hasFaults ? scene.pick([0, 0.01, 0.05]) : 0;
@@ -43,12 +72,25 @@ export class Process {
       retryWrites: scene.chance(0.5),
       pipelining: scene.chance(0.5),
       routing: scene.chance(0.5),
+      ...(scene.hasUsers && { credentials: () => scene.credentials }),
     });
     const keys = scene.namespace === '' ? this.#client : this.#client.namespace(scene.namespace);
     this.#service = defineService(scene, records, keys, this);
   }
 
-  async serve(): Promise<void> {
+  crash(powerFails = false): void {
+    this.#scene.trace?.(`${this.name} ends`);
+    this.#hasEnded = true;
+    this.machine.crash(powerFails);
+    this.#onEnd();
+  }
+
+  /** Resolves when the process has joined the group, or has ended. */
+  serve(): Promise<void> {
+    return Promise.race([this.#serve(), this.ended]);
+  }
+
+  async #serve(): Promise<void> {
     const scene = this.#scene;
     const options = {
       name: this.name,
@@ -59,6 +101,11 @@ export class Process {
         scene.trace?.(`${this.name} reports ${error}`);
         if (!isClear(error)) scene.report(error);
       },
+      onCall: (finished: FinishedCall) => {
+        if (this.#hasEnded) return;
+        scene.trace?.(`${this.name} has finished ${finished.id} after ${finished.runs} runs: ${finished.error}`);
+        this.#records.reports.push({ ...finished, worker: this.name, at: scene.nextId(), atMs: scene.nowMs });
+      },
     };
     do {
       await this.sleep(10);
@@ -68,11 +115,12 @@ export class Process {
 
   /** Hands over the cells, and joins again. */
   async rejoin(): Promise<void> {
-    await this.worker?.close().catch(this.#afterFault);
+    await Promise.race([this.worker?.close().catch(this.#afterFault), this.ended]);
     await this.serve();
   }
 
   readonly #afterFault = (error: unknown): undefined => {
+    if (this.#records.mayBeFull && isOutOfSpace(error)) return;
     if (!(this.#scene.hasFaults && error instanceof RpcError)) throw error;
   };
 
@@ -81,11 +129,13 @@ export class Process {
     const [scene, { calls, cells }] = [this.#scene, this.#records];
     if (scene.chance(0.2)) return this.#write(scene.pick(cells));
     const recent = [...calls.values()].slice(-scene.pick([2, 40]));
-    const repeatable = recent.filter(({ startMs }) => scene.nowMs - startMs < REPEATED_WITHIN_MS);
+    const repeatable = recent.filter(
+      ({ startMs, task }) => scene.nowMs - startMs < REPEATED_WITHIN_MS && task.kind !== 'crash',
+    );
     const earlier = scene.chance(0.25) && repeatable.length > 0 ? scene.pick(repeatable) : undefined;
     const cell = earlier?.cell ?? scene.pick(cells);
     const isDirect = this.worker !== undefined && scene.chance(this.worker.owned.includes(cell) ? 0.7 : 0.03);
-    return this.call(cell, isDirect, earlier?.id);
+    return this.call(cell, { isDirect, id: earlier?.id });
   }
 
   #write(cell: string): Promise<unknown> {
@@ -97,38 +147,68 @@ export class Process {
     return (value === undefined ? collection.delete(id) : collection.put(id, value)).catch(this.#afterFault);
   }
 
-  async call(cell: string, isDirect: boolean, repeatedId?: string): Promise<Call> {
-    const [scene, { calls, runs, era, isCalm }] = [this.#scene, this.#records];
-    const [start, startMs] = [scene.nextId(), scene.nowMs];
-    const id = repeatedId ?? `id${start}`;
-    const call: Call = { cell, id, isDirect, start, end: Number.POSITIVE_INFINITY, startMs, era, outcome: 'unknown' };
+  /** Records a call that starts now. */
+  #begin(cell: string, { isDirect = false, id, task = { kind: 'random' } }: CallPlan): Call {
+    const [scene, { calls, era, revision }] = [this.#scene, this.#records];
+    const start = scene.nextId();
+    const call: Call = {
+      cell,
+      id: id ?? (isDirect || scene.chance(0.8) ? `id${start}` : undefined),
+      isDirect,
+      task,
+      start,
+      end: Number.POSITIVE_INFINITY,
+      startMs: scene.nowMs,
+      endMs: Number.POSITIVE_INFINITY,
+      startRevision: revision,
+      era,
+      outcome: 'unknown',
+    };
     calls.set(start, call);
-    const isImpatient = !isCalm && scene.chance(scene.impatience);
-    const limitMs = isImpatient ? 1 + scene.random.below(scene.pick([5, 30, 500])) : TIMEOUT_MS;
-    const options =
-      isImpatient && scene.chance(0.5) ? { id, signal: this.#abortAfter(limitMs) } : { id, timeoutMs: limitMs };
+    return call;
+  }
+
+  #drawLimitMs(): number {
+    const scene = this.#scene;
+    const isImpatient = !this.#records.isCalm && scene.chance(scene.impatience);
+    return isImpatient ? 1 + scene.random.below(scene.pick([5, 30, 500])) : TIMEOUT_MS;
+  }
+
+  /** Resolves when the call or the process has ended. */
+  async call(cell: string, plan: CallPlan = {}): Promise<Call> {
+    const call = this.#begin(cell, plan);
+    await Promise.race([this.#send(call, plan.limitMs ?? this.#drawLimitMs()), this.ended]);
+    return call;
+  }
+
+  async #send(call: Call, limitMs: number): Promise<void> {
+    const [scene, { runs }] = [this.#scene, this.#records];
+    const { cell, id, isDirect, start, startMs } = call;
+    const isImpatient = limitMs < TIMEOUT_MS;
+    const limit = isImpatient && scene.chance(0.5) ? { signal: this.#abortAfter(limitMs) } : { timeoutMs: limitMs };
     scene.trace?.(`${this.name} starts call ${start}: ${cell} ${id}, ${isDirect ? 'direct' : 'stored'}, ${limitMs} ms`);
     this.pending++;
     try {
       const result = isDirect
-        ? this.worker?.handle(cell, 'act', start, options)
-        : this.#service.at(cell).act(start, options);
+        ? this.worker?.handle(cell, 'act', start, { ...limit, id: id as string })
+        : this.#service.at(cell).act(start, { ...limit, ...(id !== undefined && { id }) });
       call.run = runs.get((await result) as number);
       call.outcome = 'returned';
       scene.expect(call.run !== undefined, `call ${start} has returned what no method has`);
       scene.operations++;
     } catch (error) {
       scene.trace?.(`call ${start} fails: ${error}`);
+      call.error = error;
       if (error instanceof MethodError) call.run = runs.get(error.code as number);
-      if (outcomeOf(error) === 'refused') call.outcome = 'no effect';
+      if (deniesEffect(error)) call.outcome = 'no effect';
       scene.expect(this.#hasReason(call, error, isImpatient), `call ${start} has failed without a reason: ${error}`);
     }
     this.pending--;
     call.end = scene.nextId();
+    call.endMs = scene.nowMs;
     scene.trace?.(`call ${start} ends: ${call.outcome}, run ${call.run?.number}`);
     const isInTime = scene.nowMs <= startMs + limitMs + OVERDUE_MS_MAX || this.machine.interruptedMs >= startMs;
     scene.expect(isInTime, `call ${start} took ${scene.nowMs - startMs} ms, with a limit of ${limitMs} ms`);
-    return call;
   }
 
   #abortAfter(ms: number): AbortSignal {
@@ -139,7 +219,9 @@ export class Process {
 
   #hasReason({ run, isDirect, outcome }: Call, error: unknown, isImpatient: boolean): boolean {
     const { hasFaults } = this.#scene;
+    if (error instanceof MethodError && error.code === CRASHES_OWNER) return hasFaults;
     if (!(error instanceof RpcError)) return run !== undefined;
+    if (error.code === Code.resourceExhausted) return this.#records.mayBeFull;
     if (outcome === 'unknown' && !isDirect && !hasFaults) return false;
     if (error.code === Code.canceled) return isImpatient;
     if (error.code === Code.deadlineExceeded) return isImpatient || hasFaults;

@@ -1,78 +1,141 @@
 // A service seed of the `library` world: a few processes serve and call the cells of one service. Each round is a burst of
-// calls with one disturbance in its midst.
+// calls with one disturbance in its midst. Most seeds end with one of the episodes.
 
-import assert from 'node:assert/strict';
 import { op } from '../../../../src/client/index.js';
 import { errors } from '../../../../src/errors.js';
 import { changeRules, moveSlots } from '../../../nemesis/rules.js';
 import { SimRandom } from '../../../runtime/random.js';
+import { enableAuthentication } from '../../../sim/authentication.js';
 import { SimCluster } from '../../../sim/cluster.js';
 import type { SeedResult } from '../../types.js';
-import { injectFault } from '../faults.js';
+import { changePassword, injectFault } from '../faults.js';
 import { Scene } from '../scene.js';
 import { checkCommits } from './commits.js';
+import { checkCrashes } from './crashes.js';
+import { crashingCall } from './episodes/crash.js';
+import { fullQuota, fullStore, overQuota, STORE_BYTES } from './episodes/full.js';
+import { busyCell, overloadedCell } from './episodes/load.js';
+import { expiringResults, idleCells } from './episodes/silence.js';
+import type { Stage } from './episodes/stage.js';
+import { Fleet } from './fleet.js';
 import { checkOutcomes } from './outcomes.js';
-import { Process } from './process.js';
+import type { Process } from './process.js';
 import { GROUP, itemsOf, Records } from './records.js';
+import { checkReports } from './reports.js';
 import { Timeline } from './timeline.js';
 
-const ROUNDS = 6;
 const STEPS_PER_BURST = 20;
 /** Simulated time in one phase, after which a run counts as stuck. */
 const STUCK_MS = 60_000;
-/** Time for an election, and for the default session of a dead or restored owner to expire. */
-const RECOVERY_MS_MAX = 20_000;
+/** So many puts fit in one transaction. */
+const PUTS_MAX = 128;
+
+/** Each episode with its share of the seeds, and the rounds before it. A costly episode has fewer. */
+const EPISODES = {
+  none: { share: 0.24, rounds: 6, run: async () => {} },
+  busyCell: { share: 0.1, rounds: 4, run: busyCell },
+  overloadedCell: { share: 0.12, rounds: 2, run: overloadedCell },
+  crashingCall: { share: 0.18, rounds: 4, run: crashingCall },
+  idleCells: { share: 0.12, rounds: 3, run: idleCells },
+  expiringResults: { share: 0.08, rounds: 3, run: expiringResults },
+  fullQuota: { share: 0.08, rounds: 3, run: fullQuota },
+  fullStore: { share: 0.08, rounds: 3, run: fullStore },
+} satisfies Record<string, { share: number; rounds: number; run: (stage: Stage) => Promise<void> }>;
+type Episode = keyof typeof EPISODES;
+
+interface Plan {
+  readonly episode: Episode;
+  readonly members: number;
+  readonly partitions: number;
+  readonly hasFaults: boolean;
+  readonly hasUsers: boolean;
+  readonly hasLargeCalls: boolean;
+}
+
+/** `point` lies between 0 and 1. */
+function episodeAt(point: number): Episode {
+  let end = 0;
+  for (const [name, { share }] of Object.entries(EPISODES)) {
+    end += share;
+    if (point < end) return name as Episode;
+  }
+  return 'none';
+}
+
+function planOf(seed: number): Plan {
+  const random = new SimRandom(seed);
+  const episode = episodeAt(random.float());
+  // Minutes of simulated time cost too much with several members or partitions.
+  const isLong = episode === 'idleCells' || episode === 'expiringResults';
+  return {
+    episode,
+    members: random.float() < 0.75 || isLong ? 1 : 3,
+    partitions: random.float() < 0.7 || isLong ? 1 : 2,
+    hasFaults: random.float() < 0.85 || episode === 'crashingCall',
+    hasUsers: random.float() < 0.3,
+    hasLargeCalls: random.float() < 0.12,
+  };
+}
 
 class Rounds {
   readonly #scene: Scene;
   readonly #records: Records;
   readonly #timeline: Timeline;
-  /** Without the killed ones. */
-  readonly #processes = new Set<Process>();
+  readonly #fleet: Fleet;
 
-  constructor(scene: Scene) {
+  constructor(scene: Scene, { hasLargeCalls }: Plan) {
     this.#scene = scene;
-    this.#records = new Records(scene);
+    this.#records = new Records(scene, hasLargeCalls);
     this.#timeline = new Timeline(scene, this.#records);
+    this.#fleet = new Fleet(scene, this.#records);
   }
 
-  async run(): Promise<void> {
-    const [scene, records] = [this.#scene, this.#records];
+  get #stage(): Stage {
+    return { scene: this.#scene, records: this.#records, fleet: this.#fleet, timeline: this.#timeline };
+  }
+
+  async run(episode: Episode): Promise<void> {
+    const { scene, records, fleet } = this.#stage;
     for (const cell of records.cells) await this.#fill(cell);
-    for (let count = scene.pick([2, 2, 3]); count > 0; count--) await this.#start();
-    for (let round = 0; round < ROUNDS; round++) {
+    for (let count = scene.pick([2, 2, 3]); count > 0; count--) await fleet.start();
+    for (let round = 0; round < EPISODES[episode].rounds; round++) {
       scene.enter(`round ${round}`);
       await this.#burst(scene.random.below(STEPS_PER_BURST));
       await Promise.all([this.#burst(), this.#disturb()]);
-      if (scene.chance(0.7)) await this.#untilIdle();
+      if (scene.chance(0.7)) await fleet.untilIdle();
     }
     scene.enter('the recovery');
     records.isCalm = true;
-    await this.#expectRecovery();
-    await this.#untilIdle();
-    await this.#timeline.catchUp();
-    for (const [era, history] of this.#timeline.histories.entries())
-      checkOutcomes(records, era, checkCommits(records, history));
+    await fleet.expectRecovery();
+    scene.enter(episode);
+    scene.trace?.(`episode: ${episode}`);
+    await EPISODES[episode].run(this.#stage);
+    await this.#check();
+  }
+
+  async #check(): Promise<void> {
+    const { scene, records, timeline } = this.#stage;
+    // The owners get the events of their last commits, and report those calls.
+    await scene.sleep(200);
+    await timeline.catchUp();
+    const commits = timeline.histories.flatMap((history, era) => {
+      const ofEra = checkCommits(records, history);
+      checkOutcomes(records, era, ofEra);
+      checkCrashes(records, era, history);
+      return [...ofEra];
+    });
+    checkReports(records, new Map(commits), timeline.present());
   }
 
   async #fill(cell: string): Promise<void> {
     const writes = this.#records.ids.map((id) => ({ key: itemsOf(cell) + id, value: this.#scene.nextId() }));
     this.#records.outsideWrites.push(...writes);
     const puts = writes.map(({ key, value }) => op.put(key, String(value)));
-    await this.#timeline.keys.kv
-      .txn()
-      .do(...puts)
-      .commit();
-  }
-
-  #start(): Promise<void> {
-    const process = new Process(this.#scene, this.#records);
-    this.#processes.add(process);
-    return process.serve();
-  }
-
-  #untilIdle(): Promise<void> {
-    return this.#scene.until(() => [...this.#processes].every(({ pending }) => pending === 0));
+    for (let at = 0; at < puts.length; at += PUTS_MAX)
+      await this.#timeline.keys.kv
+        .txn()
+        .do(...puts.slice(at, at + PUTS_MAX))
+        .commit();
   }
 
   /** Starts steps without waiting for them. A paused process takes its steps when it resumes. */
@@ -80,7 +143,7 @@ class Rounds {
     const scene = this.#scene;
     const gapMsMax = scene.pick([1, 5, 5, 40]);
     for (let i = 0; i < steps; i++) {
-      const process = scene.pick([...this.#processes]);
+      const process = scene.pick(this.#fleet.all);
       process.machine.run(() => void process.step().catch(scene.report));
       await scene.sleep(scene.random.float() * gapMsMax);
     }
@@ -88,19 +151,17 @@ class Rounds {
 
   async #disturb(): Promise<void> {
     const [scene, timeline] = [this.#scene, this.#timeline];
-    const all = [...this.#processes];
+    const { all } = this.#fleet;
     const owners = all.filter(({ worker }) => worker?.owned.length);
     const victim = scene.pick([...all, ...owners, ...owners]);
     const planned = {
       move: () => victim.rejoin(),
       compact: async () => timeline.client.kv.compact(await timeline.catchUp()),
+      quota: () => overQuota(this.#stage, () => this.#burst()),
     };
     const faults = {
-      kill: () => {
-        this.#processes.delete(victim);
-        victim.machine.crash(scene.chance(0.3));
-        return this.#start();
-      },
+      kill: () => victim.crash(scene.chance(0.3)),
+      crash: () => victim.call(scene.pick(this.#records.cells), { task: { kind: 'crash' } }),
       pause: async () => {
         victim.machine.freeze();
         await scene.sleep(scene.random.float() * scene.pick([100, 5_000, 13_000]));
@@ -114,6 +175,7 @@ class Rounds {
           all.map(({ name }) => name),
         ),
       restore: () => timeline.restore(() => this.#burst(scene.random.below(STEPS_PER_BURST))),
+      ...(scene.hasUsers && { password: () => Promise.all([changePassword(scene), this.#burst()]) }),
       ...(scene.cluster.partitions > 1 && {
         split: () => this.#moveKeys(moveSlots),
         reroute: () => this.#moveKeys(changeRules),
@@ -139,35 +201,23 @@ class Rounds {
     await this.#scene.sleep(300);
     stop();
   }
-
-  /** Every process can call every cell again, and its owner can also do so directly. */
-  async #expectRecovery(): Promise<void> {
-    const [scene, processes] = [this.#scene, [...this.#processes]];
-    const dueMs = scene.nowMs + RECOVERY_MS_MAX;
-    const succeeds = (cell: string, isDirect: boolean, caller: () => Process | undefined): Promise<void> =>
-      scene.until(async () => {
-        const call = await caller()?.call(cell, isDirect);
-        assert(scene.nowMs < dueMs, `${cell} is not served ${RECOVERY_MS_MAX} ms after the faults have ended`);
-        return call?.outcome === 'returned';
-      });
-    for (const cell of this.#records.cells) {
-      for (const process of processes) await succeeds(cell, false, () => process);
-      await succeeds(cell, true, () => processes.find(({ worker }) => worker?.owned.includes(cell)));
-    }
-  }
 }
 
 export async function runServiceSeed(seed: number, trace?: (line: string) => void): Promise<SeedResult> {
-  const random = new SimRandom(seed);
-  const [members, partitions] = [random.float() < 0.75 ? 1 : 3, random.float() < 0.7 ? 1 : 2];
-  const cluster = new SimCluster(seed, members, { partitions });
+  const plan = planOf(seed);
+  const { episode, members, partitions } = plan;
+  const cluster = new SimCluster(seed, members, {
+    partitions,
+    ...(episode === 'fullStore' && { quotaBytes: STORE_BYTES }),
+  });
   // Closing the clients rejects the calls that killed processes have left, which is no part of the run.
   let isOver = false;
-  const scene = new Scene(cluster, random.float() < 0.85, trace && ((line) => isOver || trace(line)));
-  trace?.(JSON.stringify({ members, partitions, hasFaults: scene.hasFaults }));
+  const scene = new Scene(cluster, plan.hasFaults, trace && ((line) => isOver || trace(line)));
+  trace?.(JSON.stringify(plan));
   try {
     await cluster.startAll();
-    return await scene.drive(new Rounds(scene).run(), STUCK_MS);
+    if (plan.hasUsers) await enableAuthentication(cluster);
+    return await scene.drive(new Rounds(scene, plan).run(episode), STUCK_MS);
   } finally {
     isOver = true;
     cluster.closeClients();

@@ -1,13 +1,16 @@
 // Records the history of the store across restores. Each restore begins a new history with a part of the last one.
 
 import assert from 'node:assert/strict';
+import { KVService, SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { SnapshotReader } from '../../../../src/backup/snapshot-file.js';
-import type { Client, Keys } from '../../../../src/client/index.js';
+import { type Client, type Keys, op } from '../../../../src/client/index.js';
 import { restoreInPlace } from '../../../sim/restore-in-place.js';
 import { changeOf } from '../history.js';
 import type { Scene } from '../scene.js';
 import type { EraChange } from './commits.js';
-import type { Records } from './records.js';
+import { type Call, callsOf, type Records } from './records.js';
+
+const TRACED_CHARS_MAX = 500;
 
 export class Timeline {
   /** By era. */
@@ -29,7 +32,8 @@ export class Timeline {
     return namespace === '' ? this.client : this.client.namespace(namespace);
   }
 
-  get #history(): readonly EraChange[] {
+  /** The history since the last restore, with the part that the restore has kept. */
+  get history(): readonly EraChange[] {
     return this.histories.at(-1) ?? [];
   }
 
@@ -41,16 +45,30 @@ export class Timeline {
     const era = this.histories.push(history) - 1;
     for await (const { events } of this.keys.watch.prefix('', { startRevision })) {
       for (const change of events.map(changeOf)) {
-        this.#scene.trace?.(`revision ${change.revision}: ${change.key} = ${change.value}`);
-        history.push({ ...change, era });
+        this.#scene.trace?.(`revision ${change.revision}: ${change.key} = ${change.value?.slice(0, TRACED_CHARS_MAX)}`);
+        history.push({ ...change, era, atMs: this.#scene.nowMs });
+        this.#records.revision = change.revision;
+        if (change.value !== undefined && change.key.includes('/owner/calls/')) this.#learnId(change.key, change.value);
       }
     }
   }
 
+  #learnId(key: string, json: string): void {
+    const call = this.#records.calls.get(JSON.parse(json).input) as Call;
+    call.id ??= key.slice(callsOf(call.cell).length);
+  }
+
+  /** The keys that exist at the end of the history, with their last changes. */
+  present(): Map<string, EraChange> {
+    const last = new Map(this.history.map((change) => [change.key, change]));
+    return new Map([...last].filter(([, { value }]) => value !== undefined));
+  }
+
   /** Resolves to a revision after all writes so far, once the history has it. */
   async catchUp(): Promise<number> {
-    const { revision } = await this.keys.kv.put('mark', '');
-    while ((this.#history.at(-1)?.revision ?? 0) < revision) await this.#scene.sleep(2);
+    const mark = { success: [op.put(`${this.#scene.namespace}mark`, '')], reserve: SpaceReserve.FULL_RESERVE };
+    const revision = (await this.client.call(KVService.txn, mark, 'write')).header?.revision ?? 0;
+    while ((this.history.at(-1)?.revision ?? 0) < revision) await this.#scene.sleep(2);
     return revision;
   }
 
@@ -76,7 +94,8 @@ export class Timeline {
     await restoreInPlace(scene.cluster, open, { bumpRevision });
     this.#records.restores.push({ start, end: scene.nextId() });
     this.client = this.#connect();
-    const kept = this.#history.filter((change) => change.revision <= revision);
+    const kept = this.history.filter((change) => change.revision <= revision);
+    this.#records.revision = revision;
     this.#record(kept, revision + bumpRevision + 1).catch(scene.report);
     await this.catchUp();
   }

@@ -1,0 +1,66 @@
+// Nobody calls for minutes. Idle cells leave their group while calls race with that, and results expire.
+
+import assert from 'node:assert/strict';
+import { type Call, IDLE_MS, RESULT_MS, resourceKeyOf } from '../records.js';
+import { expectResult, type Stage } from './stage.js';
+
+/** A stranded call would wait until its caller looks for the cell again, after two seconds. */
+const WAKE_MS_MAX = 1_500;
+/** A lease lasts up to 30 seconds longer than its keys need. */
+const EXPIRY_MS_MAX = RESULT_MS + 32_000;
+
+async function sleepUntil({ scene }: Stage, atMs: number): Promise<void> {
+  while (scene.nowMs < atMs) {
+    scene.enter('the silence');
+    await scene.sleep(Math.min(30_000, atMs - scene.nowMs + 1e-3));
+  }
+}
+
+/** Resolves to one successful call for each cell. They restart the time after which their cells are idle. */
+async function callAll({ scene, records, fleet }: Stage): Promise<Call[]> {
+  // A direct call keeps its cell in the group until it moves.
+  for (const process of fleet.all) await process.rejoin();
+  await scene.sleep(3_000);
+  const calls = await Promise.all(
+    records.cells.map((cell) => fleet.caller.call(cell, { id: `last${scene.nextId()}` })),
+  );
+  for (const call of calls) expectResult(call, WAKE_MS_MAX, 'before a silence');
+  return calls;
+}
+
+/** Calls a cell at about the moment at which its owner removes it, or releases it. */
+async function raceWithRemoval(stage: Stage, last: Call): Promise<void> {
+  const { scene, fleet } = stage;
+  const offsetMs = scene.random.float() * scene.pick([-40, -6, -6, 4, 30, 500]);
+  await sleepUntil(stage, last.endMs + IDLE_MS + offsetMs);
+  const caller = scene.pick([fleet.caller, ...fleet.all]);
+  const call = await caller.call(last.cell, { task: { kind: 'slow', ms: scene.pick([0, 50]) } });
+  expectResult(call, WAKE_MS_MAX, 'to a cell that leaves its group');
+}
+
+export async function idleCells(stage: Stage): Promise<void> {
+  await Promise.all((await callAll(stage)).map((call) => raceWithRemoval(stage, call)));
+}
+
+export async function expiringResults(stage: Stage): Promise<void> {
+  const { scene, records, fleet, timeline } = stage;
+  const calls = await callAll(stage);
+  const [beganMs, revision] = [scene.nowMs, await timeline.catchUp()];
+  const repeat = async ({ cell, id }: Call): Promise<Call> => {
+    const call = await fleet.caller.call(cell, { id });
+    expectResult(call, WAKE_MS_MAX, 'after a silence');
+    return call;
+  };
+
+  await sleepUntil(stage, beganMs + RESULT_MS - 5_000);
+  const stayer = records.cells.find((cell) => timeline.present().has(resourceKeyOf(cell)) || fleet.ownerOf(cell));
+  assert(stayer === undefined, `the idle cell ${stayer} has not left its group and its worker`);
+  for (const call of calls) assert((await repeat(call)).run === call.run, `the result of ${call.id} has expired early`);
+
+  await sleepUntil(stage, beganMs + EXPIRY_MS_MAX);
+  for (const change of timeline.present().values()) {
+    const expires = /\/(results\/|owner\/calls\/|owner\/attempts)/.test(change.key);
+    assert(!expires || change.revision > revision, `${change.key} has not expired`);
+  }
+  for (const call of calls) assert((await repeat(call)).run !== call.run, `the result of ${call.id} has not expired`);
+}
