@@ -33,7 +33,7 @@ export interface RejoinOptions {
   readonly source?: readonly string[];
   /** Accepts a source that suggests a confusion of the two clusters. */
   readonly force?: boolean;
-  /** Called before a cluster that serves is stopped. If it throws, the cluster keeps serving. */
+  /** Called before a cluster that serves or copies may be stopped. If it throws, nothing has changed. */
   beforeStop?(): void;
   /** Must store the whole snapshot file durably: the cluster discards its data once this resolves. */
   saveSnapshot(file: AsyncIterable<Uint8Array>): Promise<void>;
@@ -57,7 +57,7 @@ export async function rejoin(connection: Connection, options: RejoinOptions): Pr
   const saveSnapshot = (): Promise<void> =>
     options.saveSnapshot(encodeSnapshot(sourceOver(connection).base(signal), SnapshotFormat.withMovedKeys));
   const status = await connection.unary(StandbyService.status, {}, 'read', { signal });
-  if (source.length > 0 && (status.state === 'none' || status.state === 'promoted')) options.beforeStop?.();
+  if (mayStop(status, source)) options.beforeStop?.();
   // Release 0.4.0 would begin to reload such a standby in the first step. [compat:peer]
   if (status.state === 'following' && !status.savesBeforeRejoin) {
     if (source.length > 0) throw sourceUnsupported();
@@ -75,6 +75,14 @@ export async function rejoin(connection: Connection, options: RejoinOptions): Pr
   const wasFollowing = lost === undefined && !isLoading;
   if (!wasFollowing) options.onLoading?.();
   return { wasFollowing, revision: (await untilFollowing(connection, options, signal)).revision };
+}
+
+/** A repeated command finds a cluster that has already stopped, or one that follows the named source. */
+function mayStop({ state, problem, obstacle, sourceUrls }: StandbyStatus, source: readonly string[]): boolean {
+  if (state === 'superseded' || state === 'loading') return false;
+  if (state !== 'following') return source.length > 0;
+  const isOtherSource = source.length > 0 && !source.some((url) => sourceUrls.includes(url));
+  return isOtherSource || problem !== '' || obstacle !== '';
 }
 
 const sourceUnsupported = (): Error =>

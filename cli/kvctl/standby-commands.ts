@@ -62,7 +62,7 @@ export const STANDBY_COMMANDS: readonly CommandSpec[] = [
       new Flag('encryption-key-file', 'string', '', 'encrypt the snapshot with the key in this file'),
       switchFlag(
         'force',
-        'with --source: accept a source that looks like a mistake, such as an empty, detached or outdated one',
+        'with --source: accept a source that looks like a mistake, such as an empty, unrelated, restored, detached or outdated one',
       ),
       new Flag(
         'snapshot-dir',

@@ -5,7 +5,7 @@ const text = (name: string, help: string): readonly [string, 'string', string, s
 export const STANDBY_FLAGS = [
   text(
     'standby-of',
-    'Client URLs of an etcd or Hexkeep cluster. A new cluster copies it, and is read-only until "kvctl standby promote". Give it to every member. It can stay after a promotion. Give the other --standby-* flags to both clusters, so that each can follow the other.',
+    'Client URLs of an etcd or Hexkeep cluster. A new cluster copies it, and a restored one waits for "kvctl standby rejoin". Both are read-only until "kvctl standby promote". Give it to every member. It can stay after a promotion. Give the other --standby-* flags to both clusters, so that each can follow the other.',
   ),
   text(
     'standby-trusted-ca-file',

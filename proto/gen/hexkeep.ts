@@ -3357,6 +3357,7 @@ export interface DescribeResponse {
   urlHashes: number[];
   pairClusterIds: bigint[];
   pairUrlHashes: number[];
+  restoredElsewhere: boolean;
 }
 
 /** DescribeResponse as input to the encoder: omitted fields have their zero value. */
@@ -3377,13 +3378,14 @@ export interface DescribeResponseInit {
   urlHashes?: readonly number[] | undefined;
   pairClusterIds?: readonly bigint[] | undefined;
   pairUrlHashes?: readonly number[] | undefined;
+  restoredElsewhere?: boolean | undefined;
 }
 
 export const DescribeResponse: Codec<DescribeResponse, DescribeResponseInit> = {
   name: 'hexkeep.v1.DescribeResponse',
-  fields: { version: 'string', capabilities: ['string'], region: 'string', promoted: 'bool', clusterId: 'bigint', incarnationId: 'bigint', isStandby: 'bool', sourceClusterId: 'bigint', sourceIncarnationId: 'bigint', epoch: 'number', followedClusterId: 'bigint', superseded: 'bool', standing: Standing, urlHashes: ['number'], pairClusterIds: ['bigint'], pairUrlHashes: ['number'] },
+  fields: { version: 'string', capabilities: ['string'], region: 'string', promoted: 'bool', clusterId: 'bigint', incarnationId: 'bigint', isStandby: 'bool', sourceClusterId: 'bigint', sourceIncarnationId: 'bigint', epoch: 'number', followedClusterId: 'bigint', superseded: 'bool', standing: Standing, urlHashes: ['number'], pairClusterIds: ['bigint'], pairUrlHashes: ['number'], restoredElsewhere: 'bool' },
   empty(): DescribeResponse {
-    return { version: '', capabilities: [], region: '', promoted: false, clusterId: 0n, incarnationId: 0n, isStandby: false, sourceClusterId: 0n, sourceIncarnationId: 0n, epoch: 0, followedClusterId: 0n, superseded: false, standing: 0, urlHashes: [], pairClusterIds: [], pairUrlHashes: [] };
+    return { version: '', capabilities: [], region: '', promoted: false, clusterId: 0n, incarnationId: 0n, isStandby: false, sourceClusterId: 0n, sourceIncarnationId: 0n, epoch: 0, followedClusterId: 0n, superseded: false, standing: 0, urlHashes: [], pairClusterIds: [], pairUrlHashes: [], restoredElsewhere: false };
   },
   encodeTo(m: DescribeResponseInit, w: Writer): Writer {
     if (m.version !== undefined && m.version.length > 0) w.uint32(10).string(m.version);
@@ -3414,6 +3416,7 @@ export const DescribeResponse: Codec<DescribeResponse, DescribeResponseInit> = {
       for (const v of m.pairUrlHashes) w.uint32(v);
       w.ldelim();
     }
+    if (m.restoredElsewhere === true) w.uint32(136).bool(m.restoredElsewhere);
     return w;
   },
   encode(m: DescribeResponseInit): Uint8Array {
@@ -3491,8 +3494,11 @@ export const DescribeResponse: Codec<DescribeResponse, DescribeResponseInit> = {
           while (r.pos < stop) m.pairUrlHashes.push(r.uint32());
           break;
         }
+        case 136:
+          m.restoredElsewhere = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.v1.DescribeResponse');

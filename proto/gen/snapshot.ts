@@ -139,6 +139,7 @@ export interface SnapshotHead {
   quotaBytes: number;
   epoch: number;
   pairClusterIds: bigint[];
+  primaryUrlHashes: number[];
   abandoned: AbandonedRange[];
   missing: MissingPartition[];
 }
@@ -162,15 +163,16 @@ export interface SnapshotHeadInit {
   quotaBytes?: number | undefined;
   epoch?: number | undefined;
   pairClusterIds?: readonly bigint[] | undefined;
+  primaryUrlHashes?: readonly number[] | undefined;
   abandoned?: readonly AbandonedRangeInit[] | undefined;
   missing?: readonly MissingPartitionInit[] | undefined;
 }
 
 export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
   name: 'hexkeep.snapshot.v1.SnapshotHead',
-  fields: { revision: 'number', compactRevision: 'number', removedRevision: 'number', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', serverVersion: 'string', unconfirmed: 'bool', users: () => UserTable, grows: 'bool', limits: () => LimitTable, routing: () => SnapshotRouting, timeMs: 'number', sizes: [() => PartitionSize], quotaBytes: 'number', epoch: 'number', pairClusterIds: ['bigint'], abandoned: [() => AbandonedRange], missing: [() => MissingPartition] },
+  fields: { revision: 'number', compactRevision: 'number', removedRevision: 'number', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', serverVersion: 'string', unconfirmed: 'bool', users: () => UserTable, grows: 'bool', limits: () => LimitTable, routing: () => SnapshotRouting, timeMs: 'number', sizes: [() => PartitionSize], quotaBytes: 'number', epoch: 'number', pairClusterIds: ['bigint'], primaryUrlHashes: ['number'], abandoned: [() => AbandonedRange], missing: [() => MissingPartition] },
   empty(): SnapshotHead {
-    return { revision: 0, compactRevision: 0, removedRevision: 0, clusterId: 0n, memberId: 0n, partitions: 0, serverVersion: '', unconfirmed: false, users: undefined, grows: false, limits: undefined, routing: undefined, timeMs: 0, sizes: [], quotaBytes: 0, epoch: 0, pairClusterIds: [], abandoned: [], missing: [] };
+    return { revision: 0, compactRevision: 0, removedRevision: 0, clusterId: 0n, memberId: 0n, partitions: 0, serverVersion: '', unconfirmed: false, users: undefined, grows: false, limits: undefined, routing: undefined, timeMs: 0, sizes: [], quotaBytes: 0, epoch: 0, pairClusterIds: [], primaryUrlHashes: [], abandoned: [], missing: [] };
   },
   encodeTo(m: SnapshotHeadInit, w: Writer): Writer {
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(8), m.revision);
@@ -192,6 +194,11 @@ export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
     if (m.pairClusterIds !== undefined && m.pairClusterIds.length > 0) {
       w.uint32(138).fork();
       for (const v of m.pairClusterIds) w.uint64(fromUnsigned(v));
+      w.ldelim();
+    }
+    if (m.primaryUrlHashes !== undefined && m.primaryUrlHashes.length > 0) {
+      w.uint32(146).fork();
+      for (const v of m.primaryUrlHashes) w.uint32(v);
       w.ldelim();
     }
     if (m.abandoned !== undefined) for (const v of m.abandoned) AbandonedRange.encodeTo(v, w.uint32(162).fork()).ldelim();
@@ -266,6 +273,14 @@ export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
           while (r.pos < stop) m.pairClusterIds.push(toUnsigned(r.uint64()));
           break;
         }
+        case 144:
+          m.primaryUrlHashes.push(r.uint32());
+          break;
+        case 146: {
+          const stop = r.uint32() + r.pos;
+          while (r.pos < stop) m.primaryUrlHashes.push(r.uint32());
+          break;
+        }
         case 162:
           m.abandoned.push(AbandonedRange.decodeFrom(r, r.uint32() + r.pos));
           break;
@@ -273,7 +288,7 @@ export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
           m.missing.push(MissingPartition.decodeFrom(r, r.uint32() + r.pos));
           break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,20,21]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,20,21]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.snapshot.v1.SnapshotHead');

@@ -669,6 +669,7 @@ export interface FailoverState {
   pause: Pause | undefined;
   handedOver: boolean;
   detached: boolean;
+  primaryUrlHashes: number[];
   reloads: boolean;
 }
 
@@ -684,14 +685,15 @@ export interface FailoverStateInit {
   pause?: PauseInit | undefined;
   handedOver?: boolean | undefined;
   detached?: boolean | undefined;
+  primaryUrlHashes?: readonly number[] | undefined;
   reloads?: boolean | undefined;
 }
 
 export const FailoverState: Codec<FailoverState, FailoverStateInit> = {
   name: 'hexkeep.standby.v1.FailoverState',
-  fields: { epoch: 'number', counterpart: () => Counterpart, standbys: [() => Counterpart], hasServed: 'bool', superseded: 'bool', forkRevision: 'number', lostHistories: 'number', pause: () => Pause, handedOver: 'bool', detached: 'bool', reloads: 'bool' },
+  fields: { epoch: 'number', counterpart: () => Counterpart, standbys: [() => Counterpart], hasServed: 'bool', superseded: 'bool', forkRevision: 'number', lostHistories: 'number', pause: () => Pause, handedOver: 'bool', detached: 'bool', primaryUrlHashes: ['number'], reloads: 'bool' },
   empty(): FailoverState {
-    return { epoch: 0, counterpart: undefined, standbys: [], hasServed: false, superseded: false, forkRevision: 0, lostHistories: 0, pause: undefined, handedOver: false, detached: false, reloads: false };
+    return { epoch: 0, counterpart: undefined, standbys: [], hasServed: false, superseded: false, forkRevision: 0, lostHistories: 0, pause: undefined, handedOver: false, detached: false, primaryUrlHashes: [], reloads: false };
   },
   encodeTo(m: FailoverStateInit, w: Writer): Writer {
     if (m.epoch !== undefined && m.epoch !== 0) writeNumber(w.uint32(8), m.epoch);
@@ -704,6 +706,11 @@ export const FailoverState: Codec<FailoverState, FailoverStateInit> = {
     if (m.pause !== undefined) Pause.encodeTo(m.pause, w.uint32(66).fork()).ldelim();
     if (m.handedOver === true) w.uint32(72).bool(m.handedOver);
     if (m.detached === true) w.uint32(80).bool(m.detached);
+    if (m.primaryUrlHashes !== undefined && m.primaryUrlHashes.length > 0) {
+      w.uint32(90).fork();
+      for (const v of m.primaryUrlHashes) w.uint32(v);
+      w.ldelim();
+    }
     if (m.reloads === true) w.uint32(160).bool(m.reloads);
     return w;
   },
@@ -749,11 +756,19 @@ export const FailoverState: Codec<FailoverState, FailoverStateInit> = {
         case 80:
           m.detached = r.bool();
           break;
+        case 88:
+          m.primaryUrlHashes.push(r.uint32());
+          break;
+        case 90: {
+          const stop = r.uint32() + r.pos;
+          while (r.pos < stop) m.primaryUrlHashes.push(r.uint32());
+          break;
+        }
         case 160:
           m.reloads = r.bool();
           break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,20]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,20]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby.v1.FailoverState');

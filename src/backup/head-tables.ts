@@ -14,7 +14,7 @@ import type { MvccReads } from '../mvcc/read/state-reader.js';
 import type { MvccStore } from '../mvcc/state-machine.js';
 import { usersForSnapshot } from '../mvcc/tables/user-table.js';
 import { formatRule } from '../placement/routing/routing-rules.js';
-import { pairClusterIdsOf } from './standby/pairs.js';
+import { pairClusterIdsOf, primaryUrlHashesOf } from './standby/pairs.js';
 
 type SystemState = Pick<
   MvccStore,
@@ -74,7 +74,7 @@ export function headTablesOf(
   system: SystemState,
   partitions: number,
   table?: RoutingTable,
-): Pick<SnapshotHead, 'users' | 'limits' | 'routing' | 'abandoned' | 'epoch' | 'pairClusterIds'> {
+): Pick<SnapshotHead, 'users' | 'limits' | 'routing' | 'abandoned' | 'epoch' | 'pairClusterIds' | 'primaryUrlHashes'> {
   const { users, limits, abandoned, standby } = system;
   return {
     users: users.revision > 1 ? usersForSnapshot(users) : undefined,
@@ -83,5 +83,6 @@ export function headTablesOf(
     abandoned: [...abandoned.ranges],
     epoch: standby.failover.epoch,
     pairClusterIds: pairClusterIdsOf(standby.failover),
+    primaryUrlHashes: primaryUrlHashesOf(system),
   };
 }

@@ -32,6 +32,11 @@ export const regionalErrors = {
       Code.unavailable,
       `both clusters of region ${region} accept writes, and neither has taken over from the other: stop one of them, or make it the standby`,
     ),
+  onlyRestored: (region: string): RpcError =>
+    new RpcError(
+      Code.unavailable,
+      `one cluster of region ${region} was restored, and the other, which may still serve, does not respond: if that is lost, run "kvctl standby promote --force" at the restored one`,
+    ),
   awaitsPair: (refusal: string): RpcError => new RpcError(Code.unavailable, refusal),
   failedOver: (region: string): RpcError =>
     new RpcError(Code.unavailable, `region ${region} has failed over to its standby cluster`),

@@ -76,7 +76,7 @@ export interface NodeDeps extends ListenerDeps, RequestObservation {
   readonly inspector?: ProcessInspector;
   /** Makes the member take part in a continuous backup. @internal */
   readonly backup?: MemberBackupSettings | undefined;
-  /** Makes a new cluster a standby of this source. It has no effect after promotion. @internal */
+  /** Makes a new or restored cluster a standby of this source. It has no effect after promotion. @internal */
   readonly standbyOf?: StandbySource | undefined;
   /** Reaches the other cluster of a failover at the client URLs that it has advertised. @internal */
   readonly counterpartAt?: ((urls: readonly string[]) => StandbySource) | undefined;
@@ -390,6 +390,7 @@ class RunningNode implements Node {
     const { clusterId, memberId, foundsRules: founds } = this.#identity;
     const { name, routingRules, advertiseClientUrls } = this.#config;
     const runtime = this.#runtime;
+    if (this.#deps.standbyOf !== undefined) await this.#standby?.beginIfRestored(this.#deps.standbyOf.urls);
     await publishSelf(system, memberId, this.#config, runtime);
     // A member that serves has the cluster's incarnation and version on disk.
     await this.#host.transport.admission?.saving;

@@ -135,7 +135,9 @@ export class Sequencer {
 
   #onRequest(body: Uint8Array): Promise<Uint8Array> {
     const [known = 0, count = 0] = unpackNumbers(body, 2);
-    if (!Number.isInteger(count) || count < 0 || count > limits.revisionSkipMax) throw errors.implausiblePeerRevision();
+    // A rejoin reserves a long skip in the log before it requests it.
+    const countMax = limits.revisionSkipMax + Math.max(0, this.#options.system.store.revisionBound - known);
+    if (!Number.isInteger(count) || count < 0 || count > countMax) throw errors.implausiblePeerRevision();
     this.#options.seen.hear(known);
     return new Promise((resolve, reject) => {
       this.#requests.add({ count, resolve, reject });

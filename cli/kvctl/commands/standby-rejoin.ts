@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { lstatSync } from 'node:fs';
 import { access, constants } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { sealFile } from '../../../src/disk/encryption/sealed-file.js';
@@ -68,8 +68,8 @@ export const standbyRejoin: Run = async (context, [given = '']) => {
   };
   // No interrupted attempt can have written the file, because the cluster has not stopped yet.
   const beforeStop = (): void => {
-    if (file !== '' && existsSync(file))
-      throw new ExitError(Exit.error, `${given} exists: name a new file. The cluster still serves`);
+    if (file !== '' && lstatSync(file, { throwIfNoEntry: false }) !== undefined)
+      throw new ExitError(Exit.error, `${given} exists: name a new file. Nothing was changed`);
   };
   const onLoading = (): void =>
     writeError('Comparing the keys with the source; this continues if kvctl is interrupted\n');

@@ -139,6 +139,8 @@ function headAfter(head: SnapshotHead, batch: ChangeBatch): SnapshotHead {
     routing: routing === undefined ? head.routing : unlessEmpty(routing),
     // X6: the base may be hours older than the last promotion.
     epoch: Math.max(head.epoch, batch.epoch),
+    // The change stream does not say which cluster has been promoted.
+    primaryUrlHashes: batch.epoch > head.epoch ? [] : head.primaryUrlHashes,
   };
 }
 

@@ -20,6 +20,7 @@ const OF_THE_SAVING: Partial<SnapshotHead> = {
   // No log entry depends on these, and a member that kvctl 0.4.0 restores must get the same IDs. [compat:peer]
   epoch: 0,
   pairClusterIds: [],
+  primaryUrlHashes: [],
 };
 
 export class ContentDigest {

@@ -29,7 +29,8 @@ import { LayoutFollower, type LayoutServices } from './layout.js';
 import { ownTrail } from './own-trail.js';
 import { Roles } from './roles.js';
 
-export type StandbyServices = LayoutServices & Pick<NodeServices, 'auth' | 'checkedClock' | 'clusterId' | 'memberId'>;
+export type StandbyServices = LayoutServices &
+  Pick<NodeServices, 'auth' | 'checkedClock' | 'clusterId' | 'memberId' | 'revisions'>;
 
 type LoadEnd = Pick<SnapshotHead, 'removedRevision' | 'compactRevision' | 'abandoned'>;
 

@@ -9,6 +9,7 @@ import {
   hasMetStandby,
   isDetached,
   isFromRestore,
+  isRestoredStandby,
   isSameCluster,
   leadsTo,
   othersIn,
@@ -66,7 +67,7 @@ export const comesFrom = (a: Role, b: Role): boolean => isSameCluster(a.state.co
  * Whether `a` counts `b` to its pair. `b` may have been recovered, restored or copied since, and the snapshot from which
  * `a` was restored may name only the cluster that `b` has followed.
  */
-const claims = (a: Role, b: Role): boolean =>
+export const claims = (a: Role, b: Role): boolean =>
   othersIn(a.state).some((one) => one.clusterId === b.cluster.clusterId || sharesUrl(one, b.cluster)) ||
   a.state.standbys.some((one) => isFromRestore(one) && one.clusterId === b.state.counterpart?.clusterId);
 
@@ -129,6 +130,8 @@ export function promotedState({ state, revision }: Role, isForced: boolean, hasD
     ...FailoverState.empty(),
     epoch: state.epoch + 1,
     counterpart: state.counterpart,
+    // A restored standby knows the IDs of its pair only from its snapshot.
+    standbys: isRestoredStandby(state) ? state.standbys : [],
     hasServed: state.hasServed,
     forkRevision: hasDiverged ? 0 : state.superseded ? state.forkRevision : revision,
     // Clients from its last period of service may have continued at the counterpart, and lost writes there.

@@ -1,6 +1,6 @@
 // Changes a cluster's role and epoch (docs/design/failover.md). It belongs to one term of the first partition's leader.
 
-import { type Counterpart, FailoverState } from '../../../proto/gen/standby.js';
+import { Counterpart, FailoverState } from '../../../proto/gen/standby.js';
 import { errors, messageOf } from '../../errors.js';
 import { features, isEnabled } from '../../features.js';
 import type { NodeServices } from '../../kv/node-services.js';
@@ -22,9 +22,10 @@ import {
   supersededState,
   supersedes,
 } from './epochs.js';
-import { isSameCluster } from './pairs.js';
+import { isOnlyRestored, isSameCluster } from './pairs.js';
+import { skipRevisions } from './revision-skip.js';
 
-type Services = Pick<NodeServices, 'clusterId' | 'memberId' | 'config' | 'runtime'>;
+type Services = Pick<NodeServices, 'clusterId' | 'memberId' | 'config' | 'runtime' | 'revisions'>;
 
 const DETACHED = { epoch: 0, counterpart: undefined, standbys: [], detached: true };
 
@@ -136,6 +137,14 @@ export class Failover {
     });
   }
 
+  /** X8: gives a restored cluster that already serves the next epoch. Its data and its clients are not affected. */
+  promoteRestored(): Promise<void> {
+    return this.exclusively(async () => {
+      if (isOnlyRestored(this.state))
+        await this.record({ epoch: this.state.epoch + 1, counterpart: Counterpart.empty() });
+    });
+  }
+
   /** Makes a cluster that serves an independent copy. */
   detach(): Promise<void> {
     return this.exclusively(async () => {
@@ -195,26 +204,27 @@ export class Failover {
   }
 
   /** Serves again, in the same epoch. This does nothing if the pause has ended. */
-  resume(pauseId: number, revisionMin = 0): Promise<void> {
+  resume(pauseId: number): Promise<void> {
     return this.exclusively(async () => {
       if (this.state.pause?.pauseId !== pauseId) return;
-      const { store } = this.#copier.partition;
-      const revision = Math.max(store.revision, revisionMin);
-      const { succession } = store.standby;
+      const { revision, standby } = this.#copier.partition.store;
       const failover = { ...this.state, pause: undefined };
-      await this.#copier.roles.promote({ revision, compactRevision: 0, failover, succession });
-      const reason = revisionMin > 0 ? 'skipped revisions for a rejoin' : 'the switchover was given up';
-      this.#services.runtime.logger.warn({ revision }, `standby: ${reason}; serving again`);
+      await this.#copier.roles.promote({ revision, compactRevision: 0, failover, succession: standby.succession });
+      this.#services.runtime.logger.warn({ revision }, 'standby: the switchover was given up; serving again');
     });
   }
 
-  /** Leaves unused revisions above those of `standby`. Only a promotion can do that in a cluster without a sequencer. */
-  async skipRevisions(standby: Role): Promise<void> {
-    const revision = standby.revision + limits.reloadSpareRevisions;
-    if (this.role.revision >= revision) return;
-    if (!Number.isSafeInteger(2 * revision)) throw errors.standbyRejected("the standby's revision is too high");
-    await this.pause(standby, limits.counterpartWaitMsMax);
-    await this.resume(this.state.pause?.pauseId ?? 0, revision);
+  /** Leaves unused revisions above those of `standby`, without a pause for this cluster's clients. */
+  skipRevisions(standby: Role): Promise<void> {
+    return this.exclusively(async () => {
+      const revision = standby.revision + limits.reloadSpareRevisions;
+      if (this.role.revision >= revision) return;
+      if (!Number.isSafeInteger(2 * revision)) throw errors.standbyRejected("the standby's revision is too high");
+      this.checkHandOver(standby);
+      if (this.role.isReadOnly) throw errors.standbyRejected('the source has paused for a switchover');
+      await skipRevisions(this.#services, this.#copier, revision);
+      this.#services.runtime.logger.warn({ revision }, 'standby: skipped revisions for a rejoin');
+    });
   }
 
   /** Resumes when the current pause reaches its limit. A wrong clock changes only how long it lasts. */

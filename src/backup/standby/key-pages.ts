@@ -46,6 +46,11 @@ export const tombstoneOf = (key: Uint8Array, modRevision: number): KeyValue => (
   modRevision,
 });
 
+export async function hasKeyAt(router: Pick<Router, 'inUse'>, revision: number): Promise<boolean> {
+  const request = { ...RangeRequest.empty(), key: ZERO, rangeEnd: ZERO, limit: 1, keysOnly: true };
+  return (await ownKeysAt(router, revision)(request)).kvs.length > 0;
+}
+
 /** Reads all partitions of this cluster at `revision`, and keeps no more than a page's bytes. */
 export function ownKeysAt({ inUse }: Pick<Router, 'inUse'>, revision: number): ReadKeys {
   const read: ReadKeys = async (request) => {

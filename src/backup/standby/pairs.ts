@@ -34,15 +34,34 @@ export const hasMetStandby = ({ standbys }: FailoverState): boolean => !standbys
 
 export const isDetached = (state: FailoverState): boolean => state.detached && !hasMetStandby(state);
 
-export const pairClusterIdsOf = (state: FailoverState): bigint[] => [
-  ...new Set(othersIn(state).map(({ clusterId }) => clusterId)),
-];
+export const pairClusterIdsOf = (state: FailoverState): bigint[] =>
+  [...new Set(othersIn(state).map(({ clusterId }) => clusterId))].filter((id) => id !== 0n);
 
 /** X6: a restored cluster keeps the epoch, and its pair's IDs. It gets no URLs, so it asks nothing of any cluster. */
-export function restoredState({ epoch, clusterId, pairClusterIds }: SnapshotHead): FailoverState {
+export function restoredState({ epoch, clusterId, pairClusterIds, primaryUrlHashes }: SnapshotHead): FailoverState {
   const ids = [...new Set([clusterId, ...pairClusterIds])].slice(0, 1 + limits.standbysRememberedMax);
-  return { ...FailoverState.empty(), epoch, standbys: ids.map((id) => ({ ...Counterpart.empty(), clusterId: id })) };
+  const standbys = ids.map((id) => ({ ...Counterpart.empty(), clusterId: id }));
+  return { ...FailoverState.empty(), epoch, standbys, primaryUrlHashes };
 }
+
+/**
+ * X8: the state of restored data that starts with `--standby-of`. It stores only the URLs of its source. The source's IDs
+ * would let the promotion of a test restore stop that cluster.
+ */
+export const restoredStandbyState = (restored: FailoverState, urls: readonly string[]): FailoverState => ({
+  ...restored,
+  counterpart: { ...Counterpart.empty(), urls: [...urls] },
+  hasServed: true,
+  superseded: true,
+});
+
+/** Whether the cluster is a restored standby that no rejoin has given a source yet. */
+export const isRestoredStandby = ({ superseded, counterpart }: FailoverState): boolean =>
+  superseded && counterpart?.clusterId === 0n;
+
+/** Whether the cluster has neither been promoted nor met a standby since its restore. */
+export const isOnlyRestored = (state: FailoverState): boolean =>
+  isRestored(state) && !hasMetStandby(state) && state.counterpart === undefined;
 
 export function standingOf({ standby: { failover, phase }, abandoned, clusterVersion }: System): Standing {
   if (isDetached(failover)) return Standing.DETACHED;
@@ -55,12 +74,29 @@ export function standingOf({ standby: { failover, phase }, abandoned, clusterVer
 /** Describe needs no login, so it does not show the URLs themselves. */
 const hashesOf = (urls: readonly string[]): number[] => urls.map((url) => crc32(url));
 
-export const describePair = (system: System): DescribeResponseInit => ({
-  standing: standingOf(system),
-  urlHashes: hashesOf([...system.memberTable.members.values()].flatMap(({ clientURLs }) => clientURLs)),
-  pairClusterIds: pairClusterIdsOf(system.standby.failover),
-  pairUrlHashes: hashesOf(othersIn(system.standby.failover).flatMap(({ urls }) => urls)),
-});
+const ownUrlHashesOf = ({ memberTable }: Pick<System, 'memberTable'>): number[] =>
+  hashesOf([...memberTable.members.values()].flatMap(({ clientURLs }) => clientURLs));
+
+/** X8: where the pair's primary is, for a snapshot. */
+export function primaryUrlHashesOf(system: Pick<System, 'standby' | 'memberTable'>): number[] {
+  const { failover, isReadOnly } = system.standby;
+  if (isOnlyRestored(failover)) return [...failover.primaryUrlHashes];
+  if (isReadOnly && failover.pause === undefined) return hashesOf(failover.counterpart?.urls ?? []);
+  return othersIn(failover).length > 0 ? ownUrlHashesOf(system) : [];
+}
+
+export function describePair(system: System): DescribeResponseInit {
+  const { failover } = system.standby;
+  const urlHashes = ownUrlHashesOf(system);
+  const primary = isOnlyRestored(failover) ? failover.primaryUrlHashes : [];
+  return {
+    standing: standingOf(system),
+    urlHashes,
+    pairClusterIds: pairClusterIdsOf(failover),
+    pairUrlHashes: hashesOf(othersIn(failover).flatMap(({ urls }) => urls)),
+    restoredElsewhere: primary.length > 0 && !primary.some((hash) => urlHashes.includes(hash)),
+  };
+}
 
 /** Whether the described cluster counts this one to its pair. */
 export const describesAsOwn = (described: DescribeResponse, { clusterId, urls }: Counterpart): boolean =>

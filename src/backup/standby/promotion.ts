@@ -17,7 +17,7 @@ import { isPrimary } from './epochs.js';
 import type { Failover } from './failover.js';
 import type { Follower } from './follower.js';
 import { LeaseSample } from './lease-sample.js';
-import { hasMetStandby } from './pairs.js';
+import { hasMetStandby, isRestoredStandby } from './pairs.js';
 import { RecordCopy } from './record-copy.js';
 import type { SourceControl } from './source-control.js';
 
@@ -63,6 +63,7 @@ export function checkPromotion(request: StandbyPromoteRequest, revision: number)
 /** What a promotion without the source's confirmation loses. */
 function possibleLoss({ copier, sourceRevision, lag }: Follower): string {
   const { revision, standby } = copier.partition.store;
+  if (isRestoredStandby(standby.failover)) return 'loses all changes at the source after the restored snapshot.';
   // The lag counts only from when this cluster learned of the promotion, and its own last revisions were not copied.
   if (standby.failover.superseded)
     return `loses all changes at the source since the clusters diverged after revision ${standby.failover.forkRevision}.`;

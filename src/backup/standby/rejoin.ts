@@ -17,44 +17,19 @@ import { runWithin } from '../../runtime/within.js';
 import type { SourceStatus } from '../changes/source.js';
 import type { StandbyServices } from './copier.js';
 import type { CounterpartAccess, Counterparts } from './counterparts.js';
-import { comesFrom, hasServedPair, isPrimary, type Role, reloadingState, roleOf, supersededState } from './epochs.js';
+import { hasServedPair, isPrimary, reloadingState, roleOf, supersededState } from './epochs.js';
 import type { Failover } from './failover.js';
 import type { Follower } from './follower.js';
-import { bytesOf, copyOf, isSame, ownKeysAt, readKeyPage, tombstoneOf } from './key-pages.js';
-import { isDetached, isRestored, isSameCluster, leadsTo, othersIn } from './pairs.js';
+import { bytesOf, copyOf, hasKeyAt, isSame, ownKeysAt, readKeyPage, tombstoneOf } from './key-pages.js';
+import { isDetached, isRestoredStandby } from './pairs.js';
 import { DETACHED_COPY } from './promotion.js';
+import { checkSource, refusal } from './rejoin-checks.js';
 import { Reload, type ReloadSource } from './reload.js';
 
 interface Leader {
   readonly failover: Failover;
   readonly counterparts: Counterparts;
   readonly follower: Follower;
-}
-
-const refusal = (reason: string): RpcError => errors.standbyRejected(`not rejoined: ${reason}`);
-
-/** Throws RpcError unless `own` may give up its data for that of `source`. */
-function checkSource(own: Role, source: Role, hasEpochs: boolean, force: boolean): void {
-  if (isSameCluster(own.cluster, source.cluster)) throw refusal('--source leads to this cluster, or to a copy of it');
-  if (!isPrimary(source) && (isPrimary(own) || source.state.superseded || comesFrom(source, own)))
-    throw refusal('the cluster at --source does not serve. Name the one that does, or promote that one first');
-  const doubt = force || isDetached(own.state) ? undefined : doubtAbout(own, source, hasEpochs);
-  if (doubt !== undefined)
-    throw refusal(`the cluster at --source ${doubt}. If --endpoints and --source are right, add --force`);
-}
-
-/** Why the operator may have named the wrong source. */
-function doubtAbout(own: Role, { state, cluster }: Role, hasEpochs: boolean): string | undefined {
-  const pair = othersIn(own.state);
-  if (isPrimary(own)) {
-    if (!hasEpochs) return 'does not report its role, and this one serves';
-    if (isDetached(state)) return 'is a detached copy, and this one serves';
-    if (pair.length > 0 && othersIn(state).length === 0) return 'is new or has been emptied, and this one serves';
-  }
-  // A lost primary would take this cluster's epoch, and could then stop its successor.
-  if (state.epoch >= own.state.epoch || isRestored(state) || pair.some((one) => leadsTo(one, cluster)))
-    return undefined;
-  return `is in epoch ${state.epoch}, and has missed the promotion in epoch ${own.state.epoch}`;
 }
 
 /**
@@ -110,8 +85,10 @@ export class Rejoin {
       throw refusal(
         `this cluster serves in epoch ${failover.state.epoch}, and knows of no later promotion. Check --endpoints. To stop this cluster and replace its data, name the other one with --source`,
       );
+    if (isRestoredStandby(failover.state)) throw refusal('this cluster was restored. Name its source with --source');
     if (list !== undefined) return this.#withinTimeout((source) => this.#listCompacted(source, list));
     const isBehind = sourceUrls.length === 0 && !failover.state.superseded && (await this.#isBehind());
+    if (isBehind) await this.#readOwnKeys();
     if (isBehind)
       await this.#change(step, () => {
         if (isPrimary(failover.role)) throw refusal('this cluster has just been promoted');
@@ -156,8 +133,10 @@ export class Rejoin {
     const { clusterId, incarnation: incarnationId = 0n } = status;
     const source = roleOf(role ?? ClusterRole.empty());
     const known = [...new Set([...urls, ...source.cluster.urls])];
-    const other = { ...source, cluster: { ...source.cluster, clusterId, incarnationId, urls: known } };
-    checkSource(failover.role, other, role !== undefined, force);
+    const cluster = { ...source.cluster, clusterId, incarnationId, urls: known };
+    const other = { ...source, cluster, revision: status.revision };
+    const hasKeys = await this.#readOwnKeys();
+    checkSource({ own: failover.role, hasKeys, source: other, hasEpochs: role !== undefined }, force);
     const { standby } = this.#store;
     const isBound = !isPrimary(failover.role) && standby.source === clusterId && standby.incarnation === incarnationId;
     if (isBound) {
@@ -177,6 +156,17 @@ export class Rejoin {
       };
       return follower.copier.roles.demote({ source: other.cluster, failover: state });
     });
+  }
+
+  /** Resolves to whether the cluster has a key. Rejects if a partition does not respond, because no snapshot could be saved. */
+  async #readOwnKeys(): Promise<boolean> {
+    if (this.#isLoading) return false;
+    const { router, revisions } = this.#services;
+    try {
+      return await hasKeyAt(router, (await revisions?.current()) ?? this.#store.revision);
+    } catch (error) {
+      throw refusal(`this cluster's keys cannot be read, so they could not be saved (${messageOf(error)})`);
+    }
   }
 
   /** etcd and clusters below version 9 have no role. */

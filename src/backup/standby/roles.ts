@@ -39,6 +39,12 @@ const bytesOf = (succession: Succession | undefined): Uint8Array =>
 /** Only the first partition and the system group take a role's revision. Another partition may have writes in flight. */
 const forPartition = (role: StandbyRole): Uint8Array => StandbyRole.encode({ ...role, revision: 0, bound: 0 });
 
+/** Demotes a cluster that has never had a role. Any member may propose it, and its leader then drains the other groups. */
+export function proposeFirstDemotion(partition: GroupHandle, failover: FailoverStateInit): Promise<void> {
+  const role = { number: 1, since: 1, phase: StandbyPhase.following, failover, isDraining: true };
+  return proposeTo(partition, CommandKind.standbyRole, StandbyRole.encode(role));
+}
+
 /** After a rejection, a change may still have been decided. `align` then completes it. */
 export class Roles {
   readonly #log: BatchLog;
@@ -111,6 +117,14 @@ export class Roles {
       if (!this.#standby.isReadOnly) throw errors.standbyRejected('this cluster is not a standby');
       await this.#complete();
       await this.#enter(StandbyPhase.loading, { failover });
+      await this.#align();
+    });
+  }
+
+  /** Makes a first partition that assigns its own revisions continue above `revision`. The cluster keeps serving. */
+  skipTo(revision: number): Promise<void> {
+    return this.#log.exclusively(async () => {
+      await this.#enter(this.#standby.phase, { revision, succession: bytesOf(this.#standby.succession) });
       await this.#align();
     });
   }

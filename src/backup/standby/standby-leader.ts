@@ -17,7 +17,7 @@ import { Copier, type StandbyServices } from './copier.js';
 import { type CounterpartAccess, Counterparts, IS_COPY } from './counterparts.js';
 import { Failover } from './failover.js';
 import { Follower } from './follower.js';
-import { isDetached } from './pairs.js';
+import { isDetached, isOnlyRestored, isRestoredStandby } from './pairs.js';
 import {
   checkPromotion,
   DETACHED_COPY,
@@ -38,6 +38,10 @@ const DIVERGED =
   'The source was rolled back or restored: this standby has changes that the source lost, and lacks those that the source has made since';
 const SUPERSEDED =
   'the other cluster was promoted in place of this one, or a rejoin is unfinished. This cluster may have writes that the other lacks: run "kvctl standby rejoin" here';
+const RESTORED =
+  'this cluster was restored and started with --standby-of, so it is read-only. To follow the source, run "kvctl standby rejoin --source=URLS" here. To replace a lost source, run "kvctl standby promote --force --mark-compacted" here';
+const ALREADY_SERVED =
+  'This restored cluster already served, so its revisions and history are unchanged. The clients of its pair now move to it: keep the other cluster switched off, or rejoin it.';
 const SOURCE_SUPERSEDED =
   'another cluster was promoted in place of the source, and its writes do not arrive here: run "kvctl standby rejoin" at the source, and then here';
 const FENCED =
@@ -93,8 +97,14 @@ export class StandbyLeader {
     const { phase, isReadOnly, failover } = this.#store.standby;
     if (failover.pause !== undefined) return 'paused';
     if (failover.superseded) return 'superseded';
+    if (phase === StandbyPhase.none && failover.counterpart !== undefined) return 'promoted';
     const hasOnlyResumed = !isReadOnly && failover.hasServed && failover.epoch === 0 && !failover.detached;
     return hasOnlyResumed ? 'none' : STATES[phase];
+  }
+
+  /** For the state `superseded`. */
+  get #whyStopped(): string {
+    return isRestoredStandby(this.failover.state) ? RESTORED : SUPERSEDED;
   }
 
   get #copies(): boolean {
@@ -141,7 +151,8 @@ export class StandbyLeader {
     const { conflict, isCopy } = this.counterparts;
     if (conflict !== '') return { lag: { ms: 0, revisions: 0 }, problem: '', obstacle: '', conflict };
     const { lag, problem, obstacle } = this.follower;
-    if (this.#state === 'superseded') return { lag, problem: SUPERSEDED, obstacle: SUPERSEDED, conflict };
+    const stopped = this.#whyStopped;
+    if (this.#state === 'superseded') return { lag, problem: stopped, obstacle: stopped, conflict };
     const alarm = corruptionStopsWrites(this.#services.router.system.store) ? FENCED : '';
     const outdated = this.counterparts.isSourceSuperseded ? SOURCE_SUPERSEDED : isCopy ? IS_COPY : '';
     return this.#copies
@@ -200,6 +211,10 @@ export class StandbyLeader {
       const repeated = { alreadyPromoted: true, revision: store.revision };
       return request.force ? verified(this, repeated) : repeated;
     }
+    if (request.force && !request.detach && isOnlyRestored(this.failover.state)) {
+      await this.failover.promoteRestored();
+      return { revision: store.revision, warning: ALREADY_SERVED };
+    }
     await this.#checkPromotable(request);
     const reaching = request.force && !request.detach && this.counterparts.reachesSource();
     // The source may know of a later epoch, or that this cluster is only a copy. A switchover asks it anyway.
@@ -235,7 +250,7 @@ export class StandbyLeader {
     }
     checkPromotion(request, revision);
     if (request.force) return;
-    if (this.#state === 'superseded') throw errors.standbyRejected(`not promoted: ${SUPERSEDED}`);
+    if (this.#state === 'superseded') throw errors.standbyRejected(`not promoted: ${this.#whyStopped}`);
     if (follower.copier.hasDiverged)
       throw errors.standbyRejected(`not promoted. ${DIVERGED}. To serve this older timeline instead, use --force`);
     if (!request.switchover && !request.fenceSource) return;

@@ -1,6 +1,7 @@
 // A member's part in a standby cluster, and in the cluster that it follows (docs/design/failover.md). In any other cluster
 // it sets no timer and sends nothing.
 
+import { Standing } from '../../../proto/gen/hexkeep.js';
 import {
   ExchangeResponse,
   RejoinResponse,
@@ -10,18 +11,23 @@ import {
 } from '../../../proto/gen/standby.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { Code, ConfigError, errors, messageOf, type RpcError } from '../../errors.js';
+import { OLDEST_CLUSTER_VERSION } from '../../features.js';
 import { limits } from '../../limits.js';
 import { type GroupHandle, PeerMethod } from '../../multiraft/group-handle.js';
 import { WhileLeading } from '../../multiraft/leadership/leader-term.js';
 import { encodeSource } from '../../mvcc/format/standby-commands.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
-import { isRequestFailure, retry, retryPauses } from '../../runtime/retry.js';
+import { AGAIN, type Attempt, isRequestFailure, retry, retryPauses } from '../../runtime/retry.js';
 import { proposeTo } from './batch-log.js';
 import type { StandbyServices } from './copier.js';
 import type { CounterpartAccess } from './counterparts.js';
-import { hasMetStandby } from './pairs.js';
+import { hasMetStandby, isRestored, restoredStandbyState, standingOf } from './pairs.js';
+import { proposeFirstDemotion } from './roles.js';
 import { type StandbyHealth, StandbyLeader } from './standby-leader.js';
+
+const HAS_DATA_ADVICE =
+  '. It has already run without the flag, so remove that. To make it a standby, then run "kvctl standby rejoin --source=URLS" there';
 
 export class Standby {
   readonly #services: StandbyServices;
@@ -80,6 +86,30 @@ export class Standby {
   }
 
   /**
+   * X8: makes restored data read-only, unless it may have served. Call it before the member publishes its client URLs. A
+   * member that has published them before this entry has started without --standby-of, so clients may rely on it.
+   */
+  async beginIfRestored(sourceUrls: readonly string[]): Promise<void> {
+    const { router, runtime } = this.#services;
+    const { system } = router;
+    const attempt: Attempt<undefined> = async () => {
+      await system.readIndex();
+      const { standby, memberTable, clusterVersion } = system.store;
+      // The first leader is about to propose the version.
+      if (clusterVersion < OLDEST_CLUSTER_VERSION) return AGAIN;
+      const mayHaveServed = [...memberTable.members.values()].some(({ clientURLs }) => clientURLs.length > 0);
+      if (mayHaveServed || standingOf(system.store) !== Standing.RESTORED) return undefined;
+      await proposeFirstDemotion(this.#partition, restoredStandbyState(standby.failover, sourceUrls));
+      // The partition's leader tells the system group, which then no longer counts as restored.
+      return AGAIN;
+    };
+    if (!isRestored(system.store.standby.failover) && system.store.abandoned.ranges.length === 0) return;
+    await retry(runtime, { pauseMs: retryPauses.requestMs, retries: isRequestFailure }, attempt, {
+      until: () => this.#isClosed,
+    });
+  }
+
+  /**
    * Makes the cluster a standby, unless it is or was one. Call it before the member serves clients. It does not need
    * the source. Rejects with ConfigError if the cluster has data.
    */
@@ -89,7 +119,7 @@ export class Standby {
     const attempt = async () => {
       await system.readIndex();
       const { standby, users, limits } = system.store;
-      if (standby.phase !== StandbyPhase.none) return undefined;
+      if (standby.phase !== StandbyPhase.none || standby.failover.counterpart !== undefined) return undefined;
       // Check the system group first, so that a refusal leaves the partition writable.
       if (users.revision > 1 || limits.revision > 0 || system.store.revision > 1) throw errors.standbyHasData();
       for (const group of new Set([this.#partition, system]))
@@ -97,7 +127,7 @@ export class Standby {
       return undefined;
     };
     const onRetry = (error: unknown): void => {
-      const advice = errors.standbyHasData.is(error) ? '. To serve this data, as after a restore, remove the flag' : '';
+      const advice = errors.standbyHasData.is(error) ? HAS_DATA_ADVICE : '';
       if ((error as RpcError).code === Code.failedPrecondition)
         throw new ConfigError(`--standby-of: ${messageOf(error)}${advice}`);
     };

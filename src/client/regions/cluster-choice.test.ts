@@ -28,6 +28,7 @@ const pairedWith = ({ clusterId }: DescribeResponse, epoch: number): Fields => (
 });
 const restored = (epoch: number): Fields => ({ standing: Standing.RESTORED, pairClusterIds: [1n, 2n], epoch, ...NEW });
 const EMPTIED = { standing: Standing.UNPAIRED, ...NEW };
+const copy = (epoch: number): Fields => ({ ...restored(epoch), restoredElsewhere: true });
 const OTHER = { ...A, clusterId: 9n };
 
 // biome-ignore format: one case for each line
@@ -48,6 +49,12 @@ it.each<[string, string, ...Poll[]]>([
   ['a restored cluster beside an emptied one', 'b', [EMPTIED, restored(0)]],
   ['a restore of a later epoch', 'b', [pairedWith(B, 0), restored(1)]],
   ['neither a primary nor a restore of its epoch, until one stops', '?b', [pairedWith(B, 1), restored(1)], [undefined, restored(1)]],
+  ['no restored standby while the primary is silent', '???a', [undefined, copy(2)], [pairedWith(B, 2), copy(2)], [undefined, copy(2)], [pairedWith(B, 2), undefined]],
+  ['no restored standby at the first endpoints', '??b', [copy(1), undefined], [copy(1), pairedWith(A, 1)], [undefined, pairedWith(A, 1)]],
+  ['no restored standby whose snapshot has no URLs', '?', [undefined, restored(0)]],
+  ['a restored standby once it is promoted', '?b', [undefined, copy(0)], [undefined, pairedWith(A, 1)]],
+  ['a cluster that was restored elsewhere, beside a standby', 'a', [copy(1), following(A, 1)]],
+  ['no cluster before one has responded', '??b', [undefined, undefined], [copy(1), undefined], [undefined, pairedWith(A, 1)]],
   ['no lost cluster after an older restore', 'aa', [restored(0), undefined], [restored(0), pairedWith(A, 1)]],
   ['no restore of a cluster that never had a standby', 'aa', [EMPTIED, undefined], [EMPTIED, { ...restored(0), pairClusterIds: [1n] }]],
 ])('follows %s', (_, expected, ...polls) => {

@@ -19,6 +19,10 @@ const names = (a: DescribeResponse, b: DescribeResponse): boolean =>
   (a.standing !== RESTORED || a.pairClusterIds.length > 1) &&
   (a.pairClusterIds.includes(b.clusterId) || b.urlHashes.some((hash) => a.pairUrlHashes.includes(hash)));
 
+/** X8: whether the cluster was restored in another place than that of its pair's primary, which may therefore still serve. */
+const mayBeCopy = ({ standing, restoredElsewhere, epoch }: DescribeResponse, isAtStandby: boolean): boolean =>
+  standing === RESTORED && (restoredElsewhere || (isAtStandby && epoch === 0));
+
 const follows = (standby: DescribeResponse, source: DescribeResponse): boolean =>
   standby.isStandby &&
   !source.isStandby &&
@@ -42,7 +46,7 @@ export class ClusterChoice {
   #left: DescribeResponse | undefined;
   #hasOtherFollowed = false;
 
-  /** Whether the first comparison has been made, after which requests may have been sent. */
+  /** Whether a comparison has shown which cluster to use, after which requests may have been sent. */
   #hasChosen = false;
   #hasSeenPair = false;
   /** The newest description of the cluster that is not in use. */
@@ -53,9 +57,19 @@ export class ClusterChoice {
     return this.#current?.isStandby === false && !this.isUndecided;
   }
 
-  /** Both clusters serve, and nothing shows which of them the running clients use. No request may be sent. */
+  /** Whether the cluster in use has described itself as a standby. */
+  get isReadOnly(): boolean {
+    return this.#current?.isStandby === true;
+  }
+
+  /** Nothing shows yet which cluster the running clients use. No request may be sent. */
   get isUndecided(): boolean {
-    return !this.#hasChosen && this.#other !== undefined;
+    return !this.#hasChosen;
+  }
+
+  /** How many of the clusters have responded to the last comparison. Only meaningful while `isUndecided`. */
+  get responses(): number {
+    return [this.#current, this.#other].filter((one) => one !== undefined).length;
   }
 
   /** Whether a cluster that has never had a standby cannot be the region's, because it has had a pair or other data. */
@@ -81,12 +95,20 @@ export class ClusterChoice {
     this.#hasSeenPair ||= described.standing === PAIRED || described.standing === RESTORED;
   }
 
+  /** The cluster in use has responded with an error, as etcd does. So it is no restored copy, or it refuses this client anyway. */
+  noteUndescribed(): void {
+    this.#hasChosen = true;
+  }
+
   /** Returns whether the other cluster has taken over. It is then the one in use. `other` is undefined if it has not responded. */
   noteOther(other: DescribeResponse | undefined): boolean {
     const current = this.#current;
     const hasTakenOver = other?.isStandby === false && this.#hasTakenOver(other);
-    this.#hasChosen ||= hasTakenOver || other === undefined || !this.#isAmbiguous(other);
-    if (other === undefined) return false;
+    this.#hasChosen ||= hasTakenOver || !this.#isAmbiguous(other);
+    if (other === undefined) {
+      if (this.isUndecided) this.#other = undefined;
+      return false;
+    }
     this.#other = other;
     if (other.isStandby) {
       if (current !== undefined && follows(other, current)) this.#epoch = current.epoch;
@@ -108,9 +130,14 @@ export class ClusterChoice {
    * A restored cluster may replace a lost one, or be a mistake beside one that still serves. An unpaired one may be a new
    * site, or be in use while the other endpoints are wrong.
    */
-  #isAmbiguous(other: DescribeResponse): boolean {
+  #isAmbiguous(other: DescribeResponse | undefined): boolean {
     const current = this.#current;
-    if (current === undefined || current.isStandby || other.isStandby || !mayLead(other)) return false;
+    // A cluster that has not responded may be a restored copy itself.
+    if (other === undefined) return current === undefined || mayBeCopy(current, this.isAtStandby);
+    if (other.isStandby || !mayLead(other)) return false;
+    // Only a restored copy has not taken over from a cluster that does not respond.
+    if (current === undefined) return true;
+    if (current.isStandby) return false;
     if (current.standing === UNKNOWN || other.standing === UNKNOWN) return false;
     if (current.standing === UNPAIRED) return other.promoted || other.standing === RESTORED;
     if (current.standing === RESTORED) return !(current.epoch > other.epoch && names(current, other));
@@ -120,7 +147,8 @@ export class ClusterChoice {
   #hasTakenOver(other: DescribeResponse): boolean {
     const current = this.#current;
     if (other.standing === UNPAIRED || other.standing === DETACHED) return false;
-    if (current === undefined || current.standing === DETACHED) return mayLead(other);
+    if (current === undefined) return mayLead(other) && !mayBeCopy(other, !this.isAtStandby);
+    if (current.standing === DETACHED) return mayLead(other);
     if (follows(current, other)) return true;
     if (current.standing === UNKNOWN || other.standing === UNKNOWN)
       return other.promoted && this.#isNewer(other, current);

@@ -40,6 +40,9 @@ export const isFenced = (error: unknown): boolean =>
 const isUnserved = (error: unknown): boolean =>
   error instanceof RpcError && error.code === Code.unavailable && error.retryable;
 
+const isOutage = (error: unknown): boolean =>
+  error instanceof RpcError && (error.code === Code.unavailable || error.code === Code.deadlineExceeded);
+
 export interface FailoverListeners {
   /** Called once requests go to the other cluster. After a forced promotion, that may lack the latest writes. */
   readonly onMove?: (isForced: boolean) => void;
@@ -61,6 +64,8 @@ export class FailoverConnection implements OwnConnection {
   readonly #choice = new ClusterChoice();
   /** Since when every query has found a problem with the other cluster. */
   #problemSinceMs: number | undefined;
+  /** Why the cluster in use last failed to describe itself. */
+  #outage = '';
   /** Why the cluster that is not in use could not take over. */
   standbyProblem: RpcError | undefined;
   /** Resolves after the first query of the standby, which the first request starts. */
@@ -105,10 +110,16 @@ export class FailoverConnection implements OwnConnection {
     return this.#choice.isAtStandby;
   }
 
+  get #whyUndecided(): RpcError {
+    const { responses } = this.#choice;
+    if (responses === 0) return regionalErrors.awaitsPair(this.#outage);
+    return responses === 1 ? regionalErrors.onlyRestored(this.#region) : regionalErrors.twoPrimaries(this.#region);
+  }
+
   /** Lets a cluster that has left the pair refuse the request. Throws RpcError while neither cluster may be used. */
   #forPair<T extends Pick<StreamOptions, 'metadata'>>(options: T): T {
     if (this.#other === undefined) return options;
-    if (this.#choice.isUndecided) throw regionalErrors.twoPrimaries(this.#region);
+    if (this.#choice.isUndecided) throw this.#whyUndecided;
     return {
       ...options,
       metadata: { ...options.metadata, [PAIR]: this.#choice.needsPair ? PAIR_EXISTS : PAIR_EXPECTED },
@@ -233,19 +244,27 @@ export class FailoverConnection implements OwnConnection {
     const describe = (connection: EndpointsConnection): Promise<DescribeResponse> =>
       connection.unary(ServerService.describe, {}, 'read', { timeoutMs: POLL_MS, signal: this.#closing.signal });
     const describeCurrent = async (): Promise<void> => {
-      const found = await describe(current).catch(() => undefined);
+      const found = await describe(current).catch((error: unknown) => {
+        this.#outage = messageOf(error);
+        if (!isOutage(error)) this.#choice.noteUndescribed();
+        return undefined;
+      });
       if (current === this.#current) this.#choice.noteCurrent(found);
     };
     const first = this.#choice.knowsCurrent ? undefined : describeCurrent();
     const described = await describe(other).catch((error: unknown) => this.#noteProblem(messageOf(error)));
-    if (described === undefined) return void this.#choice.noteOther(undefined);
+    if (described === undefined) {
+      if (this.#choice.isUndecided) await first;
+      return void this.#choice.noteOther(undefined);
+    }
     // A query that times out makes requests avoid its endpoint, so the cluster in use is asked only when that matters.
     if (!described.isStandby) await (first ?? describeCurrent());
     else if (first === undefined && !this.#choice.isOwnStandby(described)) void describeCurrent();
     if (this.closed) return;
+    const { isReadOnly } = this.#choice;
     const hasTakenOver = this.#choice.noteOther(described);
     this.#noteProblem(hasTakenOver ? undefined : this.#choice.problemOf(described));
-    if (hasTakenOver) this.#move(other, described);
+    if (hasTakenOver) this.#move(other, described, isReadOnly);
     else if (described.isStandby) this.#logInAhead(other);
   }
 
@@ -271,7 +290,7 @@ export class FailoverConnection implements OwnConnection {
     if (isNew) this.#listeners.onProblem?.(this.standbyProblem);
   }
 
-  #move(to: EndpointsConnection, described: DescribeResponse): void {
+  #move(to: EndpointsConnection, described: DescribeResponse, wasReadOnly: boolean): void {
     const former = this.#current;
     this.#current = to;
     this.#loginCheckAtMs = Number.NEGATIVE_INFINITY;
@@ -281,8 +300,8 @@ export class FailoverConnection implements OwnConnection {
     for (const interrupt of [...this.#streams])
       interrupt(isForced ? regionalErrors.failedOver(this.#region) : errors.switchingOver());
     const close = (): void => former.close();
-    // After a switchover, the requests in flight are about to be refused, which lets them be sent again.
-    if (isForced) close();
+    // After a switchover, or at a standby, the requests in flight are about to be refused, which lets them be sent again.
+    if (isForced && !wasReadOnly) close();
     else pause(this.environment, POLL_MS, this.#closing.signal).then(close, close);
     this.#listeners.onMove?.(isForced);
   }

@@ -81,6 +81,8 @@ it("makes a copy of the primary's volumes a standby that can take over and hand 
     await scene.powerOn(copy);
     await put(copy, 'eu/test');
     await rejoinAt(copy, first);
+    // The other standby must copy the skipped revisions, before the switchover brings it the rejoin's compaction.
+    await scene.until(async () => (await statusOf(second)).revision > 1_000);
     expect(await promote(copy)).toMatchObject({ swapped: true });
     await put(copy, 'eu/moved');
     await scene.sleep(12_000);
@@ -212,7 +214,7 @@ it('keeps both clusters complete if each is rejoined to the other at once', () =
       if (step === SwitchoverStep.PROBE) await scene.sleep(200);
       return response;
     };
-    const both = [rejoinAt(first, second), rejoinAt(second, first)];
+    const both = [rejoinAt(first, second, { force: true }), rejoinAt(second, first)];
     await Promise.all(both.map((one) => expect(one).rejects.toThrow('not rejoined')));
     expect([await keysOf(first), await keysOf(second)]).toEqual([['eu/first'], ['eu/second']]);
     await promote(second, FORCE);

@@ -14,6 +14,7 @@ import { startNode } from '../../../src/node/node.js';
 
 export const FORCE = { force: true, bumpRevision: 1_000_000_000, markCompacted: true };
 
+export const clientUrlsOf = ({ names }: SimCluster): string[] => names.map((name) => `http://${name}:2379`);
 export const operatorOf = (cluster: SimCluster): Client => cluster.client('operator', { callTimeoutMs: 60_000 });
 export const statusOf = (cluster: SimCluster) => operatorOf(cluster).call(StandbyService.status, {}, 'read');
 export const promote = (cluster: SimCluster, request: StandbyPromoteRequestInit = { switchover: true }) =>
@@ -44,7 +45,7 @@ export class TwoSites extends Scene {
     cluster.startNode = (config, runtime, deps) =>
       startNode(config, runtime, {
         ...deps,
-        standbyOf: source && this.#intercepted(sourceAt(source, runtime)),
+        standbyOf: source && this.#intercepted(sourceAt(source, runtime, clientUrlsOf(source))),
         counterpartAt: (urls) => this.#intercepted(sourceAt(cluster, runtime, urls)),
       });
   }

@@ -1,0 +1,56 @@
+// Decides whether a cluster may give up its data for that of another one, before a rejoin changes anything (rule X9 of
+// docs/design/rules.md).
+
+import { errors, type RpcError } from '../../errors.js';
+import { claims, comesFrom, isPrimary, type Role } from './epochs.js';
+import { isDetached, isOnlyRestored, isRestored, isSameCluster, leadsTo, othersIn } from './pairs.js';
+
+export interface Rejoining {
+  readonly own: Role;
+  /** Whether `own` has a key. */
+  readonly hasKeys: boolean;
+  readonly source: Role;
+  /** False for etcd and clusters below version 9, of which `source` has only the IDs, the URLs and the revision. */
+  readonly hasEpochs: boolean;
+}
+
+export const refusal = (reason: string): RpcError => errors.standbyRejected(`not rejoined: ${reason}`);
+
+/** Throws RpcError unless `own` may give up its data for that of `source`. */
+export function checkSource(rejoining: Rejoining, force: boolean): void {
+  const { own, source } = rejoining;
+  if (isSameCluster(own.cluster, source.cluster)) throw refusal('--source leads to this cluster, or to a copy of it');
+  if (!isPrimary(source) && (isPrimary(own) || source.state.superseded || comesFrom(source, own)))
+    throw refusal('the cluster at --source does not serve. Name the one that does, or promote that one first');
+  const doubt = force ? undefined : doubtAbout(rejoining);
+  if (doubt !== undefined)
+    throw refusal(`the cluster at --source ${doubt}. If --endpoints and --source are right, add --force`);
+}
+
+/** Why the operator may have named the wrong source, or the rejoin might not finish. */
+function doubtAbout(rejoining: Rejoining): string | undefined {
+  const { own, hasKeys, source, hasEpochs } = rejoining;
+  if (!hasEpochs && source.revision < own.revision)
+    return `is at revision ${source.revision} and cannot skip any, so this one would serve no keys until that has passed ${own.revision}`;
+  if (isDetached(own.state)) return undefined;
+  const pair = othersIn(own.state);
+  if (hasKeys && source.revision <= 1 && othersIn(source.state).length === 0)
+    return 'is new or has been emptied, and this one has keys';
+  const doubt = isPrimary(own) ? doubtAboutStopping(rejoining) : undefined;
+  if (doubt !== undefined) return `${doubt}, and this one serves`;
+  // A lost primary would take this cluster's epoch, and could then stop its successor.
+  const { state, cluster } = source;
+  if (state.epoch >= own.state.epoch || isRestored(state) || pair.some((one) => leadsTo(one, cluster)))
+    return undefined;
+  return `is in epoch ${state.epoch}, and has missed the promotion in epoch ${own.state.epoch}`;
+}
+
+/** A cluster that serves keys stops only for one that shows a better claim to their clients. */
+function doubtAboutStopping({ own, hasKeys, source, hasEpochs }: Rejoining): string | undefined {
+  if (!hasEpochs) return 'does not report its role';
+  if (isDetached(source.state)) return 'is a detached copy';
+  if (isOnlyRestored(source.state)) return hasKeys ? 'was restored, and has not been promoted' : undefined;
+  if (othersIn(own.state).length > 0 && othersIn(source.state).length === 0) return 'is new or has been emptied';
+  const isRelated = claims(own, source) || claims(source, own) || own.cluster.clusterId === source.cluster.clusterId;
+  return hasKeys && !isRelated ? 'belongs to no pair with this cluster' : undefined;
+}

@@ -1,0 +1,210 @@
+// A standby that is restored, with and without --standby-of (rule X8), and what a rejoin checks first (rule X9).
+
+import { describe, expect, it } from 'vitest';
+import { type Rejoined, type RejoinOptions, rejoin } from '../../../cli/changes/rejoin.js';
+import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { restoreInPlace } from '../../../jepsen-lite/sim/restore-in-place.js';
+import { type OpenSaved, saveSnapshot } from '../../../jepsen-lite/sim/saved-data.js';
+import type { NodeConfig } from '../../../src/config.js';
+import { errors } from '../../../src/errors.js';
+import { clientUrlsOf, FORCE, operatorOf, promote, statusOf, type TwoSites, withStandby } from './two-sites.js';
+
+/** Like `--continue-at=auto`, it is further above the source than a member believes of a peer. */
+const CONTINUE_AT = 2 ** 44;
+
+const put = (cluster: SimCluster, key = 'eu/ride') => operatorOf(cluster).kv.put(key, 'real');
+
+async function restore(scene: TwoSites, cluster: SimCluster, saved: OpenSaved, source?: SimCluster): Promise<void> {
+  scene.setFlags(cluster, source);
+  await restoreInPlace(cluster, saved, { continueAt: CONTINUE_AT });
+  await scene.powerOn(cluster);
+}
+
+function rejoinAt(cluster: SimCluster, source?: SimCluster, options: Partial<RejoinOptions> = {}): Promise<Rejoined> {
+  const connection = cluster.connection('operator');
+  const saveSnapshot = async (file: AsyncIterable<Uint8Array>): Promise<void> => {
+    for await (const _ of file);
+  };
+  const urls = source === undefined ? [] : clientUrlsOf(source);
+  return rejoin(connection, { source: urls, saveSnapshot, ...options }).finally(() => connection.close());
+}
+
+async function thirdCluster(scene: TwoSites, size = 1, config: Partial<NodeConfig> = { partitions: 1 }) {
+  const third = new SimCluster(scene.other, size, config);
+  scene.thirds.push(third);
+  await scene.powerOn(third);
+  return third;
+}
+
+describe.each([0, 1, 2])('after %i switchovers', (switchovers) => {
+  type Test = (scene: TwoSites, serving: SimCluster, idle: SimCluster, saved: OpenSaved) => Promise<void>;
+  const inPair = (test: Test) =>
+    withStandby(async (scene, first, second) => {
+      let [serving, idle] = [first, second];
+      for (let left = switchovers; left > 0; left--) {
+        await promote(idle);
+        [serving, idle] = [idle, serving];
+      }
+      await put(serving);
+      await scene.sleep(500);
+      await test(scene, serving, idle, await saveSnapshot(idle));
+    });
+
+  it('stays read-only with the flag, also without it after a restart, until it follows again', () =>
+    inPair(async (scene, serving, idle, saved) => {
+      await restore(scene, idle, saved, serving);
+      await expect(put(idle)).rejects.toSatisfy(errors.switchedOver.is);
+      scene.powerOff(idle);
+      scene.setFlags(idle);
+      await scene.powerOn(idle);
+      await expect(put(idle)).rejects.toSatisfy(errors.switchedOver.is);
+      expect(await statusOf(idle)).toMatchObject({ state: 'superseded', obstacle: expect.stringMatching(/restored/) });
+      expect((await scene.regional().kv.put('eu/next', 'new')).revision).toBeLessThan(CONTINUE_AT);
+      await expect(rejoinAt(idle)).rejects.toThrow('Name its source');
+      await rejoinAt(idle, serving);
+      expect(await promote(idle)).toMatchObject({ swapped: true });
+      expect(await operatorOf(idle).kv.getText('eu/next')).toBe('new');
+    }));
+
+  it('gets no new client without the flag while the source does not respond', () =>
+    inPair(async (scene, serving, idle, saved) => {
+      await restore(scene, idle, saved);
+      scene.powerOff(serving);
+      const { kv } = scene.regional();
+      await expect(kv.put('eu/next', '', { timeoutMs: 5_000 })).rejects.toThrow('which may still serve');
+      await scene.powerOn(serving);
+      await expect(rejoinAt(serving, idle)).rejects.toThrow('was restored, and has not been promoted');
+      await rejoinAt(idle, serving);
+      await kv.put('eu/next', 'new');
+      expect(await operatorOf(serving).kv.getText('eu/next')).toBe('new');
+    }));
+
+  it.for(['with', 'without'])('replaces a lost source after a promotion, %s the flag', (flag) =>
+    inPair(async (scene, serving, idle, saved) => {
+      const running = scene.regional();
+      await running.kv.get('eu/ride');
+      scene.powerOff(serving);
+      await restore(scene, idle, saved, flag === 'with' ? serving : undefined);
+      expect(await promote(idle, FORCE)).toMatchObject({ alreadyPromoted: false, epoch: switchovers + 1 });
+      expect(await promote(idle, FORCE)).toMatchObject({ alreadyPromoted: true, epoch: switchovers + 1 });
+      for (const { kv } of [running, scene.regional()]) expect(await kv.getText('eu/ride')).toBe('real');
+      scene.powerOff(idle);
+      scene.setFlags(idle, serving);
+      await scene.powerOn(idle);
+      await scene.powerOn(serving);
+      await expect(put(serving)).rejects.toSatisfy(errors.switchedOver.is);
+      await rejoinAt(serving);
+      expect(await promote(serving)).toMatchObject({ swapped: true });
+    }),
+  );
+
+  it("serves the standby's data in the source's place without a promotion, while the standby is down", () =>
+    inPair(async (scene, serving, idle, saved) => {
+      scene.powerOff(idle);
+      await restore(scene, serving, saved);
+      expect((await scene.regional().kv.put('eu/next', '')).revision).toBeGreaterThan(CONTINUE_AT);
+    }));
+
+  it('does not stop the source when a test restore with the flag is promoted', () =>
+    inPair(async (scene, serving, _, saved) => {
+      const copy = await thirdCluster(scene);
+      await restore(scene, copy, saved, serving);
+      await promote(copy, FORCE);
+      await scene.sleep(12_000);
+      await Promise.all([put(copy), put(serving)]);
+    }));
+});
+
+it('does not stop a restored cluster that has served when a member gets the flag', () =>
+  withStandby(async (scene, first, second) => {
+    await put(first);
+    await restore(scene, second, await saveSnapshot(first));
+    scene.powerOff(second);
+    scene.setFlags(second, first);
+    void second.start('s1');
+    await scene.until(() => second.failures.length > 0);
+    expect(second.failures.splice(0)).toEqual([expect.stringContaining('has already run without the flag')]);
+    scene.powerOff(second);
+    scene.setFlags(second);
+    await scene.powerOn(second);
+    await put(second);
+  }));
+
+it.for([{ partitions: 1 }, { partitions: 0, grows: true }, { partitions: 3 }])(
+  'fails no request at a source with %o that must pass the revision of a restored standby',
+  (config) =>
+    withStandby(
+      async (scene, first) => {
+        await put(first);
+        const standby = await thirdCluster(scene, 3, { partitions: 0 });
+        await restore(scene, standby, await saveSnapshot(first), first);
+        let isOver = false;
+        const clients = first.names.map(async (name, i) => {
+          const { kv } = first.client(`app${i}`, { endpoints: [`${name}:2379`], retryWrites: false });
+          for (let last = 0; !isOver; await scene.sleep(5)) {
+            const { revision } = await kv.put(`${i}/fare`, '');
+            expect(revision).toBeGreaterThan(last);
+            expect((await kv.get(`${i}/fare`))?.modRevision).toBe(revision);
+            last = revision;
+          }
+        });
+        const rejoined = rejoinAt(standby, first).finally(() => (isOver = true));
+        await Promise.all([rejoined, ...clients]);
+        expect((await put(first)).revision).toBeGreaterThan(CONTINUE_AT);
+        expect(await promote(standby)).toMatchObject({ swapped: true });
+      },
+      config,
+      3,
+    ),
+);
+
+it.for([1, 3])(
+  'stops a cluster that has never had a standby only if it has no keys, with %i partitions',
+  (partitions) =>
+    withStandby(async (scene, first, other) => {
+      const production = await thirdCluster(scene, 1, { partitions });
+      scene.empty(other);
+      scene.setFlags(other);
+      other.reconfigure({ partitions });
+      await scene.powerOn(other);
+      await put(production);
+      await expect(rejoinAt(production, other)).rejects.toThrow('add --force');
+      await put(other, 'test');
+      for (const source of [other, first])
+        await expect(rejoinAt(production, source)).rejects.toThrow('belongs to no pair');
+      await put(production);
+      await operatorOf(other).kv.delete('test');
+      await rejoinAt(other, production);
+      expect(await operatorOf(other).kv.getText('eu/ride', { serializable: true })).toBe('real');
+    }),
+);
+
+it('keeps the last copy at a standby whose source has been emptied', () =>
+  withStandby(async (scene, first, second) => {
+    await put(first);
+    await scene.sleep(500);
+    scene.empty(first);
+    await scene.powerOn(first);
+    await expect(rejoinAt(second, first)).rejects.toThrow('has been emptied');
+    expect(await operatorOf(second).kv.getText('eu/ride')).toBe('real');
+  }));
+
+it('does not stop a cluster whose snapshot could not be saved, because a partition has no quorum', () =>
+  withStandby(async (scene, first) => {
+    const third = await thirdCluster(scene, 3, { partitions: 3, replicationFactor: 1 });
+    await scene.until(() => third.isPlaced);
+    const [voter] = third.confOf(2)?.voters ?? [];
+    const lost = third.names.find((name) => third.node(name)?.services.memberId === voter) ?? expect.unreachable();
+    third.crash(lost);
+    await expect(rejoinAt(third, first, { force: true })).rejects.toThrow('could not be saved');
+    expect((await statusOf(third)).state).toBe('none');
+  }));
+
+it('lets the caller refuse before a standby stops copying, but not when the command is only repeated', () =>
+  withStandby(async (scene, first, second) => {
+    const beforeStop = (): never => expect.fail('the file exists');
+    const third = await thirdCluster(scene);
+    await expect(rejoinAt(second, third, { beforeStop })).rejects.toThrow('the file exists');
+    for (const source of [first, undefined])
+      expect(await rejoinAt(second, source, { beforeStop })).toMatchObject({ wasFollowing: true });
+  }));
