@@ -15,6 +15,7 @@ import { APPLICATION } from '../../sim/authentication.js';
 import type { Scene } from '../library/scene.js';
 import { Fares, LEDGERS } from './fares.js';
 import { RIDES, Rides } from './rides.js';
+import type { Site } from './site.js';
 import { Traffic } from './traffic.js';
 
 const CELLS = ['a', 'b', 'c', 'd'];
@@ -26,6 +27,11 @@ const CLIENTS_MAX = 3;
 const FIRST_RIDE_MS = 3_000;
 
 type Holding = Pick<Held | OwnedResource, 'held' | 'token'>;
+
+export interface Stall {
+  readonly site: Site;
+  readonly ms: number;
+}
 
 export class Applications {
   readonly rides: Rides;
@@ -95,14 +101,15 @@ export class Applications {
 
   /**
    * Starts a process that knows nothing of earlier procedures. Once it has written a ride, it takes a share of the others
-   * and contends for locks. Resolves to the reason if that first ride fails.
+   * and contends for locks. Resolves to the reason if that first ride fails. For `stall.ms`, `stall.site` does not respond to it.
    */
-  async startLateClient(): Promise<string | undefined> {
+  async startLateClient(stall?: Stall): Promise<string | undefined> {
     const name = `late${this.#scene.nextId()}`;
-    this.#scene.trace?.(`the client ${name} starts`);
+    this.#scene.trace?.(`the client ${name} starts${stall ? ` during a stall of ${stall.site.names}` : ''}`);
     const client = this.#connect(name);
+    if (stall !== undefined) for (const member of stall.site.names) stall.site.network.stall(name, member, stall.ms);
     try {
-      await this.rides.attempt(client, { timeoutMs: FIRST_RIDE_MS });
+      await this.rides.attempt(client, { timeoutMs: FIRST_RIDE_MS + (stall?.ms ?? 0) });
     } catch (error) {
       client.close();
       return String(error);

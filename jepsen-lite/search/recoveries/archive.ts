@@ -12,6 +12,8 @@ import type { Way } from './ways.js';
 export interface WayBack extends Way {
   /** The epoch of the data with which the cluster continues. */
   readonly epoch: number;
+  /** Set for a restore. `primary` was in charge when the data was saved, if that is known. */
+  readonly restores?: { readonly primary: Site | undefined };
 }
 
 export class Archive {
@@ -32,8 +34,9 @@ export class Archive {
   /**
    * Each returns to its point, however often that has been used. `mustServe`: the cluster is in use. Volumes from before
    * `epochMin` are not drawn, nor those of a drill for a cluster in use, which would refuse the pair's clients.
+   * `standbyOf`: restored members start with that flag.
    */
-  drawWayBack(site: Site, mustServe: boolean, epochMin = 0): WayBack {
+  drawWayBack(site: Site, mustServe: boolean, epochMin = 0, standbyOf?: Site): WayBack {
     const [scene, shape] = [this.#scene, this.#shape];
     const way = (name: string, epoch: number, run: Way['run']): WayBack => ({
       name: `${name} at ${site.names}`,
@@ -45,11 +48,16 @@ export class Archive {
     if (canLosePartition && scene.chance(shape === 'unreplicated' ? 0.8 : 0.2))
       return way('a partition recovery', site.epoch, () => recoverPartition(scene, site));
     const saved = scene.pick(this.data);
-    const restored = way(`a restore of ${saved.name}`, saved.epoch, () => restore(scene, site, saved));
+    const restoring = (name: string, epoch: number, data: () => Promise<SavedData>, primary?: Site): WayBack => ({
+      ...way(`a restore ${name}${standbyOf ? ' with --standby-of' : ''}`, epoch, async () =>
+        restore(scene, site, await data(), standbyOf),
+      ),
+      restores: { primary },
+    });
+    const restored = restoring(`of ${saved.name}`, saved.epoch, async () => saved, saved.primary);
     const ways = [restored, restored];
-    const fromDirectories = async (): Promise<void> => restore(scene, site, await rescue(site));
     if (shape !== 'large' && site.isUp && !site.isLoading && scene.chance(0.5))
-      ways.push(way('a restore from the directories', site.epoch, fromDirectories));
+      ways.push(restoring('from the directories', site.epoch, () => rescue(site)));
     const force = (): Promise<void> => forceNewCluster(scene, site);
     if (shape === 'small') ways.push(way('a forced cluster', site.epoch, force));
     const copies =

@@ -21,7 +21,7 @@ export function testCluster(pair: Pair, archive: Archive, copy: Site): Way {
     copy.standbyOf = scene.chance(0.3) ? original.standbyOf : undefined;
     copy.reconfigure({ dataDir: `/${name}` });
     copy.hasPartitionsFlag = false;
-    if (isRestored) await restore(scene, copy, saved);
+    if (isRestored) await restore(scene, copy, saved, copy.standbyOf);
     else {
       copy.machine(machine).disk.restore(original.machine(name).disk.snapshot());
       await forceNewCluster(scene, copy);

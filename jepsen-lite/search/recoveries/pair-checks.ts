@@ -58,7 +58,7 @@ export class PairChecks {
     const knowsRival = async (site: Site): Promise<boolean> => (await describe(site)).pairUrlHashes.length > 0;
     const learns = async (site: Site, rival: Site): Promise<boolean> =>
       (await knowsRival(site)) || ((await knowsRival(rival)) && rival.reaches(site));
-    // docs/guide/concepts.md: a restored cluster has no address of the other one, so it must be told.
+    // docs/guide/standby.md: a restored cluster has no address of the other one, so it must be told.
     const sites = [(await learns(active, other)) ? [active] : [], (await learns(other, active)) ? [other] : []].flat();
     await this.#expectSoon(async () => {
       for (const site of sites) {

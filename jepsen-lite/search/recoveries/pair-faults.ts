@@ -1,5 +1,6 @@
 // What happens to either cluster of a pair between its promotions.
 
+import { Standing } from '../../../proto/gen/hexkeep.js';
 import type { Archive } from './archive.js';
 import { DISCOVERY_MS, FORCE, type Pair, promote } from './pair.js';
 import { elsewhere, type Way } from './ways.js';
@@ -15,42 +16,58 @@ async function exposeRival(pair: Pair): Promise<void> {
   await pair.apps.contend();
 }
 
+/** For a cluster that serves in another place than the primary of its snapshot. A standby that reaches it does the same. */
+async function promoteRestored(pair: Pair): Promise<void> {
+  const { active } = pair;
+  await pair.insist(async () => active.standing === Standing.RESTORED && promote(active, FORCE));
+}
+
 /** The operator keeps the recovered cluster in charge, also if its volumes are from its time as a standby. */
 export function recoveryOfActive(pair: Pair, archive: Archive): Way {
   const { active, other, epochs } = pair;
-  // docs/guide/concepts.md: on volumes from before a promotion, it would rank below the cluster that it has replaced.
+  // docs/guide/standby.md: on volumes from before a promotion, it would rank below the cluster that it has replaced.
   // An earlier restore may have lowered its own epoch.
-  const way = archive.drawWayBack(active, true, other.mayServe ? Math.max(...epochs.values()) : 0);
+  const epochMin = other.mayServe ? Math.max(...epochs.values()) : 0;
+  // The flag may remain from its time as a standby.
+  const way = archive.drawWayBack(active, true, epochMin, pair.operator.chance(0.5) ? active.standbyOf : undefined);
   const run = async (): Promise<void> => {
     pair.disturb();
     pair.goBack(active, way.epoch);
     await way.run();
     if (!active.isWritable) await promote(active, { ...FORCE, markCompacted: true });
+    else if (way.restores !== undefined && way.restores.primary !== active) await promoteRestored(pair);
   };
   return { ...way, run };
 }
 
+/** Some operators follow the guide of 0.5.0, and restore it without `--standby-of`. */
 export function recoveryOfOther(pair: Pair, archive: Archive): Way {
-  const { name, epoch, run } = archive.drawWayBack(pair.other, false);
-  return elsewhere(name, async () => {
+  const { active, other } = pair;
+  const standbyOf = pair.operator.chance(0.5) ? active : undefined;
+  const { name, epoch, run, restores } = archive.drawWayBack(other, false, 0, standbyOf);
+  const isCopy = restores?.primary === active;
+  const way = elsewhere(name, async () => {
     pair.disturb();
-    pair.goBack(pair.other, epoch);
+    pair.goBack(other, epoch);
+    pair.otherIsCopy = isCopy;
     await run();
-    if (pair.other.isDetached) pair.otherIs = 'independent';
+    if (other.isDetached) pair.otherIs = 'independent';
     await exposeRival(pair);
   });
+  return { ...way, mayMislead: restores === undefined || (standbyOf === undefined && !isCopy) };
 }
 
 /** Without `--standby-of`, the members found a new cluster at the addresses that the clients know. */
 export function lostVolumes(pair: Pair): Way {
   const { other } = pair;
-  return elsewhere(`the loss of the volumes of ${other.names}`, async () => {
+  const way = elsewhere(`the loss of the volumes of ${other.names}`, async () => {
     other.empty();
     pair.goBack(other, 0);
     await other.switchOn();
     pair.otherIs = other.isWritable ? 'independent' : 'astray';
     await exposeRival(pair);
   });
+  return { ...way, mayMislead: true };
 }
 
 /** The source may compact what its standby has not copied. */
@@ -86,7 +103,9 @@ export function drill(pair: Pair): Way {
   const { scene, other } = pair;
   return elsewhere(`a drill at ${other.names}`, async () => {
     const skips = scene.chance(0.5) && { ...FORCE, markCompacted: scene.chance(0.5) };
-    await promote(other, { force: true, detach: true, ...skips });
+    const detach = (): Promise<unknown> => promote(other, { force: true, detach: true, ...skips });
+    await detach();
+    await pair.mayRepeat(detach);
     pair.otherIs = 'independent';
     await exposeRival(pair);
   });

@@ -17,7 +17,7 @@ import {
 import { attemptedSwitchover, forcedPromotion, interruptedSwitchover, switchover } from './promotions.js';
 import { saveData } from './saved.js';
 import type { Site } from './site.js';
-import { abandonedRejoin, layoutChanges, newStandby, rejoined } from './standby-setup.js';
+import { abandonedRejoin, firstStandbyByRejoin, layoutChanges, newStandby, rejoined } from './standby-setup.js';
 import { memberOutage, type Way } from './ways.js';
 
 /** A weight, whether the way is possible now, and the way. */
@@ -39,7 +39,7 @@ export class PairWays {
   /** Each way must have run before the next is drawn. The last ones lead back to a healthy pair, and use it. */
   *ways(count: number): Generator<Way> {
     const pair = this.#pair;
-    yield newStandby(pair);
+    yield pair.operator.chance(0.1) ? firstStandbyByRejoin(pair) : newStandby(pair);
     for (let left = count; left > 0; left--) {
       const possible = this.#choices().filter(([, isPossible]) => isPossible);
       const drawn = this.#dice.weighted(Object.fromEntries(possible.map(([weight], i) => [i, weight])));
@@ -56,7 +56,8 @@ export class PairWays {
     const isAtStandby = otherIs === 'following' && this.#dice.chance(0.2);
     if (isAtStandby) await this.#pair.untilFollowing();
     const finishBackup = !isAtStandby && this.#dice.chance(0.15) ? startBackup(active) : undefined;
-    this.#archive.data.push(...(await saveData(isAtStandby ? other : active, finishBackup)));
+    const saved = await saveData(isAtStandby ? other : active, finishBackup);
+    this.#archive.data.push(...saved.map((one) => ({ ...one, primary: active })));
     for (const site of [active, other]) if (site.isUp && !site.isLoading) this.#archive.saveVolumes(site);
   }
 
@@ -68,7 +69,7 @@ export class PairWays {
     const isAway = !other.isUp || active.isCutFrom(other);
     // A crash may end a session with a grace period.
     const mayCrash = !apps.hasGrace;
-    // docs/guide/concepts.md: a standby that has gone back to before a promotion does not outrank its source.
+    // docs/guide/standby.md: a standby that has gone back to before a promotion does not outrank its source.
     const hasMissedPromotion = other.epoch < active.epoch;
     return [
       [5, follows, () => switchover(pair)],

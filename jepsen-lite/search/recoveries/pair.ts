@@ -8,6 +8,7 @@ import {
 import { REVISION_MARGIN } from '../../../src/backup/continuation.js';
 import { differenceFromSource, haveSameLayout } from '../../sim/standby.js';
 import type { Scene } from '../library/scene.js';
+import { Dice } from '../model/profile.js';
 import type { Applications } from './applications.js';
 import { KeptKeys } from './kept-keys.js';
 import type { Shape } from './shapes.js';
@@ -26,6 +27,8 @@ export class Pair {
   readonly apps: Applications;
   readonly shape: Shape;
   readonly keys: KeptKeys;
+  /** Draws the operator's flags, mistakes and repetitions, and the stalls that clients meet. */
+  readonly operator: Dice;
   /** The epoch that each cluster had at the last check, or that the data has with which it has continued since. */
   readonly epochs = new Map<Site, number>();
   /** Whether a cluster has been in charge. It has no entry if it has gone back to earlier data since. */
@@ -42,13 +45,26 @@ export class Pair {
    * - `astray`: anything else.
    */
   otherIs: 'following' | 'lost' | 'independent' | 'astray' = 'astray';
+  /** Whether `other` was restored without `--standby-of` from data that shows `active` as the primary. */
+  otherIsCopy = false;
 
   constructor(scene: Scene, apps: Applications, shape: Shape, sites: readonly [Site, Site]) {
     this.scene = scene;
     this.apps = apps;
     this.shape = shape;
     this.keys = new KeptKeys(scene);
+    this.operator = new Dice(scene.cluster.world.randomOf('operator').below(2 ** 31));
     [this.active, this.other] = sites;
+  }
+
+  /** docs/guide/standby.md: a new client that reaches only a lost or emptied cluster uses it. */
+  get otherMayMislead(): boolean {
+    return this.other.mayServe && !this.other.isDetached && !this.otherIsCopy;
+  }
+
+  /** Runs a step that has succeeded once more, now and then. */
+  async mayRepeat(step: () => Promise<unknown>): Promise<void> {
+    if (this.operator.chance(0.25)) await step();
   }
 
   /** Call it for anything that may keep `other` from following. */
@@ -60,6 +76,7 @@ export class Pair {
   putInCharge(site: Site): void {
     if (site === this.active) return;
     [this.active, this.other] = [site, this.active];
+    this.otherIsCopy = false;
     this.epochs.set(site, (this.epochs.get(site) ?? 0) + 1);
   }
 
@@ -67,6 +84,7 @@ export class Pair {
   goBack(site: Site, epoch: number): void {
     this.keys.forget(site);
     this.hasServed.delete(site);
+    if (site === this.other) this.otherIsCopy = false;
     this.epochs.set(site, epoch);
   }
 

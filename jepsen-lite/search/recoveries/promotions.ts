@@ -75,11 +75,12 @@ export function forcedPromotion(pair: Pair): Way {
     if (scene.chance(0.15))
       await Promise.all([pair.insist(() => promote(standby, request)), pair.crash(standby, scene.pick([5, 20]))]);
     else await checkReport(pair, await promote(standby, request));
+    await pair.mayRepeat(() => promote(standby, request));
     pair.otherIs = pair.otherIs === 'following' ? 'lost' : 'astray';
     pair.putInCharge(standby);
     if (lost.isUp) await scene.sleep(DISCOVERY_MS);
   };
-  return { name: `a forced promotion of ${standby.names}`, loses: 'writes', run };
+  return { name: `a forced promotion of ${standby.names}`, loses: 'writes', mayMislead: true, run };
 }
 
 /** The promotion says only what it has verified about its source. */

@@ -13,12 +13,14 @@ import { RIDES } from './rides.js';
 import { copyVolumes, type SavedData, type Volumes, wallMsAt } from './saved.js';
 import type { Site } from './site.js';
 
-export async function restore(scene: Scene, site: Site, saved: SavedData): Promise<void> {
+/** `standbyOf`: the members start with that flag. */
+export async function restore(scene: Scene, site: Site, saved: SavedData, standbyOf?: Site): Promise<void> {
   // The record of earlier restores is lost with the machines.
   const { revision: continueAt } = automaticContinuation(saved, wallMsAt(site), String);
-  site.standbyOf = undefined;
+  site.standbyOf = standbyOf;
   await restoreInPlace(site, saved.open, { continueAt });
   await site.switchOn();
+  scene.expect(standbyOf === undefined || !site.isWritable, `${site.names} serves after a restore with --standby-of`);
   if (saved.rides === undefined) return;
   const { kvs } = await site.command(({ kv }) => kv.prefix(RIDES, { serializable: !site.isWritable }));
   const restored = kvs.filter(({ modRevision }) => modRevision <= continueAt);

@@ -12,7 +12,7 @@ import { withLimits } from '../../sim/tight-limits.js';
 import { Scene } from '../library/scene.js';
 import { difference, show } from '../model/difference.js';
 import type { SeedResult } from '../types.js';
-import { Applications } from './applications.js';
+import { Applications, type Stall } from './applications.js';
 import { Archive } from './archive.js';
 import { changeLayout } from './layout-changes.js';
 import { Pair } from './pair.js';
@@ -196,8 +196,8 @@ class Run {
   async #checkClients(after: string): Promise<void> {
     const { rides } = this.#apps;
     const isAtRisk = this.#pair?.otherIs !== 'following' || this.#scene.chance(0.3);
-    const refusal = isAtRisk ? await this.#apps.startLateClient() : undefined;
-    // docs/guide/concepts.md: it may not be able to tell which of two serving clusters the others use.
+    const refusal = isAtRisk ? await this.#apps.startLateClient(this.#drawStall()) : undefined;
+    // docs/guide/standby.md: it may not be able to tell which of two serving clusters the others use.
     const mayRefuse = this.#pair?.other.isWritable === true && this.#pair.otherIs !== 'lost';
     this.#scene.expect(refusal === undefined || mayRefuse, `after ${after}, a new client cannot write: ${refusal}`);
     rides.failures.length = 0;
@@ -210,13 +210,22 @@ class Run {
     );
   }
 
+  /** A stall of the cluster in charge that outlasts a client's first query. */
+  #drawStall(way?: Way): Stall | undefined {
+    const pair = this.#pair;
+    if (pair === undefined || pair.otherMayMislead || way?.mayMislead === true) return undefined;
+    const stalls = pair.operator.chance(pair.other.mayServe ? 0.8 : 0.3);
+    return stalls ? { site: pair.active, ms: 1_100 + pair.operator.below(1_500) } : undefined;
+  }
+
   /** Runs a way under traffic. A client may start meanwhile, unless it could reach only a cluster that is not in charge. */
-  #perform({ name, run, isElsewhere }: Way): Promise<void> {
+  #perform(way: Way): Promise<void> {
+    const { name, run, isElsewhere } = way;
     const [scene, apps] = [this.#scene, this.#apps];
+    const stall = this.#drawStall(way);
     const startClient = (): Promise<unknown> =>
-      scene.sleep(scene.random.below(scene.pick([50, 500, 2_000]))).then(() => apps.startLateClient());
-    const startsClient =
-      this.#pair !== undefined && (isElsewhere || !this.#pair.other.isWritable) && scene.chance(0.25);
+      scene.sleep(scene.random.below(scene.pick([50, 500, 2_000]))).then(() => apps.startLateClient(stall));
+    const startsClient = this.#pair !== undefined && (isElsewhere || !this.#pair.other.isWritable) && scene.chance(0.4);
     return this.#step(name, () => apps.traffic.during(() => Promise.all([run(), startsClient && startClient()])));
   }
 

@@ -16,6 +16,8 @@ export interface SavedData {
   readonly revision: number;
   readonly epoch: number;
   readonly timeMs: number;
+  /** The cluster that was in charge of its pair. */
+  readonly primary?: Site;
   /** Undefined if rides were written while it was saved. */
   readonly rides: readonly object[] | undefined;
 }

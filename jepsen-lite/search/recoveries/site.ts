@@ -1,6 +1,8 @@
 // A cluster as its operator sees it: machines, settings, and commands that are run as root.
 
+import { Standing } from '../../../proto/gen/hexkeep.js';
 import { StandbyService, type StandbyStatus } from '../../../proto/gen/standby.js';
+import { othersIn, standingOf } from '../../../src/backup/standby/pairs.js';
 import type { Client, ConnectionOptions } from '../../../src/client/index.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { errors } from '../../../src/errors.js';
@@ -103,6 +105,19 @@ export class Site extends SimCluster {
 
   get isDetached(): boolean {
     return this.#system?.standby.failover.detached === true;
+  }
+
+  get standing(): Standing {
+    return this.#system === undefined ? Standing.UNKNOWN : standingOf(this.#system);
+  }
+
+  /** Whether it has stored the URLs of another cluster. A restore stores none. */
+  get knowsUrls(): boolean {
+    return this.#system !== undefined && othersIn(this.#system.standby.failover).some(({ urls }) => urls.length > 0);
+  }
+
+  get revision(): number {
+    return Math.max(0, ...this.names.map((name) => this.node(name)?.services.router.groups[0]?.store.revision ?? 0));
   }
 
   get isLoading(): boolean {

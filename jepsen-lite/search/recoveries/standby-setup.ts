@@ -1,11 +1,9 @@
 // The ways to a healthy pair (docs/guide/standby.md).
 
-import { buffer } from 'node:stream/consumers';
-import { type RejoinOptions, rejoin } from '../../../cli/changes/rejoin.js';
-import { textOf } from '../../../src/client/index.js';
-import { openFile } from '../../sim/saved-data.js';
+import type { RejoinOptions } from '../../../cli/changes/rejoin.js';
 import { changeLayout } from './layout-changes.js';
 import type { Pair } from './pair.js';
+import { besideStockClient, makeMistakes, runRejoin, swapAddresses } from './rejoin-command.js';
 import { elsewhere, type Way } from './ways.js';
 
 /** Gives both clusters the password that the standby will copy. */
@@ -33,21 +31,6 @@ export function newStandby(pair: Pair): Way {
   });
 }
 
-/** Runs `kvctl standby rejoin` at the other cluster, and notes what it saves. Adds the listed keys to `listed`. */
-async function runRejoin(pair: Pair, options: Partial<RejoinOptions>, listed = new Set<string>()): Promise<void> {
-  const { other, keys } = pair;
-  const connection = other.connection('operator');
-  const saving = {
-    async saveSnapshot(file: AsyncIterable<Uint8Array>) {
-      await keys.noteSaved(other, await openFile(await buffer(file))());
-    },
-    async save(changes: Parameters<NonNullable<RejoinOptions['save']>>[0]) {
-      for await (const { events } of changes) for (const { kv } of events) if (kv) listed.add(textOf(kv.key));
-    },
-  };
-  await rejoin(connection, { ...saving, ...options }).finally(() => connection.close());
-}
-
 async function prepareRejoin(pair: Pair): Promise<Partial<RejoinOptions>> {
   const { active, other, otherIs, scene } = pair;
   pair.heal();
@@ -55,7 +38,10 @@ async function prepareRejoin(pair: Pair): Promise<Partial<RejoinOptions>> {
   await other.switchOn();
   await pair.keys.check(other);
   const needsSource = otherIs !== 'lost' && otherIs !== 'following';
-  return needsSource || scene.chance(0.3) ? { source: active.urls } : {};
+  const source = needsSource || scene.chance(0.3) ? active.urls : [];
+  await makeMistakes(pair, source);
+  // docs/reference/recovery.md: nothing shows that a restored cluster is the one to keep.
+  return { source, force: source.length > 0 && other.isWritable && !other.isDetached && !active.knowsUrls };
 }
 
 /** One command leads back from every state. */
@@ -65,13 +51,30 @@ export function rejoined(pair: Pair): Way {
     const options = await prepareRejoin(pair);
     const listed = new Set<string>();
     const command = (): Promise<void> => runRejoin(pair, options, listed);
-    if (scene.chance(0.7)) await command();
+    if (scene.chance(0.7)) await besideStockClient(pair, command);
     else await Promise.all([pair.insist(command), pair.crash(other, scene.pick([20, 200]))]);
     const unlisted = pair.otherIs === 'lost' ? apps.rides.lost.filter((key) => !listed.has(key)) : [];
     scene.expect(unlisted.length === 0, `the rejoin has not listed ${unlisted}`);
     if (scene.chance(0.2)) await command();
     await pair.untilFollowing();
   });
+}
+
+/** The members of the first standby have started without `--standby-of`. */
+export function firstStandbyByRejoin(pair: Pair): Way {
+  const { scene, active, other } = pair;
+  const way = elsewhere('a first standby by a rejoin', async () => {
+    other.reconfigure({ partitions: 0, grows: true });
+    other.hasPartitionsFlag = false;
+    updatePasswordFiles(pair);
+    await other.switchOn();
+    if (pair.operator.chance(0.5)) await other.accepts(`strays/${scene.nextId()}`);
+    const force = other.revision > 1;
+    await swapAddresses(pair);
+    await pair.insist(() => runRejoin(pair, { source: active.urls, force }));
+    await pair.untilFollowing();
+  });
+  return { ...way, mayMislead: true };
 }
 
 /** The command is interrupted, and the link or the cluster fails at that moment. Any other way may follow. */

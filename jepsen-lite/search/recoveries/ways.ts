@@ -10,6 +10,8 @@ export interface Way {
   readonly loses: 'nothing' | 'nothing, unnoticed' | 'writes' | 'tokens';
   /** It does not change the cluster that is in use. */
   readonly isElsewhere?: boolean;
+  /** The cluster that is not in charge may then serve, and seem to be the primary to a client that reaches only it. */
+  readonly mayMislead?: boolean;
   run(): Promise<void>;
 }
 
