@@ -256,7 +256,7 @@ it('sets up a standby, switches over and back, promotes it by force, and brings 
   await shell.run('kvctl standby rejoin --source=http://127.0.0.1:3379 --snapshot-dir=missing', 1);
   writeFileSync(join(shell.folder, 'used'), 'old\n');
   const reused = 'kvctl standby rejoin used --source=http://127.0.0.1:3379 2>&1';
-  expect(await shell.run(reused, 1)).toContain('used exists: name a new file. The cluster still serves');
+  expect(await shell.run(reused, 1)).toContain('used exists: name a new file. Nothing was changed');
   expect(await shell.run(GET)).toBe('0');
   await shell.run('kvctl standby rejoin --source=http://127.0.0.1:3379');
   expect(await shell.run(`${GET} --consistency=s`)).toBe('30');

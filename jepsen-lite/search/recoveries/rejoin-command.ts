@@ -51,7 +51,7 @@ async function nameExistingFile(pair: Pair, source: readonly string[]): Promise<
 /** What the operator may try before the right command. */
 export async function makeMistakes(pair: Pair, source: readonly string[]): Promise<void> {
   const { operator, other } = pair;
-  // docs/guide/standby.md: between two clusters that have both been the pair's primary, the operator's word decides.
+  // docs/reference/recovery.md: no check can decide between two serving clusters of one pair.
   const isRival = other.isWritable && other.standing === Standing.PAIRED;
   if (!isRival && operator.chance(other.isWritable ? 0.7 : 0.2)) await swapAddresses(pair);
   if (operator.chance(0.3)) await nameExistingFile(pair, source);

@@ -119,6 +119,8 @@ export function supersededState(own: Role, by: Role): FailoverState {
 /** The state of a cluster whose rejoin begins to replace its data. The fork is then used only by `isFormerPrimary`. */
 export const reloadingState = (state: FailoverState, reloads: boolean): FailoverState => ({
   ...state,
+  // A restored standby has refused clients only because its data was old.
+  ...(isRestoredStandby(state) && { hasServed: false, standbys: [] }),
   superseded: false,
   reloads,
   forkRevision: Math.max(state.forkRevision, 1),

@@ -55,9 +55,10 @@ export const restoredStandbyState = (restored: FailoverState, urls: readonly str
   superseded: true,
 });
 
-/** Whether the cluster is a restored standby that no rejoin has given a source yet. */
-export const isRestoredStandby = ({ superseded, counterpart }: FailoverState): boolean =>
-  superseded && counterpart?.clusterId === 0n;
+/** Whether the cluster is a restored standby whose rejoin has not begun to replace its data. */
+export const isRestoredStandby = (state: FailoverState): boolean =>
+  // A restore by release 0.4.0 has stored no pair. [compat:data]
+  state.superseded && (isRestored(state) || state.counterpart?.clusterId === 0n);
 
 /** Whether the cluster has neither been promoted nor met a standby since its restore. */
 export const isOnlyRestored = (state: FailoverState): boolean =>

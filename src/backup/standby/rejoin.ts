@@ -85,7 +85,8 @@ export class Rejoin {
       throw refusal(
         `this cluster serves in epoch ${failover.state.epoch}, and knows of no later promotion. Check --endpoints. To stop this cluster and replace its data, name the other one with --source`,
       );
-    if (isRestoredStandby(failover.state)) throw refusal('this cluster was restored. Name its source with --source');
+    if (failover.state.superseded && failover.state.counterpart?.clusterId === 0n)
+      throw refusal('this cluster was restored. Name its source with --source');
     if (list !== undefined) return this.#withinTimeout((source) => this.#listCompacted(source, list));
     const isBehind = sourceUrls.length === 0 && !failover.state.superseded && (await this.#isBehind());
     if (isBehind) await this.#readOwnKeys();
@@ -152,6 +153,7 @@ export class Rejoin {
         ...supersededState(own, other),
         epoch: Math.max(own.state.epoch, other.state.epoch),
         hasServed: hasServedPair(own),
+        standbys: isRestoredStandby(own.state) ? own.state.standbys : [],
         forkRevision: 0,
       };
       return follower.copier.roles.demote({ source: other.cluster, failover: state });
