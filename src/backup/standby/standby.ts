@@ -90,15 +90,17 @@ export class Standby {
    * member that has published them before this entry has started without --standby-of, so clients may rely on it.
    */
   async beginIfRestored(sourceUrls: readonly string[]): Promise<void> {
-    const { router, runtime } = this.#services;
+    const { router, runtime, auth } = this.#services;
     const { system } = router;
     const attempt: Attempt<undefined> = async () => {
       await system.readIndex();
-      const { standby, memberTable, clusterVersion } = system.store;
+      const { standby, memberTable, clusterVersion, users } = system.store;
       // The first leader is about to propose the version.
       if (clusterVersion < OLDEST_CLUSTER_VERSION) return AGAIN;
       const mayHaveServed = [...memberTable.members.values()].some(({ clientURLs }) => clientURLs.length > 0);
       if (mayHaveServed || standingOf(system.store) !== Standing.RESTORED) return undefined;
+      // A snapshot has no secret for tokens. The first login would log one, but a standby refuses that entry.
+      if (users.enabled && users.secret.length === 0) await auth.enable();
       await proposeFirstDemotion(this.#partition, restoredStandbyState(standby.failover, sourceUrls));
       // The partition's leader tells the system group, which then no longer counts as restored.
       return AGAIN;
