@@ -11,6 +11,7 @@ import {
   type StandbyStatus,
 } from '../../proto/gen/standby.js';
 import { encodeSnapshot, SnapshotFormat } from '../../src/backup/snapshot-file.js';
+import { mayStop } from '../../src/backup/standby/rejoin-checks.js';
 import { isTransient, pause } from '../../src/client/base/timing.js';
 import type { Connection } from '../../src/client/connection/connection.js';
 import { clientErrors, errors, messageOf } from '../../src/errors.js';
@@ -75,14 +76,6 @@ export async function rejoin(connection: Connection, options: RejoinOptions): Pr
   const wasFollowing = lost === undefined && !isLoading;
   if (!wasFollowing) options.onLoading?.();
   return { wasFollowing, revision: (await untilFollowing(connection, options, signal)).revision };
-}
-
-/** A repeated command finds a cluster that has already stopped, or one that follows the named source. */
-function mayStop({ state, problem, obstacle, sourceUrls }: StandbyStatus, source: readonly string[]): boolean {
-  if (state === 'superseded' || state === 'loading') return false;
-  if (state !== 'following') return source.length > 0;
-  const isOtherSource = source.length > 0 && !source.some((url) => sourceUrls.includes(url));
-  return isOtherSource || problem !== '' || obstacle !== '';
 }
 
 const sourceUnsupported = (): Error =>

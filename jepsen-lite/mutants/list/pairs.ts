@@ -104,7 +104,7 @@ export const pairsMutants: readonly Mutant[] = [
     what: 'A rejoin checks its file in advance only at a cluster that serves: a standby is stopped by a command that then fails.',
     patches: [
       {
-        file: 'cli/changes/rejoin.ts',
+        file: 'src/backup/standby/rejoin-checks.ts',
         find: "if (state === 'superseded' || state === 'loading') return false;",
         replace: "if (['superseded', 'loading', 'following'].includes(state)) return false;",
       },

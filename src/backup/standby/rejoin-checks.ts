@@ -1,6 +1,7 @@
 // Decides whether a cluster may give up its data for that of another one, before a rejoin changes anything (rule X9 of
 // docs/design/rules.md).
 
+import type { StandbyStatus } from '../../../proto/gen/standby.js';
 import { errors, type RpcError } from '../../errors.js';
 import { claims, comesFrom, isPrimary, type Role } from './epochs.js';
 import { isDetached, isOnlyRestored, isRestored, isSameCluster, leadsTo, othersIn } from './pairs.js';
@@ -15,6 +16,17 @@ export interface Rejoining {
 }
 
 export const refusal = (reason: string): RpcError => errors.standbyRejected(`not rejoined: ${reason}`);
+
+/**
+ * Whether a rejoin with this `--source` may stop the cluster from serving or copying. A repeated command finds one that
+ * has already stopped, or that follows the named source.
+ */
+export function mayStop({ state, problem, obstacle, sourceUrls }: StandbyStatus, source: readonly string[]): boolean {
+  if (state === 'superseded' || state === 'loading') return false;
+  if (state !== 'following') return source.length > 0;
+  const isOtherSource = source.length > 0 && !source.some((url) => sourceUrls.includes(url));
+  return isOtherSource || problem !== '' || obstacle !== '';
+}
 
 /** Throws RpcError unless `own` may give up its data for that of `source`. */
 export function checkSource(rejoining: Rejoining, force: boolean): void {
