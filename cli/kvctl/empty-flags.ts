@@ -12,6 +12,7 @@ const CONSEQUENCES: ReadonlyMap<string, string> = new Map([
   ['encryption-key-file', 'no encryption is used'],
   ['from-backup', 'no backup is read'],
   ['from-snapshot', 'no snapshot is selected'],
+  ['id', 'repeating the command repeats the call'],
   ['max', 'the sum has no upper bound'],
   ['min', 'the sum has no lower bound'],
   ['root-password-file', "root's password is not changed"],

@@ -10,6 +10,7 @@ export const RECIPE_GROUPS: readonly GroupSpec[] = [
   { path: 'queue', summary: "Operates the client library's work queues", flags: [] },
   { path: 'recipe', summary: 'Finds and monitors ownership groups, queues, outboxes and sagas', flags: [] },
   { path: 'saga', summary: "Operates the client library's sagas", flags: [] },
+  { path: 'service', summary: "Calls and inspects the cells of the client library's services", flags: [] },
 ];
 
 const ONLY_NAME = atMost(1, 'this command accepts one argument: the name');
@@ -20,6 +21,7 @@ const outbox = async () => import('./recipes/outbox.js');
 const ownership = async () => import('./recipes/ownership.js');
 const queue = async () => import('./recipes/queue.js');
 const saga = async () => import('./recipes/saga.js');
+const service = async () => import('./recipes/service.js');
 
 const COMMANDS: readonly CommandSpec[] = [
   {
@@ -64,7 +66,10 @@ const COMMANDS: readonly CommandSpec[] = [
     usage: 'ownership status <group> [flags]',
     args: ONLY_NAME,
     summary: 'Shows the workers of a group with their loads, and the resources without an owner',
-    description: "The imbalance is the highest load of a worker divided by that worker's fair share.",
+    description: [
+      "The imbalance is the highest load of a worker divided by that worker's fair share.",
+      'For a service it also lists the cells with waiting calls, or with failures in the last minute, the worst first.',
+    ].join('\n'),
     examples: ['kvctl ownership status cells'],
     flags: [LIMIT],
     load: async () => (await ownership()).status,
@@ -176,6 +181,41 @@ const COMMANDS: readonly CommandSpec[] = [
     examples: ['kvctl saga status billing'],
     flags: [],
     load: async () => (await saga()).status,
+  },
+  {
+    path: 'service call',
+    usage: 'service call <group> <cell> <method> [<input> | -] [flags]',
+    args: atMost(4, 'this command accepts the group, the cell, the method and one input; quote the input'),
+    summary: 'Calls a method of a cell, and prints its result as JSON',
+    description: [
+      'The input is JSON, and "-" reads it from standard input. An interrupt withdraws the call.',
+      'Exit codes: 0 success, 8 the method threw, 9 the call had no effect and may succeed later, 1 any other failure.',
+      'If the outcome is unknown, the message has the ID with which the call can be repeated safely.',
+    ].join('\n'),
+    examples: [`kvctl service call cells north requestRide '{"id":"ride-7"}' --id=ride-7`],
+    flags: [
+      new Flag('id', 'string', '', 'for five minutes after a success, a call with this ID gets the same result'),
+      new Flag('timeout', 'duration', '10s', 'withdraw the call if it has no result by then; at most 2m'),
+    ],
+    load: async () => (await service()).call,
+  },
+  {
+    path: 'service state',
+    usage: 'service state <group> <cell> [<collection>] [flags]',
+    args: atMost(3, 'this command accepts the group, the cell and one collection'),
+    summary: 'Lists the values of a cell, without calling it',
+    examples: ['kvctl service state cells north', 'kvctl service state cells north drivers -w json'],
+    flags: [LIMIT],
+    load: async () => (await service()).state,
+  },
+  {
+    path: 'service waiting',
+    usage: 'service waiting <group> <cell> [flags]',
+    args: atMost(2, 'this command accepts two arguments: the group and the cell'),
+    summary: 'Lists the stored calls that wait for a cell, the oldest first',
+    examples: ['kvctl service waiting cells north'],
+    flags: [LIMIT],
+    load: async () => (await service()).waiting,
   },
 ];
 

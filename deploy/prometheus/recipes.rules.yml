@@ -18,6 +18,13 @@ groups:
         annotations:
           summary: A worker of the ownership group {{ $labels.name }} has over 1.5 times its share of the load.
           runbook: docs/guide/runbooks.md#hexkeepownersunbalanced
+      - alert: HexkeepCellsUnhealthy
+        expr: max by (job, cluster, name) (hexkeep_service_unhealthy_cells) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Calls wait too long or fail in cells of the service {{ $labels.name }}.
+          runbook: docs/guide/runbooks.md#hexkeepcellsunhealthy
       - alert: HexkeepQueueStalled
         expr: max by (job, cluster, name) (hexkeep_queue_age_seconds or hexkeep_saga_age_seconds) > 300
         for: 5m

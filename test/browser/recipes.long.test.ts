@@ -34,7 +34,7 @@ afterAll(async () => {
 
 it('lists the recipes with their main figures', async () => {
   await tab.go('recipes');
-  expect(await tab.cells('Ownership groups', 'app/')).toEqual(['app/cells', '2', '5', '1', '1.00×']);
+  expect(await tab.cells('Ownership groups', 'app/')).toEqual(['app/cells', '2', '5', '1', '1.00×', '–']);
   expect((await tab.cells('Queues', 'app/')).slice(0, 5)).toEqual(['app/receipts', '1', '0', '0', '3']);
   expect((await tab.cells('Outboxes', 'app/')).slice(0, 2)).toEqual(['app/events', '2']);
   expect((await tab.cells('Sagas', 'app/')).slice(0, 4)).toEqual(['app/billing', '0', '1', '1']);
@@ -126,6 +126,20 @@ it('shows since when a resource has its owner, and why it has moved until that i
   );
   await group.drain('finn');
   await expect.poll(reasons, { timeout: 15_000 }).toContain('Its handler failed on finn: no database');
+});
+
+it("shows the failures of a service's cells, with their names as text", async () => {
+  const service = client.ownership.group('fares').service({ methods: { hang: () => new Promise(() => {}) } });
+  await using _ = await service.serve({ name: 'anna', timeoutMs: 10, session: () => client.lease.session(600) });
+  await Promise.allSettled([1, 2, 3].map(() => service.at(MARKUP).hang(undefined, { timeoutMs: 60_000 })));
+  await until('the report', async () =>
+    (await client.kv.prefix('fares/.group/reports/')).kvs.some(({ value }) =>
+      Buffer.from(value).includes('"timeout":3'),
+    ),
+  );
+  await tab.go('recipes?ownership=fares');
+  expect(await tab.cells('Calls', 'anna')).toEqual([MARKUP, 'failing', 'anna', '0', '–', '3', '0', '0', '0', '0']);
+  await tab.expectReadable();
 });
 
 it('shows a restricted user only the recipes that the user may read in full', async () => {

@@ -2,7 +2,7 @@
 
 import { MESSAGES, type OutboxStatus, readOutbox } from '../../src/client/recipes/outbox/status.js';
 import { Layout } from '../../src/client/recipes/ownership/layout.js';
-import { type GroupStatus, type ResourceStatus, readStatus } from '../../src/client/recipes/ownership/status.js';
+import type { ResourceStatus } from '../../src/client/recipes/ownership/status.js';
 import {
   type DeadLetter,
   type QueueStatus,
@@ -12,6 +12,13 @@ import {
 import { DATA } from '../../src/client/recipes/queue/stored.js';
 import { RECORDS } from '../../src/client/recipes/saga/progress.js';
 import { readSagas, type SagaSummary } from '../../src/client/recipes/saga/status.js';
+import { faultsOf, STALLED_MS } from '../../src/client/recipes/service/report.js';
+import {
+  type InspectedGroup,
+  inspectGroup,
+  type ServiceStatus,
+  unhealthyCells,
+} from '../../src/client/recipes/service/status.js';
 import { imbalanceOf } from '../../src/client/recipes/status/balance.js';
 import { AGE_MS_WARNING, IMBALANCE_WARNING, LAG_MS_WARNING } from '../../src/client/recipes/status/findings.js';
 import type { Recipe } from '../../src/client/recipes/status/search.js';
@@ -36,6 +43,7 @@ import {
 } from '../components/widgets.js';
 import { textOf, utf8Of } from '../model/bytes.js';
 import { compact, duration, whole } from '../model/format.js';
+import { cellCalls } from './cell-calls.js';
 import { ownedSince, ownerHistory } from './owner-history.js';
 
 const PAGE_RESOURCES = 25;
@@ -59,11 +67,20 @@ const measure = (name: string, value: number | undefined, limit: number, show: (
   tone: value !== undefined && value > limit ? 'warn' : 'plain',
 });
 
-export const groupFigures = (group: GroupStatus): Figure[] => [
+export const groupFigures = (group: InspectedGroup): Figure[] => [
   count('Workers', group.workers.length),
   count('Resources', group.resources.length),
   count('Unowned', group.unowned.length, 'bad'),
   measure('Imbalance', imbalanceOf(group), IMBALANCE_WARNING, (ratio) => `${ratio.toFixed(2)}×`),
+  group.service === undefined
+    ? { name: 'Unhealthy cells', text: '–', tone: 'plain' }
+    : count('Unhealthy cells', unhealthyCells(group.service).length, 'warn'),
+];
+
+const serviceFigures = ({ total }: ServiceStatus): Figure[] => [
+  count('Waiting calls', total.waiting),
+  measure('Longest wait', total.oldestMs, STALLED_MS, duration),
+  count('Recent failures', faultsOf(total)),
 ];
 
 export const queueFigures = (queue: QueueStatus): Figure[] => [
@@ -89,7 +106,7 @@ export const sagaFigures = (sagas: SagaSummary): Figure[] => [
   count('Idle workers', sagas.idleWorkers),
 ];
 
-export const readGroup = (name: string): Promise<GroupStatus> => readStatus(reader, new Layout(name));
+export const readGroup = (name: string): Promise<InspectedGroup> => inspectGroup(reader, new Layout(name));
 
 const load = (value: number | undefined): Child => (value === undefined ? quiet('–') : compact(value));
 const idLink = (folder: string, id: string): Child =>
@@ -114,8 +131,9 @@ async function groupPage(name: string, params: URLSearchParams): Promise<Child> 
     link('recipes', { ...Object.fromEntries(params), resource }, 'why it moved');
   const tones = { active: 'good', joining: 'plain', draining: 'warn', failing: 'bad' } as const;
   return [
-    heading('Ownership group', name, groupFigures(group)),
+    heading('Ownership group', name, [...groupFigures(group), ...(group.service ? serviceFigures(group.service) : [])]),
     selected !== null && h('div', { id: 'owners', tabindex: -1 }, await ownerHistory(name, selected)),
+    group.service && cellCalls(group.service),
     card(
       'Workers',
       group.workers.length === 0

@@ -1,6 +1,10 @@
 // What the commands for recipes share: their arguments, their errors and their output.
 
+import type { Connection } from '../../../src/client/connection/connection.js';
 import { type Client, RpcError } from '../../../src/client/index.js';
+import { Layout } from '../../../src/client/recipes/ownership/layout.js';
+import { type InspectedGroup, inspectGroup } from '../../../src/client/recipes/service/status.js';
+import { readerOf } from '../../../src/client/recipes/shared/connection-reader.js';
 import { escapeControlCharacters } from '../../../src/terminal-text.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
@@ -46,6 +50,16 @@ export function fail(message: string): never {
 }
 
 export const warnOf = (message: string): void => warn(fromUtf8(escapeControlCharacters(message)));
+
+export const inspect = (connection: Connection, name: string): Promise<InspectedGroup> =>
+  inspectGroup(readerOf(connection, {}), new Layout(name));
+
+/** Fails unless the group has a key. A service whose cells are idle and whose workers have stopped still has its plan. */
+export async function requireGroup({ client, name }: Target): Promise<void> {
+  const { kvs } = await client.kv.prefix(new Layout(name).group, { keysOnly: true, limit: 1 });
+  if (kvs.length === 0)
+    fail(`there is no ownership group ${JSON.stringify(name)}; "kvctl recipe list" shows the names`);
+}
 
 function cellOf(value: ReportValue): string {
   const text = typeof value === 'bigint' ? value.toString(16) : escapeControlCharacters(String(value));

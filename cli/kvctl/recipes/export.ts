@@ -9,7 +9,7 @@ import { anyAbort, untilInterrupted } from '../signals.js';
 import { write } from '../text.js';
 import { reporting, warnOf } from './command.js';
 import { addRecipeMetrics } from './metrics.js';
-import { type Searched, Survey, search, survey } from './survey.js';
+import { gapsIn, type Searched, Survey, search, survey } from './survey.js';
 
 const SEARCH_EVERY_MS = 60_000;
 
@@ -24,7 +24,9 @@ export const serve: Run = async (context, prefixes) => {
       if (found.warning !== undefined && found.warning !== searched?.warning) warnOf(found.warning);
       searched = { ...found, atMs: performance.now() };
     }
-    latest = await survey(client, searched.recipes);
+    const known = gapsIn(latest.groups);
+    latest = await survey(connection, client, searched.recipes);
+    for (const gap of gapsIn(latest.groups)) if (!known.includes(gap)) warnOf(gap);
   };
   const registry = new Registry();
   addRecipeMetrics(new Sources(registry), () => latest);

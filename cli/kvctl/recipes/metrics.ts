@@ -1,6 +1,8 @@
 // The metrics of `recipe export`. A figure that is unknown has no series.
 
 import type { GroupStatus, ResourceState, WorkerState } from '../../../src/client/index.js';
+import { faultsOf } from '../../../src/client/recipes/service/report.js';
+import type { CellStatus, ServiceStatus } from '../../../src/client/recipes/service/status.js';
 import { imbalanceOf } from '../../../src/client/recipes/status/balance.js';
 import type { LabelName } from '../../../src/observability/metrics/labels.js';
 import type { Series, Sources } from '../../../src/observability/sources.js';
@@ -16,6 +18,9 @@ const RESOURCE_STATES: readonly ResourceState[] = [
 ];
 const WORKER_STATES: readonly WorkerState[] = ['active', 'joining', 'draining', 'failing'];
 
+/** Only the worst cells of a service have series of their own. */
+const CELLS_MAX = 10;
+
 type Figures = Iterable<readonly [label: string, value: number | undefined]>;
 
 const seconds = (ms: number | undefined): number | undefined => (ms === undefined ? undefined : ms / 1_000);
@@ -30,6 +35,14 @@ function sumsByName({ workers }: GroupStatus, field: 'resources' | 'load'): Figu
     if (value !== undefined) sums.set(name, (sums.get(name) ?? 0) + value);
   return sums;
 }
+
+const servicesOf = ({ groups }: Survey): Map<string, ServiceStatus> =>
+  new Map([...groups].flatMap(([name, { service }]) => (service === undefined ? [] : [[name, service]])));
+
+const byCell =
+  (read: (cell: CellStatus) => number | undefined) =>
+  ({ cells }: ServiceStatus): Figures =>
+    cells.slice(0, CELLS_MAX).map((one) => [one.cell, read(one)]);
 
 export function addRecipeMetrics(sources: Sources, latest: () => Survey): void {
   const gaugesOf = <Status>(recipes: () => ReadonlyMap<string, Status>) => {
@@ -64,6 +77,39 @@ export function addRecipeMetrics(sources: Sources, latest: () => Survey): void {
     'hexkeep_ownership_imbalance_ratio',
     'The highest load of an active worker divided by its fair share.',
     imbalanceOf,
+  );
+
+  const services = gaugesOf(() => servicesOf(latest()));
+  services.by('state', 'hexkeep_service_unhealthy_cells', 'Cells that are `stalled` or `failing`.', ({ cells }) =>
+    ['stalled', 'failing'].map((state) => [state, cells.filter(({ health }) => health === state).length]),
+  );
+  services.one('hexkeep_service_waiting_calls', 'Calls that wait or run.', ({ total }) => total.waiting);
+  services.one('hexkeep_service_oldest_call_seconds', 'How long the oldest call has waited.', ({ total }) =>
+    seconds(total.oldestMs),
+  );
+  services.by(
+    'kind',
+    'hexkeep_service_recent_failures',
+    'Calls of the last minute that ended with a `timeout`, `conflict`, `crash` or `refusal`, or an error of their `method`.',
+    ({ total }) => Object.entries(total.failures),
+  );
+  services.by(
+    'cell',
+    'hexkeep_service_cell_waiting_calls',
+    'Calls of a cell that wait or run.',
+    byCell(({ waiting }) => waiting),
+  );
+  services.by(
+    'cell',
+    'hexkeep_service_cell_oldest_call_seconds',
+    "How long a cell's oldest call has waited.",
+    byCell(({ oldestMs }) => seconds(oldestMs)),
+  );
+  services.by(
+    'cell',
+    'hexkeep_service_cell_recent_failures',
+    "A cell's failed calls of the last minute, without the errors of their methods.",
+    byCell(faultsOf),
   );
 
   const queues = gaugesOf(() => latest().queues);

@@ -4,8 +4,8 @@ import type { GroupStatus, ResourceStatus, WorkerStatus } from '../../../src/cli
 import { pause } from '../../../src/timer.js';
 import { refuse } from '../exit.js';
 import type { ReportList, ReportRecord } from '../printers/report.js';
-import { fail, limited, onRecipe, print, type Target, warnOf } from './command.js';
-import { figure, groupRecord } from './records.js';
+import { fail, inspect, limited, onRecipe, print, requireGroup, type Target, warnOf } from './command.js';
+import { cellRecord, figure, groupRecord, serviceRecords } from './records.js';
 
 const POLL_MS = 500;
 
@@ -39,17 +39,27 @@ const isUnowned = ({ state }: ResourceStatus): boolean => state !== 'owned';
 const named = ({ workers }: GroupStatus, worker: string): WorkerStatus[] =>
   workers.filter(({ name }) => name === worker);
 
-async function read({ client, name }: Target): Promise<GroupStatus> {
-  const group = await client.ownership.group(name).status();
-  if (group.workers.length + group.resources.length + group.drained.length > 0) return group;
-  return fail(`there is no ownership group ${JSON.stringify(name)}; "kvctl recipe list" shows the names`);
+async function read(target: Target): Promise<GroupStatus> {
+  await requireGroup(target);
+  return target.client.ownership.group(target.name).status();
 }
 
 export const status = onRecipe(async (target) => {
-  const group = await read(target);
-  const unowned = (await limited(target.context, group.resources.filter(isUnowned))).map(resourceRecord);
-  const summary = { title: 'groups', records: [groupRecord(target.name, group)] };
-  await print(target.context, '', summary, workerList(group.workers), { title: 'unowned', records: unowned });
+  const { context, name } = target;
+  await requireGroup(target);
+  const group = await inspect(await context.connection(), name);
+  const unowned = (await limited(context, group.resources.filter(isUnowned))).map(resourceRecord);
+  const cells = (await limited(context, group.service?.cells ?? [])).map(cellRecord);
+  await print(
+    context,
+    '',
+    { title: 'groups', records: [groupRecord(name, group)] },
+    workerList(group.workers),
+    { title: 'unowned', records: unowned },
+    { title: 'services', records: serviceRecords(name, group.service) },
+    { title: 'cells', records: cells },
+  );
+  if (group.service?.error !== undefined) warnOf(`some waiting calls may be missing: ${group.service.error}`);
 });
 
 export const owners = onRecipe(async (target) => {

@@ -1,12 +1,14 @@
 // The columns of each kind of recipe, for its own status command and for `recipe list`.
 
 import type { GroupStatus, OutboxStatus, QueueStatus, SagaSummary } from '../../../src/client/index.js';
+import { type CallFigures, FAILURE_KINDS } from '../../../src/client/recipes/service/report.js';
+import { type CellStatus, type ServiceStatus, unhealthyCells } from '../../../src/client/recipes/service/status.js';
 import { imbalanceOf } from '../../../src/client/recipes/status/balance.js';
 import type { ReportRecord, ReportValue } from '../printers/report.js';
 
 /** An unknown figure is empty. */
 export const figure = (value: number | undefined): ReportValue => (value === undefined ? '' : Number(value.toFixed(2)));
-const seconds = (ms: number | undefined): ReportValue => (ms === undefined ? '' : Math.round(ms / 1_000));
+export const seconds = (ms: number | undefined): ReportValue => (ms === undefined ? '' : Math.round(ms / 1_000));
 
 export const groupRecord = (name: string, status: GroupStatus): ReportRecord => [
   ['group', name],
@@ -15,6 +17,33 @@ export const groupRecord = (name: string, status: GroupStatus): ReportRecord => 
   ['unowned', status.unowned.length],
   ['imbalance', figure(imbalanceOf(status))],
   ['drained', status.drained.join(' ')],
+];
+
+const FAILURE_COLUMNS = {
+  timeout: 'timeouts',
+  conflict: 'conflicts',
+  crash: 'crashes',
+  refusal: 'refusals',
+  method: 'method_errors',
+} as const;
+
+const callColumns = ({ waiting, oldestMs, failures }: CallFigures): ReportRecord => [
+  ['waiting', waiting],
+  ['oldest_seconds', seconds(oldestMs)],
+  ...FAILURE_KINDS.map((kind) => [FAILURE_COLUMNS[kind], failures[kind]] as const),
+];
+
+/** Empty for a group without a service. */
+export const serviceRecords = (name: string, service: ServiceStatus | undefined): ReportRecord[] =>
+  service === undefined
+    ? []
+    : [[['service', name], ['unhealthy_cells', unhealthyCells(service).length], ...callColumns(service.total)]];
+
+export const cellRecord = (status: CellStatus): ReportRecord => [
+  ['cell', status.cell],
+  ['health', status.health],
+  ['worker', status.worker ?? ''],
+  ...callColumns(status),
 ];
 
 export const queueRecord = (name: string, status: QueueStatus): ReportRecord => [

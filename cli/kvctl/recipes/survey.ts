@@ -3,22 +3,22 @@
 import type { Connection } from '../../../src/client/connection/connection.js';
 import {
   type Client,
-  type GroupStatus,
   type OutboxStatus,
   prefixRange,
   type QueueStatus,
   type SagaSummary,
 } from '../../../src/client/index.js';
+import type { InspectedGroup } from '../../../src/client/recipes/service/status.js';
 import { readerOf } from '../../../src/client/recipes/shared/connection-reader.js';
 import { findRecipes, type Recipe } from '../../../src/client/recipes/status/search.js';
 import type { Run } from '../command-spec.js';
 import { toBytes } from '../text.js';
-import { print, reporting, warnOf } from './command.js';
-import { groupRecord, outboxRecord, queueRecord, sagaRecord } from './records.js';
+import { inspect, print, reporting, warnOf } from './command.js';
+import { groupRecord, outboxRecord, queueRecord, sagaRecord, serviceRecords } from './records.js';
 
 /** The status of each recipe, by name. */
 export class Survey {
-  readonly groups = new Map<string, GroupStatus>();
+  readonly groups = new Map<string, InspectedGroup>();
   readonly queues = new Map<string, QueueStatus>();
   readonly outboxes = new Map<string, OutboxStatus>();
   readonly sagas = new Map<string, SagaSummary>();
@@ -46,10 +46,10 @@ export async function search(connection: Connection, prefixes: readonly string[]
   return { recipes: [...recipes.values()], warning: skipped.length > 0 ? warning : undefined };
 }
 
-export async function survey(client: Client, recipes: readonly Recipe[]): Promise<Survey> {
+export async function survey(connection: Connection, client: Client, recipes: readonly Recipe[]): Promise<Survey> {
   const all = new Survey();
   for (const { kind, name } of recipes) {
-    if (kind === 'ownership') all.groups.set(name, await client.ownership.group(name).status());
+    if (kind === 'ownership') all.groups.set(name, await inspect(connection, name));
     else if (kind === 'queue') all.queues.set(name, await client.queue.open(name).status());
     else if (kind === 'outbox') all.outboxes.set(name, await client.outbox.open(name).status());
     else all.sagas.set(name, await client.saga.open(name).summary());
@@ -57,16 +57,30 @@ export async function survey(client: Client, recipes: readonly Recipe[]): Promis
   return all;
 }
 
+/** A sentence for each service whose waiting calls could not be read. */
+export const gapsIn = (groups: Survey['groups']): string[] =>
+  [...groups].flatMap(([name, { service }]) =>
+    service?.error === undefined
+      ? []
+      : `some waiting calls of ${JSON.stringify(name)} may be missing: ${service.error}`,
+  );
+
 export const list: Run = async (context, prefixes) => {
-  const { recipes, warning } = await reporting(context, search(await context.connection(), prefixes));
-  const { groups, queues, outboxes, sagas } = await reporting(context, survey(await context.client(), recipes));
+  const connection = await context.connection();
+  const { recipes, warning } = await reporting(context, search(connection, prefixes));
+  const { groups, queues, outboxes, sagas } = await reporting(
+    context,
+    survey(connection, await context.client(), recipes),
+  );
   await print(
     context,
     'No recipes were found.',
     { title: 'groups', records: Array.from(groups, (one) => groupRecord(...one)) },
+    { title: 'services', records: [...groups].flatMap(([name, { service }]) => serviceRecords(name, service)) },
     { title: 'queues', records: Array.from(queues, (one) => queueRecord(...one)) },
     { title: 'outboxes', records: Array.from(outboxes, (one) => outboxRecord(...one)) },
     { title: 'sagas', records: Array.from(sagas, (one) => sagaRecord(...one)) },
   );
   if (warning !== undefined) warnOf(warning);
+  for (const gap of gapsIn(groups)) warnOf(gap);
 };

@@ -88,6 +88,8 @@ export interface Connection {
   readonly binding?: ClusterBinding | undefined;
   /** The writes of the client. A namespace leaves them to its root. @internal */
   readonly sentWrites?: SentWrites | undefined;
+  /** The client's option of this name. @internal */
+  readonly tracer?: ClientTracer | undefined;
   /** Set in a namespace: the client's own connection, and the full prefix that is added to keys. */
   readonly namespace?: { readonly root: Connection; readonly prefix: Uint8Array };
   /** Throws RpcError if this connection must not watch these keys. @internal */
@@ -145,7 +147,7 @@ export class EndpointsConnection implements OwnConnection {
   readonly #spreading: Spreading | undefined;
   readonly #nearest: Nearest | undefined;
   readonly #onAttempt: ConnectionOptions['onAttempt'];
-  readonly #tracer: ClientTracer | undefined;
+  readonly tracer: ClientTracer | undefined;
   readonly #login: Login | undefined;
   /** The servers' features beyond etcd's API. Undefined until a server has reported them. */
   #capabilities: readonly string[] | undefined;
@@ -186,7 +188,7 @@ export class EndpointsConnection implements OwnConnection {
     this.#retryWrites = options.retryWrites ?? true;
     this.#pipelining = options.pipelining ?? true;
     this.#onAttempt = options.onAttempt;
-    this.#tracer = options.tracer;
+    this.tracer = options.tracer;
     this.#writes = new WriteNames(environment);
   }
 
@@ -470,7 +472,7 @@ export class EndpointsConnection implements OwnConnection {
         return;
       }
       // The application's hooks only observe. The outcome must reach the caller whatever they do.
-      const [onAttempt, tracer] = [this.#onAttempt, this.#tracer];
+      const [onAttempt, tracer] = [this.#onAttempt, this.tracer];
       const ended = onAttempt && callSafely('onAttempt', () => onAttempt({ method: path, endpoint: endpoint.address }));
       const span = tracer && callSafely('the tracer', () => startAttemptSpan(tracer, path, endpoint.address));
       const done = (error: RpcError | undefined, response: Uint8Array | undefined): void => {

@@ -172,6 +172,11 @@ export class NamespacedConnection implements Connection {
     return this.#base.closed;
   }
 
+  /** @internal */
+  get tracer(): Connection['tracer'] {
+    return this.#base.tracer;
+  }
+
   get binding(): Connection['binding'] {
     return this.#base.binding;
   }

@@ -88,7 +88,7 @@ export interface ConnectionOptions {
   readonly onAttempt?: (attempt: Attempt) => ((error: RpcError | undefined) => void) | undefined;
   /**
    * An OpenTelemetry tracer. Each attempt of a unary request gets a span under the active one, and the servers' spans
-   * become its children. Default: no tracing.
+   * become its children. So does each call of a service, whose trace continues in its method. Default: no tracing.
    */
   readonly tracer?: ClientTracer;
   /** Replaces the clock, randomness and channels. Default: those of Node.js and grpc-js. */

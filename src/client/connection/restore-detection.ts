@@ -75,6 +75,11 @@ class RestoreDetection implements Connection {
     return this.#base.sentWrites;
   }
 
+  /** @internal */
+  get tracer(): Connection['tracer'] {
+    return this.#base.tracer;
+  }
+
   get binding(): ClusterBinding {
     return this.#binding;
   }

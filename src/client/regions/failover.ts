@@ -106,6 +106,11 @@ export class FailoverConnection implements OwnConnection {
     return this.#current.sentWrites;
   }
 
+  /** @internal */
+  get tracer(): OwnConnection['tracer'] {
+    return this.#current.tracer;
+  }
+
   get hasFailedOver(): boolean {
     return this.#choice.isAtStandby;
   }

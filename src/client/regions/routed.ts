@@ -35,6 +35,11 @@ class KeyedConnection implements Connection {
     return this.#base.sentWrites;
   }
 
+  /** @internal */
+  get tracer(): Connection['tracer'] {
+    return this.#base.tracer;
+  }
+
   get binding(): Connection['binding'] {
     return this.#base.binding;
   }

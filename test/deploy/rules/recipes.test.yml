@@ -36,6 +36,23 @@ tests:
               summary: A worker of the ownership group a has over 1.5 times its share of the load.
               runbook: docs/guide/runbooks.md#hexkeepownersunbalanced
 
+  - name: HexkeepCellsUnhealthy fires after 5 minutes, also if a cell changes between the two states
+    interval: 1m
+    input_series:
+      - series: 'hexkeep_service_unhealthy_cells{job="recipes", instance="x", name="a", state="stalled"}'
+        values: '0x5 1x2 0x20'
+      - series: 'hexkeep_service_unhealthy_cells{job="recipes", instance="x", name="a", state="failing"}'
+        values: '0x8 1x20'
+    alert_rule_test:
+      - { alertname: HexkeepCellsUnhealthy, eval_time: 10m, exp_alerts: [] }
+      - alertname: HexkeepCellsUnhealthy
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: recipes, name: a }
+            exp_annotations:
+              summary: Calls wait too long or fail in cells of the service a.
+              runbook: docs/guide/runbooks.md#hexkeepcellsunhealthy
+
   - name: HexkeepQueueStalled fires after 5 minutes
     interval: 1m
     input_series:

@@ -32,6 +32,7 @@ it('has a check and a runbook entry for each alert, with its threshold', () => {
   expect(alerts.map(([, , limit]) => Number(limit))).toEqual([
     0,
     IMBALANCE_WARNING,
+    0,
     AGE_MS_WARNING / 1_000,
     0,
     LAG_MS_WARNING / 1_000,

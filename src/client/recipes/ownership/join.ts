@@ -14,6 +14,7 @@ import { warnOfUnboundedHistory } from '../shared/history-warning.js';
 import { sessionOpener } from '../shared/supervisor.js';
 import type { GroupAccess } from './context.js';
 import type { Handling } from './holdings.js';
+import type { MemberSettings } from './membership.js';
 import type { OwnedResource, UpcomingResource } from './owned.js';
 import { DELAY_MS_MAX, isDelay, isWeight, WEIGHT_MAX } from './records.js';
 import { HANDOVER_TIMEOUT_MS_DEFAULT } from './timeouts.js';
@@ -99,13 +100,13 @@ export const joinOptions: Fields<JoinOptions> = {
   onError: callback,
 };
 
-/** See `OwnershipGroup.join`. `service` is for the worker's record. */
+/** See `OwnershipGroup.join`. Only the worker of a service has `extras`. */
 export async function joinGroup<Prepared>(
   access: GroupAccess,
   closed: AbortSignal,
   options: JoinOptions<Prepared>,
   run: (resource: OwnedResource<Prepared>, prepared: Prepared) => unknown,
-  service?: readonly string[],
+  extras: Pick<MemberSettings, 'service' | 'onJoined'> = {},
 ): Promise<OwnershipWorker<Prepared>> {
   checkOptions(options, joinOptions);
   const { name, session, weight = 1, zone = '', handoverTimeoutMs = HANDOVER_TIMEOUT_MS_DEFAULT, onError } = options;
@@ -115,7 +116,7 @@ export async function joinGroup<Prepared>(
   const { prepare, prepareTimeoutMs } = options;
   const handling = { prepare, prepareTimeoutMs, run: run as Handling['run'], handoverTimeoutMs };
   const successionMsMax = options.handoverTimeoutMs;
-  const settings = { ...options, ...handling, successionMsMax, name, session, weight, zone, onError, service };
+  const settings = { ...options, ...handling, successionMsMax, name, session, weight, zone, onError, ...extras };
   warnOfUnboundedHistory(access.connection);
   return OwnershipWorker.start(access, settings, closed) as Promise<OwnershipWorker<Prepared>>;
 }

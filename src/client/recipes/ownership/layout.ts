@@ -5,6 +5,7 @@
 //                                         writes its token, its handler's failure and whether it has prepared into the
 //                                         value; during a prepared move, the old and the next owner each have one
 //   NAME/.group/loads/LEASE               the measured load of a worker's resources, under its lease
+//   NAME/.group/reports/LEASE             the failures and long waits of a service worker's calls, under its lease
 //   NAME/.group/homes/RESOURCE            the worker that gets the resource back after a restart
 //   NAME/.group/drained/WORKER            drains the workers with this name, which is percent-encoded
 //   NAME/.group/plan                      rewritten with every change of the assignments
@@ -38,16 +39,20 @@ export class Layout {
   readonly resources: string;
   readonly assignments: string;
   readonly plan: string;
-  readonly #name: string;
+  /** @internal */
+  readonly callReports: string;
+  /** @internal */
+  readonly name: string;
   readonly #groupBytes: number;
 
   constructor(name: string) {
-    this.#name = name;
+    this.name = name;
     this.group = `${name}/${GROUP_SEGMENT}/`;
     this.workers = `${this.group}workers/`;
     this.resources = `${this.group}resources/`;
     this.assignments = `${this.group}assigned/`;
     this.plan = `${this.group}plan`;
+    this.callReports = `${this.group}reports/`;
     this.#groupBytes = new TextEncoder().encode(this.group).length;
   }
 
@@ -66,7 +71,7 @@ export class Layout {
 
   /** The prefix of a resource's own keys. @internal */
   prefix(resource: string): string {
-    return `${this.#name}/${resource}/`;
+    return `${this.name}/${resource}/`;
   }
 
   owner(resource: string): string {
@@ -75,6 +80,16 @@ export class Layout {
 
   loads(worker: string): string {
     return `${this.group}loads/${worker}`;
+  }
+
+  /** @internal */
+  callReport(worker: string): string {
+    return this.callReports + worker;
+  }
+
+  /** The prefix of the waiting calls of a resource that is the cell of a service. @internal */
+  calls(resource: string): string {
+    return `${this.owner(resource)}/calls/`;
   }
 
   home(resource: string): string {
@@ -91,7 +106,7 @@ export class Layout {
     return any?.kind === 'worker' || any?.kind === 'resource' || any?.kind === 'assignment' ? any : undefined;
   }
 
-  /** Parses a key under `group`. Returns undefined for keys that the recipe does not write. */
+  /** Parses a key under `group`. Returns undefined for a service's reports, and for keys that the recipe does not write. */
   parseAny(key: Uint8Array): AnyGroupKey | undefined {
     const [kind, first, second, ...rest] = utf8(key.subarray(this.#groupBytes)).split('/');
     if (kind === 'plan' && first === undefined) return { kind };

@@ -26,6 +26,8 @@ export interface MemberSettings extends Handling, Offer {
   readonly loadEveryMs: number;
   /** The application's limit on how long `leave` waits for the next owners to prepare. */
   readonly successionMsMax?: number | undefined;
+  /** Called for each session once the worker is registered. `signal` aborts when the membership begins to end. @internal */
+  readonly onJoined?: ((context: Context, signal: AbortSignal) => void) | undefined;
 }
 
 /** The oldest worker coordinates, and the next one is its standby. */
@@ -95,6 +97,7 @@ export class Membership {
     workers.onChange(() => this.#review(workers, { key, token }));
     this.#review(workers, { key, token });
     void this.#reportLoads();
+    this.#settings.onJoined?.(this.#context, signal);
     if (this.#isJoining) void this.#finishJoining(joiningMs);
   }
 

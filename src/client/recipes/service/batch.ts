@@ -25,6 +25,7 @@ import { Memory } from './memory.js';
 import { keyWrittenBeside } from './method-scope.js';
 import { encodeError, encodeValue, isFailure, keysOf, objectOf } from './protocol.js';
 import { resultLease, type Serving } from './serving.js';
+import { traceRun } from './spans.js';
 import { CellCollection } from './state.js';
 import { type StateUse, stateUseOf } from './state-use.js';
 
@@ -184,11 +185,17 @@ export class Batch {
     call.firstRunMs ??= beganMs;
     call.runs++;
     const prepare = (part: Included): Promise<StmPart> => this.#prepare(call, part);
-    try {
-      const { result, use } = await this.#within(call, Math.max(0, timeoutMs - call.runMs), (signal) =>
+    const run = (): Promise<{ result: Uint8Array; use: StateUse }> =>
+      this.#within(call, Math.max(0, timeoutMs - call.runMs), (signal) =>
         this.#attempt.nest(signal, prepare, (tx) =>
           this.#act(call, tx, signal, (context) => method(context, request.input)),
         ),
+      );
+    try {
+      const { result, use } = await traceRun(
+        this.#serving,
+        { cell, call, stored: request, notAnError: POSTPONED },
+        run,
       );
       use.keep();
       return { result };

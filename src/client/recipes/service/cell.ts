@@ -96,6 +96,7 @@ export class Cell {
 
   async serve(resource: OwnedResource): Promise<void> {
     let ownership: Ownership | undefined;
+    const stopReporting = this.#serving.reporter.follow(resource.id, this.#backlog);
     try {
       // The event of the owner key follows all writes of earlier owners.
       await this.#cache.delivered(resource.token);
@@ -108,6 +109,7 @@ export class Cell {
         else await new Promise<void>((resolve) => (this.#onChange = resolve));
       }
     } finally {
+      stopReporting();
       for (const call of this.#backlog.calls) {
         if (call.answer !== undefined) this.#backlog.remove(call, this.#nowMs());
         else if (call.origin.kind === 'direct') call.origin.reject(serviceErrors.notOwner(resource.id));
@@ -142,6 +144,7 @@ export class Cell {
     // Withdrawn calls count too. Otherwise a cell with a slow method would seem to have little load.
     resource.countLoad();
     crashes.onEnded(call);
+    this.#serving.reporter.count(cell, call);
     idle.onActivity();
     // A direct call cannot add the cell again.
     if (call.origin.kind === 'direct') idle.stop();

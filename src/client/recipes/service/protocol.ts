@@ -36,7 +36,7 @@ export function keysOf(layout: Layout, cell: string): CellKeys {
     cell,
     owner,
     attempts: `${owner}/attempts`,
-    calls: `${owner}/calls/`,
+    calls: layout.calls(cell),
     state: `${owner}/state/`,
     stored: `${prefix}stored/`,
     results: `${prefix}results/`,
@@ -67,12 +67,14 @@ export class MethodError extends Error {
   }
 }
 
+export const CRASHES_OWNER = 'HEXKEEP_CRASHES_OWNER';
+
 /** It is the method's own error, which a router does not repeat on yet another worker. */
 export const crashError = (cell: string, method: string): Error =>
   new MethodError(
     'Error',
     `the owners of ${JSON.stringify(cell)} keep ending or losing their sessions while they run this call of ${JSON.stringify(method)}, so it was given up: look for an unhandled rejection or an endless loop`,
-    'HEXKEEP_CRASHES_OWNER',
+    CRASHES_OWNER,
   );
 
 export interface Result {

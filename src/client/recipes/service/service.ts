@@ -18,9 +18,11 @@ import type { Definition, Input, Output, Schemas } from './definition.js';
 import { Expiry } from './expiry.js';
 import { MethodScopes, refusalOfCall } from './method-scope.js';
 import { namesOf, refuseOtherService } from './one-service.js';
-import { decodeResult, keysOf } from './protocol.js';
+import { keysOf } from './protocol.js';
+import { CallReporter } from './reporter.js';
 import { requestOf, type ServiceCallOptions, serviceCallOptions, unsentError } from './request.js';
 import type { Serving } from './serving.js';
+import { traceCall } from './spans.js';
 import { CellWorker } from './worker.js';
 
 /**
@@ -95,7 +97,8 @@ export class Service<Collections extends Schemas = Schemas, M = unknown> {
     const request = requestOf(connection.environment, [cell, method], input, options);
     if (closed.aborted) throw unsentError(cell, request, clientErrors.closed());
     const open = (): Caller => new Caller(this.#calling, keysOf(layout, cell), () => callers.delete(cell));
-    return decodeResult(await getOrAdd(callers, cell, open).call(request));
+    const caller = getOrAdd(callers, cell, open);
+    return await traceCall(this.#calling, 'call', [cell, method], request, (sent) => caller.call(sent));
   }
 
   /** Returns the collections of a cell in the store, to read, watch or write them without a call. The owner sees such writes. */
@@ -133,6 +136,7 @@ export class Service<Collections extends Schemas = Schemas, M = unknown> {
       ...this.#calling,
       ...this.#definition,
       scopes: new MethodScopes(connection),
+      reporter: new CallReporter(),
       timeoutMs,
       // A router only waits for the owner of a cell, and so could not bring an idle one back.
       removesIdleCells: !join.address,
@@ -142,14 +146,17 @@ export class Service<Collections extends Schemas = Schemas, M = unknown> {
     const settings: JoinOptions<Cell> = { ...join, name, session, prepare: (resource) => Cell.load(serving, resource) };
     const names = namesOf(this.#definition);
     await refuseOtherService(this.#calling, names);
-    const worker = await joinGroup(this.#calling, closed, settings, (resource, cell) => cell.serve(resource), names);
+    const worker = await joinGroup(this.#calling, closed, settings, (resource, cell) => cell.serve(resource), {
+      service: names,
+      onJoined: (context, signal) => void serving.reporter.publish(context, signal),
+    });
     // Another service may have started at the same time.
     await refuseOtherService(this.#calling, names).catch(async (error: RpcError) => {
       if (error.code !== Code.failedPrecondition) return;
       await worker.close().catch(report);
       throw error;
     });
-    return new CellWorker(connection.environment, worker);
+    return new CellWorker(this.#calling, worker);
   }
 }
 

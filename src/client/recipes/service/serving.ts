@@ -6,10 +6,12 @@ import type { Definition } from './definition.js';
 import type { Expiry } from './expiry.js';
 import type { MethodScopes } from './method-scope.js';
 import { RESULT_SECONDS } from './protocol.js';
+import type { CallReporter } from './reporter.js';
 
 export interface Serving extends GroupAccess, Definition {
   readonly expiry: Expiry;
   readonly scopes: MethodScopes;
+  readonly reporter: CallReporter;
   /** The limit for all runs of one call. */
   readonly timeoutMs: number;
   /** Whether idle cells leave the group. */

@@ -5,9 +5,16 @@
 import { errors } from '../../../errors.js';
 import { type OutboxStatus, readOutbox } from '../outbox/status.js';
 import { Layout } from '../ownership/layout.js';
-import { type GroupStatus, readStatus } from '../ownership/status.js';
 import { type QueueStatus, readQueue } from '../queue/status.js';
 import { readSagas, type SagaSummary } from '../saga/status.js';
+import { faultsOf } from '../service/report.js';
+import {
+  type CellStatus,
+  type InspectedGroup,
+  inspectGroup,
+  type ServiceStatus,
+  unhealthyCells,
+} from '../service/status.js';
 import type { Reader } from '../shared/reader.js';
 import { imbalanceOf } from './balance.js';
 import type { Found, Recipe } from './search.js';
@@ -18,11 +25,13 @@ export const IMBALANCE_WARNING = 1.5;
 /** The doctor often runs when the cluster is overloaded, so it reads less than `kvctl recipe list`. */
 export const DOCTOR_READS_MAX = 100;
 const RECIPES_MAX = 100;
+const CELLS_NAMED = 3;
 
 /** Named after their alerts. Scripts match on the names. */
 export const RECIPE_CHECKS = [
   'resources-unowned',
   'owners-unbalanced',
+  'cells-unhealthy',
   'queue-stalled',
   'dead-letters',
   'outbox-lagging',
@@ -49,7 +58,41 @@ const count = (amount: number, noun: string): string =>
   `${amount.toLocaleString('en-US')} ${noun}${amount === 1 ? '' : 's'}`;
 const minutes = (ms: number): string => `over ${count(Math.floor(ms / 60_000), 'minute')}`;
 
-function* checkGroup(name: string, group: GroupStatus): Generator<RecipeFinding> {
+function troubleOf(status: CellStatus): string {
+  const { cell, worker, waiting, oldestMs = 0, ended, failures } = status;
+  const age = oldestMs >= 1_000 ? `, the oldest for ${count(Math.floor(oldestMs / 1_000), 'second')}` : '';
+  const kinds = Object.entries(failures).flatMap(([kind, n]) => (kind === 'method' || n === 0 ? [] : `${kind}: ${n}`));
+  const parts = [
+    waiting > 0 && `has ${count(waiting, 'waiting call')}${age}`,
+    kinds.length > 0 &&
+      `failed ${faultsOf(status)} of ${count(ended, 'call')} in the last minute (${kinds.join(', ')})`,
+  ];
+  const owner = worker === undefined ? 'without an owner' : `on ${JSON.stringify(worker)}`;
+  return `The cell ${JSON.stringify(cell)} ${owner} ${parts.filter(Boolean).join(', and ')}.`;
+}
+
+function* checkService(name: string, service: ServiceStatus): Generator<RecipeFinding> {
+  const unhealthy = unhealthyCells(service);
+  if (unhealthy.length > 0)
+    yield {
+      check: 'cells-unhealthy',
+      severity: 'WARNING',
+      summary: `Calls wait too long or fail in ${count(unhealthy.length, 'cell')} of the service ${name}.`,
+      cause: unhealthy.slice(0, CELLS_NAMED).map(troubleOf).join(' '),
+      action:
+        'Run kvctl ownership status and kvctl service waiting. Restart a blocked worker, speed up the method, or divide the cell.',
+    };
+  if (service.error !== undefined)
+    yield {
+      check: 'recipes-unchecked',
+      severity: 'NOTE',
+      summary: `The waiting calls of the service ${name} were not checked.`,
+      cause: 'Reading them took too long or failed.',
+      action: 'Run kvctl ownership status.',
+    };
+}
+
+function* checkGroup(name: string, group: InspectedGroup): Generator<RecipeFinding> {
   const { resources, workers, unowned } = group;
   const states = [...new Set(resources.map(({ state }) => state))].filter((state) => state !== 'owned');
   if (unowned.length > 0)
@@ -72,6 +115,7 @@ function* checkGroup(name: string, group: GroupStatus): Generator<RecipeFinding>
         "One resource exceeds a worker's share, the other workers are at their caps, or resources are still moving.",
       action: 'If it lasts, run kvctl ownership owners. Divide the largest resource, or raise the caps.',
     };
+  if (group.service !== undefined) yield* checkService(name, group.service);
 }
 
 function* checkWait(subject: string, ageMs = 0): Generator<RecipeFinding> {
@@ -130,7 +174,7 @@ function* checkSagas(name: string, { ageMs, stuck }: SagaSummary): Generator<Rec
 
 async function checkRecipe(reader: Reader, { kind, name }: Recipe): Promise<Iterable<RecipeFinding>> {
   const quoted = JSON.stringify(name);
-  if (kind === 'ownership') return checkGroup(quoted, await readStatus(reader, new Layout(name)));
+  if (kind === 'ownership') return checkGroup(quoted, await inspectGroup(reader, new Layout(name)));
   if (kind === 'queue') return checkQueue(quoted, await readQueue(reader, name));
   if (kind === 'outbox') return checkOutbox(quoted, await readOutbox(reader, name));
   return checkSagas(quoted, await readSagas(reader, name));
