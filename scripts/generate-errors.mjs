@@ -50,6 +50,7 @@ const ARGUMENTS = {
   cause: new RpcError(ANY_CODE, VARIES),
   failure: new RpcError(ANY_CODE, VARIES),
   revisions: [VARIES, VARIES],
+  serviceNames: [VARIES],
 };
 
 function sampleOf(entry) {

@@ -23,10 +23,10 @@ export const serviceErrors = {
     new RpcError(Code.resourceExhausted, `${callsMax} calls are already waiting for ${quoted(cell)}`, true),
   notOwner: (cell: string): RpcError =>
     new RpcError(Code.unavailable, `this worker does not own ${quoted(cell)}`, true),
-  otherService: (worker: string, names: readonly string[]): RpcError =>
+  otherService: (worker: string, serviceNames: readonly string[]): RpcError =>
     new RpcError(
       Code.failedPrecondition,
-      `the group already has another service, with ${names.join(', ')}, on the worker ${quoted(worker)}: use another group, or keep one of those names if this is its next version`,
+      `the group already has another service, with ${serviceNames.join(', ')}, on the worker ${quoted(worker)}: use another group, or keep one of those names if this is its next version`,
     ),
   tooManyConflicts: (method: string, cell: string, conflicts: number, key: string | undefined): RpcError =>
     new RpcError(
