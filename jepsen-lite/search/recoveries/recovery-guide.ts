@@ -21,6 +21,7 @@ export async function restore(scene: Scene, site: Site, saved: SavedData, standb
   await restoreInPlace(site, saved.open, { continueAt });
   await site.switchOn();
   scene.expect(standbyOf === undefined || !site.isWritable, `${site.names} serves after a restore with --standby-of`);
+  scene.expect(site.epoch >= saved.epoch, `a restore has lowered the epoch from ${saved.epoch} to ${site.epoch}`);
   if (saved.rides === undefined) return;
   const { kvs } = await site.command(({ kv }) => kv.prefix(RIDES, { serializable: !site.isWritable }));
   const restored = kvs.filter(({ modRevision }) => modRevision <= continueAt);
