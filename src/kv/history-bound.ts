@@ -41,6 +41,8 @@ export class HistoryBound implements SizeCompaction {
   readonly #requests = new Map<NodeId, Promise<boolean>>();
   /** What looks like history but has survived a compaction of everything, such as the heads of keys that have moved in. */
   #residueBytes = 0;
+  /** The most that the current keys have taken since this member last compacted, as far as the store still holds it. */
+  #peakKeysBytes = 0;
 
   constructor(services: Services) {
     this.#services = services;
@@ -141,6 +143,8 @@ export class HistoryBound implements SizeCompaction {
   #excessBytes(): number {
     if (!this.#mayCompact) return 0;
     const { store } = this.#services.router.system;
+    const { usedBytes, historyBytes } = this.#use();
+    this.#peakKeysBytes = Math.min(usedBytes, Math.max(this.#peakKeysBytes, usedBytes - historyBytes));
     // A partition that has missed a compaction frees its history when it has a leader again.
     const use = this.#use((one) => one.compactRevision >= store.compactRevision);
     this.#residueBytes = Math.min(this.#residueBytes, use.historyBytes);
@@ -149,7 +153,7 @@ export class HistoryBound implements SizeCompaction {
     const residueBytes = waitingBytes === undefined ? this.#residueBytes : 0;
     return excessHistory(
       { ...use, historyBytes: use.historyBytes - residueBytes },
-      { waitingBytes, hasAlarm: store.hasAlarm(AlarmType.NOSPACE) },
+      { waitingBytes, hasAlarm: store.hasAlarm(AlarmType.NOSPACE), peakKeysBytes: this.#peakKeysBytes },
     );
   }
 
@@ -169,6 +173,7 @@ export class HistoryBound implements SizeCompaction {
       this.lastMs = runtime.clock.monotonicMs();
       runtime.logger.info({ revision, ...use }, 'auto-compaction: compacted early, to stay within the space quota');
     }
+    this.#peakKeysBytes = 0;
     await this.#untilRemoved();
     // The deletions of this revision stay until a later compaction.
     if (revision >= newest) this.#residueBytes = Math.max(0, this.#use().historyBytes - bytesAfter(revision - 1));

@@ -21,6 +21,13 @@ it.each([
   expect(excessHistory(useOf(keys, history), CALM)).toBe(excess);
 });
 
+it('leaves the history of deleted keys until the store is fuller than those keys allowed', () => {
+  const after = { ...CALM, peakKeysBytes: 800 };
+  expect([800, 900, 901].map((history) => excessHistory(useOf(0, history), after))).toEqual([0, 0, 101]);
+  expect(excessHistory(useOf(0, 800), { ...after, waitingBytes: 200 })).toBe(101);
+  expect(excessHistory(useOf(0, 980), { ...CALM, peakKeysBytes: 980, hasAlarm: true })).toBe(110);
+});
+
 it('frees enough to end an alarm, if the keys allow that', () => {
   const during = { ...CALM, hasAlarm: true };
   expect([excessHistory(useOf(960, 15), CALM), excessHistory(useOf(960, 15), during)]).toEqual([0, 10]);
@@ -44,4 +51,8 @@ it('compacts by size across a gap in the revisions, and at most half of the chan
   const changes = { compacted: 10, newest: 1e15 + 1, bytesAfter };
   expect([1, 20, 21, 1_000].map((bytes) => revisionAfter(changes, bytes))).toEqual([11, 12, 13, 14]);
   expect(revisionAfter({ ...changes, compacted: 1e15 }, 1)).toBe(1e15 + 1);
+});
+
+it('passes revisions without changes in one compaction', () => {
+  expect(revisionAfter({ compacted: 10, newest: 1e9, bytesAfter: () => 0 }, 1)).toBe(1e9);
 });

@@ -42,14 +42,21 @@ export interface Pressure {
   readonly waitingBytes: number | undefined;
   /** Whether the NOSPACE alarm is active. */
   readonly hasAlarm: boolean;
+  /** The most that the current keys have taken, if some have been deleted since. */
+  readonly peakKeysBytes?: number;
 }
 
+/** How far history may fill a store with these current keys. */
+const fillMark = (keysBytes: number, quotaBytes: number): number =>
+  Math.max(Share.fill * quotaBytes, (keysBytes + quotaBytes) / 2, keysBytes + Share.least * quotaBytes);
+
 /** How much history a compaction should free now; 0 if none is due. */
-export function excessHistory(use: QuotaUse, { waitingBytes, hasAlarm }: Pressure): number {
+export function excessHistory(use: QuotaUse, { waitingBytes, hasAlarm, peakKeysBytes = 0 }: Pressure): number {
   const { quotaBytes, usedBytes, historyBytes } = use;
   const keysBytes = usedBytes - historyBytes;
   const roomBytes = quotaBytes - keysBytes;
-  let budgetBytes = Math.max(Share.fill * quotaBytes - keysBytes, roomBytes / 2, Share.least * quotaBytes);
+  // A deletion turns keys into history without filling the store. A compaction for that would prevent its undo.
+  let budgetBytes = fillMark(Math.max(keysBytes, peakKeysBytes), quotaBytes) - keysBytes;
   // The alarm ends below `Fill.max`, which the usual budget may exceed.
   const belowAlarmBytes = Fill.max * quotaBytes - keysBytes;
   if (hasAlarm && belowAlarmBytes >= 0) budgetBytes = Math.min(budgetBytes, belowAlarmBytes);
@@ -73,6 +80,8 @@ export interface Changes {
  */
 export function revisionAfter({ compacted, newest, bytesAfter }: Changes, bytes: number): number {
   const allBytes = bytesAfter(compacted);
+  // A restore can skip a billion revisions, which must not take a compaction each.
+  if (allBytes === 0) return newest;
   const keptBytes = Math.max(allBytes - bytes, allBytes / 2);
   return firstIndex(compacted + 1, newest, (revision) => bytesAfter(revision) <= keptBytes);
 }

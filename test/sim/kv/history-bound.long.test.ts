@@ -172,6 +172,49 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     expect([load.hasAlarm, load.compactions]).toEqual([true, 0]);
   });
 
+  it('keeps what a mass deletion has deleted, until writes need the room', async () => {
+    const load = await Load.on(3, { partitions });
+    await load.insert(80);
+    await load.cluster.world.advance(2_000);
+    const before = load.revision;
+    await load.wait(load.client.kv.deletePrefix('kept'));
+    await load.cluster.world.advance(30_000);
+    expect(load.compactions).toBe(0);
+    expect(await load.wait(load.client.kv.get('kept0/x', { revision: before }))).toBeDefined();
+    await load.overwrite(200, { pauseMs: 1_000 });
+    await load.cluster.world.advance(2_000);
+    expect(load.fill).toBeLessThanOrEqual(75);
+  });
+
+  it('returns to the usual budget after keys have been deleted one by one', async () => {
+    const load = await Load.on(1, { partitions });
+    await load.insert(80);
+    for (let i = 0; i < 80; i++) {
+      await load.wait(load.client.kv.delete(`kept${i}/x`));
+      await load.overwrite(2, { writers: 1, pauseMs: 500 });
+    }
+    await load.cluster.world.advance(2_000);
+    expect(load.fill).toBeLessThanOrEqual(75);
+  });
+
+  it('takes writes after the forced promotion of a standby whose smaller quota is full of history', async () => {
+    const source = { quotaBytes: 100 * QUOTA_BYTES, partitions };
+    const scene = new StandbyScene(1, { ...BOUNDED, partitions: partitions === 1 ? 1 : 0 }, source);
+    const load = await new Load(scene.source).start();
+    await scene.startAll();
+    await load.overwrite(300, { size: 5 });
+    await scene.reaches(load.revision);
+    expect(await scene.keysAt(scene.reader)).toEqual(await scene.keysAt(scene.writer));
+    await scene.promote({ force: true });
+    await scene.put('after', 0n, scene.reader);
+    await load.cluster.world.advance(5_000);
+    for (const { services } of scene.nodes.values()) {
+      expect(countedBytes(services.router.groups)).toBeLessThanOrEqual(0.75 * QUOTA_BYTES);
+      expect(services.router.system.store.alarms).toEqual([]);
+    }
+    expect(scene.failures).toEqual([]);
+  });
+
   it('ends a NOSPACE alarm that history has caused before the flag was set', async () => {
     const load = await Load.on(3, { partitions, compactsBeforeQuota: false });
     // The usual budget for history would leave these keys above the mark at which the alarm ends.
