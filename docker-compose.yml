@@ -15,6 +15,9 @@ x-member: &member
   restart: unless-stopped
   stop_grace_period: 15s
   configs: [join-token]
+  # This is a variable, because an image of 0.5.0 would not start with the flag.
+  environment:
+    ETCD_COMPACT_BEFORE_QUOTA: 'true'
   # LevelDB keeps its table files open, so raise the open-file limit.
   ulimits:
     nofile: 65536
@@ -36,7 +39,6 @@ services:
       - --join-token-file=/join-token
       - --bootstrap-expect=3
       - --auto-compaction-retention=1h
-      - --compact-before-quota
       - --cors=loopback,${HEXKEEP_CORS:-}
       - --host-whitelist=private,node1,node2,node3,${HEXKEEP_HOST_WHITELIST:-}
     ports: ['127.0.0.1:2379:2379']
@@ -56,7 +58,6 @@ services:
       - --join-token-file=/join-token
       - --bootstrap-expect=3
       - --auto-compaction-retention=1h
-      - --compact-before-quota
       - --cors=loopback,${HEXKEEP_CORS:-}
       - --host-whitelist=private,node1,node2,node3,${HEXKEEP_HOST_WHITELIST:-}
     ports: ['127.0.0.1:22379:2379']
@@ -76,7 +77,6 @@ services:
       - --join-token-file=/join-token
       - --bootstrap-expect=3
       - --auto-compaction-retention=1h
-      - --compact-before-quota
       - --cors=loopback,${HEXKEEP_CORS:-}
       - --host-whitelist=private,node1,node2,node3,${HEXKEEP_HOST_WHITELIST:-}
     ports: ['127.0.0.1:32379:2379']

@@ -11,6 +11,7 @@ export interface Service {
   readonly profiles?: string[];
   readonly hostname: string;
   readonly command: string[];
+  readonly environment?: Record<string, string>;
   readonly configs: string[];
   readonly ports: string[];
   readonly volumes: string[];

@@ -10,7 +10,7 @@ import { toNodeConfig } from '../../cli/kvd/config.js';
 import { parseConfigFile } from '../../cli/kvd/config-file.js';
 import { IMAGE_VOLUME } from '../../cli/kvd/image-defaults.js';
 import { withInitialCluster } from '../../cli/kvd/join-settings.js';
-import { parseArguments } from '../../cli/kvd/settings.js';
+import { parseArguments, parseEnvironment } from '../../cli/kvd/settings.js';
 import { importsOf } from '../architecture/scan.js';
 import { ROOT } from '../support/harness/paths.js';
 import { compose, read, services } from './compose-file.js';
@@ -37,7 +37,8 @@ describe('docker-compose.yml', () => {
   it('starts three members that agree about the cluster', async () => {
     expect(services.map(([name]) => name)).toEqual(['node1', 'node2', 'node3']);
     for (const [name, service] of services) {
-      const { settings } = parseArguments(service.command);
+      const variables = parseEnvironment(service.environment ?? {}, expect.unreachable);
+      const settings = new Map([...variables, ...parseArguments(service.command).settings]);
       const config = toNodeConfig(await withInitialCluster(settings, () => false));
       expect(config.name).toBe(name);
       expect(settings.get('join')).toBe(services.map(([name]) => `http://${name}:2380`).join());
@@ -50,6 +51,12 @@ describe('docker-compose.yml', () => {
       expect(config.autoCompaction).toEqual({ mode: 'periodic', retentionMs: 3_600_000 });
       expect(config.compactsBeforeQuota).toBe(true);
     }
+  });
+
+  it('uses only flags of the last release, so that its image can be rolled back', () => {
+    const released: string[] = JSON.parse(read('test/package/released.json')).kvdFlags.split(' ');
+    const used = services.flatMap(([, { command }]) => [...parseArguments(command).settings.keys()]);
+    expect(used.filter((flag) => !released.includes(flag))).toEqual([]);
   });
 
   it('gives each a volume, a host name and a port of its own', () => {

@@ -44,8 +44,8 @@ const withLocalUrls = (text: string, self: number): string =>
     return `127.0.0.1:${ports[2 * member + (port === '2380' ? 1 : 0)]}`;
   });
 
-function start(member: number, args: readonly string[]): void {
-  const child = spawn(process.execPath, [KVD, ...args], { stdio: 'ignore' });
+function start(member: number, args: readonly string[], variables: Record<string, string> = {}): void {
+  const child = spawn(process.execPath, [KVD, ...args], { stdio: 'ignore', env: { ...process.env, ...variables } });
   track(child);
   running.set(member, child);
 }
@@ -114,6 +114,7 @@ describe('the commands of docker-compose.yml', { timeout: 90_000 }, () => {
     start(
       member,
       command.map((flag) => withLocalUrls(local(flag), member)),
+      serviceOf(member).environment,
     );
   }
 
