@@ -20,7 +20,8 @@ let cluster: Cluster;
 let client: Client;
 
 beforeAll(async () => {
-  cluster = await Cluster.start({ kind: 'hexkeep', size: 1 });
+  // Without compaction, every worker would print a warning.
+  cluster = await Cluster.start({ kind: 'hexkeep', size: 1, flags: ['--compact-before-quota'] });
   client = new Client({ endpoints: cluster.endpoints });
 });
 

@@ -31,6 +31,8 @@ const SCALED_LIMITS = {
 const ENVIRONMENT = {
   NODE_OPTIONS: `--import=${pathToFileURL(join(ROOT, 'dist/bench/scale-out/member/override-limits.js'))}`,
   HEXKEEP_BENCH_LIMITS: JSON.stringify(SCALED_LIMITS),
+  // Without compaction, the dispatchers would print a warning.
+  ETCD_COMPACT_BEFORE_QUOTA: 'true',
 };
 
 /** Waits until `count` partitions own the slots, each with a leader and with `replicas` members of its own. */

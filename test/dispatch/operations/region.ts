@@ -38,7 +38,8 @@ export class Region {
   serving: Site;
   other: Site;
   readonly #kvctl = new ResidentKvctl();
-  readonly #flags: string[] = [];
+  /** Without compaction, the dispatchers would print a warning. */
+  readonly #flags: string[] = ['--compact-before-quota'];
   #rootPassword = 'first-of-root';
 
   private constructor(serving: Site, other: Site) {
