@@ -35,7 +35,7 @@ const SECTIONS = {
   'Locks and elections': ['Locks LockOptions WaitOptions HeldLock Semaphores Elections Leadership Held Fence'],
   'Cell services': [
     'Service ServiceDefinition MethodContext CellState CellCollection CellClient ServiceCallOptions',
-    'ServeOptions CellWorker MethodError',
+    'ServeOptions FinishedCall CellWorker MethodError',
   ],
   'Ownership of resources': [
     'Ownership OwnershipGroup ResourceSpec JoinOptions OwnershipWorker OwnedResource',
