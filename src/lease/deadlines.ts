@@ -84,6 +84,8 @@ export interface LeaseDeadline extends HeapItem {
   readonly ttlMs: number;
   /** Monotonic time before which the lease must not expire. */
   deadlineMs: number;
+  /** The grace period, if the holder has disconnected since the last renewal. */
+  graceMs: number | undefined;
   /** Number of keep-alives that are waiting for leadership confirmation. */
   renewals: number;
   /** Sequence number of the latest acknowledged keep-alive. Each leader term has its own numbers. */
@@ -101,6 +103,9 @@ export interface LeaseDeadline extends HeapItem {
   /** The first entry of the revocation is applied, so the deadline no longer matters. Implies `ending`. */
   revoking: boolean;
 }
+
+/** The TTL by which a lease is ordered among those that wait for their end (end-queue.ts). */
+export const effectiveTtlMs = ({ ttlMs, graceMs = ttlMs }: LeaseDeadline): number => Math.min(ttlMs, graceMs);
 
 /** Sequence numbers available per term: enough to renew a lease 100 times a second for a year. */
 const RENEWALS_PER_TERM = 2 ** 32;
@@ -140,6 +145,7 @@ export class Deadlines {
       deadlineMs,
       checkAtMs: deadlineMs,
       place: -1,
+      graceMs: undefined,
       renewals: 0,
       renewed: this.#firstNumber,
       grantedAt: isNew ? this.#firstNumber : undefined,
@@ -169,12 +175,19 @@ export class Deadlines {
   /** Extends the deadline in O(1). The heap is updated lazily, when the old deadline is reached. */
   renew(lease: LeaseDeadline, nowMs: number): void {
     lease.deadlineMs = nowMs + lease.ttlMs;
+    lease.graceMs = undefined;
     lease.renewed++;
   }
 
   /** Keeps a lease from expiring while its keep-alive waits for a retry. Nothing is promised to the holder yet. */
   postpone(lease: LeaseDeadline, nowMs: number): void {
     lease.deadlineMs = nowMs + lease.ttlMs;
+  }
+
+  /** Gives a lease whose holder has disconnected at most `graceMs`. */
+  abandon(lease: LeaseDeadline, graceMs: number): void {
+    lease.graceMs = graceMs;
+    this.shorten(lease, graceMs);
   }
 
   /** Shortens the deadline to `graceMs` from now, because the holder has disconnected or the lease has a checkpoint. */

@@ -13,7 +13,7 @@ import { CommandKind } from '../mvcc/state-machine-types.js';
 import type { Clock, Runtime, Timer } from '../runtime/ports.js';
 import { retryPauses } from '../runtime/retry.js';
 import { TokenBucket } from '../runtime/token-bucket.js';
-import type { Deadlines, LeaseDeadline } from './deadlines.js';
+import { type Deadlines, effectiveTtlMs, type LeaseDeadline } from './deadlines.js';
 import { EndQueue } from './end-queue.js';
 import { logWithOwnRevisions } from './own-revisions.js';
 import type { Turns } from './turns.js';
@@ -88,7 +88,7 @@ export class Expiry {
     const { group, deadlines, rate } = this.#parts;
     const nowMs = this.#nowMs();
     for (const lease of deadlines.takeDue(nowMs))
-      this.#overdue.push(lease, { keys: group.store.leaseKeyCount(lease.id), ttlMs: lease.ttlMs });
+      this.#overdue.push(lease, { keys: group.store.leaseKeyCount(lease.id), ttlMs: effectiveTtlMs(lease) });
     let allowed = rate.refill(nowMs);
     for (let left = limits.leasesExaminedMax; left > 0 && allowed > 0; left--) {
       const lease = this.#overdue.shift();
@@ -119,8 +119,9 @@ export class Expiry {
     const { group, turns } = this.#parts;
     const keys = (): number =>
       this.#isOverdue(lease) && !this.#isSpread(lease) ? group.store.leaseKeyCount(lease.id) : 0;
+    const ending = { keys, ttlMs: effectiveTtlMs(lease), groups: [group] };
     // It rejects only when the member stops.
-    turns.run({ keys, ttlMs: lease.ttlMs, groups: [group] }, () => this.#addToBatch(lease)).catch(() => {});
+    turns.run(ending, () => this.#addToBatch(lease)).catch(() => {});
   }
 
   #addToBatch(lease: LeaseDeadline): Promise<void> {

@@ -15,7 +15,7 @@ import { poll } from '../runtime/poll.js';
 import type { Runtime } from '../runtime/ports.js';
 import type { TokenBucket } from '../runtime/token-bucket.js';
 import { type CheckpointPolicy, Checkpoints } from './checkpoints.js';
-import { Deadlines, type LeaseDeadline } from './deadlines.js';
+import { Deadlines, effectiveTtlMs, type LeaseDeadline } from './deadlines.js';
 import { Expiry, expiryRate } from './expiry.js';
 import { decodeAbandoned, decodePartitionIds, GONE, UNDECIDED } from './lease-messages.js';
 import { RecentTerms } from './recent-terms.js';
@@ -69,9 +69,11 @@ export class LeaseHome {
         this.#leading.now?.expiry.wake();
       },
       revoking: (lease) => {
-        const isRequested = this.#leading.now?.deadlines.get(lease.id)?.ending === false;
+        const deadline = this.#leading.now?.deadlines.get(lease.id);
+        // Unless the lease has expired, a client waits for the revocation, so it goes first.
+        const ttlMs = deadline?.ending === true ? effectiveTtlMs(deadline) : 0;
         this.#leading.now?.deadlines.revoking(lease.id);
-        this.#leading.now?.revocations.add(lease, isRequested);
+        this.#leading.now?.revocations.add(lease, ttlMs);
       },
       revoked: (id) => {
         this.#count--;
@@ -234,7 +236,7 @@ export class LeaseHome {
       // Another holder may have renewed the lease before this stream did, and was promised a full TTL. Do not cut that
       // short.
       const isOnlyHolder = run === undefined || renewal - run.count === lease.grantedAt;
-      deadlines.shorten(lease, isOnlyHolder ? graceMs : Math.max(graceMs, lease.ttlMs - run.ms));
+      deadlines.abandon(lease, isOnlyHolder ? graceMs : Math.max(graceMs, lease.ttlMs - run.ms));
     }
     expiry.wake();
     return NOTHING;

@@ -201,6 +201,13 @@ describe('leases that end together', () => {
     }
   }
 
+  /** Records the order in which leases are deleted. */
+  function endedLeases({ leader }: FakeCluster): bigint[] {
+    const ended: bigint[] = [];
+    leader.group.store.observeLeases({ granted() {}, revoking() {}, reset() {}, revoked: (id) => void ended.push(id) });
+    return ended;
+  }
+
   it('do not delay a session while they wait for the rate limit', async () => {
     const { cluster } = start();
     const { store } = cluster.leader;
@@ -209,6 +216,36 @@ describe('leases that end together', () => {
     store.grantLease(9_000n, 2);
     await cluster.scheduler.advance(2_100);
     expect([alive(cluster.leader, 9_000n), alive(cluster.leader, 3_000n)]).toEqual([false, true]);
+  });
+
+  it.each([
+    ['after', false],
+    ['before', true],
+  ])('go %s a session of their size and TTL that has disconnected (renewed since: %s)', async (_, isRenewed) => {
+    const { cluster, lessors } = start();
+    const [lessor] = lessors as [Lessor];
+    const session = 20n;
+    grantLarge(cluster, 20);
+    await cluster.scheduler.advance(isRenewed ? 1 : 4_001);
+    const { renewal } = await now(cluster, lessor.renew(session));
+    lessor.abandon([{ id: session, renewal, graceMs: 1_000 }]);
+    await cluster.scheduler.settle();
+    if (isRenewed) await now(cluster, lessor.renew(session));
+    const ended = endedLeases(cluster);
+    await cluster.scheduler.advance(6_000);
+    if (isRenewed) expect(ended.indexOf(session)).toBe(19);
+    else expect(ended.slice(0, 5)).toContain(session);
+  });
+
+  it('are revoked after a session of their size with a shorter TTL', async () => {
+    const { cluster, lessors } = start();
+    grantLarge(cluster, 20, 600);
+    await now(cluster, lessors[0]!.grant(21n, 10));
+    for (let i = 0; i < limits.leaseTurnKeys; i++) cluster.leader.store.put(`21/${i}`, '', 21n);
+    const ended = endedLeases(cluster);
+    for (let id = 1n; id <= 21n; id++) void lessors[0]!.revoke(id);
+    await cluster.scheduler.advance(1_000);
+    expect(ended.slice(0, 4)).toContain(21n);
   });
 
   it('can be renewed until their turn, and then last a full TTL', async () => {

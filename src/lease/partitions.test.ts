@@ -1,6 +1,6 @@
 // Leases with keys in several partitions. Each test forces one of the races that rules F1 to F9 prevent.
 
-import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { aroundEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { withLimits } from '../../jepsen-lite/sim/tight-limits.js';
 import { RoutingTable } from '../../proto/gen/routing.js';
 import { PutRequest } from '../../proto/gen/rpc.js';
@@ -418,6 +418,50 @@ describe('the keys of leases in another partition', () => {
     leader(2).group.setLeaderHandler(PeerMethod.leaseSettle, settle);
     await world.scheduler.advance(5_000);
     expect([settle.mock.calls.length > 0, leader(2).store.current.size]).toEqual([true, 0]);
+  });
+});
+
+describe('leases that each need a turn', () => {
+  const KEYS = 10;
+  const ids = Array.from({ length: 20 }, (_, i) => LEASE * BigInt(i + 1));
+  const last = ids.at(-1)!;
+  const fill = (partition: number, id: bigint) =>
+    Promise.all(Array.from({ length: KEYS }, (_, i) => put(`${partition}/${id}/${i}`, id)));
+
+  aroundEach((test) => withLimits({ leaseTurnKeys: KEYS }, test));
+
+  beforeEach(async () => {
+    await now(Promise.all(ids.map((id) => lessors[0]!.grant(id, 5))));
+    await now(Promise.all(ids.map((id) => fill(2, id))));
+  });
+
+  const LEADERLESS = { term: 2, leader: 0n, isLeader: false, ready: false };
+  it.each([
+    ['expire', 'leadership', LEADERLESS],
+    ['are revoked', 'leadership', LEADERLESS],
+    ['expire', 'isHere', false],
+  ])('do not wait for each other if they %s while a partition is unavailable (%s)', async (how, property, value) => {
+    await now(Promise.all(ids.map((id) => put(`3/${id}`, id))));
+    Object.defineProperty(world.nodes[0]!.member(3).group, property, { value });
+    holdCalls(3, PeerMethod.leaseCut);
+    if (property === 'isHere') holdCalls(3, PeerMethod.leaseSettle);
+    if (how === 'expire') await world.scheduler.advance(5_000);
+    else for (const id of ids) track(lessors[0]!.revoke(id));
+    await world.scheduler.advance(limits.leasePartitionWaitMs + 100);
+    expect([leader(2).store.current.size, leader(3).store.current.size]).toEqual([0, ids.length]);
+  });
+
+  it('let a session pass that has disconnected', async () => {
+    await world.scheduler.advance(3_700);
+    const { value } = await now(lessors[0]!.renew(last));
+    await world.scheduler.advance(1);
+    lessors[0]!.abandon([{ id: last, renewal: value!.renewal, graceMs: 1_000 }]);
+    const ended: bigint[] = [];
+    const revoked = (id: bigint): void => void ended.push(id);
+    leader(HOME).group.store.observeLeases({ granted() {}, revoking() {}, reset() {}, revoked });
+    await world.scheduler.advance(2_000);
+    expect(ended.length).toBe(ids.length);
+    expect(ended.slice(0, 5)).toContain(last);
   });
 });
 

@@ -75,21 +75,21 @@ export class Revocations {
     term.onEnd(() => {
       for (const { finish } of this.#ending.values()) finish?.();
     });
-    for (const lease of options.home.store.leases()) if (lease.revoking) this.add(lease, false);
+    for (const lease of options.home.store.leases()) if (lease.revoking) this.add(lease, lease.ttlSeconds * 1_000);
   }
 
   /**
    * Starts revoking a lease whose `revoking` entry is applied. From then on, no more partitions can register for it.
-   * `isRequested` means that a client waits for the revocation.
+   * `ttlMs` decides its place among the leases that wait for a turn.
    */
-  add(lease: LeaseRecord, isRequested: boolean): void {
+  add(lease: LeaseRecord, ttlMs: number): void {
     const { id, grantIndex, partitions } = lease;
     // On a standby, the deletions come from the source.
     if (this.#ending.has(id) || this.#options.home.store.standby.isReadOnly) return;
     const mayHaveKeys = this.#mayHaveKeys(id);
     this.#ending.set(id, { grantIndex, left: new Set(partitions), mayHaveKeys });
     // It rejects only when the member stops.
-    this.#revokeInTurn(lease, isRequested ? 0 : lease.ttlSeconds * 1_000).catch(() => {});
+    this.#revokeInTurn(lease, ttlMs).catch(() => {});
   }
 
   async #revokeInTurn(lease: LeaseRecord, ttlMs: number): Promise<void> {
@@ -104,7 +104,10 @@ export class Revocations {
     await turns.run({ keys, ttlMs, groups: known }, () => this.#revoke(lease, !counts.includes(undefined)));
   }
 
-  /** Resolves when the lease is deleted or the term ends. A transaction is tried only if all partitions `areReachable`. */
+  /**
+   * Resolves when the lease is deleted or the term ends. Unless all partitions `areReachable`, it tries no transaction,
+   * and resolves at once, so that the turn does not wait for them.
+   */
   async #revoke(lease: LeaseRecord, areReachable: boolean): Promise<void> {
     const ending = this.#endingOf(lease);
     if (ending === undefined || this.#term.isOver) return;
@@ -115,7 +118,7 @@ export class Revocations {
     if (!isSpread || !areReachable) this.#revokePerPartition(lease);
     // All leases of this event-loop tick share one transaction, in which each has its own revision.
     else if (this.#spread.push(lease) === 1) this.#options.runtime.timers.defer(() => this.#flushSpread());
-    await finished;
+    if (areReachable) await finished;
   }
 
   /** Called when the home partition has deleted the lease. */

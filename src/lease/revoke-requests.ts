@@ -35,7 +35,8 @@ export class RevokeRequests {
     try {
       // A single request cannot fill the log, so it is spared the round trip.
       const elsewhere = home.isHere || isAlone ? 0 : ((await keyCounts.ask(home, id)) ?? 0);
-      return await this.#turns.run({ keys: () => elsewhere + keysHere(groups, id), ttlMs: 0, groups }, () => {
+      const ttlMs = (lease?.ttlSeconds ?? 0) * 1_000;
+      return await this.#turns.run({ keys: () => elsewhere + keysHere(groups, id), ttlMs, groups }, () => {
         // The client may have given up, and granted the ID again.
         const isReplaced = lease !== undefined && (home.store.lease(id) ?? lease).grantIndex !== lease.grantIndex;
         return isReplaced && runtime.clock.monotonicMs() > deadlineMs ? Promise.reject(errors.timeout()) : revoke();

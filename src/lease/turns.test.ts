@@ -3,7 +3,7 @@ import { SimRandom } from '../../jepsen-lite/runtime/random.js';
 import { Scheduler } from '../../test/support/fakes/scheduler.js';
 import { seeds } from '../../test/support/seeds.js';
 import { limits } from '../limits.js';
-import type { MvccStore } from '../mvcc/state-machine.js';
+import type { GroupHandle } from '../multiraft/group-handle.js';
 import { sleep } from '../runtime/sleep.js';
 import { EndQueue } from './end-queue.js';
 import { Turns } from './turns.js';
@@ -19,7 +19,7 @@ function start() {
   /** When each turn began. */
   const began: number[] = [];
   const run = (keys: number, work: () => Promise<void>, massDeletion?: Promise<void>): Promise<void> =>
-    turns.run({ keys: () => keys, ttlMs: 1_000, groups: [{ store: { massDeletion } as MvccStore }] }, () => {
+    turns.run({ keys: () => keys, ttlMs: 1_000, groups: [{ store: { massDeletion } } as GroupHandle] }, () => {
       began.push(runtime.clock.monotonicMs() - firstMs);
       return work();
     });
@@ -92,6 +92,7 @@ describe('turns', () => {
     const waiting = run(TURN_KEYS, () => NEVER);
     turns.close();
     await expect(waiting).rejects.toThrow('stopped');
+    await expect(run(TURN_KEYS, () => NEVER)).rejects.toThrow('stopped');
   });
 });
 

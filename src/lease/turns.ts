@@ -10,17 +10,20 @@
 import { errors } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
+import { NO_NODE } from '../raft/raft-types.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
 import { EndQueue } from './end-queue.js';
+
+type Partition = Pick<GroupHandle, 'store' | 'isHere' | 'leadership'>;
 
 /** A lease that is to be ended. */
 export interface Ending {
   /** The keys that would be deleted now. It is called again when the turn begins. */
   keys(): number;
-  /** The lease's TTL, or 0 if a client waits for its end. */
+  /** The lease's TTL or grace period. Shorter ones go first. */
   readonly ttlMs: number;
   /** The partitions that have its keys. */
-  readonly groups: readonly Pick<GroupHandle, 'store'>[];
+  readonly groups: readonly Partition[];
 }
 
 interface Waiting {
@@ -42,6 +45,8 @@ type TurnRuntime = Pick<Runtime, 'clock' | 'timers'>;
 const SMALL_PER_LANE = 10;
 /** Turns at a time for leases whose keys are swept. The log waits for the sweeps beyond `pendingDeletionsSearchedMax`. */
 const SWEPT_PER_LANE = 2;
+
+const lacksLeader = ({ isHere, leadership }: Partition): boolean => isHere && leadership.leader === NO_NODE;
 
 export class Turns {
   readonly #small: Lane;
@@ -84,6 +89,7 @@ class Lane {
   #firstEndMs = Number.POSITIVE_INFINITY;
   #timer: Timer | undefined;
   #wakeAtMs = Number.POSITIVE_INFINITY;
+  #isClosed = false;
 
   constructor(runtime: TurnRuntime, workMsMax: number, isSwept: boolean) {
     this.#runtime = runtime;
@@ -92,6 +98,7 @@ class Lane {
   }
 
   run<T>(ending: Ending, keys: number, work: () => Promise<T>): Promise<T> {
+    if (this.#isClosed) return Promise.reject(errors.stopped());
     return new Promise((resolve, reject) => {
       const start = async (): Promise<void> => resolve(await work());
       const waiting = { ending, sinceMs: this.#nowMs(), start, reject };
@@ -101,6 +108,7 @@ class Lane {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#timer?.cancel();
     while (!this.#waiting.isEmpty) this.#waiting.shift()?.reject(errors.stopped());
   }
@@ -131,12 +139,17 @@ class Lane {
 
   async #take({ ending, start, reject }: Waiting, keys: number, weight: number): Promise<void> {
     const beganMs = this.#nowMs();
-    // A partition without a quorum must not stop the others, so a turn also ends if its work does not.
-    const turn: Turn = { weight, endMs: beganMs + this.#workMsMax };
+    const shortestMs = keys * limits.leaseTurnMsPerKeyMin;
+    // A partition without a quorum must not delay the others. So a turn also ends if its work does not, and does not wait
+    // at all for work that lacks a leader.
+    const isStalled = ending.groups.some(lacksLeader);
+    const longestMs = isStalled ? Math.min(shortestMs, this.#workMsMax) : this.#workMsMax;
+    const turn: Turn = { weight, endMs: beganMs + longestMs };
     this.#turns.add(turn);
     this.#weight += weight;
     this.#firstEndMs = Math.min(this.#firstEndMs, turn.endMs);
     await start().catch(reject);
+    if (isStalled) return;
     if (this.#isSwept) {
       // A sweep needs no quorum, so it needs no time limit.
       turn.endMs = Number.POSITIVE_INFINITY;
@@ -145,7 +158,7 @@ class Lane {
     const nowMs = this.#nowMs();
     // The time per key stands in for a sweep that this member cannot see, because it has no replica.
     const restMs = Math.min(nowMs - beganMs, limits.leaseTurnRestMsMax);
-    turn.endMs = Math.max(nowMs + restMs, beganMs + keys * limits.leaseTurnMsPerKeyMin);
+    turn.endMs = Math.max(nowMs + restMs, beganMs + shortestMs);
     this.#firstEndMs = Math.min(this.#firstEndMs, turn.endMs);
     if (!this.#waiting.isEmpty) this.#wakeAtFirstEnd();
   }
