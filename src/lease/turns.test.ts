@@ -78,6 +78,13 @@ describe('turns', () => {
     expect(began).toEqual([0, 0, 8_000 + limits.leaseTurnRestMsMax]);
   });
 
+  it('of a session with thousands of keys do not wait for the sweeps of huge leases', async () => {
+    const { scheduler, run, began } = start();
+    for (const keys of [100_000, 100_000, 100_000, 20_000]) void run(keys, () => Promise.resolve(), NEVER);
+    await scheduler.advance(10_000);
+    expect(began).toEqual([0, 0, 0]);
+  });
+
   it('grow while a backlog lasts', async () => {
     const { scheduler, run, began } = start();
     const perInterval = limits.leaseTurnGrowthMs / TURN_MS_MAX;
@@ -86,13 +93,12 @@ describe('turns', () => {
     expect(began.length).toBe(3 * perInterval);
   });
 
-  it('that have not begun fail when the member stops', async () => {
+  it.each([TURN_KEYS, 10_000, 1e6])('that have not begun fail when the member stops (%i keys)', async (keys) => {
     const { run, turns } = start();
-    void run(TURN_KEYS, () => NEVER);
-    const waiting = run(TURN_KEYS, () => NEVER);
+    const [, , waiting] = [1, 2, 3].map(() => run(keys, () => NEVER).catch((error: Error) => error.message));
     turns.close();
-    await expect(waiting).rejects.toThrow('stopped');
-    await expect(run(TURN_KEYS, () => NEVER)).rejects.toThrow('stopped');
+    expect(await waiting).toContain('stopped');
+    await expect(run(keys, () => NEVER)).rejects.toThrow('stopped');
   });
 });
 

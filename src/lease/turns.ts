@@ -45,6 +45,8 @@ type TurnRuntime = Pick<Runtime, 'clock' | 'timers'>;
 const SMALL_PER_LANE = 10;
 /** Turns at a time for leases whose keys are swept. The log waits for the sweeps beyond `pendingDeletionsSearchedMax`. */
 const SWEPT_PER_LANE = 2;
+/** A lease is huge if it has more than this many times the keys of the largest lease that is not swept. */
+const HUGE_FACTOR = 10;
 
 const lacksLeader = ({ isHere, leadership }: Partition): boolean => isHere && leadership.leader === NO_NODE;
 
@@ -53,11 +55,14 @@ export class Turns {
   readonly #large: Lane;
   /** For leases whose entry only hides the keys, which a sweep then removes (mvcc/state/deletion-sweep.ts). */
   readonly #swept: Lane;
+  /** Their sweeps take many seconds, for which a session with thousands of keys must not wait. */
+  readonly #huge: Lane;
 
   constructor(runtime: TurnRuntime) {
     this.#small = new Lane(runtime, limits.leaseSmallTurnMsMax, false);
     this.#large = new Lane(runtime, limits.leaseLargeTurnMsMax, false);
     this.#swept = new Lane(runtime, limits.leaseSweptTurnMsMax, true);
+    this.#huge = new Lane(runtime, limits.leaseSweptTurnMsMax, true);
   }
 
   /** Runs `work`, which deletes the lease's keys, in its turn. That may be at once. Rejects like `work`, or with stopped. */
@@ -68,11 +73,13 @@ export class Turns {
 
   #laneFor(keys: number): Lane {
     if (keys <= Math.ceil(limits.leaseTurnKeys / SMALL_PER_LANE)) return this.#small;
-    return keys <= Math.max(limits.leaseTurnKeys, limits.massDeletionKeys) ? this.#large : this.#swept;
+    const largeKeysMax = Math.max(limits.leaseTurnKeys, limits.massDeletionKeys);
+    if (keys <= largeKeysMax) return this.#large;
+    return keys <= largeKeysMax * HUGE_FACTOR ? this.#swept : this.#huge;
   }
 
   close(): void {
-    for (const lane of [this.#small, this.#large, this.#swept]) lane.close();
+    for (const lane of [this.#small, this.#large, this.#swept, this.#huge]) lane.close();
   }
 }
 
