@@ -1,6 +1,6 @@
 // The cells of a service that have waiting calls or recent failures.
 
-import type { FailureKind } from '../../src/client/recipes/service/report.js';
+import { type FailureKind, isUnhealthy } from '../../src/client/recipes/service/report.js';
 import type { CellStatus, ServiceStatus } from '../../src/client/recipes/service/status.js';
 import { type Child, h } from '../components/dom.js';
 import { table } from '../components/table.js';
@@ -24,7 +24,7 @@ export function cellCalls({ cells, error }: ServiceStatus): Child {
       ? error === undefined && note('No call is waiting, and none has failed in the last minute.')
       : table({ label: 'Calls', keyOf: ({ cell }) => cell, isStacked: true }, cells.slice(0, CELLS_SHOWN), [
           { name: 'Cell', isWide: true, cell: ({ cell }) => keyText(utf8Of(cell)) },
-          { name: 'Health', cell: ({ health }) => (health === 'ok' ? health : badge('warn', health)) },
+          { name: 'Health', cell: (one) => (isUnhealthy(one) ? badge('warn', one.health) : one.health) },
           { name: 'Worker', cell: ({ worker }) => storedText(worker) },
           { name: 'Waiting', isNumber: true, cell: ({ waiting }) => whole(waiting) },
           { name: 'Oldest', isNumber: true, cell: ({ oldestMs }) => (oldestMs ? duration(oldestMs) : quiet('–')) },

@@ -174,7 +174,7 @@ it.each([
   [{ ended: 61 }, { timeout: 3 }, 'ok'],
   [{ ended: 1_000 }, { crash: 1 }, 'failing'],
   [{ waiting: 9_000, oldestMs: 4_999 }, {}, 'ok'],
-  [{ waiting: 499, oldestMs: undefined }, {}, 'ok'],
+  [{ waiting: 499, oldestMs: undefined }, {}, 'unknown'],
   [{ waiting: 500, oldestMs: undefined }, {}, 'stalled'],
 ])('a cell with %j and the failures %j is %s', (figures, failures, health) => {
   expect(healthOf({ ...NO_CALLS, ...figures, failures: { ...NO_CALLS.failures, ...failures } })).toBe(health);

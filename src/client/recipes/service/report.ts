@@ -52,21 +52,23 @@ export const addFigures = (a: CallFigures, b: CallFigures): CallFigures => ({
 export const faultsOf = ({ failures }: CallFigures): number =>
   failures.timeout + failures.conflict + failures.crash + failures.refusal;
 
-export type CellHealth = 'stalled' | 'failing' | 'ok';
+/** `unknown`: calls are waiting, and it is not known for how long. */
+export type CellHealth = 'stalled' | 'failing' | 'unknown' | 'ok';
 
 export function healthOf(figures: CallFigures): CellHealth {
   const { waiting, oldestMs, ended, failures } = figures;
   if (oldestMs === undefined ? waiting >= STALLED_CALLS : oldestMs >= STALLED_MS) return 'stalled';
   const isFailing = failures.crash > 0 || faultsOf(figures) >= Math.max(FAILING_CALLS_MIN, FAILING_SHARE * ended);
-  return isFailing ? 'failing' : 'ok';
+  if (isFailing) return 'failing';
+  return oldestMs === undefined ? 'unknown' : 'ok';
 }
 
-const isUnhealthy = (figures: CallFigures): number => Number(healthOf(figures) !== 'ok');
+export const isUnhealthy = (figures: CallFigures): boolean => ['stalled', 'failing'].includes(healthOf(figures));
 const oldestSeconds = ({ oldestMs = 0 }: CallFigures): number => Math.round(oldestMs / 1_000);
 
 /** Orders cells by their need for attention. */
 export const worstFirst = (a: CallFigures, b: CallFigures): number =>
-  isUnhealthy(b) - isUnhealthy(a) ||
+  Number(isUnhealthy(b)) - Number(isUnhealthy(a)) ||
   faultsOf(b) - faultsOf(a) ||
   oldestSeconds(b) - oldestSeconds(a) ||
   b.waiting - a.waiting ||

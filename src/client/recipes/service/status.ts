@@ -16,6 +16,7 @@ import {
   type CellHealth,
   decodeReport,
   healthOf,
+  isUnhealthy,
   NO_CALLS,
   older,
   STALLED_MS,
@@ -50,7 +51,7 @@ export interface InspectedGroup extends GroupStatus {
   readonly service: ServiceStatus | undefined;
 }
 
-export const unhealthyCells = ({ cells }: ServiceStatus): CellStatus[] => cells.filter(({ health }) => health !== 'ok');
+export const unhealthyCells = ({ cells }: ServiceStatus): CellStatus[] => cells.filter(isUnhealthy);
 
 /**
  * Takes turns among the owners, and among the cells without one. A blocked worker stalls all its cells, so its busiest ones
