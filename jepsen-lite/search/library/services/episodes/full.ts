@@ -58,6 +58,7 @@ async function callWithoutSpace(stage: Stage): Promise<void> {
       return (owner ?? fleet.caller).call(cell, { isDirect: owner !== undefined });
     });
   const earlier = await callSome();
+  await scene.sleep(REFRESH_MS);
   // Calls are stored in the first half of the reserve.
   for (const reserve of [SpaceReserve.NO_RESERVE, SpaceReserve.HALF_RESERVE]) {
     for (const bytes of BALLAST_BYTES) await fill(stage, reserve, bytes);
