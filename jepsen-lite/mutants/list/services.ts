@@ -59,7 +59,7 @@ export const servicesMutants: readonly Mutant[] = [
   mutant(
     'unsent-call-denies-its-id',
     'A call that has not reached the store is told that it had no effect, although an earlier one with its ID had.',
-    { file: `${FOLDER}/caller.ts`, find: ' && !request.isIdChosen', replace: '' },
+    { file: `${FOLDER}/caller.ts`, find: '!request.isIdChosen', replace: "request.id !== ''" },
   ),
   mutant(
     'inherited-calls-not-counted',
