@@ -27,8 +27,8 @@ export const HELP_SECTIONS: readonly HelpSection[] = [
   { title: 'CERTIFICATES AND LIMITS', names: ['certs', 'limit'] },
   { title: 'PARTITIONS AND REGIONS', names: ['partition', 'routing', 'placement', 'region'] },
   {
-    title: 'OWNERSHIP, QUEUES, OUTBOXES AND SAGAS',
-    names: ['recipe', 'ownership', 'queue', 'outbox', 'saga', 'agent'],
+    title: 'OWNERSHIP, SERVICES, QUEUES, OUTBOXES AND SAGAS',
+    names: ['recipe', 'ownership', 'service', 'queue', 'outbox', 'saga', 'agent'],
   },
   { title: 'LOCAL CLUSTERS AND DEMOS', names: ['cluster', 'dispatch'] },
   { title: 'OTHER COMMANDS', names: ['help', 'version', 'completion'] },

@@ -45,6 +45,8 @@ const TESTED: readonly (readonly [flag: string, file: string, text?: string])[] 
   ['partition balance --replication-factor', KVCTL],
   ['queue dead --limit', KVCTL],
   ['saga list --limit', KVCTL],
+  ['service state --limit', KVCTL],
+  ['service waiting --limit', KVCTL],
   ['snapshot restore --continue-at', KVCTL, '--continue-at=auto'],
   ['snapshot restore --partitions', KVCTL],
   ['snapshot restore --quota-backend-bytes', KVCTL],

@@ -169,6 +169,8 @@ describe('with authentication', () => {
     [/^partition recover$/, ' --lost=n1'],
     [/^(outbox|ownership|queue|saga) (dead|list|owners|status)$/, ' a'],
     [/^(outbox|ownership|queue|saga) (discard|drain|retry|undrain)$/, ' a b'],
+    [/^service call$/, ' a b c'],
+    [/^service (state|waiting)$/, ' a b'],
     [/^recipe export$/, ' --listen-metrics-url=http://127.0.0.1:0'],
     [/^undo$/, ' --prefix=a --to=2'],
     [/^make-mirror$/, ' {endpoint} --dest-user=anna:pw'],

@@ -136,6 +136,10 @@ test('--limit=0 prints all', async () => {
   expect((await json('ownership owners group --limit=0')).resources).toHaveLength(IDS.length);
   expect((await json('ownership status group --limit=0')).unowned).toHaveLength(IDS.length);
   expect((await json('saga list saga --limit=0')).sagas).toHaveLength(IDS.length);
+  for (const folder of ['state', 'calls'])
+    await Promise.all(IDS.map((id) => client.kv.put(`group/cell/owner/${folder}/name/${id}`, '{}')));
+  expect((await json('service state group cell --limit=0')).values).toHaveLength(IDS.length);
+  expect((await json('service waiting group cell --limit=0')).calls).toHaveLength(IDS.length);
   expect((await json('queue dead queue --limit=0')).dead_letters).toHaveLength(1);
 });
 
