@@ -15,7 +15,7 @@ export async function withUnstoredFrames(action: () => Promise<void>): Promise<v
 /** Some seeds throw errors that cannot be printed. */
 function headingOf(error: Error): string {
   try {
-    return String(error);
+    return Error.prototype.toString.call(error);
   } catch {
     return 'Error';
   }
