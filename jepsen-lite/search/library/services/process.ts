@@ -148,7 +148,7 @@ export class Process {
   }
 
   /** Records a call that starts now. */
-  #begin(cell: string, { isDirect = false, id, task = { kind: 'random' } }: CallPlan): Call {
+  #begin(cell: string, { isDirect = false, id, task = { kind: 'random' }, limitMs }: CallPlan): Call {
     const [scene, { calls, era, revision }] = [this.#scene, this.#records];
     const start = scene.nextId();
     const call: Call = {
@@ -160,6 +160,7 @@ export class Process {
       end: Number.POSITIVE_INFINITY,
       startMs: scene.nowMs,
       endMs: Number.POSITIVE_INFINITY,
+      limitMs: limitMs ?? this.#drawLimitMs(),
       startRevision: revision,
       era,
       outcome: 'unknown',
@@ -177,13 +178,13 @@ export class Process {
   /** Resolves when the call or the process has ended. */
   async call(cell: string, plan: CallPlan = {}): Promise<Call> {
     const call = this.#begin(cell, plan);
-    await Promise.race([this.#send(call, plan.limitMs ?? this.#drawLimitMs()), this.ended]);
+    await Promise.race([this.#send(call), this.ended]);
     return call;
   }
 
-  async #send(call: Call, limitMs: number): Promise<void> {
+  async #send(call: Call): Promise<void> {
     const [scene, { runs }] = [this.#scene, this.#records];
-    const { cell, id, isDirect, start, startMs } = call;
+    const { cell, id, isDirect, start, startMs, limitMs } = call;
     const isImpatient = limitMs < TIMEOUT_MS;
     const limit = isImpatient && scene.chance(0.5) ? { signal: this.#abortAfter(limitMs) } : { timeoutMs: limitMs };
     scene.trace?.(`${this.name} starts call ${start}: ${cell} ${id}, ${isDirect ? 'direct' : 'stored'}, ${limitMs} ms`);

@@ -56,6 +56,8 @@ export interface Call {
   end: number;
   readonly startMs: number;
   endMs: number;
+  /** Its caller gives up after this long. */
+  readonly limitMs: number;
   /** The history had reached this revision at its start. */
   readonly startRevision: number;
   /** The number of restores before its start. */

@@ -5,10 +5,9 @@ import { Code, RpcError } from '../../../../src/client/index.js';
 import type { Commit, EraChange } from './commits.js';
 import { type Call, hasSameId, ownerKeyOf, type Records, type Report, type Run } from './records.js';
 
-/** It may have left its call to be withdrawn or to expire. */
-const mayHaveGivenUp = ({ outcome, error }: Call): boolean =>
-  outcome === 'unknown' ||
-  (error instanceof RpcError && (error.code === Code.canceled || error.code === Code.deadlineExceeded));
+/** It may have withdrawn its call, or left it to expire. Another call with its ID may still have got it a result. */
+const mayHaveGivenUp = ({ outcome, startMs, endMs, limitMs }: Call): boolean =>
+  outcome === 'unknown' || Math.round(endMs - startMs) >= limitMs;
 
 function checkReport(records: Records, commits: ReadonlyMap<Run, Commit>, report: Report): void {
   const { worker, id, error } = report;
@@ -25,7 +24,7 @@ function checkReport(records: Records, commits: ReadonlyMap<Run, Commit>, report
   const isEffective = (run: Run): boolean => commits.get(run)?.hasThrown === false;
   if (error === undefined) assert(runs.some(isEffective), `${what}, but it had not taken effect`);
   else if (error instanceof RpcError && error.message.startsWith('the caller gave up'))
-    assert(calls.some(mayHaveGivenUp), `${what}, but every caller has got its result`);
+    assert(calls.some(mayHaveGivenUp), `${what}, but no caller has reached its limit`);
 
   // The other reports of an ID may be those of its other calls.
   if (calls.length > 1) return;
