@@ -181,6 +181,8 @@ export class Batch {
     const writtenKey = keyWrittenBeside(call);
     if (writtenKey !== undefined) return failed(serviceErrors.wroteBeside(call.method, cell, writtenKey));
 
+    // The cell may have been lost during the waits for a lease and a turn. The method then does not run.
+    this.#resource.signal.throwIfAborted();
     const beganMs = environment.nowMs();
     call.firstRunMs ??= beganMs;
     call.runs++;
