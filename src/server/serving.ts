@@ -30,11 +30,12 @@
 // - /readyz and gRPC health choose among the members of one cluster. They pass after a switchover, because the other
 //   cluster and the operator reach this one through the same load balancer.
 // - "Restart" is /readyz?for=restart: a rollout may stop the next member. It does not depend on the cluster's role.
-// - "Clients" is /readyz?for=clients: it also chooses among the clusters of a pair.
+// - "Clients" is /readyz?for=clients: it also chooses among the clusters of a pair. Like a new RegionalClient, it avoids
+//   one that was restored in another place than the primary's, until that has a standby or is promoted.
 // - /livez passes in every state, because a restart ends none of them.
 
 import { AlarmType, RangeRequest } from '../../proto/gen/rpc.js';
-import { isDetached } from '../backup/standby/pairs.js';
+import { isDetached, isRestoredElsewhere } from '../backup/standby/pairs.js';
 import { STARTING } from '../errors/waiting-reasons.js';
 import { errors } from '../errors.js';
 import { activeAlarms } from '../kv/alarms.js';
@@ -63,6 +64,8 @@ export type ProbeChecks = Readonly<Record<string, ProbeCheck>>;
 const REQUIRE_LEADER = 'hasleader';
 
 const DETACHED = 'the cluster is a detached copy';
+const RESTORED_ELSEWHERE =
+  'the cluster was restored at other URLs than those of its pair\'s primary: if that is lost, run "kvctl standby promote --force" here';
 
 const requiresLeader = ({ metadata }: Caller): boolean => metadata.get(REQUIRE_LEADER) === 'true';
 
@@ -94,6 +97,7 @@ export function isCorrupt(services: Pick<NodeServices, 'router' | 'memberId'>): 
 function whyNotPrimary(system: SystemStore): string | undefined {
   const { isReadOnly, failover } = system.standby;
   if (isSwitchedOver(system)) return 'the cluster has been switched over';
+  if (isRestoredElsewhere(system)) return RESTORED_ELSEWHERE;
   if (!isReadOnly) return undefined;
   if (failover.pause !== undefined) return 'the cluster has paused for a switchover';
   return failover.superseded ? 'the cluster is superseded' : 'the cluster is a standby';

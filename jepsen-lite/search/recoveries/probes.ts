@@ -17,6 +17,7 @@ const PROBES = ['/livez', RESTART, '/readyz', '/readyz?for=clients', '/health?ex
 const EXPECTED = {
   serving: [true, true, true, true, true],
   detached: [true, true, true, false, true],
+  'restored in another place': [true, true, true, false, true],
   loading: [true, true, false, false, false],
   'a standby that has never served': [true, true, true, false, true],
   'a former primary': [true, true, true, false, false],
@@ -38,6 +39,7 @@ class HealthWithoutRounds extends Health {
 }
 
 function roleOf(site: Site, pair: Pair | undefined): Role {
+  if (site.isRestoredElsewhere) return 'restored in another place';
   if (pair === undefined || site === pair.active) return 'serving';
   if (site.isLoading) return 'loading';
   // Nothing tells a second serving cluster that the operator wants the other one.

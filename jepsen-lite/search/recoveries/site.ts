@@ -2,7 +2,7 @@
 
 import { Standing } from '../../../proto/gen/hexkeep.js';
 import { StandbyService, type StandbyStatus } from '../../../proto/gen/standby.js';
-import { othersIn, standingOf } from '../../../src/backup/standby/pairs.js';
+import { isRestoredElsewhere, othersIn, standingOf } from '../../../src/backup/standby/pairs.js';
 import type { Client, ConnectionOptions } from '../../../src/client/index.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { errors } from '../../../src/errors.js';
@@ -105,6 +105,10 @@ export class Site extends SimCluster {
 
   get isDetached(): boolean {
     return this.#system?.standby.failover.detached === true;
+  }
+
+  get isRestoredElsewhere(): boolean {
+    return this.#system !== undefined && isRestoredElsewhere(this.#system);
   }
 
   get standing(): Standing {

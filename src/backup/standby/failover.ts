@@ -22,7 +22,7 @@ import {
   supersededState,
   supersedes,
 } from './epochs.js';
-import { isOnlyRestored, isSameCluster } from './pairs.js';
+import { isOnlyRestored, isRestoredStandby, isSameCluster } from './pairs.js';
 import { skipRevisions } from './revision-skip.js';
 
 type Services = Pick<NodeServices, 'clusterId' | 'memberId' | 'config' | 'runtime' | 'revisions'>;
@@ -132,7 +132,9 @@ export class Failover {
   force(revision: number, compactRevision: number, detached: boolean): Promise<void> {
     return this.exclusively(async () => {
       const promoted = promotedState(this.role, true, this.#copier.hasDiverged);
-      const failover = detached ? { ...promoted, ...DETACHED } : promoted;
+      // A restored standby has refused clients only because its data was old.
+      const hasServed = promoted.hasServed && !isRestoredStandby(this.state);
+      const failover = detached ? { ...promoted, ...DETACHED, hasServed } : promoted;
       await this.#copier.roles.promote({ revision, compactRevision, failover });
     });
   }

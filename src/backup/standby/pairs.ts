@@ -86,16 +86,21 @@ export function primaryUrlHashesOf(system: Pick<System, 'standby' | 'memberTable
   return othersIn(failover).length > 0 ? ownUrlHashesOf(system) : [];
 }
 
+/** X8: whether the snapshot shows that the pair's primary had other URLs, so that it may still serve there. */
+export function isRestoredElsewhere(system: Pick<System, 'standby' | 'memberTable'>): boolean {
+  const { failover } = system.standby;
+  if (!isOnlyRestored(failover) || failover.primaryUrlHashes.length === 0) return false;
+  return !ownUrlHashesOf(system).some((hash) => failover.primaryUrlHashes.includes(hash));
+}
+
 export function describePair(system: System): DescribeResponseInit {
   const { failover } = system.standby;
-  const urlHashes = ownUrlHashesOf(system);
-  const primary = isOnlyRestored(failover) ? failover.primaryUrlHashes : [];
   return {
     standing: standingOf(system),
-    urlHashes,
+    urlHashes: ownUrlHashesOf(system),
     pairClusterIds: pairClusterIdsOf(failover),
     pairUrlHashes: hashesOf(othersIn(failover).flatMap(({ urls }) => urls)),
-    restoredElsewhere: primary.length > 0 && !primary.some((hash) => urlHashes.includes(hash)),
+    restoredElsewhere: isRestoredElsewhere(system),
   };
 }
 

@@ -44,10 +44,10 @@ function doubtAbout(rejoining: Rejoining): string | undefined {
   const { own, hasKeys, source, hasEpochs } = rejoining;
   if (!hasEpochs && source.revision < own.revision)
     return `is at revision ${source.revision} and cannot skip any, so this one would serve no keys until that has passed ${own.revision}`;
-  if (isDetached(own.state)) return undefined;
-  const pair = othersIn(own.state);
   if (hasKeys && source.revision <= 1 && othersIn(source.state).length === 0)
     return 'is new or has been emptied, and this one has keys';
+  if (isDetached(own.state)) return undefined;
+  const pair = othersIn(own.state);
   const doubt = isPrimary(own) ? doubtAboutStopping(rejoining) : undefined;
   if (doubt !== undefined) return `${doubt}, and this one serves`;
   // A lost primary would take this cluster's epoch, and could then stop its successor.

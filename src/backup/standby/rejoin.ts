@@ -130,6 +130,8 @@ export class Rejoin {
   /** Makes the cluster at `urls` the source, unless this cluster can continue with it as it is. */
   async #bind(urls: string[], force: boolean, step: AbortSignal): Promise<void> {
     const { failover, counterparts, follower } = this.#leader;
+    // A cluster that copies may pass the revision in the source's response before the two are compared.
+    const { revision } = failover.role;
     const { status, role } = await this.#timed((signal) => this.#probe(urls, signal));
     const { clusterId, incarnation: incarnationId = 0n } = status;
     const source = roleOf(role ?? ClusterRole.empty());
@@ -137,7 +139,7 @@ export class Rejoin {
     const cluster = { ...source.cluster, clusterId, incarnationId, urls: known };
     const other = { ...source, cluster, revision: status.revision };
     const hasKeys = await this.#readOwnKeys();
-    checkSource({ own: failover.role, hasKeys, source: other, hasEpochs: role !== undefined }, force);
+    checkSource({ own: { ...failover.role, revision }, hasKeys, source: other, hasEpochs: role !== undefined }, force);
     const { standby } = this.#store;
     const isBound = !isPrimary(failover.role) && standby.source === clusterId && standby.incarnation === incarnationId;
     if (isBound) {

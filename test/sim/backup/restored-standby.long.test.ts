@@ -5,8 +5,11 @@ import { type Rejoined, type RejoinOptions, rejoin } from '../../../cli/changes/
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { restoreInPlace } from '../../../jepsen-lite/sim/restore-in-place.js';
 import { type OpenSaved, saveSnapshot } from '../../../jepsen-lite/sim/saved-data.js';
+import { SwitchoverStep } from '../../../proto/gen/standby.js';
 import type { NodeConfig } from '../../../src/config.js';
 import { errors } from '../../../src/errors.js';
+import { Health } from '../../../src/server/health.js';
+import { Serving } from '../../../src/server/serving.js';
 import { clientUrlsOf, FORCE, operatorOf, promote, statusOf, type TwoSites, withStandby } from './two-sites.js';
 
 /** Like `--continue-at=auto`, it is further above the source than a member believes of a peer. */
@@ -34,6 +37,13 @@ async function thirdCluster(scene: TwoSites, size = 1, config: Partial<NodeConfi
   scene.thirds.push(third);
   await scene.powerOn(third);
   return third;
+}
+
+/** The result of the check `primary` in /readyz?for=clients. */
+async function whyNotPrimary(cluster: SimCluster): Promise<string | undefined> {
+  const { services } = cluster.node(cluster.names[0] as string) ?? expect.unreachable();
+  const check = new Serving(services, new Health(services)).readinessFor.get('clients')?.['primary'];
+  return (check ?? expect.unreachable())();
 }
 
 describe.each([0, 1, 2])('after %i switchovers', (switchovers) => {
@@ -73,6 +83,7 @@ describe.each([0, 1, 2])('after %i switchovers', (switchovers) => {
   it('gets no new client without the flag while the source does not respond', () =>
     inPair(async (scene, serving, idle, saved) => {
       await restore(scene, idle, saved);
+      expect(await whyNotPrimary(idle)).toMatch(/restored at other URLs/);
       scene.powerOff(serving);
       const { kv } = scene.regional();
       await expect(kv.put('eu/next', '', { timeoutMs: 5_000 })).rejects.toThrow('which may still serve');
@@ -91,6 +102,7 @@ describe.each([0, 1, 2])('after %i switchovers', (switchovers) => {
       await restore(scene, idle, saved, flag === 'with' ? serving : undefined);
       expect(await promote(idle, FORCE)).toMatchObject({ alreadyPromoted: false, epoch: switchovers + 1 });
       expect(await promote(idle, FORCE)).toMatchObject({ alreadyPromoted: true, epoch: switchovers + 1 });
+      expect(await whyNotPrimary(idle)).toBeUndefined();
       for (const { kv } of [running, scene.regional()]) expect(await kv.getText('eu/ride')).toBe('real');
       scene.powerOff(idle);
       scene.setFlags(idle, serving);
@@ -106,6 +118,7 @@ describe.each([0, 1, 2])('after %i switchovers', (switchovers) => {
     inPair(async (scene, serving, idle, saved) => {
       scene.powerOff(idle);
       await restore(scene, serving, saved);
+      expect(await whyNotPrimary(serving)).toBeUndefined();
       expect((await scene.regional().kv.put('eu/next', '')).revision).toBeGreaterThan(CONTINUE_AT);
     }));
 
@@ -118,6 +131,48 @@ describe.each([0, 1, 2])('after %i switchovers', (switchovers) => {
       await Promise.all([put(copy), put(serving)]);
     }));
 });
+
+it('serves linearizable reads after a drill that began before its rejoin', () =>
+  withStandby(async (scene, first, second) => {
+    await put(first);
+    await restore(scene, second, await saveSnapshot(first), first);
+    await promote(second, { force: true, detach: true });
+    await rejoinAt(second, first);
+    expect(await operatorOf(second).kv.getText('eu/ride')).toBe('real');
+  }));
+
+it("serves the lost source's data at new URLs beside its standby, and passes the probe for clients once that has rejoined", () =>
+  withStandby(async (scene, first, second) => {
+    await put(first);
+    await scene.sleep(500);
+    const saved = await saveSnapshot(first);
+    scene.powerOff(first);
+    const moved = await thirdCluster(scene);
+    await restore(scene, moved, saved);
+    expect(await scene.regional(moved).kv.getText('eu/ride')).toBe('real');
+    await rejoinAt(second, moved);
+    expect(await whyNotPrimary(moved)).toBeUndefined();
+  }));
+
+it('accepts a repeated rejoin while the standby copies a busy source that reports no role, as etcd', () =>
+  withStandby(async (scene, first, second) => {
+    await put(first);
+    scene.around = async <T>(step: SwitchoverStep | undefined, send: () => Promise<T>): Promise<T> => {
+      if (step !== SwitchoverStep.PROBE) return send();
+      await put(first);
+      await scene.sleep(500);
+      return undefined as T;
+    };
+    expect(await rejoinAt(second, first)).toMatchObject({ wasFollowing: true });
+  }));
+
+it('does not empty a detached copy for a new cluster', () =>
+  withStandby(async (scene, _, second) => {
+    await promote(second, { force: true, detach: true });
+    await put(second);
+    await expect(rejoinAt(second, await thirdCluster(scene))).rejects.toThrow('is new or has been emptied');
+    await put(second);
+  }));
 
 it('does not stop a restored cluster that has served when a member gets the flag', () =>
   withStandby(async (scene, first, second) => {

@@ -82,8 +82,8 @@ export class TwoSites extends Scene {
     await this.until(async () => (await operator.call(StandbyService.status, {}, 'read')).state === state);
   }
 
-  regional(): RegionalClient {
-    const options = this.cluster.connectionOptions('app', {
+  regional(source: SimCluster = this.cluster): RegionalClient {
+    const options = source.connectionOptions('app', {
       retryWrites: true,
       callTimeoutMs: 20_000,
     });
