@@ -37,7 +37,12 @@ export const serviceErrors = {
   callTooLarge: (method: string, cell: string, cause: RpcError): RpcError =>
     new RpcError(
       cause.code,
-      `the method ${quoted(method)} of ${quoted(cell)} writes too many bytes, or reads too many keys outside its state, or adds too many jobs and messages for one transaction: ${cause.message}`,
+      `the method ${quoted(method)} of ${quoted(cell)} writes too many bytes for one request: ${cause.message}`,
+    ),
+  callTooLong: (method: string, cell: string, cause: RpcError): RpcError =>
+    new RpcError(
+      cause.code,
+      `the method ${quoted(method)} of ${quoted(cell)} exceeds the 110 keys that a call may read one by one, or its 100 jobs and messages: ${cause.message}`,
     ),
   /** It is not retryable, because the direct write has taken effect. */
   wroteBeside: (method: string, cell: string, key: string): RpcError =>

@@ -82,7 +82,7 @@ export const SERVICE_CASES: Record<string, (owner: Keys, caller: Keys) => Promis
     const messages = {
       throws: 'thrown',
       hangs: 'did not return within 1000 ms',
-      'many keys': /"count" of "north" writes too many bytes, or reads too many keys.*too many operations/,
+      'many keys': /"count" of "north" exceeds the 110 keys.*too many operations/,
       large: /"count" of "north" writes too many bytes.*too large/,
       'no JSON': 'what JSON can hold',
       commits: 'must not call commit',

@@ -1,6 +1,6 @@
 // What a service tells its callers, and how it protects its workers from crashing calls, mistakes and idle cells.
 
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   type Client,
   type ClientEnvironment,
@@ -367,4 +367,21 @@ it('keeps only its own bytes for each key of a cache', () =>
     await client.atomically((tx) => ['a/3', 'a/4'].map((key) => tx.put(key, 'x'.repeat(key === 'a/3' ? 10_000 : 1))));
     await sleep(100);
     expect([...cache.values()].map(({ value }) => value.buffer.byteLength)).toEqual([10_003, 4, 10_003, 4]);
+  }));
+
+it('warns once of a bug in a method, with its stack', () =>
+  inScene(async ({ client }) => {
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    function duringPayment(note: string | undefined): never {
+      throw note === 'bug' ? new TypeError('a bug') : new Error('sold out');
+    }
+    await using _ = await bankOf(client, duringPayment).serve();
+    for (const note of ['answer', 'bug', 'bug']) await errorOf(bankOf(client).at('ada').pay(note));
+    expect(warn.mock.calls).toEqual([
+      [
+        'the method "pay" has failed in the cell "ada"',
+        { code: 'HEXKEEP_METHOD_FAILED', detail: expect.stringMatching(/^TypeError: a bug\n +at duringPayment/) },
+      ],
+    ]);
   }));

@@ -4,7 +4,6 @@ import { type CompareInit, SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { getOrAdd } from '../../../collections.js';
 import { serviceErrors } from '../../../errors/service.js';
 import type { RpcError } from '../../../errors.js';
-import { isErrorOf } from '../../../value-kinds.js';
 import { check } from '../../base/arguments.js';
 import { nameOf } from '../../base/bytes.js';
 import { unlessAborted, withCancellation } from '../../base/cancellation.js';
@@ -203,8 +202,7 @@ export class Batch {
       return { result };
     } catch (error) {
       if (isRevisionMissing(error)) throw error;
-      // These are nearly always bugs, which a caller may ignore.
-      if (isErrorOf(TypeError, error) || isErrorOf(ReferenceError, error)) this.#serving.report(error);
+      this.#serving.reportBug(error, cell, call.method);
       return error === POSTPONED ? undefined : failed(error);
     } finally {
       call.runMs += environment.nowMs() - beganMs;

@@ -294,7 +294,10 @@ export class Caller {
       return this.#errorOf(pending, ending);
     }
     if (owner !== undefined)
-      return serviceErrors.timedOut(cell, `its owner ${JSON.stringify(owner)} is overloaded or stalled`);
+      return serviceErrors.timedOut(
+        cell,
+        `its owner ${JSON.stringify(owner)} is overloaded or stalled, or has just ended`,
+      );
     const cause = this.#wake?.error;
     if (cause !== undefined)
       return serviceErrors.timedOut(cell, `the cell could not be added to its group: ${messageOf(cause)}`, cause);

@@ -330,13 +330,18 @@ export class Cell {
       if (++call.conflictsAlone < CONFLICTS_MAX) return;
       call.failure ??= serviceErrors.tooManyConflicts(call.method, cell, CONFLICTS_MAX, call.conflictingKey);
     } else if (++call.refusalsAlone >= REFUSALS_MAX) {
-      call.failure ??= isTooLarge(refusal) ? serviceErrors.callTooLarge(call.method, cell, refusal) : refusal;
+      call.failure ??= explained(refusal, call.method, cell);
     }
   }
 }
 
-const isTooLarge = (error: unknown): error is RpcError =>
-  errors.tooManyOps.is(error) ||
-  errors.requestTooLarge.is(error) ||
-  errors.txnTooLarge.is(error) ||
-  ((error as RpcError).code === Code.resourceExhausted && /message larger than max/.test((error as RpcError).message));
+/** The server's errors about the size of a transaction name neither the method nor the cell. */
+function explained(refusal: unknown, method: string, cell: string): unknown {
+  const error = refusal as RpcError;
+  if (errors.tooManyOps.is(error)) return serviceErrors.callTooLong(method, cell, error);
+  const isTooLarge =
+    errors.requestTooLarge.is(error) ||
+    errors.txnTooLarge.is(error) ||
+    (error.code === Code.resourceExhausted && error.message.includes('message larger than max'));
+  return isTooLarge ? serviceErrors.callTooLarge(method, cell, error) : refusal;
+}

@@ -11,6 +11,7 @@ import { NearCache } from '../../watch/near-cache.js';
 import { type GroupAccess, resourceId } from '../ownership/context.js';
 import { type JoinOptions, joinGroup, joinOptions } from '../ownership/join.js';
 import { Host } from '../shared/host.js';
+import { bugReporter } from './bugs.js';
 import type { FinishedCall } from './call.js';
 import { Caller, type Calling } from './caller.js';
 import { Cell } from './cell.js';
@@ -141,6 +142,7 @@ export class Service<Collections extends Schemas = Schemas, M = unknown> {
       // A router only waits for the owner of a cell, and so could not bring an idle one back.
       removesIdleCells: !join.address,
       report,
+      reportBug: bugReporter(join.onError && report),
       onCall: onCall && ((call) => callSafely('onCall', () => onCall(call))),
     };
     const settings: JoinOptions<Cell> = { ...join, name, session, prepare: (resource) => Cell.load(serving, resource) };

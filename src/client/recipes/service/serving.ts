@@ -1,6 +1,7 @@
 // What the cells of one worker share.
 
 import type { GroupAccess } from '../ownership/context.js';
+import type { BugReporter } from './bugs.js';
 import type { FinishedCall } from './call.js';
 import type { Definition } from './definition.js';
 import type { Expiry } from './expiry.js';
@@ -17,6 +18,7 @@ export interface Serving extends GroupAccess, Definition {
   /** Whether idle cells leave the group. */
   readonly removesIdleCells: boolean;
   readonly report: (error: unknown) => void;
+  readonly reportBug: BugReporter;
   /** It does not throw. */
   readonly onCall: ((call: FinishedCall) => void) | undefined;
 }

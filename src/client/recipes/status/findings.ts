@@ -80,7 +80,7 @@ function* checkService(name: string, service: ServiceStatus): Generator<RecipeFi
       summary: `Calls wait too long or fail in ${count(unhealthy.length, 'cell')} of the service ${name}.`,
       cause: unhealthy.slice(0, CELLS_NAMED).map(troubleOf).join(' '),
       action:
-        'Run kvctl ownership status and kvctl service waiting. Restart a blocked worker, speed up the method, or divide the cell.',
+        "Run kvctl ownership status and kvctl service waiting. Restart a blocked worker, speed up the method, or divide the cell. After crashes, read the workers' logs.",
     };
   if (service.error !== undefined)
     yield {
