@@ -9,6 +9,7 @@ import {
   MethodError,
   typed,
 } from '../../../src/client/index.js';
+import { clientErrors } from '../../../src/errors.js';
 import { inScene, type Scene } from './recipe-scene.js';
 
 const IDLE_MS = 120_000;
@@ -44,6 +45,27 @@ function stallingWatches(inner: ClientEnvironment | undefined, isStalled: () => 
         if (!isStalled() || !path.endsWith('/Watch')) handlers.onMessage(message);
       };
       return stream(path, needsLeader, { ...handlers, onMessage }, metadata);
+    };
+    return opened;
+  };
+  return { ...environment, channel };
+}
+
+/** The first write of an attempts key gets no response. It is applied at once, or only after the second one. */
+function losingFirstCount(inner: ClientEnvironment | undefined, applied: string): ClientEnvironment {
+  const environment = inner as ClientEnvironment;
+  let sendFirst: ((then: () => void) => void) | undefined;
+  const channel: ClientEnvironment['channel'] = (...settings) => {
+    const opened = environment.channel(...settings);
+    const unary = opened.unary.bind(opened);
+    opened.unary = (path, request, deadlineMs, done, metadata) => {
+      const send = (then: typeof done) => unary(path, request, deadlineMs, then, metadata);
+      if (!Buffer.from(request).includes('owner/attempts')) return send(done);
+      if (sendFirst !== undefined)
+        return send(applied === 'late' ? (...response) => sendFirst?.(() => done(...response)) : done);
+      sendFirst = send;
+      if (applied === 'at once') send(() => {});
+      return { cancel: () => done(clientErrors.canceled(), undefined) };
     };
     return opened;
   };
@@ -145,6 +167,23 @@ describe('a call that crashes its owner', () => {
       await using _ = await bankOf(client).serve();
       expect(await call).toBe(1);
     }));
+
+  it.each(['at once', 'late'])(
+    'is not blamed for a count that a handover has interrupted, and that is applied %s',
+    (applied) =>
+      inScene(async ({ client, cluster, sleep }) => {
+        await client.kv.put('bank/ada/owner/attempts', '{"pay/a":1}');
+        const call = bankOf(client).at('ada').pay(undefined, { id: 'a', timeoutMs: 60_000 });
+        const environment = losingFirstCount(cluster.connectionOptions('first').environment, applied);
+        const first = await bankOf(cluster.client('first', { environment })).serve();
+        while (first.owned.length === 0) await sleep(50);
+        await sleep(200);
+        await first.close();
+        expect(await client.kv.getText('bank/ada/owner/attempts')).toBe('{"pay/a":1}');
+        await using _ = await bankOf(client).serve();
+        expect(await call).toBe(1);
+      }),
+  );
 
   it('is not suspected because earlier owners have answered direct calls with its ID', () =>
     inScene(async ({ client, sleep }) => {

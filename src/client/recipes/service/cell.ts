@@ -120,7 +120,7 @@ export class Cell {
   }
 
   #own(resource: OwnedResource): Ownership {
-    const attempts = this.#cache.get(this.#keys.attempts)?.value;
+    const attempts = this.#cache.get(this.#keys.attempts);
     return {
       resource,
       crashes: new CrashGuard(this.#serving, this.#keys, resource, attempts, this.#backlog.calls),

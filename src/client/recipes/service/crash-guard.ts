@@ -6,15 +6,16 @@
 //
 // The counts never decide whether a call has taken effect. Only its result does.
 
+import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { serviceErrors } from '../../../errors/service.js';
 import { waitForShared } from '../../base/cancellation.js';
 import type { ClientEnvironment } from '../../base/environment.js';
 import { WRITES_PER_TXN_MAX } from '../../base/limits.js';
 import { Serial } from '../../base/serial.js';
-import { isTransient } from '../../base/timing.js';
+import { hadNoEffect, isTransient } from '../../base/timing.js';
 import type { CallOptions } from '../../connection/options.js';
-import { op, Txn } from '../../kv/txn.js';
+import { op, Txn, when } from '../../kv/txn.js';
 import type { OwnedResource } from '../ownership/owned.js';
 import type { Call } from './call.js';
 import { type CellKeys, objectOf, RESULT_SECONDS } from './protocol.js';
@@ -53,15 +54,17 @@ export class CrashGuard {
   readonly #earlier: Map<string, number>;
   /** The calls whose attempt by this owner is counted. */
   readonly #counted = new WeakSet<Call>();
-  /** A counted call has ended without success, so its count would be charged to a repetition of its ID. */
+  /** The store may have the count of a call that has ended without success, or that has not run at all. */
   #hasStaleCount = false;
+  /** That of the attempts key, as last seen. Each write compares it, so a delayed write cannot undo a newer one. */
+  #revision: number;
 
-  /** `stored` is the value of the cell's attempts key. `waiting` must stay up to date. */
+  /** `stored` is the cell's attempts key. `waiting` must stay up to date. */
   constructor(
     serving: Serving,
     keys: CellKeys,
     resource: OwnedResource,
-    stored: Uint8Array | undefined,
+    stored: KeyValue | undefined,
     waiting: ReadonlySet<Call>,
   ) {
     this.#serving = serving;
@@ -69,7 +72,8 @@ export class CrashGuard {
     this.#resource = resource;
     this.#waiting = waiting;
     this.#beganMs = serving.connection.environment.nowMs();
-    const counts = Object.entries((stored && objectOf<Record<string, number>>(stored)) ?? {});
+    this.#revision = stored?.modRevision ?? 0;
+    const counts = Object.entries((stored && objectOf<Record<string, number>>(stored.value)) ?? {});
     this.#earlier = new Map(counts.filter(([, attempts]) => Number.isSafeInteger(attempts)));
   }
 
@@ -138,6 +142,7 @@ export class CrashGuard {
     try {
       await this.#store((call) => added.has(call) || this.#counted.has(call), { signal: this.#resource.signal });
     } catch (error) {
+      this.#hasStaleCount ||= !hadNoEffect(error);
       // A store that refuses the counts must not stop calls that it would accept.
       const mayPass = this.#resource.signal.aborted || isTransient(error) || this.#serving.expiry.recoversFrom(error);
       if (mayPass) throw error;
@@ -146,7 +151,7 @@ export class CrashGuard {
   }
 
   async #store(isCounted: (call: Call) => boolean, options: CallOptions): Promise<void> {
-    const { kv, connection } = this.#serving;
+    const { connection } = this.#serving;
     // The calls that do not wait may still be repeated. Those with the most attempts matter most.
     const absent = [...this.#earlier].sort(([, a], [, b]) => b - a).slice(0, WRITES_PER_TXN_MAX);
     const counts = new Map(absent);
@@ -160,11 +165,22 @@ export class CrashGuard {
       options,
       'no lease was granted',
     );
-    const { succeeded } = await Txn.setReserve(kv.txn(), SpaceReserve.FULL_RESERVE)
-      .if(this.#resource.guard())
-      .do(op.put(this.#keys.attempts, JSON.stringify(Object.fromEntries(counts)), { lease }))
+    await this.#write(JSON.stringify(Object.fromEntries(counts)), lease, options);
+  }
+
+  async #write(counts: string, lease: bigint, options: CallOptions): Promise<void> {
+    const { attempts: key, cell } = this.#keys;
+    const expected = this.#revision;
+    const { succeeded, responses } = await Txn.setReserve(this.#serving.kv.txn(), SpaceReserve.FULL_RESERVE)
+      .if(this.#resource.guard(), when.modRevision(key, '=', expected))
+      .do(op.put(key, counts, { lease }), op.get(key, { keysOnly: true }))
+      .else(op.get(key, { keysOnly: true }))
       .commit(options);
+    this.#revision = responses.at(-1)?.responseRange?.kvs[0]?.modRevision ?? 0;
+    if (succeeded) return;
     // A worker that has not yet learned of its loss would run the calls without a count.
-    if (!succeeded) throw serviceErrors.notOwner(this.#keys.cell);
+    if (this.#revision === expected) throw serviceErrors.notOwner(cell);
+    // The key has expired, or an unanswered write was applied.
+    await this.#write(counts, lease, options);
   }
 }
