@@ -98,6 +98,7 @@ test('waiting calls and failures appear in the status, the doctor and the metric
     { method: 'pay', id: 'z', input: '1' },
     { method: 'pay', id: 'a', input: 'broken' },
   ]);
+  expect((await json('service waiting unserved north --limit=1')).calls).toMatchObject([{ id: 'z', input: '1' }]);
   const cellOf = async (group: string) => (await json(`ownership status ${group}`)).cells?.[0];
   await kvctl('service call app/bank north decline');
   await until('a stalled cell', async () => (await cellOf('unserved')).health === 'stalled');
@@ -112,7 +113,9 @@ test('waiting calls and failures appear in the status, the doctor and the metric
   const scrape = async (): Promise<string[]> => (await (await fetch(`${url}/metrics`)).text()).split('\n');
   try {
     await until('the exporter', () => scrape().then(Boolean, () => false));
-    expect(await scrape()).toEqual(
+    const lines = await scrape();
+    expect(lines.filter((line) => line.includes('{name="app/bank",cell='))).toEqual([]);
+    expect(lines).toEqual(
       expect.arrayContaining([
         'hexkeep_service_unhealthy_cells{name="unserved",state="stalled"} 1',
         'hexkeep_service_unhealthy_cells{name="app/bank",state="failing"} 0',

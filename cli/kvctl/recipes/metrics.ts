@@ -1,7 +1,7 @@
 // The metrics of `recipe export`. A figure that is unknown has no series.
 
 import type { GroupStatus, ResourceState, WorkerState } from '../../../src/client/index.js';
-import { faultsOf } from '../../../src/client/recipes/service/report.js';
+import { faultsOf, isUnhealthy } from '../../../src/client/recipes/service/report.js';
 import type { CellStatus, ServiceStatus } from '../../../src/client/recipes/service/status.js';
 import { imbalanceOf } from '../../../src/client/recipes/status/balance.js';
 import type { LabelName } from '../../../src/observability/metrics/labels.js';
@@ -18,7 +18,7 @@ const RESOURCE_STATES: readonly ResourceState[] = [
 ];
 const WORKER_STATES: readonly WorkerState[] = ['active', 'joining', 'draining', 'failing'];
 
-/** Only the worst cells of a service have series of their own. */
+/** Only the worst unhealthy cells have series of their own. In a healthy service, each scrape would name other cells. */
 const CELLS_MAX = 10;
 
 type Figures = Iterable<readonly [label: string, value: number | undefined]>;
@@ -42,7 +42,10 @@ const servicesOf = ({ groups }: Survey): Map<string, ServiceStatus> =>
 const byCell =
   (read: (cell: CellStatus) => number | undefined) =>
   ({ cells }: ServiceStatus): Figures =>
-    cells.slice(0, CELLS_MAX).map((one) => [one.cell, read(one)]);
+    cells
+      .filter(isUnhealthy)
+      .slice(0, CELLS_MAX)
+      .map((one) => [one.cell, read(one)]);
 
 export function addRecipeMetrics(sources: Sources, latest: () => Survey): void {
   const gaugesOf = <Status>(recipes: () => ReadonlyMap<string, Status>) => {

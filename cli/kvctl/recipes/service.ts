@@ -103,14 +103,17 @@ export const waiting = onRecipe(async (target) => {
   const { calls } = keysOf(new Layout(name), cellOf(target));
   const reader = readerOf(await context.connection(), {});
   const all = [];
-  for await (const one of client.kv.scan(calls)) all.push(one);
+  // Thousands of large inputs may wait, so only those that are shown are read.
+  const revision = (await client.kv.prefix(calls, { keysOnly: true, limit: 1 })).header?.revision ?? 0;
+  for await (const one of client.kv.scan(calls, { keysOnly: true, revision })) all.push(one);
   if (all.length === 0) await requireGroup(target);
   all.sort((a, b) => a.createRevision - b.createRevision);
   const records: ReportRecord[] = [];
   for (const one of await limited(context, all)) {
     const [method, id] = split(textAfter(calls, one.key));
-    const stored = objectOf<{ input?: unknown }>(one.value);
-    const input = stored === undefined ? utf8(one.value) : (JSON.stringify(stored.input) ?? '');
+    const { value } = (await client.kv.get(one.key, { revision })) ?? one;
+    const stored = objectOf<{ input?: unknown }>(value);
+    const input = stored === undefined ? utf8(value) : (JSON.stringify(stored.input) ?? '');
     records.push(Object.entries({ method, id, age_seconds: seconds(await ageMsOf(reader, [one])), input }));
   }
   await print(context, 'No calls are waiting.', { title: 'calls', records });

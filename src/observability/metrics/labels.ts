@@ -14,7 +14,7 @@ export const LABELS = {
   Remote: { meaning: 'The member ID of a peer, in hexadecimal.', valuesMax: MEMBERS_MAX },
   To: { meaning: 'The member ID of the recipient, in hexadecimal.', valuesMax: MEMBERS_MAX },
   alarm: { meaning: '`NOSPACE` or `CORRUPT`.', valuesMax: 2 },
-  cell: { meaning: 'One of the ten worst cells of a service, in `kvctl recipe export`.', valuesMax: 2_000 },
+  cell: { meaning: 'One of the ten worst unhealthy cells of a service, in `kvctl recipe export`.', valuesMax: 2_000 },
   certificate: {
     meaning:
       "`client` or `peer` for a listener's certificate; with `-outgoing` for a separate certificate for outgoing connections, and with `-ca` for the trusted CA.",
