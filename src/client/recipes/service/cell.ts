@@ -171,7 +171,8 @@ export class Cell {
     } catch (error) {
       return this.#afterFailedRequest(resource, error);
     }
-    const acquitted = crashes.acquit(suspect);
+    // A direct call may have been withdrawn before its run.
+    const acquitted = commit.batch.calls.length > 0 ? crashes.acquit(suspect) : undefined;
     await this.#react(resource, commit);
     await acquitted;
   }
@@ -308,7 +309,15 @@ export class Cell {
 
   /** Ends a direct call without storing `refusal`, because such results would use up the reserve of the quota. */
   async #passOnRefusal(call: Call, refusal: unknown): Promise<void> {
-    call.earlier = await this.#serving.kv.get(call.keyUnder(this.#keys.results), { signal: this.#cache.signal });
+    const reads = [this.#keys.results, this.#keys.calls].map((prefix) => op.get(call.keyUnder(prefix)));
+    const { responses, header } = await this.#serving.kv
+      .txn()
+      .do(...reads)
+      .commit({ signal: this.#cache.signal });
+    const [result, stored] = responses.map(({ responseRange }) => responseRange?.kvs[0]);
+    call.earlier = result;
+    // A stored call with the same ID has not reached memory yet, and may still take effect.
+    if (stored !== undefined) return this.#cache.caughtUp(header?.revision ?? 0);
     // The next commit confirms the result of a call that is repeated after its success.
     if (call.earlier === undefined || isFailure(call.earlier.value))
       this.#answer(call, { result: encodeError(refusal), error: refusal });
