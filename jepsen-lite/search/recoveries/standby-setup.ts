@@ -31,11 +31,21 @@ export function newStandby(pair: Pair): Way {
   });
 }
 
+const COPY_POLLS_MAX = 40;
+const COPY_POLL_MS = 50;
+
+/** A standby that resumes copying gets root's newer password, which must not happen during the operator's login. */
+async function copyPassword({ scene, active, other }: Pair): Promise<void> {
+  for (let i = 0; i < COPY_POLLS_MAX && other.rootPassword !== active.rootPassword; i++)
+    await scene.sleep(COPY_POLL_MS);
+}
+
 async function prepareRejoin(pair: Pair): Promise<Partial<RejoinOptions>> {
   const { active, other, otherIs, scene } = pair;
   pair.heal();
   updatePasswordFiles(pair);
   await other.switchOn();
+  await copyPassword(pair);
   await pair.keys.check(other);
   const needsSource = otherIs !== 'lost' && otherIs !== 'following';
   const source = needsSource || scene.chance(0.3) ? active.urls : [];
