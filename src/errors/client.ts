@@ -18,6 +18,7 @@ const REFUSED = new Set([
   'etcdserver: not capable',
   'etcdserver: too many requests',
   errors.memberCorrupt().message,
+  errors.standbyLoading().message,
 ]);
 
 /** What the transport knows about a failed request besides its code and message. */

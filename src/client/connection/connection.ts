@@ -11,6 +11,7 @@ import {
 import {
   IDEMPOTENCY_CAPABILITY,
   MAX_STALENESS_MS,
+  PAIR,
   PIPELINE_CAPABILITY,
   ROUTES_CAPABILITY,
 } from '../../../proto/metadata.js';
@@ -332,6 +333,8 @@ export class EndpointsConnection implements OwnConnection {
       }
       if (identity !== undefined && login?.isOutdated(failure, identity) === true && renewals++ < RENEWALS_MAX)
         continue;
+      // A load can take long, so the client of a pair must look for the cluster that serves.
+      if (errors.standbyLoading.is(failure) && options.metadata?.[PAIR] !== undefined) throw failure;
       noteFailure(failure);
       const { code } = failure;
       const hung = code === Code.deadlineExceeded;
