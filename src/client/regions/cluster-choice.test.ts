@@ -29,6 +29,12 @@ const pairedWith = ({ clusterId }: DescribeResponse, epoch: number): Fields => (
 const restored = (epoch: number): Fields => ({ standing: Standing.RESTORED, pairClusterIds: [1n, 2n], epoch, ...NEW });
 const EMPTIED = { standing: Standing.UNPAIRED, ...NEW };
 const copy = (epoch: number): Fields => ({ ...restored(epoch), restoredElsewhere: true });
+const restoredStandby = (epoch: number): Fields => ({
+  ...restored(epoch),
+  standing: Standing.PAIRED,
+  isStandby: true,
+  superseded: true,
+});
 const OTHER = { ...A, clusterId: 9n };
 
 // biome-ignore format: one case for each line
@@ -56,6 +62,8 @@ it.each<[string, string, ...Poll[]]>([
   ['a cluster that was restored elsewhere, beside a standby', 'a', [copy(1), following(A, 1)]],
   ['no cluster before one has responded', '??b', [undefined, undefined], [copy(1), undefined], [undefined, pairedWith(A, 1)]],
   ['no lost cluster after an older restore', 'aa', [restored(0), undefined], [restored(0), pairedWith(A, 1)]],
+  ['no lost cluster after an older restore as its standby, until the rejoin', 'bba', [undefined, pairedWith(A, 1)], [pairedWith(B, 0), restoredStandby(0)], [pairedWith(B, 1), { ...following(A, 1), ...NEW }]],
+  ['the source of a restored standby', 'ab', [restoredStandby(0), undefined], [restoredStandby(0), pairedWith(A, 1)]],
   ['no restore of a cluster that never had a standby', 'aa', [EMPTIED, undefined], [EMPTIED, { ...restored(0), pairClusterIds: [1n] }]],
 ])('follows %s', (_, expected, ...polls) => {
   const choice = new ClusterChoice();

@@ -153,8 +153,10 @@ export class ClusterChoice {
     if (current.standing === UNKNOWN || other.standing === UNKNOWN)
       return other.promoted && this.#isNewer(other, current);
     if (current.standing === UNPAIRED) return names(other, current) && other.epoch >= this.#epoch;
+    // A restored standby has the epoch of its snapshot, and until its rejoin it may name a cluster that it had replaced.
+    const epoch = current.superseded && current.followedClusterId === 0n ? this.#epoch : current.epoch;
     // Its standby cannot serve, so a restored source need not prove that it is newer.
-    if (current.isStandby && names(current, other) && (other.standing === RESTORED || other.epoch >= current.epoch))
+    if (current.isStandby && names(current, other) && (other.standing === RESTORED || other.epoch >= epoch))
       return true;
     if (!names(other, current)) return false;
     if (other.standing === RESTORED) return other.epoch > this.#epoch;
