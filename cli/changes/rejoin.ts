@@ -22,6 +22,8 @@ import { sourceOver } from './remote-source.js';
 const POLL_MS = 250;
 /** The cluster keeps trying, but the caller is told of a problem once problems have lasted this long in all. */
 const PROBLEM_MS_MAX = 30_000;
+/** Time for a standby to show that it copies. An idle source sends it a batch every second. */
+const CONFIRM_MS_MAX = 5_000;
 
 export interface LostChanges {
   readonly events: readonly Pick<Event, 'type' | 'kv'>[];
@@ -34,7 +36,10 @@ export interface RejoinOptions {
   readonly source?: readonly string[];
   /** Accepts a source that suggests a confusion of the two clusters. */
   readonly force?: boolean;
-  /** Called before a cluster that serves or copies may be stopped. If it throws, nothing has changed. */
+  /**
+   * Called before a cluster that serves or copies may be stopped. If it throws, nothing changes, and the rejoin succeeds only
+   * if the cluster already follows that source.
+   */
   beforeStop?(): void;
   /** Must store the whole snapshot file durably: the cluster discards its data once this resolves. */
   saveSnapshot(file: AsyncIterable<Uint8Array>): Promise<void>;
@@ -58,7 +63,13 @@ export async function rejoin(connection: Connection, options: RejoinOptions): Pr
   const saveSnapshot = (): Promise<void> =>
     options.saveSnapshot(encodeSnapshot(sourceOver(connection).base(signal), SnapshotFormat.withMovedKeys));
   const status = await connection.unary(StandbyService.status, {}, 'read', { signal });
-  if (mayStop(status, source)) options.beforeStop?.();
+  try {
+    if (status.state === 'following' || mayStop(status, source)) options.beforeStop?.();
+  } catch (refusal) {
+    const current = mayStop(status, source) ? undefined : await confirmCopying(connection, source, signal);
+    if (current === undefined) throw refusal;
+    return { wasFollowing: true, revision: current.revision };
+  }
   // Release 0.4.0 would begin to reload such a standby in the first step. [compat:peer]
   if (status.state === 'following' && !status.savesBeforeRejoin) {
     if (source.length > 0) throw sourceUnsupported();
@@ -76,6 +87,27 @@ export async function rejoin(connection: Connection, options: RejoinOptions): Pr
   const wasFollowing = lost === undefined && !isLoading;
   if (!wasFollowing) options.onLoading?.();
   return { wasFollowing, revision: (await untilFollowing(connection, options, signal)).revision };
+}
+
+/**
+ * A standby reports no problem until it has noticed one, and the first step would then stop it. Resolves to its status once
+ * it has had all of the source's changes since this call, or to undefined if it does not get there.
+ */
+async function confirmCopying(
+  connection: Connection,
+  source: readonly string[],
+  signal: AbortSignal,
+): Promise<StandbyStatus | undefined> {
+  const { environment } = connection;
+  const beganMs = environment.nowMs();
+  while (environment.nowMs() - beganMs < CONFIRM_MS_MAX) {
+    await pause(environment, POLL_MS, signal);
+    const waitedMs = environment.nowMs() - beganMs;
+    const status = await connection.unary(StandbyService.status, {}, 'read', { signal });
+    if (status.state !== 'following' || mayStop(status, source)) return undefined;
+    if (status.lagMs < waitedMs) return status;
+  }
+  return undefined;
 }
 
 const sourceUnsupported = (): Error =>

@@ -18,8 +18,8 @@ export interface Rejoining {
 export const refusal = (reason: string): RpcError => errors.standbyRejected(`not rejoined: ${reason}`);
 
 /**
- * Whether a rejoin with this `--source` may stop the cluster from serving or copying. A repeated command finds one that
- * has already stopped, or that follows the named source.
+ * Whether a rejoin with this `--source` may stop the cluster from serving or copying, as far as its status shows. A repeated
+ * command finds one that has already stopped, or that follows the named source.
  */
 export function mayStop({ state, problem, obstacle, sourceUrls }: StandbyStatus, source: readonly string[]): boolean {
   if (state === 'superseded' || state === 'loading') return false;

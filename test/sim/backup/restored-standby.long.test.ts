@@ -267,3 +267,31 @@ it('lets the caller refuse before a standby stops copying, but not when the comm
     for (const source of [first, undefined])
       expect(await rejoinAt(second, source, { beforeStop })).toMatchObject({ wasFollowing: true });
   }));
+
+it('lets the caller refuse before it stops a standby that has not yet noticed that it cannot copy', () =>
+  withStandby(async (scene, first, second) => {
+    scene.powerOff(second);
+    await put(first);
+    await operatorOf(first).kv.compact((await put(first)).revision);
+    const connecting = scene.sleep(2_000);
+    scene.around = (step, send) => (step === SwitchoverStep.PROBE ? send() : connecting.then(send));
+    await scene.powerOn(second);
+    expect(await statusOf(second)).toMatchObject({ state: 'following', problem: '', obstacle: '' });
+    const beforeStop = (): never => expect.fail('the file exists');
+    await expect(rejoinAt(second, first, { beforeStop })).rejects.toThrow('the file exists');
+    expect((await statusOf(second)).state).toBe('following');
+  }));
+
+it('takes the write of a new client from a loading standby to its source, once that responds', () =>
+  withStandby(async (scene, first, second) => {
+    await promote(second);
+    scene.separate();
+    scene.empty(first);
+    scene.setFlags(first, second);
+    await scene.powerOn(first);
+    const refused = first.client('stock', { callTimeoutMs: 500, retryWrites: true }).kv.put('eu/refused', '');
+    await expect(refused).rejects.toMatchObject({ message: errors.standbyLoading().message, retryable: true });
+    for (const name of second.names) second.network.stall('app', name, 1_500);
+    const { revision } = await scene.regional().kv.put('eu/next', 'new', { timeoutMs: 2_500 });
+    expect((await operatorOf(second).kv.get('eu/next'))?.modRevision).toBe(revision);
+  }));
