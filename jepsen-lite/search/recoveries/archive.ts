@@ -54,10 +54,12 @@ export class Archive {
       ),
       restores: { primary },
     });
-    const restored = restoring(`of ${saved.name}`, saved.epoch, async () => saved, saved.primary);
+    const rescued = restoring('from the directories', site.epoch, () => rescue(site));
+    // docs/guide/standby.md: the promotion that follows such a restore would not outrank the lost cluster.
+    const isTooOld = (standbyOf !== undefined || saved.primary !== site) && saved.epoch + 1 < epochMin;
+    const restored = isTooOld ? rescued : restoring(`of ${saved.name}`, saved.epoch, async () => saved, saved.primary);
     const ways = [restored, restored];
-    if (shape !== 'large' && site.isUp && !site.isLoading && scene.chance(0.5))
-      ways.push(restoring('from the directories', site.epoch, () => rescue(site)));
+    if (shape !== 'large' && site.isUp && !site.isLoading && scene.chance(0.5)) ways.push(rescued);
     const force = (): Promise<void> => forceNewCluster(scene, site);
     if (shape === 'small') ways.push(way('a forced cluster', site.epoch, force));
     const copies =

@@ -28,8 +28,10 @@ export function recoveryOfActive(pair: Pair, archive: Archive): Way {
   // docs/guide/standby.md: on volumes from before a promotion, it would rank below the cluster that it has replaced.
   // An earlier restore may have lowered its own epoch.
   const epochMin = other.mayServe ? Math.max(...epochs.values()) : 0;
-  // The flag may remain from its time as a standby.
-  const way = archive.drawWayBack(active, true, epochMin, pair.operator.chance(0.5) ? active.standbyOf : undefined);
+  // The flag may remain from its time as a standby. It would rightly send clients to a serving cluster that no promotion has replaced.
+  const hasRival = other.isWritable && !other.isDetached && pair.otherIs !== 'lost';
+  const keepsFlag = pair.operator.chance(0.5) && !hasRival;
+  const way = archive.drawWayBack(active, true, epochMin, keepsFlag ? active.standbyOf : undefined);
   const run = async (): Promise<void> => {
     pair.disturb();
     pair.goBack(active, way.epoch);
