@@ -47,7 +47,7 @@ export function keysOf(layout: Layout, cell: string): CellKeys {
 export interface Request {
   readonly id: string;
   /** The program has chosen the ID, so an earlier call may have used it. */
-  readonly isIdChosen: boolean;
+  readonly isIdChosen?: boolean;
   /** `METHOD/ID` */
   readonly name: string;
   readonly json: Uint8Array;

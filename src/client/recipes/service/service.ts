@@ -158,7 +158,7 @@ export class Service<Collections extends Schemas = Schemas, M = unknown> {
       await worker.close().catch(report);
       throw error;
     });
-    return new CellWorker(this.#calling, worker);
+    return new CellWorker(connection.environment, worker, this.#calling);
   }
 }
 
