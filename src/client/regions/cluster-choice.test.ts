@@ -26,6 +26,10 @@ const pairedWith = ({ clusterId }: DescribeResponse, epoch: number): Fields => (
   promoted: epoch > 0,
   epoch,
 });
+const standbyOf = (source: DescribeResponse, epoch: number): Fields => ({
+  ...pairedWith(source, epoch),
+  ...following(source, epoch),
+});
 const restored = (epoch: number): Fields => ({ standing: Standing.RESTORED, pairClusterIds: [1n, 2n], epoch, ...NEW });
 const EMPTIED = { standing: Standing.UNPAIRED, ...NEW };
 const copy = (epoch: number): Fields => ({ ...restored(epoch), restoredElsewhere: true });
@@ -64,6 +68,11 @@ it.each<[string, string, ...Poll[]]>([
   ['no lost cluster after an older restore', 'aa', [restored(0), undefined], [restored(0), pairedWith(A, 1)]],
   ['no lost cluster after an older restore as its standby, until the rejoin', 'bba', [undefined, pairedWith(A, 1)], [pairedWith(B, 0), restoredStandby(0)], [pairedWith(B, 1), { ...following(A, 1), ...NEW }]],
   ['the source of a restored standby', 'ab', [restoredStandby(0), undefined], [restoredStandby(0), pairedWith(A, 1)]],
+  ['a source that was restored and promoted below the epoch of its standby', 'ab', [standbyOf(B, 2), undefined], [standbyOf(B, 2), { ...pairedWith(A, 1), ...NEW }]],
+  ['such a source of a superseded cluster', 'b', [{ ...standbyOf(B, 2), superseded: true }, { ...pairedWith(A, 1), ...NEW }]],
+  ['no former cluster of a standby that follows a third one', 'a', [{ ...standbyOf(OTHER, 2), pairClusterIds: [9n, 2n] }, pairedWith(A, 1)]],
+  ['no member that lags during a switchover', 'aa', [pairedWith(B, 2), undefined], [standbyOf(B, 2), pairedWith(A, 1)]],
+  ['no lost cluster beside a restored standby of a later epoch', 'a', [restoredStandby(2), pairedWith(A, 1)]],
   ['no restore of a cluster that never had a standby', 'aa', [EMPTIED, undefined], [EMPTIED, { ...restored(0), pairClusterIds: [1n] }]],
 ])('follows %s', (_, expected, ...polls) => {
   const choice = new ClusterChoice();

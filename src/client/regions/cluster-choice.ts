@@ -29,6 +29,10 @@ const follows = (standby: DescribeResponse, source: DescribeResponse): boolean =
   standby.followedClusterId === source.clusterId &&
   standby.epoch <= source.epoch;
 
+/** Whether the cluster names only its source. A restored standby also names the clusters of its snapshot. */
+const namesOnlySource = ({ followedClusterId, pairClusterIds }: DescribeResponse): boolean =>
+  followedClusterId !== 0n && pairClusterIds.every((id) => id === followedClusterId);
+
 const succeeds = ({ sourceClusterId, sourceIncarnationId }: DescribeResponse, former: DescribeResponse): boolean =>
   isSameHistory(former, { clusterId: sourceClusterId, incarnationId: sourceIncarnationId });
 
@@ -49,6 +53,8 @@ export class ClusterChoice {
   /** Whether a comparison has shown which cluster to use, after which requests may have been sent. */
   #hasChosen = false;
   #hasSeenPair = false;
+  /** Whether a cluster in use has ever described itself as one that serves. */
+  #hasBeenServed = false;
   /** The newest description of the cluster that is not in use. */
   #other: DescribeResponse | undefined;
 
@@ -91,6 +97,7 @@ export class ClusterChoice {
     }
     if (this.#current !== undefined && isOutdated(described, this.#current)) return;
     this.#current = described;
+    this.#hasBeenServed ||= !described.isStandby;
     this.#epoch = Math.max(this.#epoch, described.epoch);
     this.#hasSeenPair ||= described.standing === PAIRED || described.standing === RESTORED;
   }
@@ -158,6 +165,8 @@ export class ClusterChoice {
     // Its standby cannot serve, so a restored source need not prove that it is newer.
     if (current.isStandby && names(current, other) && (other.standing === RESTORED || other.epoch >= epoch))
       return true;
+    // A source that has gone back to earlier data has a lower epoch until its standby reaches it, also after a promotion.
+    if (!this.#hasBeenServed && namesOnlySource(current) && names(current, other)) return true;
     if (!names(other, current)) return false;
     if (other.standing === RESTORED) return other.epoch > this.#epoch;
     // Its tokens are above those of a lost cluster that returns, whichever epoch its snapshot had.
