@@ -34,9 +34,9 @@ export class Archive {
   /**
    * Each returns to its point, however often that has been used. `mustServe`: the cluster is in use. Volumes from before
    * `epochMin` are not drawn, nor those of a drill for a cluster in use, which would refuse the pair's clients.
-   * `standbyOf`: restored members start with that flag.
+   * `standbyOf`: restored members start with that flag. `rivalEpoch`: that of another cluster that may serve.
    */
-  drawWayBack(site: Site, mustServe: boolean, epochMin = 0, standbyOf?: Site): WayBack {
+  drawWayBack(site: Site, mustServe: boolean, epochMin = 0, standbyOf?: Site, rivalEpoch = 0): WayBack {
     const [scene, shape] = [this.#scene, this.#shape];
     const way = (name: string, epoch: number, run: Way['run']): WayBack => ({
       name: `${name} at ${site.names}`,
@@ -56,7 +56,8 @@ export class Archive {
     });
     const rescued = restoring('from the directories', site.epoch, () => rescue(site));
     // docs/guide/standby.md: the promotion that follows such a restore would not outrank the lost cluster.
-    const isTooOld = (standbyOf !== undefined || saved.primary !== site) && saved.epoch + 1 < epochMin;
+    const isPromoted = standbyOf !== undefined || saved.primary !== site;
+    const isTooOld = isPromoted && (saved.epoch + 1 < epochMin || saved.epoch < rivalEpoch);
     const restored = isTooOld ? rescued : restoring(`of ${saved.name}`, saved.epoch, async () => saved, saved.primary);
     const ways = [restored, restored];
     if (shape !== 'large' && site.isUp && !site.isLoading && scene.chance(0.5)) ways.push(rescued);

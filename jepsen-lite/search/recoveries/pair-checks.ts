@@ -2,6 +2,7 @@
 
 import { DiagnosticsService, Severity } from '../../../proto/gen/diagnostics.js';
 import { type DescribeResponse, ServerService } from '../../../proto/gen/hexkeep.js';
+import { crc32 } from '../../../src/checksum.js';
 import { limits } from '../../../src/limits.js';
 import type { Pair } from './pair.js';
 import type { Site } from './site.js';
@@ -55,9 +56,13 @@ export class PairChecks {
     const { active, other, otherIs } = this.#pair;
     if (otherIs === 'independent' || active.isCutFrom(other)) return;
     if (!other.isWritable) return;
-    const knowsRival = async (site: Site): Promise<boolean> => (await describe(site)).pairUrlHashes.length > 0;
+    // A restored cluster may have met only a third one, such as a copy of its standby.
+    const knows = async (site: Site, rival: Site): Promise<boolean> => {
+      const { pairUrlHashes } = await describe(site);
+      return rival.urls.some((url) => pairUrlHashes.includes(crc32(url)));
+    };
     const learns = async (site: Site, rival: Site): Promise<boolean> =>
-      (await knowsRival(site)) || ((await knowsRival(rival)) && rival.reaches(site));
+      (await knows(site, rival)) || ((await knows(rival, site)) && rival.reaches(site));
     // docs/guide/standby.md: a restored cluster has no address of the other one, so it must be told.
     const sites = [(await learns(active, other)) ? [active] : [], (await learns(other, active)) ? [other] : []].flat();
     await this.#expectSoon(async () => {

@@ -28,16 +28,19 @@ export function recoveryOfActive(pair: Pair, archive: Archive): Way {
   // docs/guide/standby.md: on volumes from before a promotion, it would rank below the cluster that it has replaced.
   // An earlier restore may have lowered its own epoch.
   const epochMin = other.mayServe ? Math.max(...epochs.values()) : 0;
+  const rivalEpoch = other.mayServe ? (epochs.get(other) ?? 0) : 0;
   // The flag may remain from its time as a standby. It would rightly send clients to a serving cluster that no promotion has replaced.
   const hasRival = other.isWritable && !other.isDetached && pair.otherIs !== 'lost';
-  const keepsFlag = pair.operator.chance(0.5) && !hasRival;
-  const way = archive.drawWayBack(active, true, epochMin, keepsFlag ? active.standbyOf : undefined);
+  const keepsFlag = pair.operator.chance(0.5) && !hasRival && active.epoch >= rivalEpoch;
+  const way = archive.drawWayBack(active, true, epochMin, keepsFlag ? active.standbyOf : undefined, rivalEpoch);
+  // Below the rival's epoch, only the cluster's own directories are restored, which need no promotion.
+  const needsPromotion = way.restores !== undefined && way.restores.primary !== active && way.epoch >= rivalEpoch;
   const run = async (): Promise<void> => {
     pair.disturb();
     pair.goBack(active, way.epoch);
     await way.run();
     if (!active.isWritable) await promote(active, { ...FORCE, markCompacted: true });
-    else if (way.restores !== undefined && way.restores.primary !== active) await promoteRestored(pair);
+    else if (needsPromotion) await promoteRestored(pair);
   };
   return { ...way, run };
 }

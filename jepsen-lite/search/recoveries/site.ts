@@ -115,9 +115,10 @@ export class Site extends SimCluster {
     return this.#system === undefined ? Standing.UNKNOWN : standingOf(this.#system);
   }
 
-  /** Whether it has stored the URLs of another cluster. A restore stores none. */
-  get knowsUrls(): boolean {
-    return this.#system !== undefined && othersIn(this.#system.standby.failover).some(({ urls }) => urls.length > 0);
+  /** Whether it has stored a URL of `other`. A restore stores none, and may since have met only a third cluster. */
+  knowsUrlOf(other: Site): boolean {
+    const known = this.#system === undefined ? [] : othersIn(this.#system.standby.failover);
+    return known.some(({ urls }) => urls.some((url) => other.urls.includes(url)));
   }
 
   get revision(): number {
