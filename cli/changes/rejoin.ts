@@ -11,7 +11,7 @@ import {
   type StandbyStatus,
 } from '../../proto/gen/standby.js';
 import { encodeSnapshot, SnapshotFormat } from '../../src/backup/snapshot-file.js';
-import { mayStop } from '../../src/backup/standby/rejoin-checks.js';
+import { mayStop, needsCheckBeforeStop } from '../../src/backup/standby/rejoin-checks.js';
 import { isTransient, pause } from '../../src/client/base/timing.js';
 import type { Connection } from '../../src/client/connection/connection.js';
 import { clientErrors, errors, messageOf } from '../../src/errors.js';
@@ -64,7 +64,7 @@ export async function rejoin(connection: Connection, options: RejoinOptions): Pr
     options.saveSnapshot(encodeSnapshot(sourceOver(connection).base(signal), SnapshotFormat.withMovedKeys));
   const status = await connection.unary(StandbyService.status, {}, 'read', { signal });
   try {
-    if (status.state === 'following' || mayStop(status, source)) options.beforeStop?.();
+    if (needsCheckBeforeStop(status, source)) options.beforeStop?.();
   } catch (refusal) {
     const current = mayStop(status, source) ? undefined : await confirmCopying(connection, source, signal);
     if (current === undefined) throw refusal;

@@ -105,8 +105,8 @@ export const pairsMutants: readonly Mutant[] = [
     patches: [
       {
         file: 'src/backup/standby/rejoin-checks.ts',
-        find: "if (state === 'superseded' || state === 'loading') return false;",
-        replace: "if (['superseded', 'loading', 'following'].includes(state)) return false;",
+        find: "status.state === 'following' || mayStop(status, source);",
+        replace: "status.state !== 'following' && mayStop(status, source);",
       },
     ],
     hint,

@@ -28,6 +28,10 @@ export function mayStop({ state, problem, obstacle, sourceUrls }: StandbyStatus,
   return isOtherSource || problem !== '' || obstacle !== '';
 }
 
+/** Whether the caller must be able to refuse first. A standby may have a problem that its status does not show yet. */
+export const needsCheckBeforeStop = (status: StandbyStatus, source: readonly string[]): boolean =>
+  status.state === 'following' || mayStop(status, source);
+
 /** Throws RpcError unless `own` may give up its data for that of `source`. */
 export function checkSource(rejoining: Rejoining, force: boolean): void {
   const { own, source } = rejoining;
