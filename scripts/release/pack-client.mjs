@@ -17,6 +17,8 @@ const SPECIFIER = /(?:\bfrom |^import |\b(?:import|require)\()["']([^"']+)["']/g
 const COMMENT = /^\s*(?:\/\/|\/?\*).*$/gm;
 /** Files of dependencies that nothing loads: source maps, TypeScript sources, builds for browsers, tests and manuals. */
 const UNUSED = /\.map$|(?<!\.d)\.ts$|[/\\](protobufjs[/\\]dist|dist[/\\]umd|tests|(README|CHANGELOG)[\w.-]*\.md)$/;
+/** The modules of the types that grpc-js has generated. Only its declarations import them. */
+const TYPES_ONLY = /[/\\]grpc-js[/\\]build[/\\]src[/\\]generated[/\\].*\.js$/;
 const SOURCE_MAP = /^\/\/# sourceMappingURL=.*$/m;
 
 const hexkeep = readJson('package.json');
@@ -76,7 +78,7 @@ function stage(folder) {
     const filter = (file) => {
       if (file.endsWith('.node')) throw new Error(`${NAME} must have no native code, but would contain ${file}`);
       // The nested packages that it needs are in the graph themselves.
-      return basename(file) !== 'node_modules' && !UNUSED.test(file);
+      return basename(file) !== 'node_modules' && !UNUSED.test(file) && !TYPES_ONLY.test(file);
     };
     cpSync(path, join(folder, path), { recursive: true, filter });
   }

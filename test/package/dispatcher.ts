@@ -26,7 +26,7 @@ export async function expectDispatcherWorks(project: string, name: 'hexkeep' | '
   writeFileSync(join(project, 'dispatcher.mts'), code.replace("from 'hexkeep'", `from '${name}'`));
   expect(await compile(project, '--module', 'nodenext', 'dispatcher.mts')).toBe('');
 
-  await using cluster = await Cluster.start({ kind: 'hexkeep', size: 1 });
+  await using cluster = await Cluster.start({ kind: 'hexkeep', size: 1, flags: ['--compact-before-quota'] });
   using client = new Client({ endpoints: cluster.endpoints });
   await client.kv.put('cells/north/requests/ride-1', '');
   const env = { ...process.env, KVCTL_ENDPOINTS: cluster.endpoints.join() };
