@@ -14,7 +14,14 @@ export function leftBehind(history: History, calls: readonly Call[]): string[] {
     calls.some(
       ({ receiver, method, outcome }) => receiver === holding && outcome === 'done' && RELEASES.includes(method.name),
     );
-  const mayHold = ({ outcome, result }: Call): boolean =>
+  const isAnyClientClosed = calls.some(({ method }) => /^(Regional)?Client\.(close|@dispose)$/.test(method.label));
+  // Without a signal, only closing cancels a wait.
+  const wasWaitClosed = (call: Call): boolean =>
+    isAnyClientClosed &&
+    optionOf(call, 'signal') === undefined &&
+    fieldOf(call.result, 'message') === clientErrors.waitCanceled(undefined).message;
+  const mayHold = (call: Call): boolean => wasWaitClosed(call) || mayHoldByOutcome(call);
+  const mayHoldByOutcome = ({ outcome, result }: Call): boolean =>
     outcome === 'pending' ||
     (outcome === 'done' && result !== undefined && !isReleased(result)) ||
     // The session may belong to another client than the closed one.

@@ -115,7 +115,9 @@ export class Process {
 
   /** Hands over the cells, and joins again. */
   async rejoin(): Promise<void> {
-    await Promise.race([this.worker?.close().catch(this.#afterFault), this.ended]);
+    // Its first worker is still starting, and a second one would take its place here without closing it.
+    if (this.worker === undefined) return;
+    await Promise.race([this.worker.close().catch(this.#afterFault), this.ended]);
     await this.serve();
   }
 

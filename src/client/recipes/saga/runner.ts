@@ -1,5 +1,6 @@
 // Runs one saga while its job is claimed. Each step commits with the saga's record, fenced by the claim.
 
+import { types } from 'node:util';
 import { SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { WroteBesideError } from '../../../errors/client.js';
 import { ClaimLostError, queueErrors } from '../../../errors/queue-errors.js';
@@ -93,7 +94,7 @@ class Aborted extends Error {}
 class EarlyCommit extends TypeError {}
 
 const abort = (reason: string): never => {
-  throw new Aborted(reason);
+  throw new Aborted(types.isPromise(reason) ? 'the reason is a promise: is an await missing?' : reason);
 };
 
 /** Like `describeError`, but it also takes a value that throws when it is inspected. The doubt must still be stored. */
