@@ -368,6 +368,16 @@ describe('errors', () => {
     await expect(client.lease.session(5, { guard: true } as object)).rejects.toThrow('did you mean guarded?');
   });
 
+  it('name an invalid option of a cache, wherever its collection comes from', async () => {
+    const service = client.ownership.group('a').service({ state: { items: library.typed() }, methods: { a: () => 1 } });
+    for (const collection of [client.collection('a'), service.collections('a').items]) {
+      const cache = (options: object) => collection.cache(options);
+      await expect(cache({ signal: Promise.resolve() })).rejects.toThrow('options.signal is a promise: give an');
+      await expect(cache({ onErorr: () => {} })).rejects.toThrow('did you mean onError?');
+    }
+    expect(sent).toEqual([]);
+  });
+
   it('do not reveal secrets', () => {
     expect(make({ credentials: { username: 'a', password: 12345 } })).toThrow(
       /password is a value of type number: give/,

@@ -152,6 +152,7 @@ export class Collection<T, Input = T> {
 
   /** Loads all values into memory and keeps them up to date, like `Client.cache`. `onError` also receives each InvalidValueError. */
   async cache(options: CacheOptions = {}): Promise<CollectionCache<T>> {
+    checkOptions(options, cacheOptions);
     const cache = await this.#access.cache(this.prefix, options);
     return CollectionCache.open(this.#access.connection, cache, this.#codec, options);
   }
