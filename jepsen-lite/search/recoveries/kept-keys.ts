@@ -28,6 +28,11 @@ export class KeptKeys {
   readonly #scene: Scene;
   /** What each cluster had when it was last read, without the keys that have been saved since. */
   readonly #unsaved = new Map<Site, Set<string>>();
+  /**
+   * The last snapshot that a rejoin has saved of each cluster. An interrupted command leaves the saved keys readable, and
+   * its confirmation may still take effect. The snapshot counts only until the cluster's role changes.
+   */
+  readonly #saved = new Map<Site, { readonly keys: Set<string>; readonly role: number }>();
 
   constructor(scene: Scene) {
     this.#scene = scene;
@@ -41,11 +46,15 @@ export class KeptKeys {
   /** For a fault that destroys data. */
   forget(site: Site): void {
     this.#unsaved.delete(site);
+    this.#saved.delete(site);
   }
 
   async noteSaved(site: Site, snapshot: SnapshotSource): Promise<void> {
+    const keys = new Set<string>();
     for await (const { events } of snapshot.blocks())
-      for (const { kv } of events) if (kv !== undefined) this.#unsaved.get(site)?.delete(textOf(kv.key));
+      for (const { kv } of events) if (kv !== undefined) keys.add(textOf(kv.key));
+    this.#saved.set(site, { keys, role: site.roleNumber });
+    for (const key of keys) this.#unsaved.get(site)?.delete(key);
   }
 
   /** A cluster that is down or loading is checked when it serves reads again. */
@@ -54,11 +63,13 @@ export class KeptKeys {
     if (!site.isUp || site.isLoading) return;
     const endMs = scene.nowMs + CATCH_UP_MS;
     await scene.until(async () => {
+      const saved = this.#saved.get(site);
+      const savedKeys = saved?.role === site.roleNumber ? saved.keys : undefined;
       const keys = await permanentKeysAt(site);
       const gone = [...(this.#unsaved.get(site) ?? [])].filter((key) => !keys.has(key));
       if (gone.length > 0 && scene.nowMs < endMs) return false;
       scene.expect(gone.length === 0, `${site.names} has deleted keys that were not saved: ${gone}`);
-      this.#unsaved.set(site, keys);
+      this.#unsaved.set(site, new Set([...keys].filter((key) => !savedKeys?.has(key))));
       return true;
     });
   }

@@ -90,6 +90,11 @@ export class Site extends SimCluster {
     return this.#system?.standby.failover.epoch ?? 0;
   }
 
+  /** Rises when the cluster stops, begins or ends a load, or is promoted. */
+  get roleNumber(): number {
+    return this.#system?.standby.role.since ?? 0;
+  }
+
   get isUp(): boolean {
     return this.names.some((name) => this.runs(name));
   }
