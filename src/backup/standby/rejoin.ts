@@ -99,8 +99,8 @@ export class Rejoin {
     await follower.copier.idle();
     await follower.copier.roles.align();
     // kvctl 0.4.0 would demand a file, and save only an empty list in it. [compat:peer]
-    if (isBehind && !savesSnapshot) await this.#begin(this.#lost);
-    if (failover.state.superseded && (saved !== undefined || this.#isLoading)) await this.#begin(saved);
+    if (isBehind && !savesSnapshot) await this.#begin(this.#lost, step);
+    if (failover.state.superseded && (saved !== undefined || this.#isLoading)) await this.#begin(saved, step);
     return { lost: this.#lost, isLoading: this.#isLoading, sourceUrls };
   }
 
@@ -191,7 +191,7 @@ export class Rejoin {
     });
   }
 
-  async #begin(saved: LostRevisions | undefined): Promise<void> {
+  async #begin(saved: LostRevisions | undefined, step: AbortSignal): Promise<void> {
     const { failover, follower } = this.#leader;
     // The source is checked first, because a loading cluster could no longer take its place.
     const probed = await this.#timed((signal) =>
@@ -199,7 +199,7 @@ export class Rejoin {
     );
     if (probed?.role?.state?.superseded || probed?.role?.isLoading)
       throw refusal('the source has stopped too. Run "kvctl standby promote --force" at the cluster whose data stays');
-    await failover.exclusively(async () => {
+    await this.#change(step, async () => {
       const lost = this.#lost;
       // kvctl 0.4.0 sends no role.
       const isSaved = lost?.upTo === saved?.upTo && [0, lost?.role].includes(saved?.role);

@@ -261,6 +261,32 @@ it('keeps serving after a promotion, although an earlier rejoin still gets a res
     await put(second, 'eu/ride');
   }));
 
+it('lets a promotion cancel the confirmation of an earlier rejoin that still waits for its source', () =>
+  withStandby(async (scene, first, second) => {
+    await promote(second, { ...FORCE, detach: true });
+    await put(second, 'eu/ride');
+    let [isSaved, isPromoting] = [false, false];
+    const saveSnapshot = async (file: AsyncIterable<Uint8Array>): Promise<void> => {
+      for await (const _ of file);
+      isSaved = true;
+    };
+    // The confirmation gets its response while the promotion waits for its own.
+    scene.around = async (step, send) => {
+      const delayMs = isPromoting ? 1_500 : isSaved && step === SwitchoverStep.PROBE ? 1_000 : 0;
+      const response = await send();
+      await scene.sleep(delayMs);
+      return response;
+    };
+    const earlier = rejoinAt(second, first, { saveSnapshot }).catch(String);
+    await scene.until(() => isSaved);
+    await scene.sleep(300);
+    isPromoting = true;
+    await promote(second, FORCE);
+    expect(await earlier).toContain('has replaced this command');
+    expect(await keysOf(second)).toEqual(['eu/ride']);
+    await put(second, 'eu/ride');
+  }));
+
 it('reloads a standby behind a compaction at the first request of kvctl 0.4.0, but no superseded cluster', () =>
   withStandby(async (scene, first, second) => {
     const firstStep = (cluster: SimCluster) => operatorOf(cluster).call(StandbyService.rejoin, {}, 'read');
