@@ -18,7 +18,13 @@ function textsOf(size: number, first: MemberReportInit): string[] {
 
 it.each<[string, number, MemberReportInit, RegExp[]]>([
   ['nothing', 6, {}, []],
-  ['space', 3, storing(GiB / 2), [/^Space.* 3 times, so 3 members hold up to 1 GiB.* 10 would hold up to 2 GiB\.$/]],
+  [
+    'space',
+    3,
+    storing(GiB / 2),
+    [/^Space.* 3 times, so 3 members can hold up to 1 GiB.* 10 would hold up to 2 GiB\.$/],
+  ],
+  ['space at one member', 1, storing(GiB / 2), [/ 1 time, so 1 member can hold up to 1 GiB/]],
   ['space with many members', 9, storing(GiB / 2), [/three replicas, the present members would hold up to 3 GiB/]],
   ['history', 6, storing(GiB / 8), []],
   ['moved keys', 6, { store: { quotaBytes: GiB, movedBytes: 1.875 * GiB } }, [/1.9 GiB of history on n1.* 2 GiB/]],

@@ -49,7 +49,7 @@ function spaceLimit(reports: readonly MemberReport[], scale: Scale): Problem[] {
   const holds = (members: number, replicas: number): string =>
     `hold up to ${bytesText(store.quotaBytes * Math.max(1, members / replicas))}`;
   const copies = Math.min(scale.members, scale.replicas);
-  const cause = `Each key is stored ${countText(copies, 'time')}, so ${countText(scale.members, 'member')} ${holds(scale.members, scale.replicas)}.`;
+  const cause = `Each key is stored ${countText(copies, 'time')}, so ${countText(scale.members, 'member')} can ${holds(scale.members, scale.replicas)}.`;
   return [note('Space limits the cluster.', cause, growthAdvice(scale, holds))];
 }
 
