@@ -40,6 +40,9 @@ const MISSING: readonly (readonly [RegExp, string])[] = [
   [/etcdserverpb/, 'this may be the peer port; use the client port'],
 ];
 
+/** The server's message is fixed, because clients recognise the error by it. */
+const OTHER_ROLES = 'A superseded cluster and a restored standby say this too: run "kvctl standby status"';
+
 /**
  * Returns the error's message as a byte string. A timeout gets etcdctl's wording, to which `Context.reason` adds the
  * cause.
@@ -53,5 +56,6 @@ function messageOf(error: unknown): string {
   if (errors.addUnsupported.is(error)) return `${error.message}, with "kvctl upgrade finish"`;
   const hint = error.code === Code.unimplemented ? MISSING.find(([service]) => service.test(error.message)) : undefined;
   const text = `rpc error: code = ${NAMES.get(error.code) ?? 'Unknown'} desc = ${error.message}`;
+  if (errors.switchedOver.is(error)) return `${text}. ${OTHER_ROLES}`;
   return hint === undefined ? text : `${text}: ${hint[1]}`;
 }

@@ -22,6 +22,7 @@
 // - A state that refuses a watch also ends the open ones. Keep-alives are like watches, except that a standby refuses
 //   them, and a member with a full disk still forwards them. Traits in method-table.ts exempt an operator's requests.
 // - "Marked" is a source that a switchover has stopped with alarms. A source that has paused is like a former primary.
+// - "Superseded" includes a restored standby, except that it refuses writes with standbyReadOnly.
 // - "Standby" includes one that has rejoined after a drill, during which it was "detached".
 // - "Other incarnation" applies only to callers that name another history, and "leaderless" only to those that require
 //   a leader. Their streams end after a delay (leaderless-streams.ts). The requests of other callers wait for a leader.

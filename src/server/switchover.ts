@@ -2,6 +2,7 @@
 // renew a lease or read here, because the standby may already have expired that lease or changed that key.
 
 import { MAX_STALENESS_MS } from '../../proto/metadata.js';
+import { isRestoredStandby } from '../backup/standby/pairs.js';
 import { errors } from '../errors.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { hasSwitchedOver, isDemoted, mayHaveSwitchedOver } from '../multiraft/switched-over.js';
@@ -27,7 +28,10 @@ export function switchoverRefusal<Req>(
     ? method.callers === 'users' || method.isWrite(request)
     : isDemoted(store) && !isServedWhenDemoted(method, request);
   if (!isRefused || isAlwaysServed(method)) return undefined;
-  return method.isStream ? errors.switchingOver() : errors.switchedOver();
+  if (method.isStream) return errors.switchingOver();
+  // A read has no error of its own, because a client of 0.5.0 waits for the other cluster only after these two. [compat:peer]
+  const isRestored = isDemoted(store) && isRestoredStandby(store.standby.failover);
+  return isRestored && method.isWrite(request) ? errors.standbyReadOnly() : errors.switchedOver();
 }
 
 /**

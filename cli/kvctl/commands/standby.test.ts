@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { troubleOf, withFlagNames } from './standby.js';
+import { stateText, troubleOf, withFlagNames } from './standby.js';
 
 it.each([
   ['', '', undefined],
@@ -22,4 +22,14 @@ it.each([
   ['ENOENT: /etc/tls.ca', 'ENOENT: /etc/tls.ca'],
 ])('names the flag that solves "%s"', (problem, expected) => {
   expect(withFlagNames(problem)).toBe(expected);
+});
+
+it.each([
+  ['following', '', '', 'following'],
+  ['following', 'no connection', '', 'following'],
+  ['following', 'no connection', 'no space', 'following'],
+  ['following', 'compacted', 'compacted', 'stopped'],
+  ['superseded', 'restored', 'restored', 'superseded'],
+])('names the state %s with the problem "%s" and the obstacle "%s"', (state, problem, obstacle, expected) => {
+  expect(stateText({ state, problem, obstacle })).toBe(expected);
 });

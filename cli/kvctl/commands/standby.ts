@@ -30,7 +30,7 @@ export const status: Run = async (context) => {
     writeLine('State: not a standby');
     if (epoch > 0) writeLine(`Epoch: ${epoch}`);
   } else {
-    writeLine(`State: ${state}`);
+    writeLine(`State: ${stateText(found)}`);
     if (epoch > 0) writeLine(`Epoch: ${epoch}`);
     if (sourceUrls.length > 0) writeLine(`Source: ${sourceUrls.join(',')}`);
     if (clusterId !== 0n) writeLine(`Source cluster ID: ${clusterId.toString(16)}`);
@@ -42,6 +42,11 @@ export const status: Run = async (context) => {
   const trouble = found.conflict || troubleOf(found);
   if (trouble !== undefined) throw new ExitError(Exit.error, fromUtf8(trouble));
 };
+
+/** A standby that copies nothing more until an operator acts keeps the state `following` in the protocol and in JSON. */
+export function stateText({ state, problem, obstacle }: Pick<StandbyStatus, 'state' | 'problem' | 'obstacle'>): string {
+  return state === 'following' && problem !== '' && problem === obstacle ? 'stopped' : state;
+}
 
 /** Why the standby is unhealthy, if it is. */
 export function troubleOf({ problem, obstacle }: Pick<StandbyStatus, 'problem' | 'obstacle'>): string | undefined {

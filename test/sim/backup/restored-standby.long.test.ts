@@ -63,11 +63,11 @@ describe.each([0, 1, 2])('after %i switchovers', (switchovers) => {
   it('stays read-only with the flag, also without it after a restart, until it follows again', () =>
     inPair(async (scene, serving, idle, saved) => {
       await restore(scene, idle, saved, serving);
-      await expect(put(idle)).rejects.toSatisfy(errors.switchedOver.is);
+      await expect(put(idle)).rejects.toSatisfy(errors.standbyReadOnly.is);
       scene.powerOff(idle);
       scene.setFlags(idle);
       await scene.powerOn(idle);
-      await expect(put(idle)).rejects.toSatisfy(errors.switchedOver.is);
+      await expect(put(idle)).rejects.toSatisfy(errors.standbyReadOnly.is);
       expect(await statusOf(idle)).toMatchObject({ state: 'superseded', obstacle: expect.stringMatching(/restored/) });
       expect((await scene.regional().kv.put('eu/next', 'new')).revision).toBeLessThan(CONTINUE_AT);
       await expect(rejoinAt(idle)).rejects.toThrow('Name its source');
