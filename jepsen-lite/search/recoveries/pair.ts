@@ -47,6 +47,8 @@ export class Pair {
   otherIs: 'following' | 'lost' | 'independent' | 'astray' = 'astray';
   /** Whether `other` was restored without `--standby-of` from data that shows `active` as the primary. */
   otherIsCopy = false;
+  /** Whether a request of an interrupted rejoin may still wait for the link, and then stop `other`. The next rejoin cancels it. */
+  hasWaitingRejoin = false;
 
   constructor(scene: Scene, apps: Applications, shape: Shape, sites: readonly [Site, Site]) {
     this.scene = scene;

@@ -45,6 +45,8 @@ async function nameExistingFile(pair: Pair, source: readonly string[]): Promise<
   if ((await other.standbyStatus()).state !== 'following') return;
   const failure = await runRejoin(pair, { source, beforeStop: refuse, save: refuse }).then(() => '', String);
   const { state, problem } = await other.standbyStatus();
+  // docs/reference/recovery.md: an interrupted command may stop the cluster later.
+  if (state === 'superseded' && pair.hasWaitingRejoin) return;
   scene.expect(state === 'following', `a rejoin has failed with "${failure}", and left a standby ${state}: ${problem}`);
 }
 

@@ -50,6 +50,7 @@ async function prepareRejoin(pair: Pair): Promise<Partial<RejoinOptions>> {
   const needsSource = otherIs !== 'lost' && otherIs !== 'following';
   const source = needsSource || scene.chance(0.3) ? active.urls : [];
   await makeMistakes(pair, source);
+  pair.hasWaitingRejoin = false;
   // docs/reference/recovery.md: nothing shows that a restored cluster is the one to keep.
   return { source, force: source.length > 0 && other.isWritable && !other.isDetached && !active.knowsUrlOf(other) };
 }
@@ -96,7 +97,8 @@ export function abandonedRejoin(pair: Pair): Way {
     const command = runRejoin(pair, { ...options, signal: stop.signal }).catch(() => {});
     await scene.sleep(scene.random.float() * scene.pick([10, 40, 150]));
     stop.abort();
-    if (scene.chance(0.5)) pair.cut();
+    pair.hasWaitingRejoin = scene.chance(0.5);
+    if (pair.hasWaitingRejoin) pair.cut();
     else other.switchOff();
     await command;
     pair.disturb();
