@@ -48,6 +48,8 @@ const DEFAULT_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
 const OTHER_FILES = 10;
 /** Bytes of tables that one slice of a manual compaction covers. */
 const SLICE_BYTES = 32 * 1024 * 1024;
+/** The keys that one slice of `clear` deletes. */
+export const CLEAR_SLICE_KEYS = 10_000;
 
 /**
  * Maximum compactions of one slice of the key range. A background merge can move a table to where a pass misses it;
@@ -299,9 +301,33 @@ class LevelStore implements OrderedStore {
 
   clear(gte: Uint8Array, lt: Uint8Array): Promise<void> {
     this.#files.written();
-    const start = (snapshot: AbstractSnapshot) => this.#db.clear({ gte: asBuffer(gte), lt: asBuffer(lt), snapshot });
-    const clear = () => this.#gates.writes.run(() => this.#writes.unsynced(() => withSnapshot(this.#db, start)));
+    const clear = () => this.#gates.writes.run(() => this.#clearInSlices(asBuffer(gte), asBuffer(lt)));
     return (this.#isPatient ? longWork.run(clear) : clear()).catch(this.#writeFailed);
+  }
+
+  /** The acknowledgement of a concurrent write waits for the current slice (write-order.ts), so each must be short. */
+  async #clearInSlices(from: Buffer, lt: Buffer): Promise<void> {
+    // The search for a slice's first key steps over deleted records, of which there may be any number. No write waits for it.
+    for (let gte = await this.#firstKey({ gte: from, lt }); gte !== undefined; ) {
+      const slice = { gte, lt, limit: CLEAR_SLICE_KEYS };
+      this.#refuseIfClosing();
+      await this.#writes.unsynced(() => withSnapshot(this.#db, (snapshot) => this.#db.clear({ ...slice, snapshot })));
+      gte = await this.#firstKey({ gt: gte, lt });
+    }
+  }
+
+  async #firstKey(range: KeyRange): Promise<Buffer | undefined> {
+    this.#refuseIfClosing();
+    const scan = scanOf(this.#db, { ...range, limit: 1, keysOnly: true });
+    try {
+      const [entry] = await scan.nextMany(1);
+      return entry && asBuffer(entry[0]);
+    } catch (error) {
+      this.#refuseIfClosing();
+      throw error;
+    } finally {
+      await scan.close();
+    }
   }
 
   /**

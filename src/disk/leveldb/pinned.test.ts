@@ -109,6 +109,7 @@ it('no operation leaves a snapshot open in the binding, or lets the binding take
   await write({ a: '1', b: '2' });
   type Native = Record<string, (...args: unknown[]) => unknown>;
   const binding = createRequire(import.meta.url)('classic-level/binding.js') as Native;
+  const nativeClear = binding['db_clear'] as Native[string];
   const calls = (name: string): unknown[][] => vi.spyOn(binding, name).mock.calls;
   const [taken, released] = [calls('snapshot_init'), calls('snapshot_close')];
   const [iterators, clears] = [calls('iterator_init'), calls('db_clear')];
@@ -117,12 +118,19 @@ it('no operation leaves a snapshot open in the binding, or lets the binding take
   const view = store.snapshot();
   const iterator = store.iterate({});
   const values = store.getMany([b('b'), b('c'), b('a')]);
-  const cleared = store.clear(b('a'), b('b'));
   // Nothing has been awaited: the native iterators exist, and their snapshots are gone.
-  expect([taken.length, released.length, iterators.length, clears.length]).toEqual([4, 4, 5, 1]);
+  expect([taken.length, released.length, iterators.length]).toEqual([3, 3, 5]);
+
+  // A removal first looks for its keys, so its native call comes later.
+  const openSnapshots: number[] = [];
+  vi.spyOn(binding, 'db_clear').mockImplementation((...args) => {
+    queueMicrotask(() => openSnapshots.push(taken.length - released.length));
+    return nativeClear(...args);
+  });
+  await store.clear(b('a'), b('b'));
+  expect(openSnapshots).toEqual([0]);
   for (const call of [...iterators, ...clears]) expect(call.at(-1)).toBeDefined();
 
-  await cleared;
   expect((await values).map(text)).toEqual(['2', undefined, '1']);
   expect(await drain(iterator)).toEqual(['a=1', 'b=2']);
   expect(text(await view.get(b('a')))).toBe('1');
