@@ -94,6 +94,8 @@ export class Committer {
     if (this.needsSeparateCommits?.(parts)) return 'conflict';
     const guards = [...this.#source.guards, ...parts.flatMap(({ guard = [] }) => guard)];
     misuse.onWritesFixed();
+    // A request calls the program's tracer, which may commit too. So a commit of the program is registered first.
+    if (misuse.phase !== 'ended') await undefined;
 
     if (writes.size === 0 && parts.length === 0) {
       // An earlier commit has verified the guards.

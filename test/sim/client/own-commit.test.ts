@@ -110,6 +110,34 @@ it('a part cannot begin a second commit of the same writes', () =>
     expect([await nested, await client.kv.getText('count')]).toEqual([expect.stringContaining('must not call'), '1']);
   }));
 
+it('a commit that the tracer begins waits for the one that it traces', () =>
+  inScene(async ({ cluster }) => {
+    let onSpan: (() => unknown) | undefined;
+    const span = {
+      spanContext: () => ({ traceId: 'a', spanId: 'b', traceFlags: 0 }),
+      setAttribute: () => {},
+      setStatus: () => {},
+      end: () => {},
+    };
+    const startSpan = () => {
+      const action = onSpan;
+      onSpan = undefined;
+      action?.();
+      return span;
+    };
+    const client = cluster.client('traced', { tracer: { startSpan } });
+    await client.kv.get('a');
+    let nested: Promise<boolean> | undefined;
+    await client.atomically(async (tx) => {
+      tx.put('a', '');
+      onSpan = () => {
+        nested = tx.commit();
+      };
+      await tx.commit();
+    });
+    expect([await nested, (await client.kv.get('a'))?.version]).toEqual([true, 1]);
+  }));
+
 it('a part whose onCommit is no function is refused before the commit', () =>
   inScene(async ({ client }) => {
     const call = client.atomically((tx) => tx.include(() => ({ op: op.put('a', ''), onCommit: 7 as never })));
