@@ -5,7 +5,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { tmpdir } from 'node:os';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, posix, resolve } from 'node:path';
 import { readJson } from './baseline.mjs';
 import { readLockFile } from './lock-file.mjs';
 import { dependencyGraph, SBOM, sbomOf } from './sbom.mjs';
@@ -19,6 +19,9 @@ const COMMENT = /^\s*(?:\/\/|\/?\*).*$/gm;
 const UNUSED = /\.map$|(?<!\.d)\.ts$|[/\\](protobufjs[/\\]dist|dist[/\\]umd|tests|(README|CHANGELOG)[\w.-]*\.md)$/;
 /** The modules of the types that grpc-js has generated. Only its declarations import them. */
 const TYPES_ONLY = /[/\\]grpc-js[/\\]build[/\\]src[/\\]generated[/\\].*\.js$/;
+/** The library uses only `protobufjs/minimal.js`, which loads neither the extensions nor Google's definitions. */
+const PROTOBUF = 'node_modules/protobufjs';
+const PROTOBUF_UNUSED = [join(PROTOBUF, 'ext'), join(PROTOBUF, 'google')];
 const SOURCE_MAP = /^\/\/# sourceMappingURL=.*$/m;
 
 const hexkeep = readJson('package.json');
@@ -56,13 +59,22 @@ function manifestOf(packages) {
   };
 }
 
+/** Both builds have the same declarations, so those of an ES module only refer to those of CommonJS. */
+function referringDeclarations({ import: module, require: commonjs }) {
+  const path = posix.relative(posix.dirname(module.types), commonjs.default);
+  return `export * from '${path}';\n`;
+}
+
 function stage(folder) {
   const write = (path, text) => {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
     writeFileSync(join(folder, path), text);
   };
-  const entries = ENTRIES.flatMap((key) => Object.values(hexkeep.exports[key]).flatMap(Object.values));
-  const { files, packages } = reachedFrom(entries);
+  const entries = ENTRIES.map((key) => hexkeep.exports[key]);
+  const { files, packages } = reachedFrom(
+    entries.flatMap((entry) => [entry.import.default, entry.require.default, entry.require.types]),
+  );
+  for (const entry of entries) write(entry.import.types, referringDeclarations(entry));
   for (const file of files) write(file, readFileSync(file, 'utf8').replace(SOURCE_MAP, ''));
   const protos = readdirSync('proto').flatMap((name) => (name.endsWith('.proto') ? join('proto', name) : []));
   for (const file of ['LICENSE', join('dist', 'cjs', 'package.json'), ...protos]) write(file, readFileSync(file));
@@ -73,10 +85,14 @@ function stage(folder) {
   const lock = readLockFile().set('', manifest);
   const graph = dependencyGraph(lock);
   write(SBOM, sbomOf(lock, graph));
+  // proto-loader needs all of protobufjs, but has a copy of its own as long as it asks for another version.
+  const isProtobufShared = [...graph].some(([path, loaded]) => path !== '' && loaded.includes(PROTOBUF));
+  const omitted = isProtobufShared ? [] : PROTOBUF_UNUSED;
   for (const path of graph.keys()) {
     if (path === '') continue;
     const filter = (file) => {
       if (file.endsWith('.node')) throw new Error(`${NAME} must have no native code, but would contain ${file}`);
+      if (omitted.includes(join(file))) return false;
       // The nested packages that it needs are in the graph themselves.
       return basename(file) !== 'node_modules' && !UNUSED.test(file) && !TYPES_ONLY.test(file);
     };

@@ -16,6 +16,12 @@ for (const entry of ['${name}', '${name}/grpc'])
   for (const module of [await import(entry), require(entry)]) console.log(Object.keys(module).sort().join());
 `;
 
+/** grpc-js loads proto-loader, with its protobufjs and definitions, only when a program asks for such a service. */
+const LOADS_CHANNELZ = `
+const grpc = require('node:module').createRequire(require.resolve('hexkeep-client'))('@grpc/grpc-js');
+console.log(grpc.getChannelzServiceDefinition().GetChannel.path);
+`;
+
 const CLIENT_BYTES_MAX = 15_000_000;
 const BLOCK_BYTES = 4_096;
 
@@ -47,6 +53,7 @@ describe('the client package', () => {
     const exported = (cwd: string, name: string) =>
       output(cwd, process.execPath, '--input-type=module', '-e', exportsOf(name));
     expect(await exported(project, 'hexkeep-client')).toBe(await exported(ROOT, 'hexkeep'));
+    expect(await output(project, process.execPath, '-e', LOADS_CHANNELZ)).toContain('Channelz/GetChannel');
     const imports = RELEASED_IMPORTS.filter((line) => /from 'hexkeep(\/grpc)?'/.test(line));
     expect(imports).toHaveLength(2);
     await expectCompiles(project, imports.join('').replaceAll("from 'hexkeep", "from 'hexkeep-client"));
