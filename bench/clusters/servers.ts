@@ -31,6 +31,18 @@ export const HEXKEEP: Server = { name: OURS, kind: 'hexkeep', flags: [] };
 export const ENCRYPTED: Server = { name: OURS_ENCRYPTED, kind: 'hexkeep', flags: [KEY] };
 export const ETCD: Server = { name: PEER, kind: 'etcd', flags: [] };
 
+/**
+ * The flags with which a user bounds the history of a cluster that has workers or services. Neither product compacts within an
+ * hour and far below its quota, so they do not change what a benchmark measures.
+ */
+export function compactionFlags(kind: Kind): string[] {
+  const retention = '--auto-compaction-retention=1h';
+  return kind === 'hexkeep' ? [retention, '--compact-before-quota'] : [retention];
+}
+
+/** For workers and services, which warn of a cluster that never compacts. */
+export const COMPACTING: Server = { ...HEXKEEP, flags: compactionFlags('hexkeep') };
+
 type Choice = Pick<BenchOptions, 'peer' | 'peerOnly' | 'partitions' | 'against' | 'encrypted'>;
 
 export function servers({ peer, peerOnly, partitions, against, encrypted }: Choice): Server[] {

@@ -3,6 +3,7 @@
 
 import { Cluster } from '../../test/support/harness/cluster.js';
 import { benchmark } from '../benchmarks.js';
+import { compactionFlags } from '../clusters/servers.js';
 import { median } from '../measure/latencies.js';
 import { atLeast, counts, someOf, whole } from '../options.js';
 import { type Figures, Fleet } from './ownership-load/fleet.js';
@@ -39,7 +40,7 @@ async function run<T>(
   groups: number,
   measure: (fleet: Fleet, members: number[]) => Promise<T>,
 ): Promise<T[]> {
-  const cluster = await Cluster.start({ kind: 'hexkeep', size });
+  const cluster = await Cluster.start({ kind: 'hexkeep', size, flags: compactionFlags('hexkeep') });
   const fleets: Fleet[] = [];
   try {
     for (let i = 0; i < groups; i++) fleets.push(await Fleet.open(cluster.endpoints, `cells-${i}`));

@@ -10,6 +10,7 @@ import type { Kind } from '../../test/support/harness/member.js';
 import { sleep, until } from '../../test/support/harness/wait.js';
 import { benchmark } from '../benchmarks.js';
 import { etcdCaption } from '../clusters/etcd-version.js';
+import { compactionFlags } from '../clusters/servers.js';
 import { atLeast, whole } from '../options.js';
 
 const WORKER = fileURLToPath(new URL('./ownership-worker.js', import.meta.url));
@@ -112,7 +113,7 @@ const ms = (value: number): string => `${value.toFixed(0)} ms`;
 
 /** Returns the results by row title. */
 async function measure(kind: Kind): Promise<Record<string, string>> {
-  const cluster = await Cluster.start({ kind });
+  const cluster = await Cluster.start({ kind, flags: compactionFlags(kind) });
   const group = new Group(cluster.endpoints);
   try {
     // The oldest worker coordinates, so the first kill also replaces the coordinator.

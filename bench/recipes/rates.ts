@@ -5,7 +5,7 @@ import { Client } from '../../src/client/index.js';
 import { Cluster } from '../../test/support/harness/cluster.js';
 import { clientOf } from '../../test/support/harness/release.js';
 import { benchmark } from '../benchmarks.js';
-import { clusterOptions, HEXKEEP } from '../clusters/servers.js';
+import { COMPACTING, clusterOptions } from '../clusters/servers.js';
 import { medians } from '../measure/medians.js';
 import { whole } from '../options.js';
 import { startBullMq } from './rates/bullmq.js';
@@ -55,7 +55,7 @@ async function measure(subjects: Record<string, Subject | undefined>): Promise<v
 
 async function measureOneMember(): Promise<void> {
   const OtherClient = against === undefined ? undefined : await clientOf(against);
-  await using cluster = await Cluster.start({ ...clusterOptions(HEXKEEP), size: 1 });
+  await using cluster = await Cluster.start({ ...clusterOptions(COMPACTING), size: 1 });
   const { endpoints } = cluster;
   await using peer = bullmq === undefined ? undefined : await startBullMq(bullmq);
   await using other = OtherClient && (await subjectOf(new OtherClient({ endpoints })));
@@ -64,7 +64,7 @@ async function measureOneMember(): Promise<void> {
 }
 
 async function measureThreeMembers(): Promise<void> {
-  await using cluster = await Cluster.start(clusterOptions(HEXKEEP));
+  await using cluster = await Cluster.start(clusterOptions(COMPACTING));
   await using own = await subjectOf(new Client({ endpoints: cluster.endpoints }));
   await measure({ 'three members': own });
 }

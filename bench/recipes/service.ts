@@ -8,7 +8,7 @@ import { pause } from '../../src/timer.js';
 import { track } from '../../test/support/harness/cleanup.js';
 import { Cluster } from '../../test/support/harness/cluster.js';
 import { benchmark } from '../benchmarks.js';
-import { clusterOptions, HEXKEEP } from '../clusters/servers.js';
+import { COMPACTING, clusterOptions } from '../clusters/servers.js';
 import { median } from '../measure/latencies.js';
 import { medians } from '../measure/medians.js';
 import { whole } from '../options.js';
@@ -26,7 +26,7 @@ const RUN_MS = 1_500;
 const WARM_UP_RUNS = 2;
 const PATIENT = { timeoutMs: 60_000 };
 
-await using cluster = await Cluster.start({ ...clusterOptions(HEXKEEP), size: members });
+await using cluster = await Cluster.start({ ...clusterOptions(COMPACTING), size: members });
 using client = new Client({ endpoints: cluster.endpoints });
 
 /** Each caller awaits one call after another. */
