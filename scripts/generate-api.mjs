@@ -34,7 +34,8 @@ const SECTIONS = {
   'Leases and sessions': ['Leases GrantOptions SessionOptions Session'],
   'Locks and elections': ['Locks LockOptions WaitOptions HeldLock Semaphores Elections Leadership Held Fence'],
   'Cell services': [
-    'Service ServiceDefinition MethodContext CellState CellCollection CellClient ServiceCallOptions',
+    'Service ServiceDefinition MethodContext MethodTools Send Timers QueryContext CellState CellCollection',
+    'CellViews CellView CellValues CellClient CellSender ServiceCallOptions',
     'ServeOptions FinishedCall CellWorker MethodError',
   ],
   'Ownership of resources': [

@@ -125,10 +125,21 @@ export type { SagaContext, SagaStep } from './recipes/saga/runner.js';
 export { Saga, type SagaOptions, Sagas, type SagaWorkerOptions, type SagaWorkOptions } from './recipes/saga/saga.js';
 export type { SagaSummary } from './recipes/saga/status.js';
 export type { FinishedCall } from './recipes/service/call.js';
-export type { CellState, MethodContext, ServiceDefinition } from './recipes/service/definition.js';
+export type {
+  CellState,
+  CellValues,
+  CellViews,
+  MethodContext,
+  MethodTools,
+  QueryContext,
+  Send,
+  ServiceDefinition,
+  Timers,
+} from './recipes/service/definition.js';
 export { MethodError } from './recipes/service/protocol.js';
+export { CellView } from './recipes/service/reads/view.js';
 export type { ServiceCallOptions } from './recipes/service/request.js';
-export { type CellClient, type ServeOptions, Service } from './recipes/service/service.js';
+export { type CellClient, type CellSender, type ServeOptions, Service } from './recipes/service/service.js';
 export { CellCollection } from './recipes/service/state.js';
 export { CellWorker } from './recipes/service/worker.js';
 export { RecipeWorker, type WorkerOptions } from './recipes/shared/worker.js';

@@ -21,6 +21,17 @@ export const serviceErrors = {
     ),
   backlogFull: (cell: string, callsMax: number): RpcError =>
     new RpcError(Code.resourceExhausted, `${callsMax} calls are already waiting for ${quoted(cell)}`, true),
+  tooManySends: (cell: string, sendsMax: number): RpcError =>
+    new RpcError(
+      Code.resourceExhausted,
+      `${sendsMax} sends are already waiting for ${quoted(cell)}: check that a process serves it, and that they do not fail`,
+      true,
+    ),
+  tooManyTimers: (cell: string, timersMax: number): RpcError =>
+    new RpcError(
+      Code.resourceExhausted,
+      `${quoted(cell)} already has ${timersMax} timers: cancel some, or use more cells`,
+    ),
   notOwner: (cell: string): RpcError =>
     new RpcError(Code.unavailable, `this worker does not own ${quoted(cell)}`, true),
   otherService: (worker: string, serviceNames: readonly string[]): RpcError =>

@@ -6,6 +6,7 @@
 // on replicas that differ from the leader's.
 
 import { getOrAdd } from '../collections.js';
+import { DeadlineHeap, type HeapItem } from '../deadline-heap.js';
 import { invariant } from '../errors.js';
 import { limits } from '../limits.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
@@ -19,7 +20,7 @@ import {
 import { CommandKind, type LeaseRecord } from '../mvcc/state-machine-types.js';
 import type { Runtime, Timer } from '../runtime/ports.js';
 import { sleep } from '../runtime/sleep.js';
-import { DeadlineHeap, type Deadlines, type HeapItem, type LeaseDeadline } from './deadlines.js';
+import type { Deadlines, LeaseDeadline } from './deadlines.js';
 import { termBefore } from './recent-terms.js';
 
 /** Clients renew after a third or half of the TTL. A lease that has been renewed is left alone for longer than that. */

@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { seeded } from '../../test/support/fakes/scheduler.js';
 import { seeds } from '../../test/support/seeds.js';
+import { DeadlineHeap, type HeapItem } from '../deadline-heap.js';
 import { limits } from '../limits.js';
-import { DeadlineHeap, Deadlines, type HeapItem, type LeaseDeadline } from './deadlines.js';
+import { Deadlines, type LeaseDeadline } from './deadlines.js';
 
 describe('DeadlineHeap', () => {
   it('agrees with sorting, under pushes, updates and removals', () => {

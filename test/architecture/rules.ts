@@ -38,6 +38,7 @@ export const COMMON = [
   'bytes',
   'checksum',
   'collections',
+  'deadline-heap',
   'passing-map',
   'range-tree',
   'replica-balancer',
@@ -56,7 +57,7 @@ const QUEUE = 'lock-queue';
 const X509 = 'x509';
 
 /** The client library runs in the user's program, so it must not depend on the server. */
-const CLIENT_MAY_IMPORT = ['proto', 'errors', 'collections', 'replica-balancer', 'value-kinds', QUEUE];
+const CLIENT_MAY_IMPORT = ['proto', 'errors', 'collections', 'deadline-heap', 'replica-balancer', 'value-kinds', QUEUE];
 /** The client library shares the reader of users' files, the test kit's links and NO_PROXY. They import only common files. */
 const SHARED_WITH_CLIENT = ['src/runtime/user-file.js', 'src/runtime/test-links.js', 'src/runtime/no-proxy.js'];
 
@@ -142,7 +143,7 @@ export function forbidden(from: string, to: string): string | undefined {
   if (from === 'client')
     return isOneOf(CLIENT_MAY_IMPORT, to)
       ? undefined
-      : 'client/ imports collections, replica-balancer, value-kinds, lock-queue, proto and errors only';
+      : 'client/ imports collections, deadline-heap, replica-balancer, value-kinds, lock-queue, proto and errors only';
   if (from === QUEUE) return isOneOf(['proto', 'errors'], to) ? undefined : 'lock-queue/ imports proto and errors only';
   if (isOneOf(COMMON, from)) return isOneOf(COMMON, to) ? undefined : 'a common file imports common files only';
   if (to === 'proto' || isOneOf(COMMON, to)) return undefined;

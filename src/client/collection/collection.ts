@@ -17,6 +17,7 @@ import { CollectionCache } from './cache.js';
 import { CollectionWatcher } from './changes.js';
 import type { Codec } from './codec.js';
 import { type InvalidValueError, storedBytes, unwrap } from './decoded.js';
+import { followKey } from './follow.js';
 import { type Depth, Nesting } from './nesting.js';
 import { haveOneInput } from './stored-form.js';
 
@@ -148,6 +149,17 @@ export class Collection<T, Input = T> {
   watch(options: Pick<WatchOptions, 'startRevision' | 'signal'> = {}): CollectionWatcher<T> {
     checkOptions(options, { startRevision: watchOptions.startRevision, signal: watchOptions.signal });
     return new CollectionWatcher(this.#access.watches.prefix(this.prefix, options), this.#codec);
+  }
+
+  /**
+   * Yields one value as it is now, and then after each change, with undefined while there is none. A transaction is one change, and so
+   * are the calls that share a commit of a cell. After a compaction or a restore it continues with the current value. It ends when the
+   * loop is left, `signal` aborts or the client is closed, and throws InvalidValueError at a value that does not fit.
+   */
+  async *follow(id: string, options: Pick<WatchOptions, 'signal'> = {}): AsyncGenerator<T | undefined> {
+    checkOptions(options, { signal: watchOptions.signal });
+    for await (const kv of followKey(this.#access, this.#codec.keyOf(id), options.signal))
+      yield kv && unwrap(await this.#codec.decode(id, kv.value));
   }
 
   /** Loads all values into memory and keeps them up to date, like `Client.cache`. `onError` also receives each InvalidValueError. */

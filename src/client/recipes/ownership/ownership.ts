@@ -141,9 +141,9 @@ export class OwnershipGroup {
   }
 
   /** Defines a service whose cells are the resources of this group. It sends no request. Owners and callers use the same definition. */
-  service<M, State extends Schemas = Record<never, never>, Stored extends Schemas = Record<never, never>>(
-    definition: ServiceDefinition<State, Stored, M>,
-  ): Service<State & Stored, M> {
+  service<M, State extends Schemas = Record<never, never>, Stored extends Schemas = Record<never, never>, Q = unknown>(
+    definition: ServiceDefinition<State, Stored, M, Q>,
+  ): Service<State & Stored, M, Q> {
     return new Service(this.#access, this.#closed, parseDefinition(definition));
   }
 

@@ -1,4 +1,5 @@
-// The waiting calls of one cell, and the order in which they run: first come, first served.
+// The waiting calls of one cell, and the order in which they run: first come, first served. A send or a timer joins
+// them when it is due. It has no deadline, so it is neither refused nor passed over, and sends keep their order.
 //
 // In an overloaded cell the oldest calls are about to be withdrawn, and each that is makes its whole commit fail. The owner
 // knows no deadlines, because a caller may also cancel with a signal. It learns the age at which callers give up, and passes
@@ -7,6 +8,9 @@
 import { nameOf } from '../../base/bytes.js';
 import type { CacheChange } from '../../watch/near-cache.js';
 import { Call } from './call.js';
+import type { CellKeys } from './protocol.js';
+import { decodeSend, type StoredSend } from './sends/records.js';
+import { Schedule } from './sends/schedule.js';
 
 export const BACKLOG_CALLS_MAX = 10_000;
 /** The overload has ended when no caller has given up for this long, plus the margin. */
@@ -16,6 +20,8 @@ const MARGIN_COMMITS = 2;
 const MARGIN_MS_MIN = 20;
 /** One quick commit shortens the estimate only to this fraction. */
 const COMMIT_MS_DECAY = 0.9;
+
+const KINDS = ['call', 'send', 'timer'] as const;
 
 /** A call that has left the backlog. */
 export interface Ended {
@@ -32,8 +38,21 @@ interface Withdrawal {
   readonly isRepeated: boolean;
 }
 
+/** A stored call, send or timer that is ready to run, with the `nameOf` its key. */
+interface Arrival {
+  readonly name: string;
+  readonly call: Call;
+  readonly revision: number;
+}
+
+const callOf = (send: StoredSend, atMs: number): Call =>
+  new Call(send.name, send.kv.value, { kind: 'sent', send }, atMs);
+
 export class Backlog {
-  readonly #prefix: string;
+  /** Invariant: each send or timer of the cell is either here or in `#stored`. */
+  readonly schedule = new Schedule();
+  /** The `nameOf` each prefix. */
+  readonly #prefixes: Readonly<Record<'call' | StoredSend['kind'], string>>;
   /** The oldest first. */
   readonly #calls = new Set<Call>();
   /** The calls that arrived when `#calls` was full. They only wait for their error. */
@@ -47,9 +66,9 @@ export class Backlog {
   /** Commits take turns, so that neither a flood of errors nor a full backlog starves the other. */
   #isExcessFirst = true;
 
-  /** `prefix` is that of the cell's stored calls. */
-  constructor(prefix: string) {
-    this.#prefix = nameOf(Buffer.from(prefix));
+  constructor({ calls, sends, timers }: CellKeys) {
+    const named = (prefix: string): string => nameOf(Buffer.from(prefix));
+    this.#prefixes = { call: named(calls), send: named(sends), timer: named(timers) };
   }
 
   get size(): number {
@@ -66,12 +85,13 @@ export class Backlog {
   }
 
   /** The stored call with the method and ID of `call`. A commit of a direct call ends that one too. */
-  storedLike({ name }: Call): Call | undefined {
-    return this.#stored.get(this.#prefix + nameOf(name));
+  storedLike({ name, send }: Call): Call | undefined {
+    return send === undefined ? this.#stored.get(this.#prefixes.call + nameOf(name)) : undefined;
   }
 
   add(call: Call): void {
-    (this.#calls.size < BACKLOG_CALLS_MAX ? this.#calls : this.#excess).add(call);
+    const hasSpace = call.send !== undefined || this.#calls.size < BACKLOG_CALLS_MAX;
+    (hasSpace ? this.#calls : this.#excess).add(call);
   }
 
   /** Does nothing for a call that has already been removed. */
@@ -81,25 +101,43 @@ export class Backlog {
 
   /** Follows the changes of the cell's keys that have arrived at `atMs`. */
   apply(changes: readonly CacheChange[], atMs: number): void {
-    const arrived: [name: string, call: Call, revision: number][] = [];
+    const arrived: Arrival[] = [];
     for (const [name, kv] of new Map(changes.map(({ key, kv }) => [nameOf(key), kv]))) {
-      if (!name.startsWith(this.#prefix) || name === this.#prefix) continue;
+      const kind = KINDS.find((one) => name.startsWith(this.#prefixes[one]) && name !== this.#prefixes[one]);
+      if (kind === undefined) continue;
       const known = this.#stored.get(name);
       if (known?.origin.kind === 'stored' && known.origin.createRevision === kv?.createRevision) {
         known.json = kv.value;
         continue;
       }
       this.#stored.delete(name);
+      this.schedule.delete(name);
       if (known !== undefined) this.remove(known, atMs);
       if (kv === undefined) continue;
-      const origin = { kind: 'stored', createRevision: kv.createRevision } as const;
-      arrived.push([name, new Call(kv.key.subarray(this.#prefix.length), kv.value, origin, atMs), kv.createRevision]);
+      const prefixBytes = this.#prefixes[kind].length;
+      if (kind === 'call') {
+        const origin = { kind: 'stored', createRevision: kv.createRevision } as const;
+        const call = new Call(kv.key.subarray(prefixBytes), kv.value, origin, atMs);
+        arrived.push({ name, call, revision: kv.createRevision });
+        continue;
+      }
+      const send = decodeSend(kind, kv, prefixBytes);
+      if (!this.schedule.take(name, send)) arrived.push({ name, call: callOf(send, atMs), revision: kv.modRevision });
     }
     // A read lists keys by name, not by age.
-    for (const [name, call] of arrived.sort(([, , a], [, , b]) => a - b)) {
-      this.#stored.set(name, call);
-      this.add(call);
-    }
+    const orderOf = ({ call }: Arrival): number => call.send?.record.order ?? 0;
+    for (const { name, call } of arrived.sort((a, b) => a.revision - b.revision || orderOf(a) - orderOf(b)))
+      this.#addStored(name, call);
+  }
+
+  /** Adds the sends and timers that are due at `wallMs`. */
+  addDue(wallMs: number, atMs: number): void {
+    for (const { name, send } of this.schedule.takeDue(wallMs)) this.#addStored(name, callOf(send, atMs));
+  }
+
+  #addStored(name: string, call: Call): void {
+    this.#stored.set(name, call);
+    this.add(call);
   }
 
   /** Returns the calls that have left since the last time. No commit may be in flight, because it may still answer them. */
@@ -109,7 +147,7 @@ export class Backlog {
     for (const { call, atMs, isAbandoned } of ended) {
       const hadItsTurn = call.runs > 0 || this.#passedOver.has(call);
       const isWithdrawn = isAbandoned || (call.answer === undefined && !call.isInDoubt);
-      if (!isWithdrawn || !hadItsTurn) continue;
+      if (!isWithdrawn || !hadItsTurn || call.send !== undefined) continue;
       this.#withdrawal = { atMs, ageMs: atMs - call.arrivedMs, isRepeated: this.#isRecent(atMs) };
     }
     return ended;
@@ -137,7 +175,11 @@ export class Backlog {
     const endangered: Call[] = [];
     let hasYielded = false;
     for (const call of this.#calls) {
-      if (isOverloaded && Math.abs(nowMs - call.arrivedMs - withdrawal.ageMs) < this.#marginMs) {
+      if (
+        isOverloaded &&
+        call.send === undefined &&
+        Math.abs(nowMs - call.arrivedMs - withdrawal.ageMs) < this.#marginMs
+      ) {
         this.#passedOver.add(call);
         endangered.push(call);
       } else {

@@ -1,32 +1,30 @@
 // One commit of a cell: it runs calls one after another in nested attempts, and stores their effects with their results.
 
 import { type CompareInit, SpaceReserve } from '../../../../proto/gen/rpc.js';
-import { getOrAdd } from '../../../collections.js';
 import { serviceErrors } from '../../../errors/service.js';
 import type { RpcError } from '../../../errors.js';
-import { check } from '../../base/arguments.js';
 import { nameOf } from '../../base/bytes.js';
 import { unlessAborted, withCancellation } from '../../base/cancellation.js';
+import { type CallMetadata, wallMs } from '../../base/environment.js';
 import { WRITES_PER_TXN_MAX } from '../../base/limits.js';
-import { AttemptCollection } from '../../collection/attempt.js';
-import { Codec } from '../../collection/codec.js';
 import { isRevisionMissing } from '../../stm/atomically.js';
 import { internalsOf } from '../../stm/internals.js';
 import { assume, writtenNames } from '../../stm/services/cached-reads.js';
 import { deletesKey, recreatesKey, SharedAttempt } from '../../stm/services/shared-attempt.js';
 import type { StmAttempt } from '../../stm/stm.js';
 import type { Included, StmPart } from '../../stm/write-set.js';
-import { resourceId } from '../ownership/context.js';
 import type { OwnedResource } from '../ownership/owned.js';
 import { takeTurn } from '../shared/turns.js';
 import type { Answer, Call } from './call.js';
-import { Memory } from './memory.js';
+import type { Memory } from './memory.js';
+import { MethodContexts } from './method-context.js';
 import { keyWrittenBeside } from './method-scope.js';
-import { encodeError, encodeValue, isFailure, keysOf, objectOf } from './protocol.js';
+import { encodeError, encodeValue, isCrashError, isFailure, objectOf } from './protocol.js';
+import { Outgoing, type Run } from './sends/outgoing.js';
+import { afterFailure, encodeSend, type StoredSend } from './sends/records.js';
 import { resultLease, type Serving } from './serving.js';
 import { traceRun } from './spans.js';
-import { CellCollection } from './state.js';
-import { type StateUse, stateUseOf } from './state-use.js';
+import { stateUseOf } from './state-use.js';
 
 /** A commit takes no more calls beyond this size or age. The default limit of a request is 1.5 MiB. */
 const BATCH_BYTES_MAX = 512 * 1024;
@@ -52,6 +50,13 @@ const POSTPONED = Symbol('postponed');
 /** A method may throw any value, also undefined. */
 const failed = (error: unknown): Answer => ({ result: encodeError(error), error: error ?? new Error(String(error)) });
 
+/** A run whose method has returned. */
+interface Success {
+  readonly result: Uint8Array;
+  /** To be called when its writes have joined the commit. */
+  readonly keep: () => void;
+}
+
 export class Batch {
   /** The commit was not sent because of a call, whose `failure` is now set. */
   hasFailedPart = false;
@@ -62,11 +67,12 @@ export class Batch {
   readonly #memory: Memory;
   readonly #resource: OwnedResource;
   readonly #attempt: SharedAttempt;
-  /** The batch then takes no more calls, because the timeout may have cancelled a read in `#neighbours`. */
+  /** The batch then takes no more calls, because the timeout may have cancelled a read that `#contexts` shares. */
   #hasTimedOut = false;
   /** Set when the first method starts, because the wait for a turn must not make the batch smaller. */
   #endMs: number | undefined;
-  readonly #neighbours = new Map<string, Promise<Memory>>();
+  readonly #contexts: MethodContexts;
+  readonly #outgoing: Outgoing;
   #onEnd = (): void => {};
   /** Resolves when `commit` has ended. */
   readonly #ended = new Promise<void>((resolve) => {
@@ -78,6 +84,8 @@ export class Batch {
     this.#serving = serving;
     this.#memory = memory;
     this.#resource = resource;
+    this.#contexts = new MethodContexts(serving, memory, resource.token);
+    this.#outgoing = new Outgoing(serving, memory);
     this.#attempt = new SharedAttempt(serving.connection, serving.kv, [resource.guard()]);
     this.#attempt.internals.committer.reserve = SpaceReserve.FULL_RESERVE;
   }
@@ -85,7 +93,10 @@ export class Batch {
   /** Runs as many calls as fit, and commits them. */
   async commit(waiting: Iterable<Call>, callsMax: number): Promise<'committed' | 'conflict'> {
     try {
-      const done = await this.#attempt.internals.run(this.#serving.connection, () => this.#fill(waiting, callsMax));
+      const done = await this.#attempt.internals.run(this.#serving.connection, async () => {
+        await this.#fill(waiting, callsMax);
+        this.#attempt.conditionalWrites = this.#outgoing.wakeOps(this.#attempt.tx, this.calls);
+      });
       return done === undefined ? 'conflict' : 'committed';
     } finally {
       this.#onEnd();
@@ -114,7 +125,7 @@ export class Batch {
     let operationsBefore = 0;
     let growthMax = 0;
     for (const call of waiting) {
-      const fits = await this.#add(call);
+      const fits = await (call.send === undefined ? this.#add(call) : this.#addSend(call, call.send));
       this.#resource.signal.throwIfAborted();
       if (!fits) return;
       const { operations, bytes } = this.#attempt.size;
@@ -151,6 +162,37 @@ export class Batch {
     return true;
   }
 
+  /** Like `#add`. A send or a timer is deleted by its success, and rewritten by its failure. */
+  async #addSend(call: Call, { kv, record }: StoredSend): Promise<boolean> {
+    const { tx, internals } = this.#attempt;
+    const name = nameOf(kv.key);
+    // An earlier call of this commit has replaced or cancelled the timer.
+    if (internals.writes.latest.has(name)) return true;
+    assume(tx, name, kv);
+    this.calls.push(call);
+    const resultKey = record.keepsResult === true ? call.keyUnder(this.#memory.keys.results) : undefined;
+    const earlier = resultKey && assume(tx, nameOf(resultKey), call.earlier);
+    const isRepeated = earlier !== undefined && !isFailure(earlier);
+    const lease = resultKey === undefined || isRepeated ? undefined : await resultLease(this.#serving);
+    const answer = isRepeated ? { result: earlier } : await this.#run(call);
+    if (answer === undefined) {
+      this.calls.pop();
+      return false;
+    }
+    this.answers.push(answer);
+    if (answer.error !== undefined) {
+      const mayRetry =
+        record.malformed === undefined && !isCrashError(answer.error) && keyWrittenBeside(call) === undefined;
+      const next = afterFailure(this.#serving.connection.environment, record, answer.error, mayRetry);
+      tx.put(kv.key, encodeSend(next));
+      return true;
+    }
+    // The method of a timer may have set it again.
+    if (!internals.writes.latest.has(name)) tx.delete(kv.key);
+    if (resultKey !== undefined && lease !== undefined) tx.put(resultKey, answer.result, { lease });
+    return true;
+  }
+
   /** The answer of a call whose ID has `result` already. If that is an error, an earlier call of this commit has it. */
   #repeated({ name }: Call, result: Uint8Array): Answer {
     if (!isFailure(result)) return { result };
@@ -159,7 +201,7 @@ export class Batch {
 
   async #runAndStore(call: Call, resultKey: Uint8Array): Promise<Answer | undefined> {
     const lease = await resultLease(this.#serving);
-    const answer = call.failure === undefined ? await this.#run(call) : failed(call.failure);
+    const answer = await this.#run(call);
     if (answer !== undefined) this.#attempt.tx.put(resultKey, answer.result, { lease });
     return answer;
   }
@@ -169,6 +211,10 @@ export class Batch {
     const { methods, connection, timeoutMs } = this.#serving;
     const { environment } = connection;
     const { cell, calls } = this.#memory.keys;
+    if (call.failure !== undefined) return failed(call.failure);
+    const { send } = call;
+    if (send?.record.malformed !== undefined)
+      return failed(serviceErrors.malformedCall(Buffer.from(send.kv.key).toString()));
     const method = methods.get(call.method);
     if (method === undefined) return failed(serviceErrors.unknownMethod(call.method, cell));
     const request = objectOf<{ input?: unknown }>(call.json);
@@ -186,51 +232,46 @@ export class Batch {
     call.firstRunMs ??= beganMs;
     call.runs++;
     const prepare = (part: Included): Promise<StmPart> => this.#prepare(call, part);
-    const run = (): Promise<{ result: Uint8Array; use: StateUse }> =>
+    // The clock may have been set back since the timer was found due.
+    const now = Math.max(wallMs(environment), send?.record.dueMs ?? 0);
+    const run = (trace: CallMetadata): Promise<Success> =>
       this.#within(call, Math.max(0, timeoutMs - call.runMs), (signal) =>
         this.#attempt.nest(signal, prepare, (tx) =>
-          this.#act(call, tx, signal, (context) => method(context, request.input)),
+          this.#act({ call, tx, now, trace }, signal, (context) => method(context, request.input)),
         ),
       );
     try {
-      const { result, use } = await traceRun(
+      const { result, keep } = await traceRun(
         this.#serving,
         { cell, call, stored: request, notAnError: POSTPONED },
         run,
       );
-      use.keep();
+      keep();
       return { result };
     } catch (error) {
       if (isRevisionMissing(error)) throw error;
-      this.#serving.reportBug(error, cell, call.method);
+      // The cell reports every error of a send, once it is stored.
+      if (send === undefined) this.#serving.reportBug(error, cell, call.method);
       return error === POSTPONED ? undefined : failed(error);
     } finally {
       call.runMs += environment.nowMs() - beganMs;
     }
   }
 
-  /** One run of a method, in its nested attempt `tx`. */
-  async #act(
-    call: Call,
-    tx: StmAttempt,
-    signal: AbortSignal,
-    method: (context: object) => unknown,
-  ): Promise<{ result: Uint8Array; use: StateUse }> {
-    const neighbour = (id: string): Promise<object> => internalsOf(tx).misuse.asRead(this.#neighbour(tx, id, signal));
-    const { cell } = this.#memory.keys;
-    const context = {
-      ...this.#collections(tx, this.#memory),
-      cell,
-      token: this.#resource.token,
-      tx,
-      neighbour,
-      signal,
-    };
+  /** One run of a method, in its nested attempt. */
+  async #act(run: Run, signal: AbortSignal, method: (context: object) => unknown): Promise<Success> {
+    const { call, tx } = run;
+    const output = this.#outgoing.open(run);
+    const context = this.#contexts.of(run, output, signal);
     const value = await this.#serving.scopes.run(call, () => method(context), this.#ended);
     if (recreatesKey(tx)) throw POSTPONED;
     const result = encodeValue(value);
     this.#limitReserve(reserveFor(tx, result));
-    return { result, use: stateUseOf(tx) };
+    const keep = (): void => {
+      stateUseOf(tx).keep();
+      output.keep();
+    };
+    return { result, keep };
   }
 
   /** A commit gets the smallest reserve of its calls. If it is refused, the cell commits them separately. */
@@ -262,26 +303,5 @@ export class Batch {
       return error;
     };
     return withCancellation(connection.environment, [this.#resource.signal], leftMs, timedOut, action);
-  }
-
-  #collections(tx: StmAttempt, memory: Memory): object {
-    const { state, stored, connection } = this.#serving;
-    const all: Record<string, unknown> = {};
-    for (const [name, schema] of state)
-      all[name] = new CellCollection(tx, memory, new Codec(`${memory.keys.state}${name}/`, schema));
-    for (const [name, schema] of stored)
-      all[name] = new AttemptCollection(tx, connection, new Codec(`${memory.keys.stored}${name}/`, schema));
-    return all;
-  }
-
-  async #neighbour(tx: StmAttempt, cell: string, signal: AbortSignal): Promise<object> {
-    check('cell', cell, resourceId);
-    const load = async (): Promise<Memory> => {
-      if (cell === this.#memory.keys.cell) return this.#memory;
-      const keys = keysOf(this.#serving.layout, cell);
-      const { kvs, header } = await this.#serving.kv.prefix(keys.state, { signal });
-      return new Memory(keys, kvs, header?.revision ?? 0);
-    };
-    return this.#collections(tx, await getOrAdd(this.#neighbours, cell, load));
   }
 }

@@ -3,13 +3,17 @@
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import type { RpcError } from '../../../errors.js';
 import type { SentWrite } from '../../connection/sent-writes.js';
+import type { StoredSend } from './sends/records.js';
 
 /** What `onCall` gets for each call that has ended in this worker. */
 export interface FinishedCall {
+  /** Each attempt of a send or a timer is reported. */
+  readonly kind: 'call' | 'send' | 'timer';
   readonly cell: string;
   readonly method: string;
+  /** For a timer, its name. */
   readonly id: string;
-  /** From its arrival in this worker until its first run, or until its end if it never ran. */
+  /** From its arrival in this worker, or from when the worker found it due, until its first run, or until its end if it never ran. */
   readonly waitMs: number;
   /** How often the method ran. It runs again after a failed commit, or if it did not fit in one. */
   readonly runs: number;
@@ -21,9 +25,10 @@ export interface FinishedCall {
   readonly error: unknown;
 }
 
-/** How a call has reached the owner: through the store, or through `CellWorker.handle`. */
+/** How a call has reached the owner: through the store, as a send or a timer, or through `CellWorker.handle`. */
 export type Origin =
   | { readonly kind: 'stored'; readonly createRevision: number }
+  | { readonly kind: 'sent'; readonly send: StoredSend }
   | {
       readonly kind: 'direct';
       readonly resolve: (result: Uint8Array) => void;
@@ -72,6 +77,11 @@ export class Call {
     this.arrivedMs = arrivedMs;
   }
 
+  /** Undefined unless it is a send or a timer. */
+  get send(): StoredSend | undefined {
+    return this.origin.kind === 'sent' ? this.origin.send : undefined;
+  }
+
   get method(): string {
     return this.name.toString().split('/', 1)[0] as string;
   }
@@ -87,6 +97,6 @@ export class Call {
   finished(cell: string, endedMs: number, error: unknown): FinishedCall {
     const { method, id, runs, runMs, conflictingKey } = this;
     const waitMs = (this.firstRunMs ?? endedMs) - this.arrivedMs;
-    return { cell, method, id, waitMs, runs, runMs, conflictingKey, error };
+    return { kind: this.send?.kind ?? 'call', cell, method, id, waitMs, runs, runMs, conflictingKey, error };
   }
 }

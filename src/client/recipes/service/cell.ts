@@ -3,6 +3,7 @@
 import { serviceErrors } from '../../../errors/service.js';
 import { Code, errors, isQuotaFull, type RpcError } from '../../../errors.js';
 import { waitForShared, whenAborted } from '../../base/cancellation.js';
+import { wallMs } from '../../base/environment.js';
 import { backoffMs, hadNoEffect, isTransient, pause } from '../../base/timing.js';
 import { op } from '../../kv/txn.js';
 import { type CacheChange, NearCache } from '../../watch/near-cache.js';
@@ -18,6 +19,7 @@ import { IdleRemoval } from './idle.js';
 import { Memory } from './memory.js';
 import { CONFLICTS_MAX, FULL_PACE, nextStep, type Outcome, type Pace, REFUSALS_MAX } from './next-step.js';
 import { type CellKeys, crashError, encodeError, isFailure, keysOf, type Request } from './protocol.js';
+import { Alarm } from './sends/alarm.js';
 import type { Serving } from './serving.js';
 
 const CONFLICT_PAUSE_MS_MAX = 50;
@@ -53,9 +55,9 @@ export class Cell {
     this.#keys = keys;
     this.#cache = cache;
     this.#memory = new Memory(keys, cache.values(), cache.revision);
-    this.#backlog = new Backlog(keys.calls);
+    this.#backlog = new Backlog(keys);
     this.#backlog.apply(
-      Array.from(this.#memory.calls.values(), (kv) => ({ key: kv.key, kv })),
+      Array.from(cache.values(), (kv) => ({ key: kv.key, kv })),
       this.#nowMs(),
     );
     cache.onChange((changes) => {
@@ -97,6 +99,8 @@ export class Cell {
   async serve(resource: OwnedResource): Promise<void> {
     let ownership: Ownership | undefined;
     const stopReporting = this.#serving.reporter.follow(resource.id, this.#backlog);
+    const alarm = new Alarm(this.#serving.connection.environment, () => this.#onChange());
+    const stopLending = this.#serving.copies.lend(this.#memory);
     try {
       // The event of the owner key follows all writes of earlier owners.
       await this.#cache.delivered(resource.token);
@@ -104,11 +108,14 @@ export class Cell {
       this.#onChange = () => {};
       ownership = this.#own(resource);
       while (!this.#cache.signal.aborted) {
-        for (const ended of this.#refresh()) this.#finish(ownership, ended);
+        this.#beginRound(ownership);
+        alarm.ringBy(this.#backlog.schedule.nextDueMs);
         if (this.#backlog.size > 0) await this.#advance(ownership);
         else await new Promise<void>((resolve) => (this.#onChange = resolve));
       }
     } finally {
+      alarm.cancel();
+      stopLending();
       stopReporting();
       for (const call of this.#backlog.calls) {
         if (call.answer !== undefined) this.#backlog.remove(call, this.#nowMs());
@@ -128,10 +135,23 @@ export class Cell {
     };
   }
 
+  #beginRound(ownership: Ownership): void {
+    const backlog = this.#backlog;
+    // The cell becomes idle only after its last timer has gone, which need not run.
+    if (backlog.schedule.size > 0) ownership.idle.onActivity();
+    const timeMs = wallMs(this.#serving.connection.environment);
+    // A timer runs before the calls that have arrived after it was due. A change that replaces it still removes it.
+    backlog.addDue(timeMs, this.#nowMs());
+    for (const ended of this.#refresh(() => backlog.addDue(timeMs, this.#nowMs()))) this.#finish(ownership, ended);
+  }
+
   /** Brings memory up to date, and returns the calls that have ended. No commit may be in flight. */
-  #refresh(): Ended[] {
+  #refresh(afterChange?: () => void): Ended[] {
     const batches = this.#changes.splice(0);
-    for (const { changes, atMs } of batches) this.#backlog.apply(changes, atMs);
+    for (const { changes, atMs } of batches) {
+      this.#backlog.apply(changes, atMs);
+      afterChange?.();
+    }
     this.#memory.apply(
       batches.flatMap(({ changes }) => changes),
       this.#cache.revision,
@@ -141,11 +161,15 @@ export class Cell {
 
   #finish({ resource, crashes, idle }: Ownership, { call, atMs }: Ended): void {
     const { cell } = this.#keys;
+    idle.onActivity();
+    // It was replaced, cancelled or discarded.
+    if (call.send !== undefined && call.answer === undefined && !call.isInDoubt) return;
+    if (call.send !== undefined && call.answer?.error !== undefined)
+      this.#serving.reportBug(call.answer.error, cell, call.method, true);
     // Withdrawn calls count too. Otherwise a cell with a slow method would seem to have little load.
     resource.countLoad();
     crashes.onEnded(call);
     this.#serving.reporter.count(cell, call);
-    idle.onActivity();
     // A direct call cannot add the cell again.
     if (call.origin.kind === 'direct') idle.stop();
     const { onCall } = this.#serving;

@@ -41,8 +41,12 @@ export type Standing = 'admitted' | 'inherited' | 'suspect' | 'crashing';
 /** The clients of a process share one environment. */
 const suspectsByProcess = new WeakMap<ClientEnvironment, Serial>();
 
-/** `METHOD/ID`. A caller may have withdrawn a crashing call, and repeated it, before the next owner starts. */
-const entryOf = ({ name }: Call): string => name.toString();
+/**
+ * `METHOD/ID`. A caller may have withdrawn a crashing call, and repeated it, before the next owner starts. The name of a timer is
+ * used again and again, so each version of a timer or a send has a count of its own.
+ */
+const entryOf = ({ name, send }: Call): string =>
+  send === undefined ? name.toString() : `/${send.kv.modRevision}/${name.toString()}`;
 
 export class CrashGuard {
   readonly #serving: Serving;
@@ -87,6 +91,7 @@ export class CrashGuard {
 
   #isInherited({ origin, arrivedMs }: Call): boolean {
     if (origin.kind === 'stored') return origin.createRevision < this.#resource.token;
+    if (origin.kind === 'sent') return origin.send.kv.modRevision < this.#resource.token;
     return arrivedMs < this.#beganMs + DIRECT_CALLS_INHERITED_MS;
   }
 

@@ -4,6 +4,7 @@ import { callback, check, checkOptions, type Kind, keySegment, record } from '..
 import type { AttemptCollection } from '../../collection/attempt.js';
 import { type Schema, schemaKind } from '../../collection/codec.js';
 import type { StmAttempt } from '../../stm/stm.js';
+import type { CellView } from './reads/view.js';
 import type { CellCollection } from './state.js';
 
 export type Schemas = Readonly<Record<string, Schema>>;
@@ -15,28 +16,86 @@ export type CellState<State extends Schemas, Stored extends Schemas> = {
   readonly [Name in keyof State]: CellCollection<Output<State[Name]>, Input<State[Name]>>;
 } & { readonly [Name in keyof Stored]: AttemptCollection<Output<Stored[Name]>, Input<Stored[Name]>> };
 
+/** The `state` of one cell, for reading. */
+export type CellViews<State extends Schemas> = { readonly [Name in keyof State]: CellView<Output<State[Name]>> };
+
+/** Single values of a collection of any cell, inside the transaction of a call. Only those that it gets can conflict. */
+export interface CellValues<T, In = T> {
+  /** Resolves to the current value. Rejects with InvalidValueError if it does not fit. */
+  get(id: string): Promise<T | undefined>;
+  put(id: string, value: In): void;
+  delete(id: string): void;
+}
+
+type AnyMethod = (context: never, input: never) => void;
+type InputOf<Method> = Method extends (context: never, ...input: infer Rest) => void ? Rest : never;
+
+/** Sends a call to a cell, as in `send('south', this.report, input)`. It is stored by the commit, and then takes effect once. */
+export type Send = <Method extends AnyMethod>(cell: string, method: Method, ...input: InputOf<Method>) => void;
+
+/** The timers of a method's cell. Their changes commit with the call. */
+export interface Timers {
+  /** Calls a method of this cell once, `delayMs` after `now`, as in `set('offer', 15_000, this.expire, id)`. It replaces a timer of that name. */
+  set<Method extends AnyMethod>(name: string, delayMs: number, method: Method, ...input: InputOf<Method>): void;
+  /** Does nothing if there is no such timer. */
+  cancel(name: string): void;
+  /** Whether the timer is still to run. It is false for the one that is running, and for one that has failed for good. */
+  has(name: string): boolean;
+}
+
+/** The part of a method's context that a collection of the same name hides. */
+export interface MethodTools<State extends Schemas, Stored extends Schemas> {
+  /** The owner's time when the method started, in milliseconds since 1970. `advanceTime` of an embedded cluster moves it. */
+  readonly now: number;
+  readonly send: Send;
+  readonly timers: Timers;
+  /** Resolves to a recent copy of a cell's state. The call does not depend on it, so confirm a value with `inCell`. */
+  readonly peek: (cell: string) => Promise<CellViews<State>>;
+  /** Reads and changes single values of any cell, as part of the call's transaction. */
+  readonly inCell: (cell: string) => {
+    readonly [Name in keyof (State & Stored)]: CellValues<
+      Output<(State & Stored)[Name]>,
+      Input<(State & Stored)[Name]>
+    >;
+  };
+}
+
 /** The first argument of a method: the cell's collections, and the means to reach beyond them. */
-export type MethodContext<State extends Schemas, Stored extends Schemas> = CellState<State, Stored> & {
-  /** The ID of the cell. */
-  readonly cell: string;
-  /** The fencing token of the cell's owner. The library checks it, so a method needs it only to record it. */
-  readonly token: number;
-  /** The call's transaction, for `queue.enqueueIn`, `outbox.addIn`, `collection.in` and any other key. */
-  readonly tx: StmAttempt;
-  /** Reads the state of another cell. Changes to it are part of the call's transaction. */
-  readonly neighbour: (cell: string) => Promise<CellState<State, Stored>>;
-  /** Aborts when the method has timed out or the worker loses the cell. */
-  readonly signal: AbortSignal;
-};
+export type MethodContext<State extends Schemas, Stored extends Schemas = Record<never, never>> = CellState<
+  State,
+  Stored
+> &
+  Omit<MethodTools<State, Stored>, keyof State | keyof Stored> & {
+    /** The ID of the cell. */
+    readonly cell: string;
+    /** The fencing token of the cell's owner. The library checks it, so a method needs it only to record it. */
+    readonly token: number;
+    /** The call's transaction, for `queue.enqueueIn`, `outbox.addIn`, `collection.in` and any other key. */
+    readonly tx: StmAttempt;
+    /** Reads the whole state of another cell, and may conflict with any change there. Prefer `peek` and `inCell`. */
+    readonly neighbour: (cell: string) => Promise<CellState<State, Stored>>;
+    /** Aborts when the method has timed out or the worker loses the cell. */
+    readonly signal: AbortSignal;
+  };
 
 export type Methods<State extends Schemas, Stored extends Schemas> = Readonly<
   Record<string, (context: MethodContext<State, Stored>, input: never) => unknown>
+>;
+
+/** The first argument of a query: the cell's collections at one revision, its ID, and the time in milliseconds since 1970. */
+export type QueryContext<State extends Schemas, Stored extends Schemas = Record<never, never>> = CellViews<State> & {
+  readonly [Name in keyof Stored]: Pick<CellValues<Output<Stored[Name]>>, 'get'>;
+} & Omit<{ readonly cell: string; readonly now: number }, keyof State | keyof Stored>;
+
+type Queries<State extends Schemas, Stored extends Schemas> = Readonly<
+  Record<string, (context: QueryContext<State, Stored>, input: never) => unknown>
 >;
 
 export interface ServiceDefinition<
   State extends Schemas = Schemas,
   Stored extends Schemas = Schemas,
   M = Methods<State, Stored>,
+  Q = unknown,
 > {
   /** The collections that the owner keeps in memory, each with a schema or `typed<T>()`. */
   readonly state?: State;
@@ -46,7 +105,9 @@ export interface ServiceDefinition<
    * Each takes the context and at most one input. Inputs and results are JSON. A method may run again before it commits, so
    * send every effect outside the store through an outbox or a queue.
    */
-  readonly methods: M & Methods<State, Stored>;
+  readonly methods: M & Methods<State, Stored> & ThisType<M>;
+  /** Functions that only read. Each runs in the process that calls it, sees every acknowledged call, and writes nothing. */
+  readonly queries?: Q & Queries<State, Stored>;
 }
 
 const nameExcept = (...reserved: string[]): Kind => ({
@@ -58,6 +119,9 @@ export interface Definition {
   readonly state: ReadonlyMap<string, Schema>;
   readonly stored: ReadonlyMap<string, Schema>;
   readonly methods: ReadonlyMap<string, (context: object, input: unknown) => unknown>;
+  /** By the functions as the program has given them. */
+  readonly methodNames: ReadonlyMap<unknown, string>;
+  readonly queries: ReadonlyMap<string, (context: object, input: unknown) => unknown>;
 }
 
 function checked<T>(field: string, given: object, names: Kind, values: Kind): Map<string, T> {
@@ -70,15 +134,23 @@ function checked<T>(field: string, given: object, names: Kind, values: Kind): Ma
 }
 
 /** Throws TypeError for an invalid definition. */
-export function parseDefinition(definition: { state?: object; stored?: object; methods: object }): Definition {
-  checkOptions(definition, { state: record, stored: record, methods: record }, 'definition');
-  const { state = {}, stored = {}, methods } = definition;
+export function parseDefinition(definition: {
+  state?: object;
+  stored?: object;
+  methods: object;
+  queries?: object;
+}): Definition {
+  checkOptions(definition, { state: record, stored: record, methods: record, queries: record }, 'definition');
+  const { state = {}, stored = {}, methods, queries = {} } = definition;
   // An object with `then` would be taken for a promise.
   const reserved = ['then', 'cell', 'token', 'tx', 'neighbour', 'signal'];
   const functions = checked<() => unknown>('methods', methods, nameExcept('then'), callback);
+  const reading = checked<() => unknown>('queries', queries, nameExcept('then', ...functions.keys()), callback);
   return {
     state: checked('state', state, nameExcept(...reserved), schemaKind),
     stored: checked('stored', stored, nameExcept(...reserved, ...Object.keys(state)), schemaKind),
     methods: new Map([...functions].map(([name, method]) => [name, method.bind(methods)])),
+    methodNames: new Map([...functions].map(([name, method]) => [method, name])),
+    queries: new Map([...reading].map(([name, query]) => [name, query.bind(queries)])),
   };
 }

@@ -2,14 +2,18 @@
 //
 // Invariant: a waiting call is not stranded. The owner removes a cell only while no call waits, and a caller looks for the cell
 // only after its call waits. So the removal either fails, or comes before the look.
+//
+// Invariant: a cell with a send or a timer is in its group. Nobody waits for those, so the transaction that stores one also adds
+// the cell, and the owner removes a cell only while it has none.
 
-import { SpaceReserve } from '../../../../proto/gen/rpc.js';
+import { type RequestOpInit, SpaceReserve, type TxnRequestInit } from '../../../../proto/gen/rpc.js';
 import { prefixEnd } from '../../base/bytes.js';
 import { whenAborted } from '../../base/cancellation.js';
 import type { ClientTimer } from '../../base/environment.js';
 import { isTransient } from '../../base/timing.js';
 import { op, Txn, when } from '../../kv/txn.js';
 import type { GroupAccess } from '../ownership/context.js';
+import type { Layout } from '../ownership/layout.js';
 import type { OwnedResource } from '../ownership/owned.js';
 import { commitRepeatable } from '../shared/commits.js';
 import type { CellKeys } from './protocol.js';
@@ -21,22 +25,24 @@ export const CELL_IDLE_MS = 120_000;
 /** The resource of a cell that a call has added. `group.add` and plain clients write another value, so their cells stay. */
 const ADDED_BY_CALL = JSON.stringify({ weight: 1, zone: '', addedByCall: true });
 
+function addition(layout: Layout, cell: string): TxnRequestInit {
+  const key = layout.resource(cell);
+  return { compare: [when.missing(key)], success: [op.put(key, ADDED_BY_CALL)] };
+}
+
+/** An operation that adds the cell to its group, unless it is there. A transaction may have only one for each cell. */
+export const wakeOp = (layout: Layout, cell: string): RequestOpInit => ({ requestTxn: addition(layout, cell) });
+
 /** Adds the cell to its group, unless it is there. */
 export async function wakeCell(
   { connection, kv, layout }: GroupAccess,
   cell: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const key = layout.resource(cell);
   // A user may be allowed to call cells without being allowed to add any.
-  if ((await kv.get(key, { signal })) !== undefined) return;
+  if ((await kv.get(layout.resource(cell), { signal })) !== undefined) return;
   // A call that frees space must be able to reach its cell in a full store.
-  const reserve = SpaceReserve.HALF_RESERVE;
-  await commitRepeatable(
-    connection,
-    { compare: [when.missing(key)], success: [op.put(key, ADDED_BY_CALL)], reserve },
-    signal,
-  );
+  await commitRepeatable(connection, { ...addition(layout, cell), reserve: SpaceReserve.HALF_RESERVE }, signal);
 }
 
 /** Removes one cell from its group when it has been idle. */
@@ -85,11 +91,11 @@ export class IdleRemoval {
 
   async #remove(): Promise<boolean> {
     const { kv, layout } = this.#serving;
-    const { cell, calls } = this.#keys;
+    const { cell, calls, sends, timers } = this.#keys;
     const resourceKey = layout.resource(cell);
-    const noCallWaits = when.all(when.missing(calls), prefixEnd(calls));
+    const nothingWaits = [calls, sends, timers].map((prefix) => when.all(when.missing(prefix), prefixEnd(prefix)));
     const { succeeded } = await Txn.setReserve(kv.txn(), SpaceReserve.FULL_RESERVE)
-      .if(this.#resource.guard(), when.value(resourceKey, '=', ADDED_BY_CALL), noCallWaits)
+      .if(this.#resource.guard(), when.value(resourceKey, '=', ADDED_BY_CALL), ...nothingWaits)
       .do(op.delete(resourceKey))
       .commit({ signal: this.#resource.signal });
     return succeeded;

@@ -1,4 +1,4 @@
-// The committed state and the waiting calls of one cell, as of one revision.
+// The committed state, the waiting calls and the timers of one cell, as of one revision.
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { getOrAdd } from '../../../collections.js';
@@ -14,17 +14,19 @@ const EMPTY: Table = new Map();
 export class Memory {
   readonly keys: CellKeys;
   revision = 0;
-  /** The size of the state, without the calls. */
+  /** The size of the state, without the calls and timers. */
   values = 0;
   bytes = 0;
   readonly #calls: string;
+  readonly #timers: string;
   readonly #state: string;
-  /** The calls and each collection, by the `nameOf` their prefix. */
+  /** The calls, the timers and each collection, by the `nameOf` their prefix. */
   readonly #tables = new Map<string, Map<string, KeyValue>>();
 
   constructor(keys: CellKeys, kvs: Iterable<KeyValue>, revision: number) {
     this.keys = keys;
     this.#calls = nameOf(Buffer.from(keys.calls));
+    this.#timers = nameOf(Buffer.from(keys.timers));
     this.#state = nameOf(Buffer.from(keys.state));
     this.apply(
       Array.from(kvs, (kv) => ({ key: kv.key, kv })),
@@ -34,6 +36,19 @@ export class Memory {
 
   get calls(): Table {
     return this.table(this.#calls);
+  }
+
+  get timers(): Table {
+    return this.table(this.#timers);
+  }
+
+  /** Returns a memory that no later change of this one affects. */
+  clone(): Memory {
+    return new Memory(
+      this.keys,
+      [...this.#tables.values()].flatMap((table) => [...table.values()]),
+      this.revision,
+    );
   }
 
   table(prefix: string): Table {
@@ -47,8 +62,10 @@ export class Memory {
     const byAge = [...latest].sort(([, a], [, b]) => (a?.createRevision ?? 0) - (b?.createRevision ?? 0));
     for (const [name, kv] of byAge) {
       const isState = name.startsWith(this.#state);
-      const prefix = isState ? name.slice(0, name.indexOf('/', this.#state.length) + 1) : this.#calls;
-      if (name === prefix || !name.startsWith(prefix)) continue;
+      const prefix = isState
+        ? name.slice(0, name.indexOf('/', this.#state.length) + 1)
+        : [this.#calls, this.#timers].find((one) => name.startsWith(one));
+      if (prefix === undefined || name === prefix) continue;
       const table = getOrAdd(this.#tables, prefix, () => new Map<string, KeyValue>());
       const old = table.get(name);
       if (old?.createRevision !== kv?.createRevision) table.delete(name);

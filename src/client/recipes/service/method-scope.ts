@@ -10,7 +10,8 @@ import { rootOf } from '../../connection/namespace.js';
 import type { SentWrite } from '../../connection/sent-writes.js';
 import type { Call } from './call.js';
 
-const CALLS_SERVICE = 'a method must not call a service, which is outside its transaction: use neighbour or a queue';
+const CALLS_SERVICE =
+  'a method must not call a service, which is outside its transaction: use the send of its context, or inCell';
 
 const IS_CONTEXT_CHEAP = Number.parseInt(process.versions.node, 10) >= 24;
 

@@ -1,5 +1,7 @@
 // The keys and values through which callers and owners communicate. See docs/reference/services.md.
 //   GROUP/CELL/owner/calls/METHOD/ID   a waiting call
+//   GROUP/CELL/owner/sends/METHOD/ID   a call for which nobody waits
+//   GROUP/CELL/owner/timers/NAME       the same with a name and a delay
 //   GROUP/CELL/owner/state/NAME/ID     a value that the owner keeps in memory
 //   GROUP/CELL/owner/attempts          how often owners have started the calls that they inherited
 //   GROUP/CELL/stored/NAME/ID          a value that methods read by its ID
@@ -20,10 +22,12 @@ const STACK_CHARS_MAX = 1_000;
 
 export interface CellKeys {
   readonly cell: string;
-  /** The owner key, which is also the prefix of `attempts`, `calls` and `state`. */
+  /** The owner key, which is also the prefix of `attempts`, `calls`, `sends`, `timers` and `state`. */
   readonly owner: string;
   readonly attempts: string;
   readonly calls: string;
+  readonly sends: string;
+  readonly timers: string;
   readonly state: string;
   readonly stored: string;
   readonly results: string;
@@ -37,6 +41,8 @@ export function keysOf(layout: Layout, cell: string): CellKeys {
     owner,
     attempts: `${owner}/attempts`,
     calls: layout.calls(cell),
+    sends: `${owner}/sends/`,
+    timers: `${owner}/timers/`,
     state: `${owner}/state/`,
     stored: `${prefix}stored/`,
     results: `${prefix}results/`,
@@ -67,7 +73,7 @@ export class MethodError extends Error {
   }
 }
 
-export const CRASHES_OWNER = 'HEXKEEP_CRASHES_OWNER';
+const CRASHES_OWNER = 'HEXKEEP_CRASHES_OWNER';
 
 /** It is the method's own error, which a router does not repeat on yet another worker. */
 export const crashError = (cell: string, method: string): Error =>
@@ -76,6 +82,8 @@ export const crashError = (cell: string, method: string): Error =>
     `the owners of ${JSON.stringify(cell)} keep ending or losing their sessions while they run this call of ${JSON.stringify(method)}, so it was given up: look for an unhandled rejection or an endless loop`,
     CRASHES_OWNER,
   );
+
+export const isCrashError = (error: unknown): boolean => error instanceof MethodError && error.code === CRASHES_OWNER;
 
 export interface Result {
   readonly value?: unknown;

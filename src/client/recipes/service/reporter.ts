@@ -11,7 +11,7 @@ import { commitRepeatable } from '../shared/commits.js';
 import type { Backlog } from './backlog.js';
 import type { Call } from './call.js';
 import { CONFLICTS_MAX } from './next-step.js';
-import { CRASHES_OWNER, MethodError } from './protocol.js';
+import { isCrashError } from './protocol.js';
 import { addFigures, type CallReport, encodeReport, type FailureKind, NO_CALLS, worstFirst } from './report.js';
 
 const REPORT_EVERY_MS = 5_000;
@@ -27,7 +27,7 @@ function failureOf({ answer, isInDoubt, failure, runs, conflictsAlone, writesBes
   if (answer === undefined) return isInDoubt ? undefined : 'timeout';
   const { error } = answer;
   if (error === undefined) return undefined;
-  if (error instanceof MethodError && error.code === CRASHES_OWNER) return 'crash';
+  if (isCrashError(error)) return 'crash';
   if (!(error instanceof RpcError)) return 'method';
   const isFromOwner = error === failure;
   if (error.code === Code.aborted && (conflictsAlone >= CONFLICTS_MAX || (!isFromOwner && writesBeside.length > 0)))

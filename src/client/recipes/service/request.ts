@@ -2,7 +2,7 @@
 
 import { serviceErrors } from '../../../errors/service.js';
 import { clientErrors, type RpcError } from '../../../errors.js';
-import { checkOptions, type Fields, nonEmptyText, protective, signal } from '../../base/arguments.js';
+import { checkOptions, type Fields, type Kind, nonEmptyText, protective, signal } from '../../base/arguments.js';
 import { jsonText } from '../../base/bytes.js';
 import type { ClientEnvironment } from '../../base/environment.js';
 import { randomId } from '../../base/random.js';
@@ -24,11 +24,14 @@ export interface ServiceCallOptions {
 const TIMEOUT_MS_MAX = 120_000;
 const ID_CHARS_MAX = 1_024;
 
+/** The ID of a call, or the name of a timer. */
+export const callId: Kind = {
+  takes: `a non-empty string of up to ${ID_CHARS_MAX} characters`,
+  accepts: (id) => nonEmptyText.accepts(id) && (id as string).length <= ID_CHARS_MAX,
+};
+
 export const serviceCallOptions: Fields<ServiceCallOptions> = {
-  id: protective({
-    takes: `a non-empty string of up to ${ID_CHARS_MAX} characters`,
-    accepts: (id) => nonEmptyText.accepts(id) && (id as string).length <= ID_CHARS_MAX,
-  }),
+  id: protective(callId),
   timeoutMs: {
     takes: `a number of milliseconds above 0 and up to ${TIMEOUT_MS_MAX}`,
     accepts: (ms) => typeof ms === 'number' && ms > 0 && ms <= TIMEOUT_MS_MAX,

@@ -7,6 +7,7 @@ import { callSafely, reporterOf } from '../../base/callbacks.js';
 import { Codec } from '../../collection/codec.js';
 import { Collection } from '../../collection/collection.js';
 import type { Connection } from '../../connection/connection.js';
+import type { CallOptions } from '../../connection/options.js';
 import { NearCache } from '../../watch/near-cache.js';
 import { type GroupAccess, resourceId } from '../ownership/context.js';
 import { type JoinOptions, joinGroup, joinOptions } from '../ownership/join.js';
@@ -20,10 +21,13 @@ import { Expiry } from './expiry.js';
 import { MethodScopes, refusalOfCall } from './method-scope.js';
 import { namesOf, refuseOtherService } from './one-service.js';
 import { keysOf } from './protocol.js';
+import { Copies } from './reads/copies.js';
+import { Queries } from './reads/queries.js';
 import { CallReporter } from './reporter.js';
 import { requestOf, type ServiceCallOptions, serviceCallOptions, unsentError } from './request.js';
+import { Sender } from './sends/sender.js';
 import type { Serving } from './serving.js';
-import { traceCall } from './spans.js';
+import { traceCall, traceSend } from './spans.js';
 import { CellWorker } from './worker.js';
 
 /**
@@ -37,14 +41,22 @@ export interface ServeOptions extends Partial<Omit<JoinOptions, 'prepare'>> {
   readonly onCall?: (call: FinishedCall) => void;
 }
 
-/** The methods of a service as callers see them. A method without an input takes `undefined` before its options. */
-export type CellClient<M> = {
+/** A function without an input takes `undefined` before its options. */
+type ArgumentsOf<Rest extends unknown[], Options> = [] extends Rest
+  ? [input?: Rest[0], options?: Options]
+  : [input: Rest[0], options?: Options];
+
+/** The methods or queries of a service as callers see them. One without an input takes `undefined` before its options. */
+export type CellClient<M, Options = ServiceCallOptions> = {
   readonly [Name in keyof M]: M[Name] extends (context: never, ...input: infer Rest) => infer Value
-    ? (
-        ...args: [] extends Rest
-          ? [input?: Rest[0], options?: ServiceCallOptions]
-          : [input: Rest[0], options?: ServiceCallOptions]
-      ) => Promise<Awaited<Value>>
+    ? (...args: ArgumentsOf<Rest, Options>) => Promise<Awaited<Value>>
+    : never;
+};
+
+/** The methods of a service as senders see them. */
+export type CellSender<M> = {
+  readonly [Name in keyof M]: M[Name] extends (context: never, ...input: infer Rest) => unknown
+    ? (...args: ArgumentsOf<Rest, ServiceCallOptions>) => Promise<void>
     : never;
 };
 
@@ -54,13 +66,25 @@ const METHOD_TIMEOUT_MS_DEFAULT = 5_000;
 const { prepare: _prepare, ...joinFields } = joinOptions;
 const serveOptions = { ...joinFields, timeoutMs: serviceCallOptions.timeoutMs, onCall: callback };
 
-type Shared = Calling & { readonly callers: Map<string, Caller> };
+interface Shared extends Calling {
+  readonly callers: Map<string, Caller>;
+  readonly sender: Sender;
+  readonly copies: Copies;
+  readonly queries: Queries;
+}
+
+function sharedOf(access: GroupAccess, closed: AbortSignal): Shared {
+  const expiry = new Expiry(access.connection, access.layout.group);
+  const copies = new Copies(access, closed);
+  const queries = new Queries(access, copies);
+  return { ...access, closed, expiry, callers: new Map(), sender: new Sender(access), copies, queries };
+}
 
 /** The leases and watches of a group outlast the service's object, which a program may define again for every call. */
 const groupsByConnection = new WeakMap<Connection, Map<string, Shared>>();
 
 /** The methods of each cell take effect one at a time, atomically and once. */
-export class Service<Collections extends Schemas = Schemas, M = unknown> {
+export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unknown> {
   readonly #calling: Shared;
   readonly #definition: Definition;
 
@@ -69,28 +93,54 @@ export class Service<Collections extends Schemas = Schemas, M = unknown> {
     const { connection, layout } = access;
     const groups = groupsByConnection.get(connection) ?? new Map<string, Shared>();
     groupsByConnection.set(connection, groups);
-    const create = (): Shared => ({
-      ...access,
-      closed,
-      expiry: new Expiry(connection, layout.group),
-      callers: new Map(),
-    });
-    this.#calling = getOrAdd(groups, layout.group, create);
+    this.#calling = getOrAdd(groups, layout.group, () => sharedOf(access, closed));
     this.#definition = definition;
   }
 
   /**
-   * Returns the methods of a cell. A call goes through the store, adds the cell to the group if it is new or idle, and waits for an owner.
+   * Returns the methods and queries of a cell. A call goes through the store, adds the cell to the group if it is new or idle, and waits for an owner.
    * It rejects with MethodError if the method throws, and otherwise with an RpcError, which is `retryable` if a later call may
    * succeed and no call with its ID has taken effect.
    */
-  at(cell: string): CellClient<M> {
+  at(cell: string): CellClient<M> & CellClient<Q, CallOptions> {
     check('cell', cell, resourceId);
     const methods = [...this.#definition.methods.keys()].map((method) => [
       method,
       (input: unknown, options?: ServiceCallOptions) => refusalOfCall() ?? this.#call(cell, method, input, options),
     ]);
+    const queries = [...this.#definition.queries].map(([name, query]) => [
+      name,
+      (input: unknown, options?: CallOptions) => this.#query(cell, (context) => query(context, input), options),
+    ]);
+    return Object.fromEntries([...methods, ...queries]);
+  }
+
+  /**
+   * Returns the methods of a cell as sends. A send resolves when it is stored, and then takes effect once, however long the cell has no
+   * owner. If its method throws, it is retried. It stores a result only if it has an `id`, with which it is safe to repeat.
+   */
+  send(cell: string): CellSender<M> {
+    check('cell', cell, resourceId);
+    const methods = [...this.#definition.methods.keys()].map((method) => [
+      method,
+      (input: unknown, options?: ServiceCallOptions) => refusalOfCall() ?? this.#send(cell, method, input, options),
+    ]);
     return Object.fromEntries(methods);
+  }
+
+  async #send(cell: string, method: string, input: unknown, options: ServiceCallOptions = {}): Promise<void> {
+    checkOptions(options, serviceCallOptions);
+    const { layout, closed, sender } = this.#calling;
+    if (closed.aborted) throw clientErrors.closed();
+    await traceSend(this.#calling, [cell, method], options.id, (trace) =>
+      sender.send(keysOf(layout, cell), method, input, options, trace),
+    );
+  }
+
+  async #query(cell: string, query: (context: object) => unknown, options?: CallOptions): Promise<unknown> {
+    const { layout, closed, queries } = this.#calling;
+    if (closed.aborted) throw clientErrors.closed();
+    return await queries.run(this.#definition, keysOf(layout, cell), query, options);
   }
 
   async #call(cell: string, method: string, input: unknown, options?: ServiceCallOptions): Promise<unknown> {
@@ -102,7 +152,7 @@ export class Service<Collections extends Schemas = Schemas, M = unknown> {
     return await traceCall(this.#calling, 'call', [cell, method], request, (sent) => caller.call(sent));
   }
 
-  /** Returns the collections of a cell in the store, to read, watch or write them without a call. The owner sees such writes. */
+  /** Returns the collections of a cell in the store, to read, follow, watch or write them without a call. The owner sees such writes. */
   collections(cell: string): {
     readonly [Name in keyof Collections]: Collection<Output<Collections[Name]>, Input<Collections[Name]>>;
   } {
@@ -162,4 +212,4 @@ export class Service<Collections extends Schemas = Schemas, M = unknown> {
   }
 }
 
-refuseOptions(Service.prototype, ['at', 'collections']);
+refuseOptions(Service.prototype, ['at', 'send', 'collections']);

@@ -7,10 +7,12 @@ import type { Definition } from './definition.js';
 import type { Expiry } from './expiry.js';
 import type { MethodScopes } from './method-scope.js';
 import { RESULT_SECONDS } from './protocol.js';
+import type { Copies } from './reads/copies.js';
 import type { CallReporter } from './reporter.js';
 
 export interface Serving extends GroupAccess, Definition {
   readonly expiry: Expiry;
+  readonly copies: Copies;
   readonly scopes: MethodScopes;
   readonly reporter: CallReporter;
   /** The limit for all runs of one call. */

@@ -44,14 +44,27 @@ export function traceCall(
   return inSpan(tracer, span, (context) => send(withContext(request, context)).then(decodeResult));
 }
 
+/** Stores a send in a span under the active one. */
+export function traceSend(
+  traced: Traced,
+  [cell, method]: readonly [string, string],
+  id: string | undefined,
+  send: (context: CallMetadata) => Promise<void>,
+): Promise<void> {
+  const { tracer } = traced.connection;
+  if (tracer === undefined) return send({});
+  const attributes = attributesOf(traced, cell, method, id ?? '');
+  return inSpan(tracer, { name: `send ${traced.layout.name}/${method}`, kind: SpanKind.client, attributes }, send);
+}
+
 /** Runs a method in a span under that of its call, whose JSON is `stored`. A rejection with `notAnError` does not fail the span. */
 export function traceRun<T>(
   traced: Traced,
   { cell, call, stored, notAnError }: { cell: string; call: Call; stored: object; notAnError: symbol },
-  run: () => Promise<T>,
+  run: (context: CallMetadata) => Promise<T>,
 ): Promise<T> {
   const { tracer } = traced.connection;
-  if (tracer === undefined) return run();
+  if (tracer === undefined) return run({});
   const attributes = {
     ...attributesOf(traced, cell, call.method, call.id),
     'hexkeep.call.run': call.runs,

@@ -22,7 +22,7 @@ export interface BatchRules {
   readonly isDivisible: (error: unknown) => boolean;
 }
 
-const RULES_DEFAULT: BatchRules = {
+export const RULES_DEFAULT: BatchRules = {
   callsMax: TXN_OPERATIONS_MAX / 4,
   inFlightMax: Number.POSITIVE_INFINITY,
   // The request had no effect, and a part of it may succeed. etcd applies the write that exceeds its quota.
@@ -34,8 +34,8 @@ const RULES_DEFAULT: BatchRules = {
       !errors.noSpace.is(error)),
 };
 
-/** Only the calls with the same lease share a request. A call that is `alone` shares none. */
-type Sharing = bigint | 'alone';
+/** Only the calls with the same lease or path share a request. A call that is `alone` shares none. */
+type Sharing = bigint | `${string}/` | 'alone';
 
 interface Call<Item, Result> {
   readonly item: Item;
@@ -55,7 +55,7 @@ interface Batch<Item, Result> {
 }
 
 /** Sends one request, and resolves to a result for each item. */
-type Send<Item, Result> = (items: readonly Item[], options: CallOptions) => Promise<readonly Result[]>;
+export type Send<Item, Result> = (items: readonly Item[], options: CallOptions) => Promise<readonly Result[]>;
 
 export class Batcher<Item, Result> {
   readonly #environment: ClientEnvironment;

@@ -20,7 +20,7 @@ it.each([1, 119, 120, 121, 128, 129, 2_000, 4_081, 10_003])('fits %i writes besi
       const nested = nestWrites(writes, comparisons, parts);
       expect(flatten(nested).every((one, i) => one === writes[i])).toBe(true);
       expect(flatten(nested)).toHaveLength(count);
-      expect(used(nested, Math.max(comparisons, nested.length + parts))).toBeLessThanOrEqual(128);
+      expect(used(nested, Math.max(comparisons, nested.length + parts))).toBeLessThan(128);
       if (count + parts <= 120) expect(nested).toBe(writes);
     }
   }

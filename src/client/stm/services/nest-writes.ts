@@ -16,8 +16,9 @@ function divide(writes: readonly RequestOpInit[], count: number, budget: number)
   return groups;
 }
 
+/** A write may be a transaction with one operation, for which one of the budget is left. */
 function within(writes: RequestOpInit[], budget: number): RequestOpInit[] {
-  if (writes.length <= budget || budget < DIVISIBLE_BUDGET_MIN) return writes;
+  if (writes.length < budget || budget < DIVISIBLE_BUDGET_MIN) return writes;
   const count = Math.floor(budget / 2);
   return divide(writes, count, budget - count);
 }

@@ -1,6 +1,6 @@
 // One attempt that commits for several calls of a service, each of which runs in a nested attempt.
 
-import type { CompareInit } from '../../../../proto/gen/rpc.js';
+import type { CompareInit, RequestOpInit } from '../../../../proto/gen/rpc.js';
 import { nameOf } from '../../base/bytes.js';
 import { unlessAborted } from '../../base/cancellation.js';
 import type { Connection } from '../../connection/connection.js';
@@ -15,6 +15,8 @@ export class SharedAttempt {
   /** The outer attempt, for the reads and writes that belong to no nested one. */
   readonly tx: StmAttempt;
   readonly internals: AttemptInternals;
+  /** Transactions of one comparison and one write that join the commit. No attempt may depend on what they write. */
+  conditionalWrites: readonly RequestOpInit[] = [];
   readonly #connection: Connection;
   /** The nested attempts that have started, including those that have failed. */
   #nested = 0;
@@ -24,7 +26,8 @@ export class SharedAttempt {
     this.tx = new StmAttempt(kv, {}, guards);
     this.internals = internalsOf(this.tx);
     this.internals.committer.needsSeparateCommits = (parts) => this.#nested > 1 && this.#dependsOnOrder(parts);
-    this.internals.committer.arrangeWrites = nestWrites;
+    this.internals.committer.arrangeWrites = (writes, comparisons, parts) =>
+      nestWrites([...writes, ...this.conditionalWrites], comparisons, parts);
   }
 
   /** What the commit would count against the server's limits, without the contents of parts. */

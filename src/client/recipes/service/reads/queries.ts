@@ -1,0 +1,103 @@
+// Runs queries in the process that asks. They read the store, not the owner, so they need no worker and write nothing.
+//
+// Invariant: a query sees one revision, which is not older than the query. A small state is read for each query. A large one
+// is copied once, and each query waits until the copy has reached the revision of a linearizable read.
+
+import type { KeyValue } from '../../../../../proto/gen/kv.js';
+import type { RangeResponse, RequestOpInit } from '../../../../../proto/gen/rpc.js';
+import { checkOptions } from '../../../base/arguments.js';
+import { waitForShared } from '../../../base/cancellation.js';
+import { wallMs } from '../../../base/environment.js';
+import { WRITES_PER_TXN_MAX } from '../../../base/limits.js';
+import { sharingTimeout } from '../../../base/serial.js';
+import { Codec } from '../../../collection/codec.js';
+import { unwrap } from '../../../collection/decoded.js';
+import { CALL_TIMEOUT_MS_DEFAULT, type CallOptions } from '../../../connection/options.js';
+import { op } from '../../../kv/txn.js';
+import type { GroupAccess } from '../../ownership/context.js';
+import { CellBatcher } from '../cell-batcher.js';
+import type { Definition } from '../definition.js';
+import { Memory } from '../memory.js';
+import type { CellKeys } from '../protocol.js';
+import { serviceCallOptions } from '../request.js';
+import type { Copies } from './copies.js';
+import { CellView } from './view.js';
+
+/** A state with more keys or bytes is large. */
+const SMALL_KEYS_MAX = 64;
+const SMALL_BYTES_MAX = 64 * 1024;
+
+const { id: _id, ...queryOptions } = serviceCallOptions;
+
+interface Read {
+  readonly range: Pick<RangeResponse, 'kvs' | 'more'>;
+  readonly revision: number;
+}
+
+const bytesOf = (kvs: readonly KeyValue[]): number => kvs.reduce((sum, { value }) => sum + value.length, 0);
+
+export class Queries {
+  readonly #access: GroupAccess;
+  readonly #copies: Copies;
+  readonly #reads: CellBatcher<RequestOpInit, Read>;
+
+  constructor(access: GroupAccess, copies: Copies) {
+    this.#access = access;
+    this.#copies = copies;
+    const read = async (ranges: readonly RequestOpInit[], options: CallOptions): Promise<Read[]> => {
+      const { responses, header } = await access.kv
+        .txn()
+        .do(...ranges)
+        .commit(options);
+      const revision = header?.revision ?? 0;
+      return responses.map(({ responseRange }) => ({ range: responseRange as RangeResponse, revision }));
+    };
+    this.#reads = new CellBatcher(access.connection.environment, read, { callsMax: WRITES_PER_TXN_MAX });
+  }
+
+  /** Calls `query` with the context of the cell, and settles as it does. */
+  async run(
+    definition: Definition,
+    keys: CellKeys,
+    query: (context: object) => unknown,
+    options: CallOptions = {},
+  ): Promise<unknown> {
+    checkOptions(options, queryOptions);
+    const { environment } = this.#access.connection;
+    const { cell } = keys;
+    const remaining = sharingTimeout(environment, { timeoutMs: CALL_TIMEOUT_MS_DEFAULT, ...options });
+    const ask = (memory: Memory, revision: number): unknown =>
+      query(this.#contextOf(definition, memory, revision, remaining));
+
+    const isCopied = this.#copies.has(cell);
+    const read = isCopied ? op.get(keys.state) : op.prefix(keys.state, { limit: SMALL_KEYS_MAX });
+    const { range, revision } = await this.#reads.add(cell, read, remaining());
+    const isSmall = !isCopied && !range.more && bytesOf(range.kvs) <= SMALL_BYTES_MAX;
+    if (isSmall) return await ask(new Memory(keys, range.kvs, revision), revision);
+    const copy = await waitForShared(
+      environment,
+      this.#copies.open(keys),
+      remaining(),
+      'the state was not loaded in time',
+    );
+    await copy.cache.caughtUp(revision, remaining());
+    return await copy.read(ask);
+  }
+
+  #contextOf({ state, stored }: Definition, memory: Memory, revision: number, remaining: () => CallOptions): object {
+    const { connection, kv } = this.#access;
+    const { keys } = memory;
+    const context: Record<string, unknown> = { cell: keys.cell, now: wallMs(connection.environment) };
+    for (const [name, schema] of state)
+      context[name] = new CellView(memory, new Codec(`${keys.state}${name}/`, schema));
+    for (const [name, schema] of stored) {
+      const codec = new Codec(`${keys.stored}${name}/`, schema);
+      const get = async (id: string): Promise<unknown> => {
+        const found = await kv.get(codec.keyOf(id), { ...remaining(), revision });
+        return found && unwrap(await codec.decode(id, found.value));
+      };
+      context[name] = { get };
+    }
+    return context;
+  }
+}

@@ -1,0 +1,82 @@
+// A collection of a cell's state that is only read: by a query, or by a method that peeks.
+
+import { refuseOptions } from '../../../base/arguments.js';
+import { nameOf } from '../../../base/bytes.js';
+import { type Codec, onErrorOf, valuesOf } from '../../../collection/codec.js';
+import { type Decoded, type InvalidValueError, unwrap } from '../../../collection/decoded.js';
+import { assume, writtenNames } from '../../../stm/services/cached-reads.js';
+import type { StmAttempt } from '../../../stm/stm.js';
+import type { Memory } from '../memory.js';
+
+/** The reading half of `CellCollection`. It sends no request, and no commit depends on what it returns. */
+export class CellView<T> {
+  readonly #memory: Memory;
+  readonly #codec: Codec<T>;
+  readonly #prefix: string;
+  /** A method also sees what it and the earlier calls of its commit have read and written. */
+  readonly #attempt: StmAttempt | undefined;
+
+  /** @deprecated Not part of the public API. */
+  constructor(memory: Memory, codec: Codec<T>, attempt?: StmAttempt) {
+    this.#memory = memory;
+    this.#codec = codec;
+    this.#prefix = nameOf(Buffer.from(codec.prefix));
+    this.#attempt = attempt;
+  }
+
+  #read(name: string): Uint8Array | undefined {
+    const kv = this.#memory.table(this.#prefix).get(name);
+    return this.#attempt === undefined ? kv?.value : assume(this.#attempt, name, kv, false);
+  }
+
+  #bytesOf(id: string): Uint8Array | undefined {
+    return this.#read(nameOf(Buffer.from(this.#codec.keyOf(id))));
+  }
+
+  /** Throws InvalidValueError if the stored value does not fit. */
+  get(id: string): T | undefined {
+    const bytes = this.#bytesOf(id);
+    return bytes && unwrap(this.#codec.decodeNow(id, bytes));
+  }
+
+  has(id: string): boolean {
+    return this.#bytesOf(id) !== undefined;
+  }
+
+  /** The number of values, including invalid ones. */
+  get size(): number {
+    return [...this.#all()].length;
+  }
+
+  /** Like `CellCollection.entries`. */
+  entries(options?: { readonly onError?: (error: InvalidValueError) => void }): IterableIterator<[string, T]>;
+  entries(...rest: unknown[]): IterableIterator<[string, T]> {
+    return this.#codec.entries(this.#decoded(), onErrorOf(rest));
+  }
+
+  /** Like `entries`, without the IDs. */
+  values(options?: { readonly onError?: (error: InvalidValueError) => void }): IterableIterator<T>;
+  values(...rest: unknown[]): IterableIterator<T> {
+    return valuesOf(this.#codec.entries(this.#decoded(), onErrorOf(rest)));
+  }
+
+  *#decoded(): Generator<[string, Decoded<T>]> {
+    for (const [name, bytes] of this.#all()) {
+      const id = this.#codec.idOf(Buffer.from(name, 'latin1'));
+      yield [id, this.#codec.decodeNow(id, bytes)];
+    }
+  }
+
+  *#all(): Generator<[string, Uint8Array]> {
+    // The copy may change while a method awaits something, and the iteration must end all the same.
+    const names = new Set(this.#memory.table(this.#prefix).keys());
+    for (const name of this.#attempt === undefined ? [] : writtenNames(this.#attempt))
+      if (name.startsWith(this.#prefix) && name !== this.#prefix) names.add(name);
+    for (const name of names) {
+      const bytes = this.#read(name);
+      if (bytes !== undefined) yield [name, bytes];
+    }
+  }
+}
+
+refuseOptions(CellView.prototype, ['get', 'has']);

@@ -1,0 +1,144 @@
+// The sends and timers that the methods of one commit make. They are writes of those methods, so they commit with them or not at all.
+
+import type { RequestOpInit } from '../../../../../proto/gen/rpc.js';
+import { serviceErrors } from '../../../../errors/service.js';
+import { check, refusal, trailingOptions } from '../../../base/arguments.js';
+import { nameOf, toBytes } from '../../../base/bytes.js';
+import type { CallMetadata } from '../../../base/environment.js';
+import { randomId } from '../../../base/random.js';
+import { internalsOf } from '../../../stm/internals.js';
+import { assume } from '../../../stm/services/cached-reads.js';
+import type { StmAttempt } from '../../../stm/stm.js';
+import { resourceId } from '../../ownership/context.js';
+import { delay } from '../../shared/delays.js';
+import type { Call } from '../call.js';
+import type { Send, Timers } from '../definition.js';
+import { wakeOp } from '../idle.js';
+import type { Memory } from '../memory.js';
+import { keysOf, objectOf } from '../protocol.js';
+import { callId } from '../request.js';
+import type { Serving } from '../serving.js';
+import { encodeSend, type SendRecord } from './records.js';
+
+const TIMERS_MAX = 100_000;
+
+/** One run of a method. */
+export interface Run {
+  readonly call: Call;
+  readonly tx: StmAttempt;
+  /** The method's clock. */
+  readonly now: number;
+  /** The trace context of the run. */
+  readonly trace: CallMetadata;
+}
+
+/** What one run has done, beside its writes. */
+export interface RunOutput {
+  readonly send: Send;
+  readonly timers: Timers;
+  /** Call it when the run's writes have joined the commit. */
+  keep(): void;
+}
+
+export class Outgoing {
+  readonly #serving: Serving;
+  readonly #memory: Memory;
+  /** The cells that get a send or a timer from the commit. */
+  readonly #targets = new Set<string>();
+  /** By how many timers the kept runs have enlarged the cell. */
+  #addedTimers = 0;
+  /** Begins the IDs of the commit's sends. */
+  #origin: string | undefined;
+  #nextOrder = 0;
+
+  constructor(serving: Serving, memory: Memory) {
+    this.#serving = serving;
+    this.#memory = memory;
+  }
+
+  open(run: Run): RunOutput {
+    const targets = new Set<string>();
+    let addedTimers = 0;
+    const send = (cell: string, method: unknown, input?: unknown, ...rest: unknown[]): void => {
+      trailingOptions(rest, {});
+      this.#send(run, cell, method, input);
+      targets.add(cell);
+    };
+    const set = (name: string, delayMs: number, method: unknown, input?: unknown, ...rest: unknown[]): void => {
+      trailingOptions(rest, {});
+      const key = this.#timerKey(name);
+      const isNew = this.#timerAt(run, key, false) === undefined;
+      const { keys, timers } = this.#memory;
+      if (isNew && timers.size + this.#addedTimers + addedTimers >= TIMERS_MAX)
+        throw serviceErrors.tooManyTimers(keys.cell, TIMERS_MAX);
+      this.#setTimer(run, key, delayMs, method, input);
+      addedTimers += Number(isNew);
+      targets.add(keys.cell);
+    };
+    const cancel = (name: string): void => {
+      const key = this.#timerKey(name);
+      addedTimers -= Number(this.#timerAt(run, key, false) !== undefined);
+      // It is deleted even if memory lacks it, because an unanswered commit may have set it.
+      run.tx.delete(key);
+    };
+    const keep = (): void => {
+      for (const cell of targets) this.#targets.add(cell);
+      this.#addedTimers += addedTimers;
+    };
+    return { send, timers: { set, cancel, has: (name) => this.#isPending(run, this.#timerKey(name)) }, keep };
+  }
+
+  /**
+   * The operations that add the targets to the group: see idle.ts. The cell itself needs none if the commit compares one of its
+   * sends or timers, which keeps the commit in the cell's partition. `attempt` is that of the commit, with all its `calls`.
+   */
+  wakeOps(attempt: StmAttempt, calls: readonly Call[]): RequestOpInit[] {
+    const { keys, timers } = this.#memory;
+    if (calls.some(({ send }) => send !== undefined)) this.#targets.delete(keys.cell);
+    const [timer] = timers;
+    if (timer !== undefined && this.#targets.delete(keys.cell)) internalsOf(attempt).reads.set(...timer);
+    return Array.from(this.#targets, (cell) => wakeOp(this.#serving.layout, cell));
+  }
+
+  #nameOf(method: unknown): string {
+    const name = this.#serving.methodNames.get(method);
+    if (name !== undefined) return name;
+    throw refusal('method', method, { takes: 'one of the methods of the service, such as this.expire' });
+  }
+
+  #send({ tx, trace }: Run, cell: string, method: unknown, input: unknown): void {
+    check('cell', cell, resourceId);
+    const { connection, layout } = this.#serving;
+    const name = this.#nameOf(method);
+    const order = this.#nextOrder++;
+    this.#origin ??= randomId(connection.environment, 2, 2 ** 48);
+    const key = `${keysOf(layout, cell).sends}${name}/${this.#origin}-${order}`;
+    tx.put(key, encodeSend({ input, order, ...trace }), { keepLease: false });
+  }
+
+  #timerKey(name: string): Uint8Array {
+    check('name', name, callId);
+    return toBytes(this.#memory.keys.timers + name, 'name');
+  }
+
+  #timerAt({ tx }: Run, key: Uint8Array, isCompared: boolean): Uint8Array | undefined {
+    const name = nameOf(key);
+    return assume(tx, name, this.#memory.timers.get(name), isCompared);
+  }
+
+  /** A timer has no trace context, because one that sets itself again would make a trace without an end. */
+  #setTimer({ tx, now }: Run, key: Uint8Array, delayMs: number, method: unknown, input: unknown): void {
+    check('delayMs', delayMs, delay);
+    const record = { method: this.#nameOf(method), input, dueMs: Math.ceil(now + delayMs), order: this.#nextOrder++ };
+    tx.put(key, encodeSend(record), { keepLease: false });
+  }
+
+  #isPending(run: Run, key: Uint8Array): boolean {
+    const name = nameOf(key);
+    const { send } = run.call;
+    const isRunning = send !== undefined && nameOf(send.kv.key) === name;
+    if (isRunning && !internalsOf(run.tx).writes.latest.has(name)) return false;
+    const value = this.#timerAt(run, key, true);
+    return value !== undefined && objectOf<SendRecord>(value)?.failed !== true;
+  }
+}

@@ -1,0 +1,85 @@
+// The stored form of sends and timers, and what a failure makes of it. A timer is a send with a name and a due time.
+
+import type { KeyValue } from '../../../../../proto/gen/kv.js';
+import { keySegment } from '../../../base/arguments.js';
+import { jsonText } from '../../../base/bytes.js';
+import { messageOf } from '../../../base/callbacks.js';
+import { type ClientEnvironment, wallMs } from '../../../base/environment.js';
+import { backoffMs } from '../../../base/timing.js';
+import type { TraceFields } from '../../../connection/trace-parent.js';
+import { objectOf } from '../protocol.js';
+
+/** With these delays, the last attempt comes about ten minutes after the first, which outlasts a rolling deploy. */
+export const SEND_ATTEMPTS_MAX = 12;
+const RETRY_MS_MIN = 1_000;
+const RETRY_MS_MAX = 256_000;
+const ERROR_CHARS_MAX = 300;
+
+export interface SendRecord extends TraceFields {
+  readonly input?: unknown;
+  /** Only a timer has it. The method of a send is part of its key. */
+  readonly method?: string | undefined;
+  /** Orders those that are stored at one revision. */
+  readonly order?: number | undefined;
+  /** The program has chosen the ID of the send, so it stores a result like a call. */
+  readonly keepsResult?: true | undefined;
+  /** It does not run before this time, in milliseconds since 1970. */
+  readonly dueMs?: number | undefined;
+  /** The number of failed attempts, and the error of the last one. */
+  readonly failures?: number | undefined;
+  readonly error?: string | undefined;
+  /** It has no attempts left, and waits for an operator. */
+  readonly failed?: true | undefined;
+  /** The start of a stored value that is no record. Such a send never runs. */
+  readonly malformed?: string | undefined;
+}
+
+/** A send or a timer as it is stored. */
+export interface StoredSend {
+  readonly kind: 'send' | 'timer';
+  /** `METHOD/ID`. The ID of a timer is its name. */
+  readonly name: Uint8Array;
+  readonly kv: KeyValue;
+  readonly record: SendRecord;
+}
+
+/** Throws TypeError if JSON cannot hold the input. */
+export const encodeSend = (record: SendRecord): Uint8Array =>
+  Buffer.from(jsonText('the call', record, { isExact: true }));
+
+const isOptionalNumber = (value: unknown): boolean => value === undefined || Number.isFinite(value);
+
+function recordOf(kind: StoredSend['kind'], value: Uint8Array): SendRecord {
+  const record = objectOf<SendRecord>(value);
+  const isValid =
+    record !== undefined &&
+    [record.order, record.dueMs, record.failures].every(isOptionalNumber) &&
+    (kind === 'send' || record.malformed !== undefined || keySegment.accepts(record.method));
+  return isValid ? record : { malformed: Buffer.from(value.subarray(0, ERROR_CHARS_MAX)).toString() };
+}
+
+/** `prefixBytes` is the length of the cell's prefix for that `kind`. Any value is accepted. */
+export function decodeSend(kind: StoredSend['kind'], kv: KeyValue, prefixBytes: number): StoredSend {
+  const record = recordOf(kind, kv.value);
+  const rest = kv.key.subarray(prefixBytes);
+  const name = kind === 'send' ? rest : Buffer.concat([Buffer.from(`${record.method ?? ''}/`), rest]);
+  return { kind, name, kv, record };
+}
+
+/** Compares two sends by the order in which they were made. */
+export const byStoredOrder = (a: StoredSend, b: StoredSend): number =>
+  a.kv.modRevision - b.kv.modRevision || (a.record.order ?? 0) - (b.record.order ?? 0);
+
+/** The record of a send whose attempt has failed with `error`. */
+export function afterFailure(
+  environment: ClientEnvironment,
+  record: SendRecord,
+  error: unknown,
+  mayRetry: boolean,
+): SendRecord {
+  const failures = (record.failures ?? 0) + 1;
+  const noted = { ...record, failures, error: messageOf(error).slice(0, ERROR_CHARS_MAX) };
+  if (!mayRetry || failures >= SEND_ATTEMPTS_MAX) return { ...noted, failed: true };
+  const delayMs = backoffMs(environment, failures - 1, RETRY_MS_MIN, RETRY_MS_MAX);
+  return { ...noted, dueMs: Math.ceil(wallMs(environment) + delayMs) };
+}
