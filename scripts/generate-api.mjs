@@ -71,7 +71,17 @@ const SECTIONS = {
 };
 
 /** Types that public declarations mention, but that a program never has to name. */
-const UNEXPORTED = new Set(['MethodDescriptor', 'Administration', 'Schemas', 'Methods', 'Input', 'Output']);
+const UNEXPORTED = new Set([
+  'MethodDescriptor',
+  'Administration',
+  'Schemas',
+  'Methods',
+  'Queries',
+  'MethodInput',
+  'CallArguments',
+  'Input',
+  'Output',
+]);
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 

@@ -27,16 +27,25 @@ export interface CellValues<T, In = T> {
   delete(id: string): void;
 }
 
-type AnyMethod = (context: never, input: never) => void;
-type InputOf<Method> = Method extends (context: never, ...input: infer Rest) => void ? Rest : never;
+/** The input of a method, as a list of arguments. */
+export type MethodInput<Method> = Method extends (context: never, ...input: infer Rest) => void ? Rest : never;
 
 /** Sends a call to a cell, as in `send('south', this.report, input)`. It is stored by the commit, and then takes effect once. */
-export type Send = <Method extends AnyMethod>(cell: string, method: Method, ...input: InputOf<Method>) => void;
+export type Send = <Method extends (context: never, input: never) => void>(
+  cell: string,
+  method: Method,
+  ...input: MethodInput<Method>
+) => void;
 
 /** The timers of a method's cell. Their changes commit with the call. */
 export interface Timers {
   /** Calls a method of this cell once, `delayMs` after `now`, as in `set('offer', 15_000, this.expire, id)`. It replaces a timer of that name. */
-  set<Method extends AnyMethod>(name: string, delayMs: number, method: Method, ...input: InputOf<Method>): void;
+  set<Method extends (context: never, input: never) => void>(
+    name: string,
+    delayMs: number,
+    method: Method,
+    ...input: MethodInput<Method>
+  ): void;
   /** Does nothing if there is no such timer. */
   cancel(name: string): void;
   /** Whether the timer is still to run. It is false for the one that is running, and for one that has failed for good. */
@@ -87,7 +96,7 @@ export type QueryContext<State extends Schemas, Stored extends Schemas = Record<
   readonly [Name in keyof Stored]: Pick<CellValues<Output<Stored[Name]>>, 'get'>;
 } & Omit<{ readonly cell: string; readonly now: number }, keyof State | keyof Stored>;
 
-type Queries<State extends Schemas, Stored extends Schemas> = Readonly<
+export type Queries<State extends Schemas, Stored extends Schemas> = Readonly<
   Record<string, (context: QueryContext<State, Stored>, input: never) => unknown>
 >;
 

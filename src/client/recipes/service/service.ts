@@ -42,21 +42,21 @@ export interface ServeOptions extends Partial<Omit<JoinOptions, 'prepare'>> {
 }
 
 /** A function without an input takes `undefined` before its options. */
-type ArgumentsOf<Rest extends unknown[], Options> = [] extends Rest
+export type CallArguments<Rest extends unknown[], Options> = [] extends Rest
   ? [input?: Rest[0], options?: Options]
   : [input: Rest[0], options?: Options];
 
 /** The methods or queries of a service as callers see them. One without an input takes `undefined` before its options. */
 export type CellClient<M, Options = ServiceCallOptions> = {
   readonly [Name in keyof M]: M[Name] extends (context: never, ...input: infer Rest) => infer Value
-    ? (...args: ArgumentsOf<Rest, Options>) => Promise<Awaited<Value>>
+    ? (...args: CallArguments<Rest, Options>) => Promise<Awaited<Value>>
     : never;
 };
 
 /** The methods of a service as senders see them. */
 export type CellSender<M> = {
   readonly [Name in keyof M]: M[Name] extends (context: never, ...input: infer Rest) => unknown
-    ? (...args: ArgumentsOf<Rest, ServiceCallOptions>) => Promise<void>
+    ? (...args: CallArguments<Rest, ServiceCallOptions>) => Promise<void>
     : never;
 };
 
