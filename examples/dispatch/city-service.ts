@@ -1,7 +1,7 @@
 // The dispatcher of docs/guide/recipes/dispatcher.md, which a test keeps equal to this file. The demo and the benchmark run it.
 
 import { greatCircleDistance, gridDisk, latLngToCell } from 'h3-js';
-import { type Client, type MethodContext, typed } from '../../src/client/index.js';
+import { type Keys, type MethodContext, typed } from '../../src/client/index.js';
 
 const SILENCE_MS = 30_000;
 const OFFER_MS = 15_000;
@@ -34,7 +34,7 @@ export const cellOf = ([lat, lng]: Position): string => latLngToCell(lat, lng, 8
 const state = { cars: typed<{ at: Position; isFree: boolean }>(), rides: typed<Ride>() };
 type Context = MethodContext<typeof state>;
 
-export function cityOf(client: Client) {
+export function cityOf(client: Keys) {
   const drivers = client.collection('drivers/', typed<Driver>());
   const fares = client.outbox.open<Fare>('fares');
 
