@@ -84,7 +84,7 @@ function classOf(name, members) {
 /** See `Shape` in shapes.ts. */
 function shapeOf(type) {
   const { flags, symbol } = type;
-  if (flags & (ts.TypeFlags.Any | ts.TypeFlags.Unknown | ts.TypeFlags.TypeParameter)) {
+  if (flags & (ts.TypeFlags.Any | ts.TypeFlags.Unknown | ts.TypeFlags.TypeParameter | ts.TypeFlags.Conditional)) {
     return type.isThisType ? symbol.name : 'unknown';
   }
   if (flags & (ts.TypeFlags.VoidLike | ts.TypeFlags.Never | ts.TypeFlags.Null)) return 'void';
