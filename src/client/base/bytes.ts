@@ -10,7 +10,7 @@ import { warnOnce } from './warnings.js';
 export type Bytes = string | Uint8Array;
 
 /** Converts a key to a string with one character per byte, for use as the key of a Map. */
-export const nameOf = (key: Uint8Array): string => Buffer.from(key).toString('latin1');
+export const nameOf = (key: Uint8Array): string => (Buffer.isBuffer(key) ? key : Buffer.from(key)).toString('latin1');
 
 /** Throws TypeError unless `value` is well-formed text or bytes. `name` is the argument's name in the error. */
 export function toBytes(value: Bytes, name = 'key'): Uint8Array {

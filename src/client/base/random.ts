@@ -1,6 +1,7 @@
 // The library's random identities, and the randomness of the default environments from which it draws them.
 
 import { createHash, randomBytes } from 'node:crypto';
+import { getOrAdd } from '../../collections.js';
 import type { ClientEnvironment } from './environment.js';
 
 const BYTES = 6;
@@ -20,4 +21,16 @@ export function secureRandom(): number {
  */
 export function randomId(environment: Pick<ClientEnvironment, 'random'>, draws: number, range = 36): string {
   return Array.from({ length: draws }, () => Math.floor(environment.random() * range).toString(36)).join('');
+}
+
+/** The IDs of one event-loop tick, by environment. */
+const ticks = new WeakMap<object, { readonly origin: string; next: number }>();
+
+/** Returns an ID that no other call in any process returns. Those of one tick share their draws, and nothing outlasts the tick. */
+export function uniqueId(environment: Pick<ClientEnvironment, 'random' | 'defer'>): string {
+  const tick = getOrAdd(ticks, environment, () => {
+    environment.defer(() => ticks.delete(environment));
+    return { origin: randomId(environment, 2, 2 ** 48), next: 0 };
+  });
+  return `${tick.origin}-${(tick.next++).toString(36)}`;
 }

@@ -15,6 +15,7 @@ import {
   PIPELINE_CAPABILITY,
   ROUTES_CAPABILITY,
 } from '../../../proto/metadata.js';
+import { FIRST_PARTITION } from '../../../proto/slots.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import { afterEffect, Code, clientErrors, errors, RpcError, recognise } from '../../errors.js';
 import { check, checkOptions, texts } from '../base/arguments.js';
@@ -93,6 +94,11 @@ export interface Connection {
   readonly tracer?: ClientTracer | undefined;
   /** Set in a namespace: the client's own connection, and the full prefix that is added to keys. */
   readonly namespace?: { readonly root: Connection; readonly prefix: Uint8Array };
+  /**
+   * The partition of all keys under `prefix`, or undefined if they may be in several. It may be out of date, so it only says which
+   * requests are worth combining. A namespace leaves it to its root. @internal
+   */
+  partitionOfPrefix?(prefix: Uint8Array): number | undefined;
   /** Throws RpcError if this connection must not watch these keys. @internal */
   checkWatch?(range: Pick<WatchCreateRequestInit, 'key' | 'rangeEnd'>): void;
   /**
@@ -145,6 +151,8 @@ export class EndpointsConnection implements OwnConnection {
   readonly #pipelining: boolean;
   /** Undefined if requests go to the endpoints round-robin. */
   readonly #routes: Routes | undefined;
+  /** The same table, which then only serves `partitionOfPrefix`. */
+  readonly #partitions: Routes;
   readonly #spreading: Spreading | undefined;
   readonly #nearest: Nearest | undefined;
   readonly #onAttempt: ConnectionOptions['onAttempt'];
@@ -181,7 +189,8 @@ export class EndpointsConnection implements OwnConnection {
     this.#callTimeoutMs = options.callTimeoutMs ?? CALL_TIMEOUT_MS_DEFAULT;
     this.#login = options.credentials && new Login(options.credentials, this, this.#callTimeoutMs);
     const identity = (): CallMetadata | undefined => (this.#login === undefined ? {} : this.#login.present);
-    if (options.routing !== false && all.length > 1) this.#routes = new Routes(environment, all, identity);
+    this.#partitions = new Routes(environment, all, identity);
+    if (options.routing !== false && all.length > 1) this.#routes = this.#partitions;
     this.#spreading = this.#routes && new Spreading(environment, this.#routes);
     if ((options.nearest ?? options.routing) !== false && all.length > 1) this.#nearest = new Nearest(environment, all);
     this.#connectTimeoutMs = settings.connectTimeoutMs;
@@ -195,6 +204,11 @@ export class EndpointsConnection implements OwnConnection {
 
   get closed(): boolean {
     return this.#closed;
+  }
+
+  /** @internal */
+  partitionOfPrefix(prefix: Uint8Array): number | undefined {
+    return this.#can(ROUTES_CAPABILITY) && !this.#closed ? this.#partitions.partitionOfPrefix(prefix) : FIRST_PARTITION;
   }
 
   unary<Req, ReqInit, Res, ResInit>(

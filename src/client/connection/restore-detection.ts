@@ -76,6 +76,11 @@ class RestoreDetection implements Connection {
   }
 
   /** @internal */
+  partitionOfPrefix(prefix: Uint8Array): number | undefined {
+    return this.#base.partitionOfPrefix?.(prefix);
+  }
+
+  /** @internal */
   get tracer(): Connection['tracer'] {
     return this.#base.tracer;
   }

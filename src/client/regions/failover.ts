@@ -107,6 +107,11 @@ export class FailoverConnection implements OwnConnection {
   }
 
   /** @internal */
+  partitionOfPrefix(prefix: Uint8Array): number | undefined {
+    return this.#current.partitionOfPrefix?.(prefix);
+  }
+
+  /** @internal */
   get tracer(): OwnConnection['tracer'] {
     return this.#current.tracer;
   }

@@ -36,6 +36,11 @@ class KeyedConnection implements Connection {
   }
 
   /** @internal */
+  partitionOfPrefix(prefix: Uint8Array): number | undefined {
+    return this.#base.partitionOfPrefix?.(prefix);
+  }
+
+  /** @internal */
   get tracer(): Connection['tracer'] {
     return this.#base.tracer;
   }

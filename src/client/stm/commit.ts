@@ -1,6 +1,12 @@
 // Builds the transaction that commits an attempt, sends it, and names its outcome.
 
-import { type CompareInit, type RequestOpInit, SpaceReserve } from '../../../proto/gen/rpc.js';
+import {
+  type CompareInit,
+  type RequestOpInit,
+  SpaceReserve,
+  type TxnRequestInit,
+  type TxnResponse,
+} from '../../../proto/gen/rpc.js';
 import { clientErrors, errors, type RpcError } from '../../errors.js';
 import { callback, check, checkOption, record } from '../base/arguments.js';
 import { callSafely } from '../base/callbacks.js';
@@ -55,6 +61,8 @@ export class Committer {
   needsSeparateCommits: ((parts: readonly StmPart[]) => boolean) | undefined;
   /** Rearranges the puts and deletions of a transaction with so many comparisons and parts. Only services set it. */
   arrangeWrites: ((writes: RequestOpInit[], comparisons: number, parts: number) => RequestOpInit[]) | undefined;
+  /** Sends the transaction in place of the attempt's `Kv`. Only services set it. */
+  sendInstead: ((request: TxnRequestInit) => Promise<TxnResponse>) | undefined;
   readonly #source: Source;
   #isCallingParts = false;
   /** That of the last commit that has written. */
@@ -174,11 +182,18 @@ export class Committer {
       operationOf(write, assumed.get(write) ?? reads.get(name)?.lease ?? 0n),
     );
     const arranged = this.arrangeWrites?.(ops, comparisons.length, contents.parts.length) ?? ops;
-    const txn = Txn.setReserve(kv.txn(), this.reserve)
-      .do(...arranged, ...contents.parts.map((part) => part.op))
-      .else(...verified.map(([{ key }]) => ({ requestRange: { key, keysOnly: true } })));
-    if (comparisons.length > 0) txn.if(...comparisons);
-    const send = () => txn.commit(options);
+    const success = [...arranged, ...contents.parts.map((part) => part.op)];
+    const failure = verified.map(([{ key }]) => ({ requestRange: { key, keysOnly: true } }));
+    const { reserve, sendInstead } = this;
+    const checked = (): (() => Promise<TxnResponse>) => {
+      const txn = Txn.setReserve(kv.txn(), reserve)
+        .do(...success)
+        .else(...failure);
+      if (comparisons.length > 0) txn.if(...comparisons);
+      return () => txn.commit(options);
+    };
+    const send =
+      sendInstead === undefined ? checked() : () => sendInstead({ compare: comparisons, success, failure, reserve });
     const { succeeded, responses, header } = await (this.hooks?.commit(send) ?? send()).catch((error: RpcError) => {
       if (!hadNoEffect(error)) this.#unknownOutcome = error;
       throw error;

@@ -6,7 +6,7 @@ import type { RpcError } from '../../../errors.js';
 import { nameOf } from '../../base/bytes.js';
 import { unlessAborted, withCancellation } from '../../base/cancellation.js';
 import { type CallMetadata, wallMs } from '../../base/environment.js';
-import { WRITES_PER_TXN_MAX } from '../../base/limits.js';
+import { NESTED_PER_TXN_MAX, WRITES_PER_TXN_MAX } from '../../base/limits.js';
 import { isRevisionMissing } from '../../stm/atomically.js';
 import { internalsOf } from '../../stm/internals.js';
 import { assume, writtenNames } from '../../stm/services/cached-reads.js';
@@ -29,6 +29,8 @@ import { stateUseOf } from './state-use.js';
 /** A commit takes no more calls beyond this size or age. The default limit of a request is 1.5 MiB. */
 const BATCH_BYTES_MAX = 512 * 1024;
 const BATCH_MS_MAX = 50;
+/** A larger commit has a request of its own. */
+const SHARED_BYTES_MAX = 8 * 1024;
 /** The deletion of a value takes two writes, so a small call adds at most one key more than it deletes. */
 const SMALL_CALL_WRITES_MAX = 4;
 const SMALL_CALL_BYTES_MAX = 2_048;
@@ -96,6 +98,7 @@ export class Batch {
       const done = await this.#attempt.internals.run(this.#serving.connection, async () => {
         await this.#fill(waiting, callsMax);
         this.#attempt.conditionalWrites = this.#outgoing.wakeOps(this.#attempt.tx, this.calls);
+        this.#shareRequest();
       });
       return done === undefined ? 'conflict' : 'committed';
     } finally {
@@ -118,6 +121,20 @@ export class Batch {
   get comparisons(): CompareInit[] {
     const { reads } = this.#attempt.internals;
     return [...reads.unchanged(), ...reads.expected.values()];
+  }
+
+  /**
+   * A small commit that stays in its cell shares a request with those of other cells. Any other could depend on one of them, and
+   * its comparisons would not see that one's writes.
+   */
+  #shareRequest(): void {
+    const { commits, layout } = this.#serving;
+    const { cell } = this.#memory.keys;
+    const { operations, bytes } = this.#attempt.size;
+    if (operations > NESTED_PER_TXN_MAX || bytes > SHARED_BYTES_MAX || !this.#attempt.staysUnder(layout.prefix(cell)))
+      return;
+    // A request gets the highest reserve of its transactions.
+    this.#attempt.internals.committer.sendInstead = (txn) => commits.add(cell, txn, {}, `${txn.reserve}`);
   }
 
   async #fill(waiting: Iterable<Call>, callsMax: number): Promise<void> {

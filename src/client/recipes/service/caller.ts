@@ -1,7 +1,7 @@
 // Sends the calls of one process to one cell through the store.
 
 import type { KeyValue } from '../../../../proto/gen/kv.js';
-import { SpaceReserve } from '../../../../proto/gen/rpc.js';
+import { SpaceReserve, type TxnRequestInit, type TxnResponse } from '../../../../proto/gen/rpc.js';
 import { serviceErrors } from '../../../errors/service.js';
 import { Code, clientErrors, errors, type RpcError } from '../../../errors.js';
 import { isError } from '../../../value-kinds.js';
@@ -12,7 +12,7 @@ import { hadNoEffect, isRefused, isTransient, persistently, untilWoken } from '.
 import { op, when } from '../../kv/txn.js';
 import type { GroupAccess } from '../ownership/context.js';
 import { backOff } from '../shared/back-off.js';
-import { type Commits, sharedCommits } from '../shared/commits.js';
+import type { CellCommits } from './cell-batcher.js';
 import type { Expiry } from './expiry.js';
 import { CELL_IDLE_MS, wakeCell } from './idle.js';
 import {
@@ -40,6 +40,8 @@ const AWAKE_MS = CELL_IDLE_MS / 2;
 export interface Calling extends GroupAccess {
   readonly expiry: Expiry;
   readonly closed: AbortSignal;
+  /** Stores and withdraws the calls to all cells. */
+  readonly submissions: CellCommits;
 }
 
 /** What is known of a call's key. The states follow each other in this order. */
@@ -73,7 +75,6 @@ interface Pending {
 export class Caller {
   readonly #calling: Calling;
   readonly #keys: CellKeys;
-  readonly #commits: Commits;
   readonly #results: Results;
   readonly #close: () => void;
   #idle: ClientTimer | undefined;
@@ -87,7 +88,6 @@ export class Caller {
   constructor(calling: Calling, keys: CellKeys, onClose: () => void) {
     this.#calling = calling;
     this.#keys = keys;
-    this.#commits = sharedCommits(calling.connection);
     this.#results = new Results(calling.watches, keys.results);
     this.#close = () => {
       stopListening();
@@ -180,7 +180,7 @@ export class Caller {
       reserve: SpaceReserve.HALF_RESERVE,
     };
     if (delivery.state === 'unsent') pending.delivery = { state: 'uncertain' };
-    const { succeeded, responses, header } = await this.#commits.add(txn, { signal }, lease).catch((error: unknown) => {
+    const { succeeded, responses, header } = await this.#commit(txn, lease, signal).catch((error: unknown) => {
       if (hadNoEffect(error)) pending.delivery = delivery;
       else if (delivery.state === 'unsent' && errors.noSpace.is(error)) pending.delivery = { state: 'refused' };
       throw error;
@@ -192,6 +192,11 @@ export class Caller {
     pending.delivery = { state: 'waiting', revision };
     this.#results.followFrom(revision);
     return undefined;
+  }
+
+  /** A request gets the highest reserve of its transactions, and fails for all of them if it has lost a lease. */
+  #commit(txn: TxnRequestInit, lease: bigint, signal: AbortSignal): Promise<TxnResponse> {
+    return this.#calling.submissions.add(this.#keys.cell, txn, { signal }, `${txn.reserve} ${lease}`);
   }
 
   /** Adds the cell to its group, unless that was tried in the last `ms`. The call must be waiting already: see idle.ts. */
@@ -264,7 +269,7 @@ export class Caller {
       failure: [op.get(resultKey)],
       reserve: SpaceReserve.FULL_RESERVE,
     };
-    const response = await this.#commits.add(txn, { signal }, lease).catch((refusal: unknown) => {
+    const response = await this.#commit(txn, lease, signal).catch((refusal: unknown) => {
       if (!this.#calling.expiry.recoversFrom(refusal)) throw refusal;
     });
     if (response?.succeeded) return this.#explain(pending, ending, signal);

@@ -1,43 +1,43 @@
-// Lets the cells of a group share requests. Cells may be in different partitions, and one that is unavailable must not fail
-// the others. So after a request that was slow or has met an outage, each cell has its own for a while.
+// Lets the cells of a group share requests, as long as each request stays in one partition. One that spans partitions would delay
+// their other writes, and would fail for all its cells while one of those partitions is unavailable.
 
-import type { ClientEnvironment } from '../../base/environment.js';
-import { isTransient } from '../../base/timing.js';
+import type { TxnRequestInit, TxnResponse } from '../../../../proto/gen/rpc.js';
+import { NESTED_PER_TXN_MAX } from '../../base/limits.js';
+import { rootOf, storedKey } from '../../connection/namespace.js';
 import type { CallOptions } from '../../connection/options.js';
-import { Batcher, type BatchRules, RULES_DEFAULT, type Send } from '../shared/batcher.js';
+import type { GroupAccess } from '../ownership/context.js';
+import { Batcher, RULES_DEFAULT, type Send } from '../shared/batcher.js';
+import { commitTogether } from '../shared/commits.js';
 
-const SLOW_MS = 1_000;
-const SEPARATE_MS = 30_000;
+type Access = Pick<GroupAccess, 'connection' | 'layout'>;
 
 export class CellBatcher<Item, Result> {
-  readonly #environment: ClientEnvironment;
+  readonly #access: Access;
   readonly #batcher: Batcher<Item, Result>;
-  /** The oldest first. */
-  readonly #inFlight = new Set<{ readonly beganMs: number }>();
-  #separateUntilMs = Number.NEGATIVE_INFINITY;
 
-  constructor(environment: ClientEnvironment, send: Send<Item, Result>, rules: Partial<BatchRules> = {}) {
-    this.#environment = environment;
-    const observed: Send<Item, Result> = async (items, options) => {
-      const request = { beganMs: environment.nowMs() };
-      this.#inFlight.add(request);
-      try {
-        return await send(items, options);
-      } catch (error) {
-        if (isTransient(error)) this.#separateUntilMs = environment.nowMs() + SEPARATE_MS;
-        throw error;
-      } finally {
-        this.#inFlight.delete(request);
-      }
-    };
-    this.#batcher = new Batcher(environment, observed, { ...RULES_DEFAULT, ...rules });
+  constructor(access: Access, send: Send<Item, Result>, callsMax: number) {
+    this.#access = access;
+    this.#batcher = new Batcher(access.connection.environment, send, { ...RULES_DEFAULT, callsMax });
   }
 
   /** Only the items of one `kind` share a request. */
   add(cell: string, item: Item, options: CallOptions, kind = ''): Promise<Result> {
-    const nowMs = this.#environment.nowMs();
-    const [oldest] = this.#inFlight;
-    if (oldest !== undefined && nowMs - oldest.beganMs >= SLOW_MS) this.#separateUntilMs = nowMs + SEPARATE_MS;
-    return this.#batcher.add(item, options, nowMs < this.#separateUntilMs ? `${kind}/${cell}/` : `${kind}/`);
+    const { connection, layout } = this.#access;
+    const partition = rootOf(connection).partitionOfPrefix?.(storedKey(connection, layout.prefix(cell)));
+    return this.#batcher.add(
+      item,
+      options,
+      partition === undefined ? `${kind}/cell ${cell}/` : `${kind}/${partition}/`,
+    );
   }
 }
+
+/** For transactions that each use only keys of their own cell. No comparison sees a write of the same request. */
+export type CellCommits = CellBatcher<TxnRequestInit, TxnResponse>;
+
+export const cellCommits = (access: Access): CellCommits =>
+  new CellBatcher(
+    access,
+    (requests, options) => commitTogether(access.connection, requests, options),
+    NESTED_PER_TXN_MAX,
+  );

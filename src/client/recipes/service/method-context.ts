@@ -49,7 +49,7 @@ export class MethodContexts {
       peek: (cell: string) => misuse.asRead(this.#peek(tx, cell, signal)),
       inCell: (cell: string) => this.#inCell(tx, cell),
       neighbour: (cell: string) => misuse.asRead(this.#neighbour(tx, cell, signal)),
-      // A collection may have one of the names that release 0.5.0 had not reserved. [compat:api]
+      // A collection may have one of the names that release 0.5.0 had not reserved. [compat:program]
       ...this.#collections(tx, this.#memory),
     };
   }

@@ -5,7 +5,7 @@ import { clientErrors, type RpcError } from '../../../errors.js';
 import { checkOptions, type Fields, type Kind, nonEmptyText, protective, signal } from '../../base/arguments.js';
 import { jsonText } from '../../base/bytes.js';
 import type { ClientEnvironment } from '../../base/environment.js';
-import { randomId } from '../../base/random.js';
+import { uniqueId } from '../../base/random.js';
 import { CALL_TIMEOUT_MS_DEFAULT } from '../../connection/options.js';
 import type { Request } from './protocol.js';
 
@@ -46,7 +46,7 @@ export function requestOf(
   options: ServiceCallOptions = {},
 ): Request {
   checkOptions(options, serviceCallOptions);
-  const { id = randomId(environment, 2, 2 ** 48), timeoutMs = CALL_TIMEOUT_MS_DEFAULT, signal } = options;
+  const { id = uniqueId(environment), timeoutMs = CALL_TIMEOUT_MS_DEFAULT, signal } = options;
   const json = Buffer.from(jsonText('the call', { input }, { isExact: true }));
   const request = { id, isIdChosen: options.id !== undefined, name: `${method}/${id}`, json, timeoutMs, signal };
   if (signal?.aborted === true)

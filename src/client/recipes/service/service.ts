@@ -16,6 +16,7 @@ import { bugReporter } from './bugs.js';
 import type { FinishedCall } from './call.js';
 import { Caller, type Calling } from './caller.js';
 import { Cell } from './cell.js';
+import { cellCommits } from './cell-batcher.js';
 import type { Definition, Input, Output, Schemas } from './definition.js';
 import { Expiry } from './expiry.js';
 import { MethodScopes, refusalOfCall } from './method-scope.js';
@@ -77,7 +78,16 @@ function sharedOf(access: GroupAccess, closed: AbortSignal): Shared {
   const expiry = new Expiry(access.connection, access.layout.group);
   const copies = new Copies(access, closed);
   const queries = new Queries(access, copies);
-  return { ...access, closed, expiry, callers: new Map(), sender: new Sender(access), copies, queries };
+  return {
+    ...access,
+    closed,
+    expiry,
+    submissions: cellCommits(access),
+    callers: new Map(),
+    sender: new Sender(access),
+    copies,
+    queries,
+  };
 }
 
 /** The leases and watches of a group outlast the service's object, which a program may define again for every call. */
@@ -186,6 +196,7 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
     const serving: Serving = {
       ...this.#calling,
       ...this.#definition,
+      commits: cellCommits(this.#calling),
       scopes: new MethodScopes(connection),
       reporter: new CallReporter(),
       timeoutMs,

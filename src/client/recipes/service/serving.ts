@@ -3,6 +3,7 @@
 import type { GroupAccess } from '../ownership/context.js';
 import type { BugReporter } from './bugs.js';
 import type { FinishedCall } from './call.js';
+import type { CellCommits } from './cell-batcher.js';
 import type { Definition } from './definition.js';
 import type { Expiry } from './expiry.js';
 import type { MethodScopes } from './method-scope.js';
@@ -12,6 +13,7 @@ import type { CallReporter } from './reporter.js';
 
 export interface Serving extends GroupAccess, Definition {
   readonly expiry: Expiry;
+  readonly commits: CellCommits;
   readonly copies: Copies;
   readonly scopes: MethodScopes;
   readonly reporter: CallReporter;

@@ -32,13 +32,20 @@ const nestedResponses = ({ header, responses }: TxnResponse): TxnResponse[] =>
 
 export type Commits = Batcher<TxnRequestInit, TxnResponse>;
 
-/** Like `commitOnce`, but it nests concurrent transactions in one, in which each keeps its own comparisons. */
+/** Like `commitOnce`, but it nests the transactions in one, in which each keeps its own comparisons. */
+export async function commitTogether(
+  connection: Connection,
+  requests: readonly TxnRequestInit[],
+  options: CallOptions,
+): Promise<TxnResponse[]> {
+  if (requests.length === 1) return [await commitOnce(connection, requests[0] as TxnRequestInit, options)];
+  const success = requests.map((requestTxn) => ({ requestTxn }));
+  return nestedResponses(await commitOnce(connection, { success }, options));
+}
+
+/** Sends concurrent transactions with `commitTogether`. */
 export const sharedCommits = (connection: Connection): Commits =>
-  new Batcher(connection.environment, async (requests, options) => {
-    if (requests.length === 1) return [await commitOnce(connection, requests[0] as TxnRequestInit, options)];
-    const success = requests.map((requestTxn) => ({ requestTxn }));
-    return nestedResponses(await commitOnce(connection, { success }, options));
-  });
+  new Batcher(connection.environment, (requests, options) => commitTogether(connection, requests, options));
 
 export interface RepeatableTxn {
   /** It must be small, such as a write of one key. */

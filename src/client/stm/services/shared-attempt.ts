@@ -37,6 +37,15 @@ export class SharedAttempt {
     return { operations: Math.max(comparisons, writes.operations), bytes: writes.bytes };
   }
 
+  /** Whether the commit compares and writes only keys under `prefix`, apart from its guards. */
+  staysUnder(prefix: string): boolean {
+    const { reads, writes } = this.internals;
+    if (writes.included.length > 0 || this.conditionalWrites.length > 0) return false;
+    const start = nameOf(Buffer.from(prefix));
+    const ranges = Array.from(reads.expected.values(), ({ key = Buffer.of() }) => nameOf(key));
+    return [...reads.entries.keys(), ...writes.latest.keys(), ...ranges].every((name) => name.startsWith(start));
+  }
+
   /**
    * Runs `action` on an attempt that sees the writes of this one. Its writes join them unless it fails or `signal` aborts. Its
    * reads are compared either way. Its parts are prepared through `prepare`. Calls must not overlap.

@@ -4,8 +4,9 @@
 // is copied once, and each query waits until the copy has reached the revision of a linearizable read.
 
 import type { KeyValue } from '../../../../../proto/gen/kv.js';
-import type { RangeResponse, RequestOpInit } from '../../../../../proto/gen/rpc.js';
+import { KVService, type RangeResponse, type RequestOpInit } from '../../../../../proto/gen/rpc.js';
 import { checkOptions } from '../../../base/arguments.js';
+import { prefixRange } from '../../../base/bytes.js';
 import { waitForShared } from '../../../base/cancellation.js';
 import { wallMs } from '../../../base/environment.js';
 import { WRITES_PER_TXN_MAX } from '../../../base/limits.js';
@@ -34,6 +35,11 @@ interface Read {
   readonly revision: number;
 }
 
+function firstKeysOf(prefix: string): RequestOpInit {
+  const { key, rangeEnd } = prefixRange(prefix);
+  return { requestRange: { key, rangeEnd, limit: SMALL_KEYS_MAX } };
+}
+
 const bytesOf = (kvs: readonly KeyValue[]): number => kvs.reduce((sum, { value }) => sum + value.length, 0);
 
 export class Queries {
@@ -45,14 +51,11 @@ export class Queries {
     this.#access = access;
     this.#copies = copies;
     const read = async (ranges: readonly RequestOpInit[], options: CallOptions): Promise<Read[]> => {
-      const { responses, header } = await access.kv
-        .txn()
-        .do(...ranges)
-        .commit(options);
+      const { responses, header } = await access.connection.unary(KVService.txn, { success: ranges }, 'read', options);
       const revision = header?.revision ?? 0;
       return responses.map(({ responseRange }) => ({ range: responseRange as RangeResponse, revision }));
     };
-    this.#reads = new CellBatcher(access.connection.environment, read, { callsMax: WRITES_PER_TXN_MAX });
+    this.#reads = new CellBatcher(access, read, WRITES_PER_TXN_MAX);
   }
 
   /** Calls `query` with the context of the cell, and settles as it does. */
@@ -70,7 +73,7 @@ export class Queries {
       query(this.#contextOf(definition, memory, revision, remaining));
 
     const isCopied = this.#copies.has(cell);
-    const read = isCopied ? op.get(keys.state) : op.prefix(keys.state, { limit: SMALL_KEYS_MAX });
+    const read = isCopied ? op.get(keys.state) : firstKeysOf(keys.state);
     const { range, revision } = await this.#reads.add(cell, read, remaining());
     const isSmall = !isCopied && !range.more && bytesOf(range.kvs) <= SMALL_BYTES_MAX;
     if (isSmall) return await ask(new Memory(keys, range.kvs, revision), revision);

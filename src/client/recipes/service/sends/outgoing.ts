@@ -5,7 +5,7 @@ import { serviceErrors } from '../../../../errors/service.js';
 import { check, refusal, trailingOptions } from '../../../base/arguments.js';
 import { nameOf, toBytes } from '../../../base/bytes.js';
 import type { CallMetadata } from '../../../base/environment.js';
-import { randomId } from '../../../base/random.js';
+import { uniqueId } from '../../../base/random.js';
 import { internalsOf } from '../../../stm/internals.js';
 import { assume } from '../../../stm/services/cached-reads.js';
 import type { StmAttempt } from '../../../stm/stm.js';
@@ -47,8 +47,6 @@ export class Outgoing {
   readonly #targets = new Set<string>();
   /** By how many timers the kept runs have enlarged the cell. */
   #addedTimers = 0;
-  /** Begins the IDs of the commit's sends. */
-  #origin: string | undefined;
   #nextOrder = 0;
 
   constructor(serving: Serving, memory: Memory) {
@@ -111,8 +109,7 @@ export class Outgoing {
     const { connection, layout } = this.#serving;
     const name = this.#nameOf(method);
     const order = this.#nextOrder++;
-    this.#origin ??= randomId(connection.environment, 2, 2 ** 48);
-    const key = `${keysOf(layout, cell).sends}${name}/${this.#origin}-${order}`;
+    const key = `${keysOf(layout, cell).sends}${name}/${uniqueId(connection.environment)}`;
     tx.put(key, encodeSend({ input, order, ...trace }), { keepLease: false });
   }
 

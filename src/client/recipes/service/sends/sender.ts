@@ -7,7 +7,7 @@ import { waitForShared } from '../../../base/cancellation.js';
 import { withChosenId } from '../../../base/chosen-ids.js';
 import type { CallMetadata } from '../../../base/environment.js';
 import { NESTED_PER_TXN_MAX } from '../../../base/limits.js';
-import { randomId } from '../../../base/random.js';
+import { uniqueId } from '../../../base/random.js';
 import { sharingTimeout } from '../../../base/serial.js';
 import type { CallOptions } from '../../../connection/options.js';
 import { op, when } from '../../../kv/txn.js';
@@ -39,8 +39,8 @@ interface Mismatch {
   readonly result: KeyValue | undefined;
 }
 
-function storeOp({ keys, method, value, id, errorRevision }: Item, generatedId: string): RequestOpInit {
-  const name = `${method}/${id ?? generatedId}`;
+function storeOp({ keys, method, value, id, errorRevision }: Item, storedId: string): RequestOpInit {
+  const name = `${method}/${storedId}`;
   const put = op.put(keys.sends + name, value);
   if (id === undefined) return put;
   const unlessWaiting = { requestTxn: { compare: [when.missing(keys.sends + name)], success: [put] } };
@@ -60,7 +60,7 @@ export class Sender {
   constructor(access: GroupAccess) {
     this.#access = access;
     const store = (items: readonly Item[], options: CallOptions) => this.#store(items, options);
-    this.#batcher = new CellBatcher(access.connection.environment, store, { callsMax: NESTED_PER_TXN_MAX });
+    this.#batcher = new CellBatcher(access, store, NESTED_PER_TXN_MAX);
   }
 
   /** Resolves when the send is stored, or when an earlier one with its ID waits or has succeeded. */
@@ -118,8 +118,7 @@ export class Sender {
   async #store(items: readonly Item[], options: CallOptions): Promise<(Mismatch | undefined)[]> {
     const { connection, layout } = this.#access;
     const { environment } = connection;
-    const origin = randomId(environment, 2, 2 ** 48);
-    const success = items.map((item, i) => storeOp(item, `${origin}-${i}`));
+    const success = items.map((item) => storeOp(item, item.id ?? uniqueId(environment)));
     for (const cell of new Set(items.map(({ keys }) => keys.cell))) success.push(wakeOp(layout, cell));
     const counted = items[Math.floor(environment.random() * Math.max(items.length, SENDS_PER_COUNT))];
     if (counted !== undefined) success.push(countOp(counted.keys));
