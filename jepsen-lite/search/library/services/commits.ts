@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { getOrAdd } from '../../../../src/collections.js';
 import type { Change } from '../history.js';
+import { checkCoins, checkPeek } from './reads.js';
 import {
   CRASHES_OWNER,
   callsOf,
@@ -16,6 +17,7 @@ import {
   resultsOf,
   type Scan,
 } from './records.js';
+import { isSendKey, SendReplay } from './sends.js';
 
 /** The iterations of a call may miss a recent plain deletion beyond this many keys. See docs/design/services.md. */
 const COMPARED_KEYS = 32;
@@ -31,16 +33,23 @@ export interface EraChange extends Change {
   readonly atMs: number;
 }
 
+/** By era. */
+export type Histories = readonly (readonly EraChange[])[];
+
 interface Version {
   readonly value: string;
   readonly createRevision: number;
 }
 
-const isData = ({ key }: Change): boolean => /\/(items|archive)\/./.test(key);
+const isData = ({ key }: Change): boolean => /\/(items|archive|coins)\/./.test(key);
 
 class Replay {
   readonly commits = new Map<Run, Commit>();
+  readonly sends: SendReplay;
   readonly #records: Records;
+  readonly #histories: Histories;
+  /** The number of the last committed run of each cell, before the current commit. */
+  readonly #lastRuns = new Map<string, number>();
   readonly #store = new Map<string, Version>();
   /** The writes of the runs so far in the current commit. */
   #writes = new Map<string, string | undefined>();
@@ -50,7 +59,9 @@ class Replay {
   /** The revision at which a write without a call last deleted each key. */
   readonly #deletedAt = new Map<string, number>();
 
-  constructor(records: Records) {
+  constructor(records: Records, histories: Histories) {
+    this.#histories = histories;
+    this.sends = new SendReplay(records);
     this.#records = records;
     this.#unusedWrites = [...records.outsideWrites];
   }
@@ -59,6 +70,13 @@ class Replay {
     const runs = changes.flatMap((change) => this.#runIn(change) ?? []).sort((a, b) => a.number - b.number);
     this.#writes = new Map();
     const messages = runs.flatMap((run) => this.#replay(run));
+    for (const { call, number } of runs) this.#lastRuns.set(call.cell, number);
+    this.sends.apply({
+      revision,
+      changes,
+      runs: runs.map((run) => ({ run, hasThrown: this.commits.get(run)?.hasThrown === true })),
+      hasSucceeded: ({ cell, id }) => this.#succeeded.has(resultsOf(cell) + id),
+    });
     const added = changes.filter(({ key }) => key.startsWith(`${OUTBOX}/messages/`)).map(({ value }) => value);
     assert.deepEqual(
       added.sort(),
@@ -81,6 +99,12 @@ class Replay {
       if (value === undefined) this.#delete(change);
       else this.#store.set(key, { value, createRevision: this.#store.get(key)?.createRevision ?? revision });
     }
+    for (const { cell, kind, start } of this.sends.waiting)
+      assert(
+        this.#store.has(resourceKeyOf(cell)),
+        `at revision ${revision}, ${kind} ${start} waits for ${cell}, which is not in its group`,
+      );
+    if (runs.length > 0) checkCoins(this.#records, revision, (key) => this.#store.has(key));
   }
 
   #delete({ key, revision, atMs }: EraChange): void {
@@ -93,16 +117,32 @@ class Replay {
     this.#store.delete(key);
   }
 
-  /** Checks a stored result, and returns its run. The library's own errors have none. */
-  #runIn({ key, value, revision, era }: EraChange): Run | undefined {
-    if (value === undefined || !key.includes('/results/')) return undefined;
+  /** Returns the run whose commit a change shows: by a result, a receipt, or the error in a send or a timer. */
+  #runIn(change: EraChange): Run | undefined {
+    const { key, value } = change;
+    if (value === undefined) return undefined;
+    if (key.includes('/results/')) return this.#runOfResult(change, value);
+    const thrower = isSendKey(key) ? /"run (\d+) gives up"/.exec(value)?.[1] : undefined;
+    const number = thrower ?? /\/receipts\/(\d+)$/.exec(key)?.[1];
+    const run = this.#records.runs.get(Number(number));
+    return run && this.#commit(run, change, thrower !== undefined);
+  }
+
+  /** The library's own errors have no run. */
+  #runOfResult(change: EraChange, value: string): Run | undefined {
+    const { key, revision } = change;
     assert(!this.#succeeded.has(key), `${key} has taken effect, and gets another result at revision ${revision}`);
     const { value: returned, error } = JSON.parse(value);
     if (error?.retryable !== undefined || error?.code === CRASHES_OWNER) return undefined;
     const run = this.#records.runs.get(error?.code ?? returned);
     assert(run !== undefined, `no method has produced ${value} at revision ${revision}`);
-    const { cell, id } = run.call;
-    assert.equal(key, resultsOf(cell) + id);
+    assert.equal(key, resultsOf(run.call.cell) + run.call.id);
+    if (error === undefined) this.#succeeded.set(key, run);
+    return this.#commit(run, change, error !== undefined);
+  }
+
+  #commit(run: Run, { revision, era }: EraChange, hasThrown: boolean): Run {
+    const { cell } = run.call;
     const owner = this.#store.get(ownerKeyOf(cell));
     assert(
       owner?.value === run.worker && owner.createRevision === run.token,
@@ -110,8 +150,7 @@ class Replay {
     );
     assert(era === run.era, `run ${run.number} began before a restore, and was committed after it`);
     assert(!this.commits.has(run), `run ${run.number} was committed twice`);
-    if (error === undefined) this.#succeeded.set(key, run);
-    this.commits.set(run, { revision, hasThrown: error !== undefined });
+    this.commits.set(run, { revision, hasThrown });
     return run;
   }
 
@@ -131,7 +170,16 @@ class Replay {
         passed += step.entries.length * (step.isComplete ? 2 : 1);
       } else if (step.kind === 'message') messages.push(String(step.value));
       else if (step.kind === 'write') this.#writes.set(step.key, step.value?.toString());
-      else this.#checkRead(run, step.key, step.value);
+      else if (step.kind === 'read') this.#checkRead(run, step.key, step.value);
+      else if (step.kind === 'peek') {
+        const after = this.#lastRuns.get(run.call.cell) ?? 0;
+        checkPeek(this.#records, this.#histories, {
+          run,
+          seen: step.seen,
+          after,
+          currentValue: (key) => this.#valueOf(key),
+        });
+      }
     }
     if (!this.commits.get(run)?.hasThrown) return messages;
     this.#writes = before;
@@ -147,9 +195,9 @@ class Replay {
   }
 
   #checkScan(run: Run, { prefix, entries, isComplete }: Scan, compared: number): void {
-    const { cell, id, isDirect } = run.call;
+    const { kind, cell, id, isDirect } = run.call;
     const ageOf = (key: string): number => this.#store.get(key)?.createRevision ?? Number.POSITIVE_INFINITY;
-    const calledAt = isDirect ? 0 : ageOf(callsOf(cell) + id);
+    const calledAt = isDirect || kind !== 'call' ? 0 : ageOf(callsOf(cell) + id);
     const unseen = new Set(
       this.#records.ids.map((one) => prefix + one).filter((key) => this.#valueOf(key) !== undefined),
     );
@@ -179,11 +227,12 @@ class Replay {
   }
 }
 
-/** Returns the runs that the history has committed. Throws at the first anomaly. */
-export function checkCommits(records: Records, history: readonly EraChange[]): ReadonlyMap<Run, Commit> {
+/** Returns the runs that the history after `era` restores has committed. Throws at the first anomaly. */
+export function checkCommits(records: Records, histories: Histories, era: number): ReadonlyMap<Run, Commit> {
   const revisions = new Map<number, EraChange[]>();
-  for (const change of history) getOrAdd(revisions, change.revision, () => []).push(change);
-  const replay = new Replay(records);
+  for (const change of histories[era] ?? []) getOrAdd(revisions, change.revision, () => []).push(change);
+  const replay = new Replay(records, histories);
   for (const [revision, changes] of revisions) replay.apply(revision, changes);
+  replay.sends.checkAcknowledgements(era);
   return replay.commits;
 }

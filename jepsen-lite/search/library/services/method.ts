@@ -1,25 +1,27 @@
 // The service under test. Its method takes random steps, and records what it has read and written.
 
-import {
-  type CellState,
-  type Keys,
-  type MethodContext,
-  op,
-  type StmAttempt,
-  typed,
-} from '../../../../src/client/index.js';
+import { type Keys, op, type StmAttempt } from '../../../../src/client/index.js';
 import type { Scene } from '../scene.js';
-import { archiveOf, type Call, GROUP, itemsOf, OUTBOX, type Records, type Run, type Step } from './records.js';
+import { type Collections, type Context, type LookContext, state, stored } from './collections.js';
+import { moveCoin, peekAt, seenIn } from './looking.js';
+import {
+  archiveOf,
+  type Call,
+  GROUP,
+  itemsOf,
+  OUTBOX,
+  type Records,
+  type Run,
+  receiptsOf,
+  type Seen,
+  type Step,
+} from './records.js';
+import { Sending } from './sending.js';
 
 export const METHOD_TIMEOUT_MS = 300;
 
 /** A commit compares so many values one by one, and a list of a transaction holds twice as many writes. */
 const COMPARED_VALUES = 64;
-
-const state = { items: typed<number>() };
-const stored = { archive: typed<number>() };
-type Collections = CellState<typeof state, typeof stored>;
-type Context = MethodContext<typeof state, typeof stored>;
 
 /** The process in which the method runs. */
 interface Place {
@@ -41,7 +43,7 @@ function scan(scene: Scene, cell: string, { items }: Collections): Step {
 async function access(
   scene: Scene,
   cell: string,
-  { items, archive }: Collections,
+  { items, archive }: Collections | ReturnType<Context['inCell']>,
   id: string,
   isWrite: boolean,
 ): Promise<Step> {
@@ -85,6 +87,7 @@ function writeInPart(scene: Scene, tx: StmAttempt, key: string, { steps }: Run):
 export function defineService(scene: Scene, records: Records, keys: Keys, place: Place) {
   const outbox = keys.outbox.open<number>(OUTBOX);
   const neighbourShare = scene.pick([0, 0.1, 0.4]);
+  const [sendShare, peekShare] = [scene.pick([0.05, 0.15, 0.3]), scene.pick([0, 0.05, 0.2])];
 
   const step = async (context: Context, isWrite: boolean): Promise<Step> => {
     if (isWrite && scene.chance(0.15)) {
@@ -93,26 +96,33 @@ export function defineService(scene: Scene, records: Records, keys: Keys, place:
       return { kind: 'message', value };
     }
     const other = scene.chance(neighbourShare) ? scene.pick(records.cells) : undefined;
+    if (other !== undefined && scene.chance(0.5))
+      return access(scene, other, context.inCell(other), scene.pick(records.ids), isWrite);
     const [cell, collections] = other === undefined ? [context.cell, context] : [other, await context.neighbour(other)];
     if (!isWrite && scene.chance(0.4)) return scan(scene, cell, collections);
     return access(scene, cell, collections, scene.pick(records.ids), isWrite);
   };
 
-  const takeRandomSteps = async (context: Context, run: Run): Promise<void> => {
-    if (records.ids.length > COMPARED_VALUES && scene.chance(0.1))
-      run.steps.push(...accessMany(scene, context, records.ids));
+  const giveUp = ({ number }: Run): never => {
+    throw Object.assign(new Error(`run ${number} gives up`), { code: number });
+  };
+
+  const takeRandomSteps = async (context: Context, run: Run, sending: Sending): Promise<void> => {
+    if (records.hasLargeCalls && scene.chance(0.1)) run.steps.push(...accessMany(scene, context, records.ids));
     const writeShare = scene.pick([0, 0.5, 0.5, 0.8]);
     for (let steps = 1 + scene.random.below(4); steps > 0; steps--) {
       if (scene.chance(0.1)) await place.sleep(scene.random.float() * 5);
       // After a short hang, the method continues beside later calls.
       if (!records.isCalm && scene.chance(0.005)) await place.sleep(METHOD_TIMEOUT_MS * scene.pick([1, 1.01, 1_000]));
-      run.steps.push(await step(context, scene.chance(writeShare)));
+      if (!records.isCalm && scene.chance(sendShare)) sending.takeRandomStep();
+      else if (scene.chance(peekShare)) run.steps.push(await peekAt(records, context, scene.pick(records.cells)));
+      else run.steps.push(await step(context, scene.chance(writeShare)));
     }
+    if (scene.chance(peekShare)) await moveCoin(scene, records, context, run);
     if (scene.chance(0.15))
       writeInPart(scene, context.tx, scene.pick([itemsOf, archiveOf])(context.cell) + scene.pick(records.ids), run);
     scene.trace?.(`${place.name} has run ${run.number} for call ${run.call.start}: ${JSON.stringify(run.steps)}`);
-    if (!records.isCalm && scene.chance(0.12))
-      throw Object.assign(new Error('the method gives up'), { code: run.number });
+    if (!records.isCalm && scene.chance(0.12)) giveUp(run);
   };
 
   const act = async (context: Context, input: number): Promise<number> => {
@@ -124,15 +134,36 @@ export function defineService(scene: Scene, records: Records, keys: Keys, place:
       worker: place.name,
       token: context.token,
       era: records.era,
+      startMs: scene.nowMs,
       steps: [],
     };
     records.runs.set(run.number, run);
-    if (task.kind === 'random') await takeRandomSteps(context, run);
+    scene.expect(context.cell === call.cell, `call ${call.start} to ${call.cell} runs in ${context.cell}`);
+    const clockErrorMs = context.now - scene.cluster.world.epochMs - scene.nowMs;
+    scene.expect(Math.abs(clockErrorMs) < 1, `the clock of run ${run.number} is wrong by ${clockErrorMs} ms`);
+    if (call.kind !== 'call' && call.id === undefined) context.tx.put(receiptsOf(call.cell) + run.number, '');
+    const sending = new Sending(scene, records, context, run, act);
+    if (task.kind === 'random') await takeRandomSteps(context, run, sending);
+    else if (task.kind === 'forward') for (const outgoing of task.outgoing) sending.add(outgoing);
+    else if (task.kind === 'peek')
+      for (const cell of records.cells) run.steps.push(await peekAt(records, context, cell));
+    else if (task.kind === 'fail') return records.runsOf(call).length > task.times ? run.number : giveUp(run);
     else if (task.kind === 'slow') await place.sleep(task.ms);
     else if (task.kind === 'free') run.steps.push(...deleteOldest(context));
     else await new Promise(() => place.crash());
     return run.number;
   };
 
-  return keys.ownership.group(GROUP).service({ state, stored, methods: { act } });
+  /** The state may change while it waits for a stored value, or for nothing. */
+  const look = async (context: LookContext): Promise<Seen> => {
+    const archived: [string, number | undefined][] = [];
+    if (scene.chance(0.2)) await place.sleep(scene.random.float() * 20);
+    for (let reads = scene.random.below(3); reads > 0; reads--) {
+      const id = scene.pick(records.ids);
+      archived.push([archiveOf(context.cell) + id, await context.archive.get(id)]);
+    }
+    return new Map([...archived, ...seenIn(records, context.cell, context)]);
+  };
+
+  return keys.ownership.group(GROUP).service({ state, stored, methods: { act }, queries: { look } });
 }

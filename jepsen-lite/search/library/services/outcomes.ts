@@ -12,7 +12,9 @@ function checkDenial(denied: Call, commits: ReadonlyMap<Run, Commit>): void {
   for (const [{ call }, { revision, hasThrown }] of commits) {
     if (hasThrown || !hasSameId(call, denied)) continue;
     assert(call !== denied, `call ${call.start} has taken effect, although its error denies that`);
-    const isEarlier = call.end < denied.start || revision <= denied.startRevision;
+    // A send may wait for long after its acknowledgement, and the error of one says nothing about other calls.
+    if (denied.kind === 'send') continue;
+    const isEarlier = (call.kind === 'call' && call.end < denied.start) || revision <= denied.startRevision;
     assert(
       !isEarlier || denied.endMs >= call.startMs + RESULT_MS,
       `call ${call.start} has taken effect, although its repetition ${denied.start} was told: ${denied.error}`,
@@ -23,10 +25,7 @@ function checkDenial(denied: Call, commits: ReadonlyMap<Run, Commit>): void {
 /** `commits` are those of the history after `era` restores. Throws at the first anomaly. */
 export function checkOutcomes(records: Records, era: number, commits: ReadonlyMap<Run, Commit>): void {
   const all = [...records.calls.values()];
-  // The response to a call during a restore may come from either history, or from the unobserved end of the old one.
-  const spansRestore = (call: Call): boolean =>
-    records.restores.some(({ start, end }) => call.start < end && call.end > start);
-  const calls = all.filter((call) => call.era === era && !spansRestore(call));
+  const calls = all.filter((call) => call.era === era && !records.spansRestore(call));
   const revisionOf = ({ run }: Call): number => (run && commits.get(run)?.revision) ?? 0;
 
   for (const call of calls) {

@@ -1,4 +1,4 @@
-// One process that serves cells, calls them and writes their keys. It has a machine of its own, which can be paused or killed.
+// One process that serves cells, calls them, and reads and writes their keys. It has a machine of its own, which can be paused or killed.
 
 import {
   type CellWorker,
@@ -16,6 +16,7 @@ import { isClear, outcomeOf } from '../careless/errors.js';
 import { type Loss, losingResponses } from '../careless/lost-responses.js';
 import type { Scene } from '../scene.js';
 import { defineService, METHOD_TIMEOUT_MS } from './method.js';
+import { Reader } from './reader.js';
 import { archiveOf, type Call, CRASHES_OWNER, itemsOf, type Records, type Task } from './records.js';
 
 const TIMEOUT_MS = 10_000;
@@ -32,6 +33,7 @@ const deniesEffect = (error: unknown): boolean =>
 
 export interface CallPlan {
   readonly isDirect?: boolean;
+  readonly isSend?: boolean;
   /** The ID of an earlier call. */
   readonly id?: string | undefined;
   /** Default: random steps. */
@@ -44,6 +46,7 @@ export class Process {
   readonly name: string;
   readonly machine: SimNode;
   readonly sleep: (ms: number) => Promise<void>;
+  readonly reader: Reader;
   worker: CellWorker | undefined;
   /** The number of calls in progress. */
   pending = 0;
@@ -76,6 +79,7 @@ export class Process {
     });
     const keys = scene.namespace === '' ? this.#client : this.#client.namespace(scene.namespace);
     this.#service = defineService(scene, records, keys, this);
+    this.reader = new Reader(scene, records, this.#service, this.name);
   }
 
   crash(powerFails = false): void {
@@ -126,18 +130,22 @@ export class Process {
     if (!(this.#scene.hasFaults && error instanceof RpcError)) throw error;
   };
 
-  /** Makes a random call or write. */
-  step(): Promise<unknown> {
+  /** Makes a random call, send, read or write. */
+  async step(): Promise<unknown> {
     const [scene, { calls, cells }] = [this.#scene, this.#records];
-    if (scene.chance(0.2)) return this.#write(scene.pick(cells));
-    const recent = [...calls.values()].slice(-scene.pick([2, 40]));
+    if (scene.chance(0.18)) return this.#write(scene.pick(cells));
+    if (scene.chance(0.12)) return this.reader.step();
+    const recent = [...calls.values()].filter(({ parent }) => parent === undefined).slice(-scene.pick([2, 40]));
     const repeatable = recent.filter(
       ({ startMs, task }) => scene.nowMs - startMs < REPEATED_WITHIN_MS && task.kind !== 'crash',
     );
     const earlier = scene.chance(0.25) && repeatable.length > 0 ? scene.pick(repeatable) : undefined;
     const cell = earlier?.cell ?? scene.pick(cells);
+    if (scene.chance(0.18)) return this.call(cell, { isSend: true, id: earlier?.id });
     const isDirect = this.worker !== undefined && scene.chance(this.worker.owned.includes(cell) ? 0.7 : 0.03);
-    return this.call(cell, { isDirect, id: earlier?.id });
+    const { outcome } = await this.call(cell, { isDirect, id: earlier?.id });
+    // A copy is most likely to be behind just after a call.
+    return outcome === 'returned' && scene.chance(0.15) && this.reader.query(cell);
   }
 
   #write(cell: string): Promise<unknown> {
@@ -149,26 +157,17 @@ export class Process {
     return (value === undefined ? collection.delete(id) : collection.put(id, value)).catch(this.#afterFault);
   }
 
-  /** Records a call that starts now. */
-  #begin(cell: string, { isDirect = false, id, task = { kind: 'random' }, limitMs }: CallPlan): Call {
-    const [scene, { calls, era, revision }] = [this.#scene, this.#records];
-    const start = scene.nextId();
-    const call: Call = {
+  #begin(cell: string, { isDirect = false, isSend = false, id, task = { kind: 'random' }, limitMs }: CallPlan): Call {
+    const scene = this.#scene;
+    const hasId = isDirect || scene.chance(isSend ? 0.5 : 0.8);
+    return this.#records.begin({
+      kind: isSend ? 'send' : 'call',
       cell,
-      id: id ?? (isDirect || scene.chance(0.8) ? `id${start}` : undefined),
+      id: id ?? (hasId ? `id${scene.nextId()}` : undefined),
       isDirect,
       task,
-      start,
-      end: Number.POSITIVE_INFINITY,
-      startMs: scene.nowMs,
-      endMs: Number.POSITIVE_INFINITY,
       limitMs: limitMs ?? this.#drawLimitMs(),
-      startRevision: revision,
-      era,
-      outcome: 'unknown',
-    };
-    calls.set(start, call);
-    return call;
+    });
   }
 
   #drawLimitMs(): number {
@@ -186,18 +185,21 @@ export class Process {
 
   async #send(call: Call): Promise<void> {
     const [scene, { runs }] = [this.#scene, this.#records];
-    const { cell, id, isDirect, start, startMs, limitMs } = call;
+    const { kind, cell, id, isDirect, start, startMs, limitMs } = call;
     const isImpatient = limitMs < TIMEOUT_MS;
     const limit = isImpatient && scene.chance(0.5) ? { signal: this.#abortAfter(limitMs) } : { timeoutMs: limitMs };
-    scene.trace?.(`${this.name} starts call ${start}: ${cell} ${id}, ${isDirect ? 'direct' : 'stored'}, ${limitMs} ms`);
+    scene.trace?.(
+      `${this.name} starts ${kind} ${start}: ${cell} ${id}, ${isDirect ? 'direct' : 'stored'}, ${limitMs} ms`,
+    );
     this.pending++;
     try {
+      const target = kind === 'send' ? this.#service.send(cell) : this.#service.at(cell);
       const result = isDirect
         ? this.worker?.handle(cell, 'act', start, { ...limit, id: id as string })
-        : this.#service.at(cell).act(start, { ...limit, ...(id !== undefined && { id }) });
+        : target.act(start, { ...limit, ...(id !== undefined && { id }) });
       call.run = runs.get((await result) as number);
       call.outcome = 'returned';
-      scene.expect(call.run !== undefined, `call ${start} has returned what no method has`);
+      scene.expect(kind === 'send' || call.run !== undefined, `call ${start} has returned what no method has`);
       scene.operations++;
     } catch (error) {
       scene.trace?.(`call ${start} fails: ${error}`);
@@ -220,12 +222,13 @@ export class Process {
     return abort.signal;
   }
 
-  #hasReason({ run, isDirect, outcome }: Call, error: unknown, isImpatient: boolean): boolean {
+  #hasReason({ kind, run, isDirect, outcome }: Call, error: unknown, isImpatient: boolean): boolean {
     const { hasFaults } = this.#scene;
     if (error instanceof MethodError && error.code === CRASHES_OWNER) return hasFaults;
     if (!(error instanceof RpcError)) return run !== undefined;
     if (error.code === Code.resourceExhausted) return this.#records.mayBeFull;
-    if (outcome === 'unknown' && !isDirect && !hasFaults) return false;
+    // Only a stored call can be withdrawn.
+    if (outcome === 'unknown' && kind === 'call' && !isDirect && !hasFaults) return false;
     if (error.code === Code.canceled) return isImpatient;
     if (error.code === Code.deadlineExceeded) return isImpatient || hasFaults;
     if (error.code === Code.unavailable) return isDirect || hasFaults;

@@ -6,7 +6,11 @@ import type { Scene } from '../scene.js';
 /** The faults of jepsen-lite/nemesis/rules.ts spread the keys of these cells over partitions. */
 export const GROUP = 'cells';
 export const CELLS = ['a', 'b', 'c'];
+/** Nobody calls this cell. It is only read. */
+export const UNUSED_CELL = 'unused';
 export const OUTBOX = 'outbox';
+/** Methods move these values between the cells. */
+export const COINS = ['gold', 'silver', 'copper'];
 
 /** The code of the error of a call that is blamed for the end of its owners. */
 export const CRASHES_OWNER = 'HEXKEEP_CRASHES_OWNER';
@@ -20,6 +24,11 @@ export const resultsOf = (cell: string): string => `${GROUP}/${cell}/results/act
 export const resourceKeyOf = (cell: string): string => `${GROUP}/.group/resources/${cell}`;
 export const itemsOf = (cell: string): string => `${GROUP}/${cell}/owner/state/items/`;
 export const archiveOf = (cell: string): string => `${GROUP}/${cell}/stored/archive/`;
+export const coinsOf = (cell: string): string => `${GROUP}/${cell}/owner/state/coins/`;
+export const sendsOf = (cell: string): string => `${GROUP}/${cell}/owner/sends/act/`;
+export const timersOf = (cell: string): string => `${GROUP}/${cell}/owner/timers/`;
+/** A run that leaves no result writes its number under this prefix, so that the history shows its commit. */
+export const receiptsOf = (cell: string): string => `${GROUP}/${cell}/receipts/`;
 
 export interface Scan {
   readonly kind: 'scan';
@@ -28,11 +37,25 @@ export interface Scan {
   readonly isComplete: boolean;
 }
 
+/** What a query or a peek has seen at once, by key. */
+export type Seen = ReadonlyMap<string, number | undefined>;
+
 /** Every value that is written is unique. Undefined stands for a missing key. */
 export type Step =
   | { readonly kind: 'read' | 'write'; readonly key: string; readonly value: number | undefined }
   | { readonly kind: 'message'; readonly value: number }
+  /** It makes a send, or sets a timer. `value` is the `start` of that call. */
+  | { readonly kind: 'send'; readonly value: number }
+  | { readonly kind: 'cancel'; readonly name: string }
+  | { readonly kind: 'has'; readonly name: string; readonly isSet: boolean }
+  | { readonly kind: 'peek'; readonly cell: string; readonly seen: Seen }
   | Scan;
+
+/** A send of a method to a cell, or a timer of its own cell. */
+export type Outgoing = { readonly task: Task } & (
+  | { readonly cell: string }
+  | { readonly name: string; readonly delayMs: number }
+);
 
 /** What the method does for a call. */
 export type Task =
@@ -41,14 +64,30 @@ export type Task =
   | { readonly kind: 'slow'; readonly ms: number }
   /** It deletes a value, which a full store must allow. */
   | { readonly kind: 'free' }
+  /** It makes these sends and timers. */
+  | { readonly kind: 'forward'; readonly outgoing: readonly Outgoing[] }
+  /** It peeks at every cell. */
+  | { readonly kind: 'peek' }
+  /** Its first runs throw. */
+  | { readonly kind: 'fail'; readonly times: number }
   /** It ends its process. */
   | { readonly kind: 'crash' };
 
-/** One use of `service.at` or `worker.handle`. Several may have one ID. Its input is `start`. */
+/**
+ * One use of `service.at`, `worker.handle` or `service.send`, or a send or a timer of one run of a method. Several may have one ID.
+ * Its input is `start`.
+ */
 export interface Call {
+  readonly kind: FinishedCall['kind'];
   readonly cell: string;
-  /** An ID that the library has generated is undefined until the history has the call. */
+  /** An ID that the library has generated is undefined until the history has the call. For a send, it stays undefined. */
   id: string | undefined;
+  /** The name of a timer, or the end of the key of a send once the history has it. */
+  name?: string;
+  /** The run that has made this send or timer. */
+  readonly parent?: Run;
+  /** A timer must not run before this time of the scene. */
+  readonly dueMs?: number;
   readonly isDirect: boolean;
   readonly task: Task;
   /** `start` and `end` come from `Scene.nextId`. */
@@ -62,6 +101,7 @@ export interface Call {
   readonly startRevision: number;
   /** The number of restores before its start. */
   readonly era: number;
+  /** A send has returned when it is acknowledged. */
   outcome: 'unknown' | 'returned' | 'no effect';
   /** The run whose result or error it got. */
   run?: Run | undefined;
@@ -85,7 +125,19 @@ export interface Run {
   readonly worker: string;
   readonly token: number;
   readonly era: number;
+  readonly startMs: number;
   readonly steps: Step[];
+}
+
+/** A query that has returned. */
+export interface Query extends Pick<Call, 'cell' | 'start' | 'end' | 'startRevision' | 'era'> {
+  readonly seen: Seen;
+}
+
+/** One use of `follow`. */
+export interface Follower extends Pick<Call, 'start' | 'startRevision' | 'era'> {
+  readonly key: string;
+  readonly values: (number | undefined)[];
 }
 
 export class Records {
@@ -95,6 +147,10 @@ export class Records {
   readonly calls = new Map<number, Call>();
   readonly runs = new Map<number, Run>();
   readonly reports: Report[] = [];
+  readonly queries: Query[] = [];
+  readonly followers: Follower[] = [];
+  /** The sends and timers that an operator has deleted. */
+  readonly discarded = new Set<Call>();
   /** The writes without a call, whatever their outcome. */
   readonly outsideWrites: { readonly key: string; readonly value: number | undefined }[] = [];
   /** The history has every write that was acknowledged before `start`. The old members are gone at `end`. */
@@ -103,15 +159,49 @@ export class Records {
   revision = 0;
   /** Whether a quota may refuse writes. It stays set, because a refusal may be stored or delayed. */
   mayBeFull = false;
-  /** Once this is set, no response is lost, and no method throws or hangs. */
+  hasCompacted = false;
+  /** Once this is set, no response is lost, and no random step throws, hangs or sends. */
   isCalm = false;
+  readonly hasLargeCalls: boolean;
+  readonly #scene: Scene;
 
   constructor(scene: Scene, hasLargeCalls: boolean) {
+    this.#scene = scene;
+    this.hasLargeCalls = hasLargeCalls;
     this.cells = CELLS.slice(scene.random.below(CELLS.length));
-    this.ids = Array.from({ length: hasLargeCalls ? 200 : scene.pick([2, 6, 48]) }, (_, i) => `k${i}`);
+    // A query reads up to 64 values from the store, and more from a copy.
+    this.ids = Array.from({ length: hasLargeCalls ? 200 : scene.pick([2, 6, 6, 48, 66]) }, (_, i) => `k${i}`);
   }
 
   get era(): number {
     return this.restores.length;
+  }
+
+  /** Records a call that starts now. */
+  begin(call: Pick<Call, 'kind' | 'cell' | 'task'> & Partial<Call>): Call {
+    const begun: Call = {
+      id: undefined,
+      isDirect: false,
+      start: this.#scene.nextId(),
+      end: Number.POSITIVE_INFINITY,
+      startMs: this.#scene.nowMs,
+      endMs: Number.POSITIVE_INFINITY,
+      limitMs: Number.POSITIVE_INFINITY,
+      startRevision: this.revision,
+      era: this.era,
+      outcome: 'unknown',
+      ...call,
+    };
+    this.calls.set(begun.start, begun);
+    return begun;
+  }
+
+  runsOf(call: Call): Run[] {
+    return [...this.runs.values()].filter((run) => run.call === call);
+  }
+
+  /** The response to a request during a restore may come from either history, or from the unobserved end of the old one. */
+  spansRestore({ start, end }: Pick<Call, 'start' | 'end'>): boolean {
+    return this.restores.some((restore) => start < restore.end && end > restore.start);
   }
 }

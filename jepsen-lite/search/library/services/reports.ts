@@ -9,16 +9,20 @@ import { type Call, hasSameId, ownerKeyOf, type Records, type Report, type Run }
 const mayHaveGivenUp = ({ outcome, startMs, endMs, limitMs }: Call): boolean =>
   outcome === 'unknown' || Math.round(endMs - startMs) >= limitMs;
 
+/** A timer is reported by its name, and a send without an ID by the end of its key. */
+const isAbout = (report: Report, call: Call): boolean =>
+  hasSameId(call, report) || (call.kind === report.kind && call.cell === report.cell && call.name === report.id);
+
 function checkReport(records: Records, commits: ReadonlyMap<Run, Commit>, report: Report): void {
   const { worker, id, error } = report;
-  const calls = [...records.calls.values()].filter((call) => hasSameId(call, report));
+  const calls = [...records.calls.values()].filter((call) => isAbout(report, call));
   // The end of the history before a restore is not observed.
   const since = calls[0]?.start ?? 0;
   if (records.restores.some(({ start, end }) => end > since && start < report.at)) return;
   const what = `${worker} has reported ${id} with ${report.runs} runs and ${error ?? 'no error'}`;
   assert(calls.length > 0, `${what}, but nobody has called it`);
 
-  const runs = [...records.runs.values()].filter((run) => hasSameId(run.call, report) && run.number < report.at);
+  const runs = [...records.runs.values()].filter((run) => isAbout(report, run.call) && run.number < report.at);
   const ownRuns = runs.filter((run) => run.worker === worker);
   assert(report.runs <= ownRuns.length, `${what}, but has run it ${ownRuns.length} times`);
   const isEffective = (run: Run): boolean => commits.get(run)?.hasThrown === false;
@@ -26,8 +30,8 @@ function checkReport(records: Records, commits: ReadonlyMap<Run, Commit>, report
   else if (error instanceof RpcError && error.message.startsWith('the caller gave up'))
     assert(calls.some(mayHaveGivenUp), `${what}, but no caller has reached its limit`);
 
-  // The other reports of an ID may be those of its other calls.
-  if (calls.length > 1) return;
+  // The other reports of an ID may be those of its other calls, or of the other attempts of a send.
+  if (calls.length > 1 || report.kind !== 'call') return;
   const isInDoubt = error instanceof RpcError && error.code === Code.unavailable;
   if (error !== undefined && !isInDoubt) assert(!ownRuns.some(isEffective), `${what}, but has committed it`);
   if (error instanceof RpcError || error === undefined) return;
@@ -43,7 +47,7 @@ function checkCompleteness(
 ): void {
   for (const { call, worker, token, era } of commits.keys()) {
     if (era !== records.era || present.get(ownerKeyOf(call.cell))?.revision !== token) continue;
-    const reports = records.reports.filter((report) => report.worker === worker && hasSameId(report, call));
+    const reports = records.reports.filter((report) => report.worker === worker && isAbout(report, call));
     const reported = reports.reduce((sum, { runs }) => sum + runs, 0);
     const runs = [...records.runs.values()].filter(
       (run) => run.call === call && run.worker === worker && run.token === token && run.era === era,

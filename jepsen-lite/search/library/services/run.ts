@@ -13,14 +13,17 @@ import { Scene } from '../scene.js';
 import { checkCommits } from './commits.js';
 import { checkCrashes } from './crashes.js';
 import { crashingCall } from './episodes/crash.js';
+import { expectDeliveries, failingSends } from './episodes/deliveries.js';
 import { fullQuota, fullStore, overQuota, STORE_BYTES } from './episodes/full.js';
 import { busyCell, overloadedCell } from './episodes/load.js';
+import { expectCurrentReads } from './episodes/reading.js';
 import { expiringResults, idleCells } from './episodes/silence.js';
 import type { Stage } from './episodes/stage.js';
 import { Fleet } from './fleet.js';
 import { checkOutcomes } from './outcomes.js';
 import type { Process } from './process.js';
-import { GROUP, itemsOf, Records } from './records.js';
+import { checkFollowers, checkQueries } from './reads.js';
+import { COINS, coinsOf, GROUP, itemsOf, Records } from './records.js';
 import { checkReports } from './reports.js';
 import { Timeline } from './timeline.js';
 
@@ -32,7 +35,8 @@ const PUTS_MAX = 128;
 
 /** Each episode with its share of the seeds, and the rounds before it. A costly episode has fewer. */
 const EPISODES = {
-  none: { share: 0.24, rounds: 6, run: async () => {} },
+  none: { share: 0.18, rounds: 6, run: async () => {} },
+  failingSends: { share: 0.06, rounds: 4, run: failingSends },
   busyCell: { share: 0.1, rounds: 4, run: busyCell },
   overloadedCell: { share: 0.12, rounds: 2, run: overloadedCell },
   crashingCall: { share: 0.18, rounds: 4, run: crashingCall },
@@ -96,7 +100,8 @@ class Rounds {
 
   async run(episode: Episode): Promise<void> {
     const { scene, records, fleet } = this.#stage;
-    for (const cell of records.cells) await this.#fill(cell);
+    for (const cell of records.cells) await this.#fill(records.ids.map((id) => itemsOf(cell) + id));
+    await this.#fill(COINS.map((coin) => coinsOf(scene.pick(records.cells)) + coin));
     for (let count = scene.pick([2, 2, 3]); count > 0; count--) await fleet.start();
     for (let round = 0; round < EPISODES[episode].rounds; round++) {
       scene.enter(`round ${round}`);
@@ -107,6 +112,8 @@ class Rounds {
     scene.enter('the recovery');
     records.isCalm = true;
     await fleet.expectRecovery();
+    await expectDeliveries(this.#stage);
+    await expectCurrentReads(this.#stage);
     scene.enter(episode);
     scene.trace?.(`episode: ${episode}`);
     await EPISODES[episode].run(this.#stage);
@@ -119,16 +126,18 @@ class Rounds {
     await scene.sleep(200);
     await timeline.catchUp();
     const commits = timeline.histories.flatMap((history, era) => {
-      const ofEra = checkCommits(records, history);
+      const ofEra = checkCommits(records, timeline.histories, era);
       checkOutcomes(records, era, ofEra);
       checkCrashes(records, era, history);
+      checkQueries(records, era, history, ofEra);
       return [...ofEra];
     });
+    checkFollowers(records, timeline.histories);
     checkReports(records, new Map(commits), timeline.present());
   }
 
-  async #fill(cell: string): Promise<void> {
-    const writes = this.#records.ids.map((id) => ({ key: itemsOf(cell) + id, value: this.#scene.nextId() }));
+  async #fill(keys: readonly string[]): Promise<void> {
+    const writes = keys.map((key) => ({ key, value: this.#scene.nextId() }));
     this.#records.outsideWrites.push(...writes);
     const puts = writes.map(({ key, value }) => op.put(key, String(value)));
     for (let at = 0; at < puts.length; at += PUTS_MAX)
@@ -156,7 +165,10 @@ class Rounds {
     const victim = scene.pick([...all, ...owners, ...owners]);
     const planned = {
       move: () => victim.rejoin(),
-      compact: async () => timeline.client.kv.compact(await timeline.catchUp()),
+      compact: async () => {
+        this.#records.hasCompacted = true;
+        await timeline.client.kv.compact(await timeline.catchUp());
+      },
       quota: () => overQuota(this.#stage, () => this.#burst()),
     };
     const faults = {

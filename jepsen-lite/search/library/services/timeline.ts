@@ -8,7 +8,7 @@ import { restoreInPlace } from '../../../sim/restore-in-place.js';
 import { changeOf } from '../history.js';
 import type { Scene } from '../scene.js';
 import type { EraChange } from './commits.js';
-import { type Call, callsOf, type Records } from './records.js';
+import { type Call, callsOf, type Records, sendsOf } from './records.js';
 
 const TRACED_CHARS_MAX = 500;
 
@@ -48,14 +48,16 @@ export class Timeline {
         this.#scene.trace?.(`revision ${change.revision}: ${change.key} = ${change.value?.slice(0, TRACED_CHARS_MAX)}`);
         history.push({ ...change, era, atMs: this.#scene.nowMs });
         this.#records.revision = change.revision;
-        if (change.value !== undefined && change.key.includes('/owner/calls/')) this.#learnId(change.key, change.value);
+        if (change.value !== undefined && /\/owner\/(calls|sends)\//.test(change.key))
+          this.#learnId(change.key, change.value);
       }
     }
   }
 
   #learnId(key: string, json: string): void {
     const call = this.#records.calls.get(JSON.parse(json).input) as Call;
-    call.id ??= key.slice(callsOf(call.cell).length);
+    if (call.kind === 'call') call.id ??= key.slice(callsOf(call.cell).length);
+    else call.name = key.slice(sendsOf(call.cell).length);
   }
 
   /** The keys that exist at the end of the history, with their last changes. */

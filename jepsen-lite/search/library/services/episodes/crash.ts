@@ -1,9 +1,10 @@
-// One call crashes each process that runs it. It must fail with an error that says so, and the calls around it must succeed.
+// One call, send or timer crashes each process that runs it. It must fail with an error that says so, and the calls around it must succeed.
 
 import assert from 'node:assert/strict';
 import { MethodError } from '../../../../../src/client/index.js';
 import { INHERITING_OWNERS_MAX } from '../crashes.js';
 import { type Call, CRASHES_OWNER } from '../records.js';
+import { sendBy, waitingOf } from './deliveries.js';
 import { expectResult, type Stage } from './stage.js';
 
 const PATIENCE_MS = 50_000;
@@ -17,6 +18,15 @@ async function route({ scene, fleet }: Stage, cell: string, expectBound: () => v
     if (call?.outcome === 'no effect') return call;
     expectBound();
   }
+}
+
+/** A send or a timer has no caller, so it must stay in the store with the error. */
+async function crashWithoutCaller(stage: Stage, cell: string, expectBound: () => void): Promise<void> {
+  await sendBy(stage, stage.scene.pick(['process', 'method', 'timer']), cell, CRASH);
+  await stage.scene.until(() => {
+    expectBound();
+    return waitingOf(stage).some(({ call, record }) => call.task === CRASH && record.failed === true);
+  });
 }
 
 export async function crashingCall(stage: Stage): Promise<void> {
@@ -37,6 +47,7 @@ export async function crashingCall(stage: Stage): Promise<void> {
   };
   const guilty = async (): Promise<void> => {
     await scene.sleep(5);
+    if (scene.chance(0.3)) return crashWithoutCaller(stage, cell, expectBound);
     const call = await (scene.chance(0.3)
       ? route(stage, cell, expectBound)
       : fleet.caller.call(cell, { task: CRASH, limitMs: PATIENCE_MS }));

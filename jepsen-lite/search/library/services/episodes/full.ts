@@ -6,6 +6,7 @@ import { KVService, SpaceReserve } from '../../../../../proto/gen/rpc.js';
 import { Code, op, RpcError } from '../../../../../src/client/index.js';
 import { isOutOfSpace } from '../../../../../src/client/recipes/shared/full-store.js';
 import { type Call, GROUP } from '../records.js';
+import { expectDeliveries } from './deliveries.js';
 import { expectResult, type Stage } from './stage.js';
 
 /** The `--quota-backend-bytes` of a seed that fills the store. */
@@ -58,12 +59,17 @@ async function callWithoutSpace(stage: Stage): Promise<void> {
       return (owner ?? fleet.caller).call(cell, { isDirect: owner !== undefined });
     });
   const earlier = await callSome();
+  // It is due when the store is full.
+  const timer = { name: 'full', delayMs: 2 * REFRESH_MS + 500, task: { kind: 'random' } } as const;
+  await fleet.caller.call(scene.pick(records.cells), { task: { kind: 'forward', outgoing: [timer] } });
   await scene.sleep(REFRESH_MS);
   // Calls are stored in the first half of the reserve.
   for (const reserve of [SpaceReserve.NO_RESERVE, SpaceReserve.HALF_RESERVE]) {
     for (const bytes of BALLAST_BYTES) await fill(stage, reserve, bytes);
     await scene.sleep(REFRESH_MS);
     for (const call of await callSome()) expectResultOrRefusal(call);
+    expectResultOrRefusal(await fleet.caller.call(scene.pick(records.cells), { isSend: true }));
+    await fleet.caller.reader.query(scene.pick(records.cells), 'must succeed');
     for (const { cell, id } of earlier.filter(({ outcome }) => outcome === 'returned'))
       expectResult(await fleet.caller.call(cell, { id }), CALL_MS_MAX, 'a repetition in a full store');
     if (reserve === SpaceReserve.HALF_RESERVE) return;
@@ -81,4 +87,5 @@ export function fullStore(stage: Stage): Promise<void> {
 export async function fullQuota(stage: Stage): Promise<void> {
   await overQuota(stage, () => callWithoutSpace(stage));
   await stage.fleet.expectRecovery();
+  await expectDeliveries(stage);
 }

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { Call, Task } from '../records.js';
+import { expectDeliveries } from './deliveries.js';
 import { expectResult, type Stage } from './stage.js';
 
 /** Calls that start this far apart reach the owner in that order. */
@@ -39,7 +40,8 @@ export async function busyCell({ scene, records, fleet }: Stage): Promise<void> 
 }
 
 /** Calls arrive faster than the cell can run them, and their callers give up. A few are more patient. */
-export async function overloadedCell({ scene, records, fleet }: Stage): Promise<void> {
+export async function overloadedCell(stage: Stage): Promise<void> {
+  const { scene, records, fleet } = stage;
   const cell = scene.pick(records.cells);
   const task = { kind: 'slow', ms: scene.pick([60, 100]) } as const satisfies Task;
   const [limitMs, directShare] = [scene.pick([1_000, 1_400]), scene.pick([0, 0, 0.5, 1])];
@@ -55,6 +57,7 @@ export async function overloadedCell({ scene, records, fleet }: Stage): Promise<
   };
   const patient = async (afterMs: number): Promise<void> => {
     await scene.sleep(afterMs);
+    expectResult(await fleet.caller.call(cell, { task, isSend: true }), limitMs, 'a send under overload');
     expectResult(await fleet.caller.call(cell, { task }), 2 * limitMs, 'a patient one under overload');
   };
 
@@ -74,4 +77,5 @@ export async function overloadedCell({ scene, records, fleet }: Stage): Promise<
   // A direct call fails if its cell moves, as the balancer may decide after such a load.
   for (const call of later) if (!call.isDirect) expectResult(call, limitMs, 'after an overload');
   expectOrder(later);
+  await expectDeliveries(stage);
 }

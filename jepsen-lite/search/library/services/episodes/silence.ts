@@ -1,7 +1,8 @@
-// Nobody calls for minutes. Idle cells leave their group while calls race with that, and results expire.
+// Nobody calls for minutes. Idle cells leave their group while calls and sends race with that, and results expire.
 
 import assert from 'node:assert/strict';
 import { type Call, IDLE_MS, RESULT_MS, resourceKeyOf } from '../records.js';
+import { discardAll, expectRun, RELAY_CELL, sendBy } from './deliveries.js';
 import { expectResult, type Stage } from './stage.js';
 
 /** A stranded call would wait until its caller looks for the cell again, after two seconds. */
@@ -17,7 +18,9 @@ async function sleepUntil({ scene }: Stage, atMs: number): Promise<void> {
 }
 
 /** Resolves to one successful call for each cell. They restart the time after which their cells are idle. */
-async function callAll({ scene, records, fleet }: Stage): Promise<Call[]> {
+async function callAll(stage: Stage): Promise<Call[]> {
+  const { scene, records, fleet } = stage;
+  await discardAll(stage);
   // A direct call keeps its cell in the group until it moves.
   for (const process of fleet.all) await process.rejoin();
   await scene.sleep(3_000);
@@ -28,18 +31,36 @@ async function callAll({ scene, records, fleet }: Stage): Promise<Call[]> {
   return calls;
 }
 
-/** Calls a cell at about the moment at which its owner removes it, or releases it. */
+/** Calls a cell, or sends to it, at about the moment at which its owner removes it, or releases it. */
 async function raceWithRemoval(stage: Stage, last: Call): Promise<void> {
   const { scene, fleet } = stage;
   const offsetMs = scene.random.float() * scene.pick([-40, -6, -6, 4, 30, 500]);
+  const way = scene.pick(['call', 'call', 'process', 'method', 'timer'] as const);
+  const task = { kind: 'slow', ms: scene.pick([0, 50]) } as const;
+  if (way === 'method') {
+    // The cell that sends must have an owner by then.
+    await sleepUntil(stage, last.endMs + IDLE_MS - 2_000);
+    await fleet.caller.call(RELAY_CELL, { task });
+  }
   await sleepUntil(stage, last.endMs + IDLE_MS + offsetMs);
+  if (way !== 'call') return expectRun(stage, await sendBy(stage, way, last.cell, task), WAKE_MS_MAX);
   const caller = scene.pick([fleet.caller, ...fleet.all]);
-  const call = await caller.call(last.cell, { task: { kind: 'slow', ms: scene.pick([0, 50]) } });
+  const call = await caller.call(last.cell, { task });
   expectResult(call, WAKE_MS_MAX, 'to a cell that leaves its group');
 }
 
+/** A cell whose timer is due later than it would be idle stays in its group. */
+async function outlastIdleness(stage: Stage, { cell }: Call): Promise<void> {
+  const delayMs = IDLE_MS + stage.scene.pick([-2, 2, 1_000]);
+  const timer = await sendBy(stage, 'timer', cell, { kind: 'slow', ms: 0 }, delayMs);
+  await sleepUntil(stage, timer.startMs + delayMs);
+  await expectRun(stage, timer, WAKE_MS_MAX);
+}
+
 export async function idleCells(stage: Stage): Promise<void> {
-  await Promise.all((await callAll(stage)).map((call) => raceWithRemoval(stage, call)));
+  await Promise.all(
+    (await callAll(stage)).map((call) => (stage.scene.chance(0.15) ? outlastIdleness : raceWithRemoval)(stage, call)),
+  );
 }
 
 export async function expiringResults(stage: Stage): Promise<void> {
