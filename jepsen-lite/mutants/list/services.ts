@@ -22,8 +22,9 @@ export const servicesMutants: readonly Mutant[] = [
     'A direct call gets its result when the method returns: after a conflict, the store has another result or none.',
     {
       file: `${FOLDER}/batch.ts`,
-      find: 'this.answers.push(answer);',
-      replace: "this.answers.push(answer);\n    if (call.origin.kind === 'direct') call.origin.resolve(answer.result);",
+      find: 'if (isStored) attempt.delete(callKey);',
+      replace: `if (isStored) attempt.delete(callKey);
+    if (call.origin.kind === 'direct') call.origin.resolve(answer.result);`,
     },
   ),
   mutant(
@@ -40,7 +41,11 @@ export const servicesMutants: readonly Mutant[] = [
   mutant(
     'earlier-result-not-compared',
     "A cell's commit does not verify that its calls have no result yet: a repeated call takes effect twice.",
-    { file: `${FOLDER}/batch.ts`, find: ', call.earlier)', replace: ', call.earlier, false)' },
+    {
+      file: `${FOLDER}/batch.ts`,
+      find: 'assume(attempt, nameOf(resultKey), call.earlier)',
+      replace: 'assume(attempt, nameOf(resultKey), call.earlier, false)',
+    },
   ),
   mutant(
     'collection-not-compared',
@@ -92,6 +97,49 @@ export const servicesMutants: readonly Mutant[] = [
   mutant(
     'idle-removal-ignores-calls',
     'An owner removes an idle cell although a call has just arrived: the call waits for a cell without an owner.',
-    { file: `${FOLDER}/idle.ts`, find: ', noCallWaits)', replace: ', ...[noCallWaits].slice(1))' },
+    { file: `${FOLDER}/idle.ts`, find: '[calls, sends, timers].map(', replace: '[calls, sends, timers].slice(1).map(' },
+  ),
+  mutant(
+    'idle-removal-ignores-sends',
+    'An owner removes an idle cell although it has a send or a timer, which then never runs.',
+    {
+      file: `${FOLDER}/idle.ts`,
+      find: '[calls, sends, timers].map(',
+      replace: '[calls, sends, timers].slice(0, 1).map(',
+    },
+  ),
+  mutant('cancelled-timer-runs', 'A commit runs a timer that one of its earlier calls has cancelled or replaced.', {
+    file: `${FOLDER}/batch.ts`,
+    find: 'if (internals.writes.latest.has(name)) return true;',
+    replace: '',
+  }),
+  mutant('timer-runs-early', 'An owner takes a timer for due 20 ms before its time.', {
+    file: `${FOLDER}/sends/schedule.ts`,
+    find: 'next.checkAtMs <= wallMs;',
+    replace: 'next.checkAtMs <= wallMs + 20;',
+  }),
+  mutant(
+    'send-without-its-commit',
+    'A send is written to the commit that its method shares: it is stored although the method then throws.',
+    {
+      file: `${FOLDER}/batch.ts`,
+      find: 'this.#outgoing.open(run)',
+      replace: '{ ...this.#outgoing.open(run), send: this.#outgoing.open({ ...run, tx: this.#attempt.tx }).send }',
+    },
+  ),
+  mutant(
+    'send-does-not-wake',
+    "A method's send does not add its cell to the group: it waits for a cell without an owner.",
+    { file: `${FOLDER}/sends/outgoing.ts`, find: '      targets.add(cell);\n', replace: '' },
+  ),
+  mutant('sends-out-of-order', 'The sends of one commit run in the reverse of their order.', {
+    file: `${FOLDER}/backlog.ts`,
+    find: 'orderOf(a) - orderOf(b)',
+    replace: 'orderOf(b) - orderOf(a)',
+  }),
+  mutant(
+    'stale-query',
+    'A query of a large state does not wait for its copy to catch up: it misses an acknowledged call.',
+    { file: `${FOLDER}/reads/queries.ts`, find: 'caughtUp(revision, ', replace: 'caughtUp(0, ' },
   ),
 ];
