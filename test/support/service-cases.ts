@@ -3,6 +3,7 @@
 import { expect, expectTypeOf } from 'vitest';
 import { z } from 'zod';
 import { Code, type Keys, MethodError, op, textOf, typed } from '../../src/client/index.js';
+import { SEND_CASES } from './service-send-cases.js';
 
 const Driver = z.object({ id: z.string() });
 
@@ -48,6 +49,8 @@ const ascending = (numbers: number[]): number[] => numbers.sort((a, b) => a - b)
 
 /** Each gets the same empty namespace of two clients. */
 export const SERVICE_CASES: Record<string, (owner: Keys, caller: Keys) => Promise<void>> = {
+  ...SEND_CASES,
+
   async 'runs a call once for each ID and method, and again after an error'(owner, caller) {
     await using _ = await dispatchOf(owner).serve();
     const north = dispatchOf(caller).at('nörth');
