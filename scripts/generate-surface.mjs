@@ -31,13 +31,17 @@ const WRAPPERS = {
   ReadonlyArray: 'list',
 };
 /** Type aliases whose functions a program calls. */
-const CALLED_ALIASES = ['CellClient', 'MethodContext'];
+const CALLED_ALIASES = ['CellClient', 'CellSender', 'MethodContext'];
+/** Interfaces whose values a program gets from the library. */
+const GIVEN_INTERFACES = ['CellValues', 'Timers'];
 const HIDDEN = ts.ModifierFlags.Private | ts.ModifierFlags.Protected;
 
 /** The members of each class and interface of the library that its exports lead to. */
 const types = new Map();
 
 const isOwn = (symbol) => symbol.declarations?.[0].getSourceFile().fileName.startsWith(join(root, 'src')) === true;
+
+const isGiven = (symbol) => Boolean(symbol?.flags & ts.SymbolFlags.Class) || GIVEN_INTERFACES.includes(symbol?.name);
 
 const isInternalTag = ({ name, text }) =>
   name === 'internal' || (name === 'deprecated' && ts.displayPartsToString(text).startsWith('Not part of'));
@@ -98,16 +102,17 @@ function shapeOf(type) {
   const [signature] = type.getCallSignatures();
   if (signature !== undefined) return functionOf(signature);
   if (checker.isTupleType(type)) return { fields: { ...checker.getTypeArguments(type).map(shapeOf) } };
-  if (CALLED_ALIASES.includes(type.aliasSymbol?.name)) return classOf(type.aliasSymbol.name, membersOf(type));
+  const alias = (type.aliasSymbol ?? (type.isIntersection() ? type.types[0].aliasSymbol : undefined))?.name;
+  if (CALLED_ALIASES.includes(alias)) return classOf(alias, membersOf(type));
   const [whole] = type.aliasSymbol?.name === 'Pick' ? type.aliasTypeArguments : [];
-  if (whole?.isClass()) return classOf(`Picked${whole.symbol.name}`, membersOf(type));
+  if (whole !== undefined && isGiven(whole.symbol)) return classOf(`Picked${whole.symbol.name}`, membersOf(type));
   if (!(symbol?.flags & (ts.SymbolFlags.Class | ts.SymbolFlags.Interface))) return { fields: membersOf(type) };
   const { name } = symbol;
   if (name in WRAPPERS) return { [WRAPPERS[name]]: shapeOf(checker.getTypeArguments(type)[0]) };
   if (isOwn(symbol) && !types.has(name) && !type.getProperty('stack')) {
     // The entry ends the recursion of a type that refers to itself.
     types.set(name, {});
-    const kind = symbol.flags & ts.SymbolFlags.Class ? 'class' : 'interface';
+    const kind = isGiven(symbol) ? 'class' : 'interface';
     const instance = instances.getProperty(name);
     const described = instance ? checker.getTypeOfSymbol(instance) : checker.getDeclaredTypeOfSymbol(symbol);
     types.set(name, { kind, members: membersOf(described) });

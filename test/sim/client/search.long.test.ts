@@ -54,7 +54,17 @@ it('a seed repeats exactly', async () => {
 it('careless programs call nine methods in ten within 60 seeds, and find no anomaly', async () => {
   const uncalled = new Set(METHODS);
   // Each of these needs a valid schema or definition, or several earlier calls that fit together.
-  const unsuccessful = new Set(['AttemptCollection.put', 'CellClient.a', 'CellCollection.put', 'CellWorker.handle']);
+  const unsuccessful = new Set([
+    'AttemptCollection.put',
+    'CellClient.a',
+    'CellCollection.put',
+    'CellWorker.handle',
+    'CellClient.q',
+    'CellSender.a',
+    'MethodContext.send',
+    'Timers.set',
+    'Collection.follow',
+  ]);
   for (const seed of seeds(60)) {
     const { anomalies, calls } = await runCarelessSeed(seed);
     expect(anomalies, `seed ${seed}`).toEqual([]);

@@ -31,6 +31,8 @@ export interface Supplies {
   readonly connection: () => Pick<ConnectionOptions, 'endpoints' | 'environment'>;
   /** An object that the program has got from the library. */
   thing(type: string): unknown;
+  /** One of the functions of the service whose method is running, or has run. */
+  serviceMethod(): unknown;
   signal(): AbortSignal;
   callback(signature: Signature, name: string, holder: Record<string, unknown> | undefined): unknown;
 }
@@ -40,8 +42,8 @@ const RARE_OPTIONS = ['credentials', 'tls', 'tracer', 'onAttempt'];
 
 /** The default timeout and retries would outlast most programs and lost responses, and the default delta is not unique. */
 const COMMON_OPTIONS = ['options', 'delta', 'callTimeoutMs', 'attemptsMax', 'retryDelayMs'];
-/** Without these, nothing is validated, and the methods of a service have no collections. */
-const SCHEMA_OPTIONS = ['schema', 'state', 'stored'];
+/** Without these, nothing is validated, and a service has no collections or queries. */
+const SCHEMA_OPTIONS = ['schema', 'state', 'stored', 'queries'];
 
 /** Values of the types that are declared outside the library, and that no method returns. */
 export const FOREIGN: Readonly<Record<string, () => unknown>> = {
@@ -133,6 +135,7 @@ export class Arguments {
       case 'void':
         return undefined;
       case 'unknown':
+        if (name === 'method' && scene.chance(0.9)) return supplies.serviceMethod();
         return name === 'request' ? { key: values.bytes('key', method) } : values.any(name);
       case 'boolean':
         return scene.chance(0.5);

@@ -21,11 +21,12 @@ import { Values } from './values.js';
 const ENDINGS = /^(close|abandon|leave|@dispose|@asyncDispose|new .*Client)$/;
 /** The end of one of these affects the whole program. */
 const VITAL = ['library', 'Client', 'Leases', 'Watches', 'Session', 'CellWorker'];
+const IN_SERVICES = ['MethodContext', 'CellCollection', 'CellValues', 'CellView', 'PickedCellValues', 'Timers'];
 /** These ignore invalid options, because a refusal would keep what they release. */
 const CLEANUPS = /^(close|release|resign)$/;
 /** Unless they have a timeout or a signal, these may wait for as long as their client is open. */
 const WAITS =
-  /^(acquire|campaign|claim|work|consume|wait|waitFor|caughtUp|nextChange|drain|observe|observations|@asyncIterator)$/;
+  /^(acquire|campaign|claim|work|consume|wait|waitFor|caughtUp|nextChange|drain|observe|observations|follow|@asyncIterator)$/;
 /** How long anything may take without faults. The longest default timeout is that of a router, 30 s. */
 const HANG_MS = 45_000;
 /** The longest chain of calls that leads to an object, as from a client to a saga's step. */
@@ -147,8 +148,8 @@ export class Program implements Host {
     if (name === 'serve' && this.things.has('CellWorker')) return 0.08;
     const isOwner = (worker: unknown): boolean => (worker as library.CellWorker).owned.length > 0;
     if (owner === 'CellWorker' && !this.things.all(owner).some(isOwner)) return 0.05;
-    // Only a running method has these objects, so defining one service after another does not produce them.
-    if (['MethodContext', 'CellCollection'].includes(owner)) return this.things.has(owner) ? 1 : 0.02;
+    // Only a running method or query has these objects, so defining one service after another does not produce them.
+    if (IN_SERVICES.includes(owner)) return this.things.has(owner) ? 1 : 0.02;
     return isRisky(method) || owner === 'Txn' || name === 'commit' ? 1 : 0.25;
   }
 
@@ -159,6 +160,8 @@ export class Program implements Host {
     try {
       const receiver = things.pick(method.owner, inHand) as object | undefined;
       if (receiver === undefined) throw new Missing(method.owner);
+      // The service was defined without queries.
+      if (method.label === 'CellClient.q' && !('q' in receiver)) return Promise.resolve(undefined);
       // Without a worker, the calls of a service would only wait.
       if (method.owner === 'CellClient' && !things.has('CellWorker') && scene.chance(0.9))
         throw new Missing('CellWorker');
@@ -200,6 +203,11 @@ export class Program implements Host {
         // Programs mostly build an operation or a comparison where they use it.
         if (/^(RequestOp|Compare)Init$/.test(type) && scene.chance(0.6)) void this.#produce(type, inHand, DEPTH_MAX);
         return this.things.pick(type, inHand);
+      },
+      serviceMethod: () => {
+        const context = this.things.pick('MethodContext', inHand);
+        const run = this.#calls.flatMap((call) => call.invocations).find(({ args }) => args[0] === context);
+        return run?.holder?.[scene.pick(['a', 'b'])];
       },
       signal: () => this.#signal(),
       callback: (signature, name, holder) => {

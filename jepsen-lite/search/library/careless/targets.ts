@@ -14,12 +14,13 @@ export function targetOf({ method, receiver, args }: Call, earlier: readonly Cal
     typeof args['id'] === 'string' ? `${fieldOf(collection, 'prefix')}${args['id']}` : undefined;
   if (method.owner === 'StmAttempt') return { attempt: receiver, key: args['key'] };
   if (method.owner === 'Collection') return { attempt: undefined, key: keyIn(receiver) };
-  if (!['AttemptCollection', 'CellCollection'].includes(method.owner))
+  if (method.label === 'MethodContext.send') return { attempt: fieldOf(receiver, 'tx'), key: undefined };
+  if (!['AttemptCollection', 'CellCollection', 'CellValues', 'Timers'].includes(method.owner))
     return { attempt: args['attempt'], key: args['key'] };
   const opened = earlier.find(({ result }) => result === receiver);
   if (opened !== undefined) return { attempt: opened.args['attempt'], key: keyIn(opened.receiver) };
   const hasReceiver = (state: unknown): boolean =>
-    ['items', 'archive'].some((name) => fieldOf(state, name) === receiver);
+    ['items', 'archive', 'timers'].some((name) => fieldOf(state, name) === receiver);
   const neighbour = earlier.find(({ result }) => hasReceiver(result));
   const context =
     neighbour?.receiver ??
