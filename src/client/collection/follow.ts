@@ -34,6 +34,7 @@ export async function* followKey(
       if (binding?.isOver === true) continue;
       const current = responses[0]?.responseRange?.kvs[0];
       const watch = watches.key(key, { startRevision: (header?.revision ?? 0) + 1, signal });
+      watch.wantsProgress = () => false;
       try {
         if (yielded !== (current?.modRevision ?? 0)) yield current;
         yielded = current?.modRevision ?? 0;

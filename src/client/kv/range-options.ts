@@ -42,8 +42,12 @@ export const rangeSelection: Fields<RangeSelection> = {
   maxCreateRevision: wholeNumber,
 };
 
-export const rangeRequest = (range: RangeRequestInit, options: RangeSelection): RangeRequestInit => ({
-  ...range,
+export const rangeRequest = (
+  { key, rangeEnd }: Pick<RangeRequestInit, 'key' | 'rangeEnd'>,
+  options: RangeSelection,
+): RangeRequestInit => ({
+  key,
+  rangeEnd,
   revision: options.revision,
   serializable: options.serializable,
   keysOnly: options.keysOnly,

@@ -78,6 +78,8 @@ const PROGRESS_RETRY_MS_MAX = 250;
 /** The pause before `caughtUp` checks the keys with a read, if the server may be ignoring those requests. */
 const VERIFY_MS_MIN = 100;
 const VERIFY_MS_MAX = 5_000;
+/** `delivered` asks for progress only this often. Its event is late in an overloaded process, which more requests would slow further. */
+const DELIVERY_MS = 5_000;
 /** The codes of a missing permission, an invalid token and a wrong password. */
 const DENIALS: ReadonlySet<Code> = new Set([Code.permissionDenied, Code.unauthenticated, Code.invalidArgument]);
 
@@ -225,7 +227,7 @@ export class NearCache implements Disposable {
 
   /** Like `caughtUp` for a write under the prefix, whose event needs no progress request. @internal */
   delivered(revision: number): Promise<void> {
-    return this.#reach(revision, Number.POSITIVE_INFINITY, this.signal, VERIFY_MS_MAX);
+    return this.#reach(revision, Number.POSITIVE_INFINITY, this.signal, DELIVERY_MS);
   }
 
   async #reach(revision: number, deadlineMs: number, signal: AbortSignal, quietMs = 0): Promise<void> {
@@ -243,7 +245,8 @@ export class NearCache implements Disposable {
         // their repeated requests.
         if (requests === this.#watches.progressRequests) this.#watch?.requestProgress();
         requests = this.#watches.progressRequests;
-        requestAtMs = nowMs + backoffMs(environment, attempts++, PROGRESS_RETRY_MS_MIN, PROGRESS_RETRY_MS_MAX);
+        requestAtMs =
+          nowMs + (quietMs || backoffMs(environment, attempts++, PROGRESS_RETRY_MS_MIN, PROGRESS_RETRY_MS_MAX));
       }
       if (nowMs >= verifyAtMs && this.#watches.hasFutureStart) {
         verifyAtMs = nowMs + Math.min(nowMs - beganMs, VERIFY_MS_MAX);
@@ -295,6 +298,7 @@ export class NearCache implements Disposable {
       try {
         watch ??= await this.#reload();
         this.#watch = watch;
+        watch.wantsProgress = () => this.#waiting.size > 0;
         this.#verified = 0;
         this.#denial = undefined;
         refusals = 0;

@@ -302,7 +302,7 @@ export class Watches {
       this.#starts.delete(watchId);
       if (trusted !== undefined && watchId < trusted.idLimit) watcher.idleUntil(trusted.revision);
       watcher.setStale(undefined);
-      if (isWanted) watcher.progressed(header);
+      if (isWanted && watcher.wantsProgress()) watcher.progressed(header);
     }
   }
 

@@ -97,6 +97,8 @@ export class Watcher implements AsyncIterable<WatchBatch> {
   #finished: (() => void) | undefined;
   /** Resolves when the server has confirmed the watch, so that it sees all later changes, or when the watch ends. */
   readonly ready: Promise<void>;
+  /** Whether it gets the responses to the stream's progress requests. A process with thousands of watches cannot wake them all. @internal */
+  wantsProgress = (): boolean => true;
 
   /** @deprecated Not part of the public API. */
   constructor(owner: WatchOwner, request: WatchCreateRequestInit) {

@@ -32,6 +32,7 @@ export class Results {
     this.close();
     this.#startRevision = revision + 1;
     this.#watch = this.#watches.prefix(this.#prefix, { startRevision: this.#startRevision, ignoreDeletes: true });
+    this.#watch.wantsProgress = () => false;
     this.#deliver(this.#watch).catch(() => {});
   }
 
