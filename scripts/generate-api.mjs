@@ -36,7 +36,7 @@ const SECTIONS = {
   'Cell services': [
     'Service ServiceDefinition MethodContext MethodTools Send Timers QueryContext CellState CellCollection',
     'CellViews CellView CellValues CellClient CellSender ServiceCallOptions',
-    'ServeOptions FinishedCall CellWorker MethodError',
+    'ServeOptions SendStatus FinishedCall CellWorker MethodError',
   ],
   'Ownership of resources': [
     'Ownership OwnershipGroup ResourceSpec JoinOptions OwnershipWorker OwnedResource',

@@ -16,11 +16,15 @@ export const RECIPE_GROUPS: readonly GroupSpec[] = [
 const ONLY_NAME = atMost(1, 'this command accepts one argument: the name');
 const LIMIT = new Flag('limit', 'count', '100', 'print at most this many; 0 prints all');
 const ALL_DEAD = switchFlag('all', 'every dead letter, instead of the given IDs');
+const ALL_CELLS = switchFlag('all-cells', 'every dead letter of every cell, instead of a given cell');
+const GROUP_AND_CELL = atMost(2, 'this command accepts two arguments: the group and the cell');
+const ONE_INPUT = atMost(4, 'this command accepts the group, the cell, the method and one input; quote the input');
 
 const outbox = async () => import('./recipes/outbox.js');
 const ownership = async () => import('./recipes/ownership.js');
 const queue = async () => import('./recipes/queue.js');
 const saga = async () => import('./recipes/saga.js');
+const sends = async () => import('./recipes/sends.js');
 const service = async () => import('./recipes/service.js');
 
 const COMMANDS: readonly CommandSpec[] = [
@@ -68,7 +72,7 @@ const COMMANDS: readonly CommandSpec[] = [
     summary: 'Shows the workers of a group with their loads, and the resources without an owner',
     description: [
       "The imbalance is the highest load of a worker divided by that worker's fair share.",
-      'For a service it also lists the cells with waiting calls, or with failures in the last minute, the worst first.',
+      'For a service it also lists the cells with waiting calls, dead letters, or failures in the last minute, the worst first.',
     ].join('\n'),
     examples: ['kvctl ownership status cells'],
     flags: [LIMIT],
@@ -185,7 +189,7 @@ const COMMANDS: readonly CommandSpec[] = [
   {
     path: 'service call',
     usage: 'service call <group> <cell> <method> [<input> | -] [flags]',
-    args: atMost(4, 'this command accepts the group, the cell, the method and one input; quote the input'),
+    args: ONE_INPUT,
     summary: 'Calls a method of a cell, and prints its result as JSON',
     description: [
       'The input is JSON, and "-" reads it from standard input. An interrupt withdraws the call.',
@@ -200,6 +204,66 @@ const COMMANDS: readonly CommandSpec[] = [
     load: async () => (await service()).call,
   },
   {
+    path: 'service dead',
+    usage: 'service dead <group> [<cell>] [flags]',
+    args: GROUP_AND_CELL,
+    summary: 'Lists the dead letters of a cell, or of all cells, with their errors and inputs',
+    description: 'A dead letter is a send or a timer that has failed, and has no attempts left.',
+    examples: ['kvctl service dead cells', 'kvctl service dead cells north -w json'],
+    flags: [LIMIT],
+    load: async () => (await sends()).dead,
+  },
+  {
+    path: 'service discard',
+    usage: 'service discard <group> (<cell> <id>... | <cell> --all | --all-cells) [flags]',
+    args: 'any',
+    summary: 'Deletes sends and timers that have no attempts left',
+    description: '"service dead" shows their IDs.',
+    examples: ['kvctl service discard cells north --all'],
+    flags: [ALL_DEAD, ALL_CELLS],
+    load: async () => (await sends()).discard,
+  },
+  {
+    path: 'service retry',
+    usage: 'service retry <group> (<cell> <id>... | <cell> --all | --all-cells) [flags]',
+    args: 'any',
+    summary: 'Runs sends and timers that have no attempts left again, with all their attempts',
+    description: '"service dead" shows their IDs.',
+    examples: ['kvctl service retry cells north --all', 'kvctl service retry cells --all-cells'],
+    flags: [ALL_DEAD, ALL_CELLS],
+    load: async () => (await sends()).retry,
+  },
+  {
+    path: 'service send',
+    usage: 'service send <group> <cell> <method> [<input> | -] [flags]',
+    args: ONE_INPUT,
+    summary: 'Stores a call of a method, and does not wait for it',
+    description: [
+      'The input is JSON, and "-" reads it from standard input. A send whose method is missing or keeps failing becomes a dead letter.',
+      'Exit codes: 0 it is stored, 9 it is not stored and may succeed later, 1 any other failure.',
+    ].join('\n'),
+    examples: [`kvctl service send cells north requestRide '{"id":"ride-7"}' --id=ride-7`],
+    flags: [
+      new Flag(
+        'id',
+        'string',
+        '',
+        'do nothing if a send with this ID is stored, or has succeeded in the last five minutes',
+      ),
+      new Flag('timeout', 'duration', '10s', 'how long to wait for the store; at most 2m'),
+    ],
+    load: async () => (await service()).send,
+  },
+  {
+    path: 'service sends',
+    usage: 'service sends <group> <cell> [flags]',
+    args: GROUP_AND_CELL,
+    summary: 'Lists the pending, retrying and failed sends of a cell',
+    examples: ['kvctl service sends cells north'],
+    flags: [LIMIT],
+    load: async () => (await sends()).sends,
+  },
+  {
     path: 'service state',
     usage: 'service state <group> <cell> [<collection>] [flags]',
     args: atMost(3, 'this command accepts the group, the cell and one collection'),
@@ -209,10 +273,20 @@ const COMMANDS: readonly CommandSpec[] = [
     load: async () => (await service()).state,
   },
   {
+    path: 'service timers',
+    usage: 'service timers <group> <cell> [flags]',
+    args: GROUP_AND_CELL,
+    summary: 'Lists the pending, retrying and failed timers of a cell, with their due times',
+    examples: ['kvctl service timers cells north'],
+    flags: [LIMIT],
+    load: async () => (await sends()).timers,
+  },
+  {
     path: 'service waiting',
     usage: 'service waiting <group> <cell> [flags]',
-    args: atMost(2, 'this command accepts two arguments: the group and the cell'),
-    summary: 'Lists the stored calls that wait for a cell, the oldest first',
+    args: GROUP_AND_CELL,
+    summary:
+      'Lists the stored calls that wait for a cell, and its due sends and timers, in the order in which they were stored',
     examples: ['kvctl service waiting cells north'],
     flags: [LIMIT],
     load: async () => (await service()).waiting,

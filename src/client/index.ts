@@ -139,6 +139,7 @@ export type {
 export { MethodError } from './recipes/service/protocol.js';
 export { CellView } from './recipes/service/reads/view.js';
 export type { ServiceCallOptions } from './recipes/service/request.js';
+export type { SendStatus } from './recipes/service/sends/dead-letters.js';
 export { type CellClient, type CellSender, type ServeOptions, Service } from './recipes/service/service.js';
 export { CellCollection } from './recipes/service/state.js';
 export { CellWorker } from './recipes/service/worker.js';

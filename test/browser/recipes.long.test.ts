@@ -34,7 +34,7 @@ afterAll(async () => {
 
 it('lists the recipes with their main figures', async () => {
   await tab.go('recipes');
-  expect(await tab.cells('Ownership groups', 'app/')).toEqual(['app/cells', '2', '5', '1', '1.00×', '–']);
+  expect(await tab.cells('Ownership groups', 'app/')).toEqual(['app/cells', '2', '5', '1', '1.00×', '–', '–']);
   expect((await tab.cells('Queues', 'app/')).slice(0, 5)).toEqual(['app/receipts', '1', '0', '0', '3']);
   expect((await tab.cells('Outboxes', 'app/')).slice(0, 2)).toEqual(['app/events', '2']);
   expect((await tab.cells('Sagas', 'app/')).slice(0, 4)).toEqual(['app/billing', '0', '1', '1']);
@@ -137,8 +137,23 @@ it("shows the failures of a service's cells, with their names as text", async ()
       Buffer.from(value).includes('"timeout":3'),
     ),
   );
+  await client.kv.put(`fares/${MARKUP}/owner/sends/hang/1`, '{"failed":true}');
   await tab.go('recipes?ownership=fares');
-  expect(await tab.cells('Calls', 'anna')).toEqual([MARKUP, 'failing', 'anna', '0', '–', '3', '0', '0', '0', '0']);
+  expect(await tab.cells('Calls', 'anna')).toEqual([
+    MARKUP,
+    'failing',
+    'anna',
+    '0',
+    '–',
+    '3',
+    '0',
+    '0',
+    '0',
+    '0',
+    '0',
+    '1',
+  ]);
+  await tab.sees('kvctl service dead');
   await tab.expectReadable();
 });
 

@@ -87,13 +87,84 @@ test.each([
   ['call app/bnak north echo', 1, 'there is no ownership group'],
   ['state app/bnak north', 1, 'there is no ownership group'],
   ['waiting app/bnak north', 1, 'there is no ownership group'],
+  ['send app/bnak north echo', 1, 'there is no ownership group'],
+  ['timers app/bnak north', 1, 'there is no ownership group'],
+  ['dead app/bnak', 1, 'there is no ownership group'],
+  ['retry app/bnak --all-cells', 1, 'there is no ownership group'],
+  ['sends app/bank', 128, 'the cell is missing'],
+  ['discard app/bank --all', 128, 'the cell is missing'],
+  ['discard app/bank north', 128, 'give IDs or --all after the cell'],
+  ['discard app/bank north timers/t --all', 128, 'but not both'],
+  ['discard app/bank north --all-cells', 128, 'but not both'],
+  ['retry app/bank north timers/t', 1, 'do not name a dead letter of "app/bank/north": timers/t'],
 ])('service %s fails', async (line, code, message) => {
   expect(await kvctl(`service ${line}`)).toMatchObject({ code, stderr: expect.stringContaining(message) });
+});
+
+test('a send takes effect once for its ID', async () => {
+  for (const _ of [1, 2])
+    expect(await kvctl('service send app/bank east pay 5 --id=s1')).toMatchObject({ code: 0, stdout: '1 sent\n' });
+  await until('the send', async () => (await kvctl('service sends app/bank east')).stdout === 'No sends.\n');
+  expect((await kvctl('service call app/bank east pay 0')).stdout).toBe('5\n');
+});
+
+test('sends and timers are listed as text, and the dead letters among them are retried or discarded', async () => {
+  const dead = { failed: true, failures: 12, error: HOSTILE };
+  const records = {
+    'a/owner/sends/pay/1': { ...dead, input: 1 },
+    'a/owner/sends/pay/2': { input: 2, failures: 1, error: 'busy', dueMs: 4e12 },
+    'a/owner/timers/far': { method: 'pay', dueMs: 9e15 },
+    'a/owner/timers/late': { method: 'pay', input: 3, dueMs: 1_000 },
+    [`b/owner/timers/${HOSTILE}`]: { ...dead, method: 'pay', input: HOSTILE },
+    'c/owner/sends/pay/1': dead,
+    'd/owner/sends/pay/1': dead,
+  };
+  for (const [path, record] of Object.entries(records)) await client.kv.put(`post/${path}`, JSON.stringify(record));
+  await client.ownership.group('post').add(['a', 'b', 'c', 'd', 'empty']);
+  await kvctl('service send post a pay 4 --id=3');
+  expect((await json('service sends post a')).sends).toEqual([
+    { id: 'sends/pay/1', state: 'failed', method: 'pay', failures: 12, error: expect.any(String), input: '1' },
+    {
+      id: 'sends/pay/2',
+      state: 'retrying',
+      method: 'pay',
+      due: '2096-10-02T07:06:40.000Z',
+      failures: 1,
+      error: 'busy',
+      input: '2',
+    },
+    { id: 'sends/pay/3', state: 'pending', method: 'pay', input: '4' },
+  ]);
+  expect((await json('service timers post a')).timers).toMatchObject([
+    { id: 'timers/far', due: '9000000000000000' },
+    { id: 'timers/late', due: '1970-01-01T00:00:01.000Z' },
+  ]);
+  expect((await json('service waiting post a')).calls).toMatchObject([
+    { kind: 'timer', method: 'pay', id: 'late', input: '3' },
+    { kind: 'send', method: 'pay', id: '3', input: '4' },
+  ]);
+  const [, row = ''] = textOf((await kvctl('service dead post b')).stdout).split('\n');
+  expect(row.trim().split(/ +/)).toEqual(['b', `timers/${ESCAPED}`, 'pay', '12', ESCAPED, `"${ESCAPED}"`]);
+  const deadCells = async () =>
+    (await json('service dead post')).dead_letters.map(({ cell }: { cell: string }) => cell);
+  expect(await deadCells()).toEqual(['a', 'b', 'c', 'd']);
+  const status = await kvctl('ownership status post -w json');
+  expect(JSON.parse(status.stdout).services).toMatchObject([{ dead_letters: 4 }]);
+  expect(status.stderr).toContain('"kvctl service dead"');
+  expect((await kvctl('doctor')).stdout).toContain('The service "post" has 4 dead letters. [cell-dead-letters]');
+
+  expect((await kvctl('service retry post a sends/pay/1')).stdout).toBe('1 retried\n');
+  expect((await json('service sends post a')).sends[0]).toMatchObject({ state: 'pending', input: '1' });
+  expect((await json('service discard post b --all')).result).toEqual([{ discarded: 1 }]);
+  expect(await deadCells()).toEqual(['c', 'd']);
+  expect((await kvctl('service retry post --all-cells')).stdout).toBe('2 retried\n');
+  expect((await kvctl('service dead post')).stdout).toBe('No dead letters.\n');
 });
 
 test('waiting calls and failures appear in the status, the doctor and the metrics', async () => {
   await client.kv.put('unserved/north/owner/calls/pay/z', '{"input":1,"traceparent":""}');
   await client.kv.put('unserved/north/owner/calls/pay/a', 'broken');
+  await client.kv.put('unserved/north/owner/sends/pay/b', '{"failed":true}');
   expect((await json('service waiting unserved north')).calls).toMatchObject([
     { method: 'pay', id: 'z', input: '1' },
     { method: 'pay', id: 'a', input: 'broken' },
@@ -120,6 +191,8 @@ test('waiting calls and failures appear in the status, the doctor and the metric
         'hexkeep_service_unhealthy_cells{name="unserved",state="stalled"} 1',
         'hexkeep_service_unhealthy_cells{name="app/bank",state="failing"} 0',
         'hexkeep_service_cell_waiting_calls{name="unserved",cell="north"} 2',
+        'hexkeep_service_dead_letters{name="unserved"} 1',
+        'hexkeep_service_cell_dead_letters{name="unserved",cell="north"} 1',
         expect.stringMatching(/^hexkeep_service_recent_failures\{name="app\/bank",kind="method"\} [1-9]/),
       ]),
     );

@@ -75,6 +75,9 @@ export const groupFigures = (group: InspectedGroup): Figure[] => [
   group.service === undefined
     ? { name: 'Unhealthy cells', text: '–', tone: 'plain' }
     : count('Unhealthy cells', unhealthyCells(group.service).length, 'warn'),
+  group.service === undefined
+    ? { name: 'Dead letters', text: '–', tone: 'plain' }
+    : count('Dead letters', group.service.total.deadLetters, 'warn'),
 ];
 
 const serviceFigures = ({ total }: ServiceStatus): Figure[] => [

@@ -98,6 +98,12 @@ export async function limited<T>(context: Context, items: AsyncIterable<T> | Ite
   return shown;
 }
 
+/** Prints how many were changed. `done` is a word such as `retried`. */
+export async function printCount(context: Context, count: number, done: string): Promise<void> {
+  const records = [[[done, count] as const]];
+  (await context.printer()).report({ header: undefined, title: 'result', records, picture: `${count} ${done}\n` });
+}
+
 interface Change {
   /** As in `retried`. */
   readonly done: string;
@@ -120,13 +126,7 @@ export async function changeEach({ context, name, rest }: Target, change: Change
     if (await change.apply(id)) count++;
     else if (selected === undefined) missed.push(id);
   }
-  const records = [[[change.done, count] as const]];
-  (await context.printer()).report({
-    header: undefined,
-    title: 'result',
-    records,
-    picture: `${count} ${change.done}\n`,
-  });
+  await printCount(context, count, change.done);
   if (missed.length > 0)
     fail(`skipped the IDs that do not name ${change.expected} of ${JSON.stringify(name)}: ${missed.join(', ')}`);
 }

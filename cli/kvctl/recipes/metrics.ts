@@ -2,7 +2,11 @@
 
 import type { GroupStatus, ResourceState, WorkerState } from '../../../src/client/index.js';
 import { faultsOf, isUnhealthy } from '../../../src/client/recipes/service/report.js';
-import type { CellStatus, ServiceStatus } from '../../../src/client/recipes/service/status.js';
+import {
+  type CellStatus,
+  cellsWithDeadLetters,
+  type ServiceStatus,
+} from '../../../src/client/recipes/service/status.js';
 import { imbalanceOf } from '../../../src/client/recipes/status/balance.js';
 import type { LabelName } from '../../../src/observability/metrics/labels.js';
 import type { Series, Sources } from '../../../src/observability/sources.js';
@@ -86,14 +90,18 @@ export function addRecipeMetrics(sources: Sources, latest: () => Survey): void {
   services.by('state', 'hexkeep_service_unhealthy_cells', 'Cells that are `stalled` or `failing`.', ({ cells }) =>
     ['stalled', 'failing'].map((state) => [state, cells.filter(({ health }) => health === state).length]),
   );
-  services.one('hexkeep_service_waiting_calls', 'Calls that wait or run.', ({ total }) => total.waiting);
+  services.one(
+    'hexkeep_service_waiting_calls',
+    'Calls that wait or run, with the sends and timers that are due.',
+    ({ total }) => total.waiting,
+  );
   services.one('hexkeep_service_oldest_call_seconds', 'How long the oldest call has waited.', ({ total }) =>
     seconds(total.oldestMs),
   );
   services.by(
     'kind',
     'hexkeep_service_recent_failures',
-    'Calls of the last minute that ended with a `timeout`, `conflict`, `crash` or `refusal`, or an error of their `method`.',
+    'Calls of the last minute that ended with a `timeout`, `conflict`, `crash` or `refusal`, a failed `retry` of a send or a timer, or another error of their `method`.',
     ({ total }) => Object.entries(total.failures),
   );
   services.by(
@@ -111,8 +119,22 @@ export function addRecipeMetrics(sources: Sources, latest: () => Survey): void {
   services.by(
     'cell',
     'hexkeep_service_cell_recent_failures',
-    "A cell's failed calls of the last minute, without the errors of their methods.",
+    "A cell's failed calls of the last minute, without those of the kind `method`.",
     byCell(faultsOf),
+  );
+  services.one(
+    'hexkeep_service_dead_letters',
+    'Sends and timers that have no attempts left.',
+    ({ total }) => total.deadLetters,
+  );
+  services.by(
+    'cell',
+    'hexkeep_service_cell_dead_letters',
+    'The dead letters of the ten cells that have the most.',
+    (service) =>
+      cellsWithDeadLetters(service)
+        .slice(0, CELLS_MAX)
+        .map(({ cell, deadLetters }) => [cell, deadLetters]),
   );
 
   const queues = gaugesOf(() => latest().queues);

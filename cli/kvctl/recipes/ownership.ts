@@ -59,6 +59,8 @@ export const status = onRecipe(async (target) => {
     { title: 'services', records: serviceRecords(name, group.service) },
     { title: 'cells', records: cells },
   );
+  if ((group.service?.total.deadLetters ?? 0) > 0)
+    warnOf('some sends or timers have no attempts left; "kvctl service dead" lists them with their errors');
   if (group.service?.error !== undefined) warnOf(`some waiting calls may be missing: ${group.service.error}`);
 });
 

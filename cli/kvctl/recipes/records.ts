@@ -24,13 +24,15 @@ const FAILURE_COLUMNS = {
   conflict: 'conflicts',
   crash: 'crashes',
   refusal: 'refusals',
+  retry: 'failed_retries',
   method: 'method_errors',
 } as const;
 
-const callColumns = ({ waiting, oldestMs, failures }: CallFigures): ReportRecord => [
+const callColumns = ({ waiting, oldestMs, failures, deadLetters }: CallFigures): ReportRecord => [
   ['waiting', waiting],
   ['oldest_seconds', seconds(oldestMs)],
   ...FAILURE_KINDS.map((kind) => [FAILURE_COLUMNS[kind], failures[kind]] as const),
+  ['dead_letters', deadLetters],
 ];
 
 /** Empty for a group without a service. */

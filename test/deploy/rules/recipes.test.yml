@@ -53,6 +53,22 @@ tests:
               summary: Calls wait too long or fail in cells of the service a.
               runbook: docs/guide/runbooks.md#hexkeepcellsunhealthy
 
+  - name: HexkeepCellDeadLetters fires after 5 minutes, until the dead letters are gone
+    interval: 1m
+    input_series:
+      - series: 'hexkeep_service_dead_letters{job="recipes", instance="x", name="a"}'
+        values: '0x5 2x60 0x5'
+    alert_rule_test:
+      - { alertname: HexkeepCellDeadLetters, eval_time: 10m, exp_alerts: [] }
+      - alertname: HexkeepCellDeadLetters
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: recipes, name: a }
+            exp_annotations:
+              summary: Sends or timers of the service a have no attempts left. Run kvctl service dead.
+              runbook: docs/guide/runbooks.md#hexkeepcelldeadletters
+      - { alertname: HexkeepCellDeadLetters, eval_time: 68m, exp_alerts: [] }
+
   - name: HexkeepQueueStalled fires after 5 minutes
     interval: 1m
     input_series:

@@ -33,6 +33,7 @@ it('has a check and a runbook entry for each alert, with its threshold', () => {
     0,
     IMBALANCE_WARNING,
     0,
+    0,
     AGE_MS_WARNING / 1_000,
     0,
     LAG_MS_WARNING / 1_000,

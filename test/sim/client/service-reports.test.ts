@@ -75,9 +75,9 @@ it('counts each kind of failure for a minute, and writes nothing before and afte
     await cell.conflict().catch(ignore);
     await cell.crashed().catch(ignore);
     await sleep(5_500);
-    const failures = { timeout: 2, conflict: 1, crash: 1, refusal: 1, method: 5 };
+    const failures = { timeout: 2, conflict: 1, crash: 1, refusal: 1, retry: 0, method: 5 };
     expect((await inspect(scene)).service?.cells).toEqual([
-      { cell: 'a', worker: 'anna', health: 'failing', waiting: 0, oldestMs: 0, ended: 22, failures },
+      { cell: 'a', worker: 'anna', health: 'failing', waiting: 0, oldestMs: 0, ended: 22, failures, deadLetters: 0 },
     ]);
     expect(await findingsOf(scene)).toEqual([
       'WARNING cells-unhealthy: The cell "a" on "anna" failed 5 of 22 calls in the last minute (timeout: 2, conflict: 1, crash: 1, refusal: 1).',

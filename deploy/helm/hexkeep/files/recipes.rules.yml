@@ -25,6 +25,13 @@ groups:
         annotations:
           summary: Calls wait too long or fail in cells of the service {{ $labels.name }}.
           runbook: docs/guide/runbooks.md#hexkeepcellsunhealthy
+      - alert: HexkeepCellDeadLetters
+        expr: max by (job, cluster, name) (hexkeep_service_dead_letters) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Sends or timers of the service {{ $labels.name }} have no attempts left. Run kvctl service dead.
+          runbook: docs/guide/runbooks.md#hexkeepcelldeadletters
       - alert: HexkeepQueueStalled
         expr: max by (job, cluster, name) (hexkeep_queue_age_seconds or hexkeep_saga_age_seconds) > 300
         for: 5m

@@ -92,6 +92,16 @@ export class Layout {
     return `${this.owner(resource)}/calls/`;
   }
 
+  /** The prefix of a cell's sends. @internal */
+  sends(resource: string): string {
+    return `${this.owner(resource)}/sends/`;
+  }
+
+  /** The prefix of a cell's timers. @internal */
+  timers(resource: string): string {
+    return `${this.owner(resource)}/timers/`;
+  }
+
   home(resource: string): string {
     return `${this.group}homes/${resource}`;
   }

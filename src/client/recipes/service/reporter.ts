@@ -1,4 +1,5 @@
-// Counts how the calls of one worker end, and publishes the cells that have recent failures or long waits. See report.ts.
+// Counts how the calls of one worker end, and publishes the cells that have recent failures, long waits or dead letters.
+// See report.ts.
 
 import { SpaceReserve } from '../../../../proto/gen/rpc.js';
 import { getOrAdd } from '../../../collections.js';
@@ -23,17 +24,26 @@ export const REPORT_CELLS_MAX = 20;
 const REFUSALS: readonly Code[] = [Code.resourceExhausted, Code.unimplemented, Code.permissionDenied, Code.unavailable];
 
 /** Undefined for a success, and if the outcome is unknown. */
-function failureOf({ answer, isInDoubt, failure, runs, conflictsAlone, writesBeside }: Call): FailureKind | undefined {
+function failureOf({
+  answer,
+  isInDoubt,
+  failure,
+  runs,
+  conflictsAlone,
+  writesBeside,
+  send,
+}: Call): FailureKind | undefined {
   if (answer === undefined) return isInDoubt ? undefined : 'timeout';
   const { error } = answer;
   if (error === undefined) return undefined;
   if (isCrashError(error)) return 'crash';
-  if (!(error instanceof RpcError)) return 'method';
+  const thrown = (send?.record.failures ?? 0) > 0 ? 'retry' : 'method';
+  if (!(error instanceof RpcError)) return thrown;
   const isFromOwner = error === failure;
   if (error.code === Code.aborted && (conflictsAlone >= CONFLICTS_MAX || (!isFromOwner && writesBeside.length > 0)))
     return 'conflict';
   if (error.code === Code.deadlineExceeded || (error.code === Code.aborted && isFromOwner)) return 'timeout';
-  return isFromOwner || runs === 0 || REFUSALS.includes(error.code) ? 'refusal' : 'method';
+  return isFromOwner || runs === 0 || REFUSALS.includes(error.code) ? 'refusal' : thrown;
 }
 
 /** The calls that have ended between two reports, by cell. */
@@ -48,7 +58,7 @@ export class CallReporter {
   #current = new Period();
   #earlier: Period[] = [];
 
-  /** Includes the waiting calls of a cell in the reports, until the returned function is called. */
+  /** Includes the waiting calls and the dead letters of a cell in the reports, until the returned function is called. */
   follow(cell: string, backlog: Backlog): () => void {
     this.#backlogs.set(backlog, cell);
     return () => this.#backlogs.delete(backlog);
@@ -70,11 +80,13 @@ export class CallReporter {
     const noted = new Map(
       this.#earlier.flatMap(({ failures }) => [...failures.keys()].map((cell) => [cell, NO_CALLS])),
     );
-    for (const [{ size, calls }, cell] of this.#backlogs) {
-      if (size === 0) continue;
+    for (const [{ size, calls, schedule }, cell] of this.#backlogs) {
+      const deadLetters = schedule.failed;
+      if (size === 0 && deadLetters === 0) continue;
       const [oldest] = calls;
       const oldestMs = Math.round(nowMs - (oldest?.arrivedMs ?? nowMs));
-      if (oldestMs >= LONG_WAIT_MS || noted.has(cell)) noted.set(cell, { ...NO_CALLS, waiting: size, oldestMs });
+      if (oldestMs >= LONG_WAIT_MS || deadLetters > 0 || noted.has(cell))
+        noted.set(cell, { ...NO_CALLS, waiting: size, oldestMs, deadLetters });
     }
     const cells = Array.from(noted, ([cell, waits]) => {
       const periods = this.#earlier

@@ -26,6 +26,7 @@ import { Copies } from './reads/copies.js';
 import { Queries } from './reads/queries.js';
 import { CallReporter } from './reporter.js';
 import { requestOf, type ServiceCallOptions, serviceCallOptions, unsentError } from './request.js';
+import { CellSends, type SendStatus } from './sends/dead-letters.js';
 import { Sender } from './sends/sender.js';
 import type { Serving } from './serving.js';
 import { traceCall, traceSend } from './spans.js';
@@ -176,6 +177,36 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
         new Collection(access, new Codec(`${keys[kind]}${name}/`, schema, undefined, kind === 'state'), 'deep'),
       ]);
     return Object.fromEntries([...collectionsOf('state'), ...collectionsOf('stored')]);
+  }
+
+  /** Lists the sends and then the timers of a cell that have not taken effect, by their IDs. It is not a snapshot. */
+  async *sends(cell: string, options: CallOptions = {}): AsyncGenerator<SendStatus> {
+    yield* new CellSends(this.#calling, cell, options).list();
+  }
+
+  /** Like `sends`, but lists only those that have no attempts left. The loop may requeue and discard them. */
+  async *deadLetters(cell: string, options: CallOptions = {}): AsyncGenerator<SendStatus> {
+    yield* new CellSends(this.#calling, cell, options).deadLetters();
+  }
+
+  /** Lets a dead letter run again at once, with all its attempts. `id` is that of its `SendStatus`. Resolves to false if there is none. */
+  async requeue(cell: string, id: string, options: CallOptions = {}): Promise<boolean> {
+    return await new CellSends(this.#calling, cell, options).applyTo(id, 'requeue');
+  }
+
+  /** Requeues the dead letters of a cell, the oldest first, and resolves to their number. `timeoutMs` applies to each request. */
+  async requeueAll(cell: string, options: CallOptions = {}): Promise<number> {
+    return await new CellSends(this.#calling, cell, options).applyToAll('requeue');
+  }
+
+  /** Deletes a dead letter. `id` is that of its `SendStatus`. Resolves to false if there is none. */
+  async discard(cell: string, id: string, options: CallOptions = {}): Promise<boolean> {
+    return await new CellSends(this.#calling, cell, options).applyTo(id, 'discard');
+  }
+
+  /** Deletes the dead letters of a cell, and resolves to their number. `timeoutMs` applies to each request. */
+  async discardAll(cell: string, options: CallOptions = {}): Promise<number> {
+    return await new CellSends(this.#calling, cell, options).applyToAll('discard');
   }
 
   /**

@@ -1,17 +1,19 @@
 // Reads how the calls of a service fare, for kvctl and the dashboard.
 //
-// Workers report their failures and long waits. A worker that is paused or blocked cannot, and a cell may have no owner, so
-// the waiting calls of some cells are also read from the store.
+// Workers report their failures, long waits and dead letters. A worker that is paused or blocked cannot, one of release 0.5.0
+// ignores sends and timers, and a cell may have no owner. So what waits in some cells is also read from the store.
 
 import { getOrAdd } from '../../../collections.js';
 import { WRITES_PER_TXN_MAX } from '../../base/limits.js';
 import type { Layout } from '../ownership/layout.js';
 import { decodeWorker } from '../ownership/records.js';
 import { type GroupStatus, type ResourceStatus, readStatus } from '../ownership/status.js';
-import { AGE_KEYS, ageMsOf, folder, oneKey, type Page, type Reader, readNamed } from '../shared/reader.js';
+import { ageMsOf, folder, oneKey, type Reader, readNamed } from '../shared/reader.js';
+import { probe } from './probe.js';
 import {
   addFigures,
   type CallFigures,
+  type CallReport,
   type CellFigures,
   type CellHealth,
   decodeReport,
@@ -26,10 +28,6 @@ import {
 const RANGES_PER_READ = WRITES_PER_TXN_MAX;
 /** The waiting calls of this many cells are read from the store. */
 export const PROBED_CELLS_MAX = 256;
-/** The age of a cell's oldest call takes a request of its own. */
-const AGES_MAX = 20;
-/** A call that has waited less than this is shown without an age, and so are all that came later. */
-const AGE_MS_MIN = 1_000;
 
 export interface CellStatus extends CellFigures {
   readonly health: CellHealth;
@@ -38,7 +36,7 @@ export interface CellStatus extends CellFigures {
 }
 
 export interface ServiceStatus {
-  /** The cells with waiting calls or recent failures, the worst first. Their number is limited. */
+  /** The cells with waiting calls, recent failures or dead letters, the worst first. Their number is limited. */
   readonly cells: readonly CellStatus[];
   /** The sum of `cells`, and of those for which the workers' reports had no space. */
   readonly total: CallFigures;
@@ -52,6 +50,10 @@ export interface InspectedGroup extends GroupStatus {
 }
 
 export const unhealthyCells = ({ cells }: ServiceStatus): CellStatus[] => cells.filter(isUnhealthy);
+
+/** Those with the most come first. */
+export const cellsWithDeadLetters = ({ cells }: ServiceStatus): CellStatus[] =>
+  cells.filter(({ deadLetters }) => deadLetters > 0).sort((a, b) => b.deadLetters - a.deadLetters);
 
 /**
  * Takes turns among the owners, and among the cells without one. A blocked worker stalls all its cells, so its busiest ones
@@ -67,27 +69,23 @@ function cellsToProbe(resources: readonly ResourceStatus[]): string[] {
     .map(({ id }) => id);
 }
 
-/** The cells among `ids` that have stored calls. */
-async function probe(reader: Reader, layout: Layout, ids: readonly string[]): Promise<CellFigures[]> {
-  const pages: Page[] = [];
-  const ranges = ids.map((id) => folder(layout.calls(id), { keysOnly: true, limit: AGE_KEYS }));
-  for (let at = 0; at < ranges.length; at += RANGES_PER_READ)
-    pages.push(...(await reader.read(ranges.slice(at, at + RANGES_PER_READ))));
-  const firstRevision = ({ kvs }: Page): number => Math.min(...kvs.map(({ modRevision }) => modRevision));
-  const oldestFirst = pages
-    .map((page, i) => ({ cell: ids[i] as string, page }))
-    .filter(({ page }) => page.kvs.length > 0)
-    .sort((a, b) => firstRevision(a.page) - firstRevision(b.page));
-  const found: CellFigures[] = [];
-  let areYoung = false;
-  for (const { cell, page } of oldestFirst) {
-    const ageMs: number | undefined =
-      areYoung || found.length >= AGES_MAX ? undefined : await ageMsOf(reader, page.kvs);
-    areYoung ||= ageMs !== undefined && ageMs < AGE_MS_MIN;
-    found.push({ ...NO_CALLS, cell, waiting: page.count, oldestMs: areYoung ? 0 : ageMs });
+function reportedCells(reports: readonly CallReport[]): Map<string, CallFigures> {
+  const figures = new Map<string, CallFigures>();
+  for (const one of reports.flatMap(({ cells }) => cells)) {
+    // After a move, two workers report on one cell. Each has its own calls, but both have the same dead letters.
+    const other = figures.get(one.cell) ?? NO_CALLS;
+    figures.set(one.cell, { ...addFigures(other, one), deadLetters: Math.max(other.deadLetters, one.deadLetters) });
   }
-  return found;
+  return figures;
 }
+
+/** Only the owner knows the calls of `worker.handle`, and only the store knows those that the owner has not seen. */
+const withProbed = (reported: CallFigures, probed: CallFigures): CallFigures => ({
+  ...reported,
+  waiting: Math.max(reported.waiting, probed.waiting),
+  oldestMs: older(reported.oldestMs, probed.oldestMs),
+  deadLetters: Math.max(reported.deadLetters, probed.deadLetters),
+});
 
 /** Leaves out the cells that calls have just added. A busy service nearly always has some that have no owner yet. */
 async function withoutWaking(reader: Reader, layout: Layout, group: GroupStatus): Promise<GroupStatus> {
@@ -118,21 +116,10 @@ export async function inspectGroup(reader: Reader, layout: Layout): Promise<Insp
   if (workers.length > 0 && !workers.some(({ prepares }) => prepares)) return { ...group, service: undefined };
 
   const reports = pages.reports.kvs.map(({ value }) => decodeReport(value));
-  const figures = new Map<string, CallFigures>();
-  // After a move, two workers report on one cell.
-  for (const one of reports.flatMap(({ cells }) => cells))
-    figures.set(one.cell, addFigures(figures.get(one.cell) ?? NO_CALLS, one));
-  let error: string | undefined;
-  try {
-    for (const { cell, waiting, oldestMs } of await probe(reader, layout, cellsToProbe(group.resources))) {
-      // Only the owner knows the calls of `worker.handle`, and only the store knows those that the owner has not seen.
-      const known = figures.get(cell) ?? NO_CALLS;
-      const waits = { waiting: Math.max(known.waiting, waiting), oldestMs: older(known.oldestMs, oldestMs) };
-      figures.set(cell, { ...known, ...waits });
-    }
-  } catch (failure) {
-    error = (failure as Error).message;
-  }
+  const reported = reportedCells(reports);
+  const { cells: probed, error } = await probe(reader, layout, cellsToProbe(group.resources));
+  const figures = new Map(reported);
+  for (const one of probed) figures.set(one.cell, withProbed(reported.get(one.cell) ?? NO_CALLS, one));
   if (!isService && figures.size === 0) return { ...group, service: undefined };
 
   const owners = new Map(group.resources.filter(({ id }) => figures.has(id)).map(({ id, owner }) => [id, owner?.name]));
@@ -142,6 +129,10 @@ export async function inspectGroup(reader: Reader, layout: Layout): Promise<Insp
     health: healthOf(one),
     worker: owners.get(cell),
   }));
-  const total = [...cells, ...reports.map(({ rest }) => rest)].reduce(addFigures, NO_CALLS);
+  const rest = reports.map((report) => report.rest).reduce(addFigures, NO_CALLS);
+  // The probe finds dead letters that the reports have only in their sums.
+  const unnamed = cells.filter(({ cell, worker }) => worker !== undefined && !reported.has(cell));
+  const deadLetters = Math.max(0, rest.deadLetters - unnamed.reduce(addFigures, NO_CALLS).deadLetters);
+  const total = cells.reduce(addFigures, { ...rest, deadLetters });
   return { ...(await withoutWaking(reader, layout, group)), service: { cells: cells.sort(worstFirst), total, error } };
 }

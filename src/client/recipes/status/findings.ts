@@ -10,6 +10,7 @@ import { readSagas, type SagaSummary } from '../saga/status.js';
 import { faultsOf } from '../service/report.js';
 import {
   type CellStatus,
+  cellsWithDeadLetters,
   type InspectedGroup,
   inspectGroup,
   type ServiceStatus,
@@ -32,6 +33,7 @@ export const RECIPE_CHECKS = [
   'resources-unowned',
   'owners-unbalanced',
   'cells-unhealthy',
+  'cell-dead-letters',
   'queue-stalled',
   'dead-letters',
   'outbox-lagging',
@@ -80,7 +82,21 @@ function* checkService(name: string, service: ServiceStatus): Generator<RecipeFi
       summary: `Calls wait too long or fail in ${count(unhealthy.length, 'cell')} of the service ${name}.`,
       cause: unhealthy.slice(0, CELLS_NAMED).map(troubleOf).join(' '),
       action:
-        "Run kvctl ownership status and kvctl service waiting. Restart a blocked worker, speed up the method, or divide the cell. After crashes, read the workers' logs.",
+        "Run kvctl ownership status and kvctl service waiting. Restart a blocked worker, upgrade one that ignores sends and timers, speed up the method, or divide the cell. After crashes, read the workers' logs. After failed retries, read the errors with kvctl service sends and kvctl service timers.",
+    };
+  if (service.total.deadLetters > 0)
+    yield {
+      check: 'cell-dead-letters',
+      severity: 'WARNING',
+      summary: `The service ${name} has ${count(service.total.deadLetters, 'dead letter')}.`,
+      cause: [
+        'These sends or timers have failed, and have no attempts left.',
+        ...cellsWithDeadLetters(service)
+          .slice(0, CELLS_NAMED)
+          .map(({ cell, deadLetters }) => `The cell ${JSON.stringify(cell)} has ${count(deadLetters, 'dead letter')}.`),
+      ].join(' '),
+      action:
+        'Read their errors with kvctl service dead. Fix the cause, and run kvctl service retry or kvctl service discard.',
     };
   if (service.error !== undefined)
     yield {
