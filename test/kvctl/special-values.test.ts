@@ -140,6 +140,12 @@ test('--limit=0 prints all', async () => {
     await Promise.all(IDS.map((id) => client.kv.put(`group/cell/owner/${folder}/name/${id}`, '{}')));
   expect((await json('service state group cell --limit=0')).values).toHaveLength(IDS.length);
   expect((await json('service waiting group cell --limit=0')).calls).toHaveLength(IDS.length);
+  for (const folder of ['sends', 'timers']) {
+    const dead = '{"method":"name","failed":true}';
+    await Promise.all(IDS.map((id) => client.kv.put(`group/cell/owner/${folder}/name/${id}`, dead)));
+    expect((await json(`service ${folder} group cell --limit=0`))[folder]).toHaveLength(IDS.length);
+  }
+  expect((await json('service dead group cell --limit=0')).dead_letters).toHaveLength(2 * IDS.length);
   expect((await json('queue dead queue --limit=0')).dead_letters).toHaveLength(1);
 });
 
