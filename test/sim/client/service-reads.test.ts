@@ -74,6 +74,20 @@ describe.each([3, 500])('a query of %i values', (size) => {
       expect(await slow.at('a').both('x')).toEqual([1, 1]);
       expect(await cell.both('x')).toEqual([2, 2]);
     }));
+
+  it('runs again if its revision is compacted meanwhile', () =>
+    inScene(async ({ client }) => {
+      await using _worker = await shelvesOf(client).serve();
+      const cell = shelvesOf(client).at('a');
+      await cell.fill(size);
+      let runs = 0;
+      const compact = async (): Promise<void> => {
+        await cell.add('x');
+        await client.kv.compact((await client.kv.put('other', '')).revision);
+      };
+      const slow = shelvesOf(client, () => runs++ === 0 && compact());
+      expect(await slow.at('a').both('x')).toEqual([1, 1]);
+    }));
 });
 
 describe.each(['this worker', 'no worker'])('a method that peeks at a cell of %s', (owner) => {

@@ -15,6 +15,7 @@ import { Codec } from '../../../collection/codec.js';
 import { unwrap } from '../../../collection/decoded.js';
 import { CALL_TIMEOUT_MS_DEFAULT, type CallOptions } from '../../../connection/options.js';
 import { op } from '../../../kv/txn.js';
+import { isRevisionMissing } from '../../../stm/atomically.js';
 import type { GroupAccess } from '../../ownership/context.js';
 import { CellBatcher } from '../cell-batcher.js';
 import type { Definition } from '../definition.js';
@@ -27,6 +28,8 @@ import { CellView } from './view.js';
 /** A state with more keys or bytes is large. */
 const SMALL_KEYS_MAX = 64;
 const SMALL_BYTES_MAX = 64 * 1024;
+/** A query runs again if its revision is compacted before it has read its stored values. */
+const RUNS_MAX = 3;
 
 const { id: _id, ...queryOptions } = serviceCallOptions;
 
@@ -67,11 +70,25 @@ export class Queries {
   ): Promise<unknown> {
     checkOptions(options, queryOptions);
     const { environment } = this.#access.connection;
-    const { cell } = keys;
     const remaining = sharingTimeout(environment, { timeoutMs: CALL_TIMEOUT_MS_DEFAULT, ...options });
     const ask = (memory: Memory, revision: number): unknown =>
       query(this.#contextOf(definition, memory, revision, remaining));
+    for (let runs = 1; ; runs++) {
+      try {
+        return await this.#withState(keys, ask, remaining);
+      } catch (error) {
+        if (!isRevisionMissing(error) || runs === RUNS_MAX) throw error;
+      }
+    }
+  }
 
+  async #withState(
+    keys: CellKeys,
+    ask: (memory: Memory, revision: number) => unknown,
+    remaining: () => CallOptions,
+  ): Promise<unknown> {
+    const { environment } = this.#access.connection;
+    const { cell } = keys;
     const isCopied = this.#copies.has(cell);
     const read = isCopied ? op.get(keys.state) : firstKeysOf(keys.state);
     const { range, revision } = await this.#reads.add(cell, read, remaining());
