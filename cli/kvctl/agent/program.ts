@@ -1,5 +1,5 @@
 // The agent's side of the conversation with its program: one JSON object per line in each direction
-// (docs/guide/recipes/languages.md).
+// (docs/reference/agent.md).
 
 import type { Readable, Writable } from 'node:stream';
 import { messageOf } from '../../../src/client/base/callbacks.js';
