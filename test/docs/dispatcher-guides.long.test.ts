@@ -4,16 +4,21 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { get } from 'node:http';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
+import { latLngToCell } from 'h3-js';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { Client } from '../../src/client/index.js';
 import { freePorts } from '../../src/net/free-ports.js';
 import { startCluster } from '../../src/node/embedded.js';
 import { compile } from '../package/dispatcher.js';
 import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
 import { ROOT } from '../support/harness/paths.js';
+import { LONG_WAIT } from '../support/harness/wait.js';
 
-/** The site cuts off longer lines. */
+/** The site wraps longer lines. The dispatcher's service is exempt, because it is a file of the repository. */
 const COLUMNS_MAX = 85;
 
 const filesOf = (page: string) =>
@@ -58,7 +63,8 @@ async function runTests(...names: string[]): Promise<[code: number, output: stri
 }
 
 it('the lines fit on the site', () => {
-  expect(files.flatMap(({ code }) => code.split('\n')).filter(({ length }) => length > COLUMNS_MAX)).toEqual([]);
+  const lines = files.flatMap(({ name, code }) => (name === 'dispatch.mts' ? [] : code.split('\n')));
+  expect(lines.filter(({ length }) => length > COLUMNS_MAX)).toEqual([]);
 });
 
 it('the first service keeps its driver when the owner is killed, and ends on SIGINT', { timeout: 60_000 }, async () => {
@@ -80,44 +86,76 @@ it('the first service keeps its driver when the owner is killed, and ends on SIG
   const other = await serve();
   owner.child.kill('SIGKILL');
   await owner.exited;
-  expect([await call(), await call()]).toEqual(['ada\n', 'no driver\n']);
+  expect([await call(), await call('ada'), await call()]).toEqual(['ada\n', '', 'no driver\n']);
   other.child.kill('SIGINT');
   expect(await Promise.all([other.exited, text(other.child.stderr)])).toEqual([0, '']);
 });
 
-it('the program has at most 40 lines, and leaves failures to the library', () => {
-  const program = filesOf('recipes/dispatcher.md').flatMap(({ name, code }) =>
-    name.includes('.test.') ? [] : code.split('\n'),
-  );
-  expect(program.length).toBeLessThanOrEqual(40);
-  expect(program.filter((line) => /session|guard|token|cache|retry/i.test(line))).toEqual([]);
-});
-
-it('the program assigns a ride, and ends on SIGTERM', { timeout: 60_000 }, async () => {
+it('the program takes a ride from its request to its invoice, and ends on SIGTERM', { timeout: 60_000 }, async () => {
   await using cluster = await startCluster({ nodes: 1 });
+  using client = new Client({ endpoints: cluster.endpoints });
   const [port] = await freePorts(1);
   const { child, exited } = start(['main.mjs'], { KVCTL_ENDPOINTS: cluster.endpoints.join(), PORT: String(port) });
-  const request = async (path: string, method = 'POST'): Promise<string> => {
-    const response = await fetch(`http://127.0.0.1:${port}/${path}`, { method });
+  const request = async (line: string): Promise<string> => {
+    const [method = '', path] = line.split(' ');
+    const response = await fetch(`http://127.0.0.1:${port}${path}`, { method });
     return `${response.status} ${await response.text()}`.trim();
   };
-  await expect.poll(() => request('ready', 'GET'), { timeout: 30_000 }).toBe('200');
-  for (const [path, response] of [
-    ['drivers/ada/48.21,16.37', '200'],
-    ['rides/0/-99.9,999.9', '200 no driver'],
-    ['rides/1/48.21,16.37', '200 ada'],
-    ['rides/1/48.21,16.37', '200 ada'],
-    ['rides/2/48.21,16.37', '200 no driver'],
-    ['rides/3/north', '404'],
+  /** Resolves to a list that grows with the server's events. */
+  const follow = async (path: string): Promise<unknown[]> => {
+    const events: unknown[] = [];
+    const [response] = await once(get(`http://127.0.0.1:${port}${path}`), 'response');
+    expect(response.headers['content-type']).toBe('text/event-stream');
+    createInterface(response)
+      .on('line', (line) => line === '' || events.push(JSON.parse(line.replace(/^data: /, ''))))
+      // The server's end cuts the stream off.
+      .on('error', () => {});
+    return events;
+  };
+  await expect.poll(() => request('GET /ready'), { timeout: 30_000 }).toBe('200 true');
+  const [at, cell] = ['lat=48.21&lng=16.37', latLngToCell(48.21, 16.37, 8)];
+  expect(readFileSync(join(ROOT, 'docs/guide/recipes/dispatcher.md'), 'utf8')).toContain(`&cell=${cell}`);
+  const [ride, driver] = [await follow(`/ride?id=1&cell=${cell}`), await follow('/driver?id=ada')];
+  for (const [line, response] of [
+    [`POST /report?id=ada&${at}`, '200'],
+    [`POST /request?id=1&${at}`, `200 "${cell}"`],
+    [`POST /request?id=1&${at}`, `200 "${cell}"`],
+    [`POST /accept?id=1&cell=${cell}&driver=bob`, '200 false'],
+    [`POST /accept?id=1&cell=${cell}&driver=ada`, '200 true'],
+    [`POST /request?id=2&${at}`, `200 "${cell}"`],
+    [`GET /waiting?cell=${cell}`, '200 ["2"]'],
+    [`POST /cancel?id=2&cell=${cell}`, '200 true'],
+    [`POST /finish?id=1&cell=${cell}&driver=ada&cents=950`, '200'],
+    [`POST /report?${at}`, '400'],
+    [`POST /request?${at}`, '400'],
+    ['POST /request?id=3&lat=north', expect.stringMatching(/^400 /)],
+    ['GET /ride?id=1', expect.stringMatching(/^400 /)],
+    ['GET /report', '404'],
   ] as const)
-    expect(await request(path), path).toBe(response);
+    expect(await request(line), line).toEqual(response);
+  await expect.poll(() => client.kv.getText('invoices/1'), LONG_WAIT).toBe('950');
+  const statuses = ['offered', 'driving', 'finished'].map((status) => ({ status, driver: 'ada' }));
+  await expect.poll(() => ride, LONG_WAIT).toMatchObject([null, ...statuses]);
+  await expect.poll(() => driver, LONG_WAIT).toContainEqual({ cell, job: { cell, ride: '1' } });
   child.kill('SIGTERM');
   expect(await Promise.all([exited, text(child.stderr)])).toEqual([0, '']);
 });
 
-it('the tests pass, and one fails if the driver stays free', { timeout: 60_000 }, async () => {
-  expect(await runTests('deploy', 'failover')).toEqual([0, expect.stringContaining('# pass 2')]);
+it('the tests pass, and each fails without the line that it is about', { timeout: 180_000 }, async () => {
+  expect(await runTests('dispatch', 'failover')).toEqual([0, expect.stringContaining('# pass 5')]);
   const file = join(project, 'dispatch.mjs');
-  writeFileSync(file, readFileSync(file, 'utf8').replace('free.delete(driver);', ''));
-  expect(await runTests('failover')).toEqual([1, expect.stringContaining("actual: 'ada'")]);
+  let code = readFileSync(file, 'utf8');
+  for (const [right, wrong] of [
+    ['driver ? OFFER_MS', 'driver ? 100 * OFFER_MS'],
+    ['SILENCE_MS, this', '100 * SILENCE_MS, this'],
+    ['inCell(previous).cars.delete(id)', ''],
+    ["{ ...ride, status: 'finished' }", 'ride'],
+    ['{ ...car, isFree: !job }', 'car'],
+  ] as const) {
+    expect(code).toContain(right);
+    code = code.replace(right, wrong);
+  }
+  writeFileSync(file, code);
+  const [exitCode, output] = await runTests('dispatch', 'failover');
+  expect([exitCode, output.match(/code: 'ERR_ASSERTION'/g)?.length]).toEqual([1, 5]);
 });

@@ -1,6 +1,5 @@
 // The checks of the programs that own cells: those of the README, the guides and both demos, and the TypeScript worker.
 
-import { cellToLatLng, latLngToCell } from 'h3-js';
 import { expect } from 'vitest';
 import { cityCells } from '../../../examples/dispatch/city.js';
 import { oneCellPerDistrict } from '../../../examples/dispatch/districts.js';
@@ -18,7 +17,6 @@ import type { Scenario, Scene } from './scene.js';
 import type { SimHttp } from './sim-http.js';
 
 const CELLS = ['north', 'south'];
-const HEXAGONS = [latLngToCell(48.21, 16.37, 7), latLngToCell(38.9, -77.04, 7)];
 const NO_DRIVER = 'no driver';
 const RETRY_MS = 500;
 
@@ -49,108 +47,17 @@ function collectionAt(history: History, prefix: string): History {
 const freeIn = (history: History, group: string, cell: string): History =>
   collectionAt(history, `${group}/${cell}/owner/state/free/`);
 
-interface Told {
-  readonly cell: string;
-  readonly ride: string;
-  readonly driver: string;
-  /** Revisions from before the request and after the response. */
-  readonly between: readonly [number, number];
-}
-
-/** Calls share commits, so one revision may both add and take a driver. Only the stored calls show that. */
-function checkDrivers(history: History, cell: string, free: History, rides: History): void {
-  const calls = history.under(`cells/${cell}/owner/calls/addDriver/`);
-  const added = history
-    .under(`cells/${cell}/results/addDriver/`)
-    .changes.filter(({ value }) => value === '{}')
-    .map(({ key, revision }) => ({ revision, value: JSON.parse(calls.of(key)[0]?.value ?? '').input }));
-  const count = (changes: readonly Pick<Change, 'revision' | 'value'>[], at: number, driver?: string): number =>
-    changes.filter(({ revision, value }) => revision === at && value === driver).length;
-  for (const { key, value: driver = '', revision, version } of rides.changes) {
-    const [before, after] = [free.at(revision - 1).has(driver), free.at(revision).has(driver)];
-    const available = Number(before) + count(added, revision, driver) - Number(after);
-    expect(count(rides.changes, revision, driver), `the rides of ${driver}`).toBeLessThanOrEqual(available);
-    expect(version, `the assignments of ride ${key}`).toBe(1);
-  }
-  for (const { key, value, revision } of free.changes)
-    expect(count(value === undefined ? rides.changes : added, revision, key), `a change of ${key}`).toBeGreaterThan(0);
-}
-
-/** Each response was true at some moment of its request, and each assignment took a free driver. */
-function checkAssignments(history: History, told: readonly Told[]): void {
-  for (const cell of HEXAGONS) {
-    const [free, rides] = [freeIn(history, 'cells', cell), collectionAt(history, `cells/${cell}/stored/rides/`)];
-    checkDrivers(history, cell, free, rides);
-    for (const { ride, driver, between } of told.filter((one) => one.cell === cell)) {
-      const [from, to] = between;
-      const revisions = [...free.changes, ...rides.changes].map(({ revision }) => revision);
-      const truths = [from, ...revisions.filter((one) => one > from && one <= to)].flatMap((at) => {
-        // A commit may take the last drivers, refuse a ride, and then add a driver.
-        const taken = rides.changes.filter(({ revision }) => revision === at).map(({ value }) => value);
-        const wasEmptied = at > from && [...free.at(at - 1).keys()].every((one) => taken.includes(one));
-        const within = wasEmptied && !rides.at(at - 1).has(ride) ? [NO_DRIVER] : [];
-        return [...within, rides.at(at).get(ride)?.value ?? (free.at(at).size > 0 ? 'a free driver' : NO_DRIVER)];
-      });
-      expect(truths, `the response to ride ${ride} in ${cell}`).toContain(driver);
-    }
-  }
-}
-
-const completeDispatcher: Scenario = {
-  program: 'docs/guide/recipes/dispatcher.md#the-service:2',
-  async run(scene) {
-    const { client, history, random } = scene;
-    const told: Told[] = [];
-    const addresses = (): string[] => scene.alive.map(({ pid }) => `http://app:${pid}`);
-    const post = (path: string, cell: string) => {
-      const url = `${scene.pick(addresses()) ?? 'http://nobody'}/${path}/${cellToLatLng(cell)}`;
-      return fetchFrom(scene, url, { method: 'POST' }).catch(() => undefined);
-    };
-    const request = async (cell: string, ride: string): Promise<string | undefined> => {
-      const from = history.changes.at(-1)?.revision ?? 0;
-      const response = await post(`rides/${ride}`, cell);
-      if (response?.ok !== true) return undefined;
-      const driver = await response.text();
-      const { header } = await persistently(scene, () => client.kv.prefix('none/'));
-      told.push({ cell, ride, driver, between: [from, header?.revision ?? 0] });
-      return driver;
-    };
-    scene.supervise({ next: () => {} });
-    // A few drivers serve all rides, so that each comes back many times, and a cell is often without one.
-    scene.drive(600, () => post(`drivers/driver-${random.below(6)}`, scene.pick(HEXAGONS) as string));
-    scene.drive(800, (number) => {
-      const [cell, ride] = [scene.pick(HEXAGONS) as string, String(number - random.below(3))];
-      return Promise.all(Array.from({ length: 1 + random.below(2) }, () => request(cell, ride)));
-    });
-    await scene.recovery(35_000);
-    for (const address of addresses()) expect((await fetchFrom(scene, `${address}/ready`)).status).toBe(200);
-    for (const cell of HEXAGONS)
-      for (let i = 0, driver = ''; driver !== NO_DRIVER; i++) {
-        driver = (await request(cell, `last-${i}`)) ?? expect.fail(`a ride in ${cell} has failed after the faults`);
-      }
-    await scene.sleep(RETRY_MS);
-    const unused = HEXAGONS.flatMap((cell) => [...freeIn(history, 'cells', cell).at().keys()]);
-    expect(unused, 'the free drivers who got no ride after the faults').toEqual([]);
-    checkAssignments(history, told);
-  },
-};
-
 const readmeDispatcher: Scenario = {
   program: 'README.md#a-dispatcher-in-a-few-lines',
   async run(scene) {
     scene.supervise({ next: () => {} });
     await finishesAgain(scene);
-    const results = (method: string, result: string): number =>
-      scene.history.under(`city/north/results/${method}/`).changes.filter(({ value }) => value === result).length;
-    const printed = scene.processes.filter(({ lines }) => lines[0]?.[0] === 'ada').length;
-    const counts = [
-      1,
-      printed,
-      results('requestRide', '{"value":"ada"}'),
-      results('addDriver', '{}'),
-      scene.processes.length,
-    ];
-    expect(counts, 'each ride needs a call that has added its driver').toEqual(counts.toSorted((a, b) => a - b));
+    const results = scene.history.under('city/north/results/requestRide/').changes;
+    expect(
+      results.filter(({ value }) => value === '{"value":"ada"}'),
+      'the rides of the driver',
+    ).toHaveLength(1);
+    expect(scene.processes.filter(({ lines }) => lines[0]?.[0] === 'ada').length).toBeLessThanOrEqual(1);
   },
 };
 
@@ -184,7 +91,7 @@ const firstWorker: Scenario = {
   },
 };
 
-const borrowing = inRounds('docs/guide/recipes/dispatcher.md#beyond-one-cell', {
+const borrowing = inRounds('docs/reference/services.md#other-cells', {
   size: 3,
   async given(keys, { pid }) {
     await keys.kv.putJson(`fleet/south/owner/state/free/${pid}`, String(pid));
@@ -333,7 +240,6 @@ const demoDispatcher: Scenario = {
 export const DISPATCHERS = [
   readmeDispatcher,
   firstWorker,
-  completeDispatcher,
   borrowing,
   shortDispatcher,
   languagesWorker,

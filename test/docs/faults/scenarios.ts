@@ -1,12 +1,13 @@
 // How each program of the documentation and of examples/ is tested under faults, or why it need not be.
 
 import { CLIENT_GUIDE } from './client-guide.js';
+import { completeDispatcher } from './complete-dispatcher.js';
 import { DISPATCHERS } from './dispatchers.js';
 import { RECIPE_GUIDES } from './recipes.js';
 import type { Scenario } from './scene.js';
 
 /** Each runs a program, and those that it imports, on a simulated cluster. */
-export const SCENARIOS: readonly Scenario[] = [...CLIENT_GUIDE, ...RECIPE_GUIDES, ...DISPATCHERS];
+export const SCENARIOS: readonly Scenario[] = [...CLIENT_GUIDE, ...RECIPE_GUIDES, completeDispatcher, ...DISPATCHERS];
 
 const demo = (files: string): string[] => files.split(/\s+/).map((file) => `examples/dispatch/${file}.ts`);
 

@@ -40,6 +40,11 @@ function isFailedRequest(error: unknown): boolean {
   return error instanceof RpcError || (name === 'SuppressedError' && [latest, suppressed].every(isFailedRequest));
 }
 
+/** A send or a timer whose method reads a key times out while its worker cannot reach the store, and is then retried. */
+const isAboutOutage = (code: string | undefined, detail: string): boolean =>
+  code === 'HEXKEEP_RETRYING' ||
+  (code === 'HEXKEEP_METHOD_FAILED' && /^RpcError: the method "\w+" did not return within/.test(detail));
+
 export class Scene {
   readonly cluster: SimCluster;
   readonly random: SimRandom;
@@ -153,7 +158,8 @@ export class Scene {
     await compile(scenario.program);
     const scene = new Scene(scenario.program, seed);
     const warnings = vi.spyOn(process, 'emitWarning').mockImplementation((warning, options) => {
-      if ((options as { code?: string } | undefined)?.code !== 'HEXKEEP_RETRYING') scene.report(`warning: ${warning}`);
+      const { code, detail = '' } = (options ?? {}) as { code?: string; detail?: string };
+      if (!isAboutOutage(code, detail)) scene.report(`warning: ${warning} ${detail}`);
     });
     try {
       await scene.cluster.startAll();

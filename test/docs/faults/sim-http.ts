@@ -27,7 +27,10 @@ type Handler = (request: object, response: Outgoing) => void;
 
 export class SimHttp {
   /** By port. Each process listens on its PID, and the host does not matter. */
-  readonly #servers = new Map<number, { readonly process: Peer; readonly handler: Handler }>();
+  readonly #servers = new Map<
+    number,
+    { readonly process: Peer; readonly handler: Handler; readonly events: EventEmitter }
+  >();
   readonly #losesResponse: () => boolean;
 
   constructor(losesResponse: () => boolean) {
@@ -35,14 +38,15 @@ export class SimHttp {
   }
 
   createServer(process: Peer, handler: Handler): EventEmitter {
-    const server: EventEmitter = Object.assign(new EventEmitter(), {
+    const server: EventEmitter = Object.assign(new EventEmitter().setMaxListeners(0), {
       listen: () => {
-        this.#servers.set(process.pid, { process, handler });
+        this.#servers.set(process.pid, { process, handler, events: server });
         process.timers.defer(() => server.emit('listening'));
         return server;
       },
       address: () => ({ port: process.pid }),
       unref: () => server,
+      closeAllConnections: () => void server.emit('cut'),
       [Symbol.asyncDispose]: async () => void this.#servers.delete(process.pid),
     });
     return server;
@@ -50,16 +54,17 @@ export class SimHttp {
 
   /** The server continues with a request that its sender has aborted. */
   fetch(from: Pick<Peer, 'timers'>, url: string, init: RequestInit = {}): Promise<SimResponse> {
-    const { port, pathname } = new URL(url);
+    const { port, pathname, search } = new URL(url);
     const server = this.#servers.get(Number(port));
     return new Promise((resolve, reject) => {
       const fail = (): void => void from.timers.after(LATENCY_MS, () => reject(new Error('fetch failed')));
       if (server === undefined) return fail();
       void server.process.exited.then(fail);
+      server.events.once('cut', fail);
       init.signal?.addEventListener('abort', fail);
       const request = {
         method: init.method ?? 'GET',
-        url: pathname,
+        url: pathname + search,
         headers: init.headers ?? {},
         async *[Symbol.asyncIterator]() {
           yield init.body;

@@ -4,12 +4,14 @@ import { typed } from 'hexkeep-client';
 
 export const cityOf = (client) =>
   client.ownership.group('city').service({
-    state: { free: typed() },
+    state: { isFree: typed() },
     methods: {
-      addDriver: ({ free }, driver) => free.put(driver, driver),
-      requestRide({ free }) {
-        const [driver] = free.values();
-        if (driver) free.delete(driver);
+      addDriver({ isFree }, driver) {
+        if (!isFree.has(driver)) isFree.put(driver, true);
+      },
+      requestRide({ isFree }) {
+        const [driver] = [...isFree.entries()].find(([, free]) => free) ?? [];
+        if (driver) isFree.put(driver, false);
         return driver ?? 'no driver';
       },
     },
