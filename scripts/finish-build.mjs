@@ -64,10 +64,12 @@ bundles.push((await import('./bundle-kvd.mjs')).kvdBundle);
 await import('./write-code-cache.mjs');
 
 // Inline h3-js, so that `kvctl dispatch demo` works in an installed package, which does not depend on it.
-const city = join('dist', 'examples', 'dispatch', 'city.js');
-const geometry = await rolldown({ input: city, platform: 'node', external: /^(node:|\.\/)/ });
-bundles.push(await geometry.write({ file: city, format: 'esm' }));
-await geometry.close();
+for (const name of ['city.js', 'city-service.js']) {
+  const file = join('dist', 'examples', 'dispatch', name);
+  const geometry = await rolldown({ input: file, platform: 'node', external: /^(node:|\.\.?\/)/ });
+  bundles.push(await geometry.write({ file, format: 'esm' }));
+  await geometry.close();
+}
 copyFileSync(join('node_modules', 'h3-js', 'NOTICE'), join('dist', 'examples', 'dispatch', 'h3-js.NOTICE'));
 
 // Inline the demo's fault proxies, which come from jepsen-lite, because the container image has the demo but not jepsen-lite.

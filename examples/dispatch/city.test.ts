@@ -1,9 +1,8 @@
-import { cellToLatLng, cellToParent, getResolution, latLngToCell } from 'h3-js';
+import { cellToLatLng, getResolution } from 'h3-js';
 import { expect, it } from 'vitest';
 import { AREAS, type Area, CENTRE, cellAt, cityCells, isInCell, isInside, outlineOf } from './city.js';
-import { candidatesFor, spreadCells } from './keys.js';
 import { percentile } from './report.js';
-import { demandAt, rideStream } from './rides.js';
+import { demandAt, tripStream } from './rides.js';
 
 const cells = cityCells(80);
 
@@ -19,21 +18,23 @@ it('covers the city with cells whose centres are inside it', () => {
   expect(isInside({ latitude: 48.1103, longitude: 16.5697 })).toBe(false);
 });
 
-it('supports thousands of cells in two resolutions, with each place in exactly one', () => {
-  const many = cityCells(2_000);
-  expect(Math.abs(many.length - 2_000)).toBeLessThan(7);
-  expect(new Set(many).size).toBe(many.length);
-  const counts = [7, 8, 9, 10].map((resolution) => many.filter((cell) => getResolution(cell) === resolution).length);
-  expect(counts.filter((count) => count > 0)).toHaveLength(2);
-  const all = new Set(many);
-  const stream = rideStream(1, all);
-  for (let i = 0; i < 500; i++) {
-    const { pickup, cell } = stream.next().value;
-    expect(isInCell(pickup, cell)).toBe(true);
-    const finest = latLngToCell(pickup.latitude, pickup.longitude, 10);
-    const around = [7, 8, 9, 10].map((resolution) => cellToParent(finest, resolution));
-    expect(around.filter((one) => all.has(one))).toEqual([cell]);
+it.each([
+  [1, 1, 7],
+  [80, 80, 7],
+  [500, 500, 8],
+  [3_500, 3_500, 9],
+])('gives a city of %i cells %i of resolution %i, in which its trips start and end', (asked, count, resolution) => {
+  const all = new Set(cityCells(asked));
+  expect([all.size, ...new Set([...all].map(getResolution))]).toEqual([count, resolution]);
+  const stream = tripStream(1, all);
+  for (let i = 0; i < 50; i++) {
+    const { pickup, dropOff, cell } = stream.next().value;
+    expect([all.has(cell), isInCell(pickup, cell), cellAt(dropOff, all) !== undefined]).toEqual([true, true, true]);
   }
+});
+
+it('prefers the whole city in fewer cells to its centre in smaller ones', () => {
+  expect(cityCells(200)).toEqual(cityCells(90));
 });
 
 it('models demand with two rush hours and a daily mean of 1', () => {
@@ -44,7 +45,7 @@ it('models demand with two rush hours and a daily mean of 1', () => {
 
 it('generates the same rides for the same seed, all inside the city', () => {
   const take = (seed: number) => {
-    const stream = rideStream(seed, new Set(cells));
+    const stream = tripStream(seed, new Set(cells));
     return Array.from({ length: 200 }, () => stream.next().value);
   };
   expect(take(3)).toEqual(take(3));
@@ -59,32 +60,13 @@ it('generates the same rides for the same seed, all inside the city', () => {
 it('keeps the rides of the second city inside it, and draws it beside the first', () => {
   const washington = AREAS[1] as Area;
   const its = cityCells(80, washington);
-  const stream = rideStream(1, new Set(its), washington);
+  const stream = tripStream(1, new Set(its), washington);
   for (let i = 0; i < 100; i++) {
     const { cell, pickup, dropOff } = stream.next().value;
     expect([isInCell(pickup, cell), isInside(dropOff, washington), isInside(dropOff)]).toEqual([true, true, false]);
   }
   const xs = (some: readonly string[]): number[] => some.flatMap(outlineOf).map(([x]) => x);
   expect(Math.max(...xs(its))).toBeLessThan(Math.min(...xs(cityCells(90))));
-});
-
-it('spreads cells over dispatchers, and reassigns only those of a removed dispatcher', () => {
-  const all = ['a', 'b', 'c', 'd', 'e'];
-  const first = (cell: string, names: string[]) => candidatesFor(cell, names, 3)[0] as string;
-  const counts = all.map((name) => cells.filter((cell) => first(cell, all) === name).length);
-  expect(Math.min(...counts)).toBeGreaterThan(4);
-  const without = all.filter((name) => name !== 'c');
-  for (const cell of cells) if (first(cell, all) !== 'c') expect(first(cell, without)).toBe(first(cell, all));
-});
-
-it('spreads thousands of cells evenly', () => {
-  const names = Array.from({ length: 24 }, (_, i) => `dispatcher-${i + 1}`);
-  const many = cityCells(2_000);
-  const spread = spreadCells(many, names, 3);
-  const counts = names.map((name) => [...spread.values()].filter(([first]) => first === name).length);
-  expect(Math.max(...counts)).toBeLessThanOrEqual(Math.ceil((many.length / 24) * 1.1));
-  expect(Math.min(...counts)).toBeGreaterThan(0.7 * (many.length / 24));
-  for (const candidates of spread.values()) expect(new Set(candidates).size).toBe(3);
 });
 
 it('computes percentiles', () => {

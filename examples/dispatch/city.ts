@@ -1,15 +1,6 @@
 // The outlines of the cities, accurate to about a kilometre, and the H3 cells that cover them.
 
-import {
-  cellToBoundary,
-  cellToChildren,
-  cellToLatLng,
-  cellToParent,
-  getResolution,
-  isValidCell,
-  latLngToCell,
-  polygonToCells,
-} from 'h3-js';
+import { cellToBoundary, cellToLatLng, getResolution, isValidCell, latLngToCell, polygonToCells } from 'h3-js';
 import type { Point } from './page/city.js';
 import { distance, type Place } from './place.js';
 
@@ -43,8 +34,10 @@ const VIENNA_OUTLINE: [number, number][] = [
 
 /** The coarsest H3 resolution in use. Its cells cover about 5 square kilometres. */
 const COARSEST = 7;
-/** A resolution finer than that of any cell. Places are indexed at it and then mapped to a parent cell. */
-const FINEST = 10;
+/** The finest one, of which each city has over a thousand cells. */
+const FINEST = 9;
+/** The factor by which a city may have fewer cells than were asked for. */
+const SHORTFALL_MAX = 3;
 
 /** St. Stephen's Cathedral. */
 export const CENTRE: Place = { latitude: 48.2085, longitude: 16.3731 };
@@ -68,23 +61,15 @@ const WASHINGTON: Area = {
 export const AREAS: readonly Area[] = [VIENNA, WASHINGTON];
 
 /**
- * Returns about `count` cells, ordered by distance from the centre. A small count selects the innermost cells of the
- * coarsest resolution. A larger one covers the whole city in two resolutions, with finer cells in the centre, where
- * most rides start.
+ * Returns at most `count` cells, from the centre outwards, in the coarsest resolution that has over a third as many.
+ * All have the same resolution, because the service looks for drivers in the six cells around a ride's.
  */
 export function cityCells(count: number, area = VIENNA): string[] {
-  let resolution = COARSEST;
-  let cells = cellsOf(area, resolution);
-  if (count <= cells.length) return cells.slice(0, count);
-  for (let finer = cellsOf(area, resolution + 1); finer.length <= count && resolution + 2 < FINEST; ) {
-    resolution++;
-    cells = finer;
-    finer = cellsOf(area, resolution + 1);
+  for (let resolution = COARSEST; ; resolution++) {
+    const cells = cellsOf(area, resolution);
+    // Larger cells that cover the whole city are better than smaller ones that cover only a small part of it.
+    if (count < cells.length * SHORTFALL_MAX || resolution === FINEST) return cells.slice(0, count);
   }
-  const childrenOf = (cell: string): string[] => cellToChildren(cell, resolution + 1);
-  const each = childrenOf(cells[0] as string).length;
-  const divided = Math.min(cells.length, Math.round((count - cells.length) / (each - 1)));
-  return [...cells.slice(0, divided).flatMap(childrenOf), ...cells.slice(divided)];
 }
 
 function cellsOf({ centre, outline }: Area, resolution: number): string[] {
@@ -97,15 +82,13 @@ function cellsOf({ centre, outline }: Area, resolution: number): string[] {
 
 /** Returns the cell of this resolution that contains a place. */
 const cellOf = ({ latitude, longitude }: Place, resolution: number): string =>
-  cellToParent(latLngToCell(latitude, longitude, FINEST), resolution);
+  latLngToCell(latitude, longitude, resolution);
 
 /** Returns the member of `cells` that contains a place, if there is one. */
 export function cellAt(place: Place, cells: ReadonlySet<string>): string | undefined {
-  for (let resolution = FINEST - 1; resolution >= COARSEST; resolution--) {
-    const cell = cellOf(place, resolution);
-    if (cells.has(cell)) return cell;
-  }
-  return undefined;
+  const [any] = cells;
+  const cell = any && cellOf(place, getResolution(any));
+  return cell !== undefined && cells.has(cell) ? cell : undefined;
 }
 
 export const isInCell = (place: Place, cell: string): boolean =>

@@ -16,11 +16,12 @@ import { ownerKey, ROUTING_RULES } from './keys.js';
 import { CityLines } from './lines.js';
 import { CityMap } from './map.js';
 import type { Options } from './options.js';
-import type { Holding, Point, Traffic } from './page/city.js';
+import type { Holding } from './page/city.js';
 import { Regions } from './regions.js';
 import { demandAt, generator } from './rides.js';
 import { ringOf, ringTable } from './ring.js';
 import { Screen } from './screen.js';
+import { trafficOf } from './traffic.js';
 import { V8_FLAGS } from './v8-flags.js';
 import { retried, settles } from './waiting.js';
 
@@ -101,7 +102,7 @@ export class Demo {
       city.fleet.endpoints = this.#lines.between(nearest ?? endpoints);
       await city.start(client, from, this.#say);
     }
-    this.#say('every cell has a leader; rides begin');
+    this.#say('every cell has a leader and the drivers are online; rides begin');
     this.#say(`the map: ${map}`);
     if (this.#cluster !== undefined) this.#say(`the dashboard: ${endpoints[0]}/ui#partitions`);
     this.#before = await this.#showRing(
@@ -109,7 +110,7 @@ export class Demo {
       'placement of the cells before the rides (each partition has its own leader):',
     );
     this.#ringPoll = setInterval(() => void this.#ring(client), RING_EVERY_MS);
-    this.#trafficTimer = setInterval(() => this.#map.traffic(() => this.#view()), TRAFFIC_EVERY_MS);
+    this.#trafficTimer = setInterval(() => this.#map.traffic(() => trafficOf(this.#cities)), TRAFFIC_EVERY_MS);
     await this.#traffic(client);
     if (this.#skipped > 0) this.#say(`${this.#skipped} rides were not requested; the times below omit them`);
     for (const city of this.#cities) await city.settle();
@@ -193,27 +194,17 @@ export class Demo {
     return ring;
   }
 
-  #view(): Traffic {
-    const drivers = this.#cities.flatMap((city) => city.drivers.view(performance.now()));
-    return {
-      free: drivers.filter(({ to }) => to === undefined).map(({ at }) => pointOf(at)),
-      busy: drivers.flatMap(({ at, to }): [Point, Point][] => (to === undefined ? [] : [[pointOf(at), pointOf(to)]])),
-      waiting: this.#cities.flatMap(({ observer }) => observer.waiting.map(({ pickup }) => pointOf(pickup))),
-      billed: this.#sum(({ observer }) => observer.billed),
-    };
-  }
-
   #sum(count: (city: CityRun) => number): number {
     return this.#cities.reduce((sum, city) => sum + count(city), 0);
   }
 
   #status(): string {
     return [
-      `${this.#sum(({ observer }) => observer.rides)} rides`,
-      `${this.#sum(({ observer }) => observer.rides - observer.assigned)} waiting`,
+      `${this.#sum(({ riders }) => riders.stored.size)} rides`,
+      `${this.#sum(({ riders }) => riders.waiting.length)} waiting`,
       `${this.#sum(({ drivers }) => drivers.busy)} of ${this.#sum(({ drivers }) => drivers.count)} drivers busy`,
       `${this.#sum(({ fleet }) => fleet.running.length)} dispatchers`,
-      `${this.#sum(({ fleet }) => fleet.refused)} stale calls stopped`,
+      `${this.#sum(({ riders }) => riders.expired)} offers expired`,
     ].join(' · ');
   }
 
@@ -222,6 +213,7 @@ export class Demo {
     const { seconds, rate } = this.#options;
     const began = performance.now();
     const end = began + seconds * 1_000;
+    for (const city of this.#cities) city.closeAt(end);
     const faults = this.#faults(end - LAST_FAULT_MS);
     const growth = this.#grow(client, this.#cities[0] as CityRun, began, end);
     const requests: Promise<unknown>[] = [];
@@ -308,7 +300,7 @@ export class Demo {
   #countFaults(change: number): void {
     this.#faultsInProgress += change;
     const sinceMs = this.#faultsInProgress > 0 ? Number.POSITIVE_INFINITY : performance.now();
-    for (const { fleet } of this.#cities) fleet.faultlessSinceMs = sinceMs;
+    for (const { observer } of this.#cities) observer.faultlessSinceMs = sinceMs;
   }
 
   async #leadingNode(): Promise<string | undefined> {

@@ -1,137 +1,232 @@
-// Simulates the drivers. Their positions are not stored in the cluster: they are sent to the dispatchers twice a
-// second, as phones would send them.
+// Simulates the drivers. They report their positions, follow their own entries to learn of offers, and drive the riders.
+// Some ignore an offer, and some fall silent.
 
-import { cityCells, VIENNA } from './city.js';
-import { districtOf, tagged } from './districts.js';
-import type { Arrival, Positions } from './messages.js';
-import { distance, type Place } from './place.js';
-import { generator, type Ride, rideStream } from './rides.js';
+import { pause } from '../../src/timer.js';
+import { Car } from './car.js';
+import { type Area, cellAt } from './city.js';
+import type { Driver as Entry } from './city-service.js';
+import { acceptanceId } from './keys.js';
+import type { Phones } from './phones.js';
+import { distance, type Place, positionOf } from './place.js';
+import { generator, Places, type Trip } from './rides.js';
 
-/** A run simulates a whole day, so a car crosses the city in seconds. */
-const DEGREES_PER_SECOND = 0.03;
-/** Enough cells to cover a city. */
-const CELLS_DEFAULT = 90;
+export const OFFER_MS = 15_000;
+const REPORT_EVERY_MS = 4_000;
+/** A run simulates a whole day, so a car with a rider crosses the city in seconds. A free one takes 20 s for a cell. */
+const [CRUISE_DEGREES_PER_SECOND, TRIP_DEGREES_PER_SECOND] = [0.001, 0.015];
+const CRUISE_DEGREES_MAX = 0.02;
+const [APPROACH_MS_MAX, TRIP_MS_MAX] = [1_000, 5_000];
+const ANSWER_MS_MAX = 1_000;
+/** One of so many offers is ignored. Every second time, the driver accepts within `LATE_SPREAD_MS` of its expiry. */
+const IGNORED_EVERY = 12;
+const LATE_SPREAD_MS = 500;
+/** No offer is ignored this close to the end, because the run would have to wait for its expiry. */
+const LAST_IGNORED_MS = 10_000;
+/** One of so many drivers falls silent for long enough to go offline, then reports for a while, and so on. */
+const SILENT_EVERY = 18;
+const [SILENT_MS, AUDIBLE_MS] = [36_000, 20_000];
 const FARE_CENTS_BASE = 400;
 /** About 1.50 for each kilometre. */
 const FARE_CENTS_PER_DEGREE = 16_000;
 
-const fareOf = ({ pickup, dropOff }: Ride): number =>
+const fareOf = ({ pickup, dropOff }: Trip): number =>
   FARE_CENTS_BASE + Math.round(distance(pickup, dropOff) * FARE_CENTS_PER_DEGREE);
 
-/** A driver who moves in a straight line at constant speed. */
-class Driver {
+type Job = NonNullable<Entry['job']>;
+
+interface Driver {
   readonly id: string;
-  /** The places in the driver's home district between which it cruises while it is free. */
-  readonly stands: readonly Place[];
-  #from: Place;
-  #to: Place;
-  #beganMs: number;
-  #arrivesMs: number;
-  /** The driver's current ride. */
-  ride: Ride | undefined;
-
-  constructor(id: string, stands: readonly Place[], at: Place, nowMs: number) {
-    this.id = id;
-    this.stands = stands;
-    this.#from = at;
-    this.#to = at;
-    this.#beganMs = nowMs;
-    this.#arrivesMs = nowMs;
-  }
-
-  at(nowMs: number): Place {
-    if (this.hasArrived(nowMs)) return this.#to;
-    const share = (nowMs - this.#beganMs) / (this.#arrivesMs - this.#beganMs);
-    const between = (a: number, b: number): number => a + (b - a) * share;
-    return {
-      latitude: between(this.#from.latitude, this.#to.latitude),
-      longitude: between(this.#from.longitude, this.#to.longitude),
-    };
-  }
-
-  hasArrived(nowMs: number): boolean {
-    return nowMs >= this.#arrivesMs;
-  }
-
-  /** Starts driving to `to`. The detour through `via` only adds travel time; the position moves in a straight line. */
-  drive(to: Place, nowMs: number, via: Place = to): void {
-    this.#from = this.at(nowMs);
-    this.#to = to;
-    this.#beganMs = nowMs;
-    const degrees = distance(this.#from, via) + distance(via, to);
-    this.#arrivesMs = nowMs + (degrees / DEGREES_PER_SECOND) * 1_000;
-  }
+  readonly car: Car;
+  readonly fallsSilent: boolean;
+  /** Her entry in the store, as she has last seen it. It is undefined until her first report has run. */
+  entry: Entry | undefined;
+  /** The ride that she has last accepted. */
+  accepted: string | undefined;
+  /** The cell of a stored report that her entry does not show yet. */
+  entering: string | undefined;
+  silentUntilMs: number;
 }
 
-export class Drivers {
-  readonly #drivers = new Map<string, Driver>();
-  readonly #random: () => number;
+export interface DriverView {
+  readonly id: string;
+  readonly state: 'free' | 'silent' | 'offline' | 'driving';
+  readonly at: Place;
+  readonly to: Place;
+}
 
-  /** Each district of `cells` gets drivers in proportion to the rides that start there. */
+const hasJob = ({ entry }: Driver, ride: string | undefined): boolean =>
+  ride !== undefined && entry?.job?.ride === ride;
+const isDriving = (driver: Driver): boolean => hasJob(driver, driver.accepted);
+
+export class Drivers {
+  /** The monotonic time at which the requests end. From then on, all drivers answer offers, and report only their arrivals. */
+  closingMs = Number.POSITIVE_INFINITY;
+  readonly #drivers: readonly Driver[];
+  readonly #random: () => number;
+  readonly #places: Places;
+  readonly #cells: ReadonlySet<string>;
+  readonly #tripOf: (ride: string) => Trip | undefined;
+  #offers = 0;
+
+  /** The drivers start where rides do. */
   constructor(
     count: number,
     seed: number,
-    nowMs: number,
-    area = VIENNA,
-    cells: readonly string[] = cityCells(CELLS_DEFAULT, area),
+    area: Area,
+    cells: readonly string[],
+    tripOf: (ride: string) => Trip | undefined,
   ) {
     this.#random = generator(seed);
-    const demand = rideStream(seed, new Set(cells), area);
-    const standsOf = new Map<string, Place[]>();
-    for (let i = 1; i <= count; i++) {
-      const { cell, pickup } = demand.next().value;
-      const district = districtOf(cell);
-      const stands = standsOf.get(district) ?? [];
-      stands.push(pickup);
-      standsOf.set(district, stands);
-      const driver = new Driver(tagged(district, `driver-${i}`), stands, pickup, nowMs);
-      this.#drivers.set(driver.id, driver);
-    }
+    this.#places = new Places(this.#random, area);
+    this.#cells = new Set(cells);
+    this.#tripOf = tripOf;
+    this.#drivers = Array.from({ length: count }, (_, i) => ({
+      id: `driver-${i + 1}`,
+      car: new Car(this.#places.within(this.#cells)),
+      fallsSilent: i % SILENT_EVERY === 0,
+      entry: undefined,
+      accepted: undefined,
+      entering: undefined,
+      silentUntilMs: Number.NEGATIVE_INFINITY,
+    }));
   }
 
   get count(): number {
-    return this.#drivers.size;
+    return this.#drivers.length;
   }
 
   /** The number of drivers who have a ride. */
   get busy(): number {
-    return [...this.#drivers.values()].filter(({ ride }) => ride !== undefined).length;
+    return this.#drivers.filter(isDriving).length;
   }
 
-  /** Returns each driver's position and, during a ride, its destination. */
-  view(nowMs: number): { readonly at: Place; readonly to: Place | undefined }[] {
-    return [...this.#drivers.values()].map((driver) => ({ at: driver.at(nowMs), to: driver.ride?.dropOff }));
+  /** The number of drivers whose first report has not run yet. */
+  get unannounced(): number {
+    return this.#drivers.filter(({ entry }) => entry === undefined).length;
   }
 
-  /** Called when a dispatcher has assigned a ride to a driver. */
-  assigned(id: string, ride: Ride, nowMs: number): void {
-    const driver = this.#drivers.get(id);
-    if (driver === undefined) return;
-    driver.ride = ride;
-    driver.drive(ride.dropOff, nowMs, ride.pickup);
+  view(nowMs: number): DriverView[] {
+    return this.#drivers.map((driver) => {
+      const { id, car } = driver;
+      return { id, state: this.#stateOf(driver), at: car.at(nowMs), to: car.destination };
+    });
   }
 
-  /** Called when a dispatcher has recorded the completion of a ride. Its driver may already have the next one. */
-  finished(id: string, ride = this.#drivers.get(id)?.ride?.id): void {
-    const driver = this.#drivers.get(id);
-    if (driver !== undefined && driver.ride?.id === ride) driver.ride = undefined;
+  #stateOf(driver: Driver): DriverView['state'] {
+    if (isDriving(driver)) return 'driving';
+    if (driver.entry?.cell === undefined) return 'offline';
+    return this.#isSilent(driver) ? 'silent' : 'free';
   }
 
-  /** Returns the current reports of all drivers. An arrival is repeated until a dispatcher has recorded it. */
-  positions(nowMs: number): Positions {
-    const free: Positions['free'][number][] = [];
-    const arrived: Arrival[] = [];
-    for (const driver of this.#drivers.values()) {
-      const { id, ride, stands } = driver;
-      if (ride !== undefined) {
-        if (driver.hasArrived(nowMs))
-          arrived.push({ cell: ride.cell, ride: ride.id, driver: id, fareCents: fareOf(ride) });
-        continue;
-      }
-      if (driver.hasArrived(nowMs)) driver.drive(stands[Math.floor(this.#random() * stands.length)] as Place, nowMs);
-      const { latitude, longitude } = driver.at(nowMs);
-      free.push([id, latitude, longitude]);
+  #isSilent({ silentUntilMs }: Driver): boolean {
+    return performance.now() < Math.min(silentUntilMs, this.closingMs);
+  }
+
+  /** The drivers work until the phones are closed. */
+  start(phones: Phones): void {
+    for (const driver of this.#drivers) {
+      phones.inBackground(this.#keepReporting(phones, driver));
+      phones.inBackground(this.#followJobs(phones, driver));
     }
-    return { type: 'positions', free, arrived };
+  }
+
+  async #keepReporting(phones: Phones, driver: Driver): Promise<void> {
+    const { car } = driver;
+    await pause(this.#random() * REPORT_EVERY_MS);
+    for (; phones.isOpen && performance.now() < this.closingMs; await pause(REPORT_EVERY_MS)) {
+      if (this.#isSilent(driver)) continue;
+      const wasStored = await this.#report(phones, driver);
+      const nowMs = performance.now();
+      if (driver.entry?.job !== undefined) continue;
+      if (wasStored && driver.fallsSilent && nowMs > driver.silentUntilMs + AUDIBLE_MS) {
+        driver.silentUntilMs = nowMs + SILENT_MS;
+        car.stop(nowMs);
+      } else if (car.hasArrived(nowMs)) this.#cruise(driver);
+    }
+  }
+
+  /** She stays in her part of the city. Long drives would gather all drivers in the centre. */
+  #cruise({ car }: Driver): void {
+    const nowMs = performance.now();
+    const { latitude, longitude } = car.at(nowMs);
+    const near = (degrees: number): number => degrees + (2 * this.#random() - 1) * CRUISE_DEGREES_MAX;
+    const to = { latitude: near(latitude), longitude: near(longitude) };
+    const isInCity = cellAt(to, this.#cells) !== undefined;
+    car.drive(isInCity ? to : this.#places.within(this.#cells), nowMs, CRUISE_DEGREES_PER_SECOND);
+  }
+
+  /** Resolves to whether the report is stored. One that fails is not repeated, because the next one replaces it. */
+  async #report({ city }: Phones, driver: Driver): Promise<boolean> {
+    const place = driver.car.at(performance.now());
+    const cell = cellAt(place, this.#cells);
+    // A straight line between two cells may leave the city.
+    if (cell === undefined) return false;
+    // Sends do not wait for their cell. If she kept reporting while her last move has not run, a slow machine would never catch up.
+    if (driver.entering !== undefined) return false;
+    if (cell !== driver.entry?.cell) driver.entering = cell;
+    try {
+      await city.cells.send(cell).report({ id: driver.id, at: positionOf(place) });
+      return true;
+    } catch {
+      driver.entering = undefined;
+      return false;
+    }
+  }
+
+  #followJobs(phones: Phones, driver: Driver): Promise<void> {
+    const onEntry = (entry: Entry | undefined): boolean => {
+      const job = entry?.job;
+      const isNew = job !== undefined && !hasJob(driver, job.ride);
+      driver.entry = entry;
+      if (entry?.cell === driver.entering) driver.entering = undefined;
+      if (isNew) phones.inBackground(this.#answer(phones, driver, job));
+      return true;
+    };
+    return phones.follow('following a driver', (signal) => phones.city.drivers.follow(driver.id, { signal }), onEntry);
+  }
+
+  /** How long the driver takes to accept the next offer. It is undefined if she never does. */
+  #answerMs(): number | undefined {
+    const number = this.#offers++;
+    if (number % IGNORED_EVERY !== 0 || performance.now() > this.closingMs - LAST_IGNORED_MS)
+      return this.#random() * ANSWER_MS_MAX;
+    return number % (2 * IGNORED_EVERY) === 0 ? undefined : OFFER_MS + (2 * this.#random() - 1) * LATE_SPREAD_MS;
+  }
+
+  async #answer(phones: Phones, driver: Driver, job: Job): Promise<void> {
+    const { cell, ride } = job;
+    const answerMs = this.#answerMs();
+    if (answerMs === undefined) return;
+    await pause(answerMs);
+    await phones.until(() => !this.#isSilent(driver) || !hasJob(driver, ride));
+    if (this.#isSilent(driver)) return;
+    // She accepts even if the offer is gone by now, and the service has to refuse that.
+    const isHers = await phones.persistently('accepting an offer', () =>
+      phones.city.cells.at(cell).accept({ id: ride, driver: driver.id }, { id: acceptanceId(ride, driver.id) }),
+    );
+    const trip = this.#tripOf(ride);
+    if (isHers === true && trip !== undefined) await this.#drive(phones, driver, trip);
+  }
+
+  async #drive(phones: Phones, driver: Driver, trip: Trip): Promise<void> {
+    const { car } = driver;
+    const { id, cell, pickup, dropOff } = trip;
+    const legs = [
+      { to: pickup, msMax: APPROACH_MS_MAX },
+      { to: dropOff, msMax: TRIP_MS_MAX },
+    ];
+    // The job ends early if the rider cancels.
+    for (const { to, msMax } of legs) {
+      if (!hasJob(driver, id)) break;
+      driver.accepted = id;
+      car.drive(to, performance.now(), TRIP_DEGREES_PER_SECOND, msMax);
+      await phones.until(() => car.hasArrived(performance.now()) || !hasJob(driver, id));
+    }
+    if (hasJob(driver, id)) {
+      await this.#report(phones, driver);
+      const arrival = { id, driver: driver.id, cents: fareOf(trip) };
+      await phones.persistently('finishing a trip', () => phones.city.cells.send(cell).finish(arrival));
+    }
+    if (driver.accepted === id) this.#cruise(driver);
   }
 }

@@ -84,20 +84,19 @@ async function killDispatcher(scene: Scene): Promise<void> {
 async function pauseDispatcher(scene: Scene): Promise<void> {
   const name = pickDispatcher(scene);
   if (name === undefined) return;
-  // The dispatcher is sent rides until its lease expires, and tries to assign them when it resumes.
+  // When the dispatcher resumes, it still has the state and the timers of its former cells in memory.
   const cells = scene.observer.faultAt(name, 'dispatcher paused');
   scene.fleet.signal(name, 'SIGSTOP');
   scene.say(`paused ${name} for ${AWAY_MS / 1_000} s: ${cells} cells without a leader`);
   await pause(AWAY_MS);
-  const refused = scene.fleet.refused;
   const backMs = performance.now();
   scene.fleet.signal(name, 'SIGCONT');
+  scene.say(`${name} resumed`);
   await pause(1_000);
   scene.observer.backSince(name, backMs);
-  scene.say(`${name} resumed; ${scene.fleet.refused - refused} of its calls were stale and were stopped`);
 }
 
-/** Partitions a dispatcher from the cluster. It still receives the drivers' reports. */
+/** Partitions a dispatcher from the cluster. */
 async function cutOffDispatcher(scene: Scene): Promise<void> {
   const name = pickDispatcher(scene);
   if (name === undefined) return;

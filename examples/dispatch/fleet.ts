@@ -4,18 +4,14 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { oneCellPerDistrict } from './districts.js';
-import type { FromDispatcher, Positions, SessionTimes, ToDispatcher } from './messages.js';
+import type { FromDispatcher, SessionTimes, Start } from './messages.js';
 import { V8_FLAGS } from './v8-flags.js';
 
 const RESTART_MS = 3_000;
 const ERRORS_MAX = 20;
-/** The limit on position reports queued for a dispatcher. A paused dispatcher misses further reports. */
-const UNREAD_MAX = 2;
 
 interface Member {
   readonly child: ChildProcess;
-  unread: number;
   lease: bigint | undefined;
 }
 
@@ -24,7 +20,6 @@ interface FleetOptions {
   /** The endpoints of the cluster. */
   readonly endpoints: readonly string[];
   readonly session: SessionTimes;
-  readonly cells: readonly string[];
   /** The prefix of the city's keys. Default: none. */
   readonly prefix?: string;
   /** Returns the additional environment variables of a dispatcher. */
@@ -38,32 +33,20 @@ export class Fleet {
   /** The cluster endpoints that newly started dispatchers receive. */
   endpoints: readonly string[];
   readonly #session: SessionTimes;
-  readonly #cells: readonly string[];
   readonly #prefix: string;
   readonly #environmentOf: FleetOptions['environmentOf'];
   readonly #ended: FleetOptions['ended'];
   readonly #processes = new Map<string, Member>();
   #stopped = false;
-  /** The number of calls that failed because their dispatcher had lost the cell. */
-  refused = 0;
-  /** How often two cells chose the same driver. */
-  contended = 0;
-  /** The milliseconds that each assignment's call took. */
-  readonly writeTimes: number[] = [];
-  /** Those of `writeTimes` that overlapped no fault. */
-  readonly writeTimesOutsideFaults: number[] = [];
-  /** When the last fault ended. It is infinite during a fault. */
-  faultlessSinceMs = 0;
-  /** The number of assignments to a driver of another district. */
-  acrossDistricts = 0;
+  /** The number of calls that ran again after a conflict, for example because two cells chose the same driver. */
+  conflicts = 0;
   /** The most recent distinct errors of the dispatchers. */
   readonly troubles: string[] = [];
 
-  constructor({ names, endpoints, session, cells, prefix = '', environmentOf, ended }: FleetOptions) {
+  constructor({ names, endpoints, session, prefix = '', environmentOf, ended }: FleetOptions) {
     this.names = names;
     this.endpoints = endpoints;
     this.#session = session;
-    this.#cells = cells;
     this.#prefix = prefix;
     this.#environmentOf = environmentOf;
     this.#ended = ended;
@@ -87,16 +70,14 @@ export class Fleet {
     const execArgv = [...process.execArgv, ...V8_FLAGS];
     // Linux divides CPU time among sessions first. Without `detached`, all dispatchers would share the demo's portion.
     const child = fork(program, [], { stdio: ['ignore', 'ignore', 'inherit', 'ipc'], env, execArgv, detached: true });
-    const member: Member = { child, unread: 0, lease: undefined };
+    const member: Member = { child, lease: undefined };
     child.on('message', (message: FromDispatcher) => {
       if (message.type === 'ready') return;
       if (message.type === 'session') {
         member.lease = BigInt(`0x${message.lease}`);
         return;
       }
-      if (message.type === 'refused') this.refused++;
-      else if (message.type === 'assigned') this.#recordAssignment(message);
-      else if (message.type === 'taken') this.contended++;
+      if (message.type === 'conflict') this.conflicts++;
       else this.#recordError(message.text);
     });
     child.on('exit', () => {
@@ -114,18 +95,6 @@ export class Fleet {
     });
   }
 
-  #send(name: string, message: ToDispatcher): void {
-    const child = this.#processes.get(name)?.child;
-    // A send error means that the process is exiting.
-    if (child?.connected === true) child.send(message, () => {});
-  }
-
-  #recordAssignment({ writeMs, isAcrossDistricts }: Extract<FromDispatcher, { type: 'assigned' }>): void {
-    this.writeTimes.push(writeMs);
-    if (performance.now() - writeMs >= this.faultlessSinceMs) this.writeTimesOutsideFaults.push(writeMs);
-    if (isAcrossDistricts) this.acrossDistricts++;
-  }
-
   #recordError(text: string): void {
     const before = this.troubles.indexOf(text);
     if (before >= 0) this.troubles.splice(before, 1);
@@ -139,33 +108,10 @@ export class Fleet {
   }
 
   #begin(name: string): void {
-    // Any dispatcher could add the cells, but one is enough.
-    const cells = name === this.names[0] ? this.#cells : [];
-    const [endpoints, session, prefix] = [this.endpoints, this.#session, this.#prefix];
-    this.#send(name, {
-      type: 'start',
-      name,
-      endpoints,
-      session,
-      prefix,
-      cells,
-      billingCells: oneCellPerDistrict(this.#cells),
-    });
-  }
-
-  /** Sends the drivers' positions to every dispatcher. */
-  tell(positions: Positions): void {
-    for (const member of this.#processes.values()) {
-      if (!member.child.connected || member.unread >= UNREAD_MAX) continue;
-      member.unread++;
-      // A send error means that the process is exiting.
-      member.child.send(positions, () => member.unread--);
-    }
-  }
-
-  /** @deprecated The number of cells, which each have one owner and no standbys. */
-  get candidacies(): number {
-    return this.#cells.length;
+    const start: Start = { name, endpoints: this.endpoints, session: this.#session, prefix: this.#prefix };
+    const child = this.#processes.get(name)?.child;
+    // A send error means that the process is exiting.
+    if (child?.connected === true) child.send(start, () => {});
   }
 
   /** The names of the dispatchers whose processes are running. */

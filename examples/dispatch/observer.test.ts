@@ -1,6 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { EventType, type Keys } from '../../src/client/index.js';
-import { Drivers } from './drivers.js';
 import { ownerKey } from './keys.js';
 import { Observer } from './observer.js';
 import type { Cause } from './page/city.js';
@@ -9,14 +8,14 @@ afterEach(() => void vi.restoreAllMocks());
 
 it('times a takeover from its fault, and a handover from the release', async () => {
   const causes: (Cause | undefined)[] = [];
-  const observer = new Observer(new Drivers(0, 1, 0), (_, cause) => causes.push(cause));
+  const observer = new Observer((_, cause) => causes.push(cause));
   const now = vi.spyOn(performance, 'now');
   const at = (ms: number, owner?: string) => {
     now.mockReturnValue(ms);
     const kv = { key: Buffer.from(ownerKey('cell')), value: Buffer.from(owner ?? '') };
     return { events: [{ type: owner === undefined ? EventType.DELETE : EventType.PUT, kv }] };
   };
-  function* prefix() {
+  function* key() {
     yield at(100, 'anna');
     observer.faultAt('anna', 'killed');
     yield at(500);
@@ -24,7 +23,7 @@ it('times a takeover from its fault, and a handover from the release', async () 
     yield at(900);
     yield at(907, 'anna');
   }
-  await observer.follow({ watch: { prefix } } as unknown as Keys, 1);
+  await observer.follow({ watch: { key, prefix: () => [] } } as unknown as Keys, 1, ['cell']);
   const killed = { reason: 'killed' };
   expect(causes).toEqual([
     undefined,

@@ -1,10 +1,8 @@
-// Watches leaderships and assignments during the run, to measure how long takeovers take.
+// Watches the cells' owners and the ledger during the run, and measures how long takeovers and offers take.
 
-import { type Event, EventType, type Keys } from '../../src/client/index.js';
-import type { Drivers } from './drivers.js';
-import { type Assignment, type Place, parse, placeOf } from './keys.js';
+import { type Event, EventType, type Keys, type Watcher } from '../../src/client/index.js';
+import { LEDGER, ownerKey, parseKey } from './keys.js';
 import type { Cause } from './page/city.js';
-import type { Ride } from './rides.js';
 
 interface Fault {
   readonly fault: string;
@@ -16,7 +14,7 @@ interface Outage extends Fault {
   readonly dispatcher: string;
 }
 
-/** Gaps between assignments are attributed to a node fault for this long after it. */
+/** Gaps between offers are attributed to a node fault for this long after it. */
 const NODE_FAULT_MS = 4_000;
 
 export class Observer {
@@ -25,85 +23,59 @@ export class Observer {
   readonly #vacantSinceMs = new Map<string, number>();
   /** The cells whose leader was affected by a fault and has not been replaced yet. */
   readonly #outages = new Map<string, Outage>();
-  /** The unassigned rides and the times of their requests. */
-  readonly #requested = new Map<string, { readonly ride: Ride; readonly sinceMs: number }>();
-  /** The driver of each ride in progress. */
-  readonly #driverOf = new Map<string, string>();
   #nodeFault: Fault | undefined;
-  #lastAssignedMs = 0;
+  #lastOfferMs = 0;
   /** The milliseconds from a fault until each affected cell had a working leader, by kind of fault. */
   readonly takeovers = new Map<string, number[]>();
-  /** The longest gap between assignments after each node fault, in milliseconds, by kind of fault. */
+  /** The longest gap between offers after each node fault, in milliseconds, by kind of fault. */
   readonly stalls = new Map<string, number[]>();
-  /** Milliseconds from request to assignment. */
+  /** The milliseconds from each request until its rider saw the first offer. */
   readonly waits: number[] = [];
-  rides = 0;
-  assigned = 0;
-  finished = 0;
+  /** Those of `waits` that overlapped no fault. */
+  readonly waitsOutsideFaults: number[] = [];
+  /** When the last fault ended. It is infinite during a fault. */
+  faultlessSinceMs = 0;
   /** The rides whose driver was paid or whose rider got a refund. */
   billed = 0;
-  readonly #drivers: Drivers;
   readonly #led: (cell: string, cause?: Cause) => void;
 
-  /** `drivers` is notified of assignments and completions. `led` is called when a cell's leader changes or has a fault. */
-  constructor(drivers: Drivers, led: (cell: string, cause?: Cause) => void) {
-    this.#drivers = drivers;
+  /** `led` is called when a cell's leader changes or has a fault. */
+  constructor(led: (cell: string, cause?: Cause) => void) {
     this.#led = led;
   }
 
-  /** Watches `prefixes` from revision `from` until the client is closed. Events of different prefixes come in any order. */
-  async follow(client: Keys, from: number, prefixes: readonly string[] = ['']): Promise<void> {
-    const follow = async (prefix: string): Promise<void> => {
-      for await (const { events } of client.watch.prefix(prefix, { startRevision: from }))
-        for (const event of events) this.#apply(event);
+  /**
+   * Watches from revision `from` until the client is closed. Each watch is in one partition. That of a wider prefix would
+   * ask all partitions to confirm each event's place in the order, which costs more than the write itself.
+   */
+  async follow({ watch }: Keys, from: number, cells: readonly string[]): Promise<void> {
+    const follow = async (watcher: Watcher): Promise<void> => {
+      for await (const { events } of watcher) for (const event of events) this.#apply(event);
     };
-    await Promise.all(prefixes.map(follow));
+    const options = { startRevision: from };
+    const owners = cells.map((cell) => watch.key(ownerKey(cell), options));
+    await Promise.all([...owners, watch.prefix(LEDGER, options)].map(follow));
   }
 
   #apply(event: Event): void {
-    if (event.kv === undefined) return;
-    const place = placeOf(event.kv.key);
-    if (place?.kind === 'leader') this.#ownership(place.cell, event);
-    else if (place?.kind === 'assigned') this.#assignment(place, parse(event.kv.value));
-    else if (place?.kind === 'finished') this.#completion(place);
-    else if (place?.kind === 'payout' || place?.kind === 'refund') this.billed++;
+    const key = event.kv && parseKey(event.kv.key);
+    if (key?.kind === 'owner') this.#ownership(key.cell, event);
+    else if (key?.kind === 'payout' || key?.kind === 'refund') this.billed++;
   }
 
-  /** Call it when the request has been stored, before it is sent to a dispatcher. */
-  requested(ride: Ride): void {
-    this.rides++;
-    this.#requested.set(ride.id, { ride, sinceMs: performance.now() });
-  }
-
-  #completion({ id }: Place): void {
-    this.finished++;
-    this.#drivers.finished(this.#driverOf.get(id) ?? '', id);
-    this.#driverOf.delete(id);
-  }
-
-  #assignment({ id }: Place, { driver }: Assignment): void {
+  /** Call it when a ride that was requested at `requestedMs` has its first offer. */
+  offered(requestedMs: number): void {
     const now = performance.now();
-    this.assigned++;
-    this.#driverOf.set(id, driver);
-    const request = this.#requested.get(id);
-    if (request !== undefined) {
-      this.waits.push(now - request.sinceMs);
-      this.#drivers.assigned(driver, request.ride, now);
-      this.#requested.delete(id);
-    }
+    this.waits.push(now - requestedMs);
+    if (requestedMs >= this.faultlessSinceMs) this.waitsOutsideFaults.push(now - requestedMs);
     const fault = this.#nodeFault;
     if (fault !== undefined) {
       const stalls = this.stalls.get(fault.fault) as number[];
-      const gap = now - Math.max(this.#lastAssignedMs, fault.sinceMs);
+      const gap = now - Math.max(this.#lastOfferMs, fault.sinceMs);
       stalls.push(Math.max(stalls.pop() ?? 0, gap));
       if (now - fault.sinceMs > NODE_FAULT_MS) this.#nodeFault = undefined;
     }
-    this.#lastAssignedMs = now;
-  }
-
-  /** The rides that have no driver yet. */
-  get waiting(): Ride[] {
-    return [...this.#requested.values()].map(({ ride }) => ride);
+    this.#lastOfferMs = now;
   }
 
   leaderOf(cell: string): string | undefined {
@@ -116,11 +88,6 @@ export class Observer {
 
   get ledCells(): number {
     return this.#leaders.size;
-  }
-
-  /** @deprecated Use `ledCells`. */
-  get candidacies(): number {
-    return this.ledCells;
   }
 
   #ownership(cell: string, { type, kv }: Event): void {
@@ -162,7 +129,7 @@ export class Observer {
       if (outage.dispatcher === dispatcher && this.leaderOf(cell) === dispatcher) this.#endOutage(cell, outage, backMs);
   }
 
-  /** Starts measuring gaps between assignments, just before a node fault. */
+  /** Starts measuring gaps between offers, just before a node fault. */
   nodeFault(fault: string): void {
     this.#nodeFault = { fault, sinceMs: performance.now() };
     this.stalls.set(fault, [...(this.stalls.get(fault) ?? []), 0]);

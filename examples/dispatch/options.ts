@@ -35,7 +35,7 @@ const between =
 const partitions = (text: string): number | 'auto' => (text === 'auto' ? text : between(1, 64, ', or auto')(text));
 
 export const DEMO_SUMMARY =
-  'Dispatches rides while members fail and join, and verifies that none is lost or assigned twice';
+  'Dispatches rides while members fail and join, and verifies that none is lost and no driver gets two';
 
 interface DemoOption {
   readonly name: string;
@@ -58,12 +58,17 @@ export const DEMO_OPTIONS: readonly DemoOption[] = [
   },
   {
     name: 'cells',
-    help: 'number of cells; about 90 or more cover the whole city',
+    help: 'most cells, from the centre outwards; 90 cover the whole city',
     parse: between(1, 3_500),
     fallback: '80',
   },
   { name: 'dispatchers', help: 'dispatcher processes', parse: between(2, 50), fallback: '5' },
-  { name: 'rate', help: 'mean number of rides per second', parse: between(1, 200), fallback: '25' },
+  {
+    name: 'rate',
+    help: 'mean number of rides per second, with 24 drivers for each',
+    parse: between(1, 200),
+    fallback: '3',
+  },
   { name: 'nodes', help: 'initial number of nodes', parse: between(1, 9), fallback: '3' },
   { name: 'join', help: 'nodes that join during the run', parse: between(0, 6), fallback: '2' },
   {

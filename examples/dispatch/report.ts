@@ -2,13 +2,15 @@
 
 import Table from 'cli-table3';
 import type { Fleet } from './fleet.js';
-import type { Audit } from './ledger.js';
 import type { Observer } from './observer.js';
-import type { Proof } from './proof.js';
+import type { Proof } from './proof/replay.js';
 
 /** A ride that waited longer counts as delayed. */
 const DELAYED_MS = 1_000;
 const VIOLATIONS_SHOWN = 20;
+const PROVEN = `PROVEN from the history of the store: no ride was lost, and only the leader of its cell changed it.
+No driver was in two cells, or had two offers or rides. No offer expired early or was accepted too late,
+and no driver went offline early. Each finished trip was billed exactly once, and no cancelled one.`;
 
 /** Returns the `q` quantile (0 to 1) of the numbers, or NaN if there are none. */
 export function percentile(numbers: readonly number[], q: number): number {
@@ -31,38 +33,33 @@ function times(title: string, unit: string, byFault: ReadonlyMap<string, readonl
 }
 
 /** `led` has the number of cells that each dispatcher led at the end. */
-export function report(
-  observer: Observer,
-  fleet: Fleet,
-  led: readonly number[],
-  proof: Proof,
-  seed: number,
-  billing?: Audit,
-): string {
-  const { waits } = observer;
+export function report(observer: Observer, fleet: Fleet, led: readonly number[], proof: Proof, seed: number): string {
+  const { waits, waitsOutsideFaults } = observer;
+  const { counts } = proof;
   const rides = new Table(plain);
   rides.push(
-    { 'rides requested': proof.rides },
-    { 'rides assigned': proof.assigned },
-    { 'wait for an assignment': spread(waits) },
-    { "an assignment's read and commit": spread(fleet.writeTimes) },
-    { 'the same, outside faults': spread(fleet.writeTimesOutsideFaults) },
-    { 'drivers from another district': fleet.acrossDistricts },
+    { 'rides requested': counts.rides },
+    { 'rides finished': counts.finished },
+    { 'rides cancelled': counts.cancelled },
+    { 'offers made': counts.offers },
+    { 'offers expired': counts.expired },
+    { 'acceptances refused': counts.refusedAcceptances },
+    { 'wait for the first offer': spread(waits) },
+    { 'the same, outside faults': spread(waitsOutsideFaults) },
     { 'rides delayed by over a second': waits.filter((wait) => wait > DELAYED_MS).length },
-    { 'rides completed by a later leader': proof.handedOver },
-    { 'drivers chosen by two cells at once': fleet.contended },
+    { 'moves of drivers between cells': counts.moves },
+    { 'silent drivers taken offline': counts.offline },
+    { 'rides ended by a later leader': counts.handedOver },
+    { 'calls repeated after a conflict': fleet.conflicts },
     { 'cells per dispatcher at the end': `${Math.min(...led)} to ${Math.max(...led)}` },
-    { 'leader changes': proof.leaderChanges },
-    { 'calls of former leaders stopped': fleet.refused },
-    { 'events in the history': proof.events },
+    { 'leader changes': counts.leaderChanges },
+    { 'events in the history': counts.events },
+    { 'drivers paid': counts.paid },
+    { 'riders refunded': counts.refunded },
   );
-  if (billing !== undefined) rides.push({ 'drivers paid': billing.paid }, { 'riders refunded': billing.refunded });
   const shown = proof.violations.slice(0, VIOLATIONS_SHOWN).join('\n  ');
-  const verdict =
-    proof.violations.length === 0
-      ? `PROVEN from the history of the store: no ride was lost, and each ride was assigned exactly once,\nby the leader of its cell, to a free driver${billing === undefined ? '' : ', and billed exactly once'}.`
-      : `FAILED: ${proof.violations.length} violations\n  ${shown}`;
+  const verdict = proof.violations.length === 0 ? PROVEN : `FAILED: ${proof.violations.length} violations\n  ${shown}`;
   const takeovers = times('time to a new cell leader', 'cells', observer.takeovers);
-  const stalls = times('gap in assignments', 'faults', observer.stalls);
+  const stalls = times('gap in offers', 'faults', observer.stalls);
   return `${takeovers}${stalls}${rides.toString()}\nseed ${seed}\n${verdict}\n`;
 }

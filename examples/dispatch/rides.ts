@@ -3,7 +3,8 @@
 import { type Area, boxOf, cellAt, isInside, VIENNA } from './city.js';
 import type { Place } from './place.js';
 
-export interface Ride {
+/** What a rider wants. */
+export interface Trip {
   readonly id: string;
   readonly cell: string;
   readonly pickup: Place;
@@ -40,6 +41,14 @@ export class Places {
     return isInside(place, this.#area) ? place : this.anywhere();
   }
 
+  /** Like `next`, in one of `cells`. */
+  within(cells: ReadonlySet<string>): Place {
+    for (;;) {
+      const place = this.next();
+      if (cellAt(place, cells) !== undefined) return place;
+    }
+  }
+
   anywhere(): Place {
     const [south, north, west, east] = boxOf(this.#area);
     for (;;) {
@@ -58,17 +67,12 @@ export class Places {
   }
 }
 
-/** Generates an endless sequence of rides that start in `cells`. */
-export function* rideStream(seed: number, cells: ReadonlySet<string>, area = VIENNA): Generator<Ride, never> {
+/** Generates an endless sequence of trips that start and end in `cells`. */
+export function* tripStream(seed: number, cells: ReadonlySet<string>, area = VIENNA): Generator<Trip, never> {
   const places = new Places(generator(seed), area);
   for (let number = 1; ; number++) {
-    let pickup = places.next();
-    let cell = cellAt(pickup, cells);
-    while (cell === undefined) {
-      pickup = places.anywhere();
-      cell = cellAt(pickup, cells);
-    }
-    yield { id: `ride-${String(number).padStart(6, '0')}`, cell, pickup, dropOff: places.anywhere() };
+    const [pickup, dropOff] = [places.within(cells), places.within(cells)];
+    yield { id: `ride-${String(number).padStart(6, '0')}`, cell: cellAt(pickup, cells) as string, pickup, dropOff };
   }
 }
 

@@ -1,4 +1,4 @@
-// Runs the dispatch demo. Each cell of a city is led by one dispatcher under a lease, and only that leader may assign
+// Runs the dispatch demo. Each cell of a city is led by one dispatcher under a lease, and only that leader may change
 // its rides. Faults are injected throughout, and the history is verified at the end.
 
 import { isHangupIgnored } from '../../cli/kvctl/hangup.js';

@@ -77,12 +77,25 @@ it.each([
         [5, 6],
       ],
     ],
+    silent: [[2, 1]],
     waiting: [[7, 8]],
+    offers: [{ driver: [1, 2], pickup: [7, 8], left: 0.5 }],
+    offline: 3,
+    expired: 4,
+    cancelled: 5,
     billed: 9,
   }));
-  await page.getByText('rides billed: 9').waitFor();
-  const paths = ['free', 'busy', 'routes', 'waiting'].map((id) => page.locator(`#${id}`).getAttribute('d'));
-  expect(await Promise.all(paths)).toEqual(['M1,2h0', 'M3,4h0', 'M3,4L5,6', 'M7,8h0']);
+  await page.getByText('offline: 3 · offers expired: 4 · rides cancelled: 5 · rides billed: 9').waitFor();
+  const paths = ['free', 'busy', 'routes', 'waiting', 'silent', 'offers'].map((id) =>
+    page.locator(`#${id}`).getAttribute('d'),
+  );
+  expect(await Promise.all(paths)).toEqual(['M1,2h0', 'M3,4h0', 'M3,4L5,6', 'M7,8h0', 'M2,1h0', 'M1,2L7,8']);
+  // With half of its time left, an offer's countdown is the right half of a circle around the pickup.
+  const arc = await page.locator('#countdowns').evaluate((path) => {
+    const { x, width, height } = (path as unknown as { getBBox(): Record<'x' | 'width' | 'height', number> }).getBBox();
+    return [Math.round(x), Math.round(height / width)];
+  });
+  expect(arc).toEqual([7, 2]);
   map.stores({
     before: [{ partition: 1, cells: 20, leader: 'node1', copies: ['node2'] }],
     now: [

@@ -75,7 +75,11 @@ it('proves its claim under faults and while the store grows, and leaves nothing 
   expect(run.output()).toMatch(/killed dispatcher-\d: \d+ cells/);
   expect(run.output()).toMatch(/killed node\d, the cluster leader/);
   expect(run.output()).toMatch(/dispatcher killed +│ +[1-9]\d* │ +\d+ ms/);
-  expect(run.output()).toMatch(/rides requested +│ ([1-9]\d+) .*\n.*\n.*rides assigned +│ \1 /);
+  const figure = (name: string): number => Number(new RegExp(`${name} +│ (\\d+) `).exec(run.output())?.[1]);
+  expect(figure('rides finished') + figure('rides cancelled')).toBe(figure('rides requested'));
+  expect(figure('drivers paid') + figure('riders refunded')).toBe(figure('rides finished'));
+  for (const name of ['rides finished', 'rides cancelled', 'offers expired', 'moves of drivers between cells'])
+    expect(figure(name), name).toBeGreaterThan(0);
   expect(run.output()).toMatch(/riders refunded +│ [1-9]/);
   expect(run.output()).toMatch(/the same, outside faults +│ p50 \d+ ms/);
   for (const node of ['node4', 'node5']) expect(run.output()).toContain(`${node} joined the cluster`);

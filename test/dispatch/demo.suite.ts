@@ -11,7 +11,7 @@ import { ROOT } from '../support/harness/paths.js';
 /** Resolves to the output of a small run, which must succeed. */
 async function demo(...flags: string[]): Promise<string> {
   const program = join(ROOT, 'dist', 'examples', 'dispatch', 'main.js');
-  const child = spawn(process.execPath, [program, '--cells=12', '--dispatchers=2', '--rate=5', ...flags]);
+  const child = spawn(process.execPath, [program, '--cells=12', '--dispatchers=2', '--rate=2', ...flags]);
   track(child);
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (output += chunk));

@@ -50,11 +50,27 @@ export interface FaultNote {
 /** The drivers and rides, which are sent several times a second. */
 export interface Traffic {
   readonly free: readonly Point[];
+  /** The drivers who have stopped reporting, but are still online. */
+  readonly silent: readonly Point[];
   /** The drivers who have a ride. */
   readonly busy: readonly (readonly [at: Point, destination: Point])[];
   /** The pickups of the rides that have no driver yet. */
   readonly waiting: readonly Point[];
+  readonly offers: readonly Offer[];
+  /** The number of drivers who are offline. */
+  readonly offline: number;
+  /** The totals of the run so far. */
+  readonly expired: number;
+  readonly cancelled: number;
   readonly billed: number;
+}
+
+/** An offer that its driver has not accepted yet. */
+export interface Offer {
+  readonly driver: Point;
+  readonly pickup: Point;
+  /** The part of its time that is left, from 1 to 0. */
+  readonly left: number;
 }
 
 /** The number of cells in a partition, and the nodes that replicate it. */

@@ -1,6 +1,6 @@
 // Draws the map in the browser and updates it on each event.
 
-import type { City, FaultNote, Point, Store, Takeover, Traffic } from './city.js';
+import type { City, FaultNote, Offer, Point, Store, Takeover, Traffic } from './city.js';
 
 const SVG = 'http://www.w3.org/2000/svg';
 const LINES_MAX = 60;
@@ -12,12 +12,15 @@ const FLASH_MS = 1_500;
 const DURATION_SHOWN_MS = 4_000;
 /** The size of the text on a cell and of a caption, as fractions of the cell's and the map's width. */
 const [CELL_TEXT, CAPTION_TEXT] = [0.22, 0.022];
+/** The radius of an offer's countdown, as a fraction of the map's width. */
+const COUNTDOWN_RADIUS = 0.016;
 /** Takeovers between the same two dispatchers share a line if they follow each other within this time. */
 const SAME_LINE_MS = 1_000;
 
 const element = (id: string): Element => document.getElementById(id) as Element;
 
 let dispatchers: readonly string[] = [];
+let countdownRadius = 0;
 const shapes = new Map<string, SVGPathElement>();
 /** The leader of each cell, or empty if it has none. */
 const leaders = new Map<string, string>();
@@ -105,18 +108,37 @@ function drawFault({ seconds, text }: FaultNote): void {
   log('faults', line);
 }
 
+/** An arc around the pickup, which starts at the top and shrinks with the time that is left. */
+function countdownOf({ pickup: [x, y], left }: Offer): string {
+  const radius = countdownRadius;
+  const arcTo = (turns: number): string => {
+    const angle = 2 * Math.PI * turns;
+    return `A${radius},${radius} 0 0 1 ${Math.round(x + radius * Math.sin(angle))},${Math.round(y - radius * Math.cos(angle))}`;
+  };
+  // It has two parts, because a single arc cannot be a full circle.
+  return `M${x},${y - radius}${arcTo(left / 2)}${arcTo(left)}`;
+}
+
 /** Each kind of marker is one path, in which a line of length zero with round ends is a dot. */
-function drawTraffic({ free, busy, waiting, billed }: Traffic): void {
+function drawTraffic({ free, silent, busy, waiting, offers, offline, expired, cancelled, billed }: Traffic): void {
   const dots = (points: readonly Point[]): string => points.map((point) => `M${point}h0`).join('');
   element('free').setAttribute('d', dots(free));
+  element('silent').setAttribute('d', dots(silent));
   element('busy').setAttribute('d', dots(busy.map(([at]) => at)));
   element('waiting').setAttribute('d', dots(waiting));
   element('routes').setAttribute('d', busy.map(([at, destination]) => `M${at}L${destination}`).join(''));
+  element('offers').setAttribute('d', offers.map(({ driver, pickup }) => `M${driver}L${pickup}`).join(''));
+  element('countdowns').setAttribute('d', offers.map(countdownOf).join(''));
+  const openOffers = item('none', `open offers: ${offers.length}`);
+  openOffers.firstElementChild?.classList.add('ring');
+  const totals = `offline: ${offline} · offers expired: ${expired} · rides cancelled: ${cancelled} · rides billed: ${billed}`;
   element('traffic').replaceChildren(
     item('#fff', `free drivers: ${free.length}`),
+    item('var(--silent)', `silent: ${silent.length}`),
     item('var(--text)', `on a ride: ${busy.length}`),
     item('var(--waiting)', `riders waiting: ${waiting.length}`),
-    Object.assign(document.createElement('li'), { textContent: `rides billed: ${billed}` }),
+    openOffers,
+    Object.assign(document.createElement('li'), { textContent: totals }),
   );
 }
 
@@ -129,6 +151,7 @@ function draw(city: City): void {
   const most = (numbers: readonly number[]): number => numbers.reduce((a, b) => Math.max(a, b));
   const [left, top] = [least(xs), least(ys)];
   const width = most(xs) - left;
+  countdownRadius = Math.round(width * COUNTDOWN_RADIUS);
   const size = width * CAPTION_TEXT;
   element('map').setAttribute('viewBox', `${left} ${top - 2 * size} ${width} ${most(ys) - top + 2 * size}`);
   element('captions').replaceChildren(...city.captions.map(({ text, x }) => label(text, [x, top - size], size)));

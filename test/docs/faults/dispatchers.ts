@@ -2,15 +2,16 @@
 
 import { expect } from 'vitest';
 import { cityCells } from '../../../examples/dispatch/city.js';
-import { oneCellPerDistrict } from '../../../examples/dispatch/districts.js';
-import { GROUP, resourceOf, rideKey } from '../../../examples/dispatch/keys.js';
-import { audit } from '../../../examples/dispatch/ledger.js';
-import type { Positions, Start } from '../../../examples/dispatch/messages.js';
-import { prove } from '../../../examples/dispatch/proof.js';
-import { type Ride, rideStream } from '../../../examples/dispatch/rides.js';
+import { cityOf } from '../../../examples/dispatch/city-service.js';
+import { Clock } from '../../../examples/dispatch/clock.js';
+import { acceptanceId } from '../../../examples/dispatch/keys.js';
+import type { Start } from '../../../examples/dispatch/messages.js';
+import { positionOf } from '../../../examples/dispatch/place.js';
+import { prove } from '../../../examples/dispatch/proof/prove.js';
+import { tripStream } from '../../../examples/dispatch/rides.js';
 import { assignedOf, FARE, groupOf } from '../../../examples/dispatch/two-regions/keys.js';
 import { dispatchOf } from '../../../examples/dispatch/two-regions/service.js';
-import { op, RpcError, when } from '../../../src/client/index.js';
+import { RpcError } from '../../../src/client/index.js';
 import { type Change, History } from './history.js';
 import { finishesAgain, inRounds } from './rounds.js';
 import type { Scenario, Scene } from './scene.js';
@@ -174,66 +175,58 @@ const regionalDispatcher: Scenario = {
   },
 };
 
-/** What the demo's drivers would report, if every ride took no time. */
-function positionsOf(history: History, rides: ReadonlyMap<string, Ride>): Positions {
-  const busy = history.under('drivers/').at();
-  const drivers = Array.from({ length: 8 }, (_, i) => `driver-${i}`);
-  return {
-    type: 'positions',
-    free: drivers.filter((driver) => !busy.has(driver)).map((driver) => [driver, 48.2, 16.4]),
-    arrived: [...busy].map(([driver, { value: ride = '' }]) => ({
-      cell: rides.get(ride)?.cell ?? '',
-      ride,
-      driver,
-      fareCents: 400,
-    })),
-  };
-}
-
+/** The demo's own proof checks the history. */
 const demoDispatcher: Scenario = {
   program: 'examples/dispatch/dispatcher.ts',
   async run(scene) {
-    const { client, history } = scene;
-    const cells = cityCells(3);
-    const [stream, rides] = [rideStream(scene.random.below(1_000), new Set(cells)), new Map<string, Ride>()];
-    const router = await client.ownership.group(GROUP).router();
-    const settings = { endpoints: [], prefix: '', cells, billingCells: oneCellPerDistrict(cells) };
+    const { client, random } = scene;
+    const { cells } = cityOf(client);
+    const trips = tripStream(random.below(1_000), new Set(cityCells(3)));
+    const { clock: wall } = scene.cluster.machine('test').runtime();
+    const clock = new Clock(client, () => wall.wallMs());
+    const [acknowledged, open] = [new Set<string>(), new Set<string>()];
     scene.supervise({
-      async next(process) {
-        const start: Start = {
-          ...settings,
-          type: 'start',
-          name: process.machine.name,
-          session: { ttlSeconds: 2, graceMs: 250 },
-        };
+      next(process) {
+        const session = { ttlSeconds: 2, graceMs: 250 };
+        const start: Start = { name: process.machine.name, endpoints: [], prefix: '', session };
         process.events.emit('message', start);
-        for (; ; await process.sleep(500)) process.events.emit('message', positionsOf(history, rides));
+        return process.exited;
       },
     });
-    scene.drive(2_000, async () => {
-      const ride = stream.next().value;
-      const key = rideKey(ride.cell, ride.id);
-      rides.set(ride.id, ride);
-      await persistently(scene, () =>
-        client.kv
-          .txn()
-          .if(when.missing(key))
-          .do(op.put(key, JSON.stringify(ride)))
-          .commit(),
-      );
-      await persistently(scene, () =>
-        router.send(resourceOf(ride.cell), async ({ address }, signal) => {
-          const { ok } = await fetchFrom(scene, address, { body: JSON.stringify(ride), signal });
-          if (!ok) throw new Error('the ride is not assigned');
-        }),
-      );
+    let isTicking = true;
+    const ticking = (async () => {
+      for (; isTicking; await scene.sleep(RETRY_MS)) await persistently(scene, () => clock.tick());
+    })();
+    scene.drive(500, () => {
+      const { cell, pickup } = trips.next().value;
+      return cells.send(cell).report({ id: `driver-${random.below(8)}`, at: positionOf(pickup) });
     });
-    await scene.recovery(40_000);
+    scene.drive(2_000, async (number) => {
+      const { id, cell, pickup } = trips.next().value;
+      open.add(id);
+      await persistently(scene, () => cells.send(cell).request({ id, at: positionOf(pickup) }, { id }));
+      acknowledged.add(id);
+      const read = () => persistently(scene, () => cells.collections(cell).rides.get(id));
+      let ride = await read();
+      for (; ride === undefined; ride = await read()) await scene.sleep(RETRY_MS);
+      const { driver } = ride;
+      // Every third driver answers at about the time when her offer expires.
+      await scene.sleep(number % 3 === 0 ? 14_000 + random.below(2_000) : 0);
+      const accept = (driver: string) => cells.at(cell).accept({ id, driver }, { id: acceptanceId(id, driver) });
+      if (driver !== undefined && (await persistently(scene, () => accept(driver))))
+        await persistently(scene, () => cells.send(cell).finish({ id, driver, cents: 400 }));
+      else await persistently(scene, () => cells.send(cell).cancel(id));
+      open.delete(id);
+    });
+    await scene.recovery(60_000);
     await scene.killAll();
-    const { violations, assigned } = await prove(client, 1, []);
-    const billing = audit((await client.kv.prefix('', { keysOnly: true })).kvs);
-    expect([...violations, ...billing.violations]).toEqual([]);
-    expect([assigned, billing.paid + billing.refunded]).toEqual([rides.size, rides.size]);
+    isTicking = false;
+    await ticking;
+    await clock.finish();
+    const { violations, counts } = await prove(client, 1, acknowledged);
+    expect([...violations, ...open]).toEqual([]);
+    expect([counts.rides, counts.paid + counts.refunded]).toEqual([acknowledged.size, counts.finished]);
+    expect(counts.offline, 'the drivers who went offline after their last reports').toBeGreaterThan(0);
   },
 };
 

@@ -31,12 +31,15 @@ export const WITHOUT_GUARANTEE: Readonly<Record<string, readonly string[]>> = {
   'It makes one call of a service whose worker runs under faults.': ['docs/guide/getting-started.md#a-cell-service:3'],
   'It does not use the store.': [
     'docs/guide/client.md#fencing',
-    ...demo('city drivers kept-files map messages options page/city page/main report ring rides screen v8-flags'),
-    ...demo('two-regions/report'),
+    ...demo('car city kept-files map messages options page/city page/main place report ring rides screen'),
+    ...demo('traffic two-regions/report v8-flags'),
   ],
   'It is a test itself.': ['docs/guide/recipes/dispatcher.md#test-it', 'docs/guide/testing.md#a-lost-owner'],
   'It stages a demo or checks its result, and ends the demo with an error if it fails.': [
-    ...demo('city-run demo faults fleet growth ledger lines main observer proof proxies regions run'),
+    ...demo('city-run clock demo drivers faults fleet growth lines main observer phones proxies regions riders run'),
+    ...demo(
+      'proof/commit proof/deadlines proof/drivers proof/ledger proof/owners proof/prove proof/replay proof/rides',
+    ),
     ...demo('two-regions/demo two-regions/region-run'),
   ],
 };

@@ -1,30 +1,36 @@
 // The billing of the dispatch demo on a simulated cluster.
 
 import { expect, it } from 'vitest';
-import { Billing, makeDue } from '../../../examples/dispatch/billing.js';
-import { finishedKey } from '../../../examples/dispatch/keys.js';
-import { audit } from '../../../examples/dispatch/ledger.js';
+import { bill } from '../../../examples/dispatch/billing.js';
+import { cityOf } from '../../../examples/dispatch/city-service.js';
+import { LEDGER, ledgerKey } from '../../../examples/dispatch/keys.js';
+import { textOf } from '../../../src/client/index.js';
 import { inScene } from './recipe-scene.js';
 
-it('bills each ride once although two leaders start overlapping batches', () =>
-  inScene(async ({ client, sleep }) => {
+it('bills each fare of the outbox once, although its consumer crashes after starting a saga', () =>
+  inScene(async ({ client, process, sleep }) => {
     const errors: unknown[] = [];
-    const billing = new Billing(client, (error) => errors.push(error), 'd');
-    const complete = (number: number) => {
-      const ride = `ride-${number}`;
-      return client.atomically((tx) => {
-        tx.put(finishedKey('871e15b71ffffff', ride), '');
-        makeDue(tx, 'd', { ride, fareCents: 500 });
-      });
-    };
-    for (let number = 2; number <= 70; number++) await complete(number);
-    // If the batches start with different rides, their sagas have different IDs.
-    await Promise.all([billing.startBatch(), complete(1), billing.startBatch()]);
-    while (await billing.startBatch());
-    let isLeader = true;
-    void billing.workWhile(() => isLeader);
-    await sleep(5_000);
-    isLeader = false;
-    expect(audit((await client.kv.prefix('')).kvs)).toEqual({ paid: 67, refunded: 3, violations: [] });
-    expect(errors).toEqual([]);
+    const { fares } = cityOf(client);
+    const rides = Array.from({ length: 70 }, (_, i) => `ride-${i + 1}`);
+    const add = (ride: string): Promise<void> => fares.add({ ride, driver: 'ada', cents: 500 });
+    for (const ride of rides.slice(0, 10)) await add(ride);
+    const { client: first } = await process('first');
+    // The handler has committed its batch by then, but has not returned.
+    await new Promise<void>((resolve) => {
+      const crash = async (): Promise<void> => resolve(first.close());
+      bill(first, cityOf(first).fares, () => {}, crash);
+    });
+    for (const ride of rides.slice(10)) await add(ride);
+    const onError = (error: unknown): void => void errors.push(error);
+    bill(client, fares, onError, () => sleep(100));
+    await sleep(20_000);
+    const { kvs } = await client.kv.prefix(LEDGER);
+    const entries = rides.flatMap((ride) => [
+      ledgerKey(ride, 'charge'),
+      ledgerKey(ride, ride.endsWith('3') ? 'refund' : 'payout'),
+    ]);
+    expect(kvs.map(({ key, value, version }) => [textOf(key), textOf(value), version])).toEqual(
+      entries.sort().map((key) => [key, '500', 1]),
+    );
+    expect([await fares.count(), errors]).toEqual([0, []]);
   }));
