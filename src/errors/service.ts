@@ -27,6 +27,8 @@ export const serviceErrors = {
       `${sendsMax} sends are already waiting for ${quoted(cell)}: check that a process serves it, and that they do not fail`,
       true,
     ),
+  sendTooLarge: (mibMax: number): RpcError =>
+    new RpcError(Code.resourceExhausted, `the input of a send or a timer may have at most ${mibMax} MiB`),
   tooManyTimers: (cell: string, timersMax: number): RpcError =>
     new RpcError(
       Code.resourceExhausted,

@@ -159,6 +159,30 @@ export const SEND_CASES: Record<string, (owner: Keys, caller: Keys) => Promise<v
     expect(await stored()).toEqual(before);
   },
 
+  async 'answers the first queries of a large state with the latest write, while other keys change'(_owner, caller) {
+    const journal = journalOf(caller);
+    let isDone = false;
+    const noise = (async () => {
+      while (!isDone) await caller.kv.put('noise', '');
+    })();
+    try {
+      for (const cell of namesOf(5)) {
+        const { counts, notes } = journal.collections(cell);
+        await notes.put('large', ['x'.repeat(70_000)]);
+        const check = async (id: string): Promise<void> => {
+          for (let count = 1; count <= 6; count++) {
+            await counts.put(id, count);
+            expect((await journal.at(cell).countOf(id))[0]).toBe(count);
+          }
+        };
+        await Promise.all(namesOf(4).map(check));
+      }
+    } finally {
+      isDone = true;
+      await noise;
+    }
+  },
+
   async 'moves each value once when cells that peek compete for it'(owner, caller) {
     const journal = journalOf(caller);
     await using _first = await journalOf(owner).serve();

@@ -464,6 +464,7 @@ describe('many timers in one cell', () => {
     });
 
   it('that are due at once lose no call that arrives among them', () => callBeside(2_000));
+  it('that are due at once do not make the cell refuse calls', () => callBeside(14_000));
 });
 
 describe('sends', () => {
@@ -497,6 +498,23 @@ describe('a full store', () => {
       await limitKeys(client, 1_000);
       await sleep(15_000);
       expect([await journal.at('a').texts(), await recordsUnder(client, TIMERS)]).toEqual([['needs space'], []]);
+    }));
+
+  it('does not use up the attempts of a timer', () =>
+    inScene(async (scene) => {
+      const { client, sleep } = scene;
+      const cell = journalOf(client).at('a');
+      const { machine } = await startWorker(scene, 'worker');
+      await cell.remind({ name: 'needs space', ms: 3_000 });
+      await limitKeys(client, 1);
+      // Each jump skips the wait for the next attempt.
+      for (let i = 0; i <= SEND_ATTEMPTS_MAX; i++) {
+        await sleep(JUMP_NOTICED_MS);
+        machine.clock.wallOffsetMs += 300_000;
+      }
+      await limitKeys(client, 1_000);
+      await sleep(2 * JUMP_NOTICED_MS);
+      expect([await cell.texts(), await recordsUnder(client, TIMERS)]).toEqual([['needs space'], []]);
     }));
 
   it('with a NOSPACE alarm delays a timer until the alarm is cleared', () =>

@@ -55,6 +55,8 @@ export class Backlog {
   readonly #prefixes: Readonly<Record<'call' | StoredSend['kind'], string>>;
   /** The oldest first. */
   readonly #calls = new Set<Call>();
+  /** The sends and timers among them, which do not count against the limit. */
+  readonly #sends = new Set<Call>();
   /** The calls that arrived when `#calls` was full. They only wait for their error. */
   readonly #excess = new Set<Call>();
   /** By the `nameOf` their keys. Invariant: each is in `#calls` or in `#excess`. */
@@ -75,6 +77,10 @@ export class Backlog {
     return this.#calls.size + this.#excess.size;
   }
 
+  get isFull(): boolean {
+    return this.size - this.#sends.size >= BACKLOG_CALLS_MAX;
+  }
+
   /** The calls that wait for a run, the oldest first. */
   get calls(): ReadonlySet<Call> {
     return this.#calls;
@@ -90,12 +96,14 @@ export class Backlog {
   }
 
   add(call: Call): void {
-    const hasSpace = call.send !== undefined || this.#calls.size < BACKLOG_CALLS_MAX;
+    if (call.send !== undefined) this.#sends.add(call);
+    const hasSpace = call.send !== undefined || this.#calls.size - this.#sends.size < BACKLOG_CALLS_MAX;
     (hasSpace ? this.#calls : this.#excess).add(call);
   }
 
   /** Does nothing for a call that has already been removed. */
   remove(call: Call, atMs: number, isAbandoned = false): void {
+    this.#sends.delete(call);
     if (this.#calls.delete(call) || this.#excess.delete(call)) this.#ended.push({ call, atMs, isAbandoned });
   }
 
@@ -133,6 +141,16 @@ export class Backlog {
   /** Adds the sends and timers that are due at `wallMs`. */
   addDue(wallMs: number, atMs: number): void {
     for (const { name, send } of this.schedule.takeDue(wallMs)) this.#addStored(name, callOf(send, atMs));
+  }
+
+  /** Takes a send or a timer out of the line until `wallMs`. Only this owner knows of that. */
+  setAside(call: Call, wallMs: number): void {
+    const { send } = call;
+    if (send === undefined || !this.#calls.delete(call)) return;
+    this.#sends.delete(call);
+    const name = nameOf(send.kv.key);
+    this.#stored.delete(name);
+    this.schedule.add(name, send, wallMs);
   }
 
   #addStored(name: string, call: Call): void {

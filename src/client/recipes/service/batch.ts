@@ -9,10 +9,10 @@ import { type CallMetadata, wallMs } from '../../base/environment.js';
 import { NESTED_PER_TXN_MAX, WRITES_PER_TXN_MAX } from '../../base/limits.js';
 import { isRevisionMissing } from '../../stm/atomically.js';
 import { internalsOf } from '../../stm/internals.js';
-import { assume, writtenNames } from '../../stm/services/cached-reads.js';
+import { assume } from '../../stm/services/cached-reads.js';
 import { deletesKey, recreatesKey, SharedAttempt } from '../../stm/services/shared-attempt.js';
 import type { StmAttempt } from '../../stm/stm.js';
-import type { Included, StmPart } from '../../stm/write-set.js';
+import type { Included, StmPart, Write } from '../../stm/write-set.js';
 import type { OwnedResource } from '../ownership/owned.js';
 import { takeTurn } from '../shared/turns.js';
 import type { Answer, Call } from './call.js';
@@ -39,9 +39,10 @@ const SMALL_CALL_BYTES_MAX = 2_048;
  * At a full quota, a method may write only if it also deletes. Stored calls can fill the first half of the reserve, and none
  * of them could commit without the second. They get it if they add little, because their result replaces them.
  */
-function reserveFor(tx: StmAttempt, result: Uint8Array): SpaceReserve {
-  const { operations, bytes } = internalsOf(tx).writes;
-  if (operations > 0 && !deletesKey(tx)) return SpaceReserve.NO_RESERVE;
+function reserveFor(tx: StmAttempt, result: Uint8Array, outgoing: Outgoing): SpaceReserve {
+  const { operations, bytes, latest, included } = internalsOf(tx).writes;
+  const puts = [...latest.values()].some(({ value }) => value !== undefined) || included.length > 0;
+  if (puts && !deletesKey(tx, (name) => outgoing.isMissingTimer(name))) return SpaceReserve.NO_RESERVE;
   const isSmall = operations <= SMALL_CALL_WRITES_MAX && bytes + result.length <= SMALL_CALL_BYTES_MAX;
   return isSmall ? SpaceReserve.FULL_RESERVE : SpaceReserve.HALF_RESERVE;
 }
@@ -108,9 +109,20 @@ export class Batch {
 
   /** After the commit, the revision that memory must reach. It is 0 if no key in memory has changed. */
   get revision(): number {
-    const { tx, internals } = this.#attempt;
+    const { writes, committer } = this.#attempt.internals;
     const watched = nameOf(Buffer.from(this.#memory.keys.owner));
-    return [...writtenNames(tx)].some((name) => name.startsWith(watched)) ? internals.committer.revision : 0;
+    const hasEvent = ([name, { value }]: [string, Write]): boolean =>
+      name.startsWith(watched) && (value !== undefined || !this.#outgoing.isMissingTimer(name));
+    return [...writes.latest].some(hasEvent) ? committer.revision : 0;
+  }
+
+  /** Whether the commit uses only keys of its cell. */
+  get staysInCell(): boolean {
+    return this.#attempt.staysUnder(this.#serving.layout.prefix(this.#memory.keys.cell));
+  }
+
+  get wakesOwnCell(): boolean {
+    return this.#outgoing.wakesOwnCell;
   }
 
   get hasParts(): boolean {
@@ -128,11 +140,10 @@ export class Batch {
    * its comparisons would not see that one's writes.
    */
   #shareRequest(): void {
-    const { commits, layout } = this.#serving;
+    const { commits } = this.#serving;
     const { cell } = this.#memory.keys;
     const { operations, bytes } = this.#attempt.size;
-    if (operations > NESTED_PER_TXN_MAX || bytes > SHARED_BYTES_MAX || !this.#attempt.staysUnder(layout.prefix(cell)))
-      return;
+    if (operations > NESTED_PER_TXN_MAX || bytes > SHARED_BYTES_MAX || !this.staysInCell) return;
     // A request gets the highest reserve of its transactions.
     this.#attempt.internals.committer.sendInstead = (txn) => commits.add(cell, txn, {}, `${txn.reserve}`);
   }
@@ -283,7 +294,7 @@ export class Batch {
     const value = await this.#serving.scopes.run(call, () => method(context), this.#ended);
     if (recreatesKey(tx)) throw POSTPONED;
     const result = encodeValue(value);
-    this.#limitReserve(reserveFor(tx, result));
+    this.#limitReserve(reserveFor(tx, result, this.#outgoing));
     const keep = (): void => {
       stateUseOf(tx).keep();
       output.keep();

@@ -69,6 +69,8 @@ export class Call {
   conflictsAlone = 0;
   /** The commits that had only this call, and were refused. */
   refusalsAlone = 0;
+  /** The latest commits in a row that had only this send, and have met an outage that spared the cell's own keys. */
+  outagesAlone = 0;
 
   constructor(name: Uint8Array, json: Uint8Array, origin: Origin, arrivedMs: number) {
     this.name = Buffer.from(name);

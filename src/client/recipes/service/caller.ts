@@ -206,7 +206,7 @@ export class Caller {
     if (this.#wake !== undefined && atMs - this.#wake.atMs < ms) return;
     const wake: { readonly atMs: number; error?: unknown } = { atMs };
     this.#wake = wake;
-    wakeCell(this.#calling, this.#keys.cell, closed).catch((error: unknown) => {
+    wakeCell(this.#calling, this.#keys.cell, { signal: closed }).catch((error: unknown) => {
       wake.error = error;
     });
   }

@@ -1,10 +1,10 @@
 // One acquisition of a cell: it follows the cell's keys, and commits the waiting calls until the cell moves.
 
 import { serviceErrors } from '../../../errors/service.js';
-import { Code, errors, isQuotaFull, type RpcError } from '../../../errors.js';
+import { errors, type RpcError } from '../../../errors.js';
 import { waitForShared, whenAborted } from '../../base/cancellation.js';
 import { wallMs } from '../../base/environment.js';
-import { backoffMs, hadNoEffect, isTransient, pause } from '../../base/timing.js';
+import { backoffMs, hadNoEffect, pause } from '../../base/timing.js';
 import { op } from '../../kv/txn.js';
 import { type CacheChange, NearCache } from '../../watch/near-cache.js';
 import type { OwnedResource, UpcomingResource } from '../ownership/owned.js';
@@ -17,12 +17,23 @@ import { CrashGuard } from './crash-guard.js';
 import { Doubts } from './doubts.js';
 import { IdleRemoval } from './idle.js';
 import { Memory } from './memory.js';
-import { CONFLICTS_MAX, FULL_PACE, nextStep, type Outcome, type Pace, REFUSALS_MAX } from './next-step.js';
+import {
+  CONFLICTS_MAX,
+  FULL_PACE,
+  nextStep,
+  OUTAGES_MAX,
+  type Outcome,
+  type Pace,
+  REFUSALS_MAX,
+  type Step,
+} from './next-step.js';
+import { explained, outcomeOf } from './outcome.js';
 import { type CellKeys, crashError, encodeError, isFailure, keysOf, type Request } from './protocol.js';
 import { Alarm } from './sends/alarm.js';
 import type { Serving } from './serving.js';
 
 const CONFLICT_PAUSE_MS_MAX = 50;
+const SET_ASIDE_MS = 10_000;
 
 /** What exists from the moment at which the worker owns the cell. Before that, the cell only follows its keys. */
 interface Ownership {
@@ -81,7 +92,7 @@ export class Cell {
   async handle(request: Request): Promise<Uint8Array> {
     const { cell } = this.#keys;
     const unknown = (cause: RpcError): RpcError => serviceErrors.outcomeUnknown(cause.code, cell, request.id, cause);
-    if (this.#backlog.size >= BACKLOG_CALLS_MAX) throw unknown(serviceErrors.backlogFull(cell, BACKLOG_CALLS_MAX));
+    if (this.#backlog.isFull) throw unknown(serviceErrors.backlogFull(cell, BACKLOG_CALLS_MAX));
     let call!: Call;
     const result = new Promise<Uint8Array>((resolve, reject) => {
       call = new Call(Buffer.from(request.name), request.json, { kind: 'direct', resolve, reject }, this.#nowMs());
@@ -139,18 +150,20 @@ export class Cell {
     const backlog = this.#backlog;
     // The cell becomes idle only after its last timer has gone, which need not run.
     if (backlog.schedule.size > 0) ownership.idle.onActivity();
+    const nowMs = this.#nowMs();
     const timeMs = wallMs(this.#serving.connection.environment);
     // A timer runs before the calls that have arrived after it was due. A change that replaces it still removes it.
-    backlog.addDue(timeMs, this.#nowMs());
-    for (const ended of this.#refresh(() => backlog.addDue(timeMs, this.#nowMs()))) this.#finish(ownership, ended);
+    const ended = this.#refresh((atMs) => backlog.addDue(timeMs - Math.floor(nowMs - atMs), nowMs));
+    backlog.addDue(timeMs, nowMs);
+    for (const one of ended) this.#finish(ownership, one);
   }
 
   /** Brings memory up to date, and returns the calls that have ended. No commit may be in flight. */
-  #refresh(afterChange?: () => void): Ended[] {
+  #refresh(beforeArrival?: (atMs: number) => void): Ended[] {
     const batches = this.#changes.splice(0);
     for (const { changes, atMs } of batches) {
+      beforeArrival?.(atMs);
       this.#backlog.apply(changes, atMs);
-      afterChange?.();
     }
     this.#memory.apply(
       batches.flatMap(({ changes }) => changes),
@@ -230,7 +243,11 @@ export class Cell {
       if (batch.hasFailedPart) return { batch, outcome: 'partFailed', error };
       this.#serving.expiry.recoversFrom(error);
       if (!hadNoEffect(error)) this.#doubt(batch.calls, error);
-      return { batch, outcome: this.#outcomeOf(error, batch, resource), error };
+      return {
+        batch,
+        outcome: outcomeOf(error, batch, resource.signal, () => this.#mayPassOnRefusal(batch.calls)),
+        error,
+      };
     }
   }
 
@@ -245,17 +262,6 @@ export class Cell {
     }
   }
 
-  #outcomeOf(error: unknown, { calls, hasParts }: Batch, { signal }: OwnedResource): Outcome {
-    const { code } = error as RpcError;
-    if (signal.aborted) return error === signal.reason || code === Code.canceled ? 'cancelled' : 'storeFailed';
-    // A part may have a guard of its own, and its call is then found like any other that is refused.
-    if (code === Code.failedPrecondition && !hasParts) return 'guardFailed';
-    const isFull = isQuotaFull(error) || errors.noSpace.is(error);
-    if (isFull && this.#mayPassOnRefusal(calls)) return 'directCallRefused';
-    const hasOnlyErrors = calls.every(({ failure }) => failure !== undefined);
-    return isTransient(error) || hasOnlyErrors ? 'storeFailed' : 'refused';
-  }
-
   /** Does what `nextStep` says. Whatever has happened, the next commit succeeds only for calls that still have no result. */
   async #react(resource: OwnedResource, { batch, outcome, error }: Commit): Promise<void> {
     const { calls } = batch;
@@ -266,11 +272,22 @@ export class Cell {
       if (action === 'catchUp') await this.#catchUp(batch);
       else if (action === 'pauseAndCatchUp') await this.#pauseAndCatchUp(batch);
       else if (action === 'passOnRefusal') await this.#passOnRefusal(calls[0] as Call, error);
-      else if (action === 'backOff') await this.#backOff(calls, error, resource);
+      else if (action === 'keepInGroup')
+        await this.#serving.waking.makePermanent(resource.id, { signal: resource.signal });
+      else if (action === 'setAside') this.#setAside(calls[0] as Call, error);
+      else if (action === 'backOff' || action === 'backOffAndCatchUp') await this.#backOff(calls, error, resource);
+      if (action === 'backOffAndCatchUp') await this.#catchUp(batch);
     } catch (failure) {
       await this.#afterFailedRequest(resource, failure);
+      for (const call of calls) call.outagesAlone = 0;
+      if (action === 'backOffAndCatchUp' || action === 'keepInGroup') return;
     }
     if (charge !== undefined) this.#charge(calls[0] as Call, charge, error);
+  }
+
+  #setAside(send: Call, error: unknown): void {
+    this.#serving.report(error);
+    this.#backlog.setAside(send, wallMs(this.#serving.connection.environment) + SET_ASIDE_MS);
   }
 
   /** For a request other than a commit. */
@@ -357,24 +374,15 @@ export class Cell {
     await backOff(this.#serving.connection, this.#pace.storeFailures - 1, signal);
   }
 
-  #charge(call: Call, charge: 'conflict' | 'refusal', refusal: unknown): void {
+  #charge(call: Call, charge: NonNullable<Step['charge']>, refusal: unknown): void {
     const { cell } = this.#keys;
     if (charge === 'conflict') {
       if (++call.conflictsAlone < CONFLICTS_MAX) return;
       call.failure ??= serviceErrors.tooManyConflicts(call.method, cell, CONFLICTS_MAX, call.conflictingKey);
+    } else if (charge === 'outage') {
+      if (++call.outagesAlone >= OUTAGES_MAX) call.failure ??= refusal;
     } else if (++call.refusalsAlone >= REFUSALS_MAX) {
       call.failure ??= explained(refusal, call.method, cell);
     }
   }
-}
-
-/** The server's errors about the size of a transaction name neither the method nor the cell. */
-function explained(refusal: unknown, method: string, cell: string): unknown {
-  const error = refusal as RpcError;
-  if (errors.tooManyOps.is(error)) return serviceErrors.callTooLong(method, cell, error);
-  const isTooLarge =
-    errors.requestTooLarge.is(error) ||
-    errors.txnTooLarge.is(error) ||
-    (error.code === Code.resourceExhausted && error.message.includes('message larger than max'));
-  return isTooLarge ? serviceErrors.callTooLarge(method, cell, error) : refusal;
 }

@@ -162,7 +162,7 @@ export class CrashGuard {
     const counts = new Map(absent);
     for (const call of this.#waiting) {
       const attempts = this.#attemptsOf(call) + Number(isCounted(call));
-      if (attempts > (counts.get(entryOf(call)) ?? 0)) counts.set(entryOf(call), attempts);
+      if (attempts > 0 && attempts > (counts.get(entryOf(call)) ?? 0)) counts.set(entryOf(call), attempts);
     }
     const lease = await waitForShared(
       connection.environment,

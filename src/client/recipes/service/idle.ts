@@ -6,16 +6,16 @@
 // Invariant: a cell with a send or a timer is in its group. Nobody waits for those, so the transaction that stores one also adds
 // the cell, and the owner removes a cell only while it has none.
 
-import { type RequestOpInit, SpaceReserve, type TxnRequestInit } from '../../../../proto/gen/rpc.js';
+import { KVService, type RequestOpInit, SpaceReserve, type TxnRequestInit } from '../../../../proto/gen/rpc.js';
 import { prefixEnd } from '../../base/bytes.js';
 import { whenAborted } from '../../base/cancellation.js';
 import type { ClientTimer } from '../../base/environment.js';
 import { isTransient } from '../../base/timing.js';
+import type { CallOptions } from '../../connection/options.js';
 import { op, Txn, when } from '../../kv/txn.js';
 import type { GroupAccess } from '../ownership/context.js';
 import type { Layout } from '../ownership/layout.js';
 import type { OwnedResource } from '../ownership/owned.js';
-import { commitRepeatable } from '../shared/commits.js';
 import type { CellKeys } from './protocol.js';
 import type { Serving } from './serving.js';
 
@@ -24,6 +24,7 @@ export const CELL_IDLE_MS = 120_000;
 
 /** The resource of a cell that a call has added. `group.add` and plain clients write another value, so their cells stay. */
 const ADDED_BY_CALL = JSON.stringify({ weight: 1, zone: '', addedByCall: true });
+const PERMANENT = JSON.stringify({ weight: 1, zone: '' });
 
 function addition(layout: Layout, cell: string): TxnRequestInit {
   const key = layout.resource(cell);
@@ -37,12 +38,27 @@ export const wakeOp = (layout: Layout, cell: string): RequestOpInit => ({ reques
 export async function wakeCell(
   { connection, kv, layout }: GroupAccess,
   cell: string,
-  signal: AbortSignal,
+  options: CallOptions,
 ): Promise<void> {
   // A user may be allowed to call cells without being allowed to add any.
-  if ((await kv.get(layout.resource(cell), { signal })) !== undefined) return;
+  if ((await kv.get(layout.resource(cell), options)) !== undefined) return;
   // A call that frees space must be able to reach its cell in a full store.
-  await commitRepeatable(connection, { ...addition(layout, cell), reserve: SpaceReserve.HALF_RESERVE }, signal);
+  const request = { ...addition(layout, cell), reserve: SpaceReserve.HALF_RESERVE };
+  // It is safe to repeat, and so is retried like a read.
+  await connection.unary(KVService.txn, request, 'read', options);
+}
+
+/** Adds the cell to its group so that it stays there, unless a user has done so. */
+export async function keepInGroup({ kv, layout }: GroupAccess, cell: string, options: CallOptions): Promise<void> {
+  const key = layout.resource(cell);
+  const success = [op.put(key, PERMANENT)];
+  const replacement = op.txn({ compare: [when.value(key, '=', ADDED_BY_CALL)], success });
+  await kv
+    .txn()
+    .if(when.missing(key))
+    .do(...success)
+    .else(replacement)
+    .commit(options);
 }
 
 /** Removes one cell from its group when it has been idle. */

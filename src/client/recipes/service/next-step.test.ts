@@ -19,6 +19,9 @@ it('the design page has a row for each outcome', () => {
     guardFailed: true,
     refused: true,
     directCallRefused: true,
+    wakeRefused: true,
+    otherKeysFailed: true,
+    failureNotStored: true,
     storeFailed: true,
     cancelled: true,
   };

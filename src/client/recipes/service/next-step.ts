@@ -5,6 +5,8 @@ import { WRITES_PER_TXN_MAX } from '../../base/limits.js';
 /** A call fails after this many commits of its own. The first refusal may be due to the lease of its result. */
 export const CONFLICTS_MAX = 20;
 export const REFUSALS_MAX = 2;
+/** The first outage may have been one of the whole store, which has ended. */
+export const OUTAGES_MAX = 2;
 
 export type Outcome =
   /** The calls have taken effect. */
@@ -19,6 +21,12 @@ export type Outcome =
   | 'refused'
   /** A full store or quota has refused a lone direct call, and no earlier commit of its ID can still take effect. */
   | 'directCallRefused'
+  /** The server has refused to add the cell to its group in the same transaction as its timers. */
+  | 'wakeRefused'
+  /** A commit with a send or a timer uses keys outside the cell, and has met an outage that may be only theirs. */
+  | 'otherKeysFailed'
+  /** The failure of a lone send or timer cannot be stored, although the store is neither full nor unavailable. */
+  | 'failureNotStored'
   /** The store is unavailable or has not responded, or not even errors can be stored. No call is the cause. */
   | 'storeFailed'
   /** The worker has lost the cell. */
@@ -35,8 +43,14 @@ export type Action =
   | 'retry'
   /** Give the call the refusal, without storing it. */
   | 'passOnRefusal'
+  /** Make the cell a permanent member of its group, which no commit has to add. */
+  | 'keepInGroup'
+  /** Report the error, and let the cell's other calls pass the send for a while. */
+  | 'setAside'
   /** Report the error, and wait. */
   | 'backOff'
+  /** The same, and then `catchUp`, which shows whether the cell's own keys are available. */
+  | 'backOffAndCatchUp'
   /** Leave the waiting calls to the next owner. */
   | 'stop';
 
@@ -55,8 +69,8 @@ export const FULL_PACE: Pace = { callsMax: WRITES_PER_TXN_MAX, conflicts: 0, sto
 export interface Step {
   readonly action: Action;
   readonly pace: Pace;
-  /** Set if the commit had one call, and counts against it. That call fails at CONFLICTS_MAX or REFUSALS_MAX. */
-  readonly charge?: 'conflict' | 'refusal';
+  /** Set if the commit had one call, and counts against it. That call fails at the limit for that kind. */
+  readonly charge?: 'conflict' | 'refusal' | 'outage';
 }
 
 /** `calls` is the number of calls in the commit. */
@@ -81,6 +95,17 @@ export function nextStep(pace: Pace, outcome: Outcome, calls: number): Step {
       return { action: 'retry', pace: halved, ...(isAlone && { charge: 'refusal' }) };
     case 'directCallRefused':
       return { action: 'passOnRefusal', pace: halved };
+    case 'wakeRefused':
+      return { action: 'keepInGroup', pace: halved, ...(isAlone && { charge: 'refusal' }) };
+    case 'otherKeysFailed':
+      // A call would be withdrawn at its deadline, but a send would block the cell for the whole outage.
+      return {
+        action: 'backOffAndCatchUp',
+        pace: { ...halved, storeFailures: pace.storeFailures + 1 },
+        ...(isAlone && { charge: 'outage' }),
+      };
+    case 'failureNotStored':
+      return { action: 'setAside', pace };
     case 'guardFailed':
     case 'storeFailed':
       return { action: 'backOff', pace: { ...pace, storeFailures: pace.storeFailures + 1 } };

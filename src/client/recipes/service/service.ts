@@ -28,6 +28,7 @@ import { CallReporter } from './reporter.js';
 import { requestOf, type ServiceCallOptions, serviceCallOptions, unsentError } from './request.js';
 import { CellSends, type SendStatus } from './sends/dead-letters.js';
 import { Sender } from './sends/sender.js';
+import { Waking } from './sends/waking.js';
 import type { Serving } from './serving.js';
 import { traceCall, traceSend } from './spans.js';
 import { CellWorker } from './worker.js';
@@ -71,12 +72,14 @@ const serveOptions = { ...joinFields, timeoutMs: serviceCallOptions.timeoutMs, o
 interface Shared extends Calling {
   readonly callers: Map<string, Caller>;
   readonly sender: Sender;
+  readonly waking: Waking;
   readonly copies: Copies;
   readonly queries: Queries;
 }
 
 function sharedOf(access: GroupAccess, closed: AbortSignal): Shared {
   const expiry = new Expiry(access.connection, access.layout.group);
+  const waking = new Waking(access);
   const copies = new Copies(access, closed);
   const queries = new Queries(access, copies);
   return {
@@ -85,7 +88,8 @@ function sharedOf(access: GroupAccess, closed: AbortSignal): Shared {
     expiry,
     submissions: cellCommits(access),
     callers: new Map(),
-    sender: new Sender(access),
+    sender: new Sender(access, waking),
+    waking,
     copies,
     queries,
   };
@@ -121,7 +125,8 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
     ]);
     const queries = [...this.#definition.queries].map(([name, query]) => [
       name,
-      (input: unknown, options?: CallOptions) => this.#query(cell, (context) => query(context, input), options),
+      (input: unknown, options?: CallOptions) =>
+        refusalOfCall() ?? this.#query(cell, (context) => query(context, input), options),
     ]);
     return Object.fromEntries([...methods, ...queries]);
   }

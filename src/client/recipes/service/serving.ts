@@ -10,10 +10,12 @@ import type { MethodScopes } from './method-scope.js';
 import { RESULT_SECONDS } from './protocol.js';
 import type { Copies } from './reads/copies.js';
 import type { CallReporter } from './reporter.js';
+import type { Waking } from './sends/waking.js';
 
 export interface Serving extends GroupAccess, Definition {
   readonly expiry: Expiry;
   readonly commits: CellCommits;
+  readonly waking: Waking;
   readonly copies: Copies;
   readonly scopes: MethodScopes;
   readonly reporter: CallReporter;

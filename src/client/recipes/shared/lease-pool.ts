@@ -6,7 +6,12 @@ import { sharingTimeout } from '../../base/serial.js';
 import type { Connection } from '../../connection/connection.js';
 import type { CallOptions } from '../../connection/options.js';
 import { withHome } from '../../lease/lease.js';
-import { fitsOneLease } from './lease-size.js';
+import { isKnownAsHexkeep } from './server-kind.js';
+
+/** The keys of a lease are deleted in one step, which must stay short. */
+const HEXKEEP_KEYS_MAX = 1_000;
+/** For each put by a user who is not root, etcd checks the permission for every key that the lease already has. */
+const ETCD_KEYS_MAX = 64;
 
 /** The part of `sharedSeconds` for which every lease takes keys. A smaller one would spread the leases further, but need more. */
 const SHARED_PART_MIN = 1 / 4;
@@ -23,6 +28,12 @@ interface SharedLease {
   /** When it stops taking keys, by this process's clock. */
   readonly untilMs: number;
   keys: number;
+}
+
+function fitsOneLease(connection: Connection, keys: number): boolean {
+  // The server's answer should arrive before a lease is full. A client with few keys never asks.
+  if (keys <= ETCD_KEYS_MAX / 2) return true;
+  return keys <= (isKnownAsHexkeep(connection) ? HEXKEEP_KEYS_MAX : ETCD_KEYS_MAX);
 }
 
 /** Hands out the leases for keys of one lifetime. */

@@ -99,5 +99,6 @@ export function recreatesKey(nested: StmAttempt): boolean {
   });
 }
 
-export const deletesKey = (attempt: StmAttempt): boolean =>
-  [...internalsOf(attempt).writes.latest.values()].some(({ value }) => value === undefined);
+/** `isMissing` gets the `nameOf` a key, and says that it does not exist. */
+export const deletesKey = (attempt: StmAttempt, isMissing: (name: string) => boolean): boolean =>
+  [...internalsOf(attempt).writes.latest].some(([name, { value }]) => value === undefined && !isMissing(name));

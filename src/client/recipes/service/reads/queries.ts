@@ -1,7 +1,8 @@
 // Runs queries in the process that asks. They read the store, not the owner, so they need no worker and write nothing.
 //
 // Invariant: a query sees one revision, which is not older than the query. A small state is read for each query. A large one
-// is copied once, and each query waits until the copy has reached the revision of a linearizable read.
+// is copied once, and each query waits until the copy has reached the revision of a linearizable read. That takes a progress
+// notification, which can overtake events in some releases of etcd. There, each query reads the whole state.
 
 import type { KeyValue } from '../../../../../proto/gen/kv.js';
 import { KVService, type RangeResponse, type RequestOpInit } from '../../../../../proto/gen/rpc.js';
@@ -17,10 +18,11 @@ import { CALL_TIMEOUT_MS_DEFAULT, type CallOptions } from '../../../connection/o
 import { op } from '../../../kv/txn.js';
 import { isRevisionMissing } from '../../../stm/atomically.js';
 import type { GroupAccess } from '../../ownership/context.js';
+import { isKnownAsHexkeep } from '../../shared/server-kind.js';
 import { CellBatcher } from '../cell-batcher.js';
 import type { Definition } from '../definition.js';
 import { Memory } from '../memory.js';
-import type { CellKeys } from '../protocol.js';
+import { type CellKeys, decodeResult, encodeValue } from '../protocol.js';
 import { serviceCallOptions } from '../request.js';
 import type { Copies } from './copies.js';
 import { CellView } from './view.js';
@@ -71,8 +73,9 @@ export class Queries {
     checkOptions(options, queryOptions);
     const { environment } = this.#access.connection;
     const remaining = sharingTimeout(environment, { timeoutMs: CALL_TIMEOUT_MS_DEFAULT, ...options });
-    const ask = (memory: Memory, revision: number): unknown =>
-      query(this.#contextOf(definition, memory, revision, remaining));
+    // As with a method, the result is JSON. An iterator or a collection would go on to show later revisions.
+    const ask = async (memory: Memory, revision: number): Promise<unknown> =>
+      decodeResult(encodeValue(await query(this.#contextOf(definition, memory, revision, remaining))));
     for (let runs = 1; ; runs++) {
       try {
         return await this.#withState(keys, ask, remaining);
@@ -87,13 +90,18 @@ export class Queries {
     ask: (memory: Memory, revision: number) => unknown,
     remaining: () => CallOptions,
   ): Promise<unknown> {
-    const { environment } = this.#access.connection;
+    const { connection, kv } = this.#access;
+    const { environment } = connection;
     const { cell } = keys;
-    const isCopied = this.#copies.has(cell);
+    const isCopied = this.#copies.has(cell) && isKnownAsHexkeep(connection);
     const read = isCopied ? op.get(keys.state) : firstKeysOf(keys.state);
     const { range, revision } = await this.#reads.add(cell, read, remaining());
     const isSmall = !isCopied && !range.more && bytesOf(range.kvs) <= SMALL_BYTES_MAX;
-    if (isSmall) return await ask(new Memory(keys, range.kvs, revision), revision);
+    const mayCopy = !isSmall && isKnownAsHexkeep(connection);
+    if (!mayCopy) {
+      const whole = isCopied || range.more ? await kv.prefix(keys.state, { ...remaining(), revision }) : range;
+      return await ask(new Memory(keys, whole.kvs, revision), revision);
+    }
     const copy = await waitForShared(
       environment,
       this.#copies.open(keys),

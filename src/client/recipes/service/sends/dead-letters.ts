@@ -11,7 +11,7 @@ import { type GroupAccess, resourceId } from '../../ownership/context.js';
 import { commitOnce } from '../../shared/commits.js';
 import { textAfter, utf8 } from '../../shared/reader.js';
 import { entriesUnder } from '../../shared/space.js';
-import { wakeOp } from '../idle.js';
+import { wakeCell } from '../idle.js';
 import { type CellKeys, keysOf } from '../protocol.js';
 import { decodeSend, encodeSend, type StoredSend } from './records.js';
 
@@ -152,9 +152,10 @@ export class CellSends {
 
   /** Resolves to the number of `sends` that had not changed. */
   async #commit(remedy: Remedy, sends: readonly StoredSend[], options: CallOptions): Promise<number> {
-    const { connection, layout } = this.#access;
+    const { connection } = this.#access;
     const success = sends.map((send) => remedyOp(remedy, send));
-    if (remedy === 'requeue') success.push(wakeOp(layout, this.#keys.cell));
+    // A cell with a dead letter is in its group, unless a user has removed it.
+    if (remedy === 'requeue') await wakeCell(this.#access, this.#keys.cell, options);
     // A requeued send replaces a larger value, and its method may be what frees space.
     const { responses } = await commitOnce(connection, { success, reserve: SpaceReserve.FULL_RESERVE }, options);
     return sends.filter((_, i) => responses[i]?.responseTxn?.succeeded === true).length;

@@ -13,12 +13,11 @@ import { resourceId } from '../../ownership/context.js';
 import { delay } from '../../shared/delays.js';
 import type { Call } from '../call.js';
 import type { Send, Timers } from '../definition.js';
-import { wakeOp } from '../idle.js';
 import type { Memory } from '../memory.js';
 import { keysOf, objectOf } from '../protocol.js';
 import { callId } from '../request.js';
 import type { Serving } from '../serving.js';
-import { encodeSend, type SendRecord } from './records.js';
+import { encodeNewSend, type SendRecord } from './records.js';
 
 const TIMERS_MAX = 100_000;
 
@@ -95,7 +94,18 @@ export class Outgoing {
     if (calls.some(({ send }) => send !== undefined)) this.#targets.delete(keys.cell);
     const [timer] = timers;
     if (timer !== undefined && this.#targets.delete(keys.cell)) internalsOf(attempt).reads.set(...timer);
-    return Array.from(this.#targets, (cell) => wakeOp(this.#serving.layout, cell));
+    return this.#serving.waking.opsFor(this.#targets);
+  }
+
+  /** After `wakeOps`, whether the commit may have an operation that adds its own cell. */
+  get wakesOwnCell(): boolean {
+    return this.#targets.has(this.#memory.keys.cell);
+  }
+
+  /** Whether `name` is the key of a timer that memory lacks. Its deletion frees nothing, and causes no event. */
+  isMissingTimer(name: string): boolean {
+    const { keys, timers } = this.#memory;
+    return !timers.has(name) && name.startsWith(nameOf(Buffer.from(keys.timers)));
   }
 
   #nameOf(method: unknown): string {
@@ -110,7 +120,7 @@ export class Outgoing {
     const name = this.#nameOf(method);
     const order = this.#nextOrder++;
     const key = `${keysOf(layout, cell).sends}${name}/${uniqueId(connection.environment)}`;
-    tx.put(key, encodeSend({ input, order, ...trace }), { keepLease: false });
+    tx.put(key, encodeNewSend({ input, order, ...trace }), { keepLease: false });
   }
 
   #timerKey(name: string): Uint8Array {
@@ -127,7 +137,7 @@ export class Outgoing {
   #setTimer({ tx, now }: Run, key: Uint8Array, delayMs: number, method: unknown, input: unknown): void {
     check('delayMs', delayMs, delay);
     const record = { method: this.#nameOf(method), input, dueMs: Math.ceil(now + delayMs), order: this.#nextOrder++ };
-    tx.put(key, encodeSend(record), { keepLease: false });
+    tx.put(key, encodeNewSend(record), { keepLease: false });
   }
 
   #isPending(run: Run, key: Uint8Array): boolean {

@@ -1,6 +1,8 @@
 // The stored form of sends and timers, and what a failure makes of it. A timer is a send with a name and a due time.
 
 import type { KeyValue } from '../../../../../proto/gen/kv.js';
+import { serviceErrors } from '../../../../errors/service.js';
+import { errors, isQuotaFull } from '../../../../errors.js';
 import { keySegment } from '../../../base/arguments.js';
 import { jsonText } from '../../../base/bytes.js';
 import { messageOf } from '../../../base/callbacks.js';
@@ -14,6 +16,8 @@ export const SEND_ATTEMPTS_MAX = 12;
 const RETRY_MS_MIN = 1_000;
 const RETRY_MS_MAX = 256_000;
 const ERROR_CHARS_MAX = 300;
+/** A record must still fit in a request, by default of 1.5 MiB, when a failure has enlarged it. */
+const SEND_MIB_MAX = 1;
 
 export interface SendRecord extends TraceFields {
   readonly input?: unknown;
@@ -43,9 +47,15 @@ export interface StoredSend {
   readonly record: SendRecord;
 }
 
-/** Throws TypeError if JSON cannot hold the input. */
-export const encodeSend = (record: SendRecord): Uint8Array =>
-  Buffer.from(jsonText('the call', record, { isExact: true }));
+/** Throws TypeError if JSON cannot hold the input, and RESOURCE_EXHAUSTED if it is too large. */
+export function encodeNewSend(record: SendRecord): Uint8Array {
+  const value = Buffer.from(jsonText('the call', record, { isExact: true }));
+  if (value.length > SEND_MIB_MAX * 2 ** 20) throw serviceErrors.sendTooLarge(SEND_MIB_MAX);
+  return value;
+}
+
+/** For a record that comes from the store. */
+export const encodeSend = (record: SendRecord): Uint8Array => Buffer.from(JSON.stringify(record));
 
 const isOptionalNumber = (value: unknown): boolean => value === undefined || Number.isFinite(value);
 
@@ -77,7 +87,9 @@ export function afterFailure(
   error: unknown,
   mayRetry: boolean,
 ): SendRecord {
-  const failures = (record.failures ?? 0) + 1;
+  // A full store is not the fault of the send, which keeps its last attempt until there is space again.
+  const isFull = isQuotaFull(error) || errors.noSpace.is(error);
+  const failures = Math.min((record.failures ?? 0) + 1, isFull ? SEND_ATTEMPTS_MAX - 1 : Number.POSITIVE_INFINITY);
   const noted = { ...record, failures, error: messageOf(error).slice(0, ERROR_CHARS_MAX) };
   if (!mayRetry || failures >= SEND_ATTEMPTS_MAX) return { ...noted, failed: true };
   const delayMs = backoffMs(environment, failures - 1, RETRY_MS_MIN, RETRY_MS_MAX);

@@ -36,10 +36,14 @@ export class Schedule {
       return true;
     }
     if (dueMs === undefined) return false;
+    this.add(name, send, dueMs);
+    return true;
+  }
+
+  add(name: string, send: StoredSend, dueMs: number): void {
     const entry = { name, send, checkAtMs: dueMs, place: -1 };
     this.#entries.set(name, entry);
     this.#heap.push(entry);
-    return true;
   }
 
   delete(name: string): void {

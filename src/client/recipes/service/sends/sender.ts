@@ -14,10 +14,10 @@ import { op, when } from '../../../kv/txn.js';
 import type { GroupAccess } from '../../ownership/context.js';
 import { commitOnce } from '../../shared/commits.js';
 import { CellBatcher } from '../cell-batcher.js';
-import { wakeOp } from '../idle.js';
 import { type CellKeys, isFailure } from '../protocol.js';
 import type { ServiceCallOptions } from '../request.js';
-import { encodeSend } from './records.js';
+import { encodeNewSend } from './records.js';
+import { Waking } from './waking.js';
 
 /** Sends do not expire, so a cell without an owner would otherwise collect them until the store is full. */
 const WAITING_SENDS_MAX = 10_000;
@@ -52,13 +52,15 @@ const countOp = ({ sends }: CellKeys): RequestOpInit => op.prefix(sends, { count
 
 export class Sender {
   readonly #access: GroupAccess;
+  readonly #waking: Waking;
   readonly #batcher: CellBatcher<Item, Mismatch | undefined>;
   /** The cells that had too many sends when they were last counted, and the latest count. */
   readonly #full = new Map<string, { readonly atMs: number; readonly isFull: Promise<boolean> }>();
   #nextOrder = 0;
 
-  constructor(access: GroupAccess) {
+  constructor(access: GroupAccess, waking: Waking) {
     this.#access = access;
+    this.#waking = waking;
     const store = (items: readonly Item[], options: CallOptions) => this.#store(items, options);
     this.#batcher = new CellBatcher(access, store, NESTED_PER_TXN_MAX);
   }
@@ -71,7 +73,12 @@ export class Sender {
     { id, ...options }: ServiceCallOptions,
     trace: CallMetadata,
   ): Promise<void> {
-    const value = encodeSend({ input, order: this.#nextOrder++, keepsResult: id === undefined ? id : true, ...trace });
+    const value = encodeNewSend({
+      input,
+      order: this.#nextOrder++,
+      keepsResult: id === undefined ? id : true,
+      ...trace,
+    });
     return withChosenId(id, this.#deliver({ keys, method, value, id, errorRevision: 0 }, options));
   }
 
@@ -82,7 +89,11 @@ export class Sender {
     const counting = this.#isFull(item.keys);
     if (counting !== undefined && (await waitForShared(environment, counting, options, 'the store did not respond')))
       throw serviceErrors.tooManySends(cell, WAITING_SENDS_MAX);
-    let mismatch = await this.#batcher.add(cell, item, remaining());
+    let mismatch = await this.#batcher.add(cell, item, remaining()).catch(async (error: unknown) => {
+      if (!Waking.mayHaveCaused(error)) throw error;
+      await this.#waking.makePermanent(cell, remaining());
+      return this.#batcher.add(cell, item, remaining());
+    });
     while (mismatch !== undefined) {
       const { result } = mismatch;
       if (result !== undefined && !isFailure(result.value)) return;
@@ -116,10 +127,10 @@ export class Sender {
   }
 
   async #store(items: readonly Item[], options: CallOptions): Promise<(Mismatch | undefined)[]> {
-    const { connection, layout } = this.#access;
+    const { connection } = this.#access;
     const { environment } = connection;
     const success = items.map((item) => storeOp(item, item.id ?? uniqueId(environment)));
-    for (const cell of new Set(items.map(({ keys }) => keys.cell))) success.push(wakeOp(layout, cell));
+    success.push(...this.#waking.opsFor(new Set(items.map(({ keys }) => keys.cell))));
     const counted = items[Math.floor(environment.random() * Math.max(items.length, SENDS_PER_COUNT))];
     if (counted !== undefined) success.push(countOp(counted.keys));
     const { responses } = await commitOnce(connection, { success }, options);

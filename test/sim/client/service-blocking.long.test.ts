@@ -1,0 +1,131 @@
+// A send or a timer that cannot commit must not block its cell.
+
+import { expect, it } from 'vitest';
+import { LimitsService } from '../../../proto/gen/hexkeep.js';
+import { type Client, Code, typed } from '../../../src/client/index.js';
+import { FIVE, regionsTest } from '../../support/harness/regions-test.js';
+import { inScene } from './recipe-scene.js';
+
+const onError = (): void => {};
+
+const cellsOf = (client: Client) => {
+  const cells = client.ownership.group('cells').service({
+    state: { counts: typed<number>() },
+    methods: {
+      count({ counts }, id = 'all') {
+        counts.put(id, (counts.get(id) ?? 0) + 1);
+      },
+      countAndCancel(context, id: string) {
+        this.count(context, id);
+        context.timers.cancel('missing');
+      },
+      cancel: ({ timers }) => timers.cancel('missing'),
+      countLater({ timers }) {
+        timers.set('t', 100, this.count, 'all');
+      },
+      deleteKey({ counts, tx }, key: string) {
+        if (key === 'other/k') counts.put('all', 100);
+        tx.delete(key);
+      },
+      deleteKeyLater({ timers }, key: string) {
+        timers.set('t', 8_000, this.deleteKey, key);
+      },
+      fail(_, _input: unknown) {
+        throw new Error('failed');
+      },
+      ask: (): Promise<unknown> => cells.at('b').total(),
+    },
+    queries: { total: ({ counts }) => counts.get('all'), lazy: ({ counts }) => counts.values() },
+  });
+  return cells;
+};
+
+const timerOf = async (client: Client): Promise<unknown> =>
+  JSON.parse((await client.kv.getText('cells/a/owner/timers/t')) ?? 'null');
+
+regionsTest('a timer that a placement rule refuses has failed', FIVE, async (scene) => {
+  const client = scene.client('eu');
+  await scene.wait(client.placement.set('cells/', { regions: ['eu'] }));
+  const cells = cellsOf(client);
+  const worker = await scene.wait(cells.serve({ onError }));
+  await scene.wait(cells.at('a').deleteKeyLater('other/k'));
+  await scene.cluster.world.advance(10_000);
+  await scene.wait(cells.at('a').count());
+  expect(await scene.wait(timerOf(client))).toMatchObject({ error: expect.stringContaining('placement rule') });
+  await scene.wait(worker.close());
+});
+
+regionsTest('a cell with a placement rule of its own takes sends and timers, and stays', FIVE, async (scene) => {
+  const client = scene.client('eu');
+  for (const cell of ['a', 'b']) await scene.wait(client.placement.set(`cells/${cell}/`, { regions: ['eu'] }));
+  const cells = cellsOf(client);
+  const worker = await scene.wait(cells.serve({ onError }));
+  await scene.wait(cells.at('a').countLater());
+  await scene.wait(cells.send('b').count());
+  await scene.cluster.world.advance(130_000);
+  expect(worker.owned.sort()).toEqual(['a', 'b']);
+  for (const cell of ['a', 'b']) expect(await scene.wait(cells.at(cell).total())).toBe(1);
+  await scene.wait(worker.close());
+});
+
+regionsTest(
+  'calls pass a timer that needs a lost partition',
+  ['eu', 'eu', 'eu', 'eu', 'us', 'us', 'us'],
+  async (scene) => {
+    const client = scene.client('eu');
+    await scene.wait(client.placement.set('far/', { regions: ['us'] }));
+    await scene.wait(client.placement.set('cells/', { regions: ['eu'] }));
+    await scene.wait(client.placement.pinSequencer('eu'));
+    await scene.cluster.world.advance(5_000);
+    const cells = cellsOf(client);
+    const worker = await scene.wait(cells.serve({ onError }));
+    await scene.wait(cells.at('a').deleteKeyLater('far/k'));
+    scene.cutOff('us');
+    await scene.cluster.world.advance(9_000);
+    await scene.wait(cells.at('a').count('all', { timeoutMs: 40_000 }));
+    expect(await scene.wait(timerOf(client))).toMatchObject({ failures: 1 });
+    await scene.wait(worker.close());
+  },
+);
+
+it('calls pass a send whose failure cannot be stored, and the send stays', () =>
+  inScene(async ({ client, sleep }) => {
+    const cells = cellsOf(client);
+    await using _worker = await cells.serve({ onError });
+    await expect(cells.send('a').fail('y'.repeat(2 ** 20))).rejects.toThrow('at most 1 MiB');
+    await client.kv.put('cells/a/owner/sends/fail/large', JSON.stringify({ input: 'y'.repeat(1.5 * 2 ** 20 - 100) }));
+    await client.kv.put('cells/a/owner/sends/fail/odd', '{"input":1e999}');
+    for (let i = 0; i < 3; i++) {
+      await cells.at('a').count();
+      await sleep(6_000);
+    }
+    expect((await client.kv.prefix('cells/a/owner/sends/', { countOnly: true })).count).toBe(2);
+  }));
+
+it('the cancellation of a missing timer delays no call', () =>
+  inScene(async ({ client, sleep }) => {
+    await client.ownership.group('cells').add(['a']);
+    await using worker = await cellsOf(client).serve();
+    await sleep(5_000);
+    for (const id of ['1', '2']) await worker.handle('a', 'cancel', undefined, { id, timeoutMs: 100 });
+    expect(await cellsOf(client).at('a').total()).toBeUndefined();
+  }));
+
+it('the cancellation of a missing timer frees nothing at a full quota', () =>
+  inScene(async ({ client, sleep }) => {
+    const cell = cellsOf(client).at('a');
+    await using _worker = await cellsOf(client).serve({ onError });
+    await cell.count('0');
+    await client.call(LimitsService.set, { limit: { name: 'cells', prefix: Buffer.from('cells/'), keys: 3 } }, 'write');
+    await sleep(3_000);
+    await expect(cell.countAndCancel('1')).rejects.toMatchObject({ code: Code.resourceExhausted });
+    await cell.cancel();
+  }));
+
+it('refuses a query in a method, and a result that would go on reading', () =>
+  inScene(async ({ client }) => {
+    const cells = cellsOf(client);
+    await using _worker = await cells.serve({ onError });
+    await expect(cells.at('a').ask()).rejects.toThrow('a method must not call a service');
+    await expect(cells.at('a').lazy()).rejects.toThrow(TypeError);
+  }));
