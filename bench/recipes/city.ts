@@ -88,7 +88,8 @@ async function phase(suffix: string, beginMs: number, startSecond: number, endSe
   const [start, total] = [readClocks(), emptyTally()];
   for (let second = startSecond; second < endSecond; ) {
     const [before, tally] = [readClocks(), emptyTally()];
-    second = Math.min(second + options.every, endSecond);
+    // A short remainder joins the last row.
+    second = endSecond - second < 1.5 * options.every ? endSecond : second + options.every;
     await pause(Math.max(0, beginMs + 1_000 * second - performance.now()));
     const busyShare = (await askAll('observe', tally)) / drivers;
     const levels = {
