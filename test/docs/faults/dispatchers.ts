@@ -15,7 +15,6 @@ import { RpcError } from '../../../src/client/index.js';
 import { type Change, History } from './history.js';
 import { finishesAgain, inRounds } from './rounds.js';
 import type { Scenario, Scene } from './scene.js';
-import type { SimHttp } from './sim-http.js';
 
 const CELLS = ['north', 'south'];
 const NO_DRIVER = 'no driver';
@@ -31,9 +30,6 @@ async function persistently<T>(scene: Scene, request: () => Promise<T>): Promise
     }
   }
 }
-
-const fetchFrom = (scene: Scene, url: string, init?: RequestInit): ReturnType<SimHttp['fetch']> =>
-  scene.http.fetch(scene.cluster.machine('test').runtime(), url, init);
 
 /** The owner key of a cell at a revision. */
 const ownerAt = (history: History, cell: string, revision: number) =>
