@@ -53,6 +53,10 @@ export function changesOf(ops: unknown, isCertain = true): { change: Change; isC
   });
 }
 
+/** A call that first reads, such as `tryEnqueueIn`, may add its part only after a commit that has started later. */
+const precedes = (call: Call, commit: Call): boolean =>
+  call.id < commit.id && call.outcome === 'done' && call.endMs <= commit.startMs;
+
 export class Ledger {
   /** The mark in each value that has one. */
   readonly marks = new Map<unknown, string>();
@@ -171,7 +175,7 @@ export class Ledger {
     let fate: Fate = 'maybe';
     if (atomically?.outcome === 'refused' && fieldOf(atomically.result, 'retryable') === true) fate = 'never';
     else if (isLast && atomically.outcome === 'done') fate = 'once';
-    else if (commit !== undefined) fate = commit.id > call.id && commit.result === true ? 'once' : 'maybe';
+    else if (commit !== undefined) fate = precedes(call, commit) && commit.result === true ? 'once' : 'maybe';
     else if (run.outcome === 'threw') fate = 'never';
     else if (atomically !== undefined) fate = isLast ? FATES[atomically.outcome] : 'never';
     return call.id > run.endId || isReplaced ? atMost(fate) : fate;
