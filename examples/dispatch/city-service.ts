@@ -15,6 +15,8 @@ export interface Ride {
   status: 'waiting' | 'offered' | 'driving' | 'finished' | 'cancelled';
   requestedMs: number;
   driver?: string | undefined;
+  /** When the latest offer ends. */
+  expiresMs?: number;
   /** The drivers who have had an offer. */
   asked: string[];
 }
@@ -93,13 +95,15 @@ export function cityOf(client: Keys) {
         const driver = await nearestFree(context, ride);
         if (driver) await setJob(context, driver, { cell, ride: id });
         const asked = driver ? [...ride.asked, driver] : ride.asked;
-        rides.put(id, { ...ride, status: driver ? 'offered' : 'waiting', driver, asked });
+        rides.put(id, { ...ride, status: driver ? 'offered' : 'waiting', driver, asked, expiresMs: now + OFFER_MS });
         timers.set(`ride/${id}`, driver ? OFFER_MS : SEARCH_MS, this.offer, id);
       },
       /** Returns false if the offer has expired or the ride was cancelled. */
-      accept({ rides, timers }, { id, driver }: { id: string; driver: string }) {
+      accept({ rides, timers, now }, { id, driver }: { id: string; driver: string }) {
         const ride = rides.get(id);
-        if (ride?.driver !== driver || (ride.status !== 'offered' && ride.status !== 'driving')) return false;
+        if (ride?.driver !== driver) return false;
+        // After an outage, a late call can come before the timer.
+        if (ride.status !== 'offered' || now >= (ride.expiresMs ?? 0)) return ride.status === 'driving';
         rides.put(id, { ...ride, status: 'driving' });
         timers.cancel(`ride/${id}`);
         return true;
@@ -120,7 +124,10 @@ export function cityOf(client: Keys) {
         context.rides.put(id, { ...ride, status: 'finished' });
         context.timers.set(`ride/${id}`, KEEP_MS, this.forget, id);
       },
-      forget: ({ rides }, id: string) => rides.delete(id),
+      forget({ rides }, id: string) {
+        const status = rides.get(id)?.status;
+        if (status === 'finished' || status === 'cancelled') rides.delete(id);
+      },
     },
     queries: {
       waiting: ({ rides }) => [...rides.entries()].filter(([, ride]) => ride.status === 'waiting').map(([id]) => id),
