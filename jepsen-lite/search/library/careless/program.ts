@@ -125,7 +125,11 @@ export class Program implements Host {
   /** Makes one call. The promise never rejects. */
   step(inHand: readonly Thing[]): Promise<Call | undefined> {
     const { scene } = this;
-    const related = inHand.flatMap(({ type }) => usersOf(type));
+    // The transaction of a method has many more users than the rest of its context.
+    const ofService = inHand.filter(({ type }) => IN_SERVICES.includes(type));
+    const related = (ofService.length > 0 && scene.chance(0.6) ? ofService : inHand).flatMap(({ type }) =>
+      usersOf(type),
+    );
     const isRelated = related.length > 0 && scene.chance(0.75);
     const choices = isRelated
       ? related
@@ -150,7 +154,8 @@ export class Program implements Host {
     if (owner === 'CellWorker' && !this.things.all(owner).some(isOwner)) return 0.05;
     // Only a running method or query has these objects, so defining one service after another does not produce them.
     if (IN_SERVICES.includes(owner)) return this.things.has(owner) ? 1 : 0.02;
-    return isRisky(method) || owner === 'Txn' || name === 'commit' ? 1 : 0.25;
+    const isUntried = !this.#calls.some((call) => call.method === method);
+    return isRisky(method) || owner === 'Txn' || name === 'commit' || isUntried ? 1 : 0.25;
   }
 
   /** Calls `method`, after the calls that give the program the objects for it. */
