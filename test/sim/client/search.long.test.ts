@@ -51,8 +51,9 @@ it('a seed repeats exactly', async () => {
   expect(traces[1]).toEqual(traces[0]);
 });
 
-it('careless programs call nine methods in ten within 60 seeds, and find no anomaly', async () => {
-  const uncalled = new Set(METHODS);
+it('careless programs call 19 methods in 20 within 60 seeds, and find no anomaly', async () => {
+  // Each area has its own objects for its methods, so only the labels identify them.
+  const uncalled = new Set(METHODS.map(({ label }) => label));
   // Each of these needs a valid schema or definition, or several earlier calls that fit together.
   const unsuccessful = new Set([
     'AttemptCollection.put',
@@ -69,13 +70,13 @@ it('careless programs call nine methods in ten within 60 seeds, and find no anom
     const { anomalies, calls } = await runCarelessSeed(seed);
     expect(anomalies, `seed ${seed}`).toEqual([]);
     for (const { method, outcome } of calls) {
-      uncalled.delete(method);
+      uncalled.delete(method.label);
       if (outcome === 'done') unsuccessful.delete(method.label);
     }
   }
   if (!ALL_SEEDS) return;
   expect([...unsuccessful]).toEqual([]);
-  expect(uncalled.size, [...uncalled].map(({ label }) => label).join(', ')).toBeLessThan(METHODS.length / 10);
+  expect(uncalled.size, [...uncalled].join(', ')).toBeLessThan(METHODS.length / 20);
 });
 
 it.each([
