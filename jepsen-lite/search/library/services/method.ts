@@ -13,7 +13,6 @@ import {
   type Records,
   type Run,
   receiptsOf,
-  type Seen,
   type Step,
 } from './records.js';
 import { Sending } from './sending.js';
@@ -155,14 +154,14 @@ export function defineService(scene: Scene, records: Records, keys: Keys, place:
   };
 
   /** The state may change while it waits for a stored value, or for nothing. */
-  const look = async (context: LookContext): Promise<Seen> => {
+  const look = async (context: LookContext): Promise<[key: string, value: number | null][]> => {
     const archived: [string, number | undefined][] = [];
     if (scene.chance(0.2)) await place.sleep(scene.random.float() * 20);
     for (let reads = scene.random.below(3); reads > 0; reads--) {
       const id = scene.pick(records.ids);
       archived.push([archiveOf(context.cell) + id, await context.archive.get(id)]);
     }
-    return new Map([...archived, ...seenIn(records, context.cell, context)]);
+    return [...archived, ...seenIn(records, context.cell, context)].map(([key, value]) => [key, value ?? null]);
   };
 
   return keys.ownership.group(GROUP).service({ state, stored, methods: { act }, queries: { look } });

@@ -40,7 +40,8 @@ export class Reader {
     const start = scene.nextId();
     scene.trace?.(`${this.#name} starts query ${start}: ${cell}`);
     try {
-      const seen = await this.#service.at(cell).look();
+      const pairs = await this.#service.at(cell).look();
+      const seen = new Map(pairs.map(([key, value]) => [key, value ?? undefined]));
       scene.trace?.(`query ${start} has seen ${JSON.stringify(Object.fromEntries(seen))}`);
       queries.push({ cell, start, end: scene.nextId(), startRevision, era, seen });
       scene.operations++;
