@@ -30,6 +30,7 @@ interface Leader {
   readonly failover: Failover;
   readonly counterparts: Counterparts;
   readonly follower: Follower;
+  readonly isPromoting: boolean;
 }
 
 /**
@@ -76,6 +77,8 @@ export class Rejoin {
 
   async serve({ list, saved, sourceUrls, force, savesSnapshot }: RejoinRequest): Promise<RejoinResponseInit> {
     const { failover, counterparts, follower } = this.#leader;
+    // A promotion has cancelled the earlier requests, but a command that was running may still send its next one.
+    if (this.#leader.isPromoting) throw refusal('a promotion is in progress. Run the command again if that fails');
     this.cancelStep();
     const step = this.#step.signal;
     if (isPrimary(failover.role)) await counterparts.askAgain();

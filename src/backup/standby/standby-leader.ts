@@ -182,6 +182,10 @@ export class StandbyLeader {
     return { ...always, ...source, lagMs: lag.ms, problem, obstacle, warning: this.follower.copier.layout.problem };
   }
 
+  get isPromoting(): boolean {
+    return this.#promotion !== undefined;
+  }
+
   /** A repeated request joins the one in progress. */
   async promote(request: StandbyPromoteRequest): Promise<StandbyPromoteResponseInit> {
     const intent = intentOf(request);

@@ -287,6 +287,33 @@ it('lets a promotion cancel the confirmation of an earlier rejoin that still wai
     await put(second, 'eu/ride');
   }));
 
+it('refuses the confirmation of a rejoin that arrives during a promotion', () =>
+  withStandby(async (scene, first, second) => {
+    await promote(second, { ...FORCE, detach: true });
+    await put(second, 'eu/ride');
+    let [isSaved, isPromoting, isSlow] = [false, false, false];
+    const saveSnapshot = async (file: AsyncIterable<Uint8Array>): Promise<void> => {
+      for await (const _ of file);
+      isSaved = true;
+      await scene.until(() => isPromoting);
+      await scene.sleep(300);
+      isSlow = false;
+    };
+    // Only the promotion waits for its source.
+    scene.around = async (_step, send) => {
+      const delayMs = isSlow ? 1_500 : 0;
+      const response = await send();
+      await scene.sleep(delayMs);
+      return response;
+    };
+    const rejoin = rejoinAt(second, first, { saveSnapshot }).catch(String);
+    await scene.until(() => isSaved);
+    [isPromoting, isSlow] = [true, true];
+    await promote(second, FORCE);
+    expect(await rejoin).toContain('a promotion is in progress');
+    expect(await keysOf(second)).toEqual(['eu/ride']);
+  }));
+
 it('reloads a standby behind a compaction at the first request of kvctl 0.4.0, but no superseded cluster', () =>
   withStandby(async (scene, first, second) => {
     const firstStep = (cluster: SimCluster) => operatorOf(cluster).call(StandbyService.rejoin, {}, 'read');
