@@ -63,6 +63,8 @@ export class Committer {
   arrangeWrites: ((writes: RequestOpInit[], comparisons: number, parts: number) => RequestOpInit[]) | undefined;
   /** Sends the transaction in place of the attempt's `Kv`. Only services set it. */
   sendInstead: ((request: TxnRequestInit) => Promise<TxnResponse>) | undefined;
+  /** Replaces that of the attempt for the transaction. Only services set it. */
+  timeoutMs: number | undefined;
   readonly #source: Source;
   #isCallingParts = false;
   /** That of the last commit that has written. */
@@ -184,13 +186,13 @@ export class Committer {
     const arranged = this.arrangeWrites?.(ops, comparisons.length, contents.parts.length) ?? ops;
     const success = [...arranged, ...contents.parts.map((part) => part.op)];
     const failure = verified.map(([{ key }]) => ({ requestRange: { key, keysOnly: true } }));
-    const { reserve, sendInstead } = this;
+    const { reserve, sendInstead, timeoutMs } = this;
     const checked = (): (() => Promise<TxnResponse>) => {
       const txn = Txn.setReserve(kv.txn(), reserve)
         .do(...success)
         .else(...failure);
       if (comparisons.length > 0) txn.if(...comparisons);
-      return () => txn.commit(options);
+      return () => txn.commit(timeoutMs === undefined ? options : { ...options, timeoutMs });
     };
     const send =
       sendInstead === undefined ? checked() : () => sendInstead({ compare: comparisons, success, failure, reserve });

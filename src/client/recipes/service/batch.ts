@@ -66,6 +66,8 @@ export class Batch {
   /** The calls so far, and an answer for each. Invariant: no answer is used unless `commit` has succeeded. */
   readonly calls: Call[] = [];
   readonly answers: Answer[] = [];
+  /** The cells that the commit adds to the group. */
+  woken: ReadonlySet<string> = new Set();
   readonly #serving: Serving;
   readonly #memory: Memory;
   readonly #resource: OwnedResource;
@@ -93,13 +95,18 @@ export class Batch {
     this.#attempt.internals.committer.reserve = SpaceReserve.FULL_RESERVE;
   }
 
-  /** Runs as many calls as fit, and commits them. */
-  async commit(waiting: Iterable<Call>, callsMax: number): Promise<'committed' | 'conflict'> {
+  /** Runs as many calls as fit, and commits them. `otherKeysMs` replaces the timeout if it `needsOtherKeysForSend`. */
+  async commit(
+    waiting: Iterable<Call>,
+    callsMax: number,
+    otherKeysMs: number | undefined,
+  ): Promise<'committed' | 'conflict'> {
     try {
       const done = await this.#attempt.internals.run(this.#serving.connection, async () => {
         await this.#fill(waiting, callsMax);
-        this.#attempt.conditionalWrites = this.#outgoing.wakeOps(this.#attempt.tx, this.calls);
+        await this.#wakeCells();
         this.#shareRequest();
+        if (this.needsOtherKeysForSend) this.#attempt.internals.committer.timeoutMs = otherKeysMs;
       });
       return done === undefined ? 'conflict' : 'committed';
     } finally {
@@ -121,8 +128,9 @@ export class Batch {
     return this.#attempt.staysUnder(this.#serving.layout.prefix(this.#memory.keys.cell));
   }
 
-  get wakesOwnCell(): boolean {
-    return this.#outgoing.wakesOwnCell;
+  /** Whether the commit has a send or a timer, and uses keys outside its cell. */
+  get needsOtherKeysForSend(): boolean {
+    return this.calls.some(({ send }) => send !== undefined) && !this.staysInCell;
   }
 
   get hasParts(): boolean {
@@ -133,6 +141,12 @@ export class Batch {
   get comparisons(): CompareInit[] {
     const { reads } = this.#attempt.internals;
     return [...reads.unchanged(), ...reads.expected.values()];
+  }
+
+  async #wakeCells(): Promise<void> {
+    this.woken = this.#outgoing.cellsToWake(this.#attempt.tx, this.calls);
+    if (this.woken.size === 0) return;
+    this.#attempt.conditionalWrites = await this.#serving.waking.prepare(this.woken, { signal: this.#resource.signal });
   }
 
   /**

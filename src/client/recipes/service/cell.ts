@@ -30,6 +30,7 @@ import {
 import { explained, outcomeOf } from './outcome.js';
 import { type CellKeys, crashError, encodeError, isFailure, keysOf, type Request } from './protocol.js';
 import { Alarm } from './sends/alarm.js';
+import { Outages } from './sends/outages.js';
 import type { Serving } from './serving.js';
 
 const CONFLICT_PAUSE_MS_MAX = 50;
@@ -59,6 +60,7 @@ export class Cell {
   readonly #changes: { readonly changes: readonly CacheChange[]; readonly atMs: number }[] = [];
   #pace: Pace = FULL_PACE;
   readonly #doubts = new Doubts();
+  readonly #outages = new Outages();
   #onChange = (): void => void this.#refresh();
 
   private constructor(serving: Serving, keys: CellKeys, cache: NearCache) {
@@ -196,14 +198,14 @@ export class Cell {
   async #advance(ownership: Ownership): Promise<void> {
     const { resource, crashes } = ownership;
     const nowMs = this.#nowMs();
-    const [first] = this.#backlog.inOrder(nowMs);
+    const [first] = this.#inOrder(nowMs);
     const standing = first === undefined || this.#backlog.isExcess(first) ? 'admitted' : crashes.standingOf(first);
     if (standing === 'admitted' || standing === 'crashing')
       return this.#react(resource, await this.#commit(resource, this.#admitted(crashes, nowMs)));
     const suspect = first as Call;
     let commit: Commit;
     try {
-      if (standing === 'inherited') return await crashes.count(this.#backlog.inOrder(nowMs));
+      if (standing === 'inherited') return await crashes.count(this.#inOrder(nowMs));
       commit = await crashes.runAlone(suspect, () => this.#commit(resource, this.#stillWaiting(suspect)));
     } catch (error) {
       return this.#afterFailedRequest(resource, error);
@@ -214,6 +216,10 @@ export class Cell {
     await acquitted;
   }
 
+  #inOrder(nowMs: number): Iterable<Call> {
+    return this.#outages.arrange(this.#backlog.inOrder(nowMs), nowMs);
+  }
+
   #stillWaiting(call: Call): Call[] {
     return this.#backlog.calls.has(call) ? [call] : [];
   }
@@ -221,7 +227,7 @@ export class Cell {
   /** The next calls that may share a commit. Those that must not run have their `failure`. */
   *#admitted(crashes: CrashGuard, nowMs: number): Generator<Call> {
     const { cell } = this.#keys;
-    for (const call of this.#backlog.inOrder(nowMs)) {
+    for (const call of this.#inOrder(nowMs)) {
       const standing = crashes.standingOf(call);
       if (this.#backlog.isExcess(call)) call.failure = serviceErrors.backlogFull(cell, BACKLOG_CALLS_MAX);
       else if (standing === 'crashing') call.failure = crashError(cell, call.method);
@@ -235,13 +241,14 @@ export class Cell {
     const batch = new Batch(this.#serving, this.#memory, resource);
     const beganMs = this.#nowMs();
     try {
-      const outcome = await batch.commit(waiting, this.#pace.callsMax);
+      const outcome = await batch.commit(waiting, this.#pace.callsMax, this.#outages.commitTimeoutMs(beganMs));
       this.#backlog.onCommit(this.#nowMs() - beganMs);
       return { batch, outcome };
     } catch (thrown) {
       const error = thrown ?? 'the commit has failed';
       if (batch.hasFailedPart) return { batch, outcome: 'partFailed', error };
       this.#serving.expiry.recoversFrom(error);
+      this.#serving.waking.recoversFrom(error, batch.woken);
       if (!hadNoEffect(error)) this.#doubt(batch.calls, error);
       return {
         batch,
@@ -272,15 +279,16 @@ export class Cell {
       if (action === 'catchUp') await this.#catchUp(batch);
       else if (action === 'pauseAndCatchUp') await this.#pauseAndCatchUp(batch);
       else if (action === 'passOnRefusal') await this.#passOnRefusal(calls[0] as Call, error);
-      else if (action === 'keepInGroup')
-        await this.#serving.waking.makePermanent(resource.id, { signal: resource.signal });
       else if (action === 'setAside') this.#setAside(calls[0] as Call, error);
       else if (action === 'backOff' || action === 'backOffAndCatchUp') await this.#backOff(calls, error, resource);
-      if (action === 'backOffAndCatchUp') await this.#catchUp(batch);
+      if (action === 'backOffAndCatchUp') {
+        await this.#catchUp(batch);
+        this.#outages.record(this.#nowMs());
+      }
     } catch (failure) {
       await this.#afterFailedRequest(resource, failure);
       for (const call of calls) call.outagesAlone = 0;
-      if (action === 'backOffAndCatchUp' || action === 'keepInGroup') return;
+      if (action === 'backOffAndCatchUp') return;
     }
     if (charge !== undefined) this.#charge(calls[0] as Call, charge, error);
   }

@@ -17,7 +17,6 @@ import type { GroupAccess } from '../ownership/context.js';
 import type { Layout } from '../ownership/layout.js';
 import type { OwnedResource } from '../ownership/owned.js';
 import type { CellKeys } from './protocol.js';
-import type { Serving } from './serving.js';
 
 /** A cell leaves after this long without a call. */
 export const CELL_IDLE_MS = 120_000;
@@ -51,6 +50,8 @@ export async function wakeCell(
 /** Adds the cell to its group so that it stays there, unless a user has done so. */
 export async function keepInGroup({ kv, layout }: GroupAccess, cell: string, options: CallOptions): Promise<void> {
   const key = layout.resource(cell);
+  const resource = await kv.getText(key, options);
+  if (resource !== undefined && resource !== ADDED_BY_CALL) return;
   const success = [op.put(key, PERMANENT)];
   const replacement = op.txn({ compare: [when.value(key, '=', ADDED_BY_CALL)], success });
   await kv
@@ -60,6 +61,8 @@ export async function keepInGroup({ kv, layout }: GroupAccess, cell: string, opt
     .else(replacement)
     .commit(options);
 }
+
+type Serving = GroupAccess & { readonly removesIdleCells: boolean };
 
 /** Removes one cell from its group when it has been idle. */
 export class IdleRemoval {

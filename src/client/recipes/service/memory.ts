@@ -13,7 +13,11 @@ const EMPTY: Table = new Map();
 
 export class Memory {
   readonly keys: CellKeys;
-  revision = 0;
+  /**
+   * Memory has every change up to this revision. Only a read and events raise it, because the progress notifications of some releases
+   * of etcd overtake events.
+   */
+  revision: number;
   /** The size of the state, without the calls and timers. */
   values = 0;
   bytes = 0;
@@ -25,6 +29,7 @@ export class Memory {
 
   constructor(keys: CellKeys, kvs: Iterable<KeyValue>, revision: number) {
     this.keys = keys;
+    this.revision = revision;
     this.#calls = nameOf(Buffer.from(keys.calls));
     this.#timers = nameOf(Buffer.from(keys.timers));
     this.#state = nameOf(Buffer.from(keys.state));
@@ -55,8 +60,10 @@ export class Memory {
     return this.#tables.get(prefix) ?? EMPTY;
   }
 
+  /** `revision` is that of the cache, which a restore sets back. */
   apply(changes: readonly CacheChange[], revision: number): void {
-    this.revision = revision;
+    const newest = changes.reduce((highest, { kv }) => Math.max(highest, kv?.modRevision ?? 0), this.revision);
+    this.revision = Math.min(newest, revision);
     const latest = new Map(changes.map(({ key, kv }) => [nameOf(key), kv]));
     // A read lists keys by name, not by age.
     const byAge = [...latest].sort(([, a], [, b]) => (a?.createRevision ?? 0) - (b?.createRevision ?? 0));

@@ -19,7 +19,6 @@ it('the design page has a row for each outcome', () => {
     guardFailed: true,
     refused: true,
     directCallRefused: true,
-    wakeRefused: true,
     otherKeysFailed: true,
     failureNotStored: true,
     storeFailed: true,

@@ -2,7 +2,7 @@
 
 import { WRITES_PER_TXN_MAX } from '../../base/limits.js';
 
-/** A call fails after this many commits of its own. The first refusal may be due to the lease of its result. */
+/** A call fails after this many commits of its own. The first refusal may be due to its result's lease, or to waking a cell. */
 export const CONFLICTS_MAX = 20;
 export const REFUSALS_MAX = 2;
 /** The first outage may have been one of the whole store, which has ended. */
@@ -21,8 +21,6 @@ export type Outcome =
   | 'refused'
   /** A full store or quota has refused a lone direct call, and no earlier commit of its ID can still take effect. */
   | 'directCallRefused'
-  /** The server has refused to add the cell to its group in the same transaction as its timers. */
-  | 'wakeRefused'
   /** A commit with a send or a timer uses keys outside the cell, and has met an outage that may be only theirs. */
   | 'otherKeysFailed'
   /** The failure of a lone send or timer cannot be stored, although the store is neither full nor unavailable. */
@@ -43,8 +41,6 @@ export type Action =
   | 'retry'
   /** Give the call the refusal, without storing it. */
   | 'passOnRefusal'
-  /** Make the cell a permanent member of its group, which no commit has to add. */
-  | 'keepInGroup'
   /** Report the error, and let the cell's other calls pass the send for a while. */
   | 'setAside'
   /** Report the error, and wait. */
@@ -95,8 +91,6 @@ export function nextStep(pace: Pace, outcome: Outcome, calls: number): Step {
       return { action: 'retry', pace: halved, ...(isAlone && { charge: 'refusal' }) };
     case 'directCallRefused':
       return { action: 'passOnRefusal', pace: halved };
-    case 'wakeRefused':
-      return { action: 'keepInGroup', pace: halved, ...(isAlone && { charge: 'refusal' }) };
     case 'otherKeysFailed':
       // A call would be withdrawn at its deadline, but a send would block the cell for the whole outage.
       return {

@@ -5,14 +5,12 @@ import { Code, clientErrors, errors, isQuotaFull, type RpcError } from '../../..
 import { isTransient } from '../../base/timing.js';
 import type { Batch } from './batch.js';
 import type { Outcome } from './next-step.js';
-import { Waking } from './sends/waking.js';
 
 /** `lost` is the signal of the ownership. `mayPassOnRefusal` is asked only if the store is full. */
 export function outcomeOf(error: unknown, batch: Batch, lost: AbortSignal, mayPassOnRefusal: () => boolean): Outcome {
   const { calls } = batch;
   const { code, message } = error as RpcError;
   if (lost.aborted) return error === lost.reason || code === Code.canceled ? 'cancelled' : 'storeFailed';
-  if (Waking.mayHaveCaused(error) && batch.wakesOwnCell) return 'wakeRefused';
   // A part may have a guard of its own, and keys outside the cell may be refused with the same code. Their call is then found like
   // any other that is refused.
   const isGuard = !batch.hasParts && message === clientErrors.guardFailed().message;
@@ -20,7 +18,7 @@ export function outcomeOf(error: unknown, batch: Batch, lost: AbortSignal, mayPa
   const isFull = isQuotaFull(error) || errors.noSpace.is(error);
   if (isFull && mayPassOnRefusal()) return 'directCallRefused';
   const hasSend = calls.some(({ send }) => send !== undefined);
-  if (isTransient(error)) return hasSend && !batch.staysInCell ? 'otherKeysFailed' : 'storeFailed';
+  if (isTransient(error)) return batch.needsOtherKeysForSend ? 'otherKeysFailed' : 'storeFailed';
   if (calls.some(({ failure }) => failure === undefined)) return 'refused';
   if (isFull || !hasSend) return 'storeFailed';
   return calls.length === 1 ? 'failureNotStored' : 'refused';

@@ -25,3 +25,14 @@ it.each([
   expect([free.get('1'), free.get('new'), free.size]).toEqual([7, 8, length]);
   expect([free.delete('new'), free.delete('new')]).toEqual([true, false]);
 });
+
+it('memory does not take a progress notification for the events that it may have overtaken', () => {
+  const key = Buffer.from(`${keys.state}free/a`);
+  const memory = new Memory(keys, [], 5);
+  memory.apply([], 9);
+  expect(memory.revision).toBe(5);
+  memory.apply([{ key, kv: { key, value: Buffer.of(), createRevision: 7, modRevision: 7, version: 1, lease: 0n } }], 9);
+  expect(memory.revision).toBe(7);
+  memory.apply([{ key, kv: undefined }], 0);
+  expect(memory.revision).toBe(0);
+});

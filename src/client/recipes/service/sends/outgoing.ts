@@ -1,6 +1,5 @@
 // The sends and timers that the methods of one commit make. They are writes of those methods, so they commit with them or not at all.
 
-import type { RequestOpInit } from '../../../../../proto/gen/rpc.js';
 import { serviceErrors } from '../../../../errors/service.js';
 import { check, refusal, trailingOptions } from '../../../base/arguments.js';
 import { nameOf, toBytes } from '../../../base/bytes.js';
@@ -86,20 +85,15 @@ export class Outgoing {
   }
 
   /**
-   * The operations that add the targets to the group: see idle.ts. The cell itself needs none if the commit compares one of its
-   * sends or timers, which keeps the commit in the cell's partition. `attempt` is that of the commit, with all its `calls`.
+   * The cells that the commit must add to the group: see idle.ts. Its own is not among them if it compares one of that cell's sends or
+   * timers, which keeps it in the cell's partition. `attempt` is that of the commit, with all its `calls`.
    */
-  wakeOps(attempt: StmAttempt, calls: readonly Call[]): RequestOpInit[] {
+  cellsToWake(attempt: StmAttempt, calls: readonly Call[]): ReadonlySet<string> {
     const { keys, timers } = this.#memory;
     if (calls.some(({ send }) => send !== undefined)) this.#targets.delete(keys.cell);
     const [timer] = timers;
     if (timer !== undefined && this.#targets.delete(keys.cell)) internalsOf(attempt).reads.set(...timer);
-    return this.#serving.waking.opsFor(this.#targets);
-  }
-
-  /** After `wakeOps`, whether the commit may have an operation that adds its own cell. */
-  get wakesOwnCell(): boolean {
-    return this.#targets.has(this.#memory.keys.cell);
+    return this.#targets;
   }
 
   /** Whether `name` is the key of a timer that memory lacks. Its deletion frees nothing, and causes no event. */

@@ -17,7 +17,7 @@ import { CellBatcher } from '../cell-batcher.js';
 import { type CellKeys, isFailure } from '../protocol.js';
 import type { ServiceCallOptions } from '../request.js';
 import { encodeNewSend } from './records.js';
-import { Waking } from './waking.js';
+import type { Waking } from './waking.js';
 
 /** Sends do not expire, so a cell without an owner would otherwise collect them until the store is full. */
 const WAITING_SENDS_MAX = 10_000;
@@ -89,9 +89,8 @@ export class Sender {
     const counting = this.#isFull(item.keys);
     if (counting !== undefined && (await waitForShared(environment, counting, options, 'the store did not respond')))
       throw serviceErrors.tooManySends(cell, WAITING_SENDS_MAX);
-    let mismatch = await this.#batcher.add(cell, item, remaining()).catch(async (error: unknown) => {
-      if (!Waking.mayHaveCaused(error)) throw error;
-      await this.#waking.makePermanent(cell, remaining());
+    let mismatch = await this.#batcher.add(cell, item, remaining()).catch((error: unknown) => {
+      if (!this.#waking.recoversFrom(error, [cell])) throw error;
       return this.#batcher.add(cell, item, remaining());
     });
     while (mismatch !== undefined) {
@@ -130,10 +129,11 @@ export class Sender {
     const { connection } = this.#access;
     const { environment } = connection;
     const success = items.map((item) => storeOp(item, item.id ?? uniqueId(environment)));
-    success.push(...this.#waking.opsFor(new Set(items.map(({ keys }) => keys.cell))));
+    const remaining = sharingTimeout(environment, options);
+    success.push(...(await this.#waking.prepare(new Set(items.map(({ keys }) => keys.cell)), remaining())));
     const counted = items[Math.floor(environment.random() * Math.max(items.length, SENDS_PER_COUNT))];
     if (counted !== undefined) success.push(countOp(counted.keys));
-    const { responses } = await commitOnce(connection, { success }, options);
+    const { responses } = await commitOnce(connection, { success }, remaining());
     if (counted !== undefined) this.#counted(counted.keys, responses.at(-1));
     return items.map((_, i) => {
       const nested = responses[i]?.responseTxn;

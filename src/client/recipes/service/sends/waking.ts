@@ -11,31 +11,26 @@ import { keepInGroup, wakeOp } from '../idle.js';
 
 export class Waking {
   readonly #access: GroupAccess;
-  /** The cells that were made permanent, each with the binding in which that happened. A restore may undo it. */
-  readonly #permanent = new Map<string, unknown>();
+  /** The cells that need a request of their own. */
+  readonly #apart = new Set<string>();
 
   constructor(access: GroupAccess) {
     this.#access = access;
   }
 
-  #isPermanent(cell: string): boolean {
-    return this.#permanent.has(cell) && this.#permanent.get(cell) === this.#access.connection.binding;
+  /** Resolves to the operations for a transaction that stores sends or timers of `cells`. It usually sends no request. */
+  async prepare(cells: ReadonlySet<string>, options: CallOptions): Promise<RequestOpInit[]> {
+    const apart = [...cells].filter((cell) => this.#apart.has(cell));
+    const others = [...cells].filter((cell) => !this.#apart.has(cell));
+    // A user or a restore may have removed the cell since the last time.
+    await Promise.all(apart.map((cell) => keepInGroup(this.#access, cell, options)));
+    return others.map((cell) => wakeOp(this.#access.layout, cell));
   }
 
-  /** The operations for a transaction that stores sends or timers of `cells`. */
-  opsFor(cells: ReadonlySet<string>): RequestOpInit[] {
-    return [...cells].filter((cell) => !this.#isPermanent(cell)).map((cell) => wakeOp(this.#access.layout, cell));
-  }
-
-  /** Whether `error` may be the refusal of such an operation, which `makePermanent` avoids. */
-  static mayHaveCaused(error: unknown): boolean {
-    return errors.placedKeyAcrossPartitions.is(error);
-  }
-
-  async makePermanent(cell: string, options: CallOptions): Promise<void> {
-    if (this.#isPermanent(cell)) return;
-    const { binding } = this.#access.connection;
-    await keepInGroup(this.#access, cell, options);
-    this.#permanent.set(cell, binding);
+  /** Returns whether `error` may be the refusal of the operations for `cells`. Their next transaction then goes without them. */
+  recoversFrom(error: unknown, cells: Iterable<string>): boolean {
+    if (!errors.placedKeyAcrossPartitions.is(error)) return false;
+    for (const cell of cells) this.#apart.add(cell);
+    return true;
   }
 }
