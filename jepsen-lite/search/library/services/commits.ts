@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { getOrAdd } from '../../../../src/collections.js';
 import type { Change } from '../history.js';
+import type { Commit, EraChange, Histories } from './history-types.js';
 import { checkCoins, checkPeek } from './reads.js';
 import {
   CRASHES_OWNER,
@@ -21,20 +22,6 @@ import { isSendKey, SendReplay } from './sends.js';
 
 /** The iterations of a call may miss a recent plain deletion beyond this many keys. See docs/design/services.md. */
 const COMPARED_KEYS = 32;
-
-export interface Commit {
-  readonly revision: number;
-  readonly hasThrown: boolean;
-}
-
-/** A change, with the number of restores before it, and the time at which the observer has got it. */
-export interface EraChange extends Change {
-  readonly era: number;
-  readonly atMs: number;
-}
-
-/** By era. */
-export type Histories = readonly (readonly EraChange[])[];
 
 interface Version {
   readonly value: string;

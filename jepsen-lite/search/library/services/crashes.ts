@@ -1,7 +1,7 @@
 // Checks that a call ends a bounded number of owners, and that no call is blamed for fewer than two.
 
 import assert from 'node:assert/strict';
-import type { EraChange } from './commits.js';
+import type { EraChange } from './history-types.js';
 import { type Call, CRASHES_OWNER, callsOf, ownerKeyOf, type Records, resultsOf } from './records.js';
 
 /** A call fails once this many owners have ended after they inherited it. */

@@ -1,7 +1,7 @@
 // Checks that the commits agree with what the callers were told, and with the order of their calls.
 
 import assert from 'node:assert/strict';
-import type { Commit } from './commits.js';
+import type { Commit } from './history-types.js';
 import { type Call, hasSameId, RESULT_MS, type Records, type Run } from './records.js';
 
 /**

@@ -1,7 +1,7 @@
 // Checks that queries, peeks and followers have seen only what the history of the store has.
 
 import assert from 'node:assert/strict';
-import type { Commit, EraChange, Histories } from './commits.js';
+import type { Commit, EraChange, Histories } from './history-types.js';
 import { COINS, coinsOf, type Follower, type Records, type Run, type Seen, UNUSED_CELL } from './records.js';
 
 /** Whether the keys of `seen` had those values together, at revision `first` or later. */

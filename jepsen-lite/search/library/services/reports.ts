@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { Code, RpcError } from '../../../../src/client/index.js';
-import type { Commit, EraChange } from './commits.js';
+import type { Commit, EraChange } from './history-types.js';
 import { type Call, hasSameId, ownerKeyOf, type Records, type Report, type Run } from './records.js';
 
 /** It may have withdrawn its call, or left it to expire. Another call with its ID may still have got it a result. */

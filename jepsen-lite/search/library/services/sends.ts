@@ -2,8 +2,8 @@
 // processes have made, and that have not run, been replaced or been cancelled.
 
 import assert from 'node:assert/strict';
-import type { EraChange } from './commits.js';
 import { INHERITING_OWNERS_MAX } from './crashes.js';
+import type { EraChange } from './history-types.js';
 import { type Call, hasSameId, ownerKeyOf, type Records, type Run, sendsOf, timersOf } from './records.js';
 
 /** See docs/reference/services.md. */

@@ -7,7 +7,7 @@ import { type Client, type Keys, op } from '../../../../src/client/index.js';
 import { restoreInPlace } from '../../../sim/restore-in-place.js';
 import { changeOf } from '../history.js';
 import type { Scene } from '../scene.js';
-import type { EraChange } from './commits.js';
+import type { EraChange } from './history-types.js';
 import { type Call, callsOf, type Records, sendsOf } from './records.js';
 
 const TRACED_CHARS_MAX = 500;
