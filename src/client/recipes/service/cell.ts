@@ -179,6 +179,9 @@ export class Cell {
     idle.onActivity();
     // It was replaced, cancelled or discarded.
     if (call.send !== undefined && call.answer === undefined && !call.isInDoubt) return;
+    // The next owner may have completed it, before this worker has learned of its loss.
+    const hasLostCell = this.#cache.get(this.#keys.owner)?.createRevision !== resource.token;
+    if (hasLostCell && call.origin.kind === 'stored' && call.answer === undefined && !call.isInDoubt) return;
     if (call.send !== undefined && call.answer?.error !== undefined)
       this.#serving.reportBug(call.answer.error, cell, call.method, true);
     // Withdrawn calls count too. Otherwise a cell with a slow method would seem to have little load.
