@@ -15,7 +15,7 @@ const built = (path: string): string => JSON.stringify(pathToFileURL(join(ROOT, 
 /** Creates objects of each kind, each while a new slab is in use, and prints the share of these slabs that is retained. */
 const SCRIPT = `
   import { setTimeout as sleep } from 'node:timers/promises';
-  import { Client } from ${built('src/client/index.js')};
+  import { Client, typed } from ${built('src/client/index.js')};
   import { Election, grpc } from ${built('src/client/grpc.js')};
   import { startCluster } from ${built('src/node/embedded.js')};
 
@@ -27,6 +27,14 @@ const SCRIPT = `
   const [session, other] = [await client.lease.session(600), await client.lease.session(600)];
   await client.cache('cached/');
   const names = Array.from({ length: COUNT }, (_, i) => Buffer.from('election' + i));
+  const service = client.ownership.group('cells').service({
+    state: { values: typed() },
+    methods: {
+      put: ({ values }, id) => values.put(id, 'value'),
+      plan({ timers }, id) { timers.set(id, 3_600_000, this.put, id); },
+    },
+  });
+  await service.serve();
   const kinds = {
     put: (i) => client.kv.put('key/' + i, 'value'),
     cachedKey: (i) => client.kv.put('cached/' + i, 'value'),
@@ -37,6 +45,10 @@ const SCRIPT = `
     leadership: (i) => client.election.campaign('election' + i, 'value', session),
     observer: (i) => elections.observe({ name: names[i] }).on('error', () => {}).resume(),
     registration: (i) => client.registry.register('service', 'instance' + i, {}),
+    cell: (i) => service.at('cell' + i).put('id'),
+    cellValue: (i) => service.at('cell0').put('id' + i),
+    timer: (i) => service.at('cell0').plan('id' + i),
+    follower: (i) => { const values = service.collections('cell0').values.follow('id' + i); return values.next().then(() => values); },
   };
   globalThis.kept = [];
   const result = {};
@@ -58,7 +70,7 @@ const SCRIPT = `
 it('no kind of object retains the slab that was in use when it was created', { timeout: 300_000 }, async () => {
   const { stdout } = await promisify(execFile)(process.execPath, ['--expose-gc', '--input-type=module', '-e', SCRIPT]);
   const retained = Object.entries(JSON.parse(stdout) as Record<string, number>);
-  expect(retained).toHaveLength(9);
+  expect(retained).toHaveLength(13);
   // A holder retains every slab. A few remain for the cached encodings of events, and for frames that grpc-js has sent.
   expect(retained.filter(([, share]) => share > 0.75)).toEqual([]);
 });

@@ -6,7 +6,7 @@ import { resourceId } from '../../../src/client/recipes/ownership/context.js';
 import { Layout } from '../../../src/client/recipes/ownership/layout.js';
 import { type CellKeys, keysOf, objectOf } from '../../../src/client/recipes/service/protocol.js';
 import { serviceCallOptions } from '../../../src/client/recipes/service/request.js';
-import { decodeSend, type StoredSend } from '../../../src/client/recipes/service/sends/records.js';
+import { callNameOf, decodeSend, type StoredSend } from '../../../src/client/recipes/service/sends/records.js';
 import { readerOf } from '../../../src/client/recipes/shared/connection-reader.js';
 import { ageMsOf, textAfter, utf8 } from '../../../src/client/recipes/shared/reader.js';
 import { escapeControlCharacters } from '../../../src/terminal-text.js';
@@ -128,12 +128,12 @@ async function* waitingIn({ kv: store }: Client, keys: CellKeys, revision: numbe
   for (const kind of ['send', 'timer'] as const) {
     const prefix = keys[`${kind}s`];
     for await (const stored of store.scan(prefix, { revision })) {
-      const { name, record } = decodeSend(kind, stored, Buffer.byteLength(prefix));
-      const { failed, dueMs, order = 0 } = record;
+      const send = decodeSend(kind, stored, Buffer.byteLength(prefix));
+      const { failed, dueMs, order = 0 } = send.record;
       if (failed === true || (dueMs !== undefined && dueMs > nowMs)) continue;
       // A view of the key would retain the whole response.
       const kv = { ...stored, key: Uint8Array.from(stored.key), value: new Uint8Array() };
-      yield { kind, name: utf8(name), kv, place: [kv.modRevision, order], dueMs };
+      yield { kind, name: utf8(callNameOf(send)), kv, place: [kv.modRevision, order], dueMs };
     }
   }
 }

@@ -5,7 +5,7 @@ import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { LeaseService, SpaceReserve, type TxnResponse } from '../../../../proto/gen/rpc.js';
 import { ownershipErrors } from '../../../errors/ownership.js';
 import { Code, RpcError } from '../../../errors.js';
-import { nameOf, toBytes } from '../../base/bytes.js';
+import { keptBytes, nameOf } from '../../base/bytes.js';
 import { unlessAborted, whenAborted } from '../../base/cancellation.js';
 import type { ClientTimer } from '../../base/environment.js';
 import { pause } from '../../base/timing.js';
@@ -135,7 +135,7 @@ export class Holdings {
 
   async #loop(id: string): Promise<void> {
     const { connection, layout, session } = this.#context;
-    const key = anchorKey(toBytes(layout.owner(id)), connection.namespace?.prefix);
+    const key = anchorKey(keptBytes(layout.owner(id)), connection.namespace?.prefix);
     const slot: Slot = {
       id,
       key,

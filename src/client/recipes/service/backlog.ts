@@ -9,7 +9,7 @@ import { nameOf } from '../../base/bytes.js';
 import type { CacheChange } from '../../watch/near-cache.js';
 import { Call } from './call.js';
 import type { CellKeys } from './protocol.js';
-import { decodeSend, type StoredSend } from './sends/records.js';
+import { callNameOf, decodeSend, type StoredSend } from './sends/records.js';
 import { Schedule } from './sends/schedule.js';
 
 export const BACKLOG_CALLS_MAX = 10_000;
@@ -46,7 +46,7 @@ interface Arrival {
 }
 
 const callOf = (send: StoredSend, atMs: number): Call =>
-  new Call(send.name, send.kv.value, { kind: 'sent', send }, atMs);
+  new Call(callNameOf(send), send.kv.value, { kind: 'sent', send }, atMs);
 
 export class Backlog {
   /** Invariant: each send or timer of the cell is either here or in `#stored`. */

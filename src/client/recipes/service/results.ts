@@ -37,9 +37,12 @@ export class Results {
   }
 
   async #deliver(watch: Watcher): Promise<void> {
-    for await (const { events } of watch)
-      for (const { kv } of events)
-        if (kv) for (const listener of this.#listeners.get(Buffer.from(kv.key).toString()) ?? []) listener(kv);
+    for await (const { events } of watch) for (const { kv } of events) if (kv) this.#notify(kv);
+  }
+
+  /** Not part of `#deliver`, which would retain the last listener and its call while it waits. */
+  #notify(result: KeyValue): void {
+    for (const listener of this.#listeners.get(Buffer.from(result.key).toString()) ?? []) listener(result);
   }
 
   close(): void {

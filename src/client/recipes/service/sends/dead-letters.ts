@@ -13,7 +13,7 @@ import { textAfter, utf8 } from '../../shared/reader.js';
 import { entriesUnder } from '../../shared/space.js';
 import { wakeCell } from '../idle.js';
 import { type CellKeys, keysOf } from '../protocol.js';
-import { decodeSend, encodeSend, type StoredSend } from './records.js';
+import { callNameOf, decodeSend, encodeSend, type StoredSend } from './records.js';
 
 /** A request takes no more dead letters beyond this size. The default limit of a request is 1.5 MiB. */
 const REQUEST_BYTES_MAX = 512 * 1024;
@@ -51,7 +51,7 @@ function statusOf({ owner }: CellKeys, send: StoredSend): SendStatus {
     id: textAfter(`${owner}/`, send.kv.key),
     kind: send.kind,
     state: isDead(send) ? 'failed' : liveState,
-    method: utf8(send.name).split('/', 1)[0] as string,
+    method: utf8(callNameOf(send)).split('/', 1)[0] as string,
     input,
     dueMs: isDead(send) ? undefined : dueMs,
     failures,

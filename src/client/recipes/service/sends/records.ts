@@ -41,8 +41,8 @@ export interface SendRecord extends TraceFields {
 /** A send or a timer as it is stored. */
 export interface StoredSend {
   readonly kind: 'send' | 'timer';
-  /** `METHOD/ID`. The ID of a timer is its name. */
-  readonly name: Uint8Array;
+  /** The length of the cell's prefix for that `kind`. */
+  readonly prefixBytes: number;
   readonly kv: KeyValue;
   readonly record: SendRecord;
 }
@@ -68,12 +68,18 @@ function recordOf(kind: StoredSend['kind'], value: Uint8Array): SendRecord {
   return isValid ? record : { malformed: Buffer.from(value.subarray(0, ERROR_CHARS_MAX)).toString() };
 }
 
-/** `prefixBytes` is the length of the cell's prefix for that `kind`. Any value is accepted. */
-export function decodeSend(kind: StoredSend['kind'], kv: KeyValue, prefixBytes: number): StoredSend {
-  const record = recordOf(kind, kv.value);
+/** Any value is accepted. */
+export const decodeSend = (kind: StoredSend['kind'], kv: KeyValue, prefixBytes: number): StoredSend => ({
+  kind,
+  prefixBytes,
+  kv,
+  record: recordOf(kind, kv.value),
+});
+
+/** `METHOD/ID`, where the ID of a timer is its name. A timer that waits must not keep it, because it may be part of a slab. */
+export function callNameOf({ kind, prefixBytes, kv, record }: StoredSend): Uint8Array {
   const rest = kv.key.subarray(prefixBytes);
-  const name = kind === 'send' ? rest : Buffer.concat([Buffer.from(`${record.method ?? ''}/`), rest]);
-  return { kind, name, kv, record };
+  return kind === 'send' ? rest : Buffer.concat([Buffer.from(`${record.method ?? ''}/`), rest]);
 }
 
 /** Compares two sends by the order in which they were made. */
