@@ -17,6 +17,11 @@ const shelvesOf = (client: Client, during: () => unknown = () => {}) =>
         items.put(id, next);
         totals.put(id, next);
       },
+      seen: async ({ peek }, cell: string) => [...(await peek(cell)).items.entries()],
+      async give(context, to: string) {
+        context.inCell(to).items.put('gift', 1);
+        return [...(await context.peek(to)).items.entries()];
+      },
       remove: ({ items }, id: string) => items.delete(id),
       async take({ items, peek, inCell }, from: string) {
         const [[id] = []] = [...(await peek(from)).items.entries()];
@@ -64,12 +69,31 @@ describe.each([3, 500])('a query of %i values', (size) => {
       2,
     ));
 
+  it('sees a call that its watch has missed during an outage', () =>
+    inScene(async ({ client, cluster, sleep }) => {
+      await using _worker = await shelvesOf(client).serve();
+      const writer = shelvesOf(client).at('a');
+      const reader = shelvesOf(cluster.client('reader')).at('a');
+      await writer.fill(size);
+      for (let added = 0; added < 4; added++) {
+        expect(await reader.count()).toBe(size + added);
+        await sleep(100);
+        for (const name of cluster.names) cluster.network.cut('reader', name);
+        await writer.add(`new-${added}`);
+        await sleep(30_000);
+        cluster.network.healAll();
+      }
+    }));
+
   it('sees one revision while it awaits something', () =>
     inScene(async ({ client, sleep }) => {
       await using _worker = await shelvesOf(client).serve();
       const cell = shelvesOf(client).at('a');
       await cell.fill(size);
       await cell.add('x');
+      // The first query of a client uses no copy, because the server has not yet identified itself.
+      await cell.count();
+      await sleep(100);
       const slow = shelvesOf(client, () => cell.add('x').then(() => sleep(100)));
       expect(await slow.at('a').both('x')).toEqual([1, 1]);
       expect(await cell.both('x')).toEqual([2, 2]);
@@ -117,6 +141,23 @@ describe.each(['this worker', 'no worker'])('a method that peeks at a cell of %s
   it('does not conflict with changes of other values', () => take('item-1', { runs: 1, value: 0 }));
   it('runs again if the value that it has read changes', () => take('item-0', { runs: 2, value: 7 }));
 });
+
+it('a peek lists the values that its call has added', () =>
+  inScene(async ({ client }) => {
+    await using _worker = await shelvesOf(client).serve();
+    expect(await shelvesOf(client).at('a').give('b')).toEqual([['gift', 1]]);
+  }));
+
+it('a peek keeps following a cell that its worker has given up', () =>
+  inScene(async ({ client, sleep }) => {
+    const shelves = shelvesOf(client);
+    await using _worker = await shelves.serve();
+    await shelves.at('b').add('x');
+    await client.ownership.group('shelves').remove(['b']);
+    await sleep(2_000);
+    await shelves.collections('b').items.put('x', 2);
+    expect(await shelves.at('a').seen('b')).toEqual([['x', 2]]);
+  }));
 
 it('follow yields the current value and each change, and continues after a compaction', () =>
   inScene(async ({ client, cluster, sleep }) => {

@@ -170,6 +170,16 @@ describe('a timer', () => {
       expect(await cell.has('t')).toBe(false);
     }));
 
+  it('does not wait for a later one that was set before it', () =>
+    inScene(async ({ client, sleep }) => {
+      const journal = journalOf(client);
+      await using _worker = await journal.serve();
+      await journal.at('a').remind({ name: 'late', ms: 8_000, text: 'late' });
+      await journal.at('a').remind({ name: 'early', ms: 100, text: 'early' });
+      await sleep(200);
+      expect(await journal.at('a').texts()).toEqual(['early']);
+    }));
+
   it('does not run if a call of its own commit cancels or replaces it', () =>
     inScene(async ({ client, sleep }) => {
       const journal = journalOf(client);
