@@ -30,6 +30,10 @@ const cellsOf = (client: Client) => {
       deleteKeyLater({ timers }, key: string) {
         for (const name of ['t', 'u', 'v', 'w', 'x']) timers.set(name, 8_000, this.deleteKey, key);
       },
+      readKey: async ({ tx }, key: string) => void (await tx.get(key)),
+      readKeyLater({ timers }, key: string) {
+        for (const name of ['t', 'u', 'v', 'w', 'x']) timers.set(name, 8_000, this.readKey, key);
+      },
       forward({ send }, to: string) {
         send(to, this.count, 'all');
       },
@@ -77,29 +81,58 @@ regionsTest('a cell with a placement rule of its own takes sends and timers, and
   await scene.wait(worker.close());
 });
 
-regionsTest(
-  'calls pass timers that need a lost partition',
-  ['eu', 'eu', 'eu', 'eu', 'us', 'us', 'us'],
-  async (scene) => {
-    const client = scene.client('eu');
-    await scene.wait(client.placement.set('far/', { regions: ['us'] }));
-    await scene.wait(client.placement.set('cells/', { regions: ['eu'] }));
-    await scene.wait(client.placement.pinSequencer('eu'));
-    await scene.cluster.world.advance(5_000);
-    const cells = cellsOf(client);
-    const worker = await scene.wait(cells.serve({ onError }));
-    await scene.wait(cells.at('a').deleteKeyLater('far/k'));
-    scene.cutOff('us');
-    // The first commit takes the whole timeout of a request.
-    await scene.cluster.world.advance(18_000);
-    for (let i = 0; i < 20; i++) {
-      await scene.wait(cells.at('a').count());
-      await scene.cluster.world.advance(1_000);
-    }
-    expect(await scene.wait(timerOf(client))).toMatchObject({ failures: expect.any(Number) });
-    await scene.wait(worker.close());
-  },
-);
+regionsTest('a placed cell takes a send whose ID has failed before', FIVE, async (scene) => {
+  const client = scene.client('eu');
+  await scene.wait(client.placement.set('cells/a/', { regions: ['eu'] }));
+  const cells = cellsOf(client);
+  const worker = await scene.wait(cells.serve({ onError }));
+  await expect(scene.wait(cells.at('a').fail(0, { id: 'x' }))).rejects.toThrow('failed');
+  await scene.wait(cells.send('a').fail(0, { id: 'x' }));
+  expect(await scene.wait(client.kv.getText('cells/a/owner/sends/fail/x'))).toBeDefined();
+  await scene.wait(worker.close());
+});
+
+regionsTest('a call that a placement rule refuses makes no cell of another call permanent', FIVE, async (scene) => {
+  const client = scene.client('eu');
+  await scene.wait(client.placement.set('cells/', { regions: ['eu'] }));
+  const cells = cellsOf(client);
+  const worker = await scene.wait(cells.serve({ onError }));
+  const cell = cells.at('a');
+  await scene.wait(cell.count());
+  const settled = await scene.wait(Promise.allSettled([cell.count(), cell.forward('b'), cell.deleteKey('other/k')]));
+  expect(settled.map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled', 'rejected']);
+  await scene.cluster.world.advance(130_000);
+  expect(worker.owned).toEqual([]);
+  await scene.wait(worker.close());
+});
+
+for (const [verb, later] of [
+  ['write to', 'deleteKeyLater'],
+  ['read', 'readKeyLater'],
+] as const)
+  regionsTest(
+    `calls pass timers that ${verb} a lost partition`,
+    ['eu', 'eu', 'eu', 'eu', 'us', 'us', 'us'],
+    async (scene) => {
+      const client = scene.client('eu');
+      await scene.wait(client.placement.set('far/', { regions: ['us'] }));
+      await scene.wait(client.placement.set('cells/', { regions: ['eu'] }));
+      await scene.wait(client.placement.pinSequencer('eu'));
+      await scene.cluster.world.advance(5_000);
+      const cells = cellsOf(client);
+      const worker = await scene.wait(cells.serve({ onError }));
+      await scene.wait(cells.at('a')[later]('far/k'));
+      scene.cutOff('us');
+      // The first commit takes the whole timeout of a request.
+      await scene.cluster.world.advance(18_000);
+      for (let i = 0; i < 20; i++) {
+        await scene.wait(cells.at('a').count());
+        await scene.cluster.world.advance(1_000);
+      }
+      expect(await scene.wait(timerOf(client))).toMatchObject({ failures: expect.any(Number) });
+      await scene.wait(worker.close());
+    },
+  );
 
 it('calls pass a send whose failure cannot be stored, and the send stays', () =>
   inScene(async ({ client, sleep }) => {

@@ -251,7 +251,8 @@ export class Cell {
       const error = thrown ?? 'the commit has failed';
       if (batch.hasFailedPart) return { batch, outcome: 'partFailed', error };
       this.#serving.expiry.recoversFrom(error);
-      this.#serving.waking.recoversFrom(error, batch.woken);
+      // Among several calls, one may be refused for its own keys. That must not make the cells of the others permanent.
+      if (batch.calls.length === 1) this.#serving.waking.recoversFrom(error, batch.woken);
       if (!hadNoEffect(error)) this.#doubt(batch.calls, error);
       return {
         batch,
@@ -327,6 +328,7 @@ export class Cell {
 
   async #answerAll({ calls, answers, revision }: Batch): Promise<void> {
     for (const [i, call] of calls.entries()) this.#answer(call, answers[i] as Answer);
+    this.#outages.onAnswered(calls, this.#nowMs());
     await this.#cache.delivered(revision);
   }
 

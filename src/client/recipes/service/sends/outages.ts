@@ -1,6 +1,7 @@
 // Keeps a cell serving its calls while its sends or timers need keys that are unavailable, such as those of a lost partition. Each of
-// their commits would otherwise occupy the cell for a whole timeout.
+// their commits or reads would otherwise occupy the cell for a whole timeout.
 
+import { isTransient } from '../../../base/timing.js';
 import type { Call } from '../call.js';
 
 /** An outage counts as lasting for this long after a commit has met it, which covers the longest pause between two attempts. */
@@ -10,6 +11,11 @@ const COMMIT_TIMEOUT_MS = 2_000;
 const CALLS_FIRST_MS = 2_000;
 /** And each has a commit of its own for this long, because only then does an outage count against it. */
 const SINGLY_MS = 10_000;
+/** A run that fails sooner has not kept the calls waiting. */
+const STALLED_RUN_MS = 250;
+
+const hasStalled = ({ send, answer, runMs }: Call): boolean =>
+  send !== undefined && runMs >= STALLED_RUN_MS && isTransient(answer?.error);
 
 export class Outages {
   #latestMs = Number.NEGATIVE_INFINITY;
@@ -20,6 +26,11 @@ export class Outages {
   record(nowMs: number): void {
     this.#isRepeated = nowMs - this.#latestMs < LASTS_MS;
     this.#latestMs = nowMs;
+  }
+
+  /** A send that reads such keys meets the outage in its method, usually as a timeout. The commit of that failure succeeds. */
+  onAnswered(calls: readonly Call[], nowMs: number): void {
+    if (calls.some(hasStalled)) this.record(nowMs);
   }
 
   /** For a commit of a send that uses keys outside the cell. Undefined stands for the usual timeout. */

@@ -89,14 +89,16 @@ export class Sender {
     const counting = this.#isFull(item.keys);
     if (counting !== undefined && (await waitForShared(environment, counting, options, 'the store did not respond')))
       throw serviceErrors.tooManySends(cell, WAITING_SENDS_MAX);
-    let mismatch = await this.#batcher.add(cell, item, remaining()).catch((error: unknown) => {
-      if (!this.#waking.recoversFrom(error, [cell])) throw error;
-      return this.#batcher.add(cell, item, remaining());
-    });
+    const store = (one: Item): Promise<Mismatch | undefined> =>
+      this.#batcher.add(cell, one, remaining()).catch((error: unknown) => {
+        if (!this.#waking.recoversFrom(error, [cell])) throw error;
+        return this.#batcher.add(cell, one, remaining());
+      });
+    let mismatch = await store(item);
     while (mismatch !== undefined) {
       const { result } = mismatch;
       if (result !== undefined && !isFailure(result.value)) return;
-      mismatch = await this.#batcher.add(cell, { ...item, errorRevision: result?.modRevision ?? 0 }, remaining());
+      mismatch = await store({ ...item, errorRevision: result?.modRevision ?? 0 });
     }
   }
 
