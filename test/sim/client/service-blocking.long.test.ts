@@ -106,9 +106,9 @@ regionsTest('a call that a placement rule refuses makes no cell of another call 
   await scene.wait(worker.close());
 });
 
-for (const [verb, later] of [
-  ['write to', 'deleteKeyLater'],
-  ['read', 'readKeyLater'],
+for (const [verb, later, timeoutMs] of [
+  ['write to', 'deleteKeyLater', 4_000],
+  ['read', 'readKeyLater', 7_000],
 ] as const)
   regionsTest(
     `calls pass timers that ${verb} a lost partition`,
@@ -126,7 +126,7 @@ for (const [verb, later] of [
       // The first commit takes the whole timeout of a request.
       await scene.cluster.world.advance(18_000);
       for (let i = 0; i < 20; i++) {
-        await scene.wait(cells.at('a').count());
+        await scene.wait(cells.at('a').count('all', { timeoutMs }));
         await scene.cluster.world.advance(1_000);
       }
       expect(await scene.wait(timerOf(client))).toMatchObject({ failures: expect.any(Number) });
