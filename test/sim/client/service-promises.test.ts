@@ -9,7 +9,7 @@ import {
   MethodError,
   typed,
 } from '../../../src/client/index.js';
-import { clientErrors } from '../../../src/errors.js';
+import { clientErrors, errors } from '../../../src/errors.js';
 import { inScene, type Scene } from './recipe-scene.js';
 
 const IDLE_MS = 120_000;
@@ -66,6 +66,25 @@ function losingFirstCount(inner: ClientEnvironment | undefined, applied: string)
       sendFirst = send;
       if (applied === 'at once') send(() => {});
       return { cancel: () => done(clientErrors.canceled(), undefined) };
+    };
+    return opened;
+  };
+  return { ...environment, channel };
+}
+
+/** Each transaction that contains `text` fails with an unknown outcome, and its repetitions find no leader. */
+function failingRequests(inner: ClientEnvironment | undefined, text: string): ClientEnvironment {
+  const environment = inner as ClientEnvironment;
+  const sent = new Set<unknown>();
+  const channel: ClientEnvironment['channel'] = (...settings) => {
+    const opened = environment.channel(...settings);
+    const unary = opened.unary.bind(opened);
+    opened.unary = (path, request, deadlineMs, done, metadata) => {
+      if (!path.endsWith('/Txn') || !Buffer.from(request).includes(text))
+        return unary(path, request, deadlineMs, done, metadata);
+      const error = sent.has(request) ? errors.noLeader() : errors.timeout();
+      sent.add(request);
+      return environment.after(1, () => done(error, undefined));
     };
     return opened;
   };
@@ -319,6 +338,24 @@ it('says why a call has timed out', () =>
     await using _ = await bankOf(client, () => sleep(1_000)).serve({ name: 'slow' });
     expect((await pay()).message).toContain('had no effect: its owner "slow" is overloaded');
   }));
+
+it.for([
+  ['stores it', '"input"', 'etcdserver: no leader'],
+  ['adds its cell', 'addedByCall', 'the cell could not be added to its group: etcdserver: no leader'],
+] as const)('does not tell a withdrawn call of the unknown outcome of the request that %s', ([, text, reason]) =>
+  inScene(async ({ cluster }) => {
+    const environment = failingRequests(cluster.connectionOptions('caller').environment, text);
+    const caller = cluster.client('caller', { environment, callTimeoutMs: 400, pipelining: false, retryWrites: true });
+    // A client repeats a write only once it knows that the server supports idempotency keys.
+    await caller.kv.put('connected', '');
+    expect(await errorOf(bankOf(caller).at('ada').pay('note', { timeoutMs: 700 }))).toMatchObject({
+      message: `the call to "ada" timed out, and had no effect: ${reason}`,
+      code: Code.deadlineExceeded,
+      retryable: true,
+      cause: { message: 'etcdserver: no leader' },
+    });
+  }),
+);
 
 it('reports each finished call, and gives its caller the stack of its error', () =>
   inScene(async ({ client, cluster, sleep }) => {

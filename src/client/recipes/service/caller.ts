@@ -3,7 +3,7 @@
 import type { KeyValue } from '../../../../proto/gen/kv.js';
 import { SpaceReserve, type TxnRequestInit, type TxnResponse } from '../../../../proto/gen/rpc.js';
 import { serviceErrors } from '../../../errors/service.js';
-import { Code, clientErrors, errors, type RpcError } from '../../../errors.js';
+import { Code, clientErrors, errors, RpcError } from '../../../errors.js';
 import { isError } from '../../../value-kinds.js';
 import { messageOf } from '../../base/callbacks.js';
 import { unlessAborted, whenAborted, withCancellation } from '../../base/cancellation.js';
@@ -285,7 +285,8 @@ export class Caller {
     if (ending.reason === 'failed') return ending.error;
     if (ending.reason === 'cancelled') return serviceErrors.cancelled(cell);
     if (delivery.state === 'waiting') return serviceErrors.timedOut(cell, 'no owner has completed it');
-    return serviceErrors.timedOut(cell, serviceErrors.noResponse(lastError).message, lastError);
+    const cause = withoutOutcome(lastError);
+    return serviceErrors.timedOut(cell, serviceErrors.noResponse(cause).message, cause);
   }
 
   /** Like `#errorOf`, but for a call that has waited in vain, it finds out whether the cell has an owner. It never rejects. */
@@ -303,7 +304,7 @@ export class Caller {
         cell,
         `its owner ${JSON.stringify(owner)} is overloaded or stalled, or has just ended`,
       );
-    const cause = this.#wake?.error;
+    const cause = withoutOutcome(this.#wake?.error);
     if (cause !== undefined)
       return serviceErrors.timedOut(cell, `the cell could not be added to its group: ${messageOf(cause)}`, cause);
     return serviceErrors.timedOut(cell, 'the cell has no owner, so check that a process serves it');
@@ -320,6 +321,16 @@ export class Caller {
     const isExplained = isRefused(failure) || failure?.code === Code.resourceExhausted;
     return unknown(Code.deadlineExceeded, serviceErrors.noResponse(isExplained ? failure : lastError));
   }
+}
+
+/**
+ * Why a request has failed, without what its error says about the request's effect. That would contradict the error of a
+ * withdrawn call, which has had no effect whatever became of its requests.
+ */
+function withoutOutcome(error: unknown): unknown {
+  if (error instanceof RpcError && !error.retryable && error.cause instanceof RpcError)
+    return withoutOutcome(error.cause);
+  return errors.responseNotKept.is(error) ? undefined : error;
 }
 
 const isOwn = ({ delivery }: Pending, { modRevision }: KeyValue): boolean =>
