@@ -28,7 +28,7 @@ export class Phones {
     return retried(what, async () => (this.isOpen ? action() : undefined), { progress: this.#progress });
   }
 
-  /** Passes values to `onValue` until it returns false, or until `close`. The first read may fail in an outage. */
+  /** Passes values to `onValue` until it returns false, or until `close`. */
   async follow<T>(
     what: string,
     open: (signal: AbortSignal) => AsyncIterable<T>,

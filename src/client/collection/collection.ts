@@ -153,8 +153,9 @@ export class Collection<T, Input = T> {
 
   /**
    * Yields one value as it is now, and then after each change, with undefined while there is none. A transaction is one change, and so
-   * are the calls that share a commit of a cell. After a compaction or a restore it continues with the current value. It ends when the
-   * loop is left, `signal` aborts or the client is closed, and throws InvalidValueError at a value that does not fit.
+   * are the calls that share a commit of a cell. After a compaction or a restore it continues with the current value. It waits during an
+   * outage, also for its first value. It ends when the loop is left, `signal` aborts or the client is closed, and throws
+   * InvalidValueError at a value that does not fit.
    */
   async *follow(id: string, options: Pick<WatchOptions, 'signal'> = {}): AsyncGenerator<T | undefined> {
     checkOptions(options, { signal: watchOptions.signal });

@@ -16,7 +16,7 @@ interface Access {
 
 /**
  * Yields the key as it is, and then after each change. It is undefined while it does not exist. After a compaction or a restore it
- * continues with the current value. It ends when `signal` aborts or the client is closed, and outlasts an outage once it has begun.
+ * continues with the current value. It ends when `signal` aborts or the client is closed, and outlasts outages.
  */
 export async function* followKey(
   { connection, kv, watches }: Access,
@@ -26,10 +26,12 @@ export async function* followKey(
   const read = () => kv.txn().do(op.get(key)).commit({ signal });
   /** That of the last value that was yielded, or 0 if it was missing. */
   let yielded: number | undefined;
-  for (let isFirst = true; !signal.aborted; isFirst = false) {
+  /** Like any other call, it throws if the client was closed before. */
+  const wasOpen = !connection.closed;
+  while (!signal.aborted) {
     try {
       const { binding } = watches;
-      const { responses, header } = await (isFirst ? read() : persistently(connection.environment, signal, read));
+      const { responses, header } = await persistently(connection.environment, signal, read);
       // The response may be from before a restore.
       if (binding?.isOver === true) continue;
       const current = responses[0]?.responseRange?.kvs[0];
@@ -50,7 +52,7 @@ export async function* followKey(
         watch.close();
       }
     } catch (error) {
-      if (signal.aborted || (!isFirst && connection.closed)) return;
+      if (signal.aborted || (wasOpen && connection.closed)) return;
       if (!(error instanceof WatchCompactedError)) throw error;
       // A revision may now stand for another value.
       if (error instanceof WatchRestoredError) yielded = undefined;

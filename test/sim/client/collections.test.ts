@@ -3,7 +3,7 @@
 import { describe, expect, expectTypeOf, it } from 'vitest';
 import { z } from 'zod';
 import { Code, type Collection, type InvalidValueError } from '../../../src/client/index.js';
-import { collect, inScene } from './recipe-scene.js';
+import { collect, inScene, type Scene } from './recipe-scene.js';
 
 const Ride = z.object({ seats: z.number().min(1) });
 const invalid = (key: string) => ({ name: 'InvalidValueError', key });
@@ -228,4 +228,61 @@ it('a schema that sorts a list leaves the fields that it strips with their items
     await client.collection('teams', sorted).put('a', team);
     expect(await client.collection('teams').get('a')).toEqual(team);
     expect(await client.collection('teams', sorted).get('a')).toEqual([{ name: 'bob' }, { name: 'zoe' }]);
+  }));
+
+describe('a follower that starts during an outage', () => {
+  /** Resolves once the first read has failed several times. */
+  async function start({ cluster, sleep }: Scene) {
+    for (const name of cluster.names) cluster.network.cut('reader', name);
+    const [reader, stop] = [cluster.client('reader'), new AbortController()];
+    const rides = reader.collection('rides', Ride).follow('1', { signal: stop.signal });
+    const first = rides.next().catch((error: unknown) => error);
+    expect(await Promise.race([first, sleep(60_000).then(() => 'waiting')])).toBe('waiting');
+    return { reader, stop, rides, first };
+  }
+
+  it('yields the current value afterwards, and then each change', () =>
+    inScene(async (scene) => {
+      const { rides, first } = await start(scene);
+      await scene.client.kv.put('rides/1', '{"seats":1}');
+      scene.cluster.network.healAll();
+      expect(await first).toEqual({ done: false, value: { seats: 1 } });
+      await scene.client.kv.put('rides/1', '{"seats":2}');
+      expect((await rides.next()).value).toEqual({ seats: 2 });
+    }));
+
+  it.for(['its signal aborts', 'its client is closed'])('ends when %s', (ending) =>
+    inScene(async (scene) => {
+      const { reader, stop, first } = await start(scene);
+      if (ending === 'its signal aborts') stop.abort();
+      else reader.close();
+      expect(await first).toEqual({ done: true, value: undefined });
+    }),
+  );
+
+  it('throws at a value that does not fit', () =>
+    inScene(async (scene) => {
+      const { first } = await start(scene);
+      await scene.client.kv.put('rides/1', '{"seats":0}');
+      scene.cluster.network.healAll();
+      expect(await first).toMatchObject(invalid('rides/1'));
+    }));
+
+  it('throws if it may not read the value', () =>
+    inScene(async (scene) => {
+      const { first } = await start(scene);
+      const { users } = scene.client;
+      await users.add('root', 'secret');
+      await users.grantRole('root', 'root');
+      await users.enable();
+      scene.cluster.network.healAll();
+      expect(await first).toMatchObject({ message: 'etcdserver: user name is empty' });
+    }));
+});
+
+it('refuses to follow a value with a client that is closed already', () =>
+  inScene(async ({ client }) => {
+    const rides = client.collection('rides', Ride);
+    client.close();
+    await expect(rides.follow('1').next()).rejects.toThrow('the client is closed');
   }));

@@ -73,8 +73,7 @@ export class Reader {
       }
       scene.expect(signal.aborted, `${what} has ended`);
     } catch (error) {
-      // It outlasts an outage once it has begun.
-      scene.expect(follower.values.length === 0 && this.#isOutage(error), `${what} has failed: ${error}`);
+      scene.report(`${what} has failed: ${error}`);
     }
     this.followers.delete(follower);
   }

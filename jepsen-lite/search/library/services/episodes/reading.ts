@@ -21,7 +21,7 @@ export async function expectCurrentReads({ scene, records, fleet, timeline }: St
   for (const { reader } of fleet.all) {
     for (const follower of reader.followers) {
       const { start, key, values } = follower;
-      // NaN stands for no value yet. A follower whose first read fails has ended.
+      // NaN stands for no value yet.
       const last = (): number | undefined => (values.length === 0 ? Number.NaN : values.at(-1));
       await reaches(`follower ${start}`, async () => new Map(reader.followers.has(follower) ? [[key, last()]] : []));
     }
