@@ -47,7 +47,7 @@ export class Pair {
   otherIs: 'following' | 'lost' | 'independent' | 'astray' = 'astray';
   /** Whether `other` was restored without `--standby-of` from data that shows `active` as the primary. */
   otherIsCopy = false;
-  /** Whether a request of an interrupted rejoin may still wait for the link, and then stop `other`. The next rejoin cancels it. */
+  /** Whether a request of an interrupted rejoin may still wait for the link, and then stop `other`. A rejoin or promotion cancels it. */
   hasWaitingRejoin = false;
 
   constructor(scene: Scene, apps: Applications, shape: Shape, sites: readonly [Site, Site]) {
@@ -79,6 +79,7 @@ export class Pair {
     if (site === this.active) return;
     [this.active, this.other] = [site, this.active];
     this.otherIsCopy = false;
+    this.hasWaitingRejoin = false;
     this.epochs.set(site, (this.epochs.get(site) ?? 0) + 1);
   }
 
