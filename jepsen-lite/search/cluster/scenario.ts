@@ -1,6 +1,7 @@
 // What a seed decides about its cluster, its faults and its limits.
 
 import type { NodeConfig } from '../../../src/config.js';
+import { NEWEST_CLUSTER_VERSION, OLDEST_CLUSTER_VERSION } from '../../../src/features.js';
 import { generateFaults, USUAL_KINDS } from '../../nemesis/generate.js';
 import {
   CLOCK_FAULTS,
@@ -43,7 +44,11 @@ const SINGLE_MEMBER_FAILURES: readonly FaultKind[] = [
 export const EPOCH_MS = Date.UTC(2026, 0);
 /** The callers log in once, so their tokens must outlast every step of the clocks. */
 export const TOKEN_TTL_SECONDS = 1e9;
-const EARLIER_VERSIONS = [7, 8];
+/** The cluster versions from which an upgrade can start. */
+const EARLIER_VERSIONS = Array.from(
+  { length: NEWEST_CLUSTER_VERSION - OLDEST_CLUSTER_VERSION },
+  (_, at) => OLDEST_CLUSTER_VERSION + at,
+);
 const REQUESTS_MAX = 5_000;
 /** The requests of a focus are more expensive. */
 const FOCUSED_REQUESTS_MAX = 1_500;
