@@ -41,7 +41,7 @@ const MISSING: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** The server's message is fixed, because clients recognise the error by it. */
-const OTHER_ROLES = 'A superseded cluster and a restored standby say this too: run "kvctl standby status"';
+const OTHER_ROLES = 'A superseded cluster says this too: run "kvctl standby status"';
 
 /**
  * Returns the error's message as a byte string. A timeout gets etcdctl's wording, to which `Context.reason` adds the

@@ -7,6 +7,11 @@ export const standbyErrors = {
     Code.failedPrecondition,
     'hexkeep: this cluster is a standby, read-only until it is promoted',
   ),
+  /** The request had no effect. */
+  standbyRestored: define(
+    Code.failedPrecondition,
+    'hexkeep: this cluster is a restored standby, and serves only serializable reads until it rejoins or is promoted',
+  ),
   standbyLoading: define(
     Code.unavailable,
     'hexkeep: this cluster is a standby and has not loaded its source yet',

@@ -19,7 +19,7 @@ export async function permanentKeysAt(site: Site): Promise<Set<string>> {
     site.command((client) => client.call(KVService.range, { ...EVERYTHING, keysOnly: true, serializable }, 'read'));
   // A former primary may learn of the promotion during the read.
   const { kvs } = await read(!site.isWritable).catch((error: unknown) =>
-    errors.switchedOver.is(error) ? read(true) : Promise.reject(error),
+    errors.switchedOver.is(error) || errors.standbyRestored.is(error) ? read(true) : Promise.reject(error),
   );
   return new Set(kvs.map(({ key }) => textOf(key)).filter((key) => PERMANENT.test(key)));
 }

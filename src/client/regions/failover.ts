@@ -34,6 +34,7 @@ export const isFenced = (error: unknown): boolean =>
   errors.switchedOver.is(error) ||
   errors.corrupt.is(error) ||
   errors.standbyReadOnly.is(error) ||
+  errors.standbyRestored.is(error) ||
   errors.outsidePair.is(error);
 
 /** Whether the request has reached no cluster, or one that has done nothing with it. */

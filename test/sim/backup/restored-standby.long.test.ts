@@ -73,7 +73,7 @@ describe.each([0, 1, 2])('after %i switchovers', (switchovers) => {
       await expect(rejoinAt(idle)).rejects.toThrow('Name its source');
       const saveSnapshot = (): Promise<void> => Promise.reject(new Error('disk full'));
       await expect(rejoinAt(idle, serving, { saveSnapshot })).rejects.toThrow('disk full');
-      await expect(operatorOf(idle).kv.get('eu/ride')).rejects.toSatisfy(errors.switchedOver.is);
+      await expect(operatorOf(idle).kv.get('eu/ride')).rejects.toSatisfy(errors.standbyRestored.is);
       await rejoinAt(idle, serving);
       expect(await operatorOf(idle).kv.getText('eu/next')).toBe('new');
       expect(await promote(idle)).toMatchObject({ swapped: true });

@@ -80,5 +80,6 @@ it('says so if its search ends early or a read fails', () =>
 it('reports nothing at a cluster that sends its clients to the other one of its pair', () =>
   inScene(async ({ cluster }) => {
     const reader = readerOf(cluster.connection('main'), {});
-    expect(await diagnoseRecipes(reader, Promise.reject(errors.switchedOver()))).toEqual({ findings: [], checks: [] });
+    for (const refusal of [errors.switchedOver, errors.standbyRestored])
+      expect(await diagnoseRecipes(reader, Promise.reject(refusal()))).toEqual({ findings: [], checks: [] });
   }));

@@ -209,7 +209,7 @@ export async function diagnoseRecipes(reader: Reader, search: Promise<Found>): P
       return { findings, checks: recipes.length === 0 ? [] : RECIPE_CHECKS };
   } catch (error) {
     // The workers use the other cluster of the pair.
-    if (errors.switchedOver.is(error)) return { findings: [], checks: [] };
+    if (errors.switchedOver.is(error) || errors.standbyRestored.is(error)) return { findings: [], checks: [] };
     cause = `Reading them took too long or failed: ${(error as Error).message}.`;
   }
   findings.push({
