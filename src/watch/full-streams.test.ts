@@ -107,3 +107,25 @@ it('a watch that starts in the future withholds earlier events even after a buff
   await settle();
   expect(client.received.filter((r) => r.watchId === 0).map(short)).toEqual(['0@4 created', '0@8 +a=8']);
 });
+
+it('a lagging watch catches up while synced watches keep the transport of a reading client full', async () => {
+  for (const key of ['a', 'b']) client.create(key);
+  await settle();
+  client.room = 1;
+  const writeBoth = async (): Promise<void> => {
+    store.commit(['a', 'b'].map((key) => ({ put: key, value: Buffer.of(1) })));
+    await settle();
+  };
+  await writeBoth();
+  store.put('late', '1');
+  client.create('late', { startRevision: store.revision });
+  await settle();
+  expect(hub.slowWatchers).toBe(1);
+  for (let i = 0; i < 6; i++) {
+    await writeBoth();
+    client.drain(1);
+    await settle();
+  }
+  expect(hub.slowWatchers).toBe(0);
+  expect(client.take().filter((line) => line.includes('+late=1'))).toHaveLength(1);
+});

@@ -90,6 +90,11 @@ export class Stream implements Receiver {
   #blockedSinceMs: number | undefined;
   /** The last live revision for which there was buffer space. */
   #admitted = 0;
+  /**
+   * Each time the client has read, lagging watches may queue one chunk of history, even if the transport is full again. Synced
+   * watches can keep it full for as long as their load lasts. The turn is `taken` until the chunk has been queued.
+   */
+  #historyTurn: 'none' | 'offered' | 'taken' = 'none';
   lagging = 0;
 
   constructor(host: StreamHost, sink: WatchSink) {
@@ -132,6 +137,7 @@ export class Stream implements Receiver {
     this.#sendQueue.unblock();
     this.#blockedSinceMs = undefined;
     this.#host.blockedStreams.delete(this);
+    this.#historyTurn = 'offered';
     this.#send();
   }
 
@@ -159,7 +165,8 @@ export class Stream implements Receiver {
   }
 
   get hasRoom(): boolean {
-    return !this.#sendQueue.blocked && this.#sendQueue.bytes < limits.watchStreamBufferBytesMax / 2;
+    const mayQueue = !this.#sendQueue.blocked || this.#historyTurn !== 'none';
+    return mayQueue && this.#sendQueue.bytes < this.#bufferBytesMax / 2;
   }
 
   admits(revision: number): boolean {
@@ -187,13 +194,19 @@ export class Stream implements Receiver {
   }
 
   events(watcher: Watcher, revision: number, shared: SharedEvents): void {
+    this.#takeHistoryTurn();
     this.#sendQueue.events(watcher, revision, shared, this.#byWatcher.get(watcher)?.fragment ?? false);
     this.#schedule();
   }
 
   event(watcher: Watcher, revision: number, event: MvccEvent): void {
+    if (watcher.state === 'lagging') this.#takeHistoryTurn();
     this.#sendQueue.event(watcher, revision, event, this.#byWatcher.get(watcher)?.fragment ?? false);
     this.#schedule();
+  }
+
+  #takeHistoryTurn(): void {
+    if (this.#historyTurn === 'offered') this.#historyTurn = 'taken';
   }
 
   compacted(watcher: Watcher, compactRevision: number, reason = ''): void {
@@ -231,6 +244,7 @@ export class Stream implements Receiver {
   /** Sends the queued responses, then resumes lagging watches if there is buffer space. */
   #send(): void {
     if (this.#closed) return;
+    if (this.#historyTurn === 'taken') this.#historyTurn = 'none';
     this.#respondToProgressRequest();
     const now = this.#host.nowMs();
     this.#sendQueue.flush((watcher) => {
