@@ -1,5 +1,6 @@
 // What the bundles and Deno run, against a member with TLS. It returns a line for each step.
 
+import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { Client } from 'hexkeep-client';
 import { cityOf } from './city.mjs';
@@ -7,7 +8,8 @@ import { cityOf } from './city.mjs';
 export async function run() {
   const client = Client.fromEnv();
   const worker = await cityOf(client).serve();
-  const north = cityOf(client).at('north');
+  // All runs share the member, and a cell remembers its drivers.
+  const north = cityOf(client).at(`north-${randomUUID()}`);
   await north.addDriver('ada');
   const rides = [await north.requestRide(), await north.requestRide()];
   await worker.close();
