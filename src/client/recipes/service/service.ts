@@ -95,6 +95,9 @@ function sharedOf(access: GroupAccess, closed: AbortSignal): Shared {
   };
 }
 
+/** The declarations of 0.5.0 require only these parts. */
+type ReleasedDefinition = Pick<Definition, 'state' | 'stored' | 'methods'> & Partial<Definition>;
+
 /** The leases and watches of a group outlast the service's object, which a program may define again for every call. */
 const groupsByConnection = new WeakMap<Connection, Map<string, Shared>>();
 
@@ -104,12 +107,12 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
   readonly #definition: Definition;
 
   /** @deprecated Not part of the public API. */
-  constructor(access: GroupAccess, closed: AbortSignal, definition: Definition) {
+  constructor(access: GroupAccess, closed: AbortSignal, definition: ReleasedDefinition) {
     const { connection, layout } = access;
     const groups = groupsByConnection.get(connection) ?? new Map<string, Shared>();
     groupsByConnection.set(connection, groups);
     this.#calling = getOrAdd(groups, layout.group, () => sharedOf(access, closed));
-    this.#definition = definition;
+    this.#definition = { methodNames: new Map(), queries: new Map(), ...definition };
   }
 
   /**
