@@ -26,6 +26,8 @@ export class AttemptInternals {
   readonly misuse: MisuseDetector;
   readonly committer: Committer;
   readonly commits: CommitSequence;
+  /** Adds a send to the writes. Only the attempt of a service's method has it. */
+  sendToCell: ((group: string, cell: string, method: string, input: unknown) => void) | undefined;
   #connection: Connection | undefined;
 
   /** An attempt that is nested in `outer` shares its read set, and sees its writes. */

@@ -81,6 +81,21 @@ regionsTest('a cell with a placement rule of its own takes sends and timers, and
   await scene.wait(worker.close());
 });
 
+regionsTest('a placed cell takes a send from another service', FIVE, async (scene) => {
+  const client = scene.client('eu');
+  for (const prefix of ['cells/a/', 'post/']) await scene.wait(client.placement.set(prefix, { regions: ['eu'] }));
+  const cells = cellsOf(client);
+  const post = client.ownership
+    .group('post')
+    .service({ methods: { forward: ({ tx }) => cells.sendIn(tx, 'a').count() } });
+  const workers = await scene.wait(Promise.all([cells.serve({ onError }), post.serve({ onError })]));
+  await scene.wait(post.at('a').forward());
+  await scene.cluster.world.advance(5_000);
+  expect(workers[0].owned).toEqual(['a']);
+  expect(await scene.wait(cells.at('a').total())).toBe(1);
+  for (const worker of workers) await scene.wait(worker.close());
+});
+
 regionsTest('a placed cell takes a send whose ID has failed before', FIVE, async (scene) => {
   const client = scene.client('eu');
   await scene.wait(client.placement.set('cells/a/', { regions: ['eu'] }));

@@ -1,7 +1,7 @@
 // Sends and timers of services, including the mistakes that other actor systems have made with them.
 
 import { describe, expect, it } from 'vitest';
-import { type Client, Code, type FinishedCall, typed } from '../../../src/client/index.js';
+import { type Client, Code, type FinishedCall, type Keys, typed } from '../../../src/client/index.js';
 import { SEND_ATTEMPTS_MAX } from '../../../src/client/recipes/service/sends/records.js';
 import { inScene } from './recipe-scene.js';
 
@@ -9,7 +9,7 @@ const IDLE_MS = 120_000;
 const onError = (): void => {};
 
 /** `broken` has the notes for which `note` throws. */
-const journalOf = (client: Client, broken = new Set<string>()) =>
+const journalOf = (client: Keys, broken = new Set<string>()) =>
   client.ownership.group('journal').service({
     state: { notes: typed<{ text: string; atMs: number }[]>() },
     methods: {
@@ -149,6 +149,86 @@ describe('a send', () => {
       await client.kv.deletePrefix('journal/a/owner/sends/');
       await sleep(1_000);
       await send('a');
+    }));
+});
+
+describe('a send to another service', () => {
+  const postOf = (client: Client, journal = journalOf(client)) =>
+    client.ownership.group('post').service({
+      state: { counts: typed<number>() },
+      methods: {
+        forward({ tx, timers }, { to, texts, fails }: { to: string[]; texts: string[]; fails?: boolean }) {
+          for (const cell of to) for (const text of texts) journal.sendIn(tx, cell).note(text);
+          timers.set('later', 500_000, this.count);
+          if (fails) throw new Error('failed');
+        },
+        count: ({ counts }) => counts.put('all', (counts.get('all') ?? 0) + 1),
+      },
+    });
+
+  it.each([1, 2])('wakes its cell, and runs once and in order if its method commits, with %i partitions', (count) =>
+    inScene(
+      async ({ client, sleep }) => {
+        const [journal, post] = [journalOf(client), postOf(client)];
+        await using _post = await post.serve();
+        await using _journal = await journal.serve();
+        await expect(post.at('a').forward({ to: ['c'], texts: ['lost'], fails: true })).rejects.toThrow('failed');
+        // The sender has a timer from here on, and the name of one of its targets.
+        await post.at('a').forward({ to: [], texts: [] });
+        const texts = Array.from({ length: 20 }, (_, i) => [`${i}a`, `${i}b`]);
+        await Promise.all(texts.map((pair) => post.at('a').forward({ to: ['a', 'b'], texts: pair })));
+        await sleep(3_000);
+        for (const cell of ['a', 'b']) expect(await journal.at(cell).texts()).toEqual(texts.flat());
+        expect(await keysUnder(client, 'journal/.group/resources/')).toEqual(['a', 'b']);
+        expect(await keysUnder(client, 'post/.group/resources/')).toEqual(['a']);
+        expect(await keysUnder(client, 'journal/c/')).toEqual([]);
+      },
+      1,
+      count,
+    ),
+  );
+
+  it('may be answered, and shares its order with the sends of the context', () =>
+    inScene(async ({ client, sleep }) => {
+      const keys = client.namespace('app/');
+      const lots = keys.ownership.group('lots').service({
+        state: { log: typed<number[]>() },
+        methods: {
+          close({ tx, cell }) {
+            accounts.sendIn(tx, 'ada').charge({ lot: cell, cents: 5 });
+            // @ts-expect-error: the input has a type.
+            void (() => accounts.sendIn(tx, 'ada').charge(5));
+          },
+          paid({ tx, send }, cents: number) {
+            send('log', this.note, cents);
+            lots.sendIn(tx, 'log').note(cents + 1);
+            send('log', this.note, cents + 2);
+          },
+          note: ({ log }, cents: number) => log.put('all', [...(log.get('all') ?? []), cents]),
+        },
+        queries: { all: ({ log }) => log.get('all') },
+      });
+      const accounts = keys.ownership.group('accounts').service({
+        methods: {
+          charge({ tx }, { lot, cents }: { lot: string; cents: number }) {
+            lots.sendIn(tx, lot).paid(cents);
+          },
+        },
+      });
+      await using _lots = await lots.serve();
+      await using _accounts = await accounts.serve();
+      await lots.at('vase').close();
+      await sleep(5_000);
+      expect(await lots.at('log').all()).toEqual([5, 6, 7]);
+    }));
+
+  it('is refused outside a method, and across namespaces', () =>
+    inScene(async ({ client }) => {
+      const outside = client.atomically((tx) => journalOf(client).sendIn(tx, 'a').note('lost'));
+      await expect(outside).rejects.toThrow('sendIn takes the tx of a method');
+      const post = postOf(client, journalOf(client.namespace('other/')));
+      await using _worker = await post.serve({ onError });
+      await expect(post.at('a').forward({ to: ['a'], texts: ['lost'] })).rejects.toThrow('in its own namespace');
     }));
 });
 

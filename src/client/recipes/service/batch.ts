@@ -22,6 +22,7 @@ import { keyWrittenBeside } from './method-scope.js';
 import { encodeError, encodeValue, isCrashError, isFailure, objectOf } from './protocol.js';
 import { Outgoing, type Run } from './sends/outgoing.js';
 import { afterFailure, encodeSend, type StoredSend } from './sends/records.js';
+import type { Target } from './sends/waking.js';
 import { resultLease, type Serving } from './serving.js';
 import { traceRun } from './spans.js';
 import { stateUseOf } from './state-use.js';
@@ -67,7 +68,7 @@ export class Batch {
   readonly calls: Call[] = [];
   readonly answers: Answer[] = [];
   /** The cells that the commit adds to the group. */
-  woken: ReadonlySet<string> = new Set();
+  woken: readonly Target[] = [];
   readonly #serving: Serving;
   readonly #memory: Memory;
   readonly #resource: OwnedResource;
@@ -145,7 +146,7 @@ export class Batch {
 
   async #wakeCells(): Promise<void> {
     this.woken = this.#outgoing.cellsToWake(this.#attempt.tx, this.calls);
-    if (this.woken.size === 0) return;
+    if (this.woken.length === 0) return;
     this.#attempt.conditionalWrites = await this.#serving.waking.prepare(this.woken, { signal: this.#resource.signal });
   }
 

@@ -11,7 +11,7 @@ import type { SentWrite } from '../../connection/sent-writes.js';
 import type { Call } from './call.js';
 
 const CALLS_SERVICE =
-  'a method must not call a service, which is outside its transaction: use send, peek or inCell of its context';
+  'a method must not call a service, which is outside its transaction: use send, peek or inCell of its context, or sendIn(tx, cell) of another service';
 
 const IS_CONTEXT_CHEAP = Number.parseInt(process.versions.node, 10) >= 24;
 

@@ -2,12 +2,13 @@
 
 import { getOrAdd } from '../../../collections.js';
 import { Code, clientErrors, type RpcError } from '../../../errors.js';
-import { callback, check, checkOptions, refuseOptions } from '../../base/arguments.js';
+import { callback, check, checkOptions, refuseOptions, trailingOptions } from '../../base/arguments.js';
 import { callSafely, reporterOf } from '../../base/callbacks.js';
 import { Codec } from '../../collection/codec.js';
 import { Collection } from '../../collection/collection.js';
 import type { Connection } from '../../connection/connection.js';
 import type { CallOptions } from '../../connection/options.js';
+import type { StmAttempt } from '../../stm/stm.js';
 import { NearCache } from '../../watch/near-cache.js';
 import { type GroupAccess, resourceId } from '../ownership/context.js';
 import { type JoinOptions, joinGroup, joinOptions } from '../ownership/join.js';
@@ -17,7 +18,7 @@ import type { FinishedCall } from './call.js';
 import { Caller, type Calling } from './caller.js';
 import { Cell } from './cell.js';
 import { cellCommits } from './cell-batcher.js';
-import type { Definition, Input, Output, Schemas } from './definition.js';
+import type { Definition, Input, MethodInput, Output, Schemas } from './definition.js';
 import { Expiry } from './expiry.js';
 import { MethodScopes, refusalOfCall } from './method-scope.js';
 import { namesOf, refuseOtherService } from './one-service.js';
@@ -27,6 +28,7 @@ import { Queries } from './reads/queries.js';
 import { CallReporter } from './reporter.js';
 import { requestOf, type ServiceCallOptions, serviceCallOptions, unsentError } from './request.js';
 import { CellSends, type SendStatus } from './sends/dead-letters.js';
+import { senderIn } from './sends/outgoing.js';
 import { Sender } from './sends/sender.js';
 import { Waking } from './sends/waking.js';
 import type { Serving } from './serving.js';
@@ -147,6 +149,23 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
     return Object.fromEntries(methods);
   }
 
+  /**
+   * Returns the methods of a cell as sends from a method of any service in the same namespace, whose context has `tx`. Like those of
+   * the context's `send`, they are stored by that method's commit, and then take effect once and in order.
+   */
+  sendIn(tx: StmAttempt, cell: string): { readonly [Name in keyof M]: (...input: MethodInput<M[Name]>) => void } {
+    check('cell', cell, resourceId);
+    const send = senderIn(tx, this.#calling, cell);
+    const methods = [...this.#definition.methods.keys()].map((method) => [
+      method,
+      (input: unknown, ...rest: unknown[]) => {
+        trailingOptions(rest, {});
+        send(method, input);
+      },
+    ]);
+    return Object.fromEntries(methods);
+  }
+
   async #send(cell: string, method: string, input: unknown, options: ServiceCallOptions = {}): Promise<void> {
     checkOptions(options, serviceCallOptions);
     const { layout, closed, sender } = this.#calling;
@@ -262,4 +281,4 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
   }
 }
 
-refuseOptions(Service.prototype, ['at', 'send', 'collections']);
+refuseOptions(Service.prototype, ['at', 'send', 'sendIn', 'collections']);

@@ -5,10 +5,12 @@ import { check, refusal, trailingOptions } from '../../../base/arguments.js';
 import { nameOf, toBytes } from '../../../base/bytes.js';
 import type { CallMetadata } from '../../../base/environment.js';
 import { uniqueId } from '../../../base/random.js';
-import { internalsOf } from '../../../stm/internals.js';
+import { storedKey } from '../../../connection/namespace.js';
+import { checkAttempt, internalsOf } from '../../../stm/internals.js';
 import { assume } from '../../../stm/services/cached-reads.js';
 import type { StmAttempt } from '../../../stm/stm.js';
-import { resourceId } from '../../ownership/context.js';
+import { type GroupAccess, resourceId } from '../../ownership/context.js';
+import { Layout } from '../../ownership/layout.js';
 import { delay } from '../../shared/delays.js';
 import type { Call } from '../call.js';
 import type { Send, Timers } from '../definition.js';
@@ -17,6 +19,7 @@ import { keysOf, objectOf } from '../protocol.js';
 import { callId } from '../request.js';
 import type { Serving } from '../serving.js';
 import { encodeNewSend, type SendRecord } from './records.js';
+import { resourceOf, type Target } from './waking.js';
 
 const TIMERS_MAX = 100_000;
 
@@ -38,11 +41,26 @@ export interface RunOutput {
   keep(): void;
 }
 
+/** Returns the function that sends to a cell of `access` as part of the method whose transaction is `tx`. Throws TypeError for any other. */
+export function senderIn(
+  tx: StmAttempt,
+  { connection, layout }: GroupAccess,
+  cell: string,
+): (method: string, input: unknown) => void {
+  checkAttempt(tx, connection);
+  const { sendToCell, connection: own } = internalsOf(tx);
+  if (sendToCell === undefined || own === undefined)
+    throw new TypeError('sendIn takes the tx of a method: elsewhere, use send with an id');
+  if (Buffer.compare(storedKey(own, layout.group), storedKey(connection, layout.group)) !== 0)
+    throw new TypeError('a method can send only to a service in its own namespace');
+  return (method, input) => sendToCell(layout.name, cell, method, input);
+}
+
 export class Outgoing {
   readonly #serving: Serving;
   readonly #memory: Memory;
-  /** The cells that get a send or a timer from the commit. */
-  readonly #targets = new Set<string>();
+  /** The cells that get a send or a timer from the commit, by their `resourceOf`. */
+  readonly #targets = new Map<string, Target>();
   /** By how many timers the kept runs have enlarged the cell. */
   #addedTimers = 0;
   #nextOrder = 0;
@@ -53,12 +71,19 @@ export class Outgoing {
   }
 
   open(run: Run): RunOutput {
-    const targets = new Set<string>();
+    const { layout } = this.#serving;
+    const targets: Target[] = [];
     let addedTimers = 0;
+    const sendTo = (target: Target, method: string, input: unknown): void => {
+      this.#send(run, target, method, input);
+      targets.push(target);
+    };
+    internalsOf(run.tx).sendToCell = (group, cell, method, input) =>
+      sendTo({ layout: new Layout(group), cell }, method, input);
     const send = (cell: string, method: unknown, input?: unknown, ...rest: unknown[]): void => {
       trailingOptions(rest, {});
-      this.#send(run, cell, method, input);
-      targets.add(cell);
+      check('cell', cell, resourceId);
+      sendTo({ layout, cell }, this.#nameOf(method), input);
     };
     const set = (name: string, delayMs: number, method: unknown, input?: unknown, ...rest: unknown[]): void => {
       trailingOptions(rest, {});
@@ -69,7 +94,7 @@ export class Outgoing {
         throw serviceErrors.tooManyTimers(keys.cell, TIMERS_MAX);
       this.#setTimer(run, key, delayMs, method, input);
       addedTimers += Number(isNew);
-      targets.add(keys.cell);
+      targets.push({ layout, cell: keys.cell });
     };
     const cancel = (name: string): void => {
       const key = this.#timerKey(name);
@@ -78,7 +103,7 @@ export class Outgoing {
       run.tx.delete(key);
     };
     const keep = (): void => {
-      for (const cell of targets) this.#targets.add(cell);
+      for (const target of targets) this.#targets.set(resourceOf(target), target);
       this.#addedTimers += addedTimers;
     };
     return { send, timers: { set, cancel, has: (name) => this.#isPending(run, this.#timerKey(name)) }, keep };
@@ -88,12 +113,13 @@ export class Outgoing {
    * The cells that the commit must add to the group: see idle.ts. Its own is not among them if it compares one of that cell's sends or
    * timers, which keeps it in the cell's partition. `attempt` is that of the commit, with all its `calls`.
    */
-  cellsToWake(attempt: StmAttempt, calls: readonly Call[]): ReadonlySet<string> {
+  cellsToWake(attempt: StmAttempt, calls: readonly Call[]): Target[] {
     const { keys, timers } = this.#memory;
-    if (calls.some(({ send }) => send !== undefined)) this.#targets.delete(keys.cell);
+    const own = resourceOf({ layout: this.#serving.layout, cell: keys.cell });
+    if (calls.some(({ send }) => send !== undefined)) this.#targets.delete(own);
     const [timer] = timers;
-    if (timer !== undefined && this.#targets.delete(keys.cell)) internalsOf(attempt).reads.set(...timer);
-    return this.#targets;
+    if (timer !== undefined && this.#targets.delete(own)) internalsOf(attempt).reads.set(...timer);
+    return [...this.#targets.values()];
   }
 
   /** Whether `name` is the key of a timer that memory lacks. Its deletion frees nothing, and causes no event. */
@@ -105,15 +131,15 @@ export class Outgoing {
   #nameOf(method: unknown): string {
     const name = this.#serving.methodNames.get(method);
     if (name !== undefined) return name;
-    throw refusal('method', method, { takes: 'one of the methods of the service, such as this.expire' });
+    throw refusal('method', method, {
+      takes: 'one of the methods of the service, such as this.expire (for another service, use its sendIn)',
+    });
   }
 
-  #send({ tx, trace }: Run, cell: string, method: unknown, input: unknown): void {
-    check('cell', cell, resourceId);
-    const { connection, layout } = this.#serving;
-    const name = this.#nameOf(method);
+  #send({ tx, trace }: Run, { layout, cell }: Target, method: string, input: unknown): void {
+    const { connection } = this.#serving;
     const order = this.#nextOrder++;
-    const key = `${keysOf(layout, cell).sends}${name}/${uniqueId(connection.environment)}`;
+    const key = `${keysOf(layout, cell).sends}${method}/${uniqueId(connection.environment)}`;
     tx.put(key, encodeNewSend({ input, order, ...trace }), { keepLease: false });
   }
 

@@ -91,7 +91,7 @@ export class Sender {
       throw serviceErrors.tooManySends(cell, WAITING_SENDS_MAX);
     const store = (one: Item): Promise<Mismatch | undefined> =>
       this.#batcher.add(cell, one, remaining()).catch((error: unknown) => {
-        if (!this.#waking.recoversFrom(error, [cell])) throw error;
+        if (!this.#waking.recoversFrom(error, [{ layout: this.#access.layout, cell }])) throw error;
         return this.#batcher.add(cell, one, remaining());
       });
     let mismatch = await store(item);
@@ -128,11 +128,12 @@ export class Sender {
   }
 
   async #store(items: readonly Item[], options: CallOptions): Promise<(Mismatch | undefined)[]> {
-    const { connection } = this.#access;
+    const { connection, layout } = this.#access;
     const { environment } = connection;
     const success = items.map((item) => storeOp(item, item.id ?? uniqueId(environment)));
     const remaining = sharingTimeout(environment, options);
-    success.push(...(await this.#waking.prepare(new Set(items.map(({ keys }) => keys.cell)), remaining())));
+    const targets = Array.from(new Set(items.map(({ keys }) => keys.cell)), (cell) => ({ layout, cell }));
+    success.push(...(await this.#waking.prepare(targets, remaining())));
     const counted = items[Math.floor(environment.random() * Math.max(items.length, SENDS_PER_COUNT))];
     if (counted !== undefined) success.push(countOp(counted.keys));
     const { responses } = await commitOnce(connection, { success }, remaining());

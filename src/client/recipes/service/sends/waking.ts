@@ -7,30 +7,40 @@ import type { RequestOpInit } from '../../../../../proto/gen/rpc.js';
 import { errors } from '../../../../errors.js';
 import type { CallOptions } from '../../../connection/options.js';
 import type { GroupAccess } from '../../ownership/context.js';
+import type { Layout } from '../../ownership/layout.js';
 import { keepInGroup, wakeOp } from '../idle.js';
+
+/** A cell of any group in the same namespace. */
+export interface Target {
+  readonly layout: Layout;
+  readonly cell: string;
+}
+
+/** Identifies a target. */
+export const resourceOf = ({ layout, cell }: Target): string => layout.resource(cell);
 
 export class Waking {
   readonly #access: GroupAccess;
-  /** The cells that need a request of their own. */
+  /** The `resourceOf` each cell that needs a request of its own. */
   readonly #apart = new Set<string>();
 
   constructor(access: GroupAccess) {
     this.#access = access;
   }
 
-  /** Resolves to the operations for a transaction that stores sends or timers of `cells`. It usually sends no request. */
-  async prepare(cells: ReadonlySet<string>, options: CallOptions): Promise<RequestOpInit[]> {
-    const apart = [...cells].filter((cell) => this.#apart.has(cell));
-    const others = [...cells].filter((cell) => !this.#apart.has(cell));
+  /** Resolves to the operations for a transaction that stores sends or timers of distinct `targets`. It usually sends no request. */
+  async prepare(targets: readonly Target[], options: CallOptions): Promise<RequestOpInit[]> {
+    const apart = targets.filter((target) => this.#apart.has(resourceOf(target)));
+    const others = targets.filter((target) => !this.#apart.has(resourceOf(target)));
     // A user or a restore may have removed the cell since the last time.
-    await Promise.all(apart.map((cell) => keepInGroup(this.#access, cell, options)));
-    return others.map((cell) => wakeOp(this.#access.layout, cell));
+    await Promise.all(apart.map(({ layout, cell }) => keepInGroup({ ...this.#access, layout }, cell, options)));
+    return others.map(({ layout, cell }) => wakeOp(layout, cell));
   }
 
-  /** Returns whether `error` may be the refusal of the operations for `cells`. Their next transaction then goes without them. */
-  recoversFrom(error: unknown, cells: Iterable<string>): boolean {
+  /** Returns whether `error` may be the refusal of the operations for `targets`. Their next transaction then goes without them. */
+  recoversFrom(error: unknown, targets: readonly Target[]): boolean {
     if (!errors.placedKeyAcrossPartitions.is(error)) return false;
-    for (const cell of cells) this.#apart.add(cell);
+    for (const target of targets) this.#apart.add(resourceOf(target));
     return true;
   }
 }
