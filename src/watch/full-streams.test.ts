@@ -3,8 +3,10 @@
 import { beforeEach, expect, it } from 'vitest';
 import { FilterType } from '../../proto/gen/rpc.js';
 import { FakeCluster } from '../../test/support/fakes/group.js';
+import { seeded } from '../../test/support/fakes/scheduler.js';
 import type { FakeStore } from '../../test/support/fakes/store.js';
 import { short, WatchClient } from '../../test/support/fakes/watch-client.js';
+import { seeds } from '../../test/support/seeds.js';
 import { MiB } from '../constants/units.js';
 import { limits } from '../limits.js';
 import { createWatchHub, type WatchHub } from './hub.js';
@@ -108,24 +110,30 @@ it('a watch that starts in the future withholds earlier events even after a buff
   expect(client.received.filter((r) => r.watchId === 0).map(short)).toEqual(['0@4 created', '0@8 +a=8']);
 });
 
-it('a lagging watch catches up while synced watches keep the transport of a reading client full', async () => {
-  for (const key of ['a', 'b']) client.create(key);
+it.each(seeds(20))('lagging watches catch up while synced ones keep the transport full (seed %i)', async (seed) => {
+  const random = seeded(seed);
+  const busy = Array.from({ length: 2 + random.below(6) }, (_, i) => `busy${i}`);
+  for (const key of busy) client.create(key);
   await settle();
   client.room = 1;
-  const writeBoth = async (): Promise<void> => {
-    store.commit(['a', 'b'].map((key) => ({ put: key, value: Buffer.of(1) })));
+  const writeAll = async (): Promise<void> => {
+    store.commit(busy.map((key) => ({ put: key, value: Buffer.of(1) })));
     await settle();
   };
-  await writeBoth();
-  store.put('late', '1');
-  client.create('late', { startRevision: store.revision });
+  await writeAll();
+  const late = Array.from({ length: 1 + random.below(3) }, (_, i) => `late${i}`);
+  for (const key of late) {
+    store.put(key, '1');
+    client.create(key, { startRevision: store.revision });
+  }
   await settle();
-  expect(hub.slowWatchers).toBe(1);
-  for (let i = 0; i < 6; i++) {
-    await writeBoth();
-    client.drain(1);
+  expect(hub.slowWatchers).toBe(late.length);
+  // The client reads fewer responses than there are busy watches, so the transport never has room.
+  for (let i = 0; i < 30; i++) {
+    await writeAll();
+    client.drain(1 + random.below(busy.length - 1));
     await settle();
   }
   expect(hub.slowWatchers).toBe(0);
-  expect(client.take().filter((line) => line.includes('+late=1'))).toHaveLength(1);
+  expect(client.take().filter((line) => line.includes('+late'))).toHaveLength(late.length);
 });
