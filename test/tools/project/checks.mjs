@@ -35,7 +35,8 @@ export const CHECKS = {
     withCluster(1, async (cluster, client) => {
       const proxy = await cluster.proxy();
       const flaky = new Client({ endpoints: proxy.endpoints });
-      const old = await cityOf(flaky).serve({ name: 'old' });
+      // It would warn of its lost session, if it learns of that before it is closed.
+      const old = await cityOf(flaky).serve({ name: 'old', onError() {} });
       const north = cityOf(client).at('north');
       await north.addDriver('ada');
       const [{ lease }] = await client.ownership.group('city').workers();
