@@ -327,6 +327,24 @@ describe('a timer', () => {
     }));
 });
 
+it('a method that returns an expression with `this` keeps the types of its service if it has a return type', () =>
+  inScene(async ({ client }) => {
+    const service = client.ownership.group('typed').service({
+      methods: {
+        double: (_, value: number) => 2 * value,
+        ask(context, value: number): number {
+          return this.double(context, value);
+        },
+        tell({ send }, value: number): void {
+          return send('b', this.double, value);
+        },
+      },
+    });
+    await using _worker = await service.serve();
+    await service.at('a').tell(1);
+    expect((await service.at('a').ask(2)) satisfies number).toBe(4);
+  }));
+
 it('a collection or method keeps a name that the context has too', () =>
   inScene(async ({ client }) => {
     const service = client.ownership.group('names').service({
