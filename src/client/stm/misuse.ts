@@ -11,6 +11,8 @@ const LATE_WRITE = 'a put or delete is not part of the commit, which has begun: 
 const LOST_UPDATE = 'two tasks of one attempt seem to have read a key and then written it, which loses the first write';
 const NOT_AWAITED =
   'the function of atomically returned before its reads and writes had finished, so its writes are not committed: is an await missing?';
+const METHOD_NOT_AWAITED =
+  'the method returned before its reads and writes had finished, so it has no effect: is an await missing?';
 export const ENDED = 'the attempt has ended: use it only inside the function of atomically';
 
 /** The state of the attempt's function. An attempt that a program has constructed itself has none, and stays `standalone`. */
@@ -33,6 +35,8 @@ export class MisuseDetector {
   /** The calls of `put`, `delete` and `include`. */
   #changes = 0;
   #warnsOfNextWrite = false;
+  /** The function is known not to have awaited one of its reads. */
+  #hasIgnoredRead = false;
 
   constructor(reads: ReadSet, writes: WriteSet) {
     this.#reads = reads;
@@ -86,6 +90,15 @@ export class MisuseDetector {
     return this.#reading.size > 0 || this.#hasReadLocally;
   }
 
+  get hasReadsInFlight(): boolean {
+    return this.#reading.size > 0;
+  }
+
+  /** The method of a service has returned no promise, so its result cannot be based on any read that it has begun. */
+  onSynchronousReturn(): void {
+    this.#hasIgnoredRead = this.mayHaveReaders;
+  }
+
   /** A read in flight may belong to a function that was not awaited. To commit without its writes would not be atomic. */
   async refuseLateWrites(environment: Pick<Connection['environment'], 'defer'>): Promise<void> {
     const changes = this.#changes;
@@ -96,7 +109,8 @@ export class MisuseDetector {
     do {
       await Promise.allSettled(this.#reading.keys());
       await new Promise<void>((resolve) => environment.defer(resolve));
-      if (isPremature || this.#changes !== changes) throw new TypeError(NOT_AWAITED);
+      if (isPremature || this.#hasIgnoredRead || this.#changes !== changes)
+        throw new TypeError(this.#writes.outer === undefined ? NOT_AWAITED : METHOD_NOT_AWAITED);
     } while (this.#reading.size > 0);
   }
 

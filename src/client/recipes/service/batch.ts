@@ -306,7 +306,7 @@ export class Batch {
     const { call, tx } = run;
     const output = this.#outgoing.open(run);
     const context = this.#contexts.of(run, output, signal);
-    const value = await this.#serving.scopes.run(call, () => method(context), this.#ended);
+    const value = await this.#serving.scopes.run(call, internalsOf(tx).misuse, () => method(context), this.#ended);
     if (recreatesKey(tx)) throw POSTPONED;
     const result = encodeValue(value);
     this.#limitReserve(reserveFor(tx, result, this.#outgoing));

@@ -1,4 +1,5 @@
 // Notices what a method does beside its transaction, which each of its runs would repeat: calls to services, and writes.
+// It also notices a read that a method has not awaited.
 //
 // That takes an async context, which before Node.js 24 slows every promise of the process. There, a method runs without one while it
 // has always returned synchronously and written nothing beside, and only in the first run of a call.
@@ -8,10 +9,14 @@ import { CallScope } from '../../base/call-scope.js';
 import type { Connection } from '../../connection/connection.js';
 import { rootOf } from '../../connection/namespace.js';
 import type { SentWrite } from '../../connection/sent-writes.js';
+import type { MisuseDetector } from '../../stm/misuse.js';
 import type { Call } from './call.js';
 
 const CALLS_SERVICE =
   'a method must not call a service, which is outside its transaction: use send, peek or inCell of its context, or sendIn(tx, cell) of another service';
+const WRITES_DIRECTLY =
+  'writes directly with the client, so its call fails if it has to run again: write through its collections or tx';
+const RETURNS_DURING_READ = 'has returned before one of its reads had finished: is an await missing?';
 
 const IS_CONTEXT_CHEAP = Number.parseInt(process.versions.node, 10) >= 24;
 
@@ -53,14 +58,17 @@ export class MethodScopes {
   }
 
   /** Records the direct writes of `method` in `call` until `committed` resolves, because it may not have awaited them. */
-  async run(call: Call, method: () => unknown, committed: Promise<void>): Promise<unknown> {
+  async run(call: Call, misuse: MisuseDetector, method: () => unknown, committed: Promise<void>): Promise<unknown> {
     const name = call.method;
     const run: Run = {};
+    let isAsync = false;
     const invoke = (): unknown => {
       currentRun = run;
       try {
         const value = method();
         if (this.#needsContext.get(name) !== true) this.#needsContext.set(name, types.isPromise(value));
+        if (typeof (value as { then?: unknown } | undefined)?.then !== 'function') misuse.onSynchronousReturn();
+        else isAsync = true;
         return value;
       } finally {
         currentRun = undefined;
@@ -69,16 +77,17 @@ export class MethodScopes {
     const isObserved = IS_CONTEXT_CHEAP || this.#needsContext.get(name) !== false || call.runs > 1;
     const value = await (isObserved ? this.#observe(call, () => asyncRuns.run(run, invoke), committed) : invoke());
     if (run.refusal !== undefined) throw run.refusal;
+    // It is no error, because the read may have lost a `Promise.race`.
+    if (isAsync && misuse.hasReadsInFlight) this.#warn('HEXKEEP_UNAWAITED_READ', name, RETURNS_DURING_READ);
     return value;
   }
 
-  #warnOfWrite(method: string): void {
-    if (this.#warned.has(method)) return;
-    this.#warned.add(method);
-    process.emitWarning(
-      `the method ${JSON.stringify(method)} writes directly with the client, so its call fails if it has to run again: write through its collections or tx`,
-      { code: 'HEXKEEP_WRITE_BESIDE' },
-    );
+  /** Each code appears once for each method. */
+  #warn(code: string, method: string, text: string): void {
+    const warning = `${code} ${method}`;
+    if (this.#warned.has(warning)) return;
+    this.#warned.add(warning);
+    process.emitWarning(`the method ${JSON.stringify(method)} ${text}`, { code });
   }
 
   #observe(call: Call, action: () => Promise<unknown>, committed: Promise<void>): Promise<unknown> {
@@ -87,7 +96,7 @@ export class MethodScopes {
     let isOpen = true;
     const record = (write: SentWrite): undefined => {
       if (!isOpen) return;
-      this.#warnOfWrite(call.method);
+      this.#warn('HEXKEEP_WRITE_BESIDE', call.method, WRITES_DIRECTLY);
       this.#needsContext.set(call.method, true);
       call.writesBeside.push(write);
     };
