@@ -104,9 +104,16 @@ export const recognise = (error: RpcError): RpcError =>
 export const decodeError = (code: number, text: string, afterMs = 0): RpcError =>
   recognise(withRetryDelay(new RpcError(code as Code, text), afterMs > 0 ? afterMs : retryAfterMs(text)));
 
+/** Returns `error` with `advice` after its message. The `is` of its table entry accepts the result too. */
+export const withAdvice = (error: RpcError, advice: string): RpcError =>
+  withKind(
+    new RpcError(error.code, `${error.message}: ${advice}`, error.retryable, { cause: error }),
+    kindOf.get(error),
+  );
+
 /** Returns a copy of `error` that has its own stack. */
 export function copyError(error: RpcError): RpcError {
   const { code, message, retryable, cause } = error;
   const copy = new RpcError(code, message, retryable, cause === undefined ? undefined : { cause });
-  return recognise(withRetryDelay(Object.assign(copy, error), error.retryAfterMs));
+  return recognise(withKind(withRetryDelay(Object.assign(copy, error), error.retryAfterMs), kindOf.get(error)));
 }

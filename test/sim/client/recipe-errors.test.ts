@@ -40,6 +40,28 @@ async function withUsers({ cluster, client: { users, roles } }: Scene): Promise<
   return { root: as('root'), anna: as('anna') };
 }
 
+it('a service names the prefix for which its user lacks permission', () =>
+  inScene(async (scene) => {
+    const { anna } = await withUsers(scene);
+    const bank = anna
+      .namespace('other/')
+      .ownership.group('bank')
+      .service({
+        methods: { pay: ({ tx }) => tx.put('k', 'v') },
+        queries: { total: () => 0 },
+      });
+    const expectDenial = async (failing: Promise<unknown>, text: string): Promise<void> => {
+      const error = await failing.catch((thrown: unknown) => thrown);
+      expect(error).toMatchObject({ ...DENIED, message: expect.stringContaining(text) });
+      expect(errors.permissionDenied.is(error)).toBe(true);
+    };
+    for (const use of [() => bank.serve(), bank.at('a').pay, bank.send('a').pay, bank.at('a').total])
+      await expectDenial(use(), 'need to read and write the prefix "other/bank/"');
+    const outside = anna.ownership.group('app/bank').service({ methods: { pay: ({ tx }) => tx.put('k', 'v') } });
+    await using _worker = await outside.serve();
+    await expectDenial(outside.at('a').pay(), '"app/bank/", and its workers also the other keys');
+  }));
+
 it('atomically retries after a compaction, but not after an add that is out of bounds', () =>
   inScene(async ({ client }) => {
     let runs = 0;

@@ -1,0 +1,19 @@
+// The server's refusal for a missing permission names no key, so a service adds the prefix that it needs.
+
+import { withAdvice } from '../../../errors/rpc-error.js';
+import type { RpcError } from '../../../errors.js';
+import { storedKey } from '../../connection/namespace.js';
+import { isDenied } from '../../stm/misuse.js';
+import type { GroupAccess } from '../ownership/context.js';
+import { utf8 } from '../shared/reader.js';
+
+/** The refusal of a call may be that of its owner, whose method may also use other keys. */
+export function explainDenial({ connection, layout }: GroupAccess, error: unknown, isCall = false): unknown {
+  if (!isDenied(error)) return error;
+  const prefix = JSON.stringify(utf8(storedKey(connection, `${layout.name}/`)));
+  const others = isCall ? ', and its workers also the other keys that the method uses' : '';
+  return withAdvice(
+    error as RpcError,
+    `the users of this service need to read and write the prefix ${prefix}${others}`,
+  );
+}
