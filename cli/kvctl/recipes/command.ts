@@ -113,6 +113,8 @@ interface Change {
   readonly selection?: readonly [flag: string, items: AsyncIterable<{ readonly id: string }> | undefined];
   /** Resolves to false if the ID is not as expected. */
   readonly apply: (id: string) => Promise<boolean>;
+  /** Resolves to the reason why an ID was not as expected, if there is more to say. */
+  readonly explain?: (id: string) => Promise<string | undefined>;
 }
 
 /** Changes the given or selected IDs, and prints how many. It then fails if a given ID was not as expected. */
@@ -124,7 +126,10 @@ export async function changeEach({ context, name, rest }: Target, change: Change
   const missed: string[] = [];
   for await (const { id } of selected ?? [...new Set(rest)].map((id) => ({ id }))) {
     if (await change.apply(id)) count++;
-    else if (selected === undefined) missed.push(id);
+    else if (selected === undefined) {
+      const reason = await change.explain?.(id);
+      missed.push(reason === undefined ? id : `${id} (${reason})`);
+    }
   }
   await printCount(context, count, change.done);
   if (missed.length > 0)

@@ -3,6 +3,7 @@
 import type { SendStatus, Service } from '../../../src/client/index.js';
 import { Layout } from '../../../src/client/recipes/ownership/layout.js';
 import { readInPortions } from '../../../src/client/recipes/service/probe.js';
+import { SEND_ATTEMPTS_MAX } from '../../../src/client/recipes/service/sends/records.js';
 import { readerOf } from '../../../src/client/recipes/shared/connection-reader.js';
 import { folder } from '../../../src/client/recipes/shared/reader.js';
 import type { Run } from '../command-spec.js';
@@ -60,6 +61,17 @@ export const dead = onRecipe(async (target) => {
   await print(target.context, 'No dead letters.', { title: 'dead_letters', records });
 });
 
+/** The sends and timers of a cell that have attempts left, by their IDs, with what they are doing. */
+async function liveSends(service: Service, cell: string): Promise<Map<string, string>> {
+  const live = new Map<string, string>();
+  for await (const { id, state, failures } of service.sends(cell)) {
+    if (state === 'pending') live.set(id, 'it is still waiting to run');
+    if (state === 'retrying')
+      live.set(id, `it is still retrying, and has used ${failures} of ${SEND_ATTEMPTS_MAX} attempts`);
+  }
+  return live;
+}
+
 const onDeadLetters = (done: string, remedy: 'requeue' | 'discard'): Run =>
   onRecipe(async (target) => {
     const { context, name, rest } = target;
@@ -72,7 +84,12 @@ const onDeadLetters = (done: string, remedy: 'requeue' | 'discard'): Run =>
     if (!all && !allCells && ids.length === 0) refuse('give IDs or --all after the cell');
     await requireGroup(target);
     if (cell !== undefined && !all) {
-      const change = { done, expected: 'a dead letter', apply: (id: string) => service[remedy](cell, id) };
+      let live: Map<string, string> | undefined;
+      const explain = async (id: string): Promise<string | undefined> => {
+        live ??= await liveSends(service, cell);
+        return live.get(id);
+      };
+      const change = { done, expected: 'a dead letter', apply: (id: string) => service[remedy](cell, id), explain };
       return changeEach({ ...target, name: `${name}/${cell}`, rest: ids }, change);
     }
     let count = 0;
