@@ -2,6 +2,7 @@
 
 import { afterEach, expect, it, vi } from 'vitest';
 import { type Keys, typed } from '../../../src/client/index.js';
+import { SEND_ATTEMPTS_MAX } from '../../../src/client/recipes/service/sends/records.js';
 import { inScene } from './recipe-scene.js';
 
 afterEach(() => void vi.restoreAllMocks());
@@ -51,4 +52,25 @@ it('a method whose read loses a race succeeds, with one warning', () =>
 it('atomically may return during a read that no write follows', () =>
   inScene(async ({ client }) => {
     expect(await client.atomically((tx) => Boolean(tx.get('missing')))).toBe(true);
+  }));
+
+it('a worker warns when a send becomes a dead letter, at most once a minute for each method', () =>
+  inScene(async ({ client, sleep }) => {
+    const shop = shopOf(client);
+    await using _worker = await shop.serve({ onError });
+    await shop.at('a').read();
+    const warn = spyOnWarnings();
+    const warningsAfter = async (id: string, failures: number, waitMs: number): Promise<number> => {
+      await client.kv.put(`shop/a/owner/sends/isPaid/${id}`, JSON.stringify({ failures }));
+      await sleep(waitMs);
+      return warn.mock.calls.length;
+    };
+    expect(await warningsAfter('retrying', 0, 1_000)).toBe(0);
+    expect(await warningsAfter('first', SEND_ATTEMPTS_MAX - 1, 1_000)).toBe(1);
+    expect(await warningsAfter('second', SEND_ATTEMPTS_MAX - 1, 60_000)).toBe(1);
+    expect(await warningsAfter('third', SEND_ATTEMPTS_MAX - 1, 1_000)).toBe(2);
+    expect(warn.mock.calls[0]).toEqual([
+      expect.stringContaining('a send of the method "isPaid" has become a dead letter in the cell "a" of "shop"'),
+      { code: 'HEXKEEP_DEAD_LETTER', detail: expect.stringContaining('is an await missing?') },
+    ]);
   }));

@@ -222,14 +222,15 @@ export class Batch {
       this.calls.pop();
       return false;
     }
-    this.answers.push(answer);
     if (answer.error !== undefined) {
       const mayRetry =
         record.malformed === undefined && !isCrashError(answer.error) && keyWrittenBeside(call) === undefined;
       const next = afterFailure(this.#serving.connection.environment, record, answer.error, mayRetry);
       tx.put(kv.key, encodeSend(next));
+      this.answers.push({ ...answer, isDeadLetter: next.failed === true });
       return true;
     }
+    this.answers.push(answer);
     // The method of a timer may have set it again.
     if (!internals.writes.latest.has(name)) tx.delete(kv.key);
     if (resultKey !== undefined && lease !== undefined) tx.put(resultKey, answer.result, { lease });

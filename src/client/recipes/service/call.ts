@@ -39,6 +39,8 @@ export type Origin =
 export interface Answer {
   readonly result: Uint8Array;
   readonly error?: unknown;
+  /** The error has left a send or a timer without attempts. */
+  readonly isDeadLetter?: boolean;
 }
 
 export class Call {

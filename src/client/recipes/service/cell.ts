@@ -184,6 +184,7 @@ export class Cell {
     if (hasLostCell && call.origin.kind === 'stored' && call.answer === undefined && !call.isInDoubt) return;
     if (call.send !== undefined && call.answer?.error !== undefined)
       this.#serving.reportBug(call.answer.error, cell, call.method, true);
+    if (call.answer?.isDeadLetter === true) this.#serving.warnOfDeadLetter(call, cell);
     // Withdrawn calls count too. Otherwise a cell with a slow method would seem to have little load.
     resource.countLoad();
     crashes.onEnded(call);

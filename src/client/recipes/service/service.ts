@@ -13,7 +13,7 @@ import { NearCache } from '../../watch/near-cache.js';
 import { type GroupAccess, resourceId } from '../ownership/context.js';
 import { type JoinOptions, joinGroup, joinOptions } from '../ownership/join.js';
 import { Host } from '../shared/host.js';
-import { bugReporter } from './bugs.js';
+import { bugReporter, deadLetterWarner } from './bugs.js';
 import type { FinishedCall } from './call.js';
 import { Caller, type Calling } from './caller.js';
 import { Cell } from './cell.js';
@@ -283,6 +283,7 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
       removesIdleCells: !join.address,
       report,
       reportBug: bugReporter(join.onError && report),
+      warnOfDeadLetter: deadLetterWarner(this.#calling),
       onCall: onCall && ((call) => callSafely('onCall', () => onCall(call))),
     };
     const settings: JoinOptions<Cell> = { ...join, name, session, prepare: (resource) => Cell.load(serving, resource) };

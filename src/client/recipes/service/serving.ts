@@ -2,7 +2,7 @@
 
 import type { GroupAccess } from '../ownership/context.js';
 import type { BugReporter } from './bugs.js';
-import type { FinishedCall } from './call.js';
+import type { Call, FinishedCall } from './call.js';
 import type { CellCommits } from './cell-batcher.js';
 import type { Definition } from './definition.js';
 import type { Expiry } from './expiry.js';
@@ -25,6 +25,7 @@ export interface Serving extends GroupAccess, Definition {
   readonly removesIdleCells: boolean;
   readonly report: (error: unknown) => void;
   readonly reportBug: BugReporter;
+  readonly warnOfDeadLetter: (call: Call, cell: string) => void;
   /** It does not throw. */
   readonly onCall: ((call: FinishedCall) => void) | undefined;
 }
