@@ -9,6 +9,11 @@ export const serviceErrors = {
   stored: (code: Code, text: string, retryable: boolean): RpcError => new RpcError(code, text, retryable),
   unknownMethod: (method: string, cell: string): RpcError =>
     new RpcError(Code.unimplemented, `the owner of ${quoted(cell)} has no method ${quoted(method)}`, true),
+  queryCalledAsMethod: (query: string, cell: string): RpcError =>
+    new RpcError(
+      Code.unimplemented,
+      `${quoted(query)} is a query, which the owner of ${quoted(cell)} does not run: call it in a program that has the service's definition, or read the values with "kvctl service state"`,
+    ),
   malformedCall: (key: string): RpcError =>
     new RpcError(Code.invalidArgument, `the call ${quoted(key)} is not a JSON object such as {"input": 7}`),
   malformedResult: (): RpcError => new RpcError(Code.dataLoss, 'the stored result of the call is not a JSON object'),

@@ -40,6 +40,7 @@ beforeAll(async () => {
         throw Object.assign(new RangeError(HOSTILE), { code: 'NO' });
       },
     },
+    queries: { balance: ({ accounts }) => accounts.get('a/1') },
   });
   await service.serve({ name: 'anna', session: () => client.lease.session(600) });
   await client.ownership.group('unserved').add(['north']);
@@ -84,6 +85,7 @@ test.each([
   ['call app/bank north echo --timeout=3m', 128, 'at most 2m'],
   ['call app/bank north a/b', 128, 'definition.methods'],
   ['call app/bank north missing', 9, 'has no method "missing"'],
+  ['call app/bank west balance', 1, '"balance" is a query'],
   ['call app/bnak north echo', 1, 'there is no ownership group'],
   ['state app/bnak north', 1, 'there is no ownership group'],
   ['waiting app/bnak north', 1, 'there is no ownership group'],

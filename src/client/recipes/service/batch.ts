@@ -252,7 +252,7 @@ export class Batch {
 
   /** Resolves to undefined if the call is postponed. */
   async #run(call: Call): Promise<Answer | undefined> {
-    const { methods, connection, timeoutMs } = this.#serving;
+    const { methods, queries, connection, timeoutMs } = this.#serving;
     const { environment } = connection;
     const { cell, calls } = this.#memory.keys;
     if (call.failure !== undefined) return failed(call.failure);
@@ -260,6 +260,7 @@ export class Batch {
     if (send?.record.malformed !== undefined)
       return failed(serviceErrors.malformedCall(Buffer.from(send.kv.key).toString()));
     const method = methods.get(call.method);
+    if (queries.has(call.method)) return failed(serviceErrors.queryCalledAsMethod(call.method, cell));
     if (method === undefined) return failed(serviceErrors.unknownMethod(call.method, cell));
     const request = objectOf<{ input?: unknown }>(call.json);
     if (request === undefined) return failed(serviceErrors.malformedCall(call.keyUnder(calls).toString()));
