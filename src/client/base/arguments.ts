@@ -123,6 +123,8 @@ function describeValue(value: unknown, isSecret = false): string {
   if (isSecret) return `a value of type ${typeof value}`;
   // While an async context is in use, Node.js prints its own symbols with each promise.
   if (types.isPromise(value)) return 'a promise';
+  // It would be printed like a string.
+  if (types.isDate(value)) return 'a Date';
   const all = inspect(value, { depth: 0, breakLength: Number.POSITIVE_INFINITY, maxStringLength: ECHOED_CHARS_MAX });
   return all.length > ECHOED_CHARS_MAX ? `${all.slice(0, ECHOED_CHARS_MAX)}…` : all;
 }
