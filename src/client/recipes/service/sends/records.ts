@@ -11,7 +11,7 @@ import { backoffMs } from '../../../base/timing.js';
 import type { TraceFields } from '../../../connection/trace-parent.js';
 import { objectOf } from '../protocol.js';
 
-/** With these delays, the last attempt comes about ten minutes after the first, which outlasts a rolling deploy. */
+/** With these delays, the last attempt comes 8 to 17 minutes after the first, which outlasts a rolling deploy. */
 export const SEND_ATTEMPTS_MAX = 12;
 const RETRY_MS_MIN = 1_000;
 const RETRY_MS_MAX = 256_000;
