@@ -2,7 +2,7 @@
 
 import { promiseHooks } from 'node:v8';
 import { afterEach, expect, it, vi } from 'vitest';
-import { type Client, Code, op, Watches } from '../../../src/client/index.js';
+import { type Client, Code, op, RpcError, Watches } from '../../../src/client/index.js';
 import { errors } from '../../../src/errors.js';
 import { intercept, warnings } from '../../support/client-spies.js';
 import { inScene, type Scene } from './recipe-scene.js';
@@ -60,6 +60,21 @@ it('a service names the prefix for which its user lacks permission', () =>
     const outside = anna.ownership.group('app/bank').service({ methods: { pay: ({ tx }) => tx.put('k', 'v') } });
     await using _worker = await outside.serve();
     await expectDenial(outside.at('a').pay(), '"app/bank/", and its workers also the other keys');
+  }));
+
+it('a service leaves the permission errors of its own methods and queries as they are', () =>
+  inScene(async ({ client }) => {
+    class NotYours extends RpcError {
+      readonly id = 'ride-7';
+    }
+    const refusal = new NotYours(Code.permissionDenied, 'this is not your ride');
+    const refuse = (): void => {
+      throw refusal;
+    };
+    const rides = client.ownership.group('rides').service({ methods: { cancel: refuse }, queries: { fare: refuse } });
+    await using _worker = await rides.serve();
+    await expect.soft(rides.at('a').cancel()).rejects.toMatchObject({ ...DENIED, message: refusal.message });
+    await expect(rides.at('a').fare()).rejects.toBe(refusal);
   }));
 
 it('atomically retries after a compaction, but not after an add that is out of bounds', () =>

@@ -1,15 +1,15 @@
 // The server's refusal for a missing permission names no key, so a service adds the prefix that it needs.
 
 import { withAdvice } from '../../../errors/rpc-error.js';
-import type { RpcError } from '../../../errors.js';
+import { errors, type RpcError } from '../../../errors.js';
 import { storedKey } from '../../connection/namespace.js';
-import { isDenied } from '../../stm/misuse.js';
 import type { GroupAccess } from '../ownership/context.js';
 import { utf8 } from '../shared/reader.js';
 
 /** The refusal of a call may be that of its owner, whose method may also use other keys. */
 export function explainDenial({ connection, layout }: GroupAccess, error: unknown, isCall = false): unknown {
-  if (!isDenied(error)) return error;
+  // A method or a query may throw an error of its own with the same code.
+  if (!errors.permissionDenied.is(error)) return error;
   const prefix = JSON.stringify(utf8(storedKey(connection, `${layout.name}/`)));
   const others = isCall ? ', and its workers also the other keys that the method uses' : '';
   return withAdvice(
