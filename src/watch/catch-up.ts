@@ -288,7 +288,7 @@ export class CatchUp {
     const isSwept = ({ interval }: Watcher): boolean => this.#feed.source.sweepAt?.(revision, interval) === undefined;
     const waiting = [...this.#queue].filter(isWaiting).filter(isSwept);
     // Without buffer space, a watcher needs a turn only to learn whether it has events in the revision.
-    const withRoom = waiting.filter(({ receiver }) => receiver.hasRoom);
+    const withRoom = waiting.filter(({ receiver, canAdvance }) => receiver.hasRoom && canAdvance);
     const ready = withRoom.length > 0 ? withRoom : waiting.filter(({ canAdvance }) => canAdvance);
     if (ready.length === 0) return;
     const isNew = this.#turn?.revision !== revision || !ready.some(({ selection }) => this.#turn?.lists.has(selection));
@@ -304,8 +304,9 @@ export class CatchUp {
       if (!isWaiting(watcher)) continue;
       const shared = this.#turn?.lists.get(watcher.selection);
       if (shared === undefined) continue;
-      if (shared?.events.length !== 0 && !watcher.receiver.hasRoom) {
-        watcher.stopAt(revision);
+      const bytes = shared?.bytes ?? 0;
+      if (shared?.events.length !== 0 && !watcher.receiver.hasRoomFor(bytes)) {
+        watcher.stopAt(revision, bytes);
         continue;
       }
       if (shared === null) {

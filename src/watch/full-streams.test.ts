@@ -9,6 +9,7 @@ import { short, WatchClient } from '../../test/support/fakes/watch-client.js';
 import { seeds } from '../../test/support/seeds.js';
 import { MiB } from '../constants/units.js';
 import { limits } from '../limits.js';
+import type { RevisionEvents } from '../mvcc/state-machine-types.js';
 import { createWatchHub, type WatchHub } from './hub.js';
 
 let cluster: FakeCluster;
@@ -136,4 +137,40 @@ it.each(seeds(20))('lagging watches catch up while synced ones keep the transpor
   }
   expect(hub.slowWatchers).toBe(0);
   expect(client.take().filter((line) => line.includes('+late'))).toHaveLength(late.length);
+});
+
+/** Commits a revision that history omits, so that it must be read in pages. */
+function commitLarge(key: string, bytes: number): number {
+  store.commit([{ put: key, value: Buffer.alloc(bytes) }]);
+  const { revision, events } = store.log.at(-1) as RevisionEvents;
+  const watchedHistory = store.watchedHistory.bind(store);
+  Object.assign(store, {
+    watchedHistory: async (...args: Parameters<typeof watchedHistory>) =>
+      args[0] === revision
+        ? { batches: [{ revision, events: [], isOmitted: true }], covered: revision }
+        : watchedHistory(...args),
+    revisionPage: async () => ({ events, nextSub: 0 }),
+  });
+  return revision;
+}
+
+it.each([
+  ['takes a large revision that fits in its buffer', MiB, 0],
+  ['leaves a larger revision in history until the transport has room', limits.watchStreamBufferBytesMax + 1, 1],
+])('a stream whose client has stopped reading %s', async (_, bytes, lagging) => {
+  for (const key of ['a', 'b']) client.create(key);
+  await settle();
+  client.room = 1;
+  store.commit(['a', 'b'].map((key) => ({ put: key, value: '1' })));
+  await settle();
+  client.drain(1);
+  client.create('large', { startRevision: commitLarge('large', bytes) });
+  await settle();
+  const reads = store.historyReads;
+  await cluster.scheduler.advance(60_000);
+  expect([hub.slowWatchers, store.historyReads]).toEqual([lagging, reads]);
+  client.drain(Number.POSITIVE_INFINITY);
+  await settle();
+  expect(hub.slowWatchers).toBe(0);
+  expect(client.received.filter((r) => r.watchId === 2).flatMap((r) => r.events)).toHaveLength(1);
 });

@@ -342,6 +342,10 @@ class LocalSubscription implements Receiver {
     this.#closed();
   }
 
+  hasRoomFor(): boolean {
+    return true;
+  }
+
   admits(): boolean {
     return true;
   }

@@ -169,6 +169,11 @@ export class Stream implements Receiver {
     return mayQueue && this.#sendQueue.bytes < this.#bufferBytesMax / 2;
   }
 
+  /** The memory budget counts a large response only once the transport has it, so none may wait here beyond the buffer's limit. */
+  hasRoomFor(bytes: number): boolean {
+    return this.hasRoom && (!this.#sendQueue.blocked || this.#sendQueue.bytes + bytes <= this.#bufferBytesMax);
+  }
+
   admits(revision: number): boolean {
     if (revision !== this.#admitted && this.#sendQueue.bytes > this.#bufferBytesMax) return false;
     this.#admitted = revision;

@@ -43,6 +43,8 @@ export interface Receiver {
   readonly isStalled: boolean;
   /** Whether there is buffer space for events from history. Checked only between revisions. */
   readonly hasRoom: boolean;
+  /** Like `hasRoom`, for the `bytes` of a large revision's events. */
+  hasRoomFor(bytes: number): boolean;
   /** Whether there is buffer space for a live revision. The result is the same for all events of that revision. */
   admits(revision: number): boolean;
   /** Called after the watcher was closed because its history is compacted, or is unavailable for this `reason`. */
@@ -103,6 +105,8 @@ export class Watcher {
   openItem: EventsItem | undefined;
   /** The last revision at which the watcher had to stop, because it needed buffer space for it. */
   #stoppedAt = 0;
+  /** The size of its events in that revision if it is a large one, and otherwise 0. */
+  #neededBytes = 0;
   /** Revision of the newest event delivered. */
   #deliveredRevision = 0;
 
@@ -173,14 +177,15 @@ export class Watcher {
   }
 
   /** Advances to a revision for which the watcher needs buffer space. */
-  stopAt(revision: number): void {
+  stopAt(revision: number, neededBytes = 0): void {
     this.advance(revision);
     this.#stoppedAt = revision;
+    this.#neededBytes = neededBytes;
   }
 
   /** Whether reading history can advance a lagging watcher. Up to its next event, it needs no buffer space. */
   get canAdvance(): boolean {
-    return this.#stoppedAt !== this.nextRevision || this.receiver.hasRoom;
+    return this.#stoppedAt !== this.nextRevision || this.receiver.hasRoomFor(this.#neededBytes);
   }
 
   /** Marks everything below `revision` as delivered. */
