@@ -35,8 +35,6 @@ export class MisuseDetector {
   /** The calls of `put`, `delete` and `include`. */
   #changes = 0;
   #warnsOfNextWrite = false;
-  /** The function is known not to have awaited one of its reads. */
-  #hasIgnoredRead = false;
 
   constructor(reads: ReadSet, writes: WriteSet) {
     this.#reads = reads;
@@ -94,11 +92,6 @@ export class MisuseDetector {
     return this.#reading.size > 0;
   }
 
-  /** The method of a service has returned no promise, so its result cannot be based on any read that it has begun. */
-  onSynchronousReturn(): void {
-    this.#hasIgnoredRead = this.mayHaveReaders;
-  }
-
   /** A read in flight may belong to a function that was not awaited. To commit without its writes would not be atomic. */
   async refuseLateWrites(environment: Pick<Connection['environment'], 'defer'>): Promise<void> {
     const changes = this.#changes;
@@ -109,7 +102,7 @@ export class MisuseDetector {
     do {
       await Promise.allSettled(this.#reading.keys());
       await new Promise<void>((resolve) => environment.defer(resolve));
-      if (isPremature || this.#hasIgnoredRead || this.#changes !== changes)
+      if (isPremature || this.#changes !== changes)
         throw new TypeError(this.#writes.outer === undefined ? NOT_AWAITED : METHOD_NOT_AWAITED);
     } while (this.#reading.size > 0);
   }

@@ -22,32 +22,41 @@ const shopOf = (keys: Keys) =>
       async payLate({ paid }) {
         void paid.get('lot').then(() => paid.put('lot', true));
       },
+      prefetch({ paid }) {
+        void paid.get('lot');
+        return 'soon';
+      },
       race: ({ paid }) => Promise.race([paid.get('lot'), 'impatient']),
       read: ({ paid }) => paid.get('lot'),
     },
     queries: { total: () => 0 },
   });
 
-it.each(['isPaid', 'isPaidAfterPut', 'payLate'] as const)('the method %s fails for its missing await', (method) =>
+it('a method that writes after it has returned fails for its missing await', () =>
   inScene(async ({ client }) => {
     spyOnWarnings();
     const shop = shopOf(client);
     await using _worker = await shop.serve({ onError });
-    await expect(shop.at('a')[method]()).rejects.toThrow(/^the method returned before .* is an await missing\?$/);
+    await expect(shop.at('a').payLate()).rejects.toThrow(/^the method returned before .* is an await missing\?$/);
     expect(await shop.at('a').read()).toBeUndefined();
-  }),
-);
+  }));
 
-it('a method whose read loses a race succeeds, with one warning', () =>
+it.each([
+  ['race', 'impatient'],
+  ['prefetch', 'soon'],
+  ['isPaid', true],
+  ['isPaidAfterPut', true],
+] as const)('the method %s returns during a read, and succeeds with one warning', (method, result) =>
   inScene(async ({ client }) => {
     const shop = shopOf(client);
     await using _worker = await shop.serve();
     await shop.at('a').read();
     const warn = spyOnWarnings();
     await shop.at('a').read();
-    for (const _ of [1, 2]) expect(await shop.at('a').race()).toBe('impatient');
-    expect(warn.mock.calls).toEqual([[expect.stringContaining('"race"'), { code: 'HEXKEEP_UNAWAITED_READ' }]]);
-  }));
+    for (const _ of [1, 2]) expect(await shop.at('a')[method]()).toBe(result);
+    expect(warn.mock.calls).toEqual([[expect.stringContaining(`"${method}"`), { code: 'HEXKEEP_UNAWAITED_READ' }]]);
+  }),
+);
 
 it('atomically may return during a read that no write follows', () =>
   inScene(async ({ client }) => {
@@ -58,10 +67,11 @@ it('a worker warns when a send becomes a dead letter, at most once a minute for 
   inScene(async ({ client, sleep }) => {
     const shop = shopOf(client);
     await using _worker = await shop.serve({ onError });
-    await shop.at('a').read();
     const warn = spyOnWarnings();
+    await expect(shop.at('a').payLate()).rejects.toThrow();
+    warn.mockClear();
     const warningsAfter = async (id: string, failures: number, waitMs: number): Promise<number> => {
-      await client.kv.put(`shop/a/owner/sends/isPaid/${id}`, JSON.stringify({ failures }));
+      await client.kv.put(`shop/a/owner/sends/payLate/${id}`, JSON.stringify({ failures }));
       await sleep(waitMs);
       return warn.mock.calls.length;
     };
@@ -70,7 +80,7 @@ it('a worker warns when a send becomes a dead letter, at most once a minute for 
     expect(await warningsAfter('second', SEND_ATTEMPTS_MAX - 1, 60_000)).toBe(1);
     expect(await warningsAfter('third', SEND_ATTEMPTS_MAX - 1, 1_000)).toBe(2);
     expect(warn.mock.calls[0]).toEqual([
-      expect.stringContaining('a send of the method "isPaid" has become a dead letter in the cell "a" of "shop"'),
+      expect.stringContaining('a send of the method "payLate" has become a dead letter in the cell "a" of "shop"'),
       { code: 'HEXKEEP_DEAD_LETTER', detail: expect.stringContaining('is an await missing?') },
     ]);
   }));

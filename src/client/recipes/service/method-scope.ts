@@ -61,14 +61,15 @@ export class MethodScopes {
   async run(call: Call, misuse: MisuseDetector, method: () => unknown, committed: Promise<void>): Promise<unknown> {
     const name = call.method;
     const run: Run = {};
-    let isAsync = false;
+    let hasIgnoredRead: boolean | undefined;
     const invoke = (): unknown => {
       currentRun = run;
       try {
         const value = method();
         if (this.#needsContext.get(name) !== true) this.#needsContext.set(name, types.isPromise(value));
-        if (typeof (value as { then?: unknown } | undefined)?.then !== 'function') misuse.onSynchronousReturn();
-        else isAsync = true;
+        // Without a promise, the result cannot be based on any read, not even on one that has needed no request.
+        if (typeof (value as { then?: unknown } | undefined)?.then !== 'function')
+          hasIgnoredRead = misuse.mayHaveReaders;
         return value;
       } finally {
         currentRun = undefined;
@@ -77,8 +78,8 @@ export class MethodScopes {
     const isObserved = IS_CONTEXT_CHEAP || this.#needsContext.get(name) !== false || call.runs > 1;
     const value = await (isObserved ? this.#observe(call, () => asyncRuns.run(run, invoke), committed) : invoke());
     if (run.refusal !== undefined) throw run.refusal;
-    // It is no error, because the read may have lost a `Promise.race`.
-    if (isAsync && misuse.hasReadsInFlight) this.#warn('HEXKEEP_UNAWAITED_READ', name, RETURNS_DURING_READ);
+    // It is no error, because the read may be a prefetch, or have lost a `Promise.race`.
+    if (hasIgnoredRead ?? misuse.hasReadsInFlight) this.#warn('HEXKEEP_UNAWAITED_READ', name, RETURNS_DURING_READ);
     return value;
   }
 
