@@ -114,6 +114,39 @@ test.each([
   expect(await kvctl(line)).toMatchObject({ code, stderr: expect.stringContaining(message) });
 });
 
+const noKeys = (kind: string, name: string): string =>
+  `Warning: there are no keys under "${name}/": the ${kind} is empty, or its name is wrong; "kvctl recipe list" shows the names in use\n`;
+
+// Each name is the beginning of one that has keys.
+test.each([
+  ['queue status app/receipt', 0, expect.stringContaining('app/receipt')],
+  ['queue dead app/receipt', 0, 'No dead letters.\n'],
+  ['queue retry app/receipt --all', 0, '0 retried\n'],
+  ['queue discard app/receipt x', 1, '0 discarded\n'],
+  ['outbox status app/event', 0, expect.stringContaining('app/event')],
+  ['outbox discard app/event x', 1, '0 discarded\n'],
+  ['saga status app/bill', 0, expect.stringContaining('app/bill')],
+  ['saga list app/bill', 0, 'No sagas.\n'],
+  ['saga retry app/bill --all', 0, '0 retried\n'],
+  ['saga discard app/bill --state=completed', 0, '0 discarded\n'],
+])('%s warns that the name has no keys', async (line, code, stdout) => {
+  const [kind = '', , name = ''] = line.split(' ');
+  const outcome = await kvctl(line);
+  expect(outcome).toMatchObject({ code, stdout });
+  expect(outcome.stderr.replace(/^Error: skipped .*\n/m, '')).toBe(noKeys(kind, name));
+});
+
+test('a queue gets that warning only after its last job has gone', async () => {
+  const queue = client.queue.open('drained');
+  const session = await client.lease.session(600);
+  for (const value of [1, 2]) await queue.enqueue(value);
+  await (await queue.claim(session)).ack();
+  await (await queue.claim(session)).fail('no', { retry: false });
+  expect(await kvctl('queue status drained')).toMatchObject({ code: 0, stderr: '' });
+  expect(await kvctl('queue discard drained --all')).toEqual({ code: 0, stdout: '1 discarded\n', stderr: '' });
+  expect(await kvctl('queue status drained')).toMatchObject({ code: 0, stderr: noKeys('queue', 'drained') });
+});
+
 test('retry and discard change what they name, and nothing else', async () => {
   const [{ id }] = (await json('queue dead app/receipts')).dead_letters;
   expect((await kvctl(`queue discard app/receipts ${id}`)).stdout).toBe('1 discarded\n');

@@ -5,6 +5,7 @@ import { type Client, RpcError } from '../../../src/client/index.js';
 import { Layout } from '../../../src/client/recipes/ownership/layout.js';
 import { type InspectedGroup, inspectGroup } from '../../../src/client/recipes/service/status.js';
 import { readerOf } from '../../../src/client/recipes/shared/connection-reader.js';
+import { errors } from '../../../src/errors.js';
 import { escapeControlCharacters } from '../../../src/terminal-text.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
@@ -61,6 +62,23 @@ export async function requireGroup({ client, name }: Target): Promise<void> {
     fail(`there is no ownership group ${JSON.stringify(name)}; "kvctl recipe list" shows the names`);
 }
 
+type KeylessKind = 'queue' | 'outbox' | 'saga';
+
+/** These recipes may have no key while they are empty, so a name without keys is not an error. */
+export async function warnIfNoKeys({ client, name }: Target, kind: KeylessKind): Promise<void> {
+  try {
+    const { kvs } = await client.kv.prefix(`${name}/`, { keysOnly: true, limit: 1 });
+    if (kvs.length > 0) return;
+  } catch (error) {
+    // A user may have access to only those folders of the recipe that the command needs.
+    if (errors.permissionDenied.is(error)) return;
+    throw error;
+  }
+  warnOf(
+    `there are no keys under ${JSON.stringify(`${name}/`)}: the ${kind} is empty, or its name is wrong; "kvctl recipe list" shows the names in use`,
+  );
+}
+
 function cellOf(value: ReportValue): string {
   const text = typeof value === 'bigint' ? value.toString(16) : escapeControlCharacters(String(value));
   return text.length > CELL_CHARS_MAX ? `${text.slice(0, CELL_CHARS_MAX).toWellFormed()}…` : text || '-';
@@ -105,6 +123,8 @@ export async function printCount(context: Context, count: number, done: string):
 }
 
 interface Change {
+  /** If set, a name without keys gets a warning. */
+  readonly kind?: KeylessKind;
   /** As in `retried`. */
   readonly done: string;
   /** What an ID must be, as in `a dead letter`. */
@@ -118,10 +138,13 @@ interface Change {
 }
 
 /** Changes the given or selected IDs, and prints how many. It then fails if a given ID was not as expected. */
-export async function changeEach({ context, name, rest }: Target, change: Change): Promise<void> {
+export async function changeEach(target: Target, change: Change): Promise<void> {
+  const { context, name, rest } = target;
   const [flag, selected] = change.selection ?? [];
   if (rest.length > 0 && selected !== undefined) refuse(`give IDs or ${flag}, but not both`);
   if (rest.length === 0 && selected === undefined) refuse(`give IDs${flag ? ` or ${flag}` : ''} after the name`);
+  // The changes may delete the last key, so this comes first.
+  if (change.kind !== undefined) await warnIfNoKeys(target, change.kind);
   let count = 0;
   const missed: string[] = [];
   for await (const { id } of selected ?? [...new Set(rest)].map((id) => ({ id }))) {
