@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { stateText, troubleOf, withFlagNames } from './standby.js';
+import { StandbyStatus } from '../../../proto/gen/standby.js';
+import { stateText, statusJson, troubleOf, withFlagNames } from './standby.js';
 
 it.each([
   ['', '', undefined],
@@ -32,4 +33,6 @@ it.each([
   ['superseded', 'restored', 'restored', 'superseded'],
 ])('names the state %s with the problem "%s" and the obstacle "%s"', (state, problem, obstacle, expected) => {
   expect(stateText({ state, problem, obstacle })).toBe(expected);
+  const json: unknown = JSON.parse(statusJson({ ...StandbyStatus.empty(), state, problem, obstacle }));
+  expect(json).toMatchObject({ state, problem, obstacle, stopped: expected === 'stopped' });
 });

@@ -19,13 +19,9 @@ export const withFlagNames = (problem: string): string =>
 export const status: Run = async (context) => {
   const isJson = printsJson(context);
   const found = await context.ask(StandbyService.status, {}, 'read');
-  const { state, clusterId, sourceUrls, revision, sourceRevision, lagMs, problem, epoch, obstacle, warning } = found;
+  const { state, clusterId, sourceUrls, revision, sourceRevision, lagMs, epoch, warning } = found;
   if (isJson) {
-    const source = { source_cluster_id: clusterId.toString(16), source_urls: sourceUrls };
-    const position = { revision, source_revision: sourceRevision, lag_ms: lagMs };
-    writeLine(
-      JSON.stringify({ state, ...source, ...position, problem, epoch, obstacle, warning, conflict: found.conflict }),
-    );
+    writeLine(statusJson(found));
   } else if (state === 'none') {
     writeLine('State: not a standby');
     if (epoch > 0) writeLine(`Epoch: ${epoch}`);
@@ -43,7 +39,15 @@ export const status: Run = async (context) => {
   if (trouble !== undefined) throw new ExitError(Exit.error, fromUtf8(trouble));
 };
 
-/** A standby that copies nothing more until an operator acts keeps the state `following` in the protocol and in JSON. */
+export function statusJson(found: StandbyStatus): string {
+  const { state, problem, epoch, obstacle, warning, conflict } = found;
+  const source = { source_cluster_id: found.clusterId.toString(16), source_urls: found.sourceUrls };
+  const position = { revision: found.revision, source_revision: found.sourceRevision, lag_ms: found.lagMs };
+  const stopped = stateText(found) === 'stopped';
+  return JSON.stringify({ state, ...source, ...position, problem, epoch, obstacle, warning, conflict, stopped });
+}
+
+/** A standby that copies nothing more until an operator acts keeps the `state` `following` in the protocol and in JSON. */
 export function stateText({ state, problem, obstacle }: Pick<StandbyStatus, 'state' | 'problem' | 'obstacle'>): string {
   return state === 'following' && problem !== '' && problem === obstacle ? 'stopped' : state;
 }
