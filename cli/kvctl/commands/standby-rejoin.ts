@@ -1,11 +1,15 @@
 import { lstatSync } from 'node:fs';
 import { access, constants } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { StandbyService } from '../../../proto/gen/standby.js';
+import { mayStop } from '../../../src/backup/standby/rejoin-checks.js';
+import type { Connection } from '../../../src/client/connection/connection.js';
 import { sealFile } from '../../../src/disk/encryption/sealed-file.js';
-import { RpcError } from '../../../src/errors.js';
+import { messageOf, RpcError } from '../../../src/errors.js';
 import { realRandom } from '../../../src/runtime/real.js';
 import { isUnimplemented } from '../../changes/etcd-client.js';
 import { type RejoinOptions, rejoin } from '../../changes/rejoin.js';
+import { sourceOver } from '../../changes/remote-source.js';
 import type { Run } from '../command-spec.js';
 import { Exit, ExitError, refuse } from '../exit.js';
 import { saveLostWrites } from '../lost-writes-file.js';
@@ -13,8 +17,9 @@ import { PartFile } from '../part-file.js';
 import { printsJson, writeLine } from '../plain-output.js';
 import { untilInterrupted } from '../signals.js';
 import { asExit, type KeyFlag, keysOf } from '../snapshot-file.js';
+import { roomIn, type Shortage, shortageIn } from '../snapshot-space.js';
 import { fromUtf8, toUtf8, warn, writeError } from '../text.js';
-import { withFlagNames } from './standby.js';
+import { stateText, withFlagNames } from './standby.js';
 
 interface Flags extends KeyFlag {
   readonly force: boolean;
@@ -35,6 +40,24 @@ async function saveSnapshotIn(folder: string, pieces: AsyncIterable<Uint8Array>)
   return path;
 }
 
+/** Refuses only if the snapshot is needed and cannot fit. In doubt, it warns. */
+async function checkSpace(
+  connection: Connection,
+  folder: string,
+  isNeeded: boolean,
+  signal: AbortSignal,
+): Promise<void> {
+  const blocks = () => sourceOver(connection).base(signal);
+  const shortage = await shortageIn(folder, await roomIn(folder), blocks).catch((error: unknown): Shortage => {
+    signal.throwIfAborted();
+    return { isCertain: false, message: `the snapshot's size is unknown, so it may not fit: ${messageOf(error)}` };
+  });
+  if (shortage === undefined) return;
+  if (isNeeded && shortage.isCertain)
+    throw new ExitError(Exit.error, fromUtf8(`${shortage.message}. No key was changed`));
+  warn(fromUtf8(shortage.message));
+}
+
 export const standbyRejoin: Run = async (context, [given = '']) => {
   const flags = context.options<Flags>();
   const { source, force } = flags;
@@ -49,7 +72,10 @@ export const standbyRejoin: Run = async (context, [given = '']) => {
   const signal = untilInterrupted();
   let saved: object | undefined;
   let snapshot: string | undefined;
+  let isSpaceChecked = false;
   const saveSnapshot: RejoinOptions['saveSnapshot'] = async (pieces) => {
+    // A cluster that has already stopped may be loading, so only this call shows that it needs a snapshot.
+    if (!isSpaceChecked) await checkSpace(connection, folder, true, signal);
     snapshot = await saveSnapshotIn(folder, key === undefined ? pieces : sealFile(pieces, key, realRandom));
     if (!isJson) writeLine(`Saved a complete snapshot to ${snapshot}`);
   };
@@ -77,6 +103,13 @@ export const standbyRejoin: Run = async (context, [given = '']) => {
     // The first step may stop a cluster that serves or copies, so a wrong path must fail before it.
     if (source.length > 0 || file !== '' || flags.snapshotDir !== '')
       for (const path of [folder, ...(file === '' ? [] : [dirname(file)])]) await access(`${path}/`, constants.W_OK);
+    const status = await connection.unary(StandbyService.status, {}, 'read', { signal });
+    if (mayStop(status, source)) {
+      // A standby that has not stopped may turn out to follow this source already, and then saves nothing.
+      const isNeeded = stateText(status) !== 'following';
+      await checkSpace(connection, folder, isNeeded, signal);
+      isSpaceChecked = isNeeded;
+    }
     const options = { source, force, beforeStop, saveSnapshot, save, onLoading, onProblem: warn, signal };
     const { wasFollowing, revision } = await rejoin(connection, options);
     if (isJson) writeLine(JSON.stringify({ already_following: wasFollowing, revision, saved, snapshot }));
