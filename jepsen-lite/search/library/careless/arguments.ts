@@ -2,6 +2,7 @@
 
 import { KVService } from '../../../../proto/gen/rpc.js';
 import type { ConnectionOptions } from '../../../../src/client/index.js';
+import { typed } from '../../../../src/client/index.js';
 import type { Scene } from '../scene.js';
 import { promiseOf } from './calls.js';
 import { GIVEN_TYPES, type Method, STORED } from './methods.js';
@@ -148,7 +149,8 @@ export class Arguments {
       case 'Uint8Array':
         return values.bytes(name, method);
       case 'Schema':
-        return scene.pick(SCHEMAS);
+        // A service's `state` refuses every value if its schema is asynchronous, and few programs get as far as a method.
+        return name === 'items' && scene.chance(0.6) ? typed() : scene.pick(SCHEMAS);
       case 'AbortSignal':
         return supplies.signal();
     }

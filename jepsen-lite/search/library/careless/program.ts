@@ -153,7 +153,9 @@ export class Program implements Host {
     const isOwner = (worker: unknown): boolean => (worker as library.CellWorker).owned.length > 0;
     if (owner === 'CellWorker' && !this.things.all(owner).some(isOwner)) return 0.05;
     // Only a running method or query has these objects, so defining one service after another does not produce them.
-    if (IN_SERVICES.includes(owner)) return this.things.has(owner) ? 1 : 0.02;
+    if (IN_SERVICES.includes(owner) && !this.things.has(owner)) return 0.02;
+    // A method makes few calls, and its reads find nothing before one has been a write.
+    if (IN_SERVICES.includes(owner)) return /^(put|set|send)$/.test(name) ? 1 : 0.3;
     const isUntried = !this.#calls.some((call) => call.method === method);
     return isRisky(method) || owner === 'Txn' || name === 'commit' || isUntried ? 1 : 0.25;
   }
