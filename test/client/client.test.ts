@@ -374,7 +374,7 @@ describe.each(['hexkeep', 'etcd'] as const)('%s', (kind) => {
       const read = (): Promise<unknown> => own.kv.get('a', { serializable: true });
       for (let i = 0; i < 6; i++) await read();
       const [hanging] = cluster.members as [Member, ...Member[]];
-      hanging.pause();
+      await hanging.pauseCompletely();
       try {
         const before = attemptsAt(hanging.endpoint);
         for (let i = 0; i < 12; i++) await read();

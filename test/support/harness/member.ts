@@ -1,5 +1,6 @@
 // One server process, etcd or Hexkeep, started with the same flags.
 
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { type Exit, MemberProcess, memberFlags } from '../../../cli/kvctl/cluster/member-process.js';
 import { track } from './cleanup.js';
 import { ETCD_PROGRAM, KVD } from './paths.js';
@@ -111,6 +112,15 @@ export class Member extends MemberProcess {
     } catch (error) {
       throw new Error(`${(error as Error).message}\n${this.#log.slice(-4_000)}`);
     }
+  }
+
+  /** Like `pause`, but waits until no thread runs. On a busy machine, some still respond after the signal was sent. */
+  async pauseCompletely(): Promise<void> {
+    this.pause();
+    const folder = `/proc/${this.pid}/task`;
+    if (!existsSync(folder)) return;
+    const isStopped = (thread: string): boolean => /\) T /.test(readFileSync(`${folder}/${thread}/stat`, 'utf8'));
+    await until(`${this.name} to pause`, () => readdirSync(folder).every(isStopped));
   }
 
   /** Sends SIGTERM, and resolves to the exit code. */
