@@ -103,6 +103,23 @@ const borrowing = inRounds('docs/reference/services.md#other-cells', {
   },
 });
 
+const severalKinds = inRounds('docs/reference/services.md#several-kinds-of-cell', {
+  size: 3,
+  async check({ history, keys, finished }) {
+    const offers = history.under('lots/vase/owner/state/prices/start').changes;
+    const sends = history.under('catalog/all/owner/sends/add/').changes;
+    const stored = sends.filter(({ value }) => value !== undefined);
+    const done = sends.filter(({ value }) => value === undefined);
+    const revisionsOf = (changes: readonly Change[]): number[] => [...new Set(changes.map(({ revision }) => revision))];
+    expect(offers.length > 0 || finished.length === 0, 'an acknowledged offer is stored').toBe(true);
+    expect(revisionsOf(stored), 'a send commits with its offer').toEqual(revisionsOf(offers));
+    const listings = history.under('catalog/all/owner/state/open/vase').changes;
+    expect(revisionsOf(listings), 'a send is deleted with its effect').toEqual(revisionsOf(done));
+    const { count } = await keys.kv.prefix('catalog/all/owner/sends/add/');
+    expect(done.length + count, 'no send is lost').toBe(stored.length);
+  },
+});
+
 const shortDispatcher: Scenario = {
   program: 'docs/guide/recipes/ownership.md#a-dispatcher',
   async run(scene) {
@@ -230,6 +247,7 @@ export const DISPATCHERS = [
   readmeDispatcher,
   firstWorker,
   borrowing,
+  severalKinds,
   shortDispatcher,
   languagesWorker,
   regionalDispatcher,
