@@ -105,10 +105,13 @@ export class Ledger {
     return STORED.flatMap((name) => this.marks.get(args[name]) ?? []).map((mark) => ({ mark }));
   }
 
-  /** Of the jobs with one ID, a queue stores only the first. */
+  /** Of the jobs, calls and sends with one ID, only the first is stored. */
   #isConditional(call: Call): boolean {
     const id = optionOf(call, 'id');
-    const isDuplicate = id !== undefined && this.calls.some((other) => other !== call && optionOf(other, 'id') === id);
+    // A callback such as `onCall` shows the IDs that the library has chosen.
+    const hasShown = ({ id: runId, args }: Invocation): boolean => runId < call.id && fieldOf(args[0], 'id') === id;
+    const hasUsed = (other: Call): boolean => optionOf(other, 'id') === id || other.invocations.some(hasShown);
+    const isDuplicate = id !== undefined && this.calls.some((other) => other !== call && hasUsed(other));
     return isDuplicate || CONDITIONAL.includes(call.method.label);
   }
 
