@@ -130,7 +130,7 @@ export const servicesMutants: readonly Mutant[] = [
   mutant(
     'send-does-not-wake',
     "A method's send does not add its cell to the group: it waits for a cell without an owner.",
-    { file: `${FOLDER}/sends/outgoing.ts`, find: '      targets.add(cell);\n', replace: '' },
+    { file: `${FOLDER}/sends/outgoing.ts`, find: '      targets.push(target);\n', replace: '' },
   ),
   mutant('sends-out-of-order', 'The sends of one commit run in the reverse of their order.', {
     file: `${FOLDER}/backlog.ts`,
