@@ -33,7 +33,7 @@ export const timelineLimits = {
   counterpartRefreshMs: fixed(10_000, NO_BRANCH),
   /** How often a standby checks, for its metrics and the doctor, that it has the space to take over. */
   standbySpaceCheckMs: fixed(10_000, REPORTING),
-  /** How long a promotion waits for a partition, before it lets the others serve. */
+  /** How long a promotion waits for a partition, before it lets the others serve, and a status for one that has not stopped. */
   standbyRoleWaitMs: local(1_000, [1, 100]),
   /** How long the first load waits for the replicas to reach their members, one of which may be down. */
   standbyPlacementWaitMs: local(60_000, [20_000, 60_000]),

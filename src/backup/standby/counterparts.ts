@@ -16,7 +16,7 @@ import type { Runtime } from '../../runtime/ports.js';
 import { retryPauses } from '../../runtime/retry.js';
 import { sleep } from '../../runtime/sleep.js';
 import { runWithin } from '../../runtime/within.js';
-import { comesFrom, describedRole, hasHandedOver, isPrimary, type Role, roleOf } from './epochs.js';
+import { comesFrom, describedRole, hasHandedOver, isNewStandby, isPrimary, type Role, roleOf } from './epochs.js';
 import type { Failover } from './failover.js';
 import type { SourceFinder, StandbySource } from './follower.js';
 import { isSameCluster, leadsTo, othersIn, sharesUrl } from './pairs.js';
@@ -243,12 +243,12 @@ export class Counterparts implements SourceFinder {
   }
 
   /** X7: whether `other` has the cluster ID of a counterpart, but runs on a copy of that one's volumes. */
-  async #runsOnCopy({ cluster, isLoading, isReadOnly, revision }: Role): Promise<boolean> {
+  async #runsOnCopy(other: Role): Promise<boolean> {
+    const { cluster } = other;
     const twins = othersIn(this.#failover.state).filter(
       (one) => one.clusterId === cluster.clusterId && one.urls.length > 0,
     );
-    // A cluster that loads gets its data from this one. Release 0.4.0 shows that only by its revision. [compat:peer]
-    if (twins.length === 0 || isLoading || (isReadOnly && revision <= 1)) return false;
+    if (twins.length === 0 || isNewStandby(other)) return false;
     const at = twins.findIndex((one) => isSameCluster(one, cluster) && sharesUrl(one, cluster));
     const isAnother = (found: Counterpart): boolean => !isSameCluster(found, cluster) || !sharesUrl(found, cluster);
     const isHeard = (one: Counterpart): boolean => isAnother(this.#sightings.of(one)?.role.cluster ?? cluster);

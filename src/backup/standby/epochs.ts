@@ -56,6 +56,10 @@ const isUnchanged = (a: Counterpart | undefined, b: Counterpart): boolean =>
 /** Whether the cluster serves, or may resume by itself. */
 export const isPrimary = ({ isReadOnly, state }: Role): boolean => !isReadOnly || state.pause !== undefined;
 
+/** Whether the cluster gets all its data from its source now. Release 0.4.0 shows that only by its revision. [compat:peer] */
+export const isNewStandby = ({ isLoading, isReadOnly, revision }: Role): boolean =>
+  isLoading || (isReadOnly && revision <= 1);
+
 /** Whether the pair's clients have used the cluster. They do not use a detached one, so a drill leaves no trace. */
 export const hasServedPair = (role: Role): boolean =>
   role.state.hasServed || (isPrimary(role) && !isDetached(role.state));
@@ -159,6 +163,8 @@ export function newsOf(own: Role, other: Role): Partial<FailoverState> | undefin
     return { epoch, counterpart: source, handedOver: own.state.handedOver && !isRaised };
   }
   if (isPrimary(other) || !follows(other, own)) return undefined;
+  // A standby from before a drill still follows the detached copy. To store it would open that copy to the pair's clients.
+  if (isDetached(own.state) && !isNewStandby(other)) return undefined;
   if (!isRaised && standbys.some((one) => isUnchanged(one, other.cluster))) return undefined;
   // An entry with other URLs stays, because `other` may be a copy that has started while the real standby is down.
   const isOutdated = (one: Counterpart): boolean =>

@@ -44,6 +44,8 @@ const ALREADY_SERVED =
   'This restored cluster already served, so its revisions and history are unchanged. The clients of its pair now move to it: keep the other cluster switched off, or rejoin it.';
 const SOURCE_SUPERSEDED =
   'another cluster was promoted in place of the source, and its writes do not arrive here: run "kvctl standby rejoin" at the source, and then here';
+const STILL_STOPPING =
+  'A partition has not stopped yet, and may still accept writes. Keep clients away until this warning has gone.';
 const FENCED =
   'a CORRUPT alarm would refuse all writes. If it remains from --fence-source, run "kvctl alarm disarm" here';
 
@@ -165,8 +167,22 @@ export class StandbyLeader {
       : undefined;
   }
 
+  /** The first partition is superseded before the others have stopped. */
+  get #isStopping(): boolean {
+    return this.#state === 'superseded' && this.#store.standby.role.isDraining;
+  }
+
+  /** Operators take the state `superseded` to mean that no write is accepted. A lost partition delays the status only briefly. */
+  async #awaitStop(): Promise<void> {
+    const { clock, timers } = this.#services.runtime;
+    const deadlineMs = clock.monotonicMs() + limits.standbyRoleWaitMs;
+    while (this.#isStopping && !this.termEnd.aborted && clock.monotonicMs() < deadlineMs)
+      await sleep(timers, retryPauses.requestMs, this.termEnd);
+  }
+
   async status(): Promise<StandbyStatusInit> {
     if (this.#state === 'following') await this.#checkSpace();
+    if (this.#isStopping) await this.#awaitStop();
     const { revision, standby } = this.#store;
     const always = {
       state: this.#state,
@@ -179,7 +195,8 @@ export class StandbyLeader {
     const { lag, problem, obstacle, conflict } = this.health;
     if (conflict !== '') return { ...always, conflict };
     const source = { sourceUrls: this.counterparts.sourceUrls, sourceRevision: this.follower.sourceRevision };
-    return { ...always, ...source, lagMs: lag.ms, problem, obstacle, warning: this.follower.copier.layout.problem };
+    const warning = this.#isStopping ? STILL_STOPPING : this.follower.copier.layout.problem;
+    return { ...always, ...source, lagMs: lag.ms, problem, obstacle, warning };
   }
 
   get isPromoting(): boolean {

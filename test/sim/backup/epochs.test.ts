@@ -1,7 +1,8 @@
 // Forced promotions, and the clusters that return after them (rules X1 to X3).
 
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { ServerService, Standing } from '../../../proto/gen/hexkeep.js';
 import { op } from '../../../src/client/index.js';
 import { FORCE, operatorOf, promote, statusOf, withStandby } from './two-sites.js';
 
@@ -38,6 +39,28 @@ it('serves no request at a returning cluster that can reach its promoted standby
     { partitions: 2 },
   ));
 
+it.each([
+  ['waits for a slow partition', 300, ''],
+  ['warns of a partition that does not stop', 5_000, expect.stringMatching(/may still accept writes/)],
+])('the status of a superseded cluster %s', (_, delayMs, warning) =>
+  withStandby(
+    async (scene, source, standby) => {
+      const groups = [...(source.node(source.names[0] as string)?.services.router.groups ?? [])];
+      const slow = groups[1] as (typeof groups)[number];
+      const propose = slow.propose.bind(slow);
+      vi.spyOn(slow, 'propose').mockImplementation((...args) => scene.sleep(delayMs).then(() => propose(...args)));
+      const promotion = promote(standby, FORCE);
+      await scene.until(() => groups[0]?.store.standby.failover.superseded === true);
+      expect(await statusOf(source)).toMatchObject({ state: 'superseded', warning });
+      expect(slow.store.standby.isReadOnly).toBe(warning === '');
+      await promotion;
+      await scene.until(() => slow.store.standby.isReadOnly);
+      expect(await statusOf(source)).toMatchObject({ state: 'superseded', warning: '' });
+    },
+    { partitions: 2 },
+  ),
+);
+
 it('stops a running source at a forced promotion, which another one takes back', () =>
   withStandby(async (scene, source, standby) => {
     const { kv, local } = scene.regional();
@@ -61,6 +84,21 @@ it('reports a second standby as unusable for as long as its source is superseded
     await scene.sleep(11_000);
     expect((await statusOf(third)).obstacle).not.toMatch(/promoted in place of the source/);
     third.closeClients();
+  }));
+
+it('keeps a copy detached while an earlier standby follows it, and pairs it with a new one', () =>
+  withStandby(async (scene, first, second) => {
+    const standing = async () => (await operatorOf(first).call(ServerService.describe, {}, 'read')).standing;
+    const third = new SimCluster(second, 1, { partitions: 1 });
+    scene.thirds.push(third);
+    await operatorOf(first).kv.put('eu/ride', 'open');
+    await scene.startStandby(third, first);
+    await promote(second);
+    await promote(first, { ...FORCE, detach: true });
+    await scene.sleep(25_000);
+    expect(await standing()).toBe(Standing.DETACHED);
+    await scene.startStandby(third, first);
+    expect(await standing()).toBe(Standing.PAIRED);
   }));
 
 it('leaves the source and its clients alone if the promotion is detached', () =>
