@@ -75,11 +75,16 @@ export const claims = (a: Role, b: Role): boolean =>
   othersIn(a.state).some((one) => one.clusterId === b.cluster.clusterId || sharesUrl(one, b.cluster)) ||
   a.state.standbys.some((one) => isFromRestore(one) && one.clusterId === b.state.counterpart?.clusterId);
 
-/** X3: only a cluster of the same pair can stop another one. The caller has ruled out that `a` is a copy. */
-export function supersedes(a: Role, b: Role): boolean {
+/**
+ * X3: only a cluster of the same pair can stop another one. The caller has ruled out that `a` is a copy. `formerSourceId`
+ * is the ID of the cluster that `b` has last followed.
+ */
+export function supersedes(a: Role, b: Role, formerSourceId = a.cluster.clusterId): boolean {
   const isKnown = othersIn(b.state).some((one) => leadsTo(one, a.cluster));
-  // A source may not have stored its standby yet. The former source of an independent copy may still name it.
-  const isPair = isKnown ? claims(a, b) : comesFrom(a, b) && !b.state.detached;
+  // A detached copy stores no earlier standby. The clusters that took over before it was detached may still name it too.
+  const hasFollowedCopy = a.cluster.clusterId !== formerSourceId && a.state.forkRevision >= b.state.forkRevision;
+  // A source may not have stored its standby yet.
+  const isPair = isKnown ? claims(a, b) : comesFrom(a, b) && (!b.state.detached || hasFollowedCopy);
   const rankOf = ({ state, cluster }: Role) => ({ epoch: state.epoch, clusterId: cluster.clusterId });
   // The same epoch does not show that a restored cluster is the newer one.
   const isRanked = a.state.epoch > b.state.epoch || a.state.counterpart !== undefined;

@@ -91,7 +91,8 @@ export class Failover {
   learn(other: Role): Promise<void> {
     return this.exclusively(async () => {
       const own = this.role;
-      if (supersedes(other, own)) {
+      const { standby } = this.#copier.partition.store;
+      if (supersedes(other, own, standby.source)) {
         await this.#demote(other.cluster, supersededState(own, other));
         const fields = { epoch: other.state.epoch, urls: other.cluster.urls };
         this.#services.runtime.logger.warn(fields, 'standby: the other cluster has been promoted; refusing clients');
@@ -102,6 +103,8 @@ export class Failover {
       } else {
         const news = newsOf(own, other);
         if (news !== undefined) await this.record(news);
+        // A promotion takes the response to mean that no partition accepts writes, and an earlier demotion may have failed.
+        if (own.state.superseded && standby.role.isDraining) await this.#copier.roles.align();
       }
     });
   }

@@ -30,7 +30,7 @@ export const RECORDS_NOT_COPIED =
 
 export const NOT_A_STANDBY = "this cluster is not a standby: give the standby's addresses in --endpoints";
 export const DETACHED_COPY =
-  'this cluster is a detached copy, and its former source may still serve. To make it a standby again, run "kvctl standby rejoin --source=URLS" here';
+  'this cluster is a detached copy, and its former source may still serve. To make it a standby again, run "kvctl standby rejoin --source=URLS" here. To keep it as a source, start a new standby, or run that command at an earlier one';
 const IS_DETACHED = 'This cluster is now an independent copy, and no longer a standby of its source.';
 
 export interface Promoting {

@@ -149,8 +149,9 @@ export class Rejoin {
       await this.#change(step, () => failover.record({ counterpart: other.cluster }));
       if (failover.state.superseded) return;
       const isStuck = await this.#isBehind().catch((error) => follower.copier.hasDiverged || Promise.reject(error));
-      // Only a load makes the source accept a copy of its standby's volumes.
-      if (!isStuck && !counterparts.isCopy) return;
+      // Only a load makes the source accept a copy of its standby's volumes, or a detached source an earlier standby.
+      const needsLoad = counterparts.isCopy || (isDetached(other.state) && !this.#isLoading);
+      if (!isStuck && !needsLoad) return;
     }
     await this.#change(step, () => {
       const own = failover.role;

@@ -1,10 +1,13 @@
 // Forced promotions, and the clusters that return after them (rules X1 to X3).
 
+import { buffer } from 'node:stream/consumers';
 import { expect, it, vi } from 'vitest';
+import { rejoin } from '../../../cli/changes/rejoin.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { ServerService, Standing } from '../../../proto/gen/hexkeep.js';
 import { op } from '../../../src/client/index.js';
-import { FORCE, operatorOf, promote, statusOf, withStandby } from './two-sites.js';
+import { errors } from '../../../src/errors.js';
+import { clientUrlsOf, FORCE, operatorOf, promote, statusOf, type TwoSites, withStandby } from './two-sites.js';
 
 it.each(['kept', 'emptied'])('keeps clients from a lost cluster that returns, if the first primary was %s', (way) =>
   withStandby(async (scene, first, second) => {
@@ -61,6 +64,22 @@ it.each([
   ),
 );
 
+it('does not report a source as stopped while one of its partitions has not', () =>
+  withStandby(
+    async (scene, source, standby) => {
+      const groups = [...(source.node(source.names[0] as string)?.services.router.groups ?? [])];
+      const cut = groups[1] as (typeof groups)[number];
+      const propose = vi.spyOn(cut, 'propose').mockImplementation(() => Promise.reject(errors.timeout()));
+      expect((await promote(standby, FORCE)).source).toBe('unconfirmed');
+      expect((await promote(standby, FORCE)).source).toBe('unconfirmed');
+      expect(cut.store.standby.isReadOnly).toBe(false);
+      propose.mockRestore();
+      await scene.until(() => cut.store.standby.isReadOnly);
+      expect((await promote(standby, FORCE)).source).toBe('stopped');
+    },
+    { partitions: 2 },
+  ));
+
 it('stops a running source at a forced promotion, which another one takes back', () =>
   withStandby(async (scene, source, standby) => {
     const { kv, local } = scene.regional();
@@ -86,20 +105,53 @@ it('reports a second standby as unusable for as long as its source is superseded
     third.closeClients();
   }));
 
+const standingOf = async (cluster: SimCluster) =>
+  (await operatorOf(cluster).call(ServerService.describe, {}, 'read')).standing;
+
+/** Detaches the first cluster, and resolves to a standby that has followed it since before that. */
+async function detachWithStandby(scene: TwoSites, first: SimCluster, second: SimCluster): Promise<SimCluster> {
+  const third = new SimCluster(second, 1, { partitions: 1 });
+  scene.thirds.push(third);
+  await operatorOf(first).kv.put('eu/ride', 'open');
+  await scene.startStandby(third, first);
+  await promote(second);
+  await promote(first, { ...FORCE, detach: true, bumpRevision: 0, markCompacted: false });
+  await scene.sleep(25_000);
+  expect(await standingOf(first)).toBe(Standing.DETACHED);
+  return third;
+}
+
 it('keeps a copy detached while an earlier standby follows it, and pairs it with a new one', () =>
   withStandby(async (scene, first, second) => {
-    const standing = async () => (await operatorOf(first).call(ServerService.describe, {}, 'read')).standing;
-    const third = new SimCluster(second, 1, { partitions: 1 });
-    scene.thirds.push(third);
-    await operatorOf(first).kv.put('eu/ride', 'open');
-    await scene.startStandby(third, first);
-    await promote(second);
-    await promote(first, { ...FORCE, detach: true });
-    await scene.sleep(25_000);
-    expect(await standing()).toBe(Standing.DETACHED);
-    await scene.startStandby(third, first);
-    expect(await standing()).toBe(Standing.PAIRED);
+    await scene.startStandby(await detachWithStandby(scene, first, second), first);
+    expect(await standingOf(first)).toBe(Standing.PAIRED);
   }));
+
+it('pairs a detached copy with an earlier standby that rejoins it', () =>
+  withStandby(async (scene, first, second) => {
+    const third = await detachWithStandby(scene, first, second);
+    const saveSnapshot = async (file: AsyncIterable<Uint8Array>): Promise<void> => void (await buffer(file));
+    const run = () => {
+      const connection = third.connection('operator');
+      return rejoin(connection, { source: clientUrlsOf(first), saveSnapshot }).finally(() => connection.close());
+    };
+    expect((await run()).wasFollowing).toBe(false);
+    expect(await standingOf(first)).toBe(Standing.PAIRED);
+    expect((await run()).wasFollowing).toBe(true);
+  }));
+
+it.each([
+  ['a forced promotion', FORCE, 'superseded'],
+  ['a promotion', {}, 'superseded'],
+  ['a switchover', { switchover: true }, 'following'],
+])('stops a detached copy at %s of an earlier standby', (_, request, state) =>
+  withStandby(async (scene, first, second) => {
+    await promote(await detachWithStandby(scene, first, second), request);
+    await scene.sleep(3_000);
+    expect((await statusOf(first)).state).toBe(state);
+    await operatorOf(second).kv.put('eu/ride', 'real');
+  }),
+);
 
 it('leaves the source and its clients alone if the promotion is detached', () =>
   withStandby(async (scene, first, second) => {
