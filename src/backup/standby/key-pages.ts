@@ -51,6 +51,12 @@ export async function hasKeyAt(router: Pick<Router, 'inUse'>, revision: number):
   return (await ownKeysAt(router, revision)(request)).kvs.length > 0;
 }
 
+/** Whether all keys of this cluster at `revision` fit in one page. */
+export async function hasFewKeysAt(router: Pick<Router, 'inUse'>, revision: number): Promise<boolean> {
+  const request = { ...RangeRequest.empty(), key: ZERO, rangeEnd: ZERO, limit: limits.reloadPageKeysMax };
+  return !(await ownKeysAt(router, revision)(request)).more;
+}
+
 /** Reads all partitions of this cluster at `revision`, and keeps no more than a page's bytes. */
 export function ownKeysAt({ inUse }: Pick<Router, 'inUse'>, revision: number): ReadKeys {
   const read: ReadKeys = async (request) => {

@@ -137,7 +137,16 @@ export class LayoutFollower {
       const ranges = lease === undefined ? source.leaseRanges.filter((one) => owners.includes(one.partition)) : [];
       await this.#route({ ...table, leaseRanges: ranges.map((range) => ({ ...range, active: true })) }, layout);
     }
-    await this.#awaitReplicas(signal);
+    await this.awaitReplicas(signal);
+  }
+
+  /** Whether following `source` would give this cluster further partitions, or is still moving keys. */
+  isDividing(source: SnapshotRouting): boolean {
+    if (!this.#mayDivide) return false;
+    const { groups, routes } = this.#services.router;
+    const { layout } = this.#keptLayout(source) ?? this.#layoutOf(source);
+    const { owners } = new RoutingView(groups.length, tableWith(this.#table, layout));
+    return this.#table.moving || owners.some((owner) => !routes.view.owners.includes(owner));
   }
 
   #refuse(reason: string): never {
@@ -158,7 +167,7 @@ export class LayoutFollower {
   }
 
   /** Every founder starts with the first partition, and new groups may still move. Surplus replicas must not be filled. */
-  async #awaitReplicas(signal: AbortSignal): Promise<void> {
+  async awaitReplicas(signal: AbortSignal): Promise<void> {
     const { placement, runtime } = this.#services;
     const { store } = this.#log.system;
     const isPlaced = async ({ number, target }: RingPartition): Promise<boolean> => {

@@ -2,14 +2,23 @@
 
 import { ChangeBatch } from '../../../proto/gen/changes.js';
 import { EventType, KeyValue } from '../../../proto/gen/kv.js';
-import type { SnapshotChange } from '../../../proto/gen/snapshot.js';
+import type { SnapshotChange, SnapshotRouting } from '../../../proto/gen/snapshot.js';
 import { KeyCursor } from '../../../proto/gen/standby.js';
 import { toName } from '../../bytes.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { ChangeSource } from '../changes/source.js';
 import type { Copier, StandbyServices } from './copier.js';
-import { bytesOf, copyOf, isSame, ownKeysAt, type ReadKeys, readKeyPage, tombstoneOf } from './key-pages.js';
+import {
+  bytesOf,
+  copyOf,
+  hasFewKeysAt,
+  isSame,
+  ownKeysAt,
+  type ReadKeys,
+  readKeyPage,
+  tombstoneOf,
+} from './key-pages.js';
 
 export interface ReloadSource {
   readonly changes: ChangeSource;
@@ -54,6 +63,8 @@ export class Reload {
   readonly #pending = new Map<string, Difference>();
   /** The bytes that were added to `#pending` since it was last written. */
   #addedBytes = 0;
+  /** The source's layout. etcd has none. */
+  #routing: SnapshotRouting | undefined;
 
   constructor(services: StandbyServices, copier: Copier, source: ReloadSource, signal: AbortSignal) {
     this.#services = services;
@@ -78,6 +89,7 @@ export class Reload {
     const rewritesLeased = router.system.store.placement.recovery !== undefined;
     // Users and leases come before the keys, as in a first load.
     await this.#advance();
+    if (this.#routing !== undefined) await this.#divide(this.#routing);
     for (let advancedMs = clock.monotonicMs(); this.#cursor !== undefined; ) {
       const { pairs, next } = await readKeyPage(ownKeysAt(router, this.#ownRevision), readAtRevision, this.#cursor);
       for (const { key, own, source = tombstoneOf(key, 0) } of pairs)
@@ -95,6 +107,32 @@ export class Reload {
     await this.#copier.finishLoad({ removedRevision: 0, compactRevision: this.#revision, abandoned: [] });
   }
 
+  /**
+   * Takes the source's partitions before its keys, which may not fit on the members of fewer. A cluster with many keys takes
+   * them after the reload, because it cannot be promoted until then, and would first have to move keys that it may replace.
+   */
+  async #divide(routing: SnapshotRouting): Promise<void> {
+    const { router } = this.#services;
+    const { layout } = this.#copier;
+    if (!(await hasFewKeysAt(router, this.#ownRevision))) return;
+    const nextRevision = (): number => this.#ownRevision + limits.standbySpareRevisions;
+    while (layout.isDividing(routing)) {
+      if (nextRevision() > this.#revision) {
+        await this.#source.skipRevisions();
+        await this.#advance();
+        if (nextRevision() > this.#revision) break;
+      }
+      const batch = { ...ChangeBatch.empty(), after: this.#ownRevision, revision: nextRevision(), routing };
+      this.#signal.throwIfAborted();
+      await this.#copier.copy(batch, this.#source.changes, this.#signal);
+      if (layout.problem !== '') break;
+    }
+    // The pages of the reload leave no revisions for further steps.
+    layout.reset();
+    // An earlier leader may have created the partitions.
+    if (router.inUse.length > 1) await layout.awaitReplicas(this.#signal);
+  }
+
   #add(kv: KeyValue, replaces = 0): void {
     const name = toName(kv.key);
     this.#pending.set(name, { kv: copyOf(kv), replaces: this.#pending.get(name)?.replaces ?? replaces });
@@ -110,6 +148,7 @@ export class Reload {
         if (this.#cursor === undefined || Buffer.compare(kv.key, this.#cursor.key) < 0)
           this.#add(type === EventType.PUT ? kv : tombstoneOf(kv.key, 0));
       this.#revision = batch.revision;
+      this.#routing = batch.routing ?? this.#routing;
       await this.#writeIfFull();
       hasLeases ||= batch.hasAllLeases;
       hasUsers ||= batch.users !== undefined;

@@ -5,9 +5,11 @@ import { rejoin } from '../../../cli/changes/rejoin.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { PartitionsService, RoutingService } from '../../../proto/gen/hexkeep.js';
 import { memberSource } from '../../../src/backup/changes/member-source.js';
+import type { GroupHandle } from '../../../src/multiraft/group-handle.js';
+import { StandbyPhase } from '../../../src/mvcc/tables/standby-table.js';
 import type { Node } from '../../../src/node/node.js';
 import { RejoinScene } from './rejoin-scene.js';
-import { FORCE, operatorOf, promote, statusOf, withStandby } from './two-sites.js';
+import { clientUrlsOf, FORCE, operatorOf, promote, statusOf, withStandby } from './two-sites.js';
 
 const GROWS = { partitions: 0, grows: true };
 const servicesOf = (cluster: SimCluster) => (cluster.node(cluster.names[0] as string) as Node).services;
@@ -60,6 +62,32 @@ it('reloads a second standby from a source that has rejoined', () =>
     expect(await operatorOf(third).kv.getText('ride')).toBe('taken');
     third.closeClients();
   }, GROWS));
+
+it("takes its source's partitions before the keys if it rejoins with only a few", () =>
+  withStandby(
+    async (scene, source, standby) => {
+      scene.empty(standby);
+      scene.setFlags(standby);
+      await scene.powerOn(standby);
+      await operatorOf(standby).kv.put('stray', '');
+      for (let i = 0; i < 30; i++) await operatorOf(source).kv.put(`${i}/ride`, 'open');
+      const { router } = servicesOf(standby);
+      const { store } = router.groups[0] as GroupHandle;
+      let partitionsAfterLoad = 0;
+      store.standby.onChange(() => {
+        if (store.standby.phase === StandbyPhase.following && store.standby.failover.reloads)
+          partitionsAfterLoad ||= router.inUse.length;
+      });
+      const connection = standby.connection('operator');
+      const options = { source: clientUrlsOf(source), force: true, saveSnapshot: async () => {} };
+      await rejoin(connection, options).finally(() => connection.close());
+      expect(partitionsAfterLoad).toBe(3);
+      const keysOf = async (cluster: SimCluster) =>
+        (await operatorOf(cluster).kv.prefix('', { serializable: true })).kvs;
+      expect(await keysOf(standby)).toEqual(await keysOf(source));
+    },
+    { partitions: 3 },
+  ));
 
 it('does not return to the layout of its last period as a standby', async () => {
   const scene = new RejoinScene(1, 1, GROWS);
