@@ -5,7 +5,7 @@ import { EventType, KeyValue } from '../../../proto/gen/kv.js';
 import type { SnapshotChange, SnapshotRouting } from '../../../proto/gen/snapshot.js';
 import { KeyCursor } from '../../../proto/gen/standby.js';
 import { toName } from '../../bytes.js';
-import { errors } from '../../errors.js';
+import { Code, errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { ChangeSource } from '../changes/source.js';
 import type { Copier, StandbyServices } from './copier.js';
@@ -116,11 +116,14 @@ export class Reload {
     const { layout } = this.#copier;
     if (!(await hasFewKeysAt(router, this.#ownRevision))) return;
     const nextRevision = (): number => this.#ownRevision + limits.standbySpareRevisions;
+    // The last write of the reload needs two revisions.
+    const lacksRevisions = (): boolean => nextRevision() + 2 > this.#revision;
     while (layout.isDividing(routing)) {
-      if (nextRevision() > this.#revision) {
-        await this.#source.skipRevisions();
+      if (lacksRevisions()) {
+        // A source that is itself a standby refuses.
+        await this.#source.skipRevisions().catch((e) => e.code === Code.failedPrecondition || Promise.reject(e));
         await this.#advance();
-        if (nextRevision() > this.#revision) break;
+        if (lacksRevisions()) break;
       }
       const batch = { ...ChangeBatch.empty(), after: this.#ownRevision, revision: nextRevision(), routing };
       this.#signal.throwIfAborted();

@@ -89,6 +89,29 @@ it("takes its source's partitions before the keys if it rejoins with only a few"
     { partitions: 3 },
   ));
 
+it('reloads a few keys from a divided source that is a standby, and cannot skip revisions', () =>
+  withStandby(async (scene, first, second) => {
+    const third = new SimCluster(second, 1, GROWS);
+    scene.thirds.push(third);
+    await operatorOf(first).kv.put('ride', 'open');
+    await scene.startStandby(third, first);
+    await promote(second);
+    scene.powerOff(third);
+    await operatorOf(second).call(PartitionsService.split, { from: 1, to: 2 }, 'once');
+    await scene.sleep(3_000);
+    const { kv } = operatorOf(second);
+    await kv.put('ride', 'taken');
+    await kv.compact((await kv.put('fare', '12')).revision);
+    await scene.sleep(5_000);
+    await scene.powerOn(third);
+    const connection = third.connection('operator');
+    const { wasFollowing } = await rejoin(connection, { saveSnapshot: async () => {} }).finally(() =>
+      connection.close(),
+    );
+    expect(wasFollowing).toBe(false);
+    expect(await operatorOf(third).kv.getText('ride')).toBe('taken');
+  }, GROWS));
+
 it('does not return to the layout of its last period as a standby', async () => {
   const scene = new RejoinScene(1, 1, GROWS);
   await scene.start();
