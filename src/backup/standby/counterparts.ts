@@ -273,6 +273,11 @@ export class Counterparts implements SourceFinder {
     }
     let followProblem = '';
     await this.#learn(other);
+    if (failover.isStopping && isPrimary(other)) {
+      // A promotion takes the response to mean that no partition accepts writes.
+      await failover.awaitStop(signal);
+      if (failover.isStopping) throw errors.timeout();
+    }
     if (step === SwitchoverStep.PAUSE) await failover.pause(other, limitMs);
     if (step === SwitchoverStep.HAND_OVER) await failover.handOver(other, pauseId);
     if (step === SwitchoverStep.RESUME) await failover.resume(pauseId);

@@ -103,10 +103,21 @@ export class Failover {
       } else {
         const news = newsOf(own, other);
         if (news !== undefined) await this.record(news);
-        // A promotion takes the response to mean that no partition accepts writes, and an earlier demotion may have failed.
-        if (own.state.superseded && standby.role.isDraining) await this.#copier.roles.align();
       }
     });
+  }
+
+  /** The first partition is superseded before the others have stopped. */
+  get isStopping(): boolean {
+    return this.state.superseded && this.#copier.partition.store.standby.role.isDraining;
+  }
+
+  /** Waits until a superseded cluster accepts no write, but only briefly, because a partition may be lost. */
+  async awaitStop(signal: AbortSignal): Promise<void> {
+    const { clock, timers } = this.#services.runtime;
+    const deadlineMs = clock.monotonicMs() + limits.standbyRoleWaitMs;
+    while (this.isStopping && !signal.aborted && clock.monotonicMs() < deadlineMs)
+      await sleep(timers, retryPauses.requestMs, signal);
   }
 
   async #demote({ clusterId, incarnationId }: Counterpart, failover: FailoverState): Promise<void> {

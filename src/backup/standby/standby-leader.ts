@@ -167,22 +167,10 @@ export class StandbyLeader {
       : undefined;
   }
 
-  /** The first partition is superseded before the others have stopped. */
-  get #isStopping(): boolean {
-    return this.#state === 'superseded' && this.#store.standby.role.isDraining;
-  }
-
-  /** Operators take the state `superseded` to mean that no write is accepted. A lost partition delays the status only briefly. */
-  async #awaitStop(): Promise<void> {
-    const { clock, timers } = this.#services.runtime;
-    const deadlineMs = clock.monotonicMs() + limits.standbyRoleWaitMs;
-    while (this.#isStopping && !this.termEnd.aborted && clock.monotonicMs() < deadlineMs)
-      await sleep(timers, retryPauses.requestMs, this.termEnd);
-  }
-
   async status(): Promise<StandbyStatusInit> {
     if (this.#state === 'following') await this.#checkSpace();
-    if (this.#isStopping) await this.#awaitStop();
+    // Operators take the state `superseded` to mean that no write is accepted.
+    if (this.failover.isStopping) await this.failover.awaitStop(this.termEnd);
     const { revision, standby } = this.#store;
     const always = {
       state: this.#state,
@@ -195,7 +183,7 @@ export class StandbyLeader {
     const { lag, problem, obstacle, conflict } = this.health;
     if (conflict !== '') return { ...always, conflict };
     const source = { sourceUrls: this.counterparts.sourceUrls, sourceRevision: this.follower.sourceRevision };
-    const warning = this.#isStopping ? STILL_STOPPING : this.follower.copier.layout.problem;
+    const warning = this.failover.isStopping ? STILL_STOPPING : this.follower.copier.layout.problem;
     return { ...always, ...source, lagMs: lag.ms, problem, obstacle, warning };
   }
 
