@@ -28,6 +28,15 @@ const TIE_MS = 45_000;
 const TIE_ENTRIES = 5_000;
 /** Time to find the replica and to repair it, once all members run. */
 const REPAIR_MS = 45_000;
+/** A small slice costs as many disk reads as a large one, and is followed by a pause of nine times as long. */
+const SMALL_SLICES_MS_PER_REVISION = 100;
+const SMALL_SLICES_MS_MAX = 120_000;
+
+function repairLimitMs(cluster: SimCluster, name: string): number {
+  if (isLimitEverywhere('hashSliceRecords', declaredLimits.hashSliceRecords.value)) return REPAIR_MS;
+  const revision = cluster.node(name)?.services.router.forKey(KEY).store.revision ?? 0;
+  return REPAIR_MS + Math.min(SMALL_SLICES_MS_MAX, SMALL_SLICES_MS_PER_REVISION * revision);
+}
 
 /** Without two other replicas, the runbook needs an operator to say which one is right. */
 export const mayDiverge = (cluster: SimCluster): boolean =>
@@ -72,6 +81,7 @@ export async function diverge(cluster: SimCluster, dice: Dice, trace?: (line: st
   // A transaction that compares the value puts the replica's revision ahead of the others', or behind them.
   const guard = dice.pick([WRONG, WRONG, RIGHT, undefined]);
   trace?.(`${victim} diverges${isTie ? ` while ${other} is down` : ''}; the guard is "${guard}"`);
+  const limitMs = repairLimitMs(cluster, victim);
   cluster.sick.add(victim);
   await changeValue(stateOf(cluster, victim) as GroupState);
   // The restart empties the cache, and starts a comparison.
@@ -99,9 +109,9 @@ export async function diverge(cluster: SimCluster, dice: Dice, trace?: (line: st
       return false;
     }
   };
-  if (await waitFor(cluster, REPAIR_MS, () => names.every(isRight) && cluster.corruptMember === undefined))
+  if (await waitFor(cluster, limitMs, () => names.every(isRight) && cluster.corruptMember === undefined))
     cluster.sick.delete(victim);
-  else cluster.failures.push(`unavailable: the diverged replica of ${victim} is not repaired within ${REPAIR_MS} ms`);
+  else cluster.failures.push(`unavailable: the diverged replica of ${victim} is not repaired within ${limitMs} ms`);
   stop();
   stopSupervisor();
   client.close();

@@ -12,10 +12,12 @@ const USEFUL_SHARE_MIN = 0.5;
 /** An owner stops passing over calls within this time after the last withdrawal. */
 const RECOVERY_MS = 2_000;
 
-function expectOrder(calls: readonly Call[]): void {
-  for (const { start, startMs, run } of calls) {
+/** An owner takes the calls from the store only between its commits, each of which lasts `commitMs`, but direct ones at once. */
+function expectOrder(calls: readonly Call[], commitMs: number): void {
+  for (const { start, startMs, run, isDirect } of calls) {
     const isAhead = (other: Call): boolean => (other.run?.number ?? Number.POSITIVE_INFINITY) < (run?.number ?? 0);
-    const passer = calls.find((other) => other.startMs > startMs + ARRIVAL_MS_MAX && isAhead(other));
+    const leadMs = (other: Call): number => ARRIVAL_MS_MAX + (other.isDirect && !isDirect ? commitMs : 0);
+    const passer = calls.find((other) => other.startMs > startMs + leadMs(other) && isAhead(other));
     assert(passer === undefined, `call ${passer?.start} has passed call ${start} in a cell without overload`);
   }
 }
@@ -36,7 +38,7 @@ export async function busyCell({ scene, records, fleet }: Stage): Promise<void> 
   await scene.sleep(RECOVERY_MS);
   await Promise.all([giveUp(), ...Array.from({ length: callers }, loop)]);
   for (const call of calls) expectResult(call, 2 * roundMs + 1_000, 'to a busy cell');
-  expectOrder(calls);
+  expectOrder(calls, task.ms);
 }
 
 /** Calls arrive faster than the cell can run them, and their callers give up. A few are more patient. */
@@ -76,6 +78,6 @@ export async function overloadedCell(stage: Stage): Promise<void> {
   const later = await stream(3 * task.ms, RECOVERY_MS);
   // A direct call fails if its cell moves, as the balancer may decide after such a load.
   for (const call of later) if (!call.isDirect) expectResult(call, limitMs, 'after an overload');
-  expectOrder(later);
+  expectOrder(later, task.ms);
   await expectDeliveries(stage);
 }
