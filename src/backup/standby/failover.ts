@@ -7,6 +7,7 @@ import type { NodeServices } from '../../kv/node-services.js';
 import { limits } from '../../limits.js';
 import { clientIncarnationOf } from '../../multiraft/switched-over.js';
 import { isFormerPrimary, StandbyPhase } from '../../mvcc/tables/standby-table.js';
+import { poll } from '../../runtime/poll.js';
 import { retry, retryPauses } from '../../runtime/retry.js';
 import { SerialQueue } from '../../runtime/serial.js';
 import { sleep } from '../../runtime/sleep.js';
@@ -114,10 +115,8 @@ export class Failover {
 
   /** Waits until a superseded cluster accepts no write, but only briefly, because a partition may be lost. */
   async awaitStop(signal: AbortSignal): Promise<void> {
-    const { clock, timers } = this.#services.runtime;
-    const deadlineMs = clock.monotonicMs() + limits.standbyRoleWaitMs;
-    while (this.isStopping && !signal.aborted && clock.monotonicMs() < deadlineMs)
-      await sleep(timers, retryPauses.requestMs, signal);
+    const isOver = (): boolean => !this.isStopping || signal.aborted;
+    await poll(this.#services.runtime, isOver, retryPauses.requestMs, limits.standbyRoleWaitMs);
   }
 
   async #demote({ clusterId, incarnationId }: Counterpart, failover: FailoverState): Promise<void> {
