@@ -9,7 +9,7 @@
 name: hexkeep
 
 x-member: &member
-  image: hexkeep:0.5.0
+  image: hexkeep:0.6.0
   pull_policy: never
   init: true
   restart: unless-stopped
@@ -85,7 +85,7 @@ services:
   # The metrics of ownership groups, queues, outboxes and sagas.
   recipes:
     profiles: [monitoring]
-    image: hexkeep:0.5.0
+    image: hexkeep:0.6.0
     pull_policy: never
     init: true
     restart: unless-stopped

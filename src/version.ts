@@ -1,5 +1,5 @@
 /** This server's own version. */
-export const VERSION = '0.5.0';
+export const VERSION = '0.6.0';
 
 /**
  * The default server version in /version and Status: the etcd release whose API this server implements. Clients select
