@@ -157,9 +157,11 @@ class Run {
 
   /** Applies all writes, lets every partition confirm that its events are complete, and lets every client read. */
   async finish(): Promise<void> {
+    for (const { store } of this.cluster.partitions) store.historyDelay = () => Promise.resolve();
+    // A read in progress may still write. If that write were never applied, it would hold back every later revision.
+    await this.cluster.scheduler.settle();
     for (const partition of this.cluster.partitions) {
       partition.failure = undefined;
-      partition.store.historyDelay = () => Promise.resolve();
       partition.apply();
     }
     for (const { client } of this.clients) client.drain(Number.POSITIVE_INFINITY);
@@ -168,7 +170,7 @@ class Run {
 }
 
 describe('every watch over several partitions gets the history of its range', () => {
-  it.each(seeds(60))('seed %i', async (seed) => {
+  it.each(seeds(60, { regressions: [42] }))('seed %i', async (seed) => {
     const run = new Run(seed);
     for (let i = 0; i < 250; i++) await run.step();
     await run.finish();
