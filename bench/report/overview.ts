@@ -54,8 +54,12 @@ interface Line extends Result<object> {
 
 const HEADINGS = ['workload', 'Hexkeep:', 'etcd:', 'Hexkeep is:', 'CPU ratio:', 'p99 ms:'];
 
+/** The page calls smaller differences noise. */
+const SIGNIFICANT_RATIO = 1.2;
+
 function verdict(costRatio: number, [better, worse]: readonly [string, string] = ['faster', 'slower']): string {
   if (!Number.isFinite(costRatio) || costRatio === 0) return '–';
+  if (Math.max(costRatio, 1 / costRatio) < SIGNIFICANT_RATIO) return 'about the same';
   return costRatio > 1 ? `**${times(costRatio)} ${worse}**` : `${times(1 / costRatio)} ${better}`;
 }
 

@@ -91,6 +91,16 @@ describe('the overview', () => {
   const small = rowResults([row('put64', { hexkeep: measured(2_000, 60), etcd: measured(1_000, 100) })]);
   const production = { ...rowResults([row('go-put', {})]), client: '3.6.0', connections: 10 };
 
+  it.each([
+    [1_190, 'about the same'],
+    [840, 'about the same'],
+    [1_210, '1.21× faster'],
+    [820, '**1.22× slower**'],
+  ])('calls %i requests a second beside 1,000 "%s"', (perSecond, verdict) => {
+    const rows = [row('put64', { hexkeep: measured(perSecond, 1), etcd: measured(1_000, 1) })];
+    expect(overview({ small: rowResults(rows) })).toContain(`| ${verdict} |`);
+  });
+
   it('compares rates, latencies, times and sizes, each in its own direction', () => {
     const use = (bytes: number): DiskUse => ({ liveBytes: 1, filledBytes: bytes, updatedBytes: 1, totalBytes: 1 });
     const watch = row('watch', { hexkeep: { ...measured(500, 1, 0.5), p50Ms: 3 }, etcd: measured(500, 1) });
@@ -247,7 +257,7 @@ it('gives the README its headlines, also those that Hexkeep loses or fails', () 
   expect(body(readmeSections({ small })['performance'] ?? '')).toEqual([
     '| puts | 500/s (400–700) | 1,000/s | **2.00× slower** |',
     '| linearizable gets | **failed** | 1,000/s | – |',
-    '| time without writes after `kill -9` of the leader | 2.00 ms | 2.00 ms | 1.00× faster |',
+    '| time without writes after `kill -9` of the leader | 2.00 ms | 2.00 ms | about the same |',
     '',
     'Measured on 2026-01-01 with Hexkeep 1.0.0, Node.js 20.0.0 and 2 cores, beside etcd 3.6.14.',
   ]);
