@@ -18,6 +18,11 @@ const cellsOf = (client: Client, during: () => unknown = () => {}) => {
     methods: {
       put: ({ texts }, { id, bytes }: { id: string; bytes: number }) => texts.put(id, 'x'.repeat(bytes)),
       putIn: ({ inCell }, cell: string) => inCell(cell).texts.put('foreign', 'x'.repeat(MIB)),
+      replace({ texts }, { old, ids, bytes }: { old: string; ids: string[]; bytes: number }) {
+        texts.delete(old);
+        for (const id of ids) texts.put(id, 'x'.repeat(bytes));
+      },
+      countTimers: ({ timers }, count: number) => idsOf(count).filter((name) => timers.has(name)).length,
       size: ({ texts }) => [...texts.values()].length,
       async read({ texts, notes, inCell, tx }, { single, others }: { single: number; others: number }) {
         for (const id of idsOf(single)) texts.put(id, '');
@@ -52,7 +57,24 @@ it('the state has up to 16 MiB, a call may read all of it, and only others can e
     await cells.collections('a').texts.put('direct', '');
     // A value may still be replaced by one that is not larger.
     await put('0');
+    await cells.at('a').replace({ old: '1', ids: ['new'], bytes: MIB - 200 });
+    await expect(cells.at('a').replace({ old: '2', ids: ['larger'], bytes: MIB })).rejects.toMatchObject(FULL);
     expect(await cells.at('a').size()).toBe(18);
+  }));
+
+it('a call may delete one value to add another in a cell that others have given over 10,000', () =>
+  inScene(async ({ client }) => {
+    const cells = cellsOf(client);
+    const { texts } = cells.collections('a');
+    const ids = idsOf(10_002);
+    for (let at = 0; at < ids.length; at += 100)
+      await client.atomically((tx) => {
+        for (const id of ids.slice(at, at + 100)) texts.in(tx).put(id, '');
+      });
+    await using _ = await cells.serve();
+    await cells.at('a').replace({ old: '0', ids: ['a'], bytes: 0 });
+    await expect(cells.at('a').replace({ old: '1', ids: ['b', 'c'], bytes: 0 })).rejects.toMatchObject(FULL);
+    expect(await cells.at('a').size()).toBe(10_002);
   }));
 
 it.each([0, 64])('a call that compares %i values of its state singly may read the rest of 110 keys', (single) =>
@@ -63,6 +85,14 @@ it.each([0, 64])('a call that compares %i values of its state singly may read th
     await expect(cells.at('a').read({ single, others: 128 - single })).rejects.toThrow('exceeds the 110 keys');
   }),
 );
+
+it('a call may ask for 110 timers', () =>
+  inScene(async ({ client }) => {
+    const cells = cellsOf(client);
+    await using _ = await cells.serve();
+    expect(await cells.at('a').countTimers(110)).toBe(0);
+    await expect(cells.at('a').countTimers(128)).rejects.toThrow('exceeds the 110 keys');
+  }));
 
 it.each(['messages', 'jobs', 'jobs with IDs'])('a call may add 100 %s, and adds none if they are too many', (kind) =>
   inScene(async ({ client }) => {

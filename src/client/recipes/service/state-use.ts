@@ -24,7 +24,12 @@ export class StateUse {
   }
 
   sizeOf(memory: Memory): Size {
-    return this.#sizes.get(memory) ?? this.#outer?.sizeOf(memory) ?? memory;
+    return this.#sizes.get(memory) ?? this.initialSizeOf(memory);
+  }
+
+  /** The size before the writes of this run. */
+  initialSizeOf(memory: Memory): Size {
+    return this.#outer?.sizeOf(memory) ?? memory;
   }
 
   setSize(memory: Memory, size: Size): void {

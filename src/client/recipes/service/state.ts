@@ -66,13 +66,17 @@ export class CellCollection<T, Input = T> {
     return lease === 0n ? { keepLease: false } : { lease };
   }
 
-  /** Accounts for the change of one value. Throws if that would enlarge the state beyond a limit. */
+  /**
+   * Accounts for the change of one value. Throws if the call would enlarge the state beyond a limit. Other writers can exceed the
+   * limits, and a call may then still use the space that it has freed.
+   */
   #resize(name: string, old: Uint8Array | undefined, next: Uint8Array | undefined): void {
     const bytesOf = (value: Uint8Array | undefined): number => (value === undefined ? 0 : name.length + value.length);
     const before = this.#use.sizeOf(this.#memory);
     const values = before.values + Number(next !== undefined) - Number(old !== undefined);
     const bytes = before.bytes + bytesOf(next) - bytesOf(old);
-    if (values > Math.max(before.values, STATE_VALUES_MAX) || bytes > Math.max(before.bytes, STATE_MIB_MAX * 2 ** 20))
+    const initial = this.#use.initialSizeOf(this.#memory);
+    if (values > Math.max(initial.values, STATE_VALUES_MAX) || bytes > Math.max(initial.bytes, STATE_MIB_MAX * 2 ** 20))
       throw serviceErrors.cellTooLarge(this.#memory.keys.cell, STATE_VALUES_MAX, STATE_MIB_MAX);
     this.#use.setSize(this.#memory, { values, bytes });
   }
