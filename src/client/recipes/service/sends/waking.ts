@@ -10,6 +10,9 @@ import type { GroupAccess } from '../../ownership/context.js';
 import type { Layout } from '../../ownership/layout.js';
 import { keepInGroup, wakeOp } from '../idle.js';
 
+/** A cell that is apart is forgotten after this long without a transaction. Its next one is then refused once more. */
+const APART_MS = 120_000;
+
 /** A cell of any group in the same namespace. */
 export interface Target {
   readonly layout: Layout;
@@ -21,8 +24,8 @@ export const resourceOf = ({ layout, cell }: Target): string => layout.resource(
 
 export class Waking {
   readonly #access: GroupAccess;
-  /** The `resourceOf` each cell that needs a request of its own. */
-  readonly #apart = new Set<string>();
+  /** The `resourceOf` each cell that needs a request of its own, and the time of its last use. The earliest comes first. */
+  readonly #apart = new Map<string, number>();
 
   constructor(access: GroupAccess) {
     this.#access = access;
@@ -30,8 +33,10 @@ export class Waking {
 
   /** Resolves to the operations for a transaction that stores sends or timers of distinct `targets`. It usually sends no request. */
   async prepare(targets: readonly Target[], options: CallOptions): Promise<RequestOpInit[]> {
+    this.#forgetUnused();
     const apart = targets.filter((target) => this.#apart.has(resourceOf(target)));
     const others = targets.filter((target) => !this.#apart.has(resourceOf(target)));
+    this.#remember(apart);
     // A user or a restore may have removed the cell since the last time.
     await Promise.all(apart.map(({ layout, cell }) => keepInGroup({ ...this.#access, layout }, cell, options)));
     return others.map(({ layout, cell }) => wakeOp(layout, cell));
@@ -40,7 +45,21 @@ export class Waking {
   /** Returns whether `error` may be the refusal of the operations for `targets`. Their next transaction then goes without them. */
   recoversFrom(error: unknown, targets: readonly Target[]): boolean {
     if (!errors.placedKeyAcrossPartitions.is(error)) return false;
-    for (const target of targets) this.#apart.add(resourceOf(target));
+    this.#remember(targets);
     return true;
+  }
+
+  #remember(targets: readonly Target[]): void {
+    for (const resource of targets.map(resourceOf)) {
+      this.#apart.delete(resource);
+      this.#apart.set(resource, this.#access.connection.environment.nowMs());
+    }
+  }
+
+  #forgetUnused(): void {
+    for (const [resource, usedMs] of this.#apart) {
+      if (this.#access.connection.environment.nowMs() - usedMs < APART_MS) return;
+      this.#apart.delete(resource);
+    }
   }
 }
