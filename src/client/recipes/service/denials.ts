@@ -6,8 +6,13 @@ import { storedKey } from '../../connection/namespace.js';
 import type { GroupAccess } from '../ownership/context.js';
 import { utf8 } from '../shared/reader.js';
 
-/** The refusal of a call may be that of its owner, whose method may also use other keys. */
-export function explainDenial({ connection, layout }: GroupAccess, error: unknown, isCall = false): unknown {
+/** Settles like `work`. The refusal of a call may be that of its owner, whose method may also use other keys. */
+export const explainingDenial = <T>(access: GroupAccess, work: Promise<T>, isCall = false): Promise<T> =>
+  work.catch((error: unknown) => {
+    throw explained(access, error, isCall);
+  });
+
+function explained({ connection, layout }: GroupAccess, error: unknown, isCall: boolean): unknown {
   // A method or a query may throw an error of its own with the same code.
   if (!errors.permissionDenied.is(error)) return error;
   const prefix = JSON.stringify(utf8(storedKey(connection, `${layout.name}/`)));

@@ -19,7 +19,7 @@ import { Caller, type Calling } from './caller.js';
 import { Cell } from './cell.js';
 import { cellCommits } from './cell-batcher.js';
 import type { Definition, Input, MethodInput, Output, Schemas } from './definition.js';
-import { explainDenial } from './denials.js';
+import { explainingDenial } from './denials.js';
 import { Expiry } from './expiry.js';
 import { MethodScopes, refusalOfCall } from './method-scope.js';
 import { namesOf, refuseOtherService } from './one-service.js';
@@ -171,23 +171,16 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
     checkOptions(options, serviceCallOptions);
     const { layout, closed, sender } = this.#calling;
     if (closed.aborted) throw clientErrors.closed();
-    try {
-      await traceSend(this.#calling, [cell, method], options.id, (trace) =>
-        sender.send(keysOf(layout, cell), method, input, options, trace),
-      );
-    } catch (error) {
-      throw explainDenial(this.#calling, error);
-    }
+    const sending = traceSend(this.#calling, [cell, method], options.id, (trace) =>
+      sender.send(keysOf(layout, cell), method, input, options, trace),
+    );
+    await explainingDenial(this.#calling, sending);
   }
 
   async #query(cell: string, query: (context: object) => unknown, options?: CallOptions): Promise<unknown> {
     const { layout, closed, queries } = this.#calling;
     if (closed.aborted) throw clientErrors.closed();
-    try {
-      return await queries.run(this.#definition, keysOf(layout, cell), query, options);
-    } catch (error) {
-      throw explainDenial(this.#calling, error);
-    }
+    return await explainingDenial(this.#calling, queries.run(this.#definition, keysOf(layout, cell), query, options));
   }
 
   async #call(cell: string, method: string, input: unknown, options?: ServiceCallOptions): Promise<unknown> {
@@ -196,11 +189,8 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
     if (closed.aborted) throw unsentError(cell, request, clientErrors.closed());
     const open = (): Caller => new Caller(this.#calling, keysOf(layout, cell), () => callers.delete(cell));
     const caller = getOrAdd(callers, cell, open);
-    try {
-      return await traceCall(this.#calling, 'call', [cell, method], request, (sent) => caller.call(sent));
-    } catch (error) {
-      throw explainDenial(this.#calling, error, true);
-    }
+    const result = traceCall(this.#calling, 'call', [cell, method], request, (sent) => caller.call(sent));
+    return await explainingDenial(this.#calling, result, true);
   }
 
   /** Returns the collections of a cell in the store, to read, follow, watch or write them without a call. The owner sees such writes. */
@@ -254,11 +244,7 @@ export class Service<Collections extends Schemas = Schemas, M = unknown, Q = unk
    * FAILED_PRECONDITION if the group has another service.
    */
   async serve(options: ServeOptions = {}): Promise<CellWorker> {
-    try {
-      return await this.#serve(options);
-    } catch (error) {
-      throw explainDenial(this.#calling, error);
-    }
+    return await explainingDenial(this.#calling, this.#serve(options));
   }
 
   async #serve(options: ServeOptions): Promise<CellWorker> {
