@@ -45,13 +45,14 @@ export class Copy {
 interface Entry {
   readonly copy: Promise<Copy>;
   readonly closing: AbortController;
-  isUsed: boolean;
 }
 
 export class Copies {
   readonly #access: GroupAccess;
   readonly #closed: AbortSignal;
   readonly #entries = new Map<string, Entry>();
+  /** The cells whose copies were asked for since the last sweep. */
+  readonly #used = new Set<string>();
   /** The memory of the cells that this process owns, which need no second watch. */
   readonly #lent = new Map<string, Memory>();
   /** Set while there are entries. */
@@ -88,7 +89,7 @@ export class Copies {
   open(keys: CellKeys): Promise<Copy> {
     if (this.#closed.aborted) throw clientErrors.closed();
     const entry = getOrAdd(this.#entries, keys.cell, () => this.#load(keys));
-    entry.isUsed = true;
+    this.#used.add(keys.cell);
     this.#sweepLater();
     return entry.copy;
   }
@@ -104,16 +105,14 @@ export class Copies {
       return new Copy(keys, cache);
     });
     copy.catch(forget);
-    return { copy, closing, isUsed: true };
+    return { copy, closing };
   }
 
   #sweepLater(): void {
     this.#sweep ??= this.#access.connection.environment.after(UNUSED_MS, () => {
       this.#sweep = undefined;
-      for (const [cell, entry] of this.#entries) {
-        if (!entry.isUsed) this.#close(cell, entry);
-        entry.isUsed = false;
-      }
+      for (const [cell, entry] of this.#entries) if (!this.#used.has(cell)) this.#close(cell, entry);
+      this.#used.clear();
       if (this.#entries.size > 0) this.#sweepLater();
     });
   }
