@@ -174,3 +174,43 @@ it.each(['enqueue', 'enqueueIn', 'an enqueue that it does not await'] as const)(
       expect([seen, await queue.counts()]).toMatchObject([[1, 2, 3], { delayed: 1, ready: 0, active: 0 }]);
     }),
 );
+
+it.each(['its own ID', 'another ID'])(
+  'deleting the keys of an ended job is no direct write of a method that adds a job with %s',
+  (whose) =>
+    inScene(async ({ client, session, sleep }) => {
+      const queue = client.queue.open('q');
+      await queue.enqueue(null, { id: 'a', keepIdMs: 0 });
+      // Like a worker of 0.5.0, this leaves the keys of the ID.
+      const job = await queue.claim(session);
+      await client.kv.txn().do(job.ackOp()).commit();
+      // Another ID starts a sweep only once this time has passed.
+      await sleep(61_000);
+      let runs = 0;
+      let onRead = (): void => {};
+      const hasRead = new Promise<void>((resolve) => {
+        onRead = resolve;
+      });
+      const service = client.ownership.group('g').service({
+        methods: {
+          async add({ tx }) {
+            runs++;
+            await tx.get('shared');
+            if (whose === 'its own ID') await queue.tryEnqueueIn(tx, null, { id: 'a' });
+            else {
+              const op = await queue.enqueueOp(null, { id: 'b' });
+              tx.include(() => ({ op }));
+            }
+            onRead();
+            await sleep(200);
+          },
+        },
+      });
+      await using _worker = await service.serve();
+      const called = service.at('cell').add();
+      await hasRead;
+      await client.kv.put('shared', 'causes a conflict');
+      await called;
+      expect([runs, (await queue.counts()).ready]).toEqual([2, 1]);
+    }),
+);
