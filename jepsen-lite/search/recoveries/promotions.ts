@@ -88,6 +88,7 @@ async function checkReport(pair: Pair, { source: verdict, warning }: StandbyProm
   const { scene, active: source, other: standby } = pair;
   scene.trace?.(`the promotion reports: ${warning}`);
   const serves = source.isUp && (await source.accepts(`strays/${scene.nextId()}`));
-  const isRight = verdict === 'unreachable' ? !standby.reaches(source) : verdict === (serves ? 'serving' : 'stopped');
+  const isUnverified = verdict === 'unreachable' || verdict === 'unconfirmed';
+  const isRight = isUnverified ? !standby.reaches(source) : verdict === (serves ? 'serving' : 'stopped');
   scene.expect(isRight, `the source ${serves ? 'serves' : 'does not serve'}, but the promotion reports: ${warning}`);
 }

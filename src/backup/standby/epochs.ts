@@ -19,6 +19,8 @@ import {
 export interface Role extends ClusterRole {
   readonly cluster: Counterpart;
   readonly state: FailoverState;
+  /** Whether it comes from Describe, which says `superseded` before all partitions have stopped. */
+  readonly isDescribed?: boolean;
 }
 
 export const roleOf = (role: ClusterRole): Role => ({
@@ -38,6 +40,7 @@ export function describedRole(described: DescribeResponse, known: Counterpart, o
     ...ClusterRole.empty(),
     cluster: isKnown ? known : { ...known, clusterId, incarnationId },
     isReadOnly: isStandby,
+    isDescribed: true,
     state: {
       ...FailoverState.empty(),
       epoch,

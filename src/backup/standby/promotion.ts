@@ -122,7 +122,7 @@ function sourceReport(
   met: Meeting | undefined,
   isReached: boolean,
 ): [source: string, text: string] {
-  if (met === undefined) {
+  if (met === undefined || (met.role?.isDescribed && met.role.state.superseded)) {
     const later = counterpart?.urls.length
       ? 'Keep clients away from it until "kvctl standby status" there reports the state superseded.'
       : NEVER_STOPS;

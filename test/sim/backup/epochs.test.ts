@@ -80,6 +80,20 @@ it('does not report a source as stopped while one of its partitions has not', ()
     { partitions: 2 },
   ));
 
+it('does not report a source as stopped from its public description, which does not show its partitions', () =>
+  withStandby(
+    async (scene, source, standby) => {
+      const groups = [...(source.node(source.names[0] as string)?.services.router.groups ?? [])];
+      const cut = groups[1] as (typeof groups)[number];
+      vi.spyOn(cut, 'propose').mockImplementation(() => Promise.reject(errors.timeout()));
+      await promote(standby, FORCE);
+      scene.around = () => Promise.reject(errors.authFailed());
+      expect((await promote(standby, FORCE)).source).toBe('unconfirmed');
+      expect(cut.store.standby.isReadOnly).toBe(false);
+    },
+    { partitions: 2 },
+  ));
+
 it('stops a running source at a forced promotion, which another one takes back', () =>
   withStandby(async (scene, source, standby) => {
     const { kv, local } = scene.regional();
