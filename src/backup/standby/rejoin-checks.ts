@@ -46,7 +46,7 @@ export function checkSource(rejoining: Rejoining, force: boolean): void {
 /** Why the operator may have named the wrong source, or the rejoin might not finish. */
 function doubtAbout(rejoining: Rejoining): string | undefined {
   const { own, hasKeys, source, hasEpochs } = rejoining;
-  if (!hasEpochs && source.revision < own.revision)
+  if ((!hasEpochs || !isPrimary(source)) && source.revision < own.revision)
     return `is at revision ${source.revision} and cannot skip any, so this one would serve no keys until that has passed ${own.revision}`;
   if (hasKeys && source.revision <= 1 && othersIn(source.state).length === 0)
     return 'is new or has been emptied, and this one has keys';

@@ -248,6 +248,17 @@ it('keeps the last copy at a standby whose source has been emptied', () =>
     expect(await operatorOf(second).kv.getText('eu/ride')).toBe('real');
   }));
 
+it('does not begin a reload that would wait for the revisions of a source that is itself a standby', () =>
+  withStandby(async (scene, first, second) => {
+    const third = await thirdCluster(scene);
+    await put(first);
+    await scene.sleep(500);
+    await restore(scene, third, await saveSnapshot(second), second);
+    await expect(rejoinAt(third, second)).rejects.toThrow('cannot skip any');
+    expect((await statusOf(third)).state).toBe('superseded');
+    await rejoinAt(third, first);
+  }));
+
 it('does not stop a cluster whose snapshot could not be saved, because a partition has no quorum', () =>
   withStandby(async (scene, first) => {
     const third = await thirdCluster(scene, 3, { partitions: 3, replicationFactor: 1 });
