@@ -37,10 +37,10 @@ export interface RejoinOptions {
   /** Accepts a source that suggests a confusion of the two clusters. */
   readonly force?: boolean;
   /**
-   * Called before a cluster that serves or copies may be stopped. If it throws, nothing changes, and the rejoin succeeds only
+   * Called before a cluster that serves or copies may be stopped. If it rejects, nothing changes, and the rejoin succeeds only
    * if the cluster already follows that source.
    */
-  beforeStop?(): void;
+  beforeStop?(status: StandbyStatus): Promise<void>;
   /** Must store the whole snapshot file durably: the cluster discards its data once this resolves. */
   saveSnapshot(file: AsyncIterable<Uint8Array>): Promise<void>;
   /** Gets the changes that the source seems to lack. Only the snapshot is certain to have them all. */
@@ -64,7 +64,7 @@ export async function rejoin(connection: Connection, options: RejoinOptions): Pr
     options.saveSnapshot(encodeSnapshot(sourceOver(connection).base(signal), SnapshotFormat.withMovedKeys));
   const status = await connection.unary(StandbyService.status, {}, 'read', { signal });
   try {
-    if (needsCheckBeforeStop(status, source)) options.beforeStop?.();
+    if (needsCheckBeforeStop(status, source)) await options.beforeStop?.(status);
   } catch (refusal) {
     const current = mayStop(status, source) ? undefined : await confirmCopying(connection, source, signal);
     if (current === undefined) throw refusal;

@@ -19,7 +19,9 @@ function certificatesOf(config: NodeConfig, side: 'client' | 'peer'): () => Prom
 async function diskOf(directory: DiskSpace['directory'], path: string | undefined): Promise<DiskSpace[]> {
   if (path === undefined) return [];
   const space = await spaceAt(path);
-  return space === undefined ? [] : [{ directory, path, ...space }];
+  return space === undefined
+    ? []
+    : [{ directory, path, availableBytes: space.availableBytes, sizeBytes: space.sizeBytes }];
 }
 
 export function realMachine(config: NodeConfig): Machine {

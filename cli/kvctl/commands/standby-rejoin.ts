@@ -1,7 +1,6 @@
 import { lstatSync } from 'node:fs';
 import { access, constants } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { StandbyService } from '../../../proto/gen/standby.js';
 import { mayStop } from '../../../src/backup/standby/rejoin-checks.js';
 import type { Connection } from '../../../src/client/connection/connection.js';
 import { sealFile } from '../../../src/disk/encryption/sealed-file.js';
@@ -17,7 +16,7 @@ import { PartFile } from '../part-file.js';
 import { printsJson, writeLine } from '../plain-output.js';
 import { untilInterrupted } from '../signals.js';
 import { asExit, type KeyFlag, keysOf } from '../snapshot-file.js';
-import { roomIn, type Shortage, shortageIn } from '../snapshot-space.js';
+import { type Shortage, shortageIn } from '../snapshot-space.js';
 import { fromUtf8, toUtf8, warn, writeError } from '../text.js';
 import { stateText, withFlagNames } from './standby.js';
 
@@ -48,7 +47,7 @@ async function checkSpace(
   signal: AbortSignal,
 ): Promise<void> {
   const blocks = () => sourceOver(connection).base(signal);
-  const shortage = await shortageIn(folder, await roomIn(folder), blocks).catch((error: unknown): Shortage => {
+  const shortage = await shortageIn(folder, blocks).catch((error: unknown): Shortage => {
     signal.throwIfAborted();
     return { isCertain: false, message: `the snapshot's size is unknown, so it may not fit: ${messageOf(error)}` };
   });
@@ -92,10 +91,15 @@ export const standbyRejoin: Run = async (context, [given = '']) => {
         `the history up to revision ${compactRevision} is compacted, so the file has only each key's last change of that period`,
       );
   };
-  // No interrupted attempt can have written the file, because the cluster has not stopped yet.
-  const beforeStop = (): void => {
+  const beforeStop: RejoinOptions['beforeStop'] = async (status) => {
+    // No interrupted attempt can have written the file, because the cluster has not stopped yet.
     if (file !== '' && lstatSync(file, { throwIfNoEntry: false }) !== undefined)
       throw new ExitError(Exit.error, `${given} exists: name a new file. Nothing was changed`);
+    if (!mayStop(status, source)) return;
+    // A standby that has not stopped may turn out to follow this source already, and then saves nothing.
+    const isNeeded = stateText(status) !== 'following';
+    await checkSpace(connection, folder, isNeeded, signal);
+    isSpaceChecked = isNeeded;
   };
   const onLoading = (): void =>
     writeError('Comparing the keys with the source; this continues if kvctl is interrupted\n');
@@ -103,13 +107,6 @@ export const standbyRejoin: Run = async (context, [given = '']) => {
     // The first step may stop a cluster that serves or copies, so a wrong path must fail before it.
     if (source.length > 0 || file !== '' || flags.snapshotDir !== '')
       for (const path of [folder, ...(file === '' ? [] : [dirname(file)])]) await access(`${path}/`, constants.W_OK);
-    const status = await connection.unary(StandbyService.status, {}, 'read', { signal });
-    if (mayStop(status, source)) {
-      // A standby that has not stopped may turn out to follow this source already, and then saves nothing.
-      const isNeeded = stateText(status) !== 'following';
-      await checkSpace(connection, folder, isNeeded, signal);
-      isSpaceChecked = isNeeded;
-    }
     const options = { source, force, beforeStop, saveSnapshot, save, onLoading, onProblem: warn, signal };
     const { wasFollowing, revision } = await rejoin(connection, options);
     if (isJson) writeLine(JSON.stringify({ already_following: wasFollowing, revision, saved, snapshot }));
