@@ -33,16 +33,19 @@ export async function reporting<T>(context: Context, work: Promise<T>): Promise<
   }
 }
 
-/** A command whose first argument is the name of a recipe. */
+/** A command whose first argument is the name of a recipe. With `kind`, a name without keys gets a warning. */
 export const onRecipe =
-  (action: (target: Target) => Promise<void>): Run =>
+  (action: (target: Target) => Promise<void>, kind?: KeylessKind): Run =>
   async (context, args) => {
     const [given = '', ...rest] = args.map(toUtf8);
     // Shells and the dashboard complete a name to its prefix.
     const name = given.replace(/\/+$/, '');
     if (name === '') refuse('the name is missing; "kvctl recipe list" shows the names');
     if (rest.includes('')) refuse('an argument is empty');
-    await reporting(context, action({ context, client: await context.client(), name, rest }));
+    const target = { context, client: await context.client(), name, rest };
+    // The action may delete the last key, so this comes first.
+    if (kind !== undefined) await reporting(context, warnIfNoKeys(target, kind));
+    await reporting(context, action(target));
   };
 
 /** Ends the program with a message that is ordinary text. */
@@ -65,7 +68,7 @@ export async function requireGroup({ client, name }: Target): Promise<void> {
 type KeylessKind = 'queue' | 'outbox' | 'saga';
 
 /** These recipes may have no key while they are empty, so a name without keys is not an error. */
-export async function warnIfNoKeys({ client, name }: Target, kind: KeylessKind): Promise<void> {
+async function warnIfNoKeys({ client, name }: Target, kind: KeylessKind): Promise<void> {
   try {
     const { kvs } = await client.kv.prefix(`${name}/`, { keysOnly: true, limit: 1 });
     if (kvs.length > 0) return;
@@ -123,8 +126,6 @@ export async function printCount(context: Context, count: number, done: string):
 }
 
 interface Change {
-  /** If set, a name without keys gets a warning. */
-  readonly kind?: KeylessKind;
   /** As in `retried`. */
   readonly done: string;
   /** What an ID must be, as in `a dead letter`. */
@@ -143,8 +144,6 @@ export async function changeEach(target: Target, change: Change): Promise<void> 
   const [flag, selected] = change.selection ?? [];
   if (rest.length > 0 && selected !== undefined) refuse(`give IDs or ${flag}, but not both`);
   if (rest.length === 0 && selected === undefined) refuse(`give IDs${flag ? ` or ${flag}` : ''} after the name`);
-  // The changes may delete the last key, so this comes first.
-  if (change.kind !== undefined) await warnIfNoKeys(target, change.kind);
   let count = 0;
   const missed: string[] = [];
   for await (const { id } of selected ?? [...new Set(rest)].map((id) => ({ id }))) {
