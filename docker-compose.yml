@@ -15,7 +15,8 @@ x-member: &member
   restart: unless-stopped
   stop_grace_period: 15s
   configs: [join-token]
-  # This is a variable, because an image of 0.5.0 would not start with the flag.
+  # This is a variable, because an image of 0.5.0 would not start with the flag. That image also needs the loopback in
+  # --host-whitelist for its health check, because it does not know the entry "private".
   environment:
     ETCD_COMPACT_BEFORE_QUOTA: 'true'
   # LevelDB keeps its table files open, so raise the open-file limit.
@@ -40,7 +41,7 @@ services:
       - --bootstrap-expect=3
       - --auto-compaction-retention=1h
       - --cors=loopback,${HEXKEEP_CORS:-}
-      - --host-whitelist=private,node1,node2,node3,${HEXKEEP_HOST_WHITELIST:-}
+      - --host-whitelist=private,localhost,127.0.0.1,node1,node2,node3,${HEXKEEP_HOST_WHITELIST:-}
     ports: ['127.0.0.1:2379:2379']
     volumes: ['node1:/data']
 
@@ -59,7 +60,7 @@ services:
       - --bootstrap-expect=3
       - --auto-compaction-retention=1h
       - --cors=loopback,${HEXKEEP_CORS:-}
-      - --host-whitelist=private,node1,node2,node3,${HEXKEEP_HOST_WHITELIST:-}
+      - --host-whitelist=private,localhost,127.0.0.1,node1,node2,node3,${HEXKEEP_HOST_WHITELIST:-}
     ports: ['127.0.0.1:22379:2379']
     volumes: ['node2:/data']
 
@@ -78,7 +79,7 @@ services:
       - --bootstrap-expect=3
       - --auto-compaction-retention=1h
       - --cors=loopback,${HEXKEEP_CORS:-}
-      - --host-whitelist=private,node1,node2,node3,${HEXKEEP_HOST_WHITELIST:-}
+      - --host-whitelist=private,localhost,127.0.0.1,node1,node2,node3,${HEXKEEP_HOST_WHITELIST:-}
     ports: ['127.0.0.1:32379:2379']
     volumes: ['node3:/data']
 

@@ -11,6 +11,7 @@ import { freePorts } from '../../src/net/free-ports.js';
 import { compose, read, type Service, services } from '../deploy/compose-file.js';
 import { removeFolder, temporaryFolder, track } from '../support/harness/cleanup.js';
 import { KVD, ROOT } from '../support/harness/paths.js';
+import { hasRelease, kvdOf, RELEASE_0_5 } from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
 
 interface Member {
@@ -44,8 +45,8 @@ const withLocalUrls = (text: string, self: number): string =>
     return `127.0.0.1:${ports[2 * member + (port === '2380' ? 1 : 0)]}`;
   });
 
-function start(member: number, args: readonly string[], variables: Record<string, string> = {}): void {
-  const child = spawn(process.execPath, [KVD, ...args], { stdio: 'ignore', env: { ...process.env, ...variables } });
+function start(member: number, args: readonly string[], variables: Record<string, string> = {}, kvd = KVD): void {
+  const child = spawn(process.execPath, [kvd, ...args], { stdio: 'ignore', env: { ...process.env, ...variables } });
   track(child);
   running.set(member, child);
 }
@@ -103,7 +104,7 @@ async function expectReplacement(
 describe('the commands of docker-compose.yml', { timeout: 90_000 }, () => {
   const serviceOf = (member: number): Service => services[member]?.[1] as Service;
 
-  function startService(member: number, command = serviceOf(member).command): void {
+  function startService(member: number, command = serviceOf(member).command, kvd = KVD): void {
     const paths = new Map([['/data', dataOf(member)]]);
     for (const name of serviceOf(member).configs) {
       const path = join(folder, `${name}${member}`);
@@ -115,6 +116,7 @@ describe('the commands of docker-compose.yml', { timeout: 90_000 }, () => {
       member,
       command.map((flag) => withLocalUrls(local(flag), member)),
       serviceOf(member).environment,
+      kvd,
     );
   }
 
@@ -132,6 +134,13 @@ describe('the commands of docker-compose.yml', { timeout: 90_000 }, () => {
     for (const member of ALL) expect(await isHealthy(member)).toBe(true);
     await stop(0, 'SIGKILL');
     expect(await isHealthy(0)).toBe(false);
+  });
+
+  it.runIf(hasRelease(RELEASE_0_5))('also start members of 0.5.0 that answer their health checks', async () => {
+    const kvd = await kvdOf(RELEASE_0_5);
+    for (const member of ALL) startService(member, undefined, kvd);
+    await untilReady(ALL);
+    for (const member of ALL) expect(await isHealthy(member)).toBe(true);
   });
 
   it('open volumes that were created with --initial-cluster, and replace a member whose volume is emptied', async () => {
