@@ -33,19 +33,16 @@ export async function reporting<T>(context: Context, work: Promise<T>): Promise<
   }
 }
 
-/** A command whose first argument is the name of a recipe. With `kind`, a name without keys gets a warning. */
+/** A command whose first argument is the name of a recipe. */
 export const onRecipe =
-  (action: (target: Target) => Promise<void>, kind?: KeylessKind): Run =>
+  (action: (target: Target) => Promise<void>): Run =>
   async (context, args) => {
     const [given = '', ...rest] = args.map(toUtf8);
     // Shells and the dashboard complete a name to its prefix.
     const name = given.replace(/\/+$/, '');
     if (name === '') refuse('the name is missing; "kvctl recipe list" shows the names');
     if (rest.includes('')) refuse('an argument is empty');
-    const target = { context, client: await context.client(), name, rest };
-    // The action may delete the last key, so this comes first.
-    if (kind !== undefined) await reporting(context, warnIfNoKeys(target, kind));
-    await reporting(context, action(target));
+    await reporting(context, action({ context, client: await context.client(), name, rest }));
   };
 
 /** Ends the program with a message that is ordinary text. */
@@ -68,7 +65,7 @@ export async function requireGroup({ client, name }: Target): Promise<void> {
 type KeylessKind = 'queue' | 'outbox' | 'saga';
 
 /** These recipes may have no key while they are empty, so a name without keys is not an error. */
-async function warnIfNoKeys({ client, name }: Target, kind: KeylessKind): Promise<void> {
+export async function warnIfNoKeys({ client, name }: Target, kind: KeylessKind): Promise<void> {
   try {
     const { kvs } = await client.kv.prefix(`${name}/`, { keysOnly: true, limit: 1 });
     if (kvs.length > 0) return;
@@ -126,6 +123,8 @@ export async function printCount(context: Context, count: number, done: string):
 }
 
 interface Change {
+  /** If set, a name without keys gets a warning. */
+  readonly kind?: KeylessKind;
   /** As in `retried`. */
   readonly done: string;
   /** What an ID must be, as in `a dead letter`. */
@@ -144,6 +143,8 @@ export async function changeEach(target: Target, change: Change): Promise<void> 
   const [flag, selected] = change.selection ?? [];
   if (rest.length > 0 && selected !== undefined) refuse(`give IDs or ${flag}, but not both`);
   if (rest.length === 0 && selected === undefined) refuse(`give IDs${flag ? ` or ${flag}` : ''} after the name`);
+  // The changes may delete the last key, so this comes first.
+  if (change.kind !== undefined) await warnIfNoKeys(target, change.kind);
   let count = 0;
   const missed: string[] = [];
   for await (const { id } of selected ?? [...new Set(rest)].map((id) => ({ id }))) {

@@ -3,12 +3,14 @@
 import type { DeadLetter, Queue } from '../../../src/client/index.js';
 import type { Run } from '../command-spec.js';
 import type { ReportRecord } from '../printers/report.js';
-import { changeEach, limited, onRecipe, print } from './command.js';
+import { changeEach, limited, onRecipe, print, warnIfNoKeys } from './command.js';
 import { queueRecord } from './records.js';
 
-export const status = onRecipe(async ({ context, client, name }) => {
+export const status = onRecipe(async (target) => {
+  const { context, client, name } = target;
+  await warnIfNoKeys(target, 'queue');
   await print(context, '', { title: 'queues', records: [queueRecord(name, await client.queue.open(name).status())] });
-}, 'queue');
+});
 
 const letterRecord = ({ id, attempts, error = '', value }: DeadLetter): ReportRecord => [
   ['id', id],
@@ -17,10 +19,12 @@ const letterRecord = ({ id, attempts, error = '', value }: DeadLetter): ReportRe
   ['value', JSON.stringify(value) ?? ''],
 ];
 
-export const dead = onRecipe(async ({ context, client, name }) => {
+export const dead = onRecipe(async (target) => {
+  const { context, client, name } = target;
+  await warnIfNoKeys(target, 'queue');
   const letters = await limited(context, client.queue.open(name).deadLetters());
   await print(context, 'No dead letters.', { title: 'dead_letters', records: letters.map(letterRecord) });
-}, 'queue');
+});
 
 const onDeadLetters = (done: string, apply: (queue: Queue, id: string) => Promise<boolean>): Run =>
   onRecipe((target) => {
@@ -29,8 +33,14 @@ const onDeadLetters = (done: string, apply: (queue: Queue, id: string) => Promis
       '--all',
       target.context.options<{ all: boolean }>().all ? queue.deadLetters() : undefined,
     ] as const;
-    return changeEach(target, { done, expected: 'a dead letter', selection, apply: (id) => apply(queue, id) });
-  }, 'queue');
+    return changeEach(target, {
+      kind: 'queue',
+      done,
+      expected: 'a dead letter',
+      selection,
+      apply: (id) => apply(queue, id),
+    });
+  });
 
 export const retry = onDeadLetters('retried', (queue, id) => queue.requeue(id));
 export const discard = onDeadLetters('discarded', (queue, id) => queue.discard(id));

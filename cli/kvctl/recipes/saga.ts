@@ -4,7 +4,7 @@ import type { SagaRecords, SagaState, SagaStatus } from '../../../src/client/ind
 import type { Context } from '../context.js';
 import { refuse } from '../exit.js';
 import type { ReportRecord } from '../printers/report.js';
-import { changeEach, limited, onRecipe, print } from './command.js';
+import { changeEach, limited, onRecipe, print, warnIfNoKeys } from './command.js';
 import { sagaRecord } from './records.js';
 
 const ENDED: readonly SagaState[] = ['completed', 'compensated', 'stuck'];
@@ -27,24 +27,34 @@ async function* inState(sagas: SagaRecords, state: SagaState | undefined): Async
   for await (const saga of sagas.list()) if (state === undefined || saga.state === state) yield saga;
 }
 
-export const status = onRecipe(async ({ context, client, name }) => {
+export const status = onRecipe(async (target) => {
+  const { context, client, name } = target;
+  await warnIfNoKeys(target, 'saga');
   const summary = await client.saga.open(name).summary();
   const stuck = { title: 'stuck', records: summary.firstStuck.map(runRecord) };
   await print(context, '', { title: 'sagas', records: [sagaRecord(name, summary)] }, stuck);
-}, 'saga');
+});
 
-export const list = onRecipe(async ({ context, client, name }) => {
+export const list = onRecipe(async (target) => {
+  const { context, client, name } = target;
   const state = stateFlag(context, ['running', 'compensating', ...ENDED]);
+  await warnIfNoKeys(target, 'saga');
   const sagas = await limited(context, inState(client.saga.open(name), state));
   await print(context, `No ${state ? `${state} ` : ''}sagas.`, { title: 'sagas', records: sagas.map(runRecord) });
-}, 'saga');
+});
 
 export const retry = onRecipe((target) => {
   const sagas = target.client.saga.open(target.name);
   const stuck = target.context.options<{ all: boolean }>().all ? inState(sagas, 'stuck') : undefined;
   const apply = (id: string) => sagas.retry(id);
-  return changeEach(target, { done: 'retried', expected: 'a stuck saga', selection: ['--all', stuck], apply });
-}, 'saga');
+  return changeEach(target, {
+    kind: 'saga',
+    done: 'retried',
+    expected: 'a stuck saga',
+    selection: ['--all', stuck],
+    apply,
+  });
+});
 
 export const discard = onRecipe((target) => {
   const sagas = target.client.saga.open(target.name);
@@ -52,9 +62,10 @@ export const discard = onRecipe((target) => {
   const selection = ['--state', state && inState(sagas, state)] as const;
   const expected = 'a completed, compensated or stuck saga';
   return changeEach(target, {
+    kind: 'saga',
     done: 'discarded',
     expected,
     selection,
     apply: (id) => sagas.forget(id, state && { state }),
   });
-}, 'saga');
+});
