@@ -45,6 +45,7 @@ export const BENCHMARKS = {
     'recipes/service',
     'a busy cell, a lone call and a takeover in a cell service, beside guarded transactions',
   ],
+  cells: ['recipes/cells', 'the calls, reads and sends of a cell service, beside Restate and workerd'],
   city: ['recipes/city', "the guide's dispatcher with the drivers and rides of a city, for any duration"],
   'ownership-load': ['recipes/ownership-load', 'deploys, a jump of the load and 100,000 cells, with real workers'],
   'ownership-balance': ['recipes/ownership-balance', 'the balance under a moving peak, in a deterministic model'],
