@@ -444,12 +444,18 @@ const upkeep: readonly Step[] = [
   {
     name: 'hashkv: equal on all members',
     run: async (session) => {
-      const { header } = await caller(session).unary(KVService.range, { key: b('a') });
-      const answers = await Promise.all(
-        [0, 1, 2].map((m) => caller(session, m).unary(MaintenanceService.hashKV, { revision: header?.revision ?? 0 })),
-      );
+      const hashAt = async (member: number) => {
+        // HashKV is local, so a linearizable read must first bring the member up to the compaction.
+        const { header } = await caller(session, member).unary(KVService.range, { key: b('a') });
+        return caller(session, member).unary(MaintenanceService.hashKV, { revision: header?.revision ?? 0 });
+      };
+      const answers = await Promise.all([0, 1, 2].map(hashAt));
       const [first] = answers;
-      return { equal: answers.every((a) => a.hash === first?.hash), compacted: first?.compactRevision };
+      const compaction = withOwnRevisions(session, { revision: 10 });
+      return {
+        equal: answers.every((a) => a.hash === first?.hash),
+        namesCompaction: answers.every((a) => a.compactRevision === compaction.revision),
+      };
     },
   },
   {
