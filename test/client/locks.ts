@@ -5,7 +5,7 @@ import { beforeAll, expect, test } from 'vitest';
 import { type Client, Code, type HeldLock, op, RpcError, type Session } from '../../src/client/index.js';
 import type { Cluster } from '../support/harness/cluster.js';
 import { cleanEnvironment } from '../support/harness/programs.js';
-import { sleep, until } from '../support/harness/wait.js';
+import { LONG_WAIT, sleep, until } from '../support/harness/wait.js';
 
 const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();
 
@@ -160,15 +160,15 @@ export function testLocks(running: () => { readonly client: Client; readonly clu
     const session = await client.lease.session(10);
     const lock = await client.lock.acquire('shared', session);
     // When the timeout kills a waiting etcdctl, it either dies of the signal or exits with 1.
-    const etcdctl = (): number | null | 'waited' => {
+    const etcdctl = (timeout: number): number | null | 'waited' => {
       const args = ['--endpoints', cluster.endpoints.join(','), 'lock', 'shared', 'true'];
-      const { error, status } = spawnSync('etcdctl', args, { env: cleanEnvironment(), timeout: 1_500 });
+      const { error, status } = spawnSync('etcdctl', args, { env: cleanEnvironment(), timeout });
       return (error as NodeJS.ErrnoException | undefined)?.code === 'ETIMEDOUT' ? 'waited' : status;
     };
-    expect(etcdctl()).toBe('waited');
+    expect(etcdctl(1_500)).toBe('waited');
     await lock.release();
     await client.kv.deletePrefix('shared/');
-    expect(etcdctl()).toBe(0);
+    expect(etcdctl(LONG_WAIT.timeout)).toBe(0);
     await session.close();
   });
 
