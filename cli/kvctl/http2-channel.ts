@@ -19,15 +19,13 @@ import { NO_CONNECTION, statusError } from '../../src/client/connection/status-e
 import type { createSecurer, Securer } from '../../src/client/connection/tls.js';
 import { getOrAdd } from '../../src/collections.js';
 import { Code, type RpcError } from '../../src/errors.js';
-import { lookupBothFamilies } from '../../src/net/lookup.js';
+import { ADDRESS_TIMEOUT_MS, lookupBothFamilies } from '../../src/net/lookup.js';
 import { backoffMs } from '../../src/runtime/retry.js';
 import { startTimer } from '../../src/timer.js';
 import { type Http2Call, startCall } from './http2-call.js';
 
 const RECONNECT_DELAY_MS_MIN = 100;
 const RECONNECT_DELAY_MS_MAX = 1_000;
-/** How long one address of a host is tried before the next. Node's 250 ms is less than some round trips. */
-const ADDRESS_TIMEOUT_MS = 1_000;
 /** With HTTP/2's default window, a response would arrive at 64 KiB for each round trip. */
 const WINDOW_BYTES = 4 * 2 ** 20;
 /** `grpc-timeout` has at most eight digits. A longer timeout is enforced only here. */

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { expect, it, onTestFinished } from 'vitest';
+import { type AddressInfo, Socket } from 'node:net';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { REPAIRING, STARTING, WAITING_FOR_SPACE } from '../../src/errors/waiting-reasons.js';
 import { errors } from '../../src/errors.js';
 import { limits } from '../../src/limits.js';
@@ -28,6 +28,19 @@ it.each([
 ])('explains a timeout if %s', async (_, body, expected) => {
   const endpoint = await serve((_, response) => response.end(body));
   expect(await explainTimeout(endpoint, undefined)).toContain(expected);
+});
+
+it.each([
+  [1_000, 500],
+  [5_000, 1_000],
+])('with a timeout of %i ms, gives each address of a host %i ms to connect', async (timeoutMs, addressMs) => {
+  const endpoint = await serve((_, response) => response.end(metrics(1)));
+  const connect = vi.spyOn(Socket.prototype, 'connect');
+  onTestFinished(() => connect.mockRestore());
+  await fetchMetrics(endpoint, undefined, timeoutMs);
+  expect(connect.mock.calls.flat(2)).toContainEqual(
+    expect.objectContaining({ autoSelectFamilyAttemptTimeout: addressMs }),
+  );
 });
 
 it('waits for a health check that itself waits for a partition', async () => {

@@ -8,7 +8,7 @@ import type { TlsOptions } from '../../src/client/index.js';
 import { socketHostOf } from '../../src/config.js';
 import { REPAIRING, UPGRADING, WAITING_FOR_READS, WAITING_FOR_SPACE } from '../../src/errors/waiting-reasons.js';
 import { errors, explainTlsError } from '../../src/errors.js';
-import { lookupBothFamilies } from '../../src/net/lookup.js';
+import { ADDRESS_TIMEOUT_MS, lookupBothFamilies } from '../../src/net/lookup.js';
 import { groupText, listText } from '../../src/observability/doctor/wording.js';
 
 /** Timeout of one probe. It adds to the run time of a command that has already failed. */
@@ -65,8 +65,10 @@ export function httpGetter(
 ): HttpGet {
   const [, host = '', port = ''] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
   const socketPath = address.startsWith('unix:') ? address.slice('unix:'.length) : undefined;
-  const target =
-    socketPath === undefined ? { host, port: Number(port), lookup: lookupBothFamilies } : { path: socketPath };
+  // A short probe leaves time for a second address.
+  const autoSelectFamilyAttemptTimeout = Math.min(ADDRESS_TIMEOUT_MS, Math.ceil(timeoutMs / 2));
+  const tcp = { host, port: Number(port), lookup: lookupBothFamilies, autoSelectFamilyAttemptTimeout };
+  const target = socketPath === undefined ? tcp : { path: socketPath };
   const name = socketPath === undefined ? host : socketHostOf(socketPath);
   return (path) =>
     new Promise((resolve, reject) => {

@@ -9,6 +9,9 @@ import type { LookupFunction } from 'node:net';
  */
 export const BOTH_FAMILIES = { hints: 0 } as const;
 
+/** How long one address of a host is tried before the next. Node's 250 ms is less than some round trips. */
+export const ADDRESS_TIMEOUT_MS = 1_000;
+
 /** For the option `lookup` of `net.connect`. */
 export const lookupBothFamilies: LookupFunction = (name, options, done) =>
   dns.lookup(name, { ...options, ...BOTH_FAMILIES }, done);

@@ -10,6 +10,7 @@ import type { Link, Listener, Logger, Network, Timer } from '../../runtime/ports
 import { isErrorOf } from '../../value-kinds.js';
 import type { AssemblyBudget } from '../http2/messages.js';
 import { connectionsOfProcess } from '../listener/connection-limit.js';
+import { ADDRESS_TIMEOUT_MS } from '../lookup.js';
 import { listenOnTcp, type TcpListenOptions } from '../tcp-listen.js';
 import type { TlsIdentity } from '../tls/credentials.js';
 import { secureToPeer } from '../tls/dial.js';
@@ -23,8 +24,6 @@ import { connectThrough, proxyFor } from './proxy.js';
 import { unpinned } from './seeds.js';
 
 const SILENCE_MS_MIN = 1_000;
-/** Connection timeout per address, when a host name resolves to several. */
-const ATTEMPT_MS = 1_000;
 /**
  * Each member needs at most two connections. The rest is headroom for dead connections that have not been detected yet.
  */
@@ -217,7 +216,7 @@ export class GrpcNetwork implements Network {
             port: portOf(target),
             noDelay: true,
             lookup: this.#hosts.lookup,
-            autoSelectFamilyAttemptTimeout: ATTEMPT_MS,
+            autoSelectFamilyAttemptTimeout: ADDRESS_TIMEOUT_MS,
           });
     socket.on('error', (error) => link.fail(whyNotConnected(error)));
     socket.once('connect', () => open(socket));
