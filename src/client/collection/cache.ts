@@ -3,7 +3,7 @@
 import { clientErrors, type RpcError } from '../../errors.js';
 import { check, refuseOptions, text } from '../base/arguments.js';
 import { reporterOf } from '../base/callbacks.js';
-import { unlessAborted, withCancellation } from '../base/cancellation.js';
+import { unlessAborted, waitForShared, withCancellation } from '../base/cancellation.js';
 import type { ClientEnvironment } from '../base/environment.js';
 import type { Sync } from '../base/sync.js';
 import type { Connection } from '../connection/connection.js';
@@ -39,7 +39,7 @@ export class CollectionCache<T> implements Disposable {
     connection: Connection,
     cache: NearCache,
     codec: Codec<T>,
-    { onError }: CacheOptions,
+    { onError, timeoutMs }: CacheOptions,
   ): Promise<CollectionCache<T>> {
     const opened = new CollectionCache<T>(connection, cache, codec);
     const report = reporterOf(cache.sync.resource, onError);
@@ -48,7 +48,14 @@ export class CollectionCache<T> implements Disposable {
     };
     follow([...cache.values()].map((kv) => ({ key: kv.key, kv })));
     cache.onChange(follow);
-    await opened.#applied;
+    try {
+      // An asynchronous validator may take any time. The caller's signal closes `cache`.
+      const limits = { signal: cache.signal, timeoutMs };
+      await waitForShared(connection.environment, opened.#applied, limits, 'the values were not validated in time');
+    } catch (error) {
+      cache.close();
+      throw error;
+    }
     return opened;
   }
 
@@ -98,10 +105,12 @@ export class CollectionCache<T> implements Disposable {
     const { signal, timeoutMs } = options;
     const leftMs = timeoutMs && Math.max(0, startMs + timeoutMs - environment.nowMs());
     const timedOut = (): RpcError => clientErrors.cacheBehind(this.sync.resource, revision);
+    // A cache that was closed earlier may still have applied the revision.
+    const signals = this.#cache.signal.aborted ? [signal] : [signal, this.#cache.signal];
     try {
-      await withCancellation(environment, [signal], leftMs, timedOut, (ended) => unlessAborted(this.#applied, ended));
+      await withCancellation(environment, signals, leftMs, timedOut, (ended) => unlessAborted(this.#applied, ended));
     } catch (error) {
-      throw signal?.aborted ? clientErrors.canceled() : error;
+      throw signals.some((one) => one?.aborted) ? clientErrors.canceled() : error;
     }
   }
 

@@ -207,6 +207,18 @@ it('ends the wait for a cache whose validator does not settle at a timeout and a
     const abort = new AbortController();
     void sleep(100).then(() => abort.abort());
     await expect(cache.caughtUp(revision, { signal: abort.signal })).rejects.toMatchObject({ code: Code.canceled });
+    void sleep(100).then(() => cache.close());
+    await expect(cache.caughtUp(revision)).rejects.toMatchObject({ code: Code.canceled });
+  }));
+
+it('ends the opening of a cache whose validator does not settle at a timeout and a signal', () =>
+  inScene(async ({ client, sleep }) => {
+    const stalled = client.collection('a/', { '~standard': { validate: () => new Promise<never>(() => {}) } });
+    await client.kv.put('a/1', '1');
+    await expect(stalled.cache({ timeoutMs: 1_000 })).rejects.toMatchObject({ code: Code.deadlineExceeded });
+    const abort = new AbortController();
+    void sleep(1_000).then(() => abort.abort());
+    await expect(stalled.cache({ signal: abort.signal })).rejects.toMatchObject({ code: Code.canceled });
   }));
 
 it('ends the wait for the next change at a timeout, a signal and a close', () =>
