@@ -43,11 +43,19 @@ export function checkSource(rejoining: Rejoining, force: boolean): void {
     throw refusal(`the cluster at --source ${doubt}. If --endpoints and --source are right, add --force`);
 }
 
+/** Throws RpcError if the source has become a standby that the reload would wait for. Without `--source`, nothing else checks it. */
+export function checkCanReload(own: Role, source: Role): void {
+  if (!isPrimary(source) && source.revision < own.revision)
+    throw refusal(`the source is a standby. It ${cannotSkip(own, source)}. Name the cluster that serves with --source`);
+}
+
+const cannotSkip = (own: Role, source: Role): string =>
+  `is at revision ${source.revision} and cannot skip any, so this one would serve no keys until that has passed ${own.revision}`;
+
 /** Why the operator may have named the wrong source, or the rejoin might not finish. */
 function doubtAbout(rejoining: Rejoining): string | undefined {
   const { own, hasKeys, source, hasEpochs } = rejoining;
-  if ((!hasEpochs || !isPrimary(source)) && source.revision < own.revision)
-    return `is at revision ${source.revision} and cannot skip any, so this one would serve no keys until that has passed ${own.revision}`;
+  if ((!hasEpochs || !isPrimary(source)) && source.revision < own.revision) return cannotSkip(own, source);
   if (hasKeys && source.revision <= 1 && othersIn(source.state).length === 0)
     return 'is new or has been emptied, and this one has keys';
   if (isDetached(own.state)) return undefined;

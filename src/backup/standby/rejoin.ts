@@ -23,7 +23,7 @@ import type { Follower } from './follower.js';
 import { bytesOf, copyOf, hasKeyAt, isSame, ownKeysAt, readKeyPage, tombstoneOf } from './key-pages.js';
 import { isDetached, isRestoredStandby } from './pairs.js';
 import { DETACHED_COPY } from './promotion.js';
-import { checkSource, refusal } from './rejoin-checks.js';
+import { checkCanReload, checkSource, refusal } from './rejoin-checks.js';
 import { Reload, type ReloadSource } from './reload.js';
 
 interface Leader {
@@ -102,8 +102,8 @@ export class Rejoin {
     await follower.copier.idle();
     await follower.copier.roles.align();
     // kvctl 0.4.0 would demand a file, and save only an empty list in it. [compat:peer]
-    if (isBehind && !savesSnapshot) await this.#begin(this.#lost, step);
-    if (failover.state.superseded && (saved !== undefined || this.#isLoading)) await this.#begin(saved, step);
+    if (isBehind && !savesSnapshot) await this.#begin(this.#lost, force, step);
+    if (failover.state.superseded && (saved !== undefined || this.#isLoading)) await this.#begin(saved, force, step);
     return { lost: this.#lost, isLoading: this.#isLoading, sourceUrls };
   }
 
@@ -195,7 +195,7 @@ export class Rejoin {
     });
   }
 
-  async #begin(saved: LostRevisions | undefined, step: AbortSignal): Promise<void> {
+  async #begin(saved: LostRevisions | undefined, force: boolean, step: AbortSignal): Promise<void> {
     const { failover, follower } = this.#leader;
     // The source is checked first, because a loading cluster could no longer take its place.
     const probed = await this.#timed((signal) =>
@@ -203,6 +203,7 @@ export class Rejoin {
     );
     if (probed?.role?.state?.superseded || probed?.role?.isLoading)
       throw refusal('the source has stopped too. Run "kvctl standby promote --force" at the cluster whose data stays');
+    if (probed?.role !== undefined && !force && !this.#isLoading) checkCanReload(failover.role, roleOf(probed.role));
     await this.#change(step, async () => {
       const lost = this.#lost;
       // kvctl 0.4.0 sends no role.
