@@ -63,6 +63,8 @@ export class Committer {
   arrangeWrites: ((writes: RequestOpInit[], comparisons: number, parts: number) => RequestOpInit[]) | undefined;
   /** Sends the transaction in place of the attempt's `Kv`. Only services set it. */
   sendInstead: ((request: TxnRequestInit) => Promise<TxnResponse>) | undefined;
+  /** If it resolves to true for the error of the transaction, the same writes are sent once more. Only services set it. */
+  recoversFrom: ((error: unknown) => Promise<boolean>) | undefined;
   /** Replaces that of the attempt for the transaction. Only services set it. */
   timeoutMs: number | undefined;
   readonly #source: Source;
@@ -113,8 +115,13 @@ export class Committer {
       // An attempt without writes cannot conflict, because all its reads saw one revision.
       return (await this.#guardsHold(guards)) ? 'committed' : 'guardFailed';
     }
-    const succeeded = await this.#write({ writes, parts, guards });
-    if (succeeded) return 'committed';
+    const contents = { writes, parts, guards };
+    try {
+      if (await this.#write(contents)) return 'committed';
+    } catch (error) {
+      if (this.recoversFrom === undefined || this.mayHaveWritten || !(await this.recoversFrom(error))) throw error;
+      if (await this.#write(contents)) return 'committed';
+    }
     return (await this.#guardsHold(guards)) ? 'conflict' : 'guardFailed';
   }
 

@@ -68,7 +68,7 @@ export class Batch {
   readonly calls: Call[] = [];
   readonly answers: Answer[] = [];
   /** The cells that the commit adds to the group. */
-  woken: readonly Target[] = [];
+  #woken: readonly Target[] = [];
   readonly #serving: Serving;
   readonly #memory: Memory;
   readonly #resource: OwnedResource;
@@ -102,12 +102,12 @@ export class Batch {
     callsMax: number,
     otherKeysMs: number | undefined,
   ): Promise<'committed' | 'conflict'> {
+    this.#attempt.internals.committer.recoversFrom = (error) => this.#recoversFrom(error, otherKeysMs);
     try {
       const done = await this.#attempt.internals.run(this.#serving.connection, async () => {
         await this.#fill(waiting, callsMax);
-        await this.#wakeCells();
-        this.#shareRequest();
-        if (this.needsOtherKeysForSend) this.#attempt.internals.committer.timeoutMs = otherKeysMs;
+        this.#woken = this.#outgoing.cellsToWake(this.#attempt.tx, this.calls);
+        await this.#prepareRequest(otherKeysMs);
       });
       return done === undefined ? 'conflict' : 'committed';
     } finally {
@@ -144,10 +144,21 @@ export class Batch {
     return [...reads.unchanged(), ...reads.expected.values()];
   }
 
-  async #wakeCells(): Promise<void> {
-    this.woken = this.#outgoing.cellsToWake(this.#attempt.tx, this.calls);
-    if (this.woken.length === 0) return;
-    this.#attempt.conditionalWrites = await this.#serving.waking.prepare(this.woken, { signal: this.#resource.signal });
+  async #prepareRequest(otherKeysMs: number | undefined): Promise<void> {
+    const { signal } = this.#resource;
+    if (this.#woken.length > 0)
+      this.#attempt.conditionalWrites = await this.#serving.waking.prepare(this.#woken, { signal });
+    this.#shareRequest();
+    this.#attempt.internals.committer.timeoutMs = this.needsOtherKeysForSend ? otherKeysMs : undefined;
+  }
+
+  /** If the addition of a cell may have been refused, the commit is sent again without it. The method does not run again. */
+  async #recoversFrom(error: unknown, otherKeysMs: number | undefined): Promise<boolean> {
+    // Among several calls, one may be refused for its own keys. That must not make the cells of the others permanent.
+    if (this.calls.length !== 1 || this.#attempt.conditionalWrites.length === 0) return false;
+    if (!this.#serving.waking.recoversFrom(error, this.#woken)) return false;
+    await this.#prepareRequest(otherKeysMs);
+    return true;
   }
 
   /**

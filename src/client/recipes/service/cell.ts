@@ -252,8 +252,6 @@ export class Cell {
       const error = thrown ?? 'the commit has failed';
       if (batch.hasFailedPart) return { batch, outcome: 'partFailed', error };
       this.#serving.expiry.recoversFrom(error);
-      // Among several calls, one may be refused for its own keys. That must not make the cells of the others permanent.
-      if (batch.calls.length === 1) this.#serving.waking.recoversFrom(error, batch.woken);
       if (!hadNoEffect(error)) this.#doubt(batch.calls, error);
       return {
         batch,

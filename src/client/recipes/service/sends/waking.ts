@@ -10,8 +10,8 @@ import type { GroupAccess } from '../../ownership/context.js';
 import type { Layout } from '../../ownership/layout.js';
 import { keepInGroup, wakeOp } from '../idle.js';
 
-/** A cell that is apart is forgotten after this long without a transaction. Its next one is then refused once more. */
-const APART_MS = 120_000;
+/** Beyond this many cells that are apart, the least recently used one is forgotten. Its next transaction is refused once more. */
+export const APART_CELLS_MAX = 100_000;
 
 /** A cell of any group in the same namespace. */
 export interface Target {
@@ -24,8 +24,8 @@ export const resourceOf = ({ layout, cell }: Target): string => layout.resource(
 
 export class Waking {
   readonly #access: GroupAccess;
-  /** The `resourceOf` each cell that needs a request of its own, and the time of its last use. The earliest comes first. */
-  readonly #apart = new Map<string, number>();
+  /** The `resourceOf` each cell that needs a request of its own. The least recently used one comes first. */
+  readonly #apart = new Set<string>();
 
   constructor(access: GroupAccess) {
     this.#access = access;
@@ -33,7 +33,6 @@ export class Waking {
 
   /** Resolves to the operations for a transaction that stores sends or timers of distinct `targets`. It usually sends no request. */
   async prepare(targets: readonly Target[], options: CallOptions): Promise<RequestOpInit[]> {
-    this.#forgetUnused();
     const apart = targets.filter((target) => this.#apart.has(resourceOf(target)));
     const others = targets.filter((target) => !this.#apart.has(resourceOf(target)));
     this.#remember(apart);
@@ -52,13 +51,10 @@ export class Waking {
   #remember(targets: readonly Target[]): void {
     for (const resource of targets.map(resourceOf)) {
       this.#apart.delete(resource);
-      this.#apart.set(resource, this.#access.connection.environment.nowMs());
+      this.#apart.add(resource);
     }
-  }
-
-  #forgetUnused(): void {
-    for (const [resource, usedMs] of this.#apart) {
-      if (this.#access.connection.environment.nowMs() - usedMs < APART_MS) return;
+    for (const resource of this.#apart) {
+      if (this.#apart.size <= APART_CELLS_MAX) return;
       this.#apart.delete(resource);
     }
   }
