@@ -24,6 +24,8 @@ export class CollectionCache<T> implements Disposable {
   readonly #listeners: ChangeListeners<CollectionChange<T>>;
   /** Resolves when all changes of `#cache` so far have been applied, in their order. Validators may be asynchronous. */
   #applied = Promise.resolve();
+  /** The number of batches that `#applied` waits for. */
+  #unapplied = 0;
   readonly sync: Sync;
 
   private constructor(connection: Connection, cache: NearCache, codec: Codec<T>) {
@@ -34,7 +36,7 @@ export class CollectionCache<T> implements Disposable {
     this.sync = cache.sync;
   }
 
-  /** @internal */
+  /** `timeoutMs` is the time that is left for the validation. @internal */
   static async open<T>(
     connection: Connection,
     cache: NearCache,
@@ -44,6 +46,7 @@ export class CollectionCache<T> implements Disposable {
     const opened = new CollectionCache<T>(connection, cache, codec);
     const report = reporterOf(cache.sync.resource, onError);
     const follow = (changes: readonly CacheChange[]): void => {
+      opened.#unapplied++;
       opened.#applied = opened.#applied.then(async () => opened.#apply(await decodeChanges(codec, changes), report));
     };
     follow([...cache.values()].map((kv) => ({ key: kv.key, kv })));
@@ -60,6 +63,7 @@ export class CollectionCache<T> implements Disposable {
   }
 
   #apply(changes: readonly CollectionChange<T>[], report: (error: unknown) => void): void {
+    this.#unapplied--;
     for (const change of changes) {
       if (change.type === 'delete') this.#values.delete(change.id);
       else this.#values.set(change.id, change);
@@ -101,12 +105,12 @@ export class CollectionCache<T> implements Disposable {
     const environment = this.#environment;
     const startMs = environment.nowMs();
     await this.#cache.caughtUp(revision, options);
+    if (this.#unapplied === 0) return;
     // An asynchronous validator may take any time.
     const { signal, timeoutMs } = options;
     const leftMs = timeoutMs && Math.max(0, startMs + timeoutMs - environment.nowMs());
     const timedOut = (): RpcError => clientErrors.cacheBehind(this.sync.resource, revision);
-    // A cache that was closed earlier may still have applied the revision.
-    const signals = this.#cache.signal.aborted ? [signal] : [signal, this.#cache.signal];
+    const signals = [signal, this.#cache.signal];
     try {
       await withCancellation(environment, signals, leftMs, timedOut, (ended) => unlessAborted(this.#applied, ended));
     } catch (error) {

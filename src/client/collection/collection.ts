@@ -5,6 +5,7 @@ import { errors } from '../../errors.js';
 import { checkOptions, refuseOptions } from '../base/arguments.js';
 import type { Bytes } from '../base/bytes.js';
 import { rejectingForChosenId } from '../base/chosen-ids.js';
+import { sharingTimeout } from '../base/serial.js';
 import type { Connection } from '../connection/connection.js';
 import { type ReadOptions, readOptions, type WriteOptions, writeOptions } from '../connection/options.js';
 import { getOptions, type Kv, type PutOptions, putOptions } from '../kv/kv.js';
@@ -166,8 +167,10 @@ export class Collection<T, Input = T> {
   /** Loads all values into memory and keeps them up to date, like `Client.cache`. `onError` also receives each InvalidValueError. */
   async cache(options: CacheOptions = {}): Promise<CollectionCache<T>> {
     checkOptions(options, cacheOptions);
+    const { connection } = this.#access;
+    const remaining = sharingTimeout(connection.environment, options);
     const cache = await this.#access.cache(this.prefix, options);
-    return CollectionCache.open(this.#access.connection, cache, this.#codec, options);
+    return CollectionCache.open(connection, cache, this.#codec, { ...options, ...remaining() });
   }
 }
 

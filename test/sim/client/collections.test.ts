@@ -207,8 +207,12 @@ it('ends the wait for a cache whose validator does not settle at a timeout and a
     const abort = new AbortController();
     void sleep(100).then(() => abort.abort());
     await expect(cache.caughtUp(revision, { signal: abort.signal })).rejects.toMatchObject({ code: Code.canceled });
-    void sleep(100).then(() => cache.close());
-    await expect(cache.caughtUp(revision)).rejects.toMatchObject({ code: Code.canceled });
+    const waits = [cache.caughtUp(revision)];
+    await sleep(100);
+    waits.push(cache.caughtUp(revision));
+    cache.close();
+    waits.push(cache.caughtUp(revision));
+    await Promise.all(waits.map((wait) => expect(wait).rejects.toMatchObject({ code: Code.canceled })));
   }));
 
 it('ends the opening of a cache whose validator does not settle at a timeout and a signal', () =>
