@@ -1,7 +1,7 @@
 // Decides whether a cluster may give up its data for that of another one, before a rejoin changes anything (rule X9 of
 // docs/design/rules.md).
 
-import type { StandbyStatus } from '../../../proto/gen/standby.js';
+import type { LostRevisions, StandbyStatus } from '../../../proto/gen/standby.js';
 import { errors, type RpcError } from '../../errors.js';
 import { claims, comesFrom, isPrimary, type Role } from './epochs.js';
 import { isDetached, isOnlyRestored, isRestored, isSameCluster, leadsTo, othersIn } from './pairs.js';
@@ -44,18 +44,22 @@ export function checkSource(rejoining: Rejoining, force: boolean): void {
 }
 
 /** Throws RpcError if the source has become a standby that the reload would wait for. Without `--source`, nothing else checks it. */
-export function checkCanReload(own: Role, source: Role): void {
-  if (!isPrimary(source) && source.revision < own.revision)
-    throw refusal(`the source is a standby. It ${cannotSkip(own, source)}. Name the cluster that serves with --source`);
+export function checkCanReload({ after, upTo }: LostRevisions, source: Role): void {
+  // The reload needs up to two revisions to replace writes that the source is known to lack.
+  const revision = after > 0 && after < upTo ? upTo + 2 : upTo;
+  if (isPrimary(source) || source.revision >= revision) return;
+  throw refusal(
+    `the source is a standby. It ${cannotSkip(source, revision)}. Name the cluster that serves with --source`,
+  );
 }
 
-const cannotSkip = (own: Role, source: Role): string =>
-  `is at revision ${source.revision} and cannot skip any, so this one would serve no keys until that has passed ${own.revision}`;
+const cannotSkip = (source: Role, revision: number): string =>
+  `is at revision ${source.revision} and cannot skip any, so this one would serve no keys until that has passed ${revision}`;
 
 /** Why the operator may have named the wrong source, or the rejoin might not finish. */
 function doubtAbout(rejoining: Rejoining): string | undefined {
   const { own, hasKeys, source, hasEpochs } = rejoining;
-  if ((!hasEpochs || !isPrimary(source)) && source.revision < own.revision) return cannotSkip(own, source);
+  if ((!hasEpochs || !isPrimary(source)) && source.revision < own.revision) return cannotSkip(source, own.revision);
   if (hasKeys && source.revision <= 1 && othersIn(source.state).length === 0)
     return 'is new or has been emptied, and this one has keys';
   if (isDetached(own.state)) return undefined;

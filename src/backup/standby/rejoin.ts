@@ -46,6 +46,8 @@ export class Rejoin {
   readonly #store: MvccStore;
   /** Belongs to the newest request. */
   #step = new AbortController();
+  /** Whether the newest command has `--force`, which only its first request says. A new leader assumes that it has not. */
+  #isForced = false;
 
   constructor(services: StandbyServices, access: CounterpartAccess, leader: Leader) {
     this.#services = services;
@@ -81,6 +83,7 @@ export class Rejoin {
     if (this.#leader.isPromoting) throw refusal('a promotion is in progress. Run the command again if that fails');
     this.cancelStep();
     const step = this.#step.signal;
+    if (list === undefined && saved === undefined) this.#isForced = force;
     if (isPrimary(failover.role)) await counterparts.askAgain();
     if (sourceUrls.length > 0) await this.#bind(sourceUrls, force, step);
     if (isDetached(failover.state)) throw refusal(DETACHED_COPY);
@@ -102,8 +105,8 @@ export class Rejoin {
     await follower.copier.idle();
     await follower.copier.roles.align();
     // kvctl 0.4.0 would demand a file, and save only an empty list in it. [compat:peer]
-    if (isBehind && !savesSnapshot) await this.#begin(this.#lost, force, step);
-    if (failover.state.superseded && (saved !== undefined || this.#isLoading)) await this.#begin(saved, force, step);
+    if (isBehind && !savesSnapshot) await this.#begin(this.#lost, step);
+    if (failover.state.superseded && (saved !== undefined || this.#isLoading)) await this.#begin(saved, step);
     return { lost: this.#lost, isLoading: this.#isLoading, sourceUrls };
   }
 
@@ -195,7 +198,7 @@ export class Rejoin {
     });
   }
 
-  async #begin(saved: LostRevisions | undefined, force: boolean, step: AbortSignal): Promise<void> {
+  async #begin(saved: LostRevisions | undefined, step: AbortSignal): Promise<void> {
     const { failover, follower } = this.#leader;
     // The source is checked first, because a loading cluster could no longer take its place.
     const probed = await this.#timed((signal) =>
@@ -203,7 +206,8 @@ export class Rejoin {
     );
     if (probed?.role?.state?.superseded || probed?.role?.isLoading)
       throw refusal('the source has stopped too. Run "kvctl standby promote --force" at the cluster whose data stays');
-    if (probed?.role !== undefined && !force && !this.#isLoading) checkCanReload(failover.role, roleOf(probed.role));
+    if (probed?.role !== undefined && saved !== undefined && !this.#isLoading && !this.#isForced)
+      checkCanReload(saved, roleOf(probed.role));
     await this.#change(step, async () => {
       const lost = this.#lost;
       // kvctl 0.4.0 sends no role.

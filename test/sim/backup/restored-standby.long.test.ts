@@ -259,30 +259,39 @@ it('does not begin a reload that would wait for the revisions of a source that i
     await rejoinAt(third, first);
   }));
 
-it.each([false, true])('checks a source that has become a standby also without --source (forced: %s)', (force) =>
-  withStandby(
-    async (scene, first, second) => {
-      await put(first);
-      await scene.sleep(1_000);
-      scene.separate();
-      for (let i = 0; i < 20; i++) await put(first, `lost/${i}`);
-      await promote(second, { force: true });
-      first.network.healAll();
-      await scene.becomes(first, 'superseded');
-      const third = new SimCluster(second, 1, { partitions: 1 });
-      scene.thirds.push(third);
-      await scene.startStandby(third, second);
-      await promote(third);
-      await scene.sleep(3_000);
+it.each([
+  { kept: 0, force: false },
+  { kept: 0, force: true },
+  { kept: 21, force: false },
+])(
+  'checks a source that has become a standby after $kept writes, for 20 lost ones (forced: $force)',
+  ({ kept, force }) =>
+    withStandby(
+      async (scene, first, second) => {
+        await put(first);
+        await scene.sleep(1_000);
+        scene.separate();
+        for (let i = 0; i < 20; i++) await put(first, `lost/${i}`);
+        await promote(second, { force: true });
+        for (let i = 0; i < kept; i++) await put(second, `lost/${i}`);
+        first.network.healAll();
+        await scene.becomes(first, 'superseded');
+        const third = new SimCluster(second, 1, { partitions: 1 });
+        scene.thirds.push(third);
+        await scene.startStandby(third, second);
+        await promote(third);
+        await scene.sleep(3_000);
 
-      const refused = rejoinAt(first, force ? second : undefined, { force });
-      await expect(refused).rejects.toThrow(force ? 'itself a standby' : 'Name the cluster that serves with --source');
-      expect((await statusOf(first)).state).toBe(force ? 'loading' : 'superseded');
-      await rejoinAt(first, third);
-      expect((await statusOf(first)).state).toBe('following');
-    },
-    { partitions: 1 },
-  ),
+        const refused = rejoinAt(first, force ? second : undefined, { force });
+        await expect(refused).rejects.toThrow(
+          force ? 'itself a standby' : 'Name the cluster that serves with --source',
+        );
+        expect((await statusOf(first)).state).toBe(force ? 'loading' : 'superseded');
+        await rejoinAt(first, third);
+        expect((await statusOf(first)).state).toBe('following');
+      },
+      { partitions: 1 },
+    ),
 );
 
 it('does not stop a cluster whose snapshot could not be saved, because a partition has no quorum', () =>
