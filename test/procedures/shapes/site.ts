@@ -63,9 +63,11 @@ export class Site extends Procedure<StockWorkload> {
     await this.step('write the data', () => this.data.write(this.callers));
   }
 
-  /** A site of the same shape that is to take over this one's data. */
-  successor(flags: readonly string[] = [], kind: Kind = 'hexkeep'): Site {
-    return new Site({ ...this.shape, flags }, this.data, kind);
+  /** A site of the same shape that is to take over this one's data. Its volumes, if it has any, are larger by `extraBytes`. */
+  successor(flags: readonly string[] = [], kind: Kind = 'hexkeep', extraBytes = 0): Site {
+    const { volumeBytes } = this.shape;
+    const volumes = volumeBytes === undefined ? {} : { volumeBytes: volumeBytes + extraBytes };
+    return new Site({ ...this.shape, ...volumes, flags }, this.data, kind);
   }
 
   /** Runs a command against the first running member. `line` is split at spaces, and `args` are not. */

@@ -1,9 +1,16 @@
 // The procedures with a standby cluster of the same shape. Stock clients try to write through the members of both.
 
 import { expect } from 'vitest';
+import { MiB } from '../../../src/constants/units.js';
 import { retry, retryWhileCopying } from '../../procedures/retry.js';
 import type { GuideProcedure } from '../../procedures/shapes/on-shape.js';
 import type { Site } from '../../procedures/shapes/site.js';
+
+/**
+ * A standby moves keys between partitions while it loads, and LevelDB then holds about this much in tables that it is replacing.
+ * That does not shrink with the data, and would use up the margin of the large shape. No member can hold all data with it either.
+ */
+const LOADING_BYTES = 24 * MiB;
 
 /** Waits until the standby is healthy and has copied every write so far, which it must have from then on. */
 export async function catchUp(standby: Site, source: Site): Promise<void> {
@@ -19,7 +26,7 @@ export async function catchUp(standby: Site, source: Site): Promise<void> {
 
 export async function startStandby(source: Site, flags: readonly string[] = []): Promise<Site> {
   const urls = source.cluster.members.map(({ endpoint }) => `http://${endpoint}`);
-  const standby = source.successor([`--standby-of=${urls}`, ...flags]);
+  const standby = source.successor([`--standby-of=${urls}`, ...flags], 'hexkeep', LOADING_BYTES);
   await standby.cluster.bootstrap(standby.shape.members);
   return standby;
 }
