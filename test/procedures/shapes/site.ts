@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { type PartitionRingResponse, PartitionsService } from '../../../proto/gen/hexkeep.js';
 import { MaintenanceService } from '../../../proto/gen/rpc.js';
+import { freeBytesNeeded } from '../../../src/disk/os/volume-reserve.js';
 import { type Outcome, outputOf, ResidentKvctl } from '../../kvctl/run.js';
 import type { Kind, Member } from '../../support/harness/member.js';
 import type { Caller } from '../../support/harness/rpc.js';
@@ -159,7 +160,8 @@ export class Site extends Procedure<StockWorkload> {
     if (shape.volumeBytes === undefined) return;
     for (const { options } of cluster.members) {
       const { blocks, bsize } = statfsSync(options.dataDir);
-      expect(blocks * bsize, 'the size of a volume').toBeLessThan(shape.dataBytes);
+      const sizeBytes = blocks * bsize;
+      expect(sizeBytes - freeBytesNeeded(sizeBytes), 'what a member can store').toBeLessThan(shape.dataBytes);
     }
   }
 
