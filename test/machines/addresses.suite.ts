@@ -166,12 +166,15 @@ describe.runIf(IS_ROOT)('on a dual-stack machine', () => {
     ['Hexkeep', HEXKEEP],
   ])('%s serves an address that is listed with http and https in both ways', async (_, program) => {
     await using machine = await Machine.start({});
-    const urls = ['http://127.0.0.1:2379', 'https://127.0.0.1:2379'];
+    const [plain, secure] = ['http://127.0.0.1:2379', 'https://127.0.0.1:2379'];
     await machine.run(`${KVCTL} certs ca; ${KVCTL} certs server 127.0.0.1`);
     const tls = '--cert-file=certs/server-127.0.0.1.pem --key-file=certs/server-127.0.0.1-key.pem';
-    await startMember(machine, program, `${ADVERTISE} ${tls} --listen-client-urls=${urls}`);
-    for (const url of urls)
-      await machine.run(putWith(url.startsWith('https') ? `${KVCTL} --cacert=certs/ca.pem` : KVCTL, url));
+    await startMember(machine, program, `${ADVERTISE} ${tls} --listen-client-urls=${plain},${secure}`);
+    await machine.run(putWith(`${KVCTL} --cacert=certs/ca.pem`, secure));
+    const getVersion = `fetch('${plain}/version').then((response) => response.text()).then(console.log)`;
+    expect(await machine.run(`node -e ${quoted(getVersion)}`)).toContain('etcdserver');
+    // A race in the start of etcd 3.4 sometimes hands its plain gRPC connections to the server that expects TLS.
+    if (program === HEXKEEP) await machine.run(putWith(KVCTL, plain));
   });
 
   it.each(['NO_PROXY=member', 'no_proxy=*', 'no_proxy=other,member:2379'])(
