@@ -10,28 +10,41 @@ import { descriptors } from './proc.js';
 import type { Figures } from './trends.js';
 
 const METRICS_MS = 10_000;
+/** A table is open in LevelDB's cache and in the scrub. */
+const DESCRIPTORS_PER_FILE = 2;
 
-/** Ignores files that are removed meanwhile. */
-function folderMiB(folder: string): number {
-  let miB = 0;
+/** The bytes of each file below `folder`. Ignores files that are removed meanwhile. */
+function fileSizes(folder: string): number[] {
   try {
-    for (const entry of readdirSync(folder, { withFileTypes: true })) {
+    return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
       const path = join(folder, entry.name);
-      miB += entry.isDirectory() ? folderMiB(path) : (statSync(path, { throwIfNoEntry: false })?.size ?? 0) / MiB;
-    }
+      return entry.isDirectory() ? fileSizes(path) : (statSync(path, { throwIfNoEntry: false })?.size ?? []);
+    });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+    return [];
   }
-  return miB;
 }
 
-type DescriptorKind = 'data' | 'replaced' | 'other';
+const folderMiB = (folder: string): number => fileSizes(folder).reduce((sum, bytes) => sum + bytes, 0) / MiB;
 
-/** The numbers of data files and of replaced tables vary, which would hide a slow leak of sockets or deleted files. */
-export function descriptorKind(path: string, dataDir: string): DescriptorKind {
-  if (!path.startsWith(`${dataDir}/`)) return 'other';
-  if (path.endsWith('.ldb (deleted)')) return 'replaced';
-  return path.endsWith(' (deleted)') ? 'other' : 'data';
+export interface DescriptorCounts {
+  /** Those of tables that LevelDB has deleted. */
+  readonly replaced: number;
+  /** Those that no data file explains, such as sockets, other deleted files and a third descriptor of one file. */
+  readonly other: number;
+}
+
+/** The usual descriptors of data files are left out. They follow compactions and caches, which would hide a slow leak. */
+export function countDescriptors(paths: readonly string[], dataDir: string): DescriptorCounts {
+  const counts = { replaced: 0, other: 0 };
+  for (const [path, { length }] of Map.groupBy(paths, (one) => one)) {
+    if (!path.startsWith(`${dataDir}/`)) counts.other += length;
+    else if (path.endsWith('.ldb (deleted)')) counts.replaced += length;
+    else if (path.endsWith(' (deleted)')) counts.other += length;
+    else counts.other += Math.max(0, length - DESCRIPTORS_PER_FILE);
+  }
+  return counts;
 }
 
 /** `pids` has the process of each member. */
@@ -42,10 +55,10 @@ export function resources(
 ): Figures {
   const each = (value: (dataDir: string, pid: number) => number): Record<string, number> =>
     Object.fromEntries([...pids].map(([name, pid]) => [name, value(realpathSync(cluster.dataDir(name)), pid)]));
-  const count = (kind: DescriptorKind): Record<string, number> =>
-    each((dataDir, pid) => descriptors(pid).filter((path) => descriptorKind(path, dataDir) === kind).length);
+  const count = (kind: keyof DescriptorCounts): Record<string, number> =>
+    each((dataDir, pid) => countDescriptors(descriptors(pid), dataDir)[kind]);
   return {
-    'open data files': count('data'),
+    'data files': each((dataDir) => fileSizes(dataDir).length),
     'replaced tables': count('replaced'),
     'other descriptors': count('other'),
     'disk (MiB)': each(folderMiB),

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { costs, type Slice } from './cost.js';
-import { descriptorKind } from './resources.js';
+import { countDescriptors } from './resources.js';
 import { type Figures, Trends } from './trends.js';
 
 function violations(figuresAt: (minute: number) => Figures): readonly string[] {
@@ -53,13 +53,24 @@ it('finds a descriptor that leaks every ten minutes', () => {
 });
 
 it.each([
-  ['/n1/state/000012.ldb', 'data'],
-  ['/n1/state/000012.ldb (deleted)', 'replaced'],
-  ['/n1/state/000013.log (deleted)', 'other'],
-  ['/n1.log', 'other'],
-  ['socket:[7]', 'other'],
-])('counts a descriptor of %s as %s', (path, kind) => {
-  expect(descriptorKind(path, '/n1')).toBe(kind);
+  ['/n1/state/000012.ldb', 2, { replaced: 0, other: 0 }],
+  ['/n1/state/000012.ldb', 5, { replaced: 0, other: 3 }],
+  ['/n1/state/000012.ldb (deleted)', 2, { replaced: 2, other: 0 }],
+  ['/n1/state/000013.log (deleted)', 2, { replaced: 0, other: 2 }],
+  ['/n1.log', 2, { replaced: 0, other: 2 }],
+  ['socket:[7]', 1, { replaced: 0, other: 1 }],
+])('counts %s, which is open %i times, as %o', (path, length, counts) => {
+  const paths = ['/n1/state/LOCK', ...Array.from({ length }, () => path)];
+  expect(countDescriptors(paths, '/n1')).toEqual(counts);
+});
+
+it('finds a data file that is opened again every ten minutes, among tables whose number varies', () => {
+  const figuresAt = (minute: number): Figures => {
+    const tables = Array.from({ length: 20 + (minute % 15) }, (_, number) => `/n1/state/${number}.ldb`);
+    const leaked = Array.from({ length: 2 + Math.ceil(minute / 10) }, () => '/n1/state/MANIFEST-000002');
+    return { 'other descriptors': { n1: countDescriptors([...tables, ...leaked, ...tables], '/n1').other } };
+  };
+  expect(violations(figuresAt)).toEqual(['n1 other descriptors grows: its quarters have 2, 5, 8, 11; the bound is 10']);
 });
 
 it('accepts as many replaced tables as may wait for verification, and no more', () => {
@@ -68,7 +79,7 @@ it('accepts as many replaced tables as may wait for verification, and no more', 
   ]);
 });
 
-it.each(['memory (MiB)', 'open data files'])('finds steady growth of %s', (kind) => {
+it.each(['memory (MiB)', 'data files'])('finds steady growth of %s', (kind) => {
   expect(violations((minute) => ({ [kind]: { n1: 100 + minute } }))).toEqual([
     `n1 ${kind} grows: its quarters have 116, 146, 176, 206; the bound is 193`,
   ]);
