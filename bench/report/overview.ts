@@ -1,6 +1,7 @@
 // The table of all workloads with which docs/benchmarks.md begins, and the README's selection from it.
 
 import type { Cost } from '../measure/cost.js';
+import type { Spread } from '../measure/medians.js';
 import { formatNumber, type Measurement, OURS, PEER } from '../measure/result-table.js';
 import { DEFAULT_KEYS } from '../operations/operation.js';
 import type { Failure } from '../operations/run-scenario.js';
@@ -12,6 +13,8 @@ import { figure, megabytes, noise, pairOf, seconds, table, times, withFailures }
 /** How one kind of workload is shown and compared. */
 interface Metric<T> {
   readonly format: (figures: T) => string;
+  /** The figure that `cost` is computed from. */
+  readonly name: keyof T & string;
   /** Less is better. */
   readonly cost: (figures: T) => number;
   readonly words?: readonly [better: string, worse: string];
@@ -21,6 +24,7 @@ interface Metric<T> {
 
 const LATENCY: Metric<Measurement> = {
   format: (m) => `${figure('p50Ms', formatNumber, ' ms')(m)}${noise(m)}`,
+  name: 'p50Ms',
   cost: ({ p50Ms }) => p50Ms,
   cpu: ({ cpuUs }) => cpuUs,
   p99: ({ p99Ms }) => formatNumber(p99Ms),
@@ -28,15 +32,18 @@ const LATENCY: Metric<Measurement> = {
 const THROUGHPUT: Metric<Measurement> = {
   ...LATENCY,
   format: (m) => `${figure('perSecond', formatNumber, '/s')(m)}${noise(m)}`,
+  name: 'perSecond',
   cost: ({ perSecond = Number.NaN }) => 1 / perSecond,
 };
 const ELAPSED: Metric<Cost> = {
   format: figure('wallSeconds', seconds, ' s'),
+  name: 'wallSeconds',
   cost: ({ wallSeconds }) => wallSeconds,
   cpu: ({ cpuSeconds }) => cpuSeconds,
 };
 const size = (name: keyof DiskUse): Metric<DiskUse> => ({
   format: figure(name, megabytes, ' MB'),
+  name,
   cost: (use) => use[name],
   words: ['smaller', 'larger'],
 });
@@ -57,10 +64,22 @@ const HEADINGS = ['workload', 'Hexkeep:', 'etcd:', 'Hexkeep is:', 'CPU ratio:', 
 /** The page calls smaller differences noise. */
 const SIGNIFICANT_RATIO = 1.2;
 
-function verdict(costRatio: number, [better, worse]: readonly [string, string] = ['faster', 'slower']): string {
+/** A single run has no range. */
+function rangesOverlap(name: string, ours: Spread | undefined, etcd: Spread | undefined): boolean {
+  const [a, b] = [ours?.ranges?.[name], etcd?.ranges?.[name]];
+  return a !== undefined && b !== undefined && a[0] <= b[1] && b[0] <= a[1];
+}
+
+/** A win needs every run to be better than all of etcd's. A loss needs only the medians. */
+function verdict(
+  costRatio: number,
+  doRangesOverlap: boolean,
+  [better, worse]: readonly [string, string] = ['faster', 'slower'],
+): string {
   if (!Number.isFinite(costRatio) || costRatio === 0) return '–';
   if (Math.max(costRatio, 1 / costRatio) < SIGNIFICANT_RATIO) return 'about the same';
-  return costRatio > 1 ? `**${times(costRatio)} ${worse}**` : `${times(1 / costRatio)} ${better}`;
+  if (costRatio > 1) return `**${times(costRatio)} ${worse}**`;
+  return doRangesOverlap ? 'within the noise' : `${times(1 / costRatio)} ${better}`;
 }
 
 function lineOf<T extends object>(part: Line['part'], result: Result<T>, metric: Metric<T>): Line {
@@ -69,7 +88,7 @@ function lineOf<T extends object>(part: Line['part'], result: Result<T>, metric:
     ((ours && of?.(ours)) ?? Number.NaN) / ((etcd && of?.(etcd)) ?? Number.NaN);
   const cells = [
     ...[ours, etcd].map((figures) => (figures === undefined ? '**failed**' : metric.format(figures))),
-    verdict(ratio(metric.cost), metric.words),
+    verdict(ratio(metric.cost), rangesOverlap(metric.name, ours, etcd), metric.words),
     times(ratio(metric.cpu)),
     metric.p99 === undefined ? '–' : pairOf(ours, etcd)(metric.p99),
   ];

@@ -6,6 +6,7 @@ import { ROOT } from '../../test/support/harness/paths.js';
 import { mediansOrFailure } from '../clusters/on-each.js';
 import { ETCD, HEXKEEP } from '../clusters/servers.js';
 import type { Cost } from '../measure/cost.js';
+import { medians } from '../measure/medians.js';
 import { type Measurement, middle, OTHER_BUILD } from '../measure/result-table.js';
 import type { OperationResult } from '../operations/measure-operations.js';
 import type { DiskUse } from '../parts/disk-use.js';
@@ -99,6 +100,28 @@ describe('the overview', () => {
   ])('calls %i requests a second beside 1,000 "%s"', (perSecond, verdict) => {
     const rows = [row('put64', { hexkeep: measured(perSecond, 1), etcd: measured(1_000, 1) })];
     expect(overview({ small: rowResults(rows) })).toContain(`| ${verdict} |`);
+  });
+
+  it.each([
+    [[1_101, 1_500, 1_600], '1.50× faster'],
+    [[1_100, 1_500, 1_600], 'within the noise'],
+    [[800, 1_500, 1_600], 'within the noise'],
+    [[400, 500, 950], '**2.00× slower**'],
+  ])('calls runs with %j requests a second, beside 900 to 1,100, "%s"', (rates, verdict) => {
+    const runs = (all: number[]): Measurement => middle(all.map((perSecond) => measured(perSecond, 1)));
+    const rows = [row('put64', { hexkeep: runs(rates), etcd: runs([900, 1_000, 1_100]) })];
+    expect(overview({ small: rowResults(rows) })).toContain(`| ${verdict} |`);
+  });
+
+  it('prints no win for latencies or times whose ranges overlap', () => {
+    const latencies = (...all: number[]): Measurement => middle(all.map((p50Ms) => ({ ...measured(500, 1), p50Ms })));
+    const elapsed = (...all: number[]): Cost => medians(all.map((wallSeconds) => ({ ...cost(1), wallSeconds })));
+    const text = overview({
+      small: rowResults([row('watch', { hexkeep: latencies(1, 2, 4), etcd: latencies(3, 4, 5) })]),
+      'hard-cases': operations(operation('fill', { hexkeep: elapsed(1, 2, 4), etcd: elapsed(3, 4, 5) })),
+    });
+    expect(text).toContain('| watch | 2.00 ms (1.00–4.00) | 4.00 ms (3.00–5.00) | within the noise |');
+    expect(text).toContain('| fill | 2.00 s (1.00–4.00) | 4.00 s (3.00–5.00) | within the noise |');
   });
 
   it('compares rates, latencies, times and sizes, each in its own direction', () => {
