@@ -61,7 +61,7 @@ interface Line extends Result<object> {
 
 const HEADINGS = ['workload', 'Hexkeep:', 'etcd:', 'Hexkeep is:', 'CPU ratio:', 'p99 ms:'];
 
-/** The page calls smaller differences noise. */
+/** The page tells its readers to ignore smaller differences. */
 const SIGNIFICANT_RATIO = 1.2;
 
 /** A single run has no range. */
@@ -70,7 +70,7 @@ function rangesOverlap(name: string, ours: Spread | undefined, etcd: Spread | un
   return a !== undefined && b !== undefined && a[0] <= b[1] && b[0] <= a[1];
 }
 
-/** A win needs every run to be better than all of etcd's. A loss needs only the medians. */
+/** A gain is not a win if the ranges of the runs overlap. A loss needs only the medians. */
 function verdict(
   costRatio: number,
   doRangesOverlap: boolean,
