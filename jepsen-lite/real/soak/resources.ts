@@ -2,7 +2,7 @@
 
 import { readdirSync, realpathSync, statSync } from 'node:fs';
 import { get } from 'node:https';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { MiB } from '../../../src/constants/units.js';
 import type { RealCluster } from '../cluster.js';
@@ -10,8 +10,6 @@ import { descriptors } from './proc.js';
 import type { Figures } from './trends.js';
 
 const METRICS_MS = 10_000;
-/** A table is open in LevelDB's cache and in the scrub. */
-const DESCRIPTORS_PER_FILE = 2;
 
 /** The bytes of each file below `folder`. Ignores files that are removed meanwhile. */
 function fileSizes(folder: string): number[] {
@@ -28,10 +26,18 @@ function fileSizes(folder: string): number[] {
 
 const folderMiB = (folder: string): number => fileSizes(folder).reduce((sum, bytes) => sum + bytes, 0) / MiB;
 
+/** How often a healthy member has a data file open. */
+function usualDescriptors(path: string): number {
+  // LevelDB's cache, the scrub and `LevelFiles` each keep a table open.
+  if (path.endsWith('.ldb')) return 3;
+  // Logs and manifests have two users. A segment of the history has only its cached descriptor.
+  return basename(dirname(path)) === 'segments' ? 1 : 2;
+}
+
 export interface DescriptorCounts {
   /** Those of tables that LevelDB has deleted. */
   readonly replaced: number;
-  /** Those that no data file explains, such as sockets, other deleted files and a third descriptor of one file. */
+  /** Those that no data file explains, such as sockets, other deleted files and further descriptors of a file. */
   readonly other: number;
 }
 
@@ -42,7 +48,7 @@ export function countDescriptors(paths: readonly string[], dataDir: string): Des
     if (!path.startsWith(`${dataDir}/`)) counts.other += length;
     else if (path.endsWith('.ldb (deleted)')) counts.replaced += length;
     else if (path.endsWith(' (deleted)')) counts.other += length;
-    else counts.other += Math.max(0, length - DESCRIPTORS_PER_FILE);
+    else counts.other += Math.max(0, length - usualDescriptors(path));
   }
   return counts;
 }

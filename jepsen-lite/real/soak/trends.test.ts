@@ -53,8 +53,10 @@ it('finds a descriptor that leaks every ten minutes', () => {
 });
 
 it.each([
-  ['/n1/state/000012.ldb', 2, { replaced: 0, other: 0 }],
-  ['/n1/state/000012.ldb', 5, { replaced: 0, other: 3 }],
+  ['/n1/state/000012.ldb', 1, { replaced: 0, other: 0 }],
+  ['/n1/state/000012.ldb', 5, { replaced: 0, other: 2 }],
+  ['/n1/state/segments/1-0-7', 2, { replaced: 0, other: 1 }],
+  ['/n1/log/000016.segment', 3, { replaced: 0, other: 1 }],
   ['/n1/state/000012.ldb (deleted)', 2, { replaced: 2, other: 0 }],
   ['/n1/state/000013.log (deleted)', 2, { replaced: 0, other: 2 }],
   ['/n1.log', 2, { replaced: 0, other: 2 }],
@@ -68,7 +70,7 @@ it('finds a data file that is opened again every ten minutes, among tables whose
   const figuresAt = (minute: number): Figures => {
     const tables = Array.from({ length: 20 + (minute % 15) }, (_, number) => `/n1/state/${number}.ldb`);
     const leaked = Array.from({ length: 2 + Math.ceil(minute / 10) }, () => '/n1/state/MANIFEST-000002');
-    return { 'other descriptors': { n1: countDescriptors([...tables, ...leaked, ...tables], '/n1').other } };
+    return { 'other descriptors': { n1: countDescriptors([...tables, ...leaked, ...tables, ...tables], '/n1').other } };
   };
   expect(violations(figuresAt)).toEqual(['n1 other descriptors grows: its quarters have 2, 5, 8, 11; the bound is 10']);
 });
@@ -79,10 +81,17 @@ it('accepts as many replaced tables as may wait for verification, and no more', 
   ]);
 });
 
-it.each(['memory (MiB)', 'data files'])('finds steady growth of %s', (kind) => {
-  expect(violations((minute) => ({ [kind]: { n1: 100 + minute } }))).toEqual([
-    `n1 ${kind} grows: its quarters have 116, 146, 176, 206; the bound is 193`,
+it('finds steady growth of memory', () => {
+  expect(violations((minute) => ({ 'memory (MiB)': { n1: 100 + minute } }))).toEqual([
+    'n1 memory (MiB) grows: its quarters have 116, 146, 176, 206; the bound is 193',
   ]);
+});
+
+it('finds a data file that is left behind in each round, but accepts the peaks after key moves', () => {
+  expect(violations((minute) => ({ 'data files': { n1: 400 + minute } }))).toEqual([
+    'n1 data files grows: its quarters have 415, 445, 475, 505; the bound is 491',
+  ]);
+  expect(violations((minute) => ({ 'data files': { n1: minute > 90 && minute % 3 > 0 ? 210 : 185 } }))).toEqual([]);
 });
 
 it('finds steady growth of disk use, but accepts the peaks after key moves', () => {

@@ -6,7 +6,9 @@ import { type Allowance, type Flatness, flatness, type Sample } from './flatness
 
 const ALLOWANCES = {
   'memory (MiB)': { fromQuarter: 3, share: 0.1, amount: 8 },
-  'data files': { fromQuarter: 3, share: 0.1, amount: 8 },
+  // Each start begins a short segment of the history, and a run of them is merged only at this length. Key moves add
+  // about 25 files for one round.
+  'data files': { fromQuarter: 3, share: 0, amount: limits.shortSegmentsMerged, hasPeaks: true },
   // A member keeps the tables that LevelDB has deleted open until it has verified them.
   'replaced tables': { fromQuarter: 1, share: 0, amount: limits.replacedTablesMax },
   'other descriptors': { fromQuarter: 1, share: 0, amount: 8 },
