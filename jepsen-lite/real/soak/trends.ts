@@ -6,9 +6,9 @@ import { type Allowance, type Flatness, flatness, type Sample } from './flatness
 
 const ALLOWANCES = {
   'memory (MiB)': { fromQuarter: 3, share: 0.1, amount: 8 },
-  // Each start begins a short segment of the history, and a run of them is merged only at this length. Key moves add
-  // about 25 files for one round.
-  'data files': { fromQuarter: 3, share: 0, amount: limits.shortSegmentsMerged, hasPeaks: true },
+  // Key moves add about 25 files for one round. Each start adds a short history segment for each partition, until
+  // garbage collection merges them. The amount is a margin from samples, which varied by 18 between key moves.
+  'data files': { fromQuarter: 3, share: 0, amount: 16, hasPeaks: true },
   // A member keeps the tables that LevelDB has deleted open until it has verified them.
   'replaced tables': { fromQuarter: 1, share: 0, amount: limits.replacedTablesMax },
   'other descriptors': { fromQuarter: 1, share: 0, amount: 8 },
