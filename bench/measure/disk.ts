@@ -1,22 +1,8 @@
 // Disk use of a member's data directory, and its pages in the operating system's cache.
 
 import { execFileSync } from 'node:child_process';
-import { existsSync, lstatSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
-
-/** The files below `folder`, without the subfolders named in `skipped`. A running member may remove any of them. */
-function filesOf(folder: string, skipped: readonly string[] = []): string[] {
-  try {
-    return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
-      const path = join(folder, entry.name);
-      if (entry.isDirectory()) return skipped.includes(entry.name) ? [] : filesOf(path, skipped);
-      return entry.isFile() ? path : [];
-    });
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
-    throw error;
-  }
-}
+import { existsSync, lstatSync } from 'node:fs';
+import { filesOf } from '../../jepsen-lite/real/disk/files.js';
 
 /** Counts allocated blocks, so that preallocated and sparse files count with their real disk use. */
 export const diskBytes = (folder: string, skipped: readonly string[] = []): number =>

@@ -1,37 +1,28 @@
 // Samples the descriptors, disk use and metrics of a soak test's members.
 
-import { readdirSync, realpathSync, statSync } from 'node:fs';
+import { realpathSync, statSync } from 'node:fs';
 import { get } from 'node:https';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { MiB } from '../../../src/constants/units.js';
+import { BLOCKS_FOLDER } from '../../../src/disk/blocks/framed-files.js';
 import type { RealCluster } from '../cluster.js';
+import { filesOf } from '../disk/files.js';
 import { descriptors } from './proc.js';
 import type { Figures } from './trends.js';
 
 const METRICS_MS = 10_000;
 
-/** The bytes of each file below `folder`. Ignores files that are removed meanwhile. */
-function fileSizes(folder: string): number[] {
-  try {
-    return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
-      const path = join(folder, entry.name);
-      return entry.isDirectory() ? fileSizes(path) : (statSync(path, { throwIfNoEntry: false })?.size ?? []);
-    });
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-    return [];
-  }
-}
-
-const folderMiB = (folder: string): number => fileSizes(folder).reduce((sum, bytes) => sum + bytes, 0) / MiB;
+/** Ignores files that are removed meanwhile. */
+const folderMiB = (folder: string): number =>
+  filesOf(folder).reduce((sum, file) => sum + (statSync(file, { throwIfNoEntry: false })?.size ?? 0), 0) / MiB;
 
 /** How often a healthy member has a data file open. */
 function usualDescriptors(path: string): number {
   // LevelDB's cache, the scrub and `LevelFiles` each keep a table open.
   if (path.endsWith('.ldb')) return 3;
   // Logs and manifests have two users. A segment of the history has only its cached descriptor.
-  return basename(dirname(path)) === 'segments' ? 1 : 2;
+  return basename(dirname(path)) === BLOCKS_FOLDER ? 1 : 2;
 }
 
 export interface DescriptorCounts {
@@ -64,7 +55,7 @@ export function resources(
   const count = (kind: keyof DescriptorCounts): Record<string, number> =>
     each((dataDir, pid) => countDescriptors(descriptors(pid), dataDir)[kind]);
   return {
-    'data files': each((dataDir) => fileSizes(dataDir).length),
+    'data files': each((dataDir) => filesOf(dataDir).length),
     'replaced tables': count('replaced'),
     'other descriptors': count('other'),
     'disk (MiB)': each(folderMiB),
