@@ -9,18 +9,24 @@ import type { Runtime } from '../runtime/ports.js';
 const POSITIVE = (1n << 63n) - 1n;
 
 /**
- * The ID prefixes of the partitions that should get new leases: those that own slots, and if possible have a leader.
- * Undefined stands for the first partition, which has all IDs outside the ranges.
+ * The ID prefixes of the partitions that should get new leases. There is always one, although a partition owns slots
+ * before it has IDs. Undefined stands for the first partition, which has all IDs outside the ranges.
  */
 function candidates({ routes: { view }, groups }: Router): (number | undefined)[] {
-  const all = [
+  const preferences = [
+    (partition: number) => !view.placedOwners.includes(partition),
+    (partition: number) => view.slots.slotOwners.includes(partition),
+    (partition: number) => groups[partition - FIRST_PARTITION]?.leadership.leader !== NO_NODE,
+  ];
+  let homes = [
     { partition: FIRST_PARTITION, prefix: undefined },
     ...view.table.leaseRanges.filter(({ active }) => active),
   ];
-  const owners = all.filter(({ partition }) => view.slots.slotOwners.includes(partition));
-  const usable = owners.length > 0 ? owners : all.filter(({ partition }) => !view.owners.includes(partition));
-  const led = usable.filter(({ partition }) => groups[partition - FIRST_PARTITION]?.leadership.leader !== NO_NODE);
-  return (led.length > 0 ? led : usable).map(({ prefix }) => prefix);
+  for (const isPreferred of preferences) {
+    const preferred = homes.filter(({ partition }) => isPreferred(partition));
+    if (preferred.length > 0) homes = preferred;
+  }
+  return homes.map(({ prefix }) => prefix);
 }
 
 /** The ID prefix of the partition in which a placement rule keeps `key`, if there is one and it has its IDs yet. */
