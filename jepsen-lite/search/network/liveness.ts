@@ -28,7 +28,8 @@ export interface Expectations {
 export const ABANDONED_TTL_SECONDS = 3;
 /** The most messages that a request waits for in sequence. A transaction across partitions needs the most. */
 export const HOPS_MAX = 30;
-const RESTARTED_MS_MAX = 2_000 * ABANDONED_TTL_SECONDS;
+/** The least time allowed for the expiry of a lease whose TTL a leadership transfer has restarted. */
+const DELETION_MS_MIN = 3_000;
 const CRASH_NOTICED_MS = 5;
 const KEYS = 16;
 const ABANDONED_KEYS = 3;
@@ -134,13 +135,14 @@ export class LivenessChecks {
 
   async #expectExpiry(): Promise<void> {
     const stage = this.#stage;
-    const { serving, expiryDelayMsMax, transfersMax } = this.#expected;
-    const limitMs = 1_000 * ABANDONED_TTL_SECONDS + expiryDelayMsMax + this.#networkMs;
+    const { serving, expiryDelayMsMax, requestMsMax, transfersMax } = this.#expected;
+    const ttlMs = 1_000 * ABANDONED_TTL_SECONDS;
+    const limitMs = ttlMs + expiryDelayMsMax + this.#networkMs;
     await stage.sleep(limitMs);
     if (stage.isOver) throw new Error('the fault is too short to check the expiry of a lease');
-    // Each of a limited number of transfers may restart the TTL.
-    const restartedMs = (): number =>
-      Math.ceil(this.#lastTransferMs + Math.min(limitMs, RESTARTED_MS_MAX) - stage.nowMs);
+    // Each of a limited number of transfers may restart the TTL. Deleting the keys may then take as long as a request.
+    const afterTransferMs = Math.min(limitMs, ttlMs + Math.max(DELETION_MS_MIN, requestMsMax + this.#networkMs));
+    const restartedMs = (): number => Math.ceil(this.#lastTransferMs + afterTransferMs - stage.nowMs);
     while (transfersMax < Infinity && restartedMs() > 0) await stage.sleep(restartedMs());
     const reads = serving.map((name) => stage.call<RangeResponse>(name, 'range', under('abandoned')));
     const found = await Promise.any(reads).catch(() => undefined);
