@@ -39,7 +39,9 @@ it.each(seeds(20))('finds the best homes under any routing table (seed %i)', (se
     const owners = drawOwners();
     const pending = dice.chance(0.5);
     const nextOwners = pending ? drawOwners() : [];
-    const placed = someOf(PARTITIONS.filter((partition) => ![...owners, ...nextOwners].includes(partition)));
+    const withoutSlots = PARTITIONS.filter((partition) => ![...owners, ...nextOwners].includes(partition));
+    const placed = someOf(withoutSlots);
+    const nextPlaced = pending ? someOf(withoutSlots) : [];
     const leaseRanges = PARTITIONS.slice(1).map((partition) => rangeOf(partition, dice.chance(0.5)));
     const leaderless = someOf(PARTITIONS);
     const table = {
@@ -47,14 +49,14 @@ it.each(seeds(20))('finds the best homes under any routing table (seed %i)', (se
       placed: placed.map(prefixOf),
       pending,
       nextSlots: runsOf(nextOwners),
-      nextPlaced: pending ? placed.map(prefixOf) : [],
+      nextPlaced: nextPlaced.map(prefixOf),
       leaseRanges,
     };
 
     // Owning slots counts most, then being free of a placement rule, and then having a leader.
     const rank = (partition: number): number =>
       (owners.includes(partition) ? 4 : 0) +
-      (placed.includes(partition) ? 0 : 2) +
+      ([...placed, ...nextPlaced].includes(partition) ? 0 : 2) +
       (leaderless.includes(partition) ? 0 : 1);
     const withIds = [1, ...leaseRanges.filter(({ active }) => active).map(({ partition }) => partition)];
     const best = Math.max(...withIds.map(rank));

@@ -9,8 +9,9 @@ import type { Runtime } from '../runtime/ports.js';
 const POSITIVE = (1n << 63n) - 1n;
 
 /**
- * The ID prefixes of the partitions that should get new leases. There is always one, although a partition owns slots
- * before it has IDs. Undefined stands for the first partition, which has all IDs outside the ranges.
+ * The ID prefixes of the partitions that should get new leases. Undefined stands for the first partition, which has all
+ * IDs outside the ranges. The list is never empty: each preference, in order, applies only if a remaining partition
+ * meets it. For example, the owners of slots may have no IDs yet.
  */
 function candidates({ routes: { view }, groups }: Router): (number | undefined)[] {
   const preferences = [
