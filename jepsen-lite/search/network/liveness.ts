@@ -28,7 +28,7 @@ export interface Expectations {
 export const ABANDONED_TTL_SECONDS = 3;
 /** The most messages that a request waits for in sequence. A transaction across partitions needs the most. */
 export const HOPS_MAX = 30;
-/** The least time allowed for the expiry of a lease whose TTL a leadership transfer has restarted. */
+/** After a transfer has restarted a TTL, deleting the keys may take this long even if requests are faster. */
 const DELETION_MS_MIN = 3_000;
 const CRASH_NOTICED_MS = 5;
 const KEYS = 16;

@@ -13,6 +13,7 @@ it.each([
   ['rejected probes over a narrow link', 2800283],
   ['probes over a narrow link that stalls', 2800400],
   ['a stall that delays a leadership transfer', 407994999],
+  ['leader balancing between distant members just before a lease expires', 464567139],
 ])('the cluster stays live during %s (seed %i)', async (_, seed) => {
   const { operations, anomalies } = await runSeed(seed);
   expect(anomalies).toEqual([]);
