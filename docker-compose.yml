@@ -15,10 +15,10 @@ x-member: &member
   restart: unless-stopped
   stop_grace_period: 15s
   configs: [join-token]
-  # This is a variable, because an image of 0.5.0 would not start with the flag. That image also needs the loopback in
-  # --host-whitelist for its health check, because it does not know the entry "private".
   environment:
+    # This is a variable, because an image of 0.5.0 would not start with the flag.
     ETCD_COMPACT_BEFORE_QUOTA: 'true'
+    ETCD_CORS: loopback,${HEXKEEP_CORS:-}
   # LevelDB keeps its table files open, so raise the open-file limit.
   ulimits:
     nofile: 65536
@@ -40,8 +40,6 @@ services:
       - --join-token-file=/join-token
       - --bootstrap-expect=3
       - --auto-compaction-retention=1h
-      - --cors=loopback,${HEXKEEP_CORS:-}
-      - --host-whitelist=private,localhost,127.0.0.1,node1,node2,node3,${HEXKEEP_HOST_WHITELIST:-}
     ports: ['127.0.0.1:2379:2379']
     volumes: ['node1:/data']
 
@@ -59,8 +57,6 @@ services:
       - --join-token-file=/join-token
       - --bootstrap-expect=3
       - --auto-compaction-retention=1h
-      - --cors=loopback,${HEXKEEP_CORS:-}
-      - --host-whitelist=private,localhost,127.0.0.1,node1,node2,node3,${HEXKEEP_HOST_WHITELIST:-}
     ports: ['127.0.0.1:22379:2379']
     volumes: ['node2:/data']
 
@@ -78,8 +74,6 @@ services:
       - --join-token-file=/join-token
       - --bootstrap-expect=3
       - --auto-compaction-retention=1h
-      - --cors=loopback,${HEXKEEP_CORS:-}
-      - --host-whitelist=private,localhost,127.0.0.1,node1,node2,node3,${HEXKEEP_HOST_WHITELIST:-}
     ports: ['127.0.0.1:32379:2379']
     volumes: ['node3:/data']
 

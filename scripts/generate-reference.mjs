@@ -61,7 +61,8 @@ Each flag has an environment variable, \`ETCD_\` and its name in capitals: \`${e
 \`--data-dir\`. A flag overrides its variable. \`--config-file FILE\` reads a YAML file whose keys are the names of flags (and etcd's
 sections \`client-transport-security\`, \`peer-transport-security\` and \`socket-options\`), in UTF-8 or UTF-16; all other flags and variables
 are ignored then.
-An unknown flag is a startup error. An unknown key or variable is ignored with a warning.
+An unknown flag is a startup error. An unknown key or variable is ignored with a warning. A protection that would be
+ignored, is empty, is nearly spelled right or has no effect [stops the start](security.md#settings-that-stop-a-start).
 ${aliases.length === 0 ? '' : `\nAliases: ${aliases.join(' ')}\n`}
 A duration is a number with a unit: \`100ms\`, \`5s\`, \`1m30s\`, \`2h\`.
 

@@ -108,7 +108,7 @@ export interface NodeConfig {
   readonly listenClientHttpUrls?: readonly string[];
   /** Additional URLs that serve /metrics and /health. */
   readonly listenMetricsUrls: readonly string[];
-  /** Origins, in lower case, whose pages may read HTTP responses (etcd's --cors), or `loopback`. Default: all. */
+  /** Origins, in lower case, whose pages may send requests (etcd's --cors), or `*`. Default: `loopback`. */
   readonly corsOrigins?: readonly string[] | undefined;
   /** Host names, in lower case, that HTTP requests without TLS may name (etcd's flag), or `private`. Default: all. */
   readonly hostWhitelist?: readonly string[] | undefined;

@@ -101,9 +101,12 @@ describe('--auth-token', () => {
     expect(authTokenWarnings(at(`jwt,sign-method=${options}`))).toEqual([expect.stringContaining(warning)]);
   });
 
-  it('ignores options of simple, as etcd does, and warns', () => {
-    expect(authToken('simple,ttl=5m', 7)).toEqual({ ttlSeconds: 7 });
-    expect(authTokenWarnings('simple,ttl=5m')).toEqual([expect.stringContaining('"simple" takes no options')]);
+  it.each([
+    ['simple,ttl=5m', '"simple" takes no options'],
+    ['jwt,sign-method=HS256,audience=a', 'the option "audience" is unknown, so it would be ignored: write aud'],
+    ['jwt,sign-method=HS256,tll=1m', 'write ttl'],
+  ])('refuses %s, whose option would be ignored', (text, message) => {
+    expect(() => authToken(text, 7)).toThrow(message);
   });
 
   it('refuses a PSS signature without its leading zero byte', () => {

@@ -10,6 +10,7 @@ import {
   timingSafeEqual,
   verify,
 } from 'node:crypto';
+import { editDistance } from '../../src/client/base/arguments.js';
 import type { JwtSigner, NodeConfig } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
 import { readUserFile } from '../../src/runtime/user-file.js';
@@ -49,9 +50,13 @@ const fail = (what: string): never => {
   throw new ConfigError(`--auth-token: ${what}`);
 };
 
+/** Whether an option is a misspelled or longer form of a known one, such as `audience`. */
+const resembles = (name: string, known: string): boolean =>
+  name.trim().toLowerCase().startsWith(known) || editDistance(name, known) <= 1;
+
 /**
  * Parses `simple`, or `jwt` with its options. Throws ConfigError, also for a key of the wrong type. Weak keys and
- * ignored options only cause a warning, because etcd or a release before 0.1.0 starts with them. [compat:program]
+ * unrelated options only cause a warning, because etcd or a release before 0.1.0 starts with them. [compat:program]
  */
 export function authToken(
   text: string,
@@ -61,7 +66,8 @@ export function authToken(
   const note: Warn = (message) => warn(`--auth-token: ${message}`);
   const [kind = '', ...rest] = text.split(',');
   if (kind === 'simple' || kind === '') {
-    if (rest.length > 0) note('"simple" takes no options, so they are ignored; its lifetime is --auth-token-ttl');
+    if (rest.some((option) => option !== ''))
+      fail('"simple" takes no options: remove them, and set its lifetime with --auth-token-ttl, or write jwt');
     return { ttlSeconds };
   }
   if (kind !== 'jwt') return fail(`"${kind}" is not a token type: write simple, or jwt and its options`);
@@ -69,6 +75,8 @@ export function authToken(
   for (const option of rest) {
     const [, name = '', value = ''] =
       /^([^=]*)=(.*)$/s.exec(option) ?? fail(`"${option}" is not of the form name=value`);
+    const meant = OPTIONS.includes(name) ? undefined : OPTIONS.find((known) => resembles(name, known));
+    if (meant !== undefined) fail(`the option "${name}" is unknown, so it would be ignored: write ${meant}`);
     if (!OPTIONS.includes(name)) note(`the unknown option "${name}" is ignored; jwt has ${OPTIONS.join(', ')}`);
     // As in etcd, an empty option counts as absent. An empty aud or iss is an error, so that an unset shell variable
     // cannot disable a check.

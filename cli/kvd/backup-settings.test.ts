@@ -25,10 +25,8 @@ describe('the backup settings', () => {
     expect(await read({ ...S3, 'backup-retention': '0s' })).toMatchObject({ retentionMs: 0 });
   });
 
-  it('warn if the target is missing', async () => {
-    const warnings: string[] = [];
-    expect(await read({ 'backup-retention': '1h' }, ENV, warnings)).toBeUndefined();
-    expect(warnings).toEqual([expect.stringContaining('no backup is written')]);
+  it('are absent without a target', async () => {
+    expect(await read({})).toBeUndefined();
   });
 
   it.each([

@@ -20,11 +20,7 @@ export async function backupOf(
   const defaults = new Map<string, string>(BACKUP_FLAGS.map(([name, , fallback]) => [name, fallback]));
   const text = (name: string): string => settings.get(name) ?? defaults.get(name) ?? '';
   const location = expandPath('backup-target', text('backup-target'), env['HOME'], warn);
-  if (location === '') {
-    const given = [...defaults.keys()].find((name) => text(name) !== defaults.get(name));
-    if (given !== undefined) warn(`--${given} has no effect without --backup-target, so no backup is written`);
-    return undefined;
-  }
+  if (location === '') return undefined;
   const fullIntervalMs = durationFlagMs('backup-full-interval', text('backup-full-interval'));
   if (fullIntervalMs < backupLimits.fullIntervalMsMin)
     throw new ConfigError('--backup-full-interval: write 1m or more');

@@ -3,8 +3,8 @@
 import { ConfigError } from '../../src/errors.js';
 import { FLAGS, type Flag, findFlag } from './flags.js';
 import { nearest } from './nearest.js';
-import { KEPT_IF_EMPTY, noWarnings, put, type Settings, type Warn } from './settings.js';
-import { parseYaml, type Yaml } from './yaml.js';
+import { type Mention, NO, noWarnings, put, type Settings, type Warn, YES } from './settings.js';
+import { parseYaml, type Yaml, type YamlFile } from './yaml.js';
 
 /** Sections of etcd's configuration file, each with the flag names that its keys stand for. */
 const SECTIONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
@@ -35,9 +35,8 @@ const SECTIONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'socket-options': { 'reuse-port': 'socket-reuse-port', 'reuse-address': 'socket-reuse-address' },
 };
 
-/** The booleans that YAML 1.1 has beyond true and false. */
-const YES = /^(?:y|yes|on)$/i;
-const NO = /^(?:n|no|off)$/i;
+/** The search for misplaced settings ends at this depth, because YAML aliases can make a mapping circular. */
+const NESTING_MAX = 4;
 /**
  * A duration without a unit is read as nanoseconds. A value below this limit is probably a mistake and causes a
  * warning.
@@ -123,14 +122,59 @@ class FileReader {
       // read; only a warning is given. [compat:data]
       this.#warn(`${where}: ${text} is read as "${given}": put the value that you mean in quotes`);
     }
-    if (given !== '' || KEPT_IF_EMPTY.has(flag.name)) put(this.settings, flag, given, where, this.#warn, text);
+    if (given !== '') put(this.settings, flag, given, where, this.#warn, text);
   }
 }
 
+/** The flag that the reader takes from the key at this path. */
+function flagAt(path: readonly string[]): Flag | undefined {
+  const [outer = '', inner, ...deeper] = path.map((key) => key.toLowerCase());
+  if (inner === undefined) return findFlag(outer);
+  const name = Object.entries(SECTIONS[outer] ?? {}).find(([key]) => key === inner)?.[1];
+  return name === undefined || deeper.length > 0 ? undefined : findFlag(name);
+}
+
+/** A key may be in a misspelled section, in a wrong one, or in an invented one, as in `backup: {target: …}`. */
+function guessesAt(path: readonly string[]): string[] {
+  const [parents, key = ''] = [path.slice(0, -1), path.at(-1)];
+  const port = parents.some((parent) => /peer/i.test(parent)) ? 'peer' : 'client';
+  const inSection = parents.length === 0 ? [] : [`${port}-${key}`, `${port}-cert-${key}`];
+  const joined = path.map((_, i) => path.slice(i).join('-'));
+  return port === 'peer' ? [...inSection, ...joined] : [...joined, ...inSection];
+}
+
+const isMapping = (value: unknown): value is object => typeof value === 'object' && value !== null;
+
+/** Lists every key that has a plain value or a flat list, at any depth. */
+function mentionsIn(where: string, value: unknown, path: readonly string[]): Mention[] {
+  if (isMapping(value) && !(Array.isArray(value) && !value.some(isMapping))) {
+    if (path.length === NESTING_MAX) return [];
+    return Object.entries(value).flatMap(([key, inner]) => mentionsIn(where, inner, [...path, key]));
+  }
+  const flag = flagAt(path);
+  const text = scalar(path.join('.'), typeof value === 'symbol' ? value.description : value);
+  const unit = flag?.kind === 'duration' && typeof value === 'number' ? 'ns' : '';
+  return [{ source: 'file', where: `${where}: ${path.join('.')}`, value: text + unit, flag, guesses: guessesAt(path) }];
+}
+
+function mentionsInFile(where: string, { values, dropped, templates }: YamlFile): Mention[] {
+  // The keys of a template count at the places that include it. A misspelled section is no template.
+  const counts = ([key, value]: [string, unknown]): boolean =>
+    !(templates.has(key) && isMapping(value)) || /transport/i.test(key);
+  return [values, ...dropped]
+    .filter(isMapping)
+    .flatMap((document) => Object.entries(document).filter(counts))
+    .flatMap(([key, value]) => mentionsIn(where, value, [key]));
+}
+
 /** Parses a YAML configuration file. Throws a ConfigError that names the invalid key. */
-export function parseConfigFile(path: string, text: string, warn = noWarnings): Settings {
+export const parseConfigFile = (path: string, text: string, warn = noWarnings): Settings =>
+  readConfigFile(path, text, warn).settings;
+
+/** Like `parseConfigFile`, and also lists everything that the file mentions. */
+export function readConfigFile(path: string, text: string, warn: Warn): { settings: Settings; mentions: Mention[] } {
   const where = `configuration file ${path}`;
-  let yaml: Yaml;
+  let yaml: YamlFile;
   try {
     yaml = parseYaml(text, (message) => warn(`${where}: ${message}`));
   } catch (error) {
@@ -150,5 +194,5 @@ export function parseConfigFile(path: string, text: string, warn = noWarnings): 
     warn(`${where}: advertise-client-urls is not set, so clients are told to connect to ${fallback}`);
     settings.set('advertise-client-urls', fallback);
   }
-  return settings;
+  return { settings, mentions: mentionsInFile(where, yaml) };
 }

@@ -27,10 +27,11 @@ describe('the advertised peer URLs', () => {
 });
 
 describe('toNodeConfig', () => {
-  it("has etcd's defaults", () => {
+  it("has etcd's defaults, except for web pages", () => {
     expect(config()).toEqual({
       name: 'default',
       dataDir: 'default.etcd',
+      corsOrigins: ['loopback'],
       authToken: { ttlSeconds: 300 },
       auditFilter: '',
       exposeTenantNames: false,
@@ -222,7 +223,6 @@ describe('toNodeConfig', () => {
     [['--auto-compaction-retention=soon'], '--auto-compaction-retention: "soon" is not a duration'],
     [['--upgrade-finish-after=24'], '--upgrade-finish-after: "24" is not a duration'],
     [['--upgrade-finish-after=-1h'], '--upgrade-finish-after: "-1h" is not a duration'],
-    [['--audit-log-filter=verb=read'], '--audit-log-filter needs --audit-log FILE'],
     [['--audit-log=a', '--audit-log-filter=verb=put'], "there is no verb 'put'"],
   ])('refuses %j', (args, message) => {
     expect(() => config(...args)).toThrow(message);

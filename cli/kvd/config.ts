@@ -10,7 +10,7 @@ import type { LogDestination } from '../../src/runtime/logging/log-output.js';
 import type { LogRotation } from '../../src/runtime/logging/log-rotation.js';
 import type { RotatingFileOptions } from '../../src/runtime/logging/rotating-file.js';
 import { AuditFilter } from '../../src/server/audit/filter.js';
-import { isOriginEntry } from '../../src/server/local-pages.js';
+import { ALL_PAGES, isOriginEntry, LOOPBACK_PAGES } from '../../src/server/local-pages.js';
 import { authToken } from './auth-token.js';
 import { corruptionCheckOf, flagOrGate } from './corruption-check.js';
 import { durationFlagMs, durationOrNeverMs } from './duration.js';
@@ -152,8 +152,8 @@ export function toNodeConfig(
     listenClientHttpUrls,
     listenMetricsUrls,
     jsonGateway: read.bool('enable-grpc-gateway'),
-    corsOrigins: allowList(read, 'cors', (origin) => origin.replace(/\/$/, '')),
-    hostWhitelist: allowList(read, 'host-whitelist', (host) => whitelisted(read, host)),
+    corsOrigins: corsOrigins(read),
+    hostWhitelist: hostWhitelist(read),
     callsPerConnectionMax: callsMax(read),
     grpcKeepalive: keepaliveOf(read),
     reportedVersion: release(read.text('reported-version')),
@@ -210,10 +210,7 @@ function replicationFactor(read: Reader, members: number): Pick<NodeConfig, 'rep
 /** Reads a non-negative integer flag; 0 selects the default, as in etcd. */
 const positive = (read: Reader, name: string): number => read.atLeast(name, 0) || Number(read.textOrDefault(name));
 
-/**
- * Reads a comma-separated allow list, in lower case. Returns undefined, which allows everything, if it is empty or
- * contains `*`.
- */
+/** Reads a comma-separated allow list, in lower case. Returns undefined if it contains `*`, which allows everything. */
 function allowList(read: Reader, name: string, normalize: (item: string) => string): string[] | undefined {
   const items = read
     .text(name)
@@ -221,7 +218,7 @@ function allowList(read: Reader, name: string, normalize: (item: string) => stri
     .split(',')
     .map((item) => item.trim())
     .filter((item) => item !== '');
-  if (items.length === 0 || items.includes('*')) return undefined;
+  if (items.includes('*')) return undefined;
   for (const item of items) {
     if (item.includes('*')) read.warn(`--${name}: "${item}" matches nothing: patterns are not supported`);
     else if (name === 'cors' && !isOriginEntry(item)) {
@@ -229,6 +226,17 @@ function allowList(read: Reader, name: string, normalize: (item: string) => stri
     }
   }
   return items.map(normalize);
+}
+
+/** An empty list, as in etcd's sample file, selects the default. */
+function corsOrigins(read: Reader): string[] {
+  const origins = allowList(read, 'cors', (origin) => origin.replace(/\/$/, '')) ?? [ALL_PAGES];
+  return origins.length === 0 ? [LOOPBACK_PAGES] : origins;
+}
+
+function hostWhitelist(read: Reader): string[] | undefined {
+  const hosts = allowList(read, 'host-whitelist', (host) => whitelisted(read, host));
+  return hosts?.length === 0 ? undefined : hosts;
 }
 
 function whitelisted(read: Reader, host: string): string {
@@ -406,7 +414,6 @@ function autoCompaction(read: Reader): AutoCompaction {
 
 function auditFilter(read: Reader): string {
   const text = read.text('audit-log-filter');
-  if (text !== '' && read.text('audit-log') === '') throw new ConfigError('--audit-log-filter needs --audit-log FILE');
   new AuditFilter(text);
   return text;
 }
@@ -422,7 +429,7 @@ export function toAuditSettings(
   return { path, bytesMax, formerMax: read.atLeast('audit-log-max-files', 0) };
 }
 
-/** Returns warnings about TLS and encryption settings that have no effect or leave the member exposed. */
+/** Returns warnings about TLS and encryption settings that leave the member exposed. */
 export function securityWarnings(settings: Settings, config: NodeConfig): string[] {
   const read = new Reader(settings);
   const { dataDir, listenPeerUrls, listenClientUrls } = config;

@@ -39,13 +39,6 @@ describe('an encryption key', () => {
     },
   );
 
-  it('flag with an empty value causes a warning', () => {
-    const empty = { 'encryption-key-file': '' };
-    expect(encryptionWarnings(flags(empty), 'data')).toEqual([expect.stringContaining('NOT encrypted')]);
-    expect(encryptionWarnings(flags({ ...empty, 'encryption-key-command': 'cat key' }), 'data')).toEqual([]);
-    expect(encryptionWarnings(flags({}), 'data')).toEqual([]);
-  });
-
   it('is listed before the previous keys', () => {
     expect(read(`${BASE64}\n${'00'.repeat(32)}\n`)).toEqual([KEY, Buffer.alloc(32)]);
   });

@@ -109,18 +109,10 @@ export function exposesKey(file: { readonly mode: number; readonly uid: number }
   return (file.mode & (needsGroup ? 0o037 : 0o077)) !== 0;
 }
 
-/** Returns warnings about an empty key flag or a poorly protected key file. */
-export function encryptionWarnings(
-  read: Pick<Reader, 'text'> & { has(name: string): boolean },
-  dataDir: string,
-): string[] {
+/** Returns warnings about a poorly protected key file. */
+export function encryptionWarnings(read: Pick<Reader, 'text'>, dataDir: string): string[] {
   const file = read.text('encryption-key-file');
-  if (file === '') {
-    // An empty value usually comes from a variable that was unset when the command line or file was generated.
-    const empty = ['encryption-key-file', 'encryption-key-command'].find((name) => read.has(name));
-    if (empty === undefined || read.text('encryption-key-command') !== '') return [];
-    return [`--${empty} is empty, so data on disk is NOT encrypted: give it a value, or remove the setting`];
-  }
+  if (file === '') return [];
   const warnings: string[] = [];
   if (!relative(dataDir, file).startsWith('..')) {
     warnings.push(

@@ -1,9 +1,10 @@
-// kvd must start with any settings that etcd starts with, and warn where the result may be unexpected.
+// kvd reads etcd's settings as etcd does, and warns where the result may be unexpected. The settings that stop a start
+// are in protections/check.test.ts.
 
 import { describe, expect, it } from 'vitest';
 import { securityWarnings, toLogSettings, toNodeConfig } from './config.js';
 import { parseConfigFile } from './config-file.js';
-import { parseArguments, parseEnvironment, type Settings, type Warn } from './settings.js';
+import { parseArguments, type Settings, type Warn } from './settings.js';
 
 function load(parse: (warn: Warn) => Settings) {
   const warnings: string[] = [];
@@ -28,7 +29,6 @@ describe('a command line', () => {
     ['--discovery-fallback=exit', {}, '--discovery-fallback is ignored'],
     ['--experimental-enable-distributed-tracing', {}],
     ['--peer-heartbeat-interval=5', { heartbeatMs: 100 }, 'is obsolete'],
-    ['--auth-token=simple,ttl=1m', { authToken: { ttlSeconds: 300 } }, '--auth-token: "simple" takes no options'],
     ['--data-dir=', { dataDir: 'default.etcd' }],
     ['--snapshot-count=0 --auth-token-ttl=0', { snapshotCount: 10_000, authToken: { ttlSeconds: 300 } }],
     ['--snapshot-count=0x10 --max-txn-ops=+1_000', { snapshotCount: 16, maxTxnOps: 1_000 }],
@@ -49,8 +49,10 @@ describe('a command line', () => {
       { listenMetricsUrls: ['unix://m:0', 'unix:///run/m', 'unix:///run/n'] },
     ],
     ['--cors=https://A.example/,http://b:1', { corsOrigins: ['https://a.example', 'http://b:1'] }],
-    ['--cors=* --host-whitelist=*', { corsOrigins: undefined, hostWhitelist: undefined }],
-    ['--cors=http://b:1,* --host-whitelist=', { corsOrigins: undefined, hostWhitelist: undefined }],
+    ['--cors=* --host-whitelist=*', { corsOrigins: ['*'], hostWhitelist: undefined }],
+    ['--name=a', { corsOrigins: ['loopback'], hostWhitelist: undefined }],
+    ['--cors=', { corsOrigins: ['loopback'] }],
+    ['--cors=http://b:1,* --host-whitelist=', { corsOrigins: ['*'], hostWhitelist: undefined }],
     ['--cors=a.example', { corsOrigins: ['a.example'] }, 'matches nothing'],
     ['--host-whitelist=A,[::1],::2', { hostWhitelist: ['a', '::1', '::2'] }],
     ['--host-whitelist=a:2379', {}, 'without scheme and port'],
@@ -134,12 +136,4 @@ describe('a configuration file', () => {
     const { config } = file('client-transport-security: {cert-file: c, key-file: k, allowed-cn: [a, b]}');
     expect(config.clientTls?.allowedCommonNames).toEqual(['a', 'b']);
   });
-});
-
-it.each([
-  ['flag', flags('--encryption-key-file=')],
-  ['file', file('encryption-key-file:')],
-  ['variable', load((warn) => parseEnvironment({ ETCD_ENCRYPTION_KEY_FILE: '' }, warn))],
-])('an empty encryption-key-file in a %s causes a warning', (_, { settings, config }) => {
-  expect(securityWarnings(settings, config)).toContainEqual(expect.stringContaining('NOT encrypted'));
 });

@@ -11,7 +11,8 @@ const INTRO = `Usage:
     environment variable, such as ETCD_DATA_DIR for --data-dir.
   kvd --config-file FILE
     Start with a YAML file whose keys are the names of flags. Other flags and environment
-    variables are then ignored.
+    variables are then ignored. One that asks for another login, TLS, encryption, backup, audit log
+    or directory stops the start.
   kvd --version
   kvd -h | --help
 

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Settings, Warn } from './settings.js';
 
-const isPathFlag = (name: string): boolean => /-(?:dir|file)$|^audit-log$/.test(name);
+export const isPathFlag = (name: string): boolean => /-(?:dir|file)$|^audit-log$/.test(name);
 
 /**
  * Replaces a leading `~` with `home`. etcd and releases before 0.1.0 take it literally and create a directory named

@@ -14,7 +14,6 @@ import { openRuntime } from '../../src/node/real-runtime.js';
 import { RotatingFile } from '../../src/runtime/logging/rotating-file.js';
 import { realInspector } from '../../src/runtime/process-inspector.js';
 import { processMemory, setMemoryLimit } from '../../src/runtime/process-memory.js';
-import { readUserFile } from '../../src/runtime/user-file.js';
 import { backupOf } from './backup-settings.js';
 import { securityWarnings, toAuditSettings, toLogSettings, toNodeConfig } from './config.js';
 import { pages } from './dashboard-files.js';
@@ -22,13 +21,12 @@ import { isInstalledAsEtcd, lockOutEtcd, refuseSharedDirectory } from './etcd-gu
 import { fatalLine } from './fatal.js';
 import { limitGarbage } from './garbage-limit.js';
 import { helpText, versionText } from './help.js';
-import { expandPath, expandPaths } from './home-paths.js';
-import { IMAGE_VOLUME, withImageDefaults } from './image-defaults.js';
 import { joinSettingsOf, withInitialCluster } from './join-settings.js';
+import { loadSettings } from './load-settings.js';
 import { memoryLimitOf, sizesFor, warnOfArenas } from './memory-limit.js';
 import { checkResolvedOwnUrls } from './own-urls.js';
-import { rootPasswordOf } from './root-password.js';
-import { parseArguments, parseEnvironment, type Settings, type Warn } from './settings.js';
+import { checkRootPassword, rootPasswordOf } from './root-password.js';
+import { parseArguments, type Settings, type Warn } from './settings.js';
 import { clusterAt, standbySourceOf } from './standby-source.js';
 import { notifyReady } from './systemd.js';
 import { slowThresholdsOf, tracingOf } from './tracing-settings.js';
@@ -36,21 +34,6 @@ import { slowThresholdsOf, tracingOf } from './tracing-settings.js';
 /** Exit codes: 0 after a clean shutdown, 1 for an invalid configuration or any failure of the node. */
 const OK = 0;
 const FAILED = 1;
-
-async function readConfigFile(path: string, warn: Warn): Promise<Settings> {
-  const { parseConfigFile } = await import('./config-file.js');
-  return parseConfigFile(path, readUserFile('configuration file', path).text(), warn);
-}
-
-/** Merges the sources of settings. Flags override environment variables; a configuration file replaces both. */
-async function mergeSettings(flags: Settings, env: NodeJS.ProcessEnv, warn: Warn): Promise<Settings> {
-  const path = flags.get('config-file') || env['ETCD_CONFIG_FILE'];
-  if (path !== undefined && path !== '') {
-    if (flags.size > 1) warn(`all flags but --config-file are ignored: ${path} is the configuration`);
-    return readConfigFile(expandPath('config-file', path, env['HOME'], warn), warn);
-  }
-  return new Map([...parseEnvironment(env, warn), ...flags]);
-}
 
 /** Resolves on the first SIGTERM or SIGINT. A second signal exits immediately. */
 function untilSignal(): Promise<NodeJS.Signals> {
@@ -82,13 +65,6 @@ async function checkClientTls({ clientTls, ...config }: NodeConfig): Promise<voi
 
 const hasData = (dataDir: string): boolean => existsSync(identityFileIn(dataDir));
 
-/** Adds the container image's defaults, if kvd runs in that image. */
-function withDefaults(settings: Settings, args: readonly string[], env: NodeJS.ProcessEnv): Settings {
-  const volume = env[IMAGE_VOLUME];
-  const isConfigured = args.length > 0 || Boolean(env['ETCD_CONFIG_FILE']);
-  return volume ? withImageDefaults(settings, { volume, isConfigured, hasData }) : settings;
-}
-
 /** Sizes the memory budget, the caches and the heap of this process. Call it before the node exists. */
 function fitMemory(limitBytes: number): void {
   setMemoryLimit(limitBytes);
@@ -110,6 +86,7 @@ async function serve(given: Settings, env: NodeJS.ProcessEnv, warnings: string[]
   const tracing = tracingOf(settings, config.name);
   const backup = await backupOf(settings, config, env, warn);
   const rootPassword = rootPasswordOf(settings);
+  checkRootPassword(rootPassword, hasData(config.dataDir), warn);
   const standbyOf = standbySourceOf(settings, config);
   if (!hasData(config.dataDir)) await checkResolvedOwnUrls(config);
   const replacesEtcd = isInstalledAsEtcd(process.argv[1]);
@@ -181,7 +158,8 @@ export async function main(args: readonly string[], env: NodeJS.ProcessEnv): Pro
   const warnings: string[] = [];
   const warn: Warn = (message) => warnings.push(message);
   try {
-    const { request, settings: flags } = parseArguments(args, warn);
+    const line = parseArguments(args, warn);
+    const { request } = line;
     if (request.kind === 'help') {
       process.stdout.write(helpText());
       return OK;
@@ -190,7 +168,7 @@ export async function main(args: readonly string[], env: NodeJS.ProcessEnv): Pro
       process.stdout.write(versionText(isInstalledAsEtcd(process.argv[1])));
       return OK;
     }
-    const settings = expandPaths(await mergeSettings(flags, env, warn), env['HOME'], warn);
+    const settings = await loadSettings(line, env, hasData, warn);
     debug = settings.get('log-level') === 'debug';
     const crash = (error: unknown): void => {
       process.stderr.write(fatalLine(error, debug));
@@ -198,7 +176,7 @@ export async function main(args: readonly string[], env: NodeJS.ProcessEnv): Pro
     };
     process.on('uncaughtException', crash);
     process.on('unhandledRejection', crash);
-    await serve(withDefaults(settings, args, env), env, warnings);
+    await serve(settings, env, warnings);
     return OK;
   } catch (error) {
     process.stderr.write(

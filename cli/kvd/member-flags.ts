@@ -20,7 +20,7 @@ export const MEMBER_FLAGS = [
     'config-file',
     'string',
     '',
-    'Read all settings from this YAML file, and ignore other flags and environment variables.',
+    'Read all settings from this YAML file, and ignore other flags and environment variables. One of those that asks for another protection stops the start.',
   ],
   [
     'listen-peer-urls',
@@ -39,8 +39,8 @@ export const MEMBER_FLAGS = [
   [
     'cors',
     'string',
-    '*',
-    'Origins whose web pages may read HTTP responses, separated by commas; * allows all. The entry "loopback" allows local pages, and refuses all requests of pages that are not listed.',
+    'loopback',
+    'Origins whose web pages may send requests, separated by commas; * allows all. The entry "loopback" allows local pages. All other pages are refused, except the dashboard.',
   ],
   [
     'host-whitelist',

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { removeFolder, temporaryFolder } from '../../test/support/harness/cleanup.js';
-import { rootPasswordOf } from './root-password.js';
+import { checkRootPassword, rootPasswordOf } from './root-password.js';
 import { parseArguments } from './settings.js';
 
 const folder = temporaryFolder('root-password');
@@ -19,6 +19,14 @@ it('reads the first line of the file', () => {
   expect(read()).toBeUndefined();
   expect(read(flagFor('two words'))).toBe('two words');
   expect(read(flagFor('secret\r\nmore'))).toBe('secret');
+});
+
+it('names an invisible character at the end of the password, and refuses it in a new member', () => {
+  const password = read(flagFor('tulip-7 \r\n'));
+  expect(() => checkRootPassword(password, false, expect.unreachable)).toThrow('the password ends in a space (U+0020)');
+  const warnings: string[] = [];
+  for (const each of [password, 'two words', undefined]) checkRootPassword(each, true, (text) => warnings.push(text));
+  expect(warnings).toEqual([expect.stringContaining('ends in a space')]);
 });
 
 it('refuses an empty password, a missing file and a standby', () => {

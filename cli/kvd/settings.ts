@@ -3,7 +3,7 @@
 
 import { ConfigError } from '../../src/errors.js';
 import { boolOf } from '../go-values.js';
-import { envName, FLAGS, type Flag, findFlag } from './flags.js';
+import { FLAGS, type Flag, findFlag } from './flags.js';
 import { nearest } from './nearest.js';
 import { OBSOLETE } from './no-op-flags.js';
 
@@ -21,8 +21,23 @@ const INT_MAX = 999_999_999_999_999n;
 const INT = /^([+-]?)(\d[\d_]*|0x[\da-f][\da-f_]*|0o[0-7][0-7_]*|0b[01][01_]*)$/i;
 /** The flags whose values are paths or commands. */
 const FOR_SYSTEM = /-(?:dir|file|log|outputs|target|command)$/;
-/** An empty value of these flags is kept, so that it can cause a warning. For other flags, empty means not set. */
-export const KEPT_IF_EMPTY = new Set(['encryption-key-file', 'encryption-key-command']);
+/** The booleans that YAML 1.1 has beyond true and false. */
+export const YES = /^(?:y|yes|on)$/i;
+export const NO = /^(?:n|no|off)$/i;
+/** kvd reads only ETCD_, but an operator may expect the program's own name or mistype it. */
+const VARIABLE_PREFIX = /^(?:etcd|ectd|etdc|hexkeep|kvd)_/i;
+
+/** One place where the operator has written a setting, whether it is used or not. */
+export interface Mention {
+  readonly source: 'flag' | 'variable' | 'file';
+  /** The place, as messages name it. */
+  readonly where: string;
+  readonly value: string;
+  /** Undefined if kvd does not know the name. */
+  readonly flag: Flag | undefined;
+  /** The flag names that an unknown name would stand for, the likeliest first. */
+  readonly guesses?: readonly string[];
+}
 
 /** What the command line asks for: the help, the version, or starting the server. */
 export type Request = { readonly kind: 'help' } | { readonly kind: 'version' } | { readonly kind: 'start' };
@@ -30,6 +45,8 @@ export type Request = { readonly kind: 'help' } | { readonly kind: 'version' } |
 export interface CommandLine {
   readonly request: Request;
   readonly settings: Settings;
+  readonly mentions: readonly Mention[];
+  readonly hasArguments: boolean;
 }
 
 function unknownFlag(name: string): ConfigError {
@@ -63,6 +80,13 @@ function checked(flag: Flag, value: string, where: string): string {
   throw new ConfigError(`${where}: "${value}" is not a boolean: write true or false`);
 }
 
+/** Returns a value of any source in the form that it would have among the settings. An invalid value stays as it is. */
+export function normalized(flag: Flag, value: string): string {
+  if (flag.kind === 'int' && INT.test(value)) return wholeNumber(value, flag.name);
+  if (flag.kind !== 'bool') return value;
+  return String(YES.test(value) || NO.test(value) ? YES.test(value) : (boolOf(value) ?? value));
+}
+
 /** Validates a value and stores it in `settings`. `written` is the value as the user typed it. */
 export function put(
   settings: Map<string, string>,
@@ -92,13 +116,20 @@ export function put(
  */
 export function parseArguments(args: readonly string[], warn = noWarnings): CommandLine {
   const settings = new Map<string, string>();
+  const mentions: Mention[] = [];
+  const asking = (kind: Request['kind']): CommandLine => ({
+    request: { kind },
+    settings,
+    mentions,
+    hasArguments: args.length > 0,
+  });
   for (let i = 0; i < args.length; i++) {
     const arg = args[i] ?? '';
     const match = /^--?([A-Za-z0-9][^=]*)(?:=([\s\S]*))?$/.exec(arg);
     if (match === null) throw new ConfigError(`'${arg}' is not a valid flag. See 'kvd --help'`);
     const name = match[1] ?? '';
-    if (name === 'help' || name === 'h') return { request: { kind: 'help' }, settings };
-    if (name === 'version') return { request: { kind: 'version' }, settings };
+    if (name === 'help' || name === 'h') return asking('help');
+    if (name === 'version') return asking('version');
     if (OBSOLETE.has(name)) {
       warn(`--${name} is obsolete and ignored`);
       continue;
@@ -113,20 +144,27 @@ export function parseArguments(args: readonly string[], warn = noWarnings): Comm
       if (value === undefined) throw new ConfigError(`--${flag.name} needs a value`);
     }
     put(settings, flag, value, `--${name}`, warn);
+    mentions.push({ source: 'flag', where: `--${name}`, value, flag });
   }
-  return { request: { kind: 'start' }, settings };
+  return asking('start');
 }
 
-/** Reads the ETCD_* variables. Unknown ones cause a warning and are ignored, as in etcd. */
+/** Lists the variables that are, or may be meant as, settings. It validates nothing. */
+export function mentionsInEnvironment(env: NodeJS.ProcessEnv): Mention[] {
+  return Object.entries(env).flatMap(([where, value]): Mention[] => {
+    if (!VARIABLE_PREFIX.test(where) || value === undefined) return [];
+    const name = where.replace(VARIABLE_PREFIX, '').toLowerCase().replaceAll('_', '-');
+    const flag = where.startsWith('ETCD_') ? findFlag(name) : undefined;
+    return [{ source: 'variable', where, value, flag, guesses: [name] }];
+  });
+}
+
+/** Reads the ETCD_* variables. As in etcd, an empty one is not set, and an unknown one causes a warning. */
 export function parseEnvironment(env: NodeJS.ProcessEnv, warn: Warn): Settings {
   const settings = new Map<string, string>();
-  const known = new Map(FLAGS.map((flag) => [envName(flag.name), flag]));
-  for (const [name, value] of Object.entries(env)) {
-    if (!name.startsWith('ETCD_') || value === undefined) continue;
-    const alias = name.slice('ETCD_'.length).toLowerCase().replaceAll('_', '-');
-    const flag = known.get(name) ?? findFlag(alias);
-    if (flag === undefined) warn(`unrecognized environment variable ${name}`);
-    else if (value !== '' || KEPT_IF_EMPTY.has(flag.name)) put(settings, flag, value, name, warn);
+  for (const { where, value, flag } of mentionsInEnvironment(env)) {
+    if (flag !== undefined && value !== '') put(settings, flag, value, where, warn);
+    else if (flag === undefined && where.startsWith('ETCD_')) warn(`unrecognized environment variable ${where}`);
   }
   return settings;
 }

@@ -99,28 +99,14 @@ describe('the TLS flags', () => {
     expect(() => config(...args)).toThrow(ConfigError);
   });
 
-  it('warn about settings without effect and about an unprotected peer port', () => {
+  it('warn about the URLs that they do not protect', () => {
     const warnings = (...args: string[]) => securityWarnings(settings(...args), config(...args));
     expect(warnings()).toEqual([
       'anyone who can reach http://localhost:2380 can read and change everything: give members certificates (--peer-cert-file, --peer-trusted-ca-file), or restrict network access to members',
     ]);
     expect(warnings(PEERS, ...PEER_CERT)).toHaveLength(1);
-    expect(warnings(PEERS, ...PEER_CERT, '--peer-client-cert-auth')).toEqual([
-      '--peer-client-cert-auth without --peer-trusted-ca-file accepts certificates from any public CA: specify your own CA',
-    ]);
     const safe = [PEERS, ...PEER_CERT, '--peer-client-cert-auth', '--peer-trusted-ca-file=ca'];
     expect(warnings(...safe)).toEqual([]);
-    const allowed = [
-      ...safe,
-      '--listen-client-urls=https://127.0.0.1:1',
-      '--advertise-client-urls=https://127.0.0.1:1',
-      ...CERT,
-    ];
-    allowed.push('--client-cert-allowed-hostname=a');
-    expect(warnings(...allowed)).toEqual([
-      '--client-cert-allowed-hostname has no effect: certificates are required only with --trusted-ca-file',
-    ]);
-    expect(warnings(...allowed, '--trusted-ca-file=ca')).toEqual([]);
     expect(
       warnings(...safe, ...CERT, '--listen-client-urls=https://127.0.0.1:1', '--advertise-client-urls=http://a:1'),
     ).toEqual(['--advertise-client-urls: http://a:1 uses http, but clients are served only with TLS: write https://']);

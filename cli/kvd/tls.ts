@@ -160,27 +160,13 @@ export function tlsOf(read: Reader, { prefix, urls, advertised, dataDir }: Port)
   };
 }
 
-/** Returns warnings about TLS flags that are set but give no protection. */
+/** Returns warnings about the URLs that TLS flags do not cover. A flag that covers no URL stops the start instead. */
 export function tlsWarnings(read: Reader, { prefix, urls }: Pick<Port, 'prefix' | 'urls'>): string[] {
   const plain = urls.filter((url) => url.startsWith('http:'));
   const hasFiles = read.text(`${prefix}cert-file`) !== '';
   const warnings: string[] = [];
   if (hasFiles && read.bool(`${prefix}auto-tls`))
     warnings.push(`--${prefix}auto-tls is ignored, because certificate files are given`);
-  if (hasFiles && read.bool(`${prefix}client-cert-auth`) && read.text(`${prefix}trusted-ca-file`) === '') {
-    warnings.push(
-      `--${prefix}client-cert-auth without --${prefix}trusted-ca-file accepts certificates from any public CA: specify your own CA`,
-    );
-  }
-  const requiresCertificates = read.bool(`${prefix}client-cert-auth`) || read.text(`${prefix}trusted-ca-file`) !== '';
-  const allowed =
-    prefix === ''
-      ? ['client-cert-allowed-cn', 'client-cert-allowed-hostname']
-      : ['peer-cert-allowed-cn', 'peer-cert-allowed-hostname'];
-  for (const flag of allowed) {
-    if (hasFiles && !requiresCertificates && read.text(flag) !== '')
-      warnings.push(`--${flag} has no effect: certificates are required only with --${prefix}trusted-ca-file`);
-  }
   for (const url of plain) {
     if (hasFiles) warnings.push(`${url} is not encrypted, although certificates are configured: write https://`);
     if (read.bool(`${prefix}client-cert-auth`))

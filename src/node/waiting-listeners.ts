@@ -7,6 +7,7 @@ import { plain } from '../net/listener/exchange.js';
 import type { HttpRoutes, RpcListener } from '../rpc/handlers.js';
 import type { Logger } from '../runtime/ports.js';
 import { getOnly } from '../server/http.js';
+import { withOriginPolicy } from '../server/origin-policy.js';
 import type { ListenerDeps } from '../server/server.js';
 
 const probesFor = (reason: string): HttpRoutes =>
@@ -38,7 +39,7 @@ export async function whileServingProbes<T>(
     tls,
     logger,
     methods: [],
-    http: probesFor(reason),
+    http: withOriginPolicy(probesFor(reason), config, logger, 'probes'),
     receiveBytesMax: limits.requestOverheadBytes,
     // gRPC clients find no usable connection, and so use another endpoint.
     grpcAfter: new Promise(() => {}),

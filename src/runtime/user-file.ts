@@ -4,6 +4,7 @@
 import { closeSync, createReadStream, openSync, readSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import { ConfigError } from '../errors.js';
+import { invisibleEndOf } from '../terminal-text.js';
 import { detectEncoding } from '../text-file.js';
 
 /** Far more than any such file has. A snapshot or /dev/urandom, named by mistake, must not fill the memory. */
@@ -60,7 +61,9 @@ export class UserFile {
 
 function unreadable(what: string, path: string, error: unknown): ConfigError {
   const { code = '', message } = error as NodeJS.ErrnoException;
-  const missing = `there is no such file${isAbsolute(path) ? '' : ` in ${process.cwd()}`}`;
+  const character = invisibleEndOf(path);
+  const hint = character === undefined ? '' : `, and the path ends in ${character}: remove that character`;
+  const missing = `there is no such file${isAbsolute(path) ? '' : ` in ${process.cwd()}`}${hint}`;
   const reasons: Readonly<Record<string, string>> = {
     ENOENT: missing,
     ENOTDIR: missing,

@@ -1,9 +1,10 @@
-// The settings that close a cluster on a developer's machine to the web pages of other sites.
+// The entries of --cors and --host-whitelist, and the host names that they stand for.
 
 import type { NodeConfig } from '../config.js';
 
-/** In --cors, this entry allows the pages on loopback, and refuses the requests of pages that are not allowed. */
+/** In --cors, this entry allows the pages on loopback. It is the default. */
 export const LOOPBACK_PAGES = 'loopback';
+export const ALL_PAGES = '*';
 /** In --host-whitelist, this entry accepts every host that no public site can have. */
 export const PRIVATE_HOSTS = 'private';
 
@@ -11,14 +12,14 @@ export const PRIVATE_HOSTS = 'private';
 export function localPagePolicy(origins: readonly string[] = []): Pick<NodeConfig, 'corsOrigins' | 'hostWhitelist'> {
   const listed = origins.map((origin) => origin.toLowerCase().replace(/\/$/, ''));
   return {
-    corsOrigins: listed.includes('*') ? undefined : [LOOPBACK_PAGES, ...listed],
+    corsOrigins: [LOOPBACK_PAGES, ...listed],
     hostWhitelist: [PRIVATE_HOSTS],
   };
 }
 
 /** Whether `--cors` can match this entry. */
 export const isOriginEntry = (entry: string): boolean =>
-  [LOOPBACK_PAGES, 'null', '*'].includes(entry) || /^[^/*,]+:\/\/[^/*,]+\/?$/.test(entry);
+  [LOOPBACK_PAGES, 'null', ALL_PAGES].includes(entry) || /^[^/*,]+:\/\/[^/*,]+\/?$/.test(entry);
 
 /** Returns a host in lower case and without its port, and an IPv6 address without its brackets. */
 export const hostnameOf = (host: string): string =>

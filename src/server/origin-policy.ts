@@ -4,9 +4,25 @@ import type { NodeConfig } from '../config.js';
 import { plain } from '../net/listener/exchange.js';
 import type { HttpRequest, HttpResponse, HttpRoutes } from '../rpc/handlers.js';
 import type { Logger } from '../runtime/ports.js';
-import { hostnameOf, isAddress, isLoopback, isPrivate, LOOPBACK_PAGES, PRIVATE_HOSTS } from './local-pages.js';
+import {
+  ALL_PAGES,
+  hostnameOf,
+  isAddress,
+  isLoopback,
+  isPrivate,
+  LOOPBACK_PAGES,
+  PRIVATE_HOSTS,
+} from './local-pages.js';
 
-type Policy = Pick<NodeConfig, 'corsOrigins' | 'hostWhitelist'>;
+export type PageSettings = Pick<NodeConfig, 'corsOrigins' | 'hostWhitelist' | 'advertiseClientUrls'>;
+
+interface Policy {
+  readonly origins: readonly string[];
+  /** The Host headers that any request without TLS may have. Undefined accepts all. */
+  readonly hosts: readonly string[] | undefined;
+  /** The names that the operator has given this member. No other site controls them. */
+  readonly ownNames: ReadonlySet<string>;
+}
 
 const FORBIDDEN = 403;
 const MISDIRECTED = 421;
@@ -19,11 +35,11 @@ const unknownPage = (origin: string): string =>
 /** The refusal suggests a command, so it repeats only an origin that means nothing to a shell. */
 const printable = (origin: string): string => (/^[\w.:/-]{1,300}$/.test(origin) ? origin : 'ORIGIN');
 
-function acceptsHost({ isPlaintextHttp1, headers }: HttpRequest, { hostWhitelist }: Policy): boolean {
+function acceptsHost({ isPlaintextHttp1, headers }: HttpRequest, { hosts }: Policy): boolean {
   // Over TLS the certificate prevents DNS rebinding, and browsers use HTTP/2 only over TLS.
-  if (hostWhitelist === undefined || isPlaintextHttp1 !== true) return true;
+  if (hosts === undefined || isPlaintextHttp1 !== true) return true;
   const name = hostnameOf(headers['host'] ?? '');
-  return hostWhitelist.includes(name) || (hostWhitelist.includes(PRIVATE_HOSTS) && isPrivate(name));
+  return hosts.includes(name) || (hosts.includes(PRIVATE_HOSTS) && isPrivate(name));
 }
 
 function allowsOrigin(origin: string, allowed: readonly string[]): boolean {
@@ -33,31 +49,53 @@ function allowsOrigin(origin: string, allowed: readonly string[]): boolean {
 }
 
 /**
- * Whether this server has served the page, as it does the dashboard. After DNS rebinding another site's page has the
- * server's origin too, so a name counts only with TLS or if it is listed. A private name is not enough, because the
- * local network resolves it.
+ * Whether no other site can have pointed the request's host at this server, which is DNS rebinding. A private name is not
+ * enough, because the local network resolves it.
  */
-function isOwnPage(request: HttpRequest, { hostWhitelist = [] }: Policy): boolean {
-  const name = hostnameOf(request.headers['host'] ?? '');
-  const isListed = name !== PRIVATE_HOSTS && hostWhitelist.includes(name);
-  return isSameOrigin(request) && (request.isPlaintextHttp1 !== true || isAddress(name) || isListed);
+function hasOwnHost({ isPlaintextHttp1, headers }: HttpRequest, { ownNames }: Policy): boolean {
+  if (isPlaintextHttp1 !== true) return true;
+  const name = hostnameOf(headers['host'] ?? '');
+  return isAddress(name) || isLoopback(name) || ownNames.has(name);
 }
 
 /**
- * CORS headers only hide a response, and a page needs no preflight for a POST of plain text or a WebSocket. Browsers send
- * Origin with both, and with every other request that can write or return keys.
+ * Whether a proxy has ended the page's TLS connection, whose certificate prevents rebinding. A page cannot set
+ * Sec-Fetch-Site, and it can send X-Forwarded-Proto to another origin only after a preflight, which is refused.
  */
-function refusalOf(request: HttpRequest, policy: Policy): HttpResponse | undefined {
-  if (!acceptsHost(request, policy)) return plain(MISDIRECTED, UNKNOWN_HOST);
-  const { corsOrigins = [] } = policy;
-  const { origin } = request.headers;
-  if (origin === undefined || !corsOrigins.includes(LOOPBACK_PAGES)) return undefined;
-  if (allowsOrigin(origin, corsOrigins) || isOwnPage(request, policy)) return undefined;
-  return plain(FORBIDDEN, unknownPage(printable(origin)));
+const isBehindTlsProxy = ({ headers }: HttpRequest, origin: string): boolean =>
+  origin.startsWith('https://') &&
+  (headers['sec-fetch-site'] !== undefined || headers['x-forwarded-proto'] === 'https');
+
+/** Whether this server has served the page, as it does the dashboard. */
+const isOwnPage = (request: HttpRequest, origin: string, policy: Policy): boolean =>
+  isSameOrigin(request) && (hasOwnHost(request, policy) || isBehindTlsProxy(request, origin));
+
+const isRead = ({ method }: HttpRequest): boolean => method === 'GET' || method === 'HEAD';
+
+/**
+ * Whether a browser has sent the request without TLS. It sends Sec-Fetch-Site whenever it uses TLS. Every browser has
+ * "Gecko" in its name and asks for a language; the `fetch` of Node.js and Deno asks for `*`.
+ */
+const isPlaintextBrowser = ({ headers }: HttpRequest): boolean =>
+  headers['sec-fetch-site'] === undefined &&
+  ((headers['user-agent'] ?? '').includes('Gecko') || (headers['accept-language'] ?? '*') !== '*');
+
+/**
+ * Returns the origin of the page that has sent the request, if that page is not allowed. CORS headers only hide a
+ * response, and a page needs no preflight for a POST of plain text or a WebSocket. Browsers send Origin with both, and
+ * with every other request that can write or return keys. They omit it when a page reads its own origin, which after
+ * rebinding has this server's metrics.
+ */
+function strangerIn(request: HttpRequest, policy: Policy): string | undefined {
+  const { origin, host } = request.headers;
+  if (origin !== undefined)
+    return allowsOrigin(origin, policy.origins) || isOwnPage(request, origin, policy) ? undefined : origin;
+  if (!isRead(request) || !isPlaintextBrowser(request) || hasOwnHost(request, policy)) return undefined;
+  return allowsOrigin(`http://${host}`, policy.origins) ? undefined : `http://${host}`;
 }
 
 /**
- * By default, routes allow every origin. This narrows a response to the request's origin if it is allowed, and otherwise
+ * Routes allow every origin. This narrows a response to the request's origin if it is allowed, and otherwise
  * to none.
  */
 function restrict(response: HttpResponse, origin: string | undefined, allowed: readonly string[]): HttpResponse {
@@ -70,14 +108,30 @@ function restrict(response: HttpResponse, origin: string | undefined, allowed: r
   return { ...response, headers: { ...Object.fromEntries(narrowed), vary: vary ? `${vary}, origin` : 'origin' } };
 }
 
-/** Without either list, returns the routes unchanged. */
-export function withOriginPolicy(routes: HttpRoutes, policy: Policy, logger: Pick<Logger, 'warn'>): HttpRoutes {
-  const { corsOrigins, hostWhitelist } = policy;
-  if (corsOrigins === undefined && hostWhitelist === undefined) return routes;
+function policyOf(settings: PageSettings, checksHost: boolean): Policy {
+  const { corsOrigins = [LOOPBACK_PAGES], hostWhitelist, advertiseClientUrls } = settings;
+  const advertised = advertiseClientUrls.flatMap((url) => /^https?:\/\/([^/]+)/.exec(url)?.[1] ?? []).map(hostnameOf);
+  const listed = (hostWhitelist ?? []).filter((name) => name !== PRIVATE_HOSTS);
+  return {
+    origins: corsOrigins,
+    hosts: checksHost ? hostWhitelist : undefined,
+    ownNames: new Set([...advertised, ...listed]),
+  };
+}
+
+/** Refuses the pages of other sites. As in etcd, --host-whitelist does not restrict the programs that call `probes`. */
+export function withOriginPolicy(
+  routes: HttpRoutes,
+  settings: PageSettings,
+  logger: Pick<Logger, 'warn'>,
+  purpose: 'clients' | 'probes' = 'clients',
+): HttpRoutes {
+  const policy = policyOf(settings, purpose === 'clients');
+  const allowsAll = policy.origins.includes(ALL_PAGES);
   // A browser hides the refusal from the page's developer. Only the first of each kind is logged, so that no page can
   // fill the log.
   const loggedStatuses = new Set<number>();
-  const refuse = ({ headers: { origin, host } }: HttpRequest, refusal: HttpResponse): HttpResponse => {
+  const refuse = async ({ headers: { origin, host } }: HttpRequest, refusal: HttpResponse): Promise<HttpResponse> => {
     if (!loggedStatuses.has(refusal.status))
       logger.warn({ origin, host, reason: String(refusal.body).trim() }, 'refused an HTTP request');
     loggedStatuses.add(refusal.status);
@@ -86,11 +140,14 @@ export function withOriginPolicy(routes: HttpRoutes, policy: Policy, logger: Pic
   return new Map(
     [...routes].map(([path, route]) => [
       path,
-      async (request: HttpRequest): Promise<HttpResponse> => {
-        const refusal = refusalOf(request, policy);
-        if (refusal !== undefined) return refuse(request, refusal);
-        const response = await route(request);
-        return corsOrigins === undefined ? response : restrict(response, request.headers['origin'], corsOrigins);
+      (request: HttpRequest): Promise<HttpResponse> => {
+        if (!acceptsHost(request, policy)) return refuse(request, plain(MISDIRECTED, UNKNOWN_HOST));
+        const { origin } = request.headers;
+        // A browser may keep the response to a GET, and give it to a page later, so only that needs narrowing for programs.
+        if (allowsAll || (origin === undefined && !isRead(request))) return route(request);
+        const stranger = strangerIn(request, policy);
+        if (stranger !== undefined) return refuse(request, plain(FORBIDDEN, unknownPage(printable(stranger))));
+        return route(request).then((response) => restrict(response, origin, policy.origins));
       },
     ]),
   );

@@ -120,8 +120,10 @@ export async function startServer(
       grpcAfter: health.hasJoined ? undefined : new Promise((resolve) => health.onJoined(resolve)),
     });
     if (listenClientHttpUrls.length > 0) await listen(listenClientHttpUrls, { methods: [], http });
-    if (listenMetricsUrls.length > 0)
-      await listen(listenMetricsUrls, { methods: [], http: plain, probeAddresses: listenMetricsUrls.map(addressOf) });
+    if (listenMetricsUrls.length > 0) {
+      const probes = withOriginPolicy(plain, config, runtime.logger, 'probes');
+      await listen(listenMetricsUrls, { methods: [], http: probes, probeAddresses: listenMetricsUrls.map(addressOf) });
+    }
     return { clients, close };
   } catch (error) {
     await close(0);

@@ -101,6 +101,8 @@ it('allows only the listed origins', async () => {
     vary: 'origin',
   });
   expect(await headers('https://other.example')).not.toHaveProperty('access-control-allow-origin');
+  for (const socket of ['a', 'a-tls', 'a-metrics:0'])
+    expect((await request(socket, { host: 'store.example', origin: 'https://other.example' })).statusCode).toBe(403);
 });
 
 it('expands ~, and writes warnings to the log file', () => {

@@ -47,7 +47,7 @@ describe('docker-compose.yml', () => {
       expect(config.advertiseClientUrls).toEqual([`http://${name}:2379`]);
       expect(config.unsafeNoFsync).toBe(false);
       expect(config.corsOrigins).toEqual(['loopback']);
-      expect(config.hostWhitelist).toEqual(['private', 'localhost', '127.0.0.1', ...services.map(([name]) => name)]);
+      expect(config.hostWhitelist).toBeUndefined();
       expect(config.autoCompaction).toEqual({ mode: 'periodic', retentionMs: 3_600_000 });
       expect(config.compactsBeforeQuota).toBe(true);
     }

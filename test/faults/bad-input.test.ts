@@ -1,7 +1,7 @@
 // Operator mistakes and machine failures: the server exits with a nonzero code and one line that says what is wrong and
 // what to do, and no acknowledged write is lost.
 
-import { mkdirSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -77,6 +77,18 @@ describe('an invalid configuration is refused', () => {
     expect(await refusal(member, { flags: [`--config-file=${file}`] })).toMatch(
       /kvd\.yaml: election-timeout.*data-dri/,
     );
+  });
+});
+
+describe('a protection that would be lost stops the start before anything is created', () => {
+  it.each([
+    ['--encryption-key-file=', /--encryption-key-file is empty/],
+    ['--client-cert-auth', /--client-cert-auth has no effect on http:/],
+    ['--backup-retention=1h', /--backup-retention has no effect without --backup-target/],
+  ])('%s', async (flag, says) => {
+    const { member } = await single(false);
+    expect(await refusal(member, { flags: [flag] })).toMatch(says);
+    expect(existsSync(member.options.dataDir)).toBe(false);
   });
 });
 

@@ -14,6 +14,7 @@ import { readBlocks } from './header-blocks.js';
 import { callGateway, cutJson, mapJson } from './json.js';
 import { fuzzPeerConnection } from './member-frames.js';
 import { readBodies, readFrames, unpackCalls } from './peer-messages.js';
+import { mistakeProtection, omitProtections } from './protections.js';
 import { readConfigFile, readEnvironment, readFlags } from './settings.js';
 import { readComparisons, readOperations } from './txn-script.js';
 
@@ -28,6 +29,8 @@ const TARGETS: readonly (readonly [what: string, seeds: number, run: (random: Ra
   ['flags', 50, readFlags],
   ['the environment', 50, readEnvironment],
   ['configuration files', 40, readConfigFile],
+  ['protections with a mistake', 500, mistakeProtection],
+  ['protections that need others', 300, omitProtections],
   ['comparisons of a transaction', 60, readComparisons],
   ['operations of a transaction', 60, readOperations],
   ['bodies between members', 100, readBodies],

@@ -9,6 +9,7 @@ import { stringify } from 'yaml';
 import { toAuditSettings, toLogSettings, toNodeConfig } from '../../../cli/kvd/config.js';
 import { envName, FLAGS } from '../../../cli/kvd/flags.js';
 import { memoryLimitOf } from '../../../cli/kvd/memory-limit.js';
+import { checkProtections } from '../../../cli/kvd/protections/check.js';
 import { noWarnings, parseArguments } from '../../../cli/kvd/settings.js';
 import { standbySourceOf } from '../../../cli/kvd/standby-source.js';
 import { slowThresholdsOf, tracingOf } from '../../../cli/kvd/tracing-settings.js';
@@ -46,7 +47,8 @@ const argumentsOf = (settings: Entries): string[] =>
 
 function isRefusedEarly(entries: Entries): boolean {
   try {
-    const { settings } = parseArguments(argumentsOf(entries));
+    const { settings, mentions } = parseArguments(argumentsOf(entries));
+    checkProtections({ settings, mentions, file: undefined, home: undefined, hasData: () => false }, noWarnings);
     toLogSettings(settings);
     toAuditSettings(settings);
     slowThresholdsOf(settings);

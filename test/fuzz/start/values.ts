@@ -114,7 +114,13 @@ export class Values {
         /join|size-file|srv|leave|peer-urls/,
       ],
       [{ 'standby-of': other }, /standby/],
-      [{ 'backup-target': this.pick(['backup', 's3://bucket/a']), 'backup-s3-endpoint': other }, /backup/],
+      [
+        this.pick<Entries>([
+          { 'backup-target': 'backup' },
+          { 'backup-target': 's3://bucket/a', 'backup-s3-endpoint': other },
+        ]),
+        /backup/,
+      ],
       [{ 'enable-distributed-tracing': 'true' }, /tracing/],
       [{ 'audit-log': 'audit', 'log-outputs': 'log', 'enable-log-rotation': 'true' }, /log/],
       [{ 'encryption-key-file': 'secret' }, /encryption|dir/],

@@ -203,7 +203,7 @@ const slowDisk: Fault = {
 };
 
 const tlsStorm: Fault = {
-  name: `${TLS_CLIENTS} mutual TLS handshakes at the leader`,
+  name: `${TLS_CLIENTS} TLS handshakes at the leader`,
   runsAlone: true,
   async run(trial) {
     const { hosts, clients } = trial;
@@ -212,17 +212,16 @@ const tlsStorm: Fault = {
     const names = hosts.addresses.map(({ host }) => `IP:${host}`);
     const request = `req -x509 -newkey rsa:2048 -nodes -subj /CN=storm -addext subjectAltName=${names}`;
     await output('openssl', [...request.split(' '), '-out', cert, '-keyout', key]);
+    // The measured clients use the plain URL, beside which a member cannot require certificates.
     const [leader] = await trial.start(({ host, clientPort }) => ({
       flags: [
         `--listen-client-urls=http://${host}:${clientPort},https://${host}:${TLS_PORT}`,
         `--cert-file=${cert}`,
         `--key-file=${key}`,
-        `--trusted-ca-file=${cert}`,
-        '--client-cert-auth',
       ],
     }));
     const storm = async (): Promise<void> => {
-      const args = [join(SOURCES, 'storm.mjs'), leader.host, TLS_PORT, cert, key, TLS_CLIENTS];
+      const args = [join(SOURCES, 'storm.mjs'), leader.host, TLS_PORT, cert, TLS_CLIENTS];
       const unserved = Number(await output(process.execPath, args.map(String)));
       if (unserved === TLS_CLIENTS) throw new Error('no TLS client was served');
       clients.requests += TLS_CLIENTS;

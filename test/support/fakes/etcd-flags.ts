@@ -85,6 +85,8 @@ peer-transport-security:
   client-cert-auth: false
   trusted-ca-file:
   auto-tls: false
+  allowed-cn:
+  allowed-hostname:
 self-signed-cert-validity: 1
 log-level: debug
 logger: zap

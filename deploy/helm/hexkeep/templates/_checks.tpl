@@ -33,6 +33,9 @@
 {{- if and .enabled (eq (empty .s3.url) (empty .existingClaim)) -}}
 {{- fail "backup.enabled needs exactly one of backup.s3.url and backup.existingClaim" -}}
 {{- end -}}
+{{- if and .enabled .s3.endpoint (not .s3.url) -}}
+{{- fail "backup.s3.endpoint has no effect without backup.s3.url" -}}
+{{- end -}}
 {{- if and (not .enabled) (or .s3.url .existingClaim) -}}
 {{- fail "no backup is written without backup.enabled=true: set it, or remove backup.s3.url and backup.existingClaim" -}}
 {{- end -}}

@@ -1,0 +1,135 @@
+// Compares what the operator has written with the settings that the member would use, and refuses a start that loses a
+// protection. No message quotes the value of an unknown setting, because it may be a password.
+
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { ConfigError } from '../../../src/errors.js';
+import { invisibleEndOf } from '../../../src/terminal-text.js';
+import { envName, type Flag, flagByName } from '../flags.js';
+import { expandPath, isPathFlag } from '../home-paths.js';
+import { type Mention, normalized, noWarnings, type Settings, type Warn } from '../settings.js';
+import { nearMissOf } from './near-miss.js';
+import { isEmpty, isOn } from './needs.js';
+import { PROTECTIONS, type Protection } from './table.js';
+
+export interface Start {
+  /** The settings that the member would use. */
+  readonly settings: Settings;
+  /** Everything that the operator has written, whether it is used or not. */
+  readonly mentions: readonly Mention[];
+  /** The configuration file that replaces the flags and variables. */
+  readonly file: string | undefined;
+  readonly home: string | undefined;
+  readonly hasData: (dataDir: string) => boolean;
+}
+
+/** The variables of other programs that resemble a protection: Bitnami's scripts and common backup jobs. */
+const FOREIGN_VARIABLES = new Set(['ETCD_CONF_FILE', 'ETCD_BACKUP_DIR', 'ETCD_BACKUP_PATH', 'ETCD_BACKUP_URL']);
+
+const isPath = (name: string): boolean => isPathFlag(name) || name === 'backup-target';
+
+function isSame(flag: Flag, written: string, used: string, home: string | undefined): boolean {
+  if (!isPath(flag.name) || used === '') return normalized(flag, written) === used;
+  const absolute = (path: string): string => resolve(expandPath(flag.name, path, home, noWarnings));
+  return absolute(written) === absolute(used);
+}
+
+/** Whether the member has all the protection that the value asks for. */
+function isHonoured(flag: Flag, { relaxes }: Protection, value: string, { settings, home }: Start): boolean {
+  if (isSame(flag, value, settings.get(flag.name) ?? flag.default, home)) return true;
+  // Scripts export defaults such as ETCD_CLIENT_CERT_AUTH=false, whatever the configuration file says.
+  return relaxes !== true && normalized(flag, value) === flag.default;
+}
+
+const hasAlternative = ({ alternative }: Protection, settings: Settings): boolean =>
+  alternative !== undefined && isOn(settings, alternative);
+
+function problemOfEmpty(flag: Flag, protection: Protection, mention: Mention, start: Start): string | undefined {
+  const { refusesEmpty, needs = [], kind } = protection;
+  const { settings } = start;
+  if (refusesEmpty === undefined || (refusesEmpty === 'as a flag' && mention.source !== 'flag')) return undefined;
+  if (isOn(settings, flag.name) || hasAlternative(protection, settings)) return undefined;
+  if (needs.some((need) => need(settings) !== undefined)) return undefined;
+  return `${mention.where} is empty, so the member would start without this ${kind} setting: give it a value, or remove it`;
+}
+
+function problemOfUnknown({ source, where }: Mention, flag: Flag, { kind }: Protection, { file }: Start): string {
+  const spelling = source === 'variable' && file === undefined ? envName(flag.name) : `"${flag.name}"`;
+  const place = file === undefined ? '' : ` at the top level of ${file}`;
+  const value = flag.name.endsWith('-file') ? ' with the path of a file' : '';
+  return `${where} is unknown, so the member would start without this ${kind} setting: write ${spelling}${value}${place}, or remove it`;
+}
+
+function problemOfReplaced(mention: Mention, flag: Flag, { kind }: Protection, start: Start): string | undefined {
+  const { source, where } = mention;
+  const ignored = (cause: string, remedy: string): string =>
+    `${where} would be ignored, because ${cause}. The member does not start without this ${kind} setting: ${remedy}`;
+  if (source === 'file')
+    return ignored('it is repeated with another value or follows a line "---"', 'write it once, in the first document');
+  if (start.file !== undefined)
+    return ignored(
+      `${start.file} replaces all flags and variables`,
+      `give "${flag.name}" the same value there, or remove ${where}`,
+    );
+  // A flag overrides its variable and an earlier flag. Only an empty one is taken for an accident.
+  if (!isEmpty(start.settings.get(flag.name) ?? '')) return undefined;
+  return ignored(`an empty --${flag.name} overrides it`, 'remove one of them');
+}
+
+/** An operator who corrects the setting must not restart the member in an empty directory. */
+function withAdvice(problem: string | undefined, { name }: Flag, { settings, hasData }: Start): string | undefined {
+  if (problem === undefined || name !== 'data-dir') return problem;
+  const used = settings.get('data-dir') || `${settings.get('name') ?? 'default'}.etcd`;
+  if (!hasData(used)) return problem;
+  return `${problem}. The member's data is in ${resolve(used)}: use that path, or move the data first`;
+}
+
+/** Returns why the member must not start with what the operator has written here. */
+function problemOf(mention: Mention, start: Start): string | undefined {
+  if (FOREIGN_VARIABLES.has(mention.where)) return undefined;
+  const miss = mention.flag === undefined ? nearMissOf(mention.guesses ?? []) : undefined;
+  const flag = mention.flag ?? flagByName.get(miss?.flag ?? '');
+  const protection = PROTECTIONS.get(flag?.name ?? '');
+  if (flag === undefined || protection === undefined) return undefined;
+  const { settings } = start;
+  // Another program may use a synonym for its own purposes, as Bitnami's probes do with the root password.
+  const isProvided = isOn(settings, flag.name) || hasAlternative(protection, settings);
+  if (miss?.isSynonym && (isProvided || isEmpty(mention.value))) return undefined;
+  if (flag.name === 'config-file' && start.file !== undefined) return undefined;
+  if (isEmpty(mention.value)) return withAdvice(problemOfEmpty(flag, protection, mention, start), flag, start);
+  if (isHonoured(flag, protection, mention.value, start)) return undefined;
+  const explain = miss === undefined ? problemOfReplaced : problemOfUnknown;
+  return withAdvice(explain(mention, flag, protection, start), flag, start);
+}
+
+/** A file with Windows line endings, or a copy from a web page, leaves such a character. It would name a new directory. */
+function checkPaths(settings: Settings, warn: Warn): void {
+  for (const [name, path] of settings) {
+    const character = isPath(name) ? invisibleEndOf(path) : undefined;
+    if (character === undefined) continue;
+    const problem = `--${name}: the path "${path}" ends in ${character}`;
+    if (!existsSync(path)) throw new ConfigError(`${problem}: remove that character`);
+    // An earlier start may have stored data there.
+    warn(`${problem}, and is used because it exists: rename it, and remove that character`);
+  }
+}
+
+function checkEffects(settings: Settings): void {
+  for (const [name, { needs = [] }] of PROTECTIONS) {
+    if (!isOn(settings, name)) continue;
+    for (const need of needs) {
+      const problem = need(settings);
+      if (problem !== undefined) throw new ConfigError(`--${name} has no effect ${problem}, or remove --${name}`);
+    }
+  }
+}
+
+/** Throws a ConfigError that names the setting and the remedy. Call it before anything is created or served. */
+export function checkProtections(start: Start, warn: Warn): void {
+  checkPaths(start.settings, warn);
+  for (const mention of start.mentions) {
+    const problem = problemOf(mention, start);
+    if (problem !== undefined) throw new ConfigError(problem);
+  }
+  checkEffects(start.settings);
+}
