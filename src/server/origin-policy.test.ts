@@ -115,7 +115,7 @@ describe('a local cluster', () => {
 
 describe('a member without settings', () => {
   const { send } = serverWith({});
-  const BROWSER = { 'user-agent': 'Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0' };
+  const BROWSER = { 'user-agent': 'Mozilla/5.0 (Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0' };
   const PROXIED = { origin: 'https://store.example', 'sec-fetch-site': 'same-origin' };
   const pageAt = (host: string): Headers => ({ host, origin: `http://${host}` });
 
