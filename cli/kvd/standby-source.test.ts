@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { toNodeConfig } from './config.js';
 import { parseArguments } from './settings.js';
-import { standbySourceOf } from './standby-source.js';
+import { clusterAt, standbySourceOf } from './standby-source.js';
 
 const OF = '--standby-of=http://127.0.0.1:1';
 
@@ -26,4 +26,11 @@ it('needs the password file only when it connects', async () => {
   expect(sourceOf()).toBeUndefined();
   const source = sourceOf(OF, '--partitions=1', '--standby-user=root', '--standby-password-file=no-such-file');
   await expect(source?.open(new AbortController().signal)).rejects.toThrow(/^--standby-password-file .*no such file/);
+});
+
+it('sends no password to a plaintext URL that a source with TLS names', async () => {
+  const login = ['--standby-user=root', '--standby-password-file=no-such-file'];
+  const { settings } = parseArguments(['--standby-of=https://127.0.0.1:1', ...login]);
+  const other = clusterAt(settings, toNodeConfig(settings), ['http://127.0.0.1:2']);
+  await expect(other.open(new AbortController().signal)).rejects.toThrow('requires https:// URLs');
 });

@@ -55,7 +55,9 @@ export function clusterAt(settings: Settings, config: NodeConfig, urls: readonly
 /** The files are read for each connection, so they can be replaced. */
 async function connectionOptions(settings: Settings, urls: readonly string[]): Promise<ConnectionOptions> {
   // The other cluster chooses its URLs, and must not make this one send its password without TLS.
-  const tlsFlag = TLS_FLAGS.find((name) => settings.get(name));
+  const source = parseUrls('standby-of', settings.get('standby-of') ?? '');
+  const logsInWithTls = Boolean(settings.get('standby-user')) && source.length > 0 && source.every(isSecure);
+  const tlsFlag = TLS_FLAGS.find((name) => settings.get(name)) ?? (logsInWithTls ? 'standby-user' : undefined);
   const endpoints = tlsFlag === undefined ? urls : urls.filter(isSecure);
   if (endpoints.length < urls.length && endpoints.length === 0)
     throw new ConfigError(`--${tlsFlag} requires https:// URLs, but the other cluster has only ${urls.join()}`);

@@ -42,6 +42,7 @@ import {
   type StreamOptions,
   type UnaryOptions,
 } from './options.js';
+import { checkEncrypted } from './plaintext.js';
 import { mayWrite } from './requests.js';
 import { isUsingReserve, withDefaultReserve } from './reserve-context.js';
 import { Spreading } from './spreading.js';
@@ -171,6 +172,7 @@ export class EndpointsConnection implements OwnConnection {
     if (typeof options.credentials === 'object') checkCredentials(options.credentials);
     if (options.tracer !== undefined) checkTracer(options.tracer);
     if (options.endpoints.length === 0) throw new TypeError('at least one endpoint is needed');
+    if (options.tls !== undefined) checkEncrypted(options.endpoints);
     const addresses = options.endpoints.map((endpoint) => parseEndpoint(endpoint, options.tls));
     const environment = options.environment ?? testEnvironmentFor(addresses) ?? grpcEnvironment;
     this.environment = environment;

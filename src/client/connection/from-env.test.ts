@@ -29,6 +29,14 @@ it.each([
   expect(() => read(env)).toThrow(message);
 });
 
+it('drops TLS settings only for plaintext endpoints on this machine, without a login', () => {
+  const tlsOf = (env: Record<string, string>) => read({ KVCTL_INSECURE_TRANSPORT: 'false', ...env }).tls;
+  const local = { KVCTL_ENDPOINTS: 'http://127.0.0.1:1' };
+  expect(tlsOf(local)).toBeUndefined();
+  for (const env of [{ KVCTL_USER: 'a:b' }, { KVCTL_AUTH_JWT_TOKEN: 't' }, { KVCTL_ENDPOINTS: 'http://a:1' }])
+    expect(tlsOf({ ...local, ...env })).toBeDefined();
+});
+
 it('prefers the options that are given', () => {
   const options = { endpoints: ['b:1'], credentials: { username: 'b', password: 'c' }, callTimeoutMs: 5 };
   expect(optionsFromEnv(options, { KVCTL_USER: 'anna' })).toEqual(options);

@@ -6,6 +6,7 @@ import { checkOptions, flag, refusal } from '../base/arguments.js';
 import type { TlsOptions } from '../base/environment.js';
 import { boolOf, cleanEndpoints, credentialsOf, tlsOf, VARIABLE_PREFIXES, variableOf } from './flags.js';
 import { type ConnectionOptions, connectionOptions } from './options.js';
+import { isLocalPlaintext } from './plaintext.js';
 
 class Variables {
   readonly #env: Environment;
@@ -75,6 +76,8 @@ export function optionsFromEnv(options: Partial<ConnectionOptions>, env: Environ
   checkOptions(options, connectionOptions);
   const variables = new Variables(env);
   const { endpoints = variables.endpoints() } = options;
-  const { tls = variables.tls(endpoints), credentials = variables.credentials() } = options;
+  const { credentials = variables.credentials() } = options;
+  const needsNoTls = credentials === undefined && endpoints.every(isLocalPlaintext);
+  const { tls = needsNoTls ? undefined : variables.tls(endpoints) } = options;
   return { ...options, endpoints, ...(tls && { tls }), ...(credentials && { credentials }) };
 }

@@ -26,7 +26,10 @@ export interface ConnectionOptions {
    * for TLS.
    */
   readonly endpoints: readonly string[];
-  /** The TLS settings for `https://` and `unixs://` endpoints. They also enable TLS for endpoints without a scheme. */
+  /**
+   * The TLS settings for all endpoints. They enable TLS for endpoints without a scheme, and an `http://` or `unix://`
+   * endpoint is refused with them.
+   */
   readonly tls?: TlsOptions;
   /**
    * The user name and password, for clusters with authentication enabled. A function is called for each login, so that
