@@ -34,6 +34,25 @@ const COMMON_CODES: ReadonlySet<number> = new Set([
 /** The values of `client_api_version`. Any other is counted as unknown, so that clients cannot create series. */
 const CLIENT_VERSIONS = Array.from({ length: 12 }, (_, i) => `3.${4 + i}`);
 
+/** The latency with etcd's buckets, of failed and of successful calls. */
+class Outcomes {
+  readonly #type: string;
+  readonly #latencies = [new Distribution(BUCKETS.disk), new Distribution(BUCKETS.disk)] as const;
+
+  constructor(type: string) {
+    this.#type = type;
+  }
+
+  observe(code: number, durationMs: number): void {
+    this.#latencies[code === Code.ok ? 1 : 0].observeMs(durationMs);
+  }
+
+  *series(): Generator<Series> {
+    for (const [i, latency] of this.#latencies.entries())
+      if (latency.count > 0) yield [[this.#type, String(i === 1)], latency];
+  }
+}
+
 class Counts implements MethodFigures {
   readonly labels: readonly string[];
   readonly isUnary: boolean;
@@ -42,8 +61,8 @@ class Counts implements MethodFigures {
   started = 0;
   readonly finished = new Float64Array(CODE_NAMES.length);
   readonly latency = new Distribution(BUCKETS.request);
-  /** The latency with etcd's buckets, of failed and of successful calls. Only common methods have it. */
-  readonly outcomes: readonly [failed: Distribution, succeeded: Distribution] | undefined;
+  /** Only common methods have them. */
+  readonly outcomes: Outcomes | undefined;
   largeBytes = 0;
   readonly streamed = { received: 0, sent: 0 };
   readonly #hasOneRequest: boolean;
@@ -55,7 +74,7 @@ class Counts implements MethodFigures {
     this.#hasOneRequest = kind !== 'bidi';
     this.isTimed = this.isUnary || METHODS.get(path)?.isFiniteStream === true;
     const isCommon = (METHODS.get(path)?.metrics ?? 'rare') !== 'rare';
-    this.outcomes = isCommon ? [new Distribution(BUCKETS.disk), new Distribution(BUCKETS.disk)] : undefined;
+    this.outcomes = isCommon ? new Outcomes(name) : undefined;
   }
 
   get messagesReceived(): number {
@@ -65,11 +84,6 @@ class Counts implements MethodFigures {
   /** As in etcd, the error of a unary call counts as its response. */
   get messagesSent(): number {
     return this.isUnary ? this.finished.reduce((sum, count) => sum + count, 0) : this.streamed.sent;
-  }
-
-  *byOutcome(): Generator<Series> {
-    for (const [i, latency] of this.outcomes?.entries() ?? [])
-      if (latency.count > 0) yield [[this.labels[2] as string, String(i === 1)], latency];
   }
 
   *byCode(): Generator<Series> {
@@ -82,6 +96,7 @@ class Counts implements MethodFigures {
 export class CallMetrics implements CallObserver, MessageObserver {
   readonly #counts = new Map(COMMON_METHODS.map((method) => [method.path, new Counts(method)]));
   readonly #byClientVersion = new Map([...CLIENT_VERSIONS, 'unknown'].map((name) => [name, { unary: 0, stream: 0 }]));
+  readonly #readOnlyTxns = new Outcomes('ReadonlyTxn');
   readonly #sources: Sources;
   readonly #hidesLimitNames: () => boolean;
   #receivedBytes = 0;
@@ -131,12 +146,12 @@ export class CallMetrics implements CallObserver, MessageObserver {
     sources.add(
       {
         name: 'etcd_server_request_duration_seconds',
-        help: 'Duration of reads, writes, lease grants and revocations. Read-only transactions count as Txn.',
+        help: 'Duration of reads, writes, lease grants and revocations. A transaction that only reads has the type ReadonlyTxn.',
         type: 'histogram',
         labels: ['type', 'success'],
         buckets: BUCKETS.disk,
       },
-      () => all().flatMap((counts) => [...counts.byOutcome()]),
+      () => [...all().flatMap(({ outcomes }) => [...(outcomes?.series() ?? [])]), ...this.#readOnlyTxns.series()],
     );
     sources.add(
       {
@@ -225,10 +240,10 @@ export class CallMetrics implements CallObserver, MessageObserver {
     (this.#countsOf(method).finished[code] as number)++;
   }
 
-  timed(method: RpcMethod, durationMs: number, responseBytes = 0, code: number = Code.ok): void {
+  timed(method: RpcMethod, durationMs: number, responseBytes = 0, code: number = Code.ok, isReadOnlyTxn = false): void {
     const counts = this.#countsOf(method);
     counts.latency.observeMs(durationMs);
-    counts.outcomes?.[code === Code.ok ? 1 : 0].observeMs(durationMs);
+    (isReadOnlyTxn ? this.#readOnlyTxns : counts.outcomes)?.observe(code, durationMs);
     if (responseBytes >= limits.largeResponseBytes) counts.largeBytes += responseBytes;
   }
 

@@ -227,7 +227,7 @@ export interface CallObserver {
   /** The call has ended; `code` is the gRPC status sent to the client. */
   finished(method: RpcMethod, code: number): void;
   /** A unary call or a range stream took `durationMs`, including the sending of its response. */
-  timed?(method: RpcMethod, durationMs: number, responseBytes: number, code?: number): void;
+  timed?(method: RpcMethod, durationMs: number, responseBytes: number, code?: number, isReadOnlyTxn?: boolean): void;
   /** A client has made a unary call or opened a stream. `version` is the release of etcd that it names. */
   requested?(type: 'unary' | 'stream', version: string | undefined): void;
   /** Counts message bytes, excluding framing. */

@@ -1,7 +1,9 @@
 // Starts a node's client listeners (gRPC, the JSON gateway and plain HTTP) on the configured addresses.
 
+import { KVService, type TxnRequest } from '../../proto/gen/rpc.js';
 import { addressOf } from '../config.js';
 import { acknowledgedWritesOf } from '../kv/acknowledged-writes.js';
+import { isReadOnly } from '../kv/evaluate-read-txn.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
 import type { CallObserver, HttpRoutes, RpcListener, RpcListenerOptions, RpcMethod } from '../rpc/handlers.js';
@@ -75,9 +77,11 @@ export async function startServer(
   });
   api.interceptor.observe({
     opened: (caller) => observer.requested?.('stream', clientVersionOf(caller)),
-    completed(call, { isStream }) {
+    completed(call, { isStream, path }) {
+      const { request } = call;
+      const isReadOnlyTxn = path === KVService.txn.path && request !== undefined && isReadOnly(request as TxnRequest);
       // A transport puts its own entry of the method table in the record.
-      observer.timed?.(call.method as RpcMethod, call.durationMs, call.responseBytes, call.code);
+      observer.timed?.(call.method as RpcMethod, call.durationMs, call.responseBytes, call.code, isReadOnlyTxn);
       if (!isStream) observer.requested?.('unary', clientVersionOf(call.caller));
     },
   });

@@ -1,7 +1,7 @@
 // Every etcdctl command for users, roles, permissions and tokens, run in sequence on one cluster.
 
 import { ctl, type RunOptions } from './etcdctl.js';
-import type { Step } from './session.js';
+import { type Step, since } from './session.js';
 
 /** Runs `command` once in each output format. */
 const formats = (command: string): readonly Step[] =>
@@ -76,7 +76,7 @@ const enabled: readonly Step[] = [
   ctl('--user=bob --password=b0b put a 1'),
   asRoot('auth enable'),
   asRoot('user get root'),
-  asRoot('role get root'),
+  since(5, asRoot('role get root')),
   asRoot('role list'),
   asRoot('put a root'),
   asRoot('put b/x root'),

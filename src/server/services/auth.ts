@@ -1,10 +1,11 @@
 // etcdserverpb.Auth: users, roles, permissions, and password logins that issue tokens.
 
 import { type AuthRoleGrantPermissionRequest, AuthService, type AuthUserAddRequest } from '../../../proto/gen/auth.js';
+import { Type } from '../../../proto/gen/permission.js';
 import type { UserChangeInit } from '../../../proto/gen/users.js';
 import type { MethodDescriptor } from '../../../proto/wire.js';
 import { errors } from '../../errors.js';
-import { UserAction } from '../../mvcc/tables/user-table.js';
+import { ROOT, UserAction } from '../../mvcc/tables/user-table.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
 import type { Api } from '../api.js';
 import { callSignal } from '../streams.js';
@@ -12,6 +13,9 @@ import { callSignal } from '../streams.js';
 /** Sorts names bytewise, as etcd does. */
 const sorted = (names: Iterable<string>): string[] =>
   [...names].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
+
+/** What the root role may do, whatever it was granted. etcd lists it since 3.5. */
+const ALL_KEYS = { permType: Type.READWRITE, key: new Uint8Array(), rangeEnd: Uint8Array.of(0) };
 
 type Change = Omit<UserChangeInit, 'action'>;
 
@@ -89,7 +93,7 @@ export function createAuthMethods({ interceptor, answers, services }: Api): RpcM
     interceptor.unary(AuthService.roleGet, async ({ role: name }, context) => {
       const role = (await read(context)).roles.get(name);
       if (role === undefined) throw errors.roleNotFound();
-      return { ...done(), perm: role.permissions };
+      return { ...done(), perm: name === ROOT ? [ALL_KEYS] : role.permissions };
     }),
     interceptor.unary(AuthService.roleList, async (_, context) => {
       const { roles } = await read(context);
