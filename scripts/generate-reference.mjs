@@ -97,9 +97,21 @@ or else \`ETCDCTL_ENDPOINTS\` for \`--endpoints\`; giving both a variable and it
 On a terminal, control characters appear as \`\\uXXXX\` and bytes that are not UTF-8 as \`\\xXX\`; values keep their line
 breaks and tabs. A pipe or file receives keys and values unchanged.
 
-Passwords and scripts on standard input may be UTF-8 or UTF-16, with or without a byte-order mark. Where etcdctl silently
-ignores part of its input, such as the second word of an unquoted value, kvctl does the same and prints a warning.
-It refuses an empty password file, and a \`txn\` line whose unquoted value would be cut off inside brackets or quotes.
+Passwords and scripts on standard input may be UTF-8 or UTF-16, with or without a byte-order mark. Where etcdctl would
+ignore a part of its input, kvctl refuses the command before it sends anything:
+
+- an extra argument, such as the second word of an unquoted value;
+- in \`txn\`, text after a comparison or after the third empty line, and a quote that is never closed;
+- an empty new password, or one of several words with \`--interactive=false\`;
+- a flag of the command that is repeated with another value, although the last value of a global flag still wins;
+- an empty flag that would turn a protection off or select something else, such as \`--min=\` or \`--encryption-key-file=\`;
+- a flag that has no effect beside the others, such as \`--password\` without \`--user\`.
+
+With \`--cacert\`, \`--cert\` or \`--insecure-transport=false\`, an \`http://\` or \`unix://\` endpoint is refused. Only
+endpoints on this machine and those that \`--cluster\` finds are exempt, and only if the command sends no password or token.
+kvctl removes passwords and tokens from the process list once it has started. A variable such as \`KVCTL_USER\` never appears there.
+
+A command that could read only a part of its result prints that part, says what is missing, and exits with 1.
 
 Exit codes: ${Object.entries(EXIT_CODES)
   .map(([number, meaning]) => `${number} ${meaning}`)

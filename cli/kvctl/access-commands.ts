@@ -1,6 +1,6 @@
 // Help and flags of the commands for authentication, users, roles and limits.
 
-import { atLeast, exactly, none } from './arguments.js';
+import { atLeast, exactly, none, usingOnly } from './arguments.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
 
@@ -19,7 +19,7 @@ const INTERACTIVE = new Flag(
   'interactive',
   'bool',
   'true',
-  'false: do not prompt; use the first word of standard input as the password',
+  'false: do not prompt; standard input is the password, which must be one word',
 );
 
 const auth = async () => import('./commands/auth.js');
@@ -135,7 +135,10 @@ export const ACCESS_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'role grant-permission',
     usage: 'role grant-permission <role> read|write|readwrite <key> [<range end>] [flags]',
-    args: atLeast(3, 'role grant command requires role name, permission type, and key [endkey] as its argument'),
+    args: usingOnly(
+      4,
+      atLeast(3, 'role grant command requires role name, permission type, and key [endkey] as its argument'),
+    ),
     summary: 'Allows a role to read or write a key or a range of keys',
     examples: ['kvctl role grant-permission workers readwrite jobs/ --prefix'],
     flags: RANGE_FLAGS,
@@ -152,7 +155,10 @@ export const ACCESS_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'role revoke-permission',
     usage: 'role revoke-permission <role> <key> [<range end>] [flags]',
-    args: atLeast(2, 'role revoke-permission command requires role name and key [endkey] as its argument'),
+    args: usingOnly(
+      3,
+      atLeast(2, 'role revoke-permission command requires role name and key [endkey] as its argument'),
+    ),
     summary: 'Takes a permission away from a role; name the keys as they were granted',
     examples: ['kvctl role revoke-permission workers jobs/ --prefix'],
     flags: RANGE_FLAGS,

@@ -2,7 +2,6 @@
 
 import { Exit, ExitError } from './exit.js';
 import { unquote } from './go-format.js';
-import type { Warn } from './text.js';
 
 const WORD = /"(?:[^"\\]|\\[^\n])*"|'[^']*'|[^'"\t\n\f\r ][^\t\n\f\r ]*[^'"\t\n\f\r ]?/g;
 
@@ -10,8 +9,9 @@ const WORD = /"(?:[^"\\]|\\[^\n])*"|'[^']*'|[^'"\t\n\f\r ][^\t\n\f\r ]*[^'"\t\n\
  * Splits a line into words. Double-quoted words are unquoted as in Go; single-quoted words are taken literally (etcdctl
  * 3.4 truncates those incorrectly). Throws ExitError.
  */
-export function argify(line: string, warn: Warn = () => undefined): string[] {
-  if (/['"]/.test(line.replace(WORD, ''))) warn('a quote is never closed; it is ignored, as in etcdctl');
+export function argify(line: string): string[] {
+  if (/['"]/.test(line.replace(WORD, '')))
+    throw new ExitError(Exit.invalidInput, 'a quote is never closed and would be ignored: close it, or quote the word');
   return (line.match(WORD) ?? []).map((word) => {
     if (word.startsWith("'")) return word.slice(1, -1);
     if (!word.startsWith('"')) return word;

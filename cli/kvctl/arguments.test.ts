@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type Arguments, between, checkArguments } from './arguments.js';
+import { type Arguments, between, checkArguments, usingOnly } from './arguments.js';
 import { COMMANDS } from './commands.js';
 import { Exit } from './exit.js';
 
@@ -13,6 +13,11 @@ it('refuses a number of arguments outside the declared range', () => {
   for (const count of [1, 2]) expect(check(count, declared)).not.toThrow();
 });
 
+it('refuses the arguments that etcdctl ignores, unless they are empty', () => {
+  expect(check(2, usingOnly(1))).toThrow('1 extra argument would be ignored');
+  expect(() => checkArguments('member list', [''], usingOnly(0))).not.toThrow();
+});
+
 it('takes no arguments by default', () => {
   expect(check(0)).not.toThrow();
   expect(check(1)).toThrow(refusal('lease x command accepts no arguments') as Error);
@@ -20,9 +25,6 @@ it('takes no arguments by default', () => {
 
 it('declares arguments for exactly the commands whose usage shows some', () => {
   const shown = COMMANDS.filter(({ path, usage }) => /^ (<|\[(?!flags|-))/.test(usage.slice(path.length)));
-  const declared = COMMANDS.filter(({ path, args }) =>
-    // `completion` has always accepted arguments without using them.
-    args === 'any' ? !path.startsWith('completion') : typeof args === 'object' && args.max > 0,
-  );
+  const declared = COMMANDS.filter(({ args }) => args === 'any' || (args !== undefined && (args.used ?? args.max) > 0));
   expect(declared.map(({ path }) => path)).toEqual(shown.map(({ path }) => path));
 });

@@ -12,6 +12,8 @@ export class UsageError extends Error {
 export interface ParsedFlags {
   /** The given flags in command-line order, each with its unparsed value. */
   readonly given: ReadonlyMap<Flag, string>;
+  /** Each flag as often as it was written. */
+  readonly occurrences: readonly (readonly [flag: Flag, value: string])[];
   readonly help: boolean;
   readonly positionals: readonly string[];
   /** Number of positional arguments before `--`; undefined if there is no `--`. */
@@ -24,6 +26,7 @@ class Parser {
   readonly #flags: readonly Flag[];
   readonly #rest: string[];
   readonly #given = new Map<Flag, string>();
+  readonly #occurrences: [Flag, string][] = [];
   readonly #positionals: string[] = [];
   #beforeDash: number | undefined;
 
@@ -45,6 +48,7 @@ class Parser {
     const help = this.#given.get(HELP);
     return {
       given,
+      occurrences: this.#occurrences,
       help: help !== undefined && parseBool(help),
       positionals: this.#positionals,
       beforeDash: this.#beforeDash,
@@ -94,6 +98,7 @@ class Parser {
       const names = flag.letter === undefined ? `--${flag.title}` : `-${flag.letter}, --${flag.title}`;
       throw new UsageError(`invalid argument "${value}" for "${names}" flag: ${(error as SyntaxProblem).message}`);
     }
+    if (flag !== HELP) this.#occurrences.push([flag, value]);
     const before = this.#given.get(flag);
     // A repeated list flag appends to the list. For other flags the last value wins.
     this.#given.set(flag, flag.kind === 'list' ? [before ?? '', value].filter((part) => part !== '').join(',') : value);

@@ -2,9 +2,11 @@
 
 import { ACCESS_COMMANDS, ACCESS_GROUPS } from './access-commands.js';
 import { AGENT_COMMANDS, AGENT_GROUP } from './agent-commands.js';
+import { usingOnly } from './arguments.js';
 import { BACKUP_COMMANDS, BACKUP_GROUPS } from './backup-commands.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { DOCTOR_COMMANDS } from './doctor-commands.js';
+import { ETCDUTL_TIMEOUT } from './flag.js';
 import { KV_COMMANDS, KV_GROUPS } from './kv-commands.js';
 import { LOCAL_COMMANDS, LOCAL_GROUPS } from './local-commands.js';
 import { MAINTENANCE_COMMANDS, MAINTENANCE_GROUPS } from './maintenance-commands.js';
@@ -36,10 +38,10 @@ export const GROUPS: readonly GroupSpec[] = [
 const completion = (shell: 'bash' | 'zsh' | 'fish'): CommandSpec => ({
   path: `completion ${shell}`,
   usage: `completion ${shell}`,
-  args: 'any',
+  args: usingOnly(0),
   summary: `Prints a script that completes commands and flags in ${shell}`,
   examples: [shell === 'fish' ? 'kvctl completion fish | source' : `source <(kvctl completion ${shell})`],
-  flags: [],
+  flags: [ETCDUTL_TIMEOUT],
   load: async () => (await import('./commands/completion.js')).completion(shell, COMMANDS, GROUPS),
 });
 
@@ -63,11 +65,19 @@ export const COMMANDS: readonly CommandSpec[] = [
   completion('fish'),
   completion('zsh'),
   {
+    path: 'options',
+    usage: 'options',
+    args: usingOnly(0),
+    summary: 'Lists the global flags',
+    flags: [],
+    load: async () => (await import('./commands/options.js')).options,
+  },
+  {
     path: 'version',
     usage: 'version [flags]',
-    args: 'ignored' as const,
+    args: usingOnly(0),
     summary: 'Shows which release of kvctl this is',
-    flags: [],
+    flags: [ETCDUTL_TIMEOUT],
     load: async () => (await import('./commands/version.js')).version,
   },
 ].sort((a, b) => (a.path < b.path ? -1 : 1));

@@ -11,10 +11,11 @@ import { errors } from '../../src/errors.js';
 import { startTimer } from '../../src/timer.js';
 import { withChannelFlags } from './channel-flags.js';
 import type { ParsedFlags } from './cobra.js';
+import { type Protection, tlsFor } from './encryption.js';
 import { Exit, ExitError, refuse } from './exit.js';
 import type { GlobalOptions } from './flag.js';
 import { credentials, tlsOptions } from './identity.js';
-import type { Printer } from './printers/printer.js';
+import { OUTPUT_VERSIONS, type Printer } from './printers/printer.js';
 import { errorText, isLate } from './rpc-error.js';
 import { anyAbort } from './signals.js';
 import { fromUtf8, inline, warn, writeError } from './text.js';
@@ -45,6 +46,17 @@ async function lightEnvironment(needsTls: boolean): Promise<ClientEnvironment> {
   return (await import('./http2-channel.js')).http2Environment(tls?.createSecurer);
 }
 
+/** Reports an option that the client library refuses as an invalid flag. */
+function checked<T>(create: () => T): T {
+  try {
+    return create();
+  } catch (error) {
+    refuse(
+      (error as Error).message.replace(/tls\.(ca|cert|key)\b/g, (_, name) => `--${name === 'ca' ? 'cacert' : name}`),
+    );
+  }
+}
+
 export class Context {
   readonly global: GlobalOptions;
   readonly commandLine: ParsedFlags;
@@ -58,6 +70,7 @@ export class Context {
   #discovered: Promise<readonly string[]> | undefined;
   /** Cached, so that the user is prompted for a password only once. */
   #credentials: Promise<Credentials | undefined> | undefined;
+  #forbidsPlaintext = false;
 
   constructor(options: Readonly<Record<string, unknown>>, env: NodeJS.ProcessEnv, commandLine: ParsedFlags) {
     this.#options = options;
@@ -79,8 +92,30 @@ export class Context {
   /** The endpoints that --discovery-srv finds, or else --endpoints. Throws ExitError. */
   async endpoints(): Promise<readonly string[]> {
     if (this.global.discoverySrv === '') return cleanEndpoints(this.global.endpoints);
-    this.#discovered ??= import('./discovery.js').then(({ discoverEndpoints }) => discoverEndpoints(this.global, warn));
+    this.#discovered ??= import('./discovery.js').then(async ({ discoverEndpoints }) => {
+      const found = await discoverEndpoints(this.global, warn);
+      // A domain may list its members with and without TLS.
+      const secure = found.filter((url) => url.startsWith('https:'));
+      return secure.length > 0 && tlsOptions(this.global, secure) !== undefined ? secure : found;
+    });
     return this.#discovered;
+  }
+
+  /** Makes TLS settings binding for endpoints on this machine too, as a login does. Call it before connecting. */
+  forbidPlaintext(): void {
+    this.#forbidsPlaintext = true;
+  }
+
+  /** What decides whether a connection to `endpoints` needs TLS. Throws ExitError. */
+  async protection(endpoints: readonly string[]): Promise<Protection> {
+    const { user, authJwtToken } = this.global;
+    const sendsSecret = user !== '' || authJwtToken !== '' || this.#forbidsPlaintext;
+    return { tls: this.#tls(endpoints), configured: await this.endpoints(), sendsSecret };
+  }
+
+  /** Whether the command line has this flag, with any value. */
+  isGiven(title: string): boolean {
+    return this.commandLine.given.keys().some((flag) => flag.title === title);
   }
 
   /** Returns the printer for --write-out. Throws ExitError for an unknown format. */
@@ -88,8 +123,9 @@ export class Context {
     if (this.#printer === undefined) {
       const { createPrinter } = await import('./printers/create-printer.js');
       const { writeOut, hex, outputVersion } = this.global;
-      if (outputVersion !== '3.4' && outputVersion !== '3.6') refuse('--output-version must be 3.4 or 3.6');
-      this.#printer = await createPrinter(writeOut, { hex, version: outputVersion });
+      const version =
+        OUTPUT_VERSIONS.find((known) => known === outputVersion) ?? refuse('--output-version must be 3.4, 3.6 or 3.7');
+      this.#printer = await createPrinter(writeOut, { hex, version });
       if (this.#printer === undefined) throw new ExitError(Exit.badFeature, 'unsupported output format');
     }
     return this.#printer;
@@ -137,11 +173,12 @@ export class Context {
 
   async #settings(endpoints: readonly string[], callTimeoutMs: number, isLight = false): Promise<ConnectionOptions> {
     const { authJwtToken, dialTimeout, keepaliveTime, keepaliveTimeout } = this.global;
-    const tls = this.#tls(endpoints);
+    const protection = await this.protection(endpoints);
+    const tls = checked(() => tlsFor(endpoints, protection));
     const environment = isLight
       ? await lightEnvironment(tls !== undefined || endpoints.some((endpoint) => /^(https|unixs):/.test(endpoint)))
       : (await import('../../src/client/connection/grpc-environment.js')).grpcEnvironment;
-    // A token takes precedence over --user, as in etcdctl.
+    // A token takes precedence over a user from the environment, as in etcdctl.
     if (authJwtToken === '') this.#credentials ??= credentials(this.global);
     const who = await this.#credentials;
     return {
@@ -166,15 +203,9 @@ export class Context {
   }
 
   #keep<T extends { close(): void }>(open: () => T): T {
-    try {
-      const opened = open();
-      this.#open.push(opened);
-      return opened;
-    } catch (error) {
-      refuse(
-        (error as Error).message.replace(/tls\.(ca|cert|key)\b/g, (_, name) => `--${name === 'ca' ? 'cacert' : name}`),
-      );
-    }
+    const opened = checked(open);
+    this.#open.push(opened);
+    return opened;
   }
 
   /** Waits for `work`, which reads a watch. Throws ExitError if the watch can never be opened or read. */

@@ -22,13 +22,13 @@ export class UnknownCommand extends Error {
 }
 
 /**
- * The commands of etcdctl 3.6, by group. Only these may be abbreviated, so a new command of kvctl never makes an
+ * The commands of etcdctl 3.7, by group. Only these may be abbreviated, so a new command of kvctl never makes an
  * abbreviation in a script ambiguous.
  */
 const ETCDCTL_NAMES: Readonly<Record<string, string>> = {
   '':
     'alarm auth check compaction completion defrag del downgrade elect endpoint get help lease lock make-mirror member ' +
-    'move-leader put role snapshot txn user version watch',
+    'move-leader options put role snapshot txn user version watch',
   alarm: 'disarm list',
   auth: 'disable enable status',
   check: 'datascale perf',

@@ -62,6 +62,14 @@ export class Flag {
 export const switchFlag = (title: string, help: string, letter?: string): Flag =>
   new Flag(title, 'bool', 'false', help, letter);
 
+/** Every command of etcdutl 3.7 takes it. It limits the wait for the lock of a database file, which kvctl never takes. */
+export const ETCDUTL_TIMEOUT = new Flag(
+  'timeout',
+  'duration',
+  '10s',
+  'as in etcdutl; kvctl never waits for a file lock',
+);
+
 export const GLOBAL_FLAGS: readonly Flag[] = [
   new Flag('auth-jwt-token', 'string', '', 'authenticate with this token instead of --user'),
   new Flag('cacert', 'string', '', "PEM file with the CAs that may have signed the server's certificate"),
@@ -90,7 +98,7 @@ export const GLOBAL_FLAGS: readonly Flag[] = [
     'output-version',
     'string',
     '3.4',
-    '3.6: use the columns and streams of etcdctl 3.6 where they differ from 3.4',
+    '3.6 or 3.7: use the columns, tables and streams of that etcdctl where they differ from 3.4',
   ),
   new Flag('password', 'string', '', 'the password of --user, whose whole value is then the name'),
   new Flag('user', 'string', '', 'log in as NAME or NAME:PASSWORD; kvctl asks for a missing password'),

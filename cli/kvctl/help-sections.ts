@@ -31,7 +31,7 @@ export const HELP_SECTIONS: readonly HelpSection[] = [
     names: ['recipe', 'ownership', 'service', 'queue', 'outbox', 'saga', 'agent'],
   },
   { title: 'LOCAL CLUSTERS AND DEMOS', names: ['cluster', 'dispatch'] },
-  { title: 'OTHER COMMANDS', names: ['help', 'version', 'completion'] },
+  { title: 'OTHER COMMANDS', names: ['help', 'options', 'version', 'completion'] },
 ];
 
 const NAMED: ReadonlySet<string> = new Set(HELP_SECTIONS.flatMap(({ names }) => names));

@@ -38,6 +38,8 @@ const globalOptions = (inherited: readonly Flag[]): string =>
   section('GLOBAL OPTIONS', columns([...GLOBAL_FLAGS, ...inherited].sort(byTitle).map(flagLine)));
 const lastWord = (path: string): string => path.slice(path.lastIndexOf(' ') + 1);
 
+export const optionsHelp = (): string => fromUtf8(globalOptions([]));
+
 export function commandHelp(spec: CommandSpec, group: GroupSpec | undefined): string {
   const parts = [
     section('NAME', `\t${spec.path} - ${spec.summary}\n`),

@@ -16,12 +16,18 @@ export const HISTORY_COMMANDS: readonly CommandSpec[] = [
     summary: 'Prints the puts and deletions of a key, newest first',
     description: [
       'Each line has the revision, a time by which it was written, the type, the lease and the value.',
+      'The exit code is 1 if the history does not reach back to --since.',
       TIME_FORMS,
       'With etcd there are no times, and the list ends where the key was last created.',
     ].join('\n'),
     examples: ['kvctl history config', "kvctl history config --since='1 hour ago' --limit=0 -w json"],
     flags: [
-      new Flag('limit', 'count', '20', 'print at most this many changes; 0 prints all'),
+      new Flag(
+        'limit',
+        'count',
+        '20',
+        'print at most this many changes; 0 prints all; the default is only for a terminal',
+      ),
       new Flag('since', 'string', '', 'leave out changes before this time or revision'),
       new Flag('until', 'string', '', 'leave out changes after this time or revision'),
     ],

@@ -7,7 +7,7 @@ import { readUserFile, type UserFile } from '../../src/runtime/user-file.js';
 import { refuse } from './exit.js';
 import type { GlobalOptions } from './flag.js';
 import { readStdinLine } from './input.js';
-import { fromUtf8, toUtf8, warn, writeError } from './text.js';
+import { fromUtf8, toUtf8, writeError } from './text.js';
 
 /** Returns undefined if no flag enables TLS. Throws ExitError if a file cannot be read. */
 export function tlsOptions(options: GlobalOptions, endpoints: readonly string[]): TlsOptions | undefined {
@@ -30,10 +30,7 @@ export const bytesOf = ({ bytes }: UserFile): Buffer => bytes;
  */
 export async function credentials(options: GlobalOptions): Promise<Credentials | undefined> {
   const [user, password] = [toUtf8(options.user), toUtf8(options.password)];
-  if (user === '') {
-    if (password !== '') warn('--password is ignored without --user, as in etcdctl');
-    return undefined;
-  }
+  if (user === '') return undefined;
   const given = credentialsOf(user, password);
   if (given !== undefined) return given;
   const typed = await askPassword('Password: ');

@@ -19,7 +19,7 @@ async function withWarnings<T>(read: (warn: (message: string) => void) => T) {
 }
 
 const script = (...chunks: readonly Buffer[]) =>
-  withWarnings((warn) => readTxn(new LineReader(Readable.from(chunks)), () => undefined, warn));
+  readTxn(new LineReader(Readable.from(chunks)), () => undefined, 60_000);
 const password = (bytes: Buffer) => withWarnings((warn) => parsePassword(bytes, warn));
 
 describe.each(Object.entries(ENCODINGS))('%s', (name, encode) => {
@@ -41,16 +41,17 @@ describe.each(Object.entries(ENCODINGS))('%s', (name, encode) => {
       success: [{ requestPut: { value: Buffer.from('voilà') } }],
       failure: [],
     };
-    expect(await script(bytes)).toMatchObject({ result, warnings: [] });
-    expect(await script(...[...bytes].map((byte) => Buffer.of(byte)))).toMatchObject({ result, warnings: [] });
+    expect(await script(bytes)).toMatchObject(result);
+    expect(await script(...[...bytes].map((byte) => Buffer.of(byte)))).toMatchObject(result);
   });
 });
 
-test.each(['two words\n', 'two\nlines\n'])('the password of %j is the first word, with a warning', async (text) => {
-  expect(await password(Buffer.from(text))).toEqual({
-    result: 'two',
-    warnings: [expect.stringContaining('first word')],
-  });
+test.each(['two words\n', 'two\nlines\n', 'two two\n'])('the password file %j is refused', async (text) => {
+  await expect(password(Buffer.from(text))).rejects.toThrow('the text after the first word');
+});
+
+test.each(['one', ' one \n\n', 'one\r\none\r\n'])('the password file %j loses nothing', async (text) => {
+  expect(await password(Buffer.from(text))).toEqual({ result: 'one', warnings: [] });
 });
 
 test('a password in Latin-1 is refused', async () => {
@@ -74,31 +75,38 @@ test('a newline typed at a prompt is delivered before more input arrives', async
 
 describe('txn scripts', () => {
   test('bytes that are not UTF-8 pass unchanged', async () => {
-    const { result } = await script(Buffer.from('\nput k \xff\xa0\n\n\n', 'latin1'));
+    const result = await script(Buffer.from('\nput k \xff\xa0\n\n\n', 'latin1'));
     expect(result.success?.[0]?.requestPut?.value).toEqual(Buffer.of(0xff, 0xa0));
   });
 
-  test.each([
-    ['\nput k hello world\n\n\n', 'line 2: 1 extra argument is ignored'],
-    ['\nput k “a b c”\n\n\n', 'line 2: 2 extra arguments are ignored'],
-    ['\n\nget a b c\n\n', 'line 3: 1 extra argument is ignored'],
-    ['\nput k "hello\n\n\n', 'line 2: a quote is never closed'],
-    ['mod("a") > "0" && mod("b") > "0"\n\n\n\n', 'line 1: the text after the comparison is ignored'],
-    ['\n\n\nput k v\n', 'line 3: the third empty line ends the transaction'],
-  ])('%j is read as etcdctl reads it, with a warning', async (text, warning) => {
-    expect((await script(Buffer.from(text))).warnings).toEqual([expect.stringContaining(warning)]);
-  });
-
   test.each([`put k '{"n": 1}'`, 'put k {"n":1}', `put k it's`, 'put k "a b" --prev-kv'])(
-    '%s needs no warning',
+    '%s is accepted',
     async (line) => {
-      expect((await script(Buffer.from(`\n${line}\n\n\n`))).warnings).toEqual([]);
+      expect((await script(Buffer.from(`\n${line}\n\n\n\n \n`))).success).toHaveLength(1);
     },
   );
 
+  test('text after the end is refused even if it arrives later', async () => {
+    await expect(script(...['\n\n\n', '\n', 'put k v'].map((text) => Buffer.from(text)))).rejects.toThrow(
+      'third empty line',
+    );
+  });
+
+  test('a script runs although its writer keeps the pipe open', async () => {
+    const open = new Readable({ read: () => undefined });
+    open.push('\nput k v\n\n\n');
+    expect((await readTxn(new LineReader(open), () => undefined, 1)).success).toHaveLength(1);
+  });
+
   test.each([
-    ['\nput k {"n": 1}\n\n\n', 'the value would end at its first space'],
-    ['\nput k [1, 2]\n\n\n', 'the value would end at its first space'],
+    ['\nput k hello world\n\n\n', '1 extra argument would be ignored'],
+    ['\nput k “a b c”\n\n\n', '2 extra arguments would be ignored'],
+    ['\nput k {"n": 1}\n\n\n', '1 extra argument would be ignored'],
+    ['\n\nget a b c\n\n', '1 extra argument would be ignored'],
+    ['\nput k v --lease=1 --lease=2\n\n\n', '--lease is repeated'],
+    ['\nput k "hello\n\n\n', 'a quote is never closed'],
+    ['mod("a") > "0" && mod("b") > "0"\n\n\n\n', 'the text after the comparison would be ignored'],
+    ['\n\n\nput k v\n', 'the third empty line ends the transaction'],
     ['', 'EOF: the script ends within its compares'],
     ['\nput k v\n', 'EOF: the script ends within its success requests'],
     ['\nput k v\n\nput k w', 'EOF: the script ends within its failure requests'],

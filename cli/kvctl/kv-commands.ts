@@ -1,6 +1,6 @@
 // Help and flags of the commands for keys, leases, locks and elections.
 
-import { atLeast, between, exactly, none } from './arguments.js';
+import { atLeast, between, exactly, none, usingOnly } from './arguments.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
 import { HISTORY_COMMANDS, TIME_FORMS } from './history-commands.js';
@@ -88,7 +88,7 @@ export const KV_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'lease list',
     usage: 'lease list [flags]',
-    args: 'ignored',
+    args: usingOnly(0),
     summary: 'Prints the IDs of the leases that have not expired',
     flags: [],
     load: async () => (await lease()).list,

@@ -4,14 +4,15 @@ import { RpcError } from '../../src/errors.js';
 import { checkArguments } from './arguments.js';
 import { optionsOf, type ParsedFlags, parseFlags, UsageError } from './cobra.js';
 import { Context } from './context.js';
-import { warnOfEmptyFlags } from './empty-flags.js';
 import { EnvironmentConflict, withEnvironment } from './environment-flags.js';
 import { Exit, ExitError, refuseFormat, SilentExit } from './exit.js';
 import { type Found, findCommand, UnknownCommand } from './find-command.js';
 import { type Flag, GLOBAL_FLAGS } from './flag.js';
 import { commandHelp, groupHelp, rootHelp } from './help.js';
+import { checkFlags } from './ignored-flags.js';
 import { errorText } from './rpc-error.js';
-import { fromUtf8, rawArguments, warn, write, writeError } from './text.js';
+import { hideSecrets, shownValue } from './secrets.js';
+import { fromUtf8, rawArguments, write, writeError } from './text.js';
 
 function helpOf({ spec, group }: Found): string {
   if (spec !== undefined) return commandHelp(spec, group);
@@ -49,12 +50,13 @@ async function run(found: Found, env: NodeJS.ProcessEnv): Promise<void> {
   if (found.isHelp === true) return help(parsed.positionals);
   if (spec === undefined) checkAsksForHelp(found, parsed);
   if (parsed.help || spec === undefined) return write(helpOf(found));
+  hideSecrets(spec.path, parsed);
   const complete = group?.isLocal === true ? parsed : withEnvironment(parsed, env, spec, group);
   const context = new Context(optionsOf(flags, complete.given), env, parsed);
   if (context.global.debug) writeError(settings(complete));
   if (spec.refusesProtobuf === true && context.global.writeOut === 'protobuf') refuseFormat('protobuf');
   checkArguments(spec.path, parsed.positionals, spec.args);
-  warnOfEmptyFlags(parsed.given, warn);
+  checkFlags(spec.path, parsed, complete);
   try {
     const command = await spec.load();
     await command(context, parsed.positionals);
@@ -67,7 +69,7 @@ async function run(found: Found, env: NodeJS.ProcessEnv): Promise<void> {
 const settings = ({ given }: ParsedFlags): string =>
   GLOBAL_FLAGS.map((flag) => {
     const name = `KVCTL_${flag.title.toUpperCase().replaceAll('-', '_')}`;
-    return `${name}=${given.get(flag) ?? flag.fallback}\n`;
+    return `${name}=${shownValue(flag.title, given.get(flag) ?? flag.fallback)}\n`;
   }).join('');
 
 function report(error: unknown, found: Found | undefined): number {

@@ -1,8 +1,8 @@
 // Help and flags of the commands for members, storage, snapshots and monitoring.
 
-import { atLeast, exactly, none } from './arguments.js';
+import { atLeast, exactly, none, usingOnly } from './arguments.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
-import { Flag, switchFlag } from './flag.js';
+import { ETCDUTL_TIMEOUT, Flag, switchFlag } from './flag.js';
 import { RESTORE_FLAGS } from './restore-flags.js';
 
 const CLUSTER = switchFlag('cluster', 'contact every member instead of only --endpoints');
@@ -58,10 +58,14 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'defrag',
     usage: 'defrag [flags]',
-    args: 'ignored',
+    args: usingOnly(0),
     summary: 'Frees the disk space of compacted history, one endpoint after another',
     examples: ['kvctl defrag --cluster --command-timeout=5m'],
-    flags: [CLUSTER, new Flag('data-dir', 'string', '', 'not supported: only a running member can be defragmented')],
+    flags: [
+      CLUSTER,
+      new Flag('data-dir', 'string', '', 'not supported: only a running member can be defragmented'),
+      ETCDUTL_TIMEOUT,
+    ],
     load: async () => (await import('./commands/defrag.js')).defrag,
   },
   {
@@ -78,7 +82,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'endpoint hashkv',
     usage: 'endpoint hashkv [flags]',
-    args: 'ignored',
+    args: usingOnly(0),
     summary: "Prints a hash of each endpoint's keys, to compare members",
     examples: ['kvctl endpoint hashkv --cluster --rev=120000'],
     flags: [new Flag('rev', 'int', '0', 'hash the keys at this revision; 0 is the latest')],
@@ -87,7 +91,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'endpoint health',
     usage: 'endpoint health [flags]',
-    args: 'ignored',
+    args: usingOnly(0),
     summary: 'Tests whether each endpoint reaches a quorum and has no alarm',
     examples: ['kvctl endpoint health --cluster'],
     flags: [],
@@ -96,7 +100,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'endpoint status',
     usage: 'endpoint status [flags]',
-    args: 'ignored',
+    args: usingOnly(0),
     summary: 'Shows the version, size and Raft position of each endpoint',
     description:
       'Columns: endpoint, member ID, version, database size, leader or not, learner or not, Raft term, Raft index,\napplied index, errors. --output-version=3.6 has the columns of etcdctl 3.6.',
@@ -119,7 +123,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'member list',
     usage: 'member list [flags]',
-    args: 'ignored',
+    args: usingOnly(0),
     summary: 'Prints each member with its ID and URLs',
     description: 'Columns: ID, started or not, name, peer URLs, client URLs, learner or not.',
     examples: ['kvctl member list -w table'],
@@ -218,6 +222,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
     ].join('\n'),
     examples: ['kvctl snapshot restore backup.db --data-dir=/var/lib/hexkeep --continue-at=auto'],
     flags: [
+      ETCDUTL_TIMEOUT,
       ...RESTORE_FLAGS,
       new Flag(
         'continue-at',
@@ -264,7 +269,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
     description:
       'Columns: hash, revision, total keys, total size.\nTotal keys counts every version and deletion in the file, not only the current keys.\nFor a file in the format of etcd, the figures are those of etcdctl 3.4 and 3.5.',
     examples: ['kvctl snapshot status backup.db -w table'],
-    flags: [SNAPSHOT_KEY],
+    flags: [SNAPSHOT_KEY, ETCDUTL_TIMEOUT],
     load: async () => (await import('./commands/snapshot-status.js')).status,
   },
 ];

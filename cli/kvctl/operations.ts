@@ -8,10 +8,11 @@ import {
   SortOrder,
   SortTarget,
 } from '../../proto/gen/rpc.js';
+import { refuseSurplus } from './arguments.js';
 import { Exit, ExitError, refuse } from './exit.js';
 import { parseInt64, quote, type SyntaxProblem } from './go-format.js';
 import { keyRange } from './key-range.js';
-import { toBytes, type Warn } from './text.js';
+import { toBytes } from './text.js';
 
 export interface GetOptions {
   readonly consistency: string;
@@ -74,16 +75,8 @@ export function isSerializable(consistency: string): boolean {
   return consistency === 's';
 }
 
-/** `get` and `put` use two arguments. More usually mean that a key or value with spaces lacks its quotes. */
-function warnOfExtraArguments(args: readonly string[], warn: Warn): void {
-  const extra = args.length - 2;
-  if (extra <= 0) return;
-  const count = extra === 1 ? '1 extra argument is' : `${extra} extra arguments are`;
-  warn(`${count} ignored, as in etcdctl; put quotes around a key or value that contains spaces`);
-}
-
 /** Builds the request of `get`. Throws ExitError. */
-export function getRequest(args: readonly string[], options: GetOptions, warn: Warn): RangeRequestInit {
+export function getRequest(args: readonly string[], options: GetOptions): RangeRequestInit {
   const [key, end] = args;
   if (key === undefined) refuse('get command needs one argument as key and an optional argument as range_end');
   if (options.prefix && options.fromKey) refuse(EITHER);
@@ -95,7 +88,7 @@ export function getRequest(args: readonly string[], options: GetOptions, warn: W
   if (sortOrder === undefined) throw new ExitError(Exit.badFeature, `bad sort order ${options.order}`);
   const sortTarget = TARGETS[options.sortBy.toUpperCase()];
   if (sortTarget === undefined) throw new ExitError(Exit.badFeature, `bad sort target ${options.sortBy}`);
-  warnOfExtraArguments(args, warn);
+  refuseSurplus(args, 2);
   const plain = sortTarget === SortTarget.KEY && sortOrder === SortOrder.ASCEND;
   return {
     ...keyRange(key, end, options),
@@ -115,12 +108,7 @@ export function getRequest(args: readonly string[], options: GetOptions, warn: W
 }
 
 /** Builds the request of `put`. A missing value is read from standard input. Throws ExitError. */
-export function putRequest(
-  args: readonly string[],
-  options: PutOptions,
-  stdin: () => string,
-  warn: Warn,
-): PutRequestInit {
+export function putRequest(args: readonly string[], options: PutOptions, stdin: () => string): PutRequestInit {
   const [key, given] = args;
   const missing = 'put command needs 1 argument and input from stdin or 2 arguments';
   if (key === undefined) refuse(missing);
@@ -128,7 +116,7 @@ export function putRequest(
     refuse("put command needs only 1 argument when 'ignore-value' is set");
   const value = options.ignoreValue ? '' : (given ?? stdin());
   if (given === undefined && !options.ignoreValue && value === '') refuse(missing);
-  warnOfExtraArguments(args, warn);
+  refuseSurplus(args, 2);
   return {
     key: toBytes(key),
     value: toBytes(value),

@@ -172,7 +172,7 @@ export const PARTITION_COMMANDS: readonly CommandSpec[] = [
       'Columns for a key: key, extent, rule, routing part, slot, partition.',
       'In JSON, a key that is not UTF-8 appears as "key_base64" instead of "key".',
       'For a rule, it counts the keys that would move and changes nothing. The exit code is 1 if the rule cannot be',
-      'added. If --command-timeout ends the count early, the output says so.',
+      'added, or if --command-timeout ends the count early.',
     ].join('\n'),
     examples: ['kvctl routing check cells/a/1', 'kvctl routing check "cells/ +1"'],
     flags: [],

@@ -14,7 +14,12 @@ export const RECIPE_GROUPS: readonly GroupSpec[] = [
 ];
 
 const ONLY_NAME = atMost(1, 'this command accepts one argument: the name');
-const LIMIT = new Flag('limit', 'count', '100', 'print at most this many; 0 prints all');
+const LIMIT = new Flag(
+  'limit',
+  'count',
+  '100',
+  'print at most this many; 0 prints all; the default is only for a terminal',
+);
 const ALL_DEAD = switchFlag('all', 'every dead letter, instead of the given IDs');
 const ALL_CELLS = switchFlag('all-cells', 'every dead letter of every cell, instead of a given cell');
 const GROUP_AND_CELL = atMost(2, 'this command accepts two arguments: the group and the cell');
@@ -73,6 +78,7 @@ const COMMANDS: readonly CommandSpec[] = [
     description: [
       "The imbalance is the highest load of a worker divided by that worker's fair share.",
       'For a service it also lists the cells with waiting calls, dead letters, or failures in the last minute, the worst first.',
+      'If the waiting calls cannot all be read, their totals are "unknown" and the exit code is 1.',
     ].join('\n'),
     examples: ['kvctl ownership status cells'],
     flags: [LIMIT],
@@ -144,6 +150,7 @@ const COMMANDS: readonly CommandSpec[] = [
     description: [
       'The store keeps no list of them, so the command searches the keys. It skips large folders of other keys, and names',
       'them: pass such a folder as the prefix to search it. A queue or outbox without jobs, messages or workers has no keys.',
+      'The exit code is 1 if it has skipped a folder, or if a figure is "unknown".',
     ].join('\n'),
     examples: ['kvctl recipe list', 'kvctl recipe list dispatch/ -w json'],
     flags: [],

@@ -1,6 +1,6 @@
 // Help and flags of the commands that load-test, follow, mirror or downgrade a cluster.
 
-import { atMost, exactly } from './arguments.js';
+import { atMost, exactly, usingOnly } from './arguments.js';
 import { CHANGES_COMMAND } from './changes-command.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { Flag, switchFlag } from './flag.js';
@@ -40,7 +40,7 @@ export const TOOL_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'check datascale',
     usage: 'check datascale [flags]',
-    args: 'ignored',
+    args: usingOnly(0),
     summary: 'Writes many keys and reports how much the memory of the first endpoint grew',
     examples: ['kvctl check datascale --load=m'],
     flags: checkFlags('datascale', '10,000, 100,000, 1 million or 3 million keys of about 1 KiB'),
@@ -49,7 +49,7 @@ export const TOOL_COMMANDS: readonly CommandSpec[] = [
   {
     path: 'check perf',
     usage: 'check perf [flags]',
-    args: 'ignored',
+    args: usingOnly(0),
     summary: 'Writes at a fixed rate and reports whether the cluster keeps up',
     description:
       'The check passes if the cluster reaches 90% of the rate, no write takes over 500 ms, and the standard\ndeviation of the latency is at most 100 ms. Otherwise the exit code is 1.',

@@ -63,8 +63,6 @@ test('an error quotes only the start of a long line', () => {
   expect(() => parseOperation(`pot k ${'x'.repeat(100_000)}`)).toThrow(/^invalid txn request: pot k x{194}\.\.\.$/);
 });
 
-test('warns of an empty bound of an add', () => {
-  const warnings: string[] = [];
-  parseOperation('add seats --min= -- -2', (warning) => void warnings.push(warning));
-  expect(warnings).toEqual(['--min is empty, so the sum has no lower bound']);
+test('an empty bound of an add is refused', () => {
+  expect(() => parseOperation('add seats --min= -- -2')).toThrow('--min is empty');
 });

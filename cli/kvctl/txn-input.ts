@@ -10,9 +10,9 @@ import {
 } from '../../proto/gen/rpc.js';
 import { argify } from './argify.js';
 import { optionsOf, parseFlags, UsageError } from './cobra.js';
-import { warnOfEmptyFlags } from './empty-flags.js';
 import { Exit, ExitError } from './exit.js';
 import { parseInt64, quote, unquote } from './go-format.js';
+import { checkFlags } from './ignored-flags.js';
 import type { LineReader } from './input.js';
 import { ADD_FLAGS, DEL_FLAGS, GET_FLAGS, PUT_FLAGS } from './kv-flags.js';
 import {
@@ -25,7 +25,7 @@ import {
   type PutOptions,
   putRequest,
 } from './operations.js';
-import { toBytes, type Warn } from './text.js';
+import { toBytes } from './text.js';
 
 const invalid = (message: string): ExitError => new ExitError(Exit.invalidInput, message);
 
@@ -66,7 +66,7 @@ const SPACE = '[ \\t\\r]';
 const COMPARISON = new RegExp(`^${SPACE}*${QUOTED}(?:\\)${SPACE}+([^ \\t\\r\\n]+)(?:${SPACE}+${QUOTED})?)?`);
 
 /** Parses a comparison such as `mod("key") > "0"`. Throws ExitError. */
-export function parseComparison(line: string, warn: Warn = () => undefined): CompareInit {
+export function parseComparison(line: string): CompareInit {
   const at = line.indexOf('(');
   if (at < 0) throw invalid(`malformed comparison: ${excerpt(line)}`);
   const target = line.slice(0, at);
@@ -83,7 +83,9 @@ export function parseComparison(line: string, warn: Warn = () => undefined): Com
   if (result === undefined)
     throw invalid(`malformed comparison: ${excerpt(line)} (unknown operator ${excerpt(operator)})`);
   if (at + 1 + parsed.length < line.length)
-    warn('the text after the comparison is ignored, as in etcdctl; write one comparison per line');
+    throw invalid(
+      `the text after the comparison would be ignored: write one comparison per line, not ${excerpt(line)}`,
+    );
   try {
     return { key: toBytes(key), result, ...build(operand) };
   } catch {
@@ -91,41 +93,30 @@ export function parseComparison(line: string, warn: Warn = () => undefined): Com
   }
 }
 
-function getInTxn(positionals: readonly string[], options: GetOptions, warn: Warn): RangeRequestInit {
+function getInTxn(positionals: readonly string[], options: GetOptions): RangeRequestInit {
   if (options.maxStaleness !== 0)
     throw invalid('--max-staleness is for whole requests, not for a get in a transaction');
-  return getRequest(positionals, options, warn);
-}
-
-/** True if a bracket or double quote in `word` is still open at its end, as in the first word of `{"n": 1}`. */
-function isUnbalanced(word: string): boolean {
-  const count = (characters: RegExp): number => word.match(characters)?.length ?? 0;
-  return count(/[[{(]/g) > count(/[\]})]/g) || count(/"/g) % 2 === 1;
+  return getRequest(positionals, options);
 }
 
 /** Parses `get KEY`, `put KEY VALUE`, `add KEY DELTA` or `del KEY` with their flags. Throws ExitError. */
-export function parseOperation(line: string, warn: Warn = () => undefined): RequestOpInit {
-  const words = argify(line, warn);
+export function parseOperation(line: string): RequestOpInit {
+  const words = argify(line);
   const [name, ...rest] = words;
   if (words.length < 2) throw invalid(`invalid txn compare request: ${excerpt(line)}`);
   if (name !== 'get' && name !== 'put' && name !== 'add' && name !== 'del')
     throw invalid(`invalid txn request: ${excerpt(line)}`);
   const flags = { get: GET_FLAGS, put: PUT_FLAGS, add: ADD_FLAGS, del: DEL_FLAGS }[name];
   try {
-    const { given, positionals } = parseFlags(flags, rest);
-    warnOfEmptyFlags(given, warn);
+    const parsed = parseFlags(flags, rest);
+    checkFlags(name, parsed);
+    const { given, positionals } = parsed;
     const options: unknown = optionsOf(flags, given);
-    if (name === 'get') return { requestRange: getInTxn(positionals, options as GetOptions, warn) };
+    if (name === 'get') return { requestRange: getInTxn(positionals, options as GetOptions) };
     if (name === 'add') return { requestAdd: addRequest(positionals, options as AddOptions) };
     if (name === 'del') return { requestDeleteRange: delRequest(positionals, options as DelOptions) };
-    // etcdctl stores the first word of an unquoted value. Half of a JSON document is never what a script means to store.
-    const [, value = '', ...extra] = positionals;
-    if (extra.length > 0 && isUnbalanced(value))
-      throw invalid(
-        `invalid txn request: ${excerpt(line)} (the value would end at its first space; put single quotes around it)`,
-      );
     // Standard input holds the script itself, so a missing value cannot be read from it.
-    return { requestPut: putRequest(positionals, options as PutOptions, () => '', warn) };
+    return { requestPut: putRequest(positionals, options as PutOptions, () => '') };
   } catch (error) {
     if (error instanceof UsageError) throw invalid(`invalid txn request: ${excerpt(line)}`);
     throw error;
@@ -137,12 +128,14 @@ const trimAscii = (text: string): string => text.replace(/^[ \t-\r]+|(?<![ \t-\r
 
 /**
  * Reads comparisons, success requests and failure requests, each ended by an empty line. A script that ends early may be
- * truncated, so it is refused. Throws ExitError.
+ * truncated, so it is refused. So is one with more text, for which it waits up to `endWaitMs`. Throws ExitError.
  */
-export async function readTxn(lines: LineReader, prompt: (text: string) => void, warn: Warn): Promise<TxnRequestInit> {
-  let lineNumber = 0;
-  const warnAtLine: Warn = (message) => warn(`line ${lineNumber}: ${message}`);
-  async function readSection<T>(name: string, hint: string, parse: (line: string, warn: Warn) => T): Promise<T[]> {
+export async function readTxn(
+  lines: LineReader,
+  prompt: (text: string) => void,
+  endWaitMs: number,
+): Promise<TxnRequestInit> {
+  async function readSection<T>(name: string, hint: string, parse: (line: string) => T): Promise<T[]> {
     prompt(`${name}${hint}:`);
     const parsed: T[] = [];
     for (;;) {
@@ -151,16 +144,17 @@ export async function readTxn(lines: LineReader, prompt: (text: string) => void,
         const layout = 'compares, success requests and failure requests must each be followed by an empty line';
         throw invalid(`EOF: the script ends within its ${name}, and nothing was executed; ${layout}`);
       }
-      lineNumber++;
       const line = trimAscii(next);
       if (line === '') return parsed;
-      parsed.push(parse(line, warnAtLine));
+      parsed.push(parse(line));
     }
   }
   const compare = await readSection('compares', '', parseComparison);
   const success = await readSection('success requests', ' (get, put, del)', parseOperation);
   const failure = await readSection('failure requests', ' (get, put, del)', parseOperation);
-  if (trimAscii(lines.unread) !== '')
-    warnAtLine('the third empty line ends the transaction; the text after it is ignored, as in etcdctl');
+  if (await lines.hasMoreText(endWaitMs))
+    throw invalid(
+      'the third empty line ends the transaction, and the text after it would be ignored: remove an empty line, or that text',
+    );
   return { compare, success, failure };
 }

@@ -31,7 +31,7 @@ export const USAGE_COMMANDS: readonly CommandSpec[] = [
     args: atMost(1, 'top command accepts at most one argument: a prefix'),
     summary: 'Shows the load by member, caller, prefix, key and partition until q is pressed',
     description:
-      'Load is bytes in both directions plus 256 for each request, so that a few huge ranges outweigh many small requests.\nA user without the root role sees only their own requests.\nIf the output is not a terminal, it prints one sample, in any --write-out format.',
+      'Load is bytes in both directions plus 256 for each request, so that a few huge ranges outweigh many small requests.\nA user without the root role sees only their own requests.\nIf the output is not a terminal, it prints one sample, in any --write-out format. It then exits with 1 if a member is missing.',
     examples: ['kvctl top', 'kvctl top /registry/ --sort=writes --window=5m', 'kvctl top --once -w json'],
     flags: [
       new Flag('depth', 'count', '1', 'levels below the prefix by which keys are grouped, at most 6'),

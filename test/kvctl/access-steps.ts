@@ -54,7 +54,7 @@ export const accessSteps: readonly Step[] = [
   step('role revoke-permission r nothing'),
   step('user add u:p'),
   step('user add u --new-user-password=p'),
-  step('user add typed --interactive=false', 'first second\n'),
+  step('user add typed --interactive=false', 'first\n'),
   step('user add cert --no-password'),
   ...inFormats('user list'),
   step('user grant-role u none'),

@@ -222,7 +222,7 @@ it.each([
   [['--user=a'], 'give its password with --password-file'],
   [['--password-file=p'], '--password-file needs --user'],
   [['--user=a', '--password-file=/missing/p'], '--password-file /missing/p: there is no such file'],
-  [['--password=b', '--auth-jwt-token-file=t'], 'give only one of'],
+  [['--user=a', '--password=b', '--auth-jwt-token-file=t'], 'give only one of'],
   [['--endpoints=a:1', '--standby-endpoints=http://a:1'], 'is in both'],
 ])('refuses %j', async (flags, text) => {
   const refusal = { code: 128, stderr: expect.stringContaining(text) };

@@ -73,7 +73,8 @@ describe.each(Object.entries(STEPS))('%s', (_name, steps) => {
   test.each(named)('%s', async (_line, step) => {
     const [theirs, ours] = await Promise.all([runStep('etcdctl', step), runStep('kvctl', step)]);
     if (step.refusal === undefined) expect(shown(ours)).toEqual({ ...shown(theirs), code: step.code ?? theirs.code });
-    else expect([theirs.code, ours.code, ours.stderr]).toEqual([0, 1, expect.stringContaining(step.refusal)]);
+    else
+      expect([theirs.code, ours.code, ours.stderr]).toEqual([0, step.code ?? 1, expect.stringContaining(step.refusal)]);
   });
 });
 

@@ -62,7 +62,7 @@ test.each([
   ['get k --prefix --max-recv-bytes=10', 1, 'ResourceExhausted desc = grpc: received message larger than max'],
   ['watch k --prefix --rev=1 --max-recv-bytes=10', 1, 'received message larger than max'],
   ['watch k --max-request-bytes=1', 1, 'trying to send message larger than max'],
-  ['get k --output-version=4', 128, 'must be 3.4 or 3.6'],
+  ['get k --output-version=4', 128, 'must be 3.4, 3.6 or 3.7'],
   ['add k1', 1, 'not a signed 64-bit decimal integer'],
   ['add n --max=0', 1, 'out of bounds'],
   ['add n 1.5', 128, 'the delta must be'],

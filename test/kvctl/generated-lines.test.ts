@@ -35,12 +35,12 @@ const isHelp = ({ stdout, stderr }: Outcome): boolean => /^NAME:$/m.test(stdout 
 
 test.each(seeds(200))('seed %i', async (seed) => {
   const lineFor = (i: number) => generateLine(seeded(seed).float, clusters[i]?.endpoints[0] ?? closedPort.address);
-  const [theirLine, { args, env, asksForHelp }] = [lineFor(0), lineFor(1)];
-  const [theirs, ours] = await Promise.all([
-    run('etcdctl', theirLine.args, theirLine),
-    resident.run(args, { env: { ...env, ...OUTPUT_ENV } }),
-  ]);
+  const [theirLine, { args, env, asksForHelp, mayDropInput }] = [lineFor(0), lineFor(1)];
+  const ours = await resident.run(args, { env: { ...env, ...OUTPUT_ENV } });
   const line = `${JSON.stringify(env)} ${JSON.stringify(args)}`;
+  // etcdctl would run the rest of such a line, and the two clusters would then differ.
+  if (ours.stderr.includes('would be ignored')) return expect([ours.code, mayDropInput], line).toEqual([128, true]);
+  const theirs = await run('etcdctl', theirLine.args, theirLine);
   if (isHelp(theirs) || /unknown command/.test(theirs.stderr)) {
     // etcdctl has run no command. It exits with 0 after an unknown subcommand, which kvctl must not.
     expect(ours.code !== 0 || (asksForHelp && isHelp(ours)), line).toBe(true);

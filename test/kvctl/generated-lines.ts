@@ -5,6 +5,8 @@ export interface GeneratedLine {
   readonly env: Readonly<Record<string, string>>;
   /** The line has a help flag or starts with `help`, so printing help is a success. */
   readonly asksForHelp: boolean;
+  /** The line has an extra word, repeats a flag of its command, or has a password without a user. */
+  readonly mayDropInput: boolean;
 }
 
 /** A flag's name, its values, and its letter if it has one. A flag without values is a boolean. */
@@ -82,12 +84,17 @@ class Generator {
   line(endpoint: string): GeneratedLine {
     const [path, positionals, ...own] = this.#pick(COMMANDS);
     const flags: string[][] = [];
+    let hasIdleFlag = false;
     for (const flag of [...GLOBAL, ...own]) {
       const isInherited = GLOBAL.includes(flag) || flag === CLUSTER;
       if (!this.#chance(GLOBAL.includes(flag) ? 0.15 : 0.4)) continue;
       if (isInherited && this.#chance(0.25))
         this.#env[`ETCDCTL_${flag[0].toUpperCase().replaceAll('-', '_')}`] = this.#pick(flag[1] ?? BOOLEANS);
-      else for (let n = this.#chance(0.15) ? 2 : 1; n > 0; n--) flags.push(this.#words(flag));
+      else {
+        const count = this.#chance(0.15) ? 2 : 1;
+        for (let n = 0; n < count; n++) flags.push(this.#words(flag));
+        hasIdleFlag ||= flag[0] === 'password' || (count > 1 && !GLOBAL.includes(flag));
+      }
     }
     if (this.#chance(0.3)) this.#env['ETCDCTL_ENDPOINTS'] = endpoint;
     else
@@ -106,7 +113,10 @@ class Generator {
     const args = [...groups.flat(), ...afterDash];
     // `h` abbreviates `help` where a name is left out.
     const asksForHelp = help.length > 0 || args.some((word) => word !== '' && 'help'.startsWith(word));
-    return { args, env: this.#env, asksForHelp };
+    const hasExtraWord =
+      extra.length > 0 || names.length !== path.split(' ').length || names.includes('-') || names.includes('');
+    // After a flag of the command, `help` is not taken for a command's name, and becomes an argument.
+    return { args, env: this.#env, asksForHelp, mayDropInput: hasIdleFlag || hasExtraWord || help[0] === 'help' };
   }
 }
 

@@ -92,7 +92,7 @@ export function outputOf({ code, stdout, stderr }: Outcome): string {
 
 /** etcdctl's own log lines, which kvctl does not write. */
 const LOG_LINE = /^(\{"level":"|WARNING: |INFO: )/;
-/** kvctl warns of input that etcdctl misreads silently; input.test.ts checks these warnings. */
+/** kvctl warns of a value with a byte-order mark; input.test.ts checks that. */
 const INPUT_WARNING = /^Warning: .*, as in etcdctl/;
 const STAMP = /^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{6} /;
 

@@ -7,7 +7,7 @@ export interface Step extends RunOptions {
   readonly args: readonly string[];
   /** kvctl's exit code, if it differs from etcdctl's. */
   readonly code?: number;
-  /** kvctl's error for a line that names no command, where etcdctl prints help and exits with 0. */
+  /** kvctl's error for a line with which etcdctl exits with 0: one that names no command, or has input that it ignores. */
   readonly refusal?: string;
   /** etcdctl 3.6 lacks the command, or means something else by the line than 3.4 and kvctl. */
   readonly isFor34?: boolean;

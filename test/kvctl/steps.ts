@@ -9,6 +9,9 @@ const words = (line: string): string[] => (line === '' ? [] : line.split(' '));
 /** Builds a step from a command line whose arguments contain no spaces. */
 const step = (line: string, options: Omit<Step, 'args'> = {}): Step => ({ args: words(line), ...options });
 
+/** A read whose last argument etcdctl ignores. */
+const dropping = (line: string): Step => step(line, { code: 128, refusal: '1 extra argument would be ignored' });
+
 const FORMATS = ['simple', 'json', 'fields', 'table', 'protobuf', 'bogus', ''];
 /** Protobuf output contains IDs, which cannot be masked to compare two clusters. */
 const TEXT_FORMATS = FORMATS.filter((format) => format !== 'protobuf');
@@ -26,7 +29,7 @@ const put: Step[] = [
   step('put only-key'),
   step('put from-stdin', { stdin: 'line 1\nline 2\n' }),
   step('get from-stdin'),
-  step('put a b c'),
+  step('put a b'),
   step('put a --ignore-value'),
   step('put a x --ignore-value'),
   step('put nope --ignore-value'),
@@ -55,7 +58,7 @@ const get: Step[] = [
   step('put k2 v1'),
   step('get k1'),
   step('get k1 k3'),
-  step('get k1 k3 k4'),
+  dropping('get k1 k3 k4'),
   ...inFormats('get k --prefix'),
   step('get k --prefix --limit=2 -w json'),
   step('get k --prefix --limit 0x1'),
@@ -171,7 +174,7 @@ const leases: Step[] = [
   step('lease timetolive {lease} -w json'),
   ...inFormats('lease keep-alive --once {lease}'),
   ...inFormats('lease list'),
-  step('lease list x'),
+  dropping('lease list x'),
   step('lease revoke {lease}'),
   step('get leased'),
   step('lease revoke {lease}'),
@@ -276,7 +279,7 @@ const coordination: Step[] = [
 
 const upkeep: Step[] = [
   ...inFormats('member list'),
-  step('member list x'),
+  dropping('member list x'),
   ...inFormats('endpoint status'),
   ...inFormats('endpoint health'),
   ...inFormats('endpoint hashkv'),
@@ -285,7 +288,7 @@ const upkeep: Step[] = [
   step('endpoint status --cluster'),
   step('endpoint health --cluster'),
   step('endpoint hashkv --cluster'),
-  step('endpoint status x'),
+  dropping('endpoint status x'),
   step('alarm list'),
   step('alarm list -w json'),
   step('alarm list -w table'),
@@ -295,7 +298,7 @@ const upkeep: Step[] = [
   step('alarm disarm x'),
   step('defrag'),
   step('defrag --cluster'),
-  step('defrag x -w json'),
+  step('defrag -w json'),
   step('compaction'),
   step('compaction x'),
   step('compaction 1 2'),

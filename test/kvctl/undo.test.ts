@@ -62,13 +62,13 @@ describe.each(['hexkeep', 'etcd'] as const)('undo on %s', { timeout: 30_000 }, (
   });
 
   if (kind === 'hexkeep') {
-    test('refuses an empty revision, and warns of an empty file name', async () => {
+    test('refuses an empty revision or file name', async () => {
       const to = await put('e/0', 'old');
       await put('e/0', 'new');
       const undo = `undo --prefix=e/ --to=${to} --yes`;
       expect((await kvctl(`${undo} --unchanged-since=`)).stderr).toContain('write a whole number');
+      expect((await kvctl(`${undo} --from-snapshot=`)).stderr).toContain('Error: --from-snapshot is empty');
       expect(await state('e/')).toEqual(['e/0=new']);
-      expect((await kvctl(`${undo} --from-snapshot=`)).stderr).toContain('Warning: --from-snapshot is empty');
     });
 
     test('fails if its output is closed before it has applied the changes', async () => {

@@ -51,6 +51,8 @@ export class AgentConnection {
     const credentials = credentialsFromFile(context.global, options);
     // Otherwise the context would ask for the user's password.
     const flags = credentials === undefined ? context : context.forCluster({ user: '' });
+    // The context knows neither of these, and would drop TLS settings that its own endpoints do not need.
+    if (credentials !== undefined || options.standbyEndpoints.length > 0) flags.forbidPlaintext();
     return flags.open(({ tls, ...settings }) => {
       const secrets = { ...(credentials && { credentials }), ...(tls && { tls: withRenewal(tls, context.global) }) };
       return new AgentConnection(context, { ...settings, ...secrets }, options.standbyEndpoints);

@@ -5,7 +5,7 @@ export const list: Run = async (context) => {
   const request = { action: AlarmAction.GET };
   const { header, alarms } = await context.ask(MaintenanceService.alarm, request, 'read');
   // Scripts for 3.4 compare the JSON with `{}`.
-  (await context.printer()).alarms({ header: context.global.outputVersion === '3.6' ? header : undefined, alarms });
+  (await context.printer()).alarms({ header: context.global.outputVersion !== '3.4' ? header : undefined, alarms });
 };
 
 /** Sends one request per alarm and member, because the API cannot clear several at once. */

@@ -18,7 +18,7 @@ export const defrag: Run = async (context) => {
       write(`Finished defragmenting etcd member[${endpoint}]${took()}\n`);
     } catch (error) {
       failed = true;
-      const when = context.global.outputVersion === '3.6' ? `${took()}.` : '';
+      const when = context.global.outputVersion !== '3.4' ? `${took()}.` : '';
       writeError(`Failed to defragment etcd member[${endpoint}]${when} (${await context.reasonAt(endpoint, error)})\n`);
     }
   }

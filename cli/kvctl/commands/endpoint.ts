@@ -5,6 +5,7 @@ import type { Context } from '../context.js';
 import { Exit, ExitError, SilentExit } from '../exit.js';
 import type { EndpointHash, EndpointHealth, EndpointStatus } from '../printers/printer.js';
 import { probeQuorum } from '../quorum-probe.js';
+import { isLate } from '../rpc-error.js';
 import { writeError } from '../text.js';
 import { endpointsOf } from './endpoints.js';
 
@@ -25,9 +26,12 @@ async function healthOf(context: Context, endpoint: string): Promise<EndpointHea
     if (!denied) return result(await context.reasonAt(endpoint, error), tookMs);
   }
   const took = result('');
-  const { alarms } = await connection
-    .unary(MaintenanceService.alarm, { action: AlarmAction.GET }, 'read')
-    .catch(() => ({ alarms: [] }));
+  // A member may refuse the list, as to a user without the root role. That says nothing about its health.
+  const alarms = await connection.unary(MaintenanceService.alarm, { action: AlarmAction.GET }, 'read').then(
+    (response) => response.alarms,
+    (error: unknown) => (isLate(error) ? undefined : []),
+  );
+  if (alarms === undefined) return { ...took, healthy: false, error: 'Unable to fetch the alarm list' };
   if (alarms.length === 0) return took;
   const names = alarms.map(({ alarm }) =>
     alarm === AlarmType.NOSPACE ? 'NOSPACE ' : alarm === AlarmType.CORRUPT ? 'CORRUPT ' : 'UNKNOWN ',

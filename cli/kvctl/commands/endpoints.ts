@@ -2,6 +2,7 @@
 
 import { ClusterService } from '../../../proto/gen/rpc.js';
 import type { Context } from '../context.js';
+import { permittedUrls } from '../encryption.js';
 import { Exit, ExitError } from '../exit.js';
 
 /** Returns the configured endpoints or, with `--cluster`, the client URLs of all members. */
@@ -10,7 +11,8 @@ export async function endpointsOf(context: Context): Promise<readonly string[]> 
   const { members } = await context.ask(ClusterService.memberList, {}, 'read', {
     text: (reason) => `failed to fetch endpoints from etcd cluster member list: ${reason}`,
   });
-  const endpoints = members.flatMap((member) => member.clientURLs);
+  const protection = await context.protection(await context.endpoints());
+  const endpoints = members.flatMap((member) => permittedUrls(member.clientURLs, protection));
   if (endpoints.length === 0) throw new ExitError(Exit.error, 'no member of the cluster has a client URL');
   return endpoints;
 }

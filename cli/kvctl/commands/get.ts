@@ -3,13 +3,12 @@ import { stalenessMetadata } from '../../../src/client/connection/options.js';
 import type { Run } from '../command-spec.js';
 import { refuse } from '../exit.js';
 import { type GetOptions, getRequest } from '../operations.js';
-import { warn, write } from '../text.js';
+import { write } from '../text.js';
 
 export const get: Run = async (context, args) => {
   const options = context.options<GetOptions & { readonly at: string; readonly stream: boolean }>();
-  let request = getRequest(args, options, warn);
-  // An empty --at, as from an unset shell variable, must not read the present.
-  if ([...context.commandLine.given.keys()].some(({ title }) => title === 'at')) {
+  let request = getRequest(args, options);
+  if (options.at !== '') {
     if (options.rev !== 0) refuse('--at and --rev are mutually exclusive: give one');
     const point = (await import('../point-in-time.js')).pointFlag('--at', options.at);
     const { revisionAt } = await import('../revision-at.js');

@@ -9,7 +9,8 @@ import { errors } from '../../../src/errors.js';
 import { isUnimplemented } from '../../changes/etcd-client.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
-import { refuse } from '../exit.js';
+import { Exit, ExitError, refuse } from '../exit.js';
+import { listLimit } from '../list-limit.js';
 import { printsJson } from '../plain-output.js';
 import { formatTime, type Point, pointFlag } from '../point-in-time.js';
 import { revisionAt, rpcCause } from '../revision-at.js';
@@ -35,10 +36,12 @@ async function* changesOf(context: Context, key: Buffer, since: number, until: n
       revision = changed - 1;
     } while (revision >= since);
   } catch (error) {
-    if (isUnimplemented(error))
-      warn('this server is etcd or Hexkeep before 0.1.0, and cannot list deletions or the versions before a deletion');
-    else if (errors.compacted.is(rpcCause(error))) warn(`the history at revision ${revision} and before is compacted`);
-    else throw error;
+    if (!isUnimplemented(error) && !errors.compacted.is(rpcCause(error))) throw error;
+    const reason = isUnimplemented(error)
+      ? 'this server is etcd or Hexkeep before 0.1.0, and cannot list deletions or the versions before a deletion'
+      : `the history at revision ${revision} and before is compacted`;
+    if (context.isGiven('since')) throw new ExitError(Exit.error, `the list does not reach back to --since: ${reason}`);
+    warn(reason);
   }
 }
 
@@ -76,7 +79,7 @@ function textLine({ revision, kv }: Change, time: TimeSample | undefined, isHex:
 export const history: Run = async (context, [given = '']) => {
   const key = toBytes(given);
   const isJson = printsJson(context);
-  const options = context.options<{ limit: number; since: string; until: string }>();
+  const options = context.options<{ since: string; until: string }>();
   const since: Point = options.since === '' ? { revision: 1 } : pointFlag('--since', options.since);
   const until: Point = options.until === '' ? { revision: 0 } : pointFlag('--until', options.until);
   const last = 'revision' in until ? until.revision : await revisionAt(context, until.timeMs);
@@ -84,9 +87,10 @@ export const history: Run = async (context, [given = '']) => {
   const first =
     'revision' in since ? since.revision : (await context.ask(TimeService.revisionAt, since, 'read')).revision + 1;
   if (last > 0 && first > last + 1) refuse('--since is after --until');
+  const limit = listLimit(context);
   let printed = 0;
   for await (const change of changesOf(context, key, first, last)) {
-    if (printed === options.limit && printed > 0)
+    if (printed === limit && printed > 0)
       return warn(`there are older changes: list them with --until=${change.revision}`);
     const time = await timeOf(context, change.revision);
     write(`${isJson ? jsonLine(change, time) : textLine(change, time, context.global.hex)}\n`);

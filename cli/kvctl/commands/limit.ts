@@ -113,6 +113,10 @@ async function print(context: Context, limits: readonly Limit[], usage: readonly
 }
 
 export const set: Run = async (context, [name = '', ...terms]) => {
+  const names = [...new Set(terms)].map((term) => term.split('=', 1)[0]);
+  const repeated = names.find((one, i) => names.indexOf(one) !== i);
+  if (repeated !== undefined)
+    refuse(`limit set: ${repeated}= is repeated, and all values but the last would be ignored: set one limit for each`);
   const limit: Limit = Object.assign(Limit.empty(), { name: toUtf8(name) }, ...terms.map(termOf));
   await context.ask(LimitsService.set, { limit }, 'write');
   if (limit.historyBytes > 0) await checkHistoryKept(context, limit);

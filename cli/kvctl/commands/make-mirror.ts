@@ -121,6 +121,8 @@ export const makeMirror: Run = async (context, [endpoint = '']) => {
   const options = context.options<MirrorOptions>();
   if (options.noDestPrefix && options.destPrefix !== '')
     refuse('--dest-prefix and --no-dest-prefix are mutually exclusive: give one');
+  if (context.isGiven('dest-prefix') && options.destPrefix === '' && options.prefix !== '' && !options.noDestPrefix)
+    refuse('--dest-prefix is empty and would be ignored: leave it out, or remove the prefix with --no-dest-prefix');
   if (options.maxTxnOps < 1) refuse('--max-txn-ops must be 1 or more');
   if (options.destUser === '' && options.destPassword !== '') refuse('--dest-password needs --dest-user');
   // None of the source's credentials may reach the destination.

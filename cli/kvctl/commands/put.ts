@@ -5,7 +5,7 @@ import { type PutOptions, putRequest } from '../operations.js';
 import { warn } from '../text.js';
 
 export const put: Run = async (context, args) => {
-  const request = putRequest(args, context.options<PutOptions>(), () => parseValue(readStdin(), warn), warn);
+  const request = putRequest(args, context.options<PutOptions>(), () => parseValue(readStdin(), warn));
   const response = await context.ask(KVService.put, request, 'write');
   (await context.printer()).put(response);
 };

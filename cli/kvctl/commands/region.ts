@@ -1,6 +1,7 @@
 // `region link`: copies the mirrored prefixes and the counters of the other regions into the local region's cluster.
 
 import { messageOf } from '../../../src/client/base/callbacks.js';
+import { isLocalPlaintext } from '../../../src/client/connection/plaintext.js';
 import { type LinkedKeys, RegionalClient, type RegionalOptions } from '../../../src/client/index.js';
 import { ConfigError } from '../../../src/errors.js';
 import { readUserFile } from '../../../src/runtime/user-file.js';
@@ -13,13 +14,16 @@ import { fromUtf8, toUtf8, write, writeError } from '../text.js';
 
 /** The regions without credentials or TLS settings of their own get those of the global flags. */
 async function connect({ global }: Context, file: string): Promise<RegionalClient> {
-  const who = await credentials(global);
+  const token = global.authJwtToken;
+  const who = token === '' ? await credentials(global) : () => ({ token });
   try {
     const layout = readUserFile('regions file', file).json() as RegionalOptions;
     // This checks the file, and opens no connection.
     new RegionalClient(layout).close();
     const regions = Object.entries(layout.regions).map(([name, region]) => {
-      const tls = tlsOptions(global, region.endpoints);
+      const endpoints = [...region.endpoints, ...(region.standby ?? [])];
+      const needsNoTls = (who ?? region.credentials) === undefined && endpoints.every(isLocalPlaintext);
+      const tls = needsNoTls ? undefined : tlsOptions(global, endpoints);
       return [name, { ...(who && { credentials: who }), ...(tls && { tls }), ...region }];
     });
     const isCopied = (home: string): boolean => home !== layout.local;

@@ -39,14 +39,16 @@ function keysIn({ key, rangeEnd }: Permission): string {
   if (rangeEnd.length === 0) return fromBytes(key);
   const isOpen = Buffer.compare(rangeEnd, Buffer.of(0)) === 0;
   const range = isOpen ? `[${fromBytes(key)}, <open ended>` : `[${fromBytes(key)}, ${fromBytes(rangeEnd)})`;
-  return Buffer.compare(prefixEnd(key), rangeEnd) === 0 ? `${range} (prefix ${fromBytes(key)})` : range;
+  return key.length > 0 && Buffer.compare(prefixEnd(key), rangeEnd) === 0
+    ? `${range} (prefix ${fromBytes(key)})`
+    : range;
 }
 
 /** Prints a role's permissions, for `role get` and `user get --detail`. `role` is ordinary text, not a byte string. */
 export const printRole = (context: Context, role: string): Promise<void> =>
   requestAndPrint(context, AuthService.roleGet, { role }, 'read', ({ perm }) => {
     // The root role may read and write every key without a permission.
-    const isImplicit = role === 'root' && perm.length === 0 && context.global.outputVersion === '3.6';
+    const isImplicit = role === 'root' && perm.length === 0 && context.global.outputVersion !== '3.4';
     const without = (type: PermissionType): string =>
       isImplicit
         ? '\t[, <open ended>\n'

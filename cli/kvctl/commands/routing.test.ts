@@ -27,7 +27,8 @@ it.each([
   vi.spyOn(process.stderr, 'write').mockImplementation((chunk) => written.push(String(chunk)) > 0);
   const report = vi.fn();
   const ask = async () => ({ header: undefined, refused: '', keys: 7, example: Buffer.from('a/b'), more });
-  await check({ ask, printer: async () => ({ report }) } as unknown as Context, ['a/ +1']);
+  const checked = check({ ask, printer: async () => ({ report }) } as unknown as Context, ['a/ +1']);
+  expect(await checked.catch(({ exit }) => exit)).toBe(more ? 1 : undefined);
   expect(report.mock.calls[0]?.[0].picture.show()).toContain(counted);
   expect(written.join('')).toBe(warning);
 });

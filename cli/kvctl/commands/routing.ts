@@ -16,6 +16,8 @@ import { reportKeysMoving, untilMoved } from './moving-keys.js';
 
 /** Parses a rule given as one argument or two: `'cells/ +1'` or `cells/ +1`. */
 function ruleOf(command: string, args: readonly string[]): RoutingRule {
+  if (args.length > 2 || args[1]?.includes('/'))
+    refuse(`${command} command takes one rule at a time: put quotes around a prefix that contains spaces`);
   const written = args.join(' ');
   if (args.length > 0) {
     try {
@@ -74,7 +76,7 @@ async function finishChange(context: Context, response: RoutingAddResponse | Rou
 export const remove: Run = async (context, args) => {
   const written = args.join(' ');
   if (written === '') refuse('routing remove command needs one argument: the prefix of the rule');
-  const prefix = isRule(written) ? ruleOf('routing remove', args).prefix : toBytes(written);
+  const prefix = isRule(written) || args.length > 1 ? ruleOf('routing remove', args).prefix : toBytes(written);
   await finishChange(context, await context.ask(RoutingService.remove, { prefix, noWait: true }, 'write'));
 };
 
@@ -103,7 +105,7 @@ async function checkKey(context: Context, key: Buffer): Promise<void> {
   (await context.printer()).report({ header, title: 'keys', records: [record] });
 }
 
-/** Reports what adding the rule would move. Exits with 1 if the rule cannot be added. */
+/** Reports what adding the rule would move. Exits with 1 if the rule cannot be added, or if the count is incomplete. */
 async function checkRule(context: Context, rule: RoutingRule): Promise<void> {
   const { header, refused, keys, example, more } = await context.ask(RoutingService.check, { rule }, 'read', {
     runsLong: true,
@@ -121,5 +123,5 @@ async function checkRule(context: Context, rule: RoutingRule): Promise<void> {
   const picture = new KeyText(...(refused === '' ? possible : [refused]));
   (await context.printer()).report({ header, title: 'rules', records: [record], picture, isMessage: true });
   if (more) writeError('The check timed out before it saw all keys; raise --command-timeout for a full count\n');
-  if (refused !== '') throw new SilentExit(Exit.error);
+  if (more || refused !== '') throw new SilentExit(Exit.error);
 }

@@ -60,7 +60,11 @@ export const top: Run = async (context, args) => {
   await view.begin();
   if (once || !process.stdout.isTTY) {
     await sleep(realTimers, everyMs, untilInterrupted());
-    return print(context, await view.look());
+    const seen = await view.look();
+    await print(context, seen);
+    const missing = seen.traffic?.missingMembers ?? [];
+    if (missing.length === 0) return;
+    throw new ExitError(Exit.error, fromUtf8(`the figures omit members that did not report: ${missing.join(', ')}`));
   }
   const stop = untilQuit();
   control(ENTER);

@@ -48,8 +48,7 @@ function onClosedOutput(): never {
 
 export const undo: Run = async (context) => {
   const { fromBackup, fromSnapshot, maxTxnOps, to, yes } = context.options<UndoOptions>();
-  if (![...context.commandLine.given.keys()].some(({ title }) => title === 'prefix'))
-    refuse('undo needs --prefix; --prefix="" selects all keys');
+  if (!context.isGiven('prefix')) refuse('undo needs --prefix; --prefix="" selects all keys');
   if (fromBackup !== '' && fromSnapshot !== '')
     refuse('--from-backup and --from-snapshot are mutually exclusive: give one');
   if (to === '' && fromSnapshot === '') refuse('undo needs --to, with a time or a revision');

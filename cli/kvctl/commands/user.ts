@@ -17,7 +17,7 @@ interface AddOptions extends PasswordOptions {
 }
 
 /**
- * Reads a new password: prompts twice if `interactive`, otherwise takes the first word of standard input. `name` is the
+ * Reads a new password: prompts twice if `interactive`, otherwise takes it from standard input. `name` is the
  * user's name as a byte string.
  */
 const passwordOf = async (name: string, { interactive }: PasswordOptions): Promise<string> =>
@@ -34,9 +34,11 @@ export const add: Run = async (context, [given = '']) => {
     name = given.slice(0, colon);
     password = toUtf8(given.slice(colon + 1));
     if (name === '') refuse('empty user name is not allowed');
-    if (password === '') warn('nothing follows the colon, so the password is empty, as in etcdctl');
+    if (password === '')
+      refuse('the password after the colon is empty, so anyone could log in: give one, or use --no-password');
   }
   password ??= await passwordOf(name, options);
+  if (!noPassword) context.forbidPlaintext();
   const request = { name: toUtf8(name), password, options: { noPassword } };
   await requestAndPrint(context, AuthService.userAdd, request, 'write', () => `User ${name} created\n`);
 };
@@ -80,6 +82,7 @@ export const list: Run = async (context) => {
 
 export const passwd: Run = async (context, [name = '']) => {
   const password = await passwordOf(name, context.options<PasswordOptions>());
+  context.forbidPlaintext();
   await requestAndPrint(
     context,
     AuthService.userChangePassword,

@@ -1,16 +1,18 @@
 import { EventType } from '../../../proto/gen/kv.js';
 import { type Client, type WatchBatch, WatchCompactedError, type Watcher } from '../../../src/client/index.js';
 import { argify } from '../argify.js';
+import { refuseSurplus } from '../arguments.js';
 import { optionsOf, parseFlags, UsageError } from '../cobra.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, refuse, SilentExit } from '../exit.js';
 import { quote } from '../go-format.js';
+import { checkFlags } from '../ignored-flags.js';
 import { LineReader } from '../input.js';
 import { keyRange } from '../key-range.js';
 import { WATCH_FLAGS } from '../kv-flags.js';
 import { startProgram } from '../spawn.js';
-import { fromBytes, toUtf8, warn, write, writeError } from '../text.js';
+import { fromBytes, toUtf8, write, writeError } from '../text.js';
 import {
   WatchArgumentsError,
   type WatchEnvironment,
@@ -32,6 +34,7 @@ export const watch: Run = async (context) => {
     env = watchEnvironment(context.env);
     const flags = context.options<WatchFlags & { interactive: boolean }>();
     if (flags.interactive) {
+      refuseSurplus(context.commandLine.positionals, 0);
       await context.whileWatching(interactive(context, env));
       return;
     }
@@ -51,11 +54,10 @@ export const watch: Run = async (context) => {
 /** Opens the watch for a target. Throws WatchArgumentsError. */
 function open(client: Client, { watched }: WatchTarget, flags: WatchFlags): Watcher {
   const [key = '', end] = watched;
-  if (watched.length === 2 && flags.prefix)
+  refuseSurplus(watched, 2);
+  if (end !== undefined && flags.prefix)
     throw new WatchArgumentsError('`range_end` and `--prefix` are mutually exclusive');
-  if (watched.length > 2)
-    warn('all arguments but the first are ignored, as in etcdctl; put quotes around a key that contains spaces');
-  const range = keyRange(key, watched.length === 2 ? end : undefined, { prefix: flags.prefix, fromKey: false });
+  const range = keyRange(key, end, { prefix: flags.prefix, fromKey: false });
   const options = { startRevision: flags.rev, prevKv: flags.prevKv, progressNotify: flags.progressNotify };
   return range.rangeEnd === undefined
     ? client.watch.key(range.key, options)
@@ -101,6 +103,7 @@ async function runForEach(context: Context, batch: WatchBatch, command: readonly
 function typedWatch(words: readonly string[], env: WatchEnvironment): { target: WatchTarget; flags: WatchFlags } {
   try {
     const parsed = parseFlags(WATCH_FLAGS, words);
+    checkFlags('watch', parsed);
     return { target: watchTarget(parsed, env), flags: optionsOf(WATCH_FLAGS, parsed.given) as unknown as WatchFlags };
   } catch (error) {
     if (error instanceof UsageError) throw new WatchArgumentsError(error.message);
@@ -120,9 +123,9 @@ async function interactive(context: Context, env: WatchEnvironment): Promise<voi
   for (;;) {
     const line = await Promise.race([lines.next(), failed]);
     if (line === undefined) throw new ExitError(Exit.invalidInput, 'Error reading watch request line: EOF');
-    const words = argify(line, warn);
+    const words = argify(line);
     if (words[0] === undefined) writeError(`Invalid command: ${line} (watch and progress supported)\n`);
-    else if (words[0] === 'progress') last?.requestProgress();
+    else if (words[0] === 'progress' && words.length === 1) last?.requestProgress();
     else if (words[0] !== 'watch') writeError(`Invalid command ${line} (only support watch)\n`);
     else if (words.length < 2 && env.key === '')
       writeError(`Invalid command ${line} (command type or key is not provided)\n`);

@@ -10,7 +10,7 @@ export async function createPrinter(format: string, options: PrinterOptions): Pr
     case 'fields':
       return new (await import('./fields.js')).FieldsPrinter(options);
     case 'json':
-      return new (await import('./json.js')).JsonPrinter(options.hex);
+      return new (await import('./json.js')).JsonPrinter(options.hex, options.version);
     case 'table':
       return new (await import('./table.js')).TablePrinter(options.version);
     case 'protobuf':

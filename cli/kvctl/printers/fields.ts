@@ -49,7 +49,7 @@ export class FieldsPrinter extends Unsupported {
   constructor({ hex, version }: PrinterOptions) {
     super('fields');
     this.#version = version;
-    this.#hex = hex && version === '3.6';
+    this.#hex = hex && version !== '3.4';
   }
 
   readonly #id = (id: bigint): Value => (this.#hex ? id.toString(16) : id);

@@ -32,6 +32,7 @@ import type {
   EndpointHealth,
   EndpointStatus,
   MemberChangeOutput,
+  OutputVersion,
   Printer,
   SnapshotSummary,
   WatchOutput,
@@ -118,17 +119,22 @@ const addJson = (r: AddResponse): Json => object(header(r.header), ['sum', Strin
 const deleteJson = (r: DeleteRangeResponse): Json =>
   object(header(r.header), ['deleted', number(r.deleted)], ['prev_kvs', list(r.prevKvs.map(keyValue))]);
 
-const txnJson = (r: TxnResponse): Json =>
-  object(header(r.header), ['succeeded', flag(r.succeeded)], ['responses', list(r.responses.map(opJson))]);
+const txnJson = (r: TxnResponse, version: OutputVersion): Json =>
+  object(
+    header(r.header),
+    ['succeeded', flag(r.succeeded)],
+    ['responses', list(r.responses.map((op) => opJson(op, version)))],
+  );
 
-function opJson(op: ResponseOp): Json {
+function opJson(op: ResponseOp, version: OutputVersion): Json {
   const { responseRange, responsePut, responseDeleteRange, responseTxn, responseAdd } = op;
-  const of = (name: string, value: Json): Json => object(['Response', object([name, value])]);
+  const spelled = (name: string): string => (version === '3.4' ? name : name.replace(/\B[A-Z]/g, '_$&').toLowerCase());
+  const of = (name: string, value: Json): Json => object(['Response', object([spelled(name), value])]);
   if (responseRange !== undefined) return of('ResponseRange', range(responseRange));
   if (responsePut !== undefined) return of('ResponsePut', putJson(responsePut));
   if (responseDeleteRange !== undefined) return of('ResponseDeleteRange', deleteJson(responseDeleteRange));
   if (responseAdd !== undefined) return of('ResponseAdd', addJson(responseAdd));
-  return responseTxn === undefined ? object(['Response', 'null']) : of('ResponseTxn', txnJson(responseTxn));
+  return responseTxn === undefined ? object(['Response', 'null']) : of('ResponseTxn', txnJson(responseTxn, version));
 }
 
 /** `details` is Hexkeep's extension. etcd sends none, so the output for it is still etcdctl's. */
@@ -164,11 +170,13 @@ const statusJson = ({ downgradeInfo: downgrade, details, ...status }: StatusResp
 const print = (json: Json): void => write(`${fromUtf8(json)}\n`);
 
 export class JsonPrinter implements Printer {
-  /** --hex: `member list` prints IDs as hexadecimal strings, which JSON parsers do not round. */
+  /** --hex: the member commands print IDs as hexadecimal strings, which JSON parsers do not round. */
   readonly #hex: boolean;
+  readonly #version: OutputVersion;
 
-  constructor(hex: boolean) {
+  constructor(hex: boolean, version: OutputVersion = '3.4') {
     this.#hex = hex;
+    this.#version = version;
   }
 
   get(response: RangeResponse): void {
@@ -188,7 +196,7 @@ export class JsonPrinter implements Printer {
   }
 
   txn(response: TxnResponse): void {
-    print(txnJson(response));
+    print(txnJson(response, this.#version));
   }
 
   watch({ header: h, events, compactRevision, canceled }: WatchOutput): void {
@@ -251,8 +259,10 @@ export class JsonPrinter implements Printer {
 
   memberChange({ change, response }: MemberChangeOutput): void {
     const { header: h, members } = response;
-    const added = change === 'add' && response.member !== undefined ? memberOf(response.member) : undefined;
-    print(object(header(h), ['member', added], ['members', list(members.map((member) => memberOf(member)))]));
+    const id = this.#hex ? hexId : number;
+    const added = change === 'add' && response.member !== undefined ? memberOf(response.member, id) : undefined;
+    const items = members.map((member) => memberOf(member, id));
+    print(object(['header', h && object(...headerMembers(h, id))], ['member', added], ['members', list(items)]));
   }
 
   partitionList({ header: h, partitions, keyMove }: PartitionListResponse): void {

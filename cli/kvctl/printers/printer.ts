@@ -29,10 +29,11 @@ import { refuseFormat } from '../exit.js';
 import type { Report } from './report.js';
 
 /**
- * The etcdctl whose layout is printed. Both have what 3.6 only added: named fields, and text at the end of a message.
- * Only 3.6 has the changes that would break a script for 3.4, such as new columns.
+ * The etcdctl whose layout is printed. All have what later releases only added: named fields, and text at the end of a
+ * message. Changes that would break a script for 3.4, such as new columns or other borders, need their version.
  */
-export type OutputVersion = '3.4' | '3.6';
+export const OUTPUT_VERSIONS = ['3.4', '3.6', '3.7'] as const;
+export type OutputVersion = (typeof OUTPUT_VERSIONS)[number];
 
 export interface PrinterOptions {
   readonly hex: boolean;

@@ -33,7 +33,7 @@ export const healthRows = (list: readonly EndpointHealth[]): Rows => ({
 type Column<T> = readonly [head: string, cell: (item: T) => string | number | boolean, since?: '3.6'];
 
 function rowsOf<T>(all: readonly Column<T>[], list: readonly T[], version: OutputVersion): Rows {
-  const columns = all.filter(([, , since = version]) => since === version);
+  const columns = all.filter(([, , since = version]) => since <= version);
   return {
     head: columns.map(([head]) => head),
     rows: list.map((item) => columns.map(([, cell]) => String(cell(item)))),

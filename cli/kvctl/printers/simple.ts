@@ -145,7 +145,7 @@ export class SimplePrinter implements Printer {
   memberChange({ change, id, response }: MemberChangeOutput): void {
     // Like Go's %16x: padded with spaces, not zeros.
     const hex = (value: bigint): string => value.toString(16).padStart(16);
-    const isLearner = change === 'add' && response.member?.isLearner === true && this.#version === '3.6';
+    const isLearner = change === 'add' && response.member?.isLearner === true && this.#version !== '3.4';
     const done = {
       add: isLearner ? 'added as learner to' : 'added to',
       remove: 'removed from',
@@ -157,7 +157,7 @@ export class SimplePrinter implements Printer {
 
   /** etcdctl 3.4 writes these lines to standard error, even for healthy endpoints. */
   endpointHealth(list: readonly EndpointHealth[]): void {
-    const writeHealthy = this.#version === '3.6' ? write : writeError;
+    const writeHealthy = this.#version !== '3.4' ? write : writeError;
     for (const { endpoint, tookMs, error } of list) {
       if (error === '')
         writeHealthy(`${endpoint} is healthy: successfully committed proposal: took = ${formatDuration(tookMs)}\n`);

@@ -28,11 +28,6 @@ import {
 /** Table cells must be text, so a key that is not valid UTF-8 is shown in hexadecimal. */
 const textOrHex = (key: Uint8Array): string => (isUtf8(key) ? fromBytes(key) : hexOf(key));
 
-function print({ head, rows }: Rows): void {
-  const text = rows.map((row) => row.map((cell) => toUtf8(inline(cell))));
-  write(fromUtf8(formatTable(head, text)));
-}
-
 export class TablePrinter extends Unsupported {
   readonly #version: OutputVersion;
 
@@ -41,38 +36,43 @@ export class TablePrinter extends Unsupported {
     this.#version = version;
   }
 
+  #print({ head, rows }: Rows): void {
+    const text = rows.map((row) => row.map((cell) => toUtf8(inline(cell))));
+    write(fromUtf8(formatTable(head, text, this.#version === '3.7' ? 'lines' : 'ascii')));
+  }
+
   override memberList(response: MemberListResponse): void {
-    print(memberRows(response));
+    this.#print(memberRows(response));
   }
 
   override endpointHealth(list: readonly EndpointHealth[]): void {
-    print(healthRows(list));
+    this.#print(healthRows(list));
   }
 
   override endpointStatus(list: readonly EndpointStatus[]): void {
-    print(statusRows(list, this.#version));
+    this.#print(statusRows(list, this.#version));
   }
 
   override endpointHashKv(list: readonly EndpointHash[]): void {
-    print(hashRows(list, this.#version));
+    this.#print(hashRows(list, this.#version));
   }
 
   override partitionList(response: PartitionListResponse): void {
-    print(partitionRows(response));
+    this.#print(partitionRows(response));
   }
 
   override partitionWhere(key: string, response: LocateResponse): void {
-    print(whereRows(key, response, textOrHex));
+    this.#print(whereRows(key, response, textOrHex));
   }
 
   override report(report: Report): void {
     for (const { records } of [report, ...(report.more ?? [])]) {
       const head = (records[0] ?? []).map(([name]) => name.replaceAll('_', ' '));
-      print({ head, rows: records.map((record) => record.map(([, value]) => cell(value, textOrHex))) });
+      this.#print({ head, rows: records.map((record) => record.map(([, value]) => cell(value, textOrHex))) });
     }
   }
 
   override snapshotStatus(summary: SnapshotSummary): void {
-    print(snapshotRows(summary));
+    this.#print(snapshotRows(summary));
   }
 }

@@ -3,13 +3,14 @@
 import type { Connection } from '../../../src/client/connection/connection.js';
 import { type Client, RpcError } from '../../../src/client/index.js';
 import { Layout } from '../../../src/client/recipes/ownership/layout.js';
-import { type InspectedGroup, inspectGroup } from '../../../src/client/recipes/service/status.js';
+import { type InspectedGroup, inspectGroup, PROBED_CELLS_MAX } from '../../../src/client/recipes/service/status.js';
 import { readerOf } from '../../../src/client/recipes/shared/connection-reader.js';
 import { errors } from '../../../src/errors.js';
 import { escapeControlCharacters } from '../../../src/terminal-text.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, refuse } from '../exit.js';
+import { listLimit } from '../list-limit.js';
 import type { ReportList, ReportValue } from '../printers/report.js';
 import { fromUtf8, toUtf8, warn } from '../text.js';
 import { columns } from '../top/usage-text.js';
@@ -52,8 +53,9 @@ export function fail(message: string): never {
 
 export const warnOf = (message: string): void => warn(fromUtf8(escapeControlCharacters(message)));
 
+/** It reads the age of every cell, because one without an age does not count as unhealthy. */
 export const inspect = (connection: Connection, name: string): Promise<InspectedGroup> =>
-  inspectGroup(readerOf(connection, {}), new Layout(name));
+  inspectGroup(readerOf(connection, {}), new Layout(name), PROBED_CELLS_MAX);
 
 /** Fails unless the group has a key. A service whose cells are idle and whose workers have stopped still has its plan. */
 export async function requireGroup({ client, name }: Target): Promise<void> {
@@ -104,7 +106,7 @@ export async function print(
 
 /** The first --limit items. It warns if there are more. */
 export async function limited<T>(context: Context, items: AsyncIterable<T> | Iterable<T>): Promise<T[]> {
-  const { limit } = context.options<{ limit: number }>();
+  const limit = listLimit(context);
   const shown: T[] = [];
   for await (const item of items) {
     if (limit > 0 && shown.length === limit) {

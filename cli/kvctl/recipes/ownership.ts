@@ -5,7 +5,7 @@ import { pause } from '../../../src/timer.js';
 import { refuse } from '../exit.js';
 import type { ReportList, ReportRecord } from '../printers/report.js';
 import { fail, inspect, limited, onRecipe, print, requireGroup, type Target, warnOf } from './command.js';
-import { cellRecord, figure, groupRecord, serviceRecords } from './records.js';
+import { cellRecord, figure, gapOf, groupRecord, serviceRecords } from './records.js';
 
 const POLL_MS = 500;
 
@@ -56,12 +56,13 @@ export const status = onRecipe(async (target) => {
     { title: 'groups', records: [groupRecord(name, group)] },
     workerList(group.workers),
     { title: 'unowned', records: unowned },
-    { title: 'services', records: serviceRecords(name, group.service) },
+    { title: 'services', records: serviceRecords(name, group) },
     { title: 'cells', records: cells },
   );
   if ((group.service?.total.deadLetters ?? 0) > 0)
     warnOf('some sends or timers have no attempts left; "kvctl service dead" lists them with their errors');
-  if (group.service?.error !== undefined) warnOf(`some waiting calls may be missing: ${group.service.error}`);
+  const gap = gapOf(group);
+  if (gap !== undefined) fail(`some waiting calls may be missing: ${gap}`);
 });
 
 export const owners = onRecipe(async (target) => {

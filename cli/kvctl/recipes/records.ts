@@ -2,7 +2,12 @@
 
 import type { GroupStatus, OutboxStatus, QueueStatus, SagaSummary } from '../../../src/client/index.js';
 import { type CallFigures, FAILURE_KINDS } from '../../../src/client/recipes/service/report.js';
-import { type CellStatus, type ServiceStatus, unhealthyCells } from '../../../src/client/recipes/service/status.js';
+import {
+  type CellStatus,
+  type InspectedGroup,
+  unhealthyCells,
+  unreadCells,
+} from '../../../src/client/recipes/service/status.js';
 import { imbalanceOf } from '../../../src/client/recipes/status/balance.js';
 import type { ReportRecord, ReportValue } from '../printers/report.js';
 
@@ -35,11 +40,27 @@ const callColumns = ({ waiting, oldestMs, failures, deadLetters }: CallFigures):
   ['dead_letters', deadLetters],
 ];
 
+/** The totals that depend on the read of the waiting calls. The failures come from the workers' reports. */
+const READ_TOTALS: ReadonlySet<string> = new Set(['unhealthy_cells', 'waiting', 'oldest_seconds', 'dead_letters']);
+
+/** Why the totals of the group's service are unknown. Undefined if they are known, or if it has no service. */
+export function gapOf({ service, resources }: InspectedGroup): string | undefined {
+  if (service === undefined) return undefined;
+  const unread = unreadCells(resources);
+  return service.error ?? (unread > 0 ? `${unread} cells have no owner to report them, and were not read` : undefined);
+}
+
 /** Empty for a group without a service. */
-export const serviceRecords = (name: string, service: ServiceStatus | undefined): ReportRecord[] =>
-  service === undefined
-    ? []
-    : [[['service', name], ['unhealthy_cells', unhealthyCells(service).length], ...callColumns(service.total)]];
+export function serviceRecords(name: string, group: InspectedGroup): ReportRecord[] {
+  const { service } = group;
+  if (service === undefined) return [];
+  const isKnown = gapOf(group) === undefined;
+  const totals: ReportRecord = [['unhealthy_cells', unhealthyCells(service).length], ...callColumns(service.total)];
+  const shown = totals.map(
+    ([column, value]) => [column, isKnown || !READ_TOTALS.has(column) ? value : 'unknown'] as const,
+  );
+  return [[['service', name], ...shown]];
+}
 
 export const cellRecord = (status: CellStatus): ReportRecord => [
   ['cell', status.cell],

@@ -13,8 +13,8 @@ import { readerOf } from '../../../src/client/recipes/shared/connection-reader.j
 import { findRecipes, type Recipe } from '../../../src/client/recipes/status/search.js';
 import type { Run } from '../command-spec.js';
 import { toBytes } from '../text.js';
-import { inspect, print, reporting, warnOf } from './command.js';
-import { groupRecord, outboxRecord, queueRecord, sagaRecord, serviceRecords } from './records.js';
+import { fail, inspect, print, reporting } from './command.js';
+import { gapOf, groupRecord, outboxRecord, queueRecord, sagaRecord, serviceRecords } from './records.js';
 
 /** The status of each recipe, by name. */
 export class Survey {
@@ -59,11 +59,10 @@ export async function survey(connection: Connection, client: Client, recipes: re
 
 /** A sentence for each service whose waiting calls could not be read. */
 export const gapsIn = (groups: Survey['groups']): string[] =>
-  [...groups].flatMap(([name, { service }]) =>
-    service?.error === undefined
-      ? []
-      : `some waiting calls of ${JSON.stringify(name)} may be missing: ${service.error}`,
-  );
+  [...groups].flatMap(([name, group]) => {
+    const gap = gapOf(group);
+    return gap === undefined ? [] : `some waiting calls of ${JSON.stringify(name)} may be missing: ${gap}`;
+  });
 
 export const list: Run = async (context, prefixes) => {
   const connection = await context.connection();
@@ -76,11 +75,11 @@ export const list: Run = async (context, prefixes) => {
     context,
     'No recipes were found.',
     { title: 'groups', records: Array.from(groups, (one) => groupRecord(...one)) },
-    { title: 'services', records: [...groups].flatMap(([name, { service }]) => serviceRecords(name, service)) },
+    { title: 'services', records: [...groups].flatMap((one) => serviceRecords(...one)) },
     { title: 'queues', records: Array.from(queues, (one) => queueRecord(...one)) },
     { title: 'outboxes', records: Array.from(outboxes, (one) => outboxRecord(...one)) },
     { title: 'sagas', records: Array.from(sagas, (one) => sagaRecord(...one)) },
   );
-  if (warning !== undefined) warnOf(warning);
-  for (const gap of gapsIn(groups)) warnOf(gap);
+  const gaps = [...(warning === undefined ? [] : [warning]), ...gapsIn(groups)];
+  if (gaps.length > 0) fail(`the list is incomplete: ${gaps.join('; ')}`);
 };

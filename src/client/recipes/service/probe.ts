@@ -113,7 +113,11 @@ async function findSends(reader: Reader, layout: Layout, cells: readonly Found[]
 const firstRevision = ({ undated }: Found): number => Math.min(...undated.map(({ modRevision }) => modRevision));
 
 /** The age of each cell's oldest undated key. It is undefined if it is unknown. */
-async function agesOf(reader: Reader, cells: readonly Found[]): Promise<Map<Found, number | undefined>> {
+async function agesOf(
+  reader: Reader,
+  cells: readonly Found[],
+  agesMax: number,
+): Promise<Map<Found, number | undefined>> {
   const oldestFirst = cells
     .filter(({ undated }) => undated.length > 0)
     .sort((a, b) => firstRevision(a) - firstRevision(b));
@@ -121,7 +125,7 @@ async function agesOf(reader: Reader, cells: readonly Found[]): Promise<Map<Foun
   let areYoung = false;
   for (const found of oldestFirst) {
     const ageMs: number | undefined =
-      areYoung || ages.size >= AGES_MAX ? undefined : await ageMsOf(reader, found.undated);
+      areYoung || ages.size >= agesMax ? undefined : await ageMsOf(reader, found.undated);
     areYoung ||= ageMs !== undefined && ageMs < AGE_MS_MIN;
     ages.set(found, areYoung ? 0 : ageMs);
   }
@@ -129,7 +133,12 @@ async function agesOf(reader: Reader, cells: readonly Found[]): Promise<Map<Foun
 }
 
 /** Finds the waiting calls, the due sends and timers, and the dead letters of the cells `ids`. It never rejects. */
-export async function probe(reader: Reader, layout: Layout, ids: readonly string[]): Promise<Probed> {
+export async function probe(
+  reader: Reader,
+  layout: Layout,
+  ids: readonly string[],
+  agesMax = AGES_MAX,
+): Promise<Probed> {
   const all = ids.map((cell): Found => ({ cell, waiting: 0, deadLetters: 0, undated: [], overdueMs: 0 }));
   let error: string | undefined;
   try {
@@ -137,7 +146,7 @@ export async function probe(reader: Reader, layout: Layout, ids: readonly string
     await findSends(reader, layout, all).catch((failure: Error) => {
       error = failure.message;
     });
-    const ages = await agesOf(reader, all);
+    const ages = await agesOf(reader, all, agesMax);
     const cells = all
       .filter(({ waiting, deadLetters }) => waiting > 0 || deadLetters > 0)
       .map((found) => {

@@ -69,6 +69,12 @@ function cellsToProbe(resources: readonly ResourceStatus[]): string[] {
     .map(({ id }) => id);
 }
 
+/** How many cells have no owner to report what waits in them, and are not among those that are read from the store. */
+export function unreadCells(resources: readonly ResourceStatus[]): number {
+  const probed = new Set(cellsToProbe(resources));
+  return resources.filter(({ id, owner }) => owner === undefined && !probed.has(id)).length;
+}
+
 function reportedCells(reports: readonly CallReport[]): Map<string, CallFigures> {
   const figures = new Map<string, CallFigures>();
   for (const one of reports.flatMap(({ cells }) => cells)) {
@@ -103,8 +109,11 @@ async function withoutWaking(reader: Reader, layout: Layout, group: GroupStatus)
   return { ...group, resources, unowned: group.unowned.filter((id) => !ids.has(id)) };
 }
 
-/** Reads the status of a group, and of its service if it has one. The service adds a limited number of requests. */
-export async function inspectGroup(reader: Reader, layout: Layout): Promise<InspectedGroup> {
+/**
+ * Reads the status of a group, and of its service if it has one. The service adds a limited number of requests, among them
+ * one for the age of each of `agesMax` cells.
+ */
+export async function inspectGroup(reader: Reader, layout: Layout, agesMax?: number): Promise<InspectedGroup> {
   const group = await readStatus(reader, layout);
   const pages = await readNamed(reader, {
     workers: folder(layout.workers, {}),
@@ -117,10 +126,10 @@ export async function inspectGroup(reader: Reader, layout: Layout): Promise<Insp
 
   const reports = pages.reports.kvs.map(({ value }) => decodeReport(value));
   const reported = reportedCells(reports);
-  const { cells: probed, error } = await probe(reader, layout, cellsToProbe(group.resources));
+  const { cells: probed, error } = await probe(reader, layout, cellsToProbe(group.resources), agesMax);
   const figures = new Map(reported);
   for (const one of probed) figures.set(one.cell, withProbed(reported.get(one.cell) ?? NO_CALLS, one));
-  if (!isService && figures.size === 0) return { ...group, service: undefined };
+  if (!isService && figures.size === 0 && error === undefined) return { ...group, service: undefined };
 
   const owners = new Map(group.resources.filter(({ id }) => figures.has(id)).map(({ id, owner }) => [id, owner?.name]));
   const cells = Array.from(figures, ([cell, one]) => ({
