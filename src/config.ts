@@ -23,7 +23,7 @@ export type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
 export interface TlsConfig {
   readonly certFile: string;
   readonly keyFile: string;
-  /** Hosts that this node advertises. A warning is logged for each one that the certificate does not cover. */
+  /** Hosts that this node advertises. A renewed certificate must cover those that the previous one covers. */
   readonly ownHosts?: readonly string[];
   /** The certificate that this node presents on outgoing connections. Default: `certFile`. */
   readonly clientCertFile?: string;

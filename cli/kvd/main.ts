@@ -115,7 +115,7 @@ async function serve(given: Settings, env: NodeJS.ProcessEnv, warnings: string[]
     starting.abort();
     await node?.stop();
   });
-  const machine = realMachine(config);
+  const machine = realMachine(config, logger);
   const deps: NodeDeps = {
     createFront,
     machine,

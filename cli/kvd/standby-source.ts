@@ -1,10 +1,14 @@
 // Connects a standby to the cluster that --standby-of names, and a primary to its standby.
 
+import type { ChangeSource } from '../../src/backup/changes/source.js';
 import type { StandbySource } from '../../src/backup/standby/follower.js';
 import type { ConnectionOptions } from '../../src/client/connection/options.js';
 import { isSecure, type NodeConfig } from '../../src/config.js';
 import { spoolIn } from '../../src/data-directory/spool-folder.js';
 import { ConfigError } from '../../src/errors.js';
+import { POLL_MS } from '../../src/net/tls/file-changes.js';
+import { TrustWatch } from '../../src/net/tls/trust-watch.js';
+import { every } from '../../src/runtime/intervals.js';
 import { readUserFileAsync, type UserFile } from '../../src/runtime/user-file.js';
 import type { Settings } from './settings.js';
 import { parseUrls } from './urls.js';
@@ -40,14 +44,36 @@ export function clusterAt(settings: Settings, config: NodeConfig, urls: readonly
   return {
     urls,
     open: async (signal) => {
+      const caFile = settings.get('standby-trusted-ca-file');
+      const trusted = caFile ? new TrustWatch(caFile) : undefined;
       const options = await connectionOptions(settings, urls);
       const { detectServer, etcdSource } = await import('../changes/etcd-source.js');
-      if ((await detectServer(options, signal)) === 'etcd') return etcdSource(options, spoolIn(config.dataDir));
-      return (await import('../changes/remote-source.js')).remoteSource(options);
+      const source =
+        (await detectServer(options, signal)) === 'etcd'
+          ? etcdSource(options, spoolIn(config.dataDir))
+          : (await import('../changes/remote-source.js')).remoteSource(options);
+      const ca = typeof options.tls === 'object' ? options.tls.ca : undefined;
+      return trusted === undefined || ca === undefined ? source : untilDistrusted(source, trusted, ca);
     },
     control: async (clusterId) => {
       const { sourceControl } = await import('../changes/source-control.js');
       return sourceControl(await connectionOptions(settings, urls), clusterId);
+    },
+  };
+}
+
+/** Closes the source when a CA is removed. The standby then connects again, with the current files. */
+function untilDistrusted(source: ChangeSource, trusted: TrustWatch, ca: string | Uint8Array): ChangeSource {
+  const watching = every(POLL_MS, () => {
+    if (trusted.hasLostCaOf(ca)) void source.close();
+  });
+  return {
+    status: source.status.bind(source),
+    base: source.base.bind(source),
+    follow: source.follow.bind(source),
+    close: () => {
+      watching.cancel();
+      return source.close();
     },
   };
 }

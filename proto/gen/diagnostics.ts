@@ -408,6 +408,7 @@ export interface MemberReport {
   typicalSyncMs: number;
   standby: StandbyReport | undefined;
   growth: GrowthReport | undefined;
+  refusedFiles: RefusedFile[];
 }
 
 /** MemberReport as input to the encoder: omitted fields have their zero value. */
@@ -441,13 +442,14 @@ export interface MemberReportInit {
   typicalSyncMs?: number | undefined;
   standby?: StandbyReportInit | undefined;
   growth?: GrowthReportInit | undefined;
+  refusedFiles?: readonly RefusedFileInit[] | undefined;
 }
 
 export const MemberReport: Codec<MemberReport, MemberReportInit> = {
   name: 'hexkeep.diagnostics.v1.MemberReport',
-  fields: { memberId: 'bigint', name: 'string', version: 'string', timeMs: 'number', uptimeMs: 'number', isLearner: 'bool', settings: [() => Setting], recent: () => Sample, peers: [() => PeerReport], groups: [() => GroupReport], store: () => StoreReport, alarms: [() => AlarmReport], slowWatchers: [() => SlowWatcher], backup: () => BackupReport, certificates: [() => CertificateReport], slowRequests: [() => SlowRequest], readers: [() => RangeReader], elections: 'number', disks: [() => DiskReport], syncPendingMs: 'number', clusterVersion: 'number', newestClusterVersion: 'number', diskStall: 'string', isDiskFull: 'bool', conversionProblem: 'string', repair: () => RepairReport, typicalSyncMs: 'number', standby: () => StandbyReport, growth: () => GrowthReport },
+  fields: { memberId: 'bigint', name: 'string', version: 'string', timeMs: 'number', uptimeMs: 'number', isLearner: 'bool', settings: [() => Setting], recent: () => Sample, peers: [() => PeerReport], groups: [() => GroupReport], store: () => StoreReport, alarms: [() => AlarmReport], slowWatchers: [() => SlowWatcher], backup: () => BackupReport, certificates: [() => CertificateReport], slowRequests: [() => SlowRequest], readers: [() => RangeReader], elections: 'number', disks: [() => DiskReport], syncPendingMs: 'number', clusterVersion: 'number', newestClusterVersion: 'number', diskStall: 'string', isDiskFull: 'bool', conversionProblem: 'string', repair: () => RepairReport, typicalSyncMs: 'number', standby: () => StandbyReport, growth: () => GrowthReport, refusedFiles: [() => RefusedFile] },
   empty(): MemberReport {
-    return { memberId: 0n, name: '', version: '', timeMs: 0, uptimeMs: 0, isLearner: false, settings: [], recent: undefined, peers: [], groups: [], store: undefined, alarms: [], slowWatchers: [], backup: undefined, certificates: [], slowRequests: [], readers: [], elections: 0, disks: [], syncPendingMs: 0, clusterVersion: 0, newestClusterVersion: 0, diskStall: '', isDiskFull: false, conversionProblem: '', repair: undefined, typicalSyncMs: 0, standby: undefined, growth: undefined };
+    return { memberId: 0n, name: '', version: '', timeMs: 0, uptimeMs: 0, isLearner: false, settings: [], recent: undefined, peers: [], groups: [], store: undefined, alarms: [], slowWatchers: [], backup: undefined, certificates: [], slowRequests: [], readers: [], elections: 0, disks: [], syncPendingMs: 0, clusterVersion: 0, newestClusterVersion: 0, diskStall: '', isDiskFull: false, conversionProblem: '', repair: undefined, typicalSyncMs: 0, standby: undefined, growth: undefined, refusedFiles: [] };
   },
   encodeTo(m: MemberReportInit, w: Writer): Writer {
     if (m.memberId !== undefined && m.memberId !== 0n) w.uint32(8).uint64(fromUnsigned(m.memberId));
@@ -479,6 +481,7 @@ export const MemberReport: Codec<MemberReport, MemberReportInit> = {
     if (m.typicalSyncMs !== undefined && m.typicalSyncMs !== 0) w.uint32(400).uint32(m.typicalSyncMs);
     if (m.standby !== undefined) StandbyReport.encodeTo(m.standby, w.uint32(474).fork()).ldelim();
     if (m.growth !== undefined) GrowthReport.encodeTo(m.growth, w.uint32(482).fork()).ldelim();
+    if (m.refusedFiles !== undefined) for (const v of m.refusedFiles) RefusedFile.encodeTo(v, w.uint32(602).fork()).ldelim();
     return w;
   },
   encode(m: MemberReportInit): Uint8Array {
@@ -580,8 +583,11 @@ export const MemberReport: Codec<MemberReport, MemberReportInit> = {
         case 482:
           m.growth = GrowthReport.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 602:
+          m.refusedFiles.push(RefusedFile.decodeFrom(r, r.uint32() + r.pos));
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,30,31,32,33,40,41,50,59,60]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,30,31,32,33,40,41,50,59,60,75]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.MemberReport');
@@ -1648,6 +1654,67 @@ export const CertificateReport: Codec<CertificateReport, CertificateReportInit> 
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.CertificateReport');
+    return m;
+  },
+};
+
+export interface RefusedFile {
+  use: string;
+  file: string;
+  reason: string;
+  isUsable: boolean;
+}
+
+/** RefusedFile as input to the encoder: omitted fields have their zero value. */
+export interface RefusedFileInit {
+  use?: string | undefined;
+  file?: string | undefined;
+  reason?: string | undefined;
+  isUsable?: boolean | undefined;
+}
+
+export const RefusedFile: Codec<RefusedFile, RefusedFileInit> = {
+  name: 'hexkeep.diagnostics.v1.RefusedFile',
+  fields: { use: 'string', file: 'string', reason: 'string', isUsable: 'bool' },
+  empty(): RefusedFile {
+    return { use: '', file: '', reason: '', isUsable: false };
+  },
+  encodeTo(m: RefusedFileInit, w: Writer): Writer {
+    if (m.use !== undefined && m.use.length > 0) w.uint32(10).string(m.use);
+    if (m.file !== undefined && m.file.length > 0) w.uint32(18).string(m.file);
+    if (m.reason !== undefined && m.reason.length > 0) w.uint32(26).string(m.reason);
+    if (m.isUsable === true) w.uint32(32).bool(m.isUsable);
+    return w;
+  },
+  encode(m: RefusedFileInit): Uint8Array {
+    return encodeMessage(m, RefusedFile.encodeTo);
+  },
+  decode(bytes: Uint8Array): RefusedFile {
+    return RefusedFile.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): RefusedFile {
+    if (end > r.len) throw new RangeError('truncated hexkeep.diagnostics.v1.RefusedFile');
+    const m = RefusedFile.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.use = r.string();
+          break;
+        case 18:
+          m.file = r.string();
+          break;
+        case 26:
+          m.reason = r.string();
+          break;
+        case 32:
+          m.isUsable = r.bool();
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.RefusedFile');
     return m;
   },
 };

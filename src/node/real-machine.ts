@@ -2,18 +2,27 @@
 
 import { isSecure, type NodeConfig } from '../config.js';
 import { spaceAt } from '../disk/os/space.js';
-import { followExpiry } from '../net/tls/expiry.js';
-import type { CertificateExpiry, DiskSpace, Machine } from '../observability/metrics/figures.js';
+import type { TlsIdentity } from '../net/tls/credentials.js';
+import { expiriesOf } from '../net/tls/expiry.js';
+import { openedIdentity } from '../net/tls/shared-identity.js';
+import type { DiskSpace, Machine } from '../observability/metrics/figures.js';
+import type { Logger } from '../runtime/ports.js';
 
-function certificatesOf(config: NodeConfig, side: 'client' | 'peer'): () => Promise<CertificateExpiry[]> {
-  const { listenClientUrls, listenClientHttpUrls = [], listenMetricsUrls, listenPeerUrls, advertisePeerUrls } = config;
-  const [tls, urls] =
-    side === 'client'
-      ? [config.clientTls, [...listenClientUrls, ...listenClientHttpUrls, ...listenMetricsUrls]]
-      : [config.peerTls, [...listenPeerUrls, ...advertisePeerUrls]];
-  if (tls === undefined || !urls.some(isSecure)) return async () => [];
-  const expiries = followExpiry(tls);
-  return async () => (await expiries()).map(({ suffix, ...rest }) => ({ use: `${side}${suffix}`, ...rest }));
+type Side = 'client' | 'peer';
+
+/** The certificates of the sides that use TLS, after a look at their files. */
+function identitiesOf(config: NodeConfig, logger: Logger): (readonly [Side, TlsIdentity])[] {
+  const { clientTls, peerTls, listenPeerUrls, advertisePeerUrls } = config;
+  const hasSecurePeers = [...listenPeerUrls, ...advertisePeerUrls].some(isSecure);
+  const sides = [
+    ['client', clientTls],
+    ['peer', hasSecurePeers ? peerTls : undefined],
+  ] as const;
+  return sides.flatMap(([side, tls]) => {
+    const identity = tls && openedIdentity(tls, `${side}s`);
+    identity?.refresh(logger);
+    return identity === undefined ? [] : [[side, identity] as const];
+  });
 }
 
 async function diskOf(directory: DiskSpace['directory'], path: string | undefined): Promise<DiskSpace[]> {
@@ -24,11 +33,16 @@ async function diskOf(directory: DiskSpace['directory'], path: string | undefine
     : [{ directory, path, availableBytes: space.availableBytes, sizeBytes: space.sizeBytes }];
 }
 
-export function realMachine(config: NodeConfig): Machine {
-  const client = certificatesOf(config, 'client');
-  const peer = certificatesOf(config, 'peer');
+export function realMachine(config: NodeConfig, logger: Logger): Machine {
   return {
-    certificates: async () => [...(await client()), ...(await peer())],
+    certificates: async () =>
+      identitiesOf(config, logger).flatMap(([side, identity]) =>
+        expiriesOf(identity).map(({ suffix, ...rest }) => ({ use: `${side}${suffix}` as const, ...rest })),
+      ),
+    tlsFiles: async () =>
+      identitiesOf(config, logger).flatMap(([side, identity]) =>
+        identity.files.map(({ suffix, ...rest }) => ({ use: `${side}${suffix}` as const, ...rest })),
+      ),
     disks: async () => [...(await diskOf('data', config.dataDir)), ...(await diskOf('log', config.walDir))],
   };
 }

@@ -3,7 +3,8 @@
 import { addressOf, type NodeConfig } from '../config.js';
 import { RealDisk } from '../disk/real-disk.js';
 import { GrpcNetwork } from '../net/peer/network.js';
-import { TlsIdentity } from '../net/tls/credentials.js';
+import type { TlsIdentity } from '../net/tls/credentials.js';
+import { sharedIdentity } from '../net/tls/shared-identity.js';
 import { EventLoop } from '../runtime/event-loop.js';
 import { type LogDestination, openLogOutputs } from '../runtime/logging/log-output.js';
 import type { LogRotation } from '../runtime/logging/log-rotation.js';
@@ -71,7 +72,7 @@ export async function openRuntime(config: NodeConfig, options: RuntimeOptions): 
   return createRealRuntime({
     ...options,
     electionMs: config.electionMs,
-    peerTls: config.peerTls && (await TlsIdentity.open(config.peerTls)),
+    peerTls: config.peerTls && (await sharedIdentity(config.peerTls, 'peers')),
     peerAddresses: config.listenPeerUrls.map(addressOf),
     unsafeNoFsync: config.unsafeNoFsync,
   });

@@ -303,6 +303,12 @@ function addCertificates(sources: Sources, machine: Machine): void {
     'certificate',
     async () => (await machine.certificates()).map(({ use, expiresMs }) => [use, expiresMs / 1_000] as const),
   );
+  sources.gauges(
+    'hexkeep_certificate_file_refused',
+    'Whether a changed TLS file is not in use, so that a restart would fail or load a certificate that others refuse.',
+    'certificate',
+    async () => (await machine.tlsFiles()).map(({ use, refusal }) => [use, refusal === undefined ? 0 : 1] as const),
+  );
 }
 
 /** Creates a separate registry for each node. */

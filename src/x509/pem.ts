@@ -31,6 +31,12 @@ export function pemBlocks(input: string | Uint8Array): PemBlock[] {
   });
 }
 
+/** Whether the last block has begun, but not ended. */
+export function endsInsideBlock(input: string | Uint8Array): boolean {
+  const last = `\n${asciiOf(input)}`.split(BEGIN).slice(1).at(-1);
+  return last !== undefined && !/-----END [A-Z0-9 ]+-----/.test(last);
+}
+
 export function toPem(label: string, der: Buffer): string {
   const lines = der.toString('base64').match(/.{1,64}/g) ?? [];
   return `-----BEGIN ${label}-----\n${lines.join('\n')}\n-----END ${label}-----\n`;

@@ -51,6 +51,22 @@ export class TrustStore {
     return this.#bySubject.size === 0;
   }
 
+  get anchors(): Certificate[] {
+    return [...this.#bySubject.values()].flat();
+  }
+
+  /** Whether this store has every anchor of `other`. */
+  includes(other: TrustStore): boolean {
+    return other === this || other.anchors.every((anchor) => this.has(anchor));
+  }
+
+  /** A store with the anchors of both. It is this one if `other` adds nothing. */
+  with(other: TrustStore): TrustStore {
+    if (this.includes(other)) return this;
+    const anchors = [...this.anchors, ...other.anchors];
+    return new TrustStore(anchors.map(({ der }) => ({ label: 'CERTIFICATE', der, isEncrypted: false })));
+  }
+
   has({ subject, der }: Certificate): boolean {
     return this.#bySubject.get(nameKey(subject))?.some((anchor) => anchor.der.equals(der)) ?? false;
   }
@@ -76,7 +92,7 @@ export class TrustStore {
       return false;
     };
     const kept: Certificate[] = [];
-    for (const certificate of [...this.#bySubject.values()].flat()) {
+    for (const certificate of this.anchors) {
       if (!isReadableByOpenSsl(certificate)) continue;
       if (!certificate.looksIssuedBy(certificate)) {
         if (closesCycle(certificate)) continue;

@@ -10,9 +10,11 @@ const SIGNATURE_CHECKS_MAX = 100;
 const PURPOSES = { serverAuth: '1.3.6.1.5.5.7.3.1', clientAuth: '1.3.6.1.5.5.7.3.2' } as const;
 const ANY_PURPOSE = '2.5.29.37.0';
 
+export type Purpose = keyof typeof PURPOSES;
+
 export interface VerifyOptions {
   readonly trust: TrustStore;
-  readonly purpose: keyof typeof PURPOSES;
+  readonly purpose: Purpose;
   /** Milliseconds since 1970. */
   readonly nowMs: number;
 }
@@ -36,9 +38,12 @@ const reject = (kind: Rejection['kind'], certificate: Certificate, predicate: st
 const unsupportedKey = (certificate: Certificate): Rejection =>
   reject('invalid', certificate, 'has a weak or unsupported key: use RSA, ECDSA on a NIST curve, or Ed25519');
 
+export const isForPurpose = ({ extendedKeyUsages: usages }: Certificate, purpose: Purpose): boolean =>
+  usages.length === 0 || usages.includes(PURPOSES[purpose]) || usages.includes(ANY_PURPOSE);
+
 /** The rules for every certificate of a chain, the anchor included. The key usage of a leaf is not checked. */
 function checkAlone(certificate: Certificate, { purpose, nowMs }: VerifyOptions): Rejection | undefined {
-  const { malformedExtension, unhandledExtension, extendedKeyUsages: usages } = certificate;
+  const { malformedExtension, unhandledExtension } = certificate;
   if (!certificate.hasSupportedKey) return unsupportedKey(certificate);
   if (malformedExtension !== undefined)
     return reject('invalid', certificate, `has the malformed extension ${malformedExtension}`);
@@ -47,7 +52,7 @@ function checkAlone(certificate: Certificate, { purpose, nowMs }: VerifyOptions)
   if (nowMs > certificate.notAfterMs) return reject('expired', certificate, `expired on ${certificate.x509.validTo}`);
   if (nowMs < certificate.notBeforeMs)
     return reject('notYetValid', certificate, `is valid from ${certificate.x509.validFrom} on`);
-  if (usages.length > 0 && !usages.includes(PURPOSES[purpose]) && !usages.includes(ANY_PURPOSE))
+  if (!isForPurpose(certificate, purpose))
     return reject('purpose', certificate, `has an extended key usage without ${purpose}`);
   return undefined;
 }

@@ -21,7 +21,7 @@ export async function allMetrics(): Promise<Metrics> {
     groups: [],
     transport: { peers: new Map() },
     probed: new Map(),
-    machine: { certificates: async () => [], disks: async () => [] },
+    machine: { certificates: async () => [], tlsFiles: async () => [], disks: async () => [] },
     auditFile: { written: 0, lost: 0 },
     encryption: { name: 'key', current: { id: 1 } } as MetricsOptions['encryption'],
   };

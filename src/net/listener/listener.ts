@@ -12,7 +12,7 @@ import { processMemory } from '../../runtime/process-memory.js';
 import { realTimers } from '../../runtime/real.js';
 import { tickBudgetOf } from '../../runtime/tick-budget.js';
 import { listenOnTcp, type TcpListenOptions } from '../tcp-listen.js';
-import { TlsIdentity } from '../tls/credentials.js';
+import { sharedIdentity } from '../tls/shared-identity.js';
 import { createTlsAcceptor, type TlsAcceptor } from '../tls/tls-acceptor.js';
 import { listenOnUnixSocket } from '../unix-socket.js';
 import { createGrpcAcceptor } from './acceptor.js';
@@ -117,7 +117,12 @@ async function openTlsAcceptor(
   if (tls === undefined || logger === undefined) {
     throw new ConfigError(`cannot listen on ${address}: there is no certificate: give --cert-file and --key-file`);
   }
-  const options = { identity: await TlsIdentity.open(tls), logger, caller: 'client' as const, protocols: PROTOCOLS };
+  const options = {
+    identity: await sharedIdentity(tls, 'clients'),
+    logger,
+    caller: 'client' as const,
+    protocols: PROTOCOLS,
+  };
   return createTlsAcceptor({ ...options, onConnection });
 }
 

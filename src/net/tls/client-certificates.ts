@@ -3,13 +3,21 @@
 
 import { lookup, reverse } from 'node:dns/promises';
 import type { TLSSocket } from 'node:tls';
-import { plainAddress } from '../../config.js';
+import { plainAddress, type TlsConfig } from '../../config.js';
 import type { Certificate } from '../../x509/certificate.js';
 import { hostsOf, isForHost, isForHostInNode } from '../../x509/hosts.js';
 import { type Peer, verifyPeer } from '../../x509/peer-chain.js';
-import type { Rejection } from '../../x509/verify.js';
-import type { TlsIdentity } from './credentials.js';
-import { isPathKnown, type Revocable, revocablesOf } from './revocations.js';
+import type { TrustStore } from '../../x509/trust-store.js';
+import type { Purpose, Rejection } from '../../x509/verify.js';
+import { type Admitted, admitted } from './admitted.js';
+import { isPathKnown, type Revocations, revocablesOf } from './revocations.js';
+
+/** The settings and the current files by which certificates are judged. */
+export interface Verifier {
+  readonly config: TlsConfig;
+  readonly trust: TrustStore;
+  readonly revoked: Revocations;
+}
 
 function reasonOf({ kind, certificate, message }: Rejection, leaf: Certificate): string {
   if (certificate !== leaf) return `${leaf.title} has an invalid chain: ${message}`;
@@ -29,11 +37,13 @@ function reasonOf({ kind, certificate, message }: Rejection, leaf: Certificate):
   }
 }
 
+type Named = Pick<Peer, 'leaf' | 'isValidInOpenSsl'>;
+
 /**
  * Whether the certificate is valid for `host`. The common name of a client certificate is a user name and never counts
  * as a host.
  */
-const isFor = ({ leaf, isValidInOpenSsl }: Peer, host: string): boolean =>
+const isFor = ({ leaf, isValidInOpenSsl }: Named, host: string): boolean =>
   isForHost(leaf, host) || (isValidInOpenSsl && isForHostInNode(leaf, host, 'ignored'));
 
 /**
@@ -57,32 +67,43 @@ export type Admission =
   | {
       readonly refusal?: undefined;
       readonly commonName: string | undefined;
-      /** The connection is closed when one of these certificates is revoked. */
-      readonly revocables: readonly Revocable[];
+      /** Undefined for a caller that needs no certificate. */
+      readonly admitted: Admitted | undefined;
     };
 
-/** Checks a peer with a valid chain against the revocation list and the allowed names. */
-export function admissionOf(peer: Peer, identity: TlsIdentity): Admission {
-  const { allowedCommonNames = [], allowedHosts = [], crlFile } = identity.config;
-  const { commonName, title } = peer.leaf;
-  const revocables = crlFile === undefined ? [] : revocablesOf(peer, identity.trust);
-  const refusal = identity.revoked().refusalOf(revocables);
-  if (refusal !== undefined) return { refusal };
-  if (crlFile !== undefined && !isPathKnown(peer, identity.trust, Date.now()))
-    return { refusal: `${title} cannot be checked for revocation: send its chain in order and without duplicates` };
-  if (allowedCommonNames.length > 0 && !allowedCommonNames.includes(commonName ?? ''))
-    return { refusal: `${title} has none of the common names that are allowed here` };
+/** Why the certificate has none of the allowed names; undefined if it has one. */
+export function nameRefusalOf(
+  peer: Named,
+  { allowedCommonNames = [], allowedHosts = [] }: TlsConfig,
+): string | undefined {
+  const { commonName = '', title } = peer.leaf;
+  if (allowedCommonNames.length > 0 && !allowedCommonNames.includes(commonName))
+    return `${title} has none of the common names that are allowed here`;
   if (allowedHosts.length > 0 && !allowedHosts.some((host) => isFor(peer, host)))
-    return { refusal: `${title} is for none of the hosts that are allowed here` };
-  return { commonName, revocables };
+    return `${title} is for none of the hosts that are allowed here`;
+  return undefined;
+}
+
+/** Checks a peer whose chain is valid under `trust` against the revocation list and the allowed names. */
+export function admissionOf(peer: Peer, purpose: Purpose, identity: Verifier, trust: TrustStore): Admission {
+  const { crlFile } = identity.config;
+  const { commonName, title } = peer.leaf;
+  const revocables = crlFile === undefined ? [] : revocablesOf(peer, trust);
+  const refusal = identity.revoked.refusalOf(revocables);
+  if (refusal !== undefined) return { refusal };
+  if (crlFile !== undefined && !isPathKnown(peer, trust, Date.now()))
+    return { refusal: `${title} cannot be checked for revocation: send its chain in order and without duplicates` };
+  const wrongName = nameRefusalOf(peer, identity.config);
+  if (wrongName !== undefined) return { refusal: wrongName };
+  return { commonName, admitted: admitted(peer, purpose, trust, revocables) };
 }
 
 /**
  * Verifies the client's certificate. Reads it from the socket before the first await, because the client may
- * disconnect. Rejects for a malformed certificate.
+ * disconnect. `trust` has the CAs with which the handshake began. Rejects for a malformed certificate.
  */
-export async function verifyCaller(socket: TLSSocket, identity: TlsIdentity): Promise<Admission> {
-  const peer = verifyPeer(socket, identity.trust, 'clientAuth');
+export async function verifyCaller(socket: TLSSocket, identity: Verifier, trust = identity.trust): Promise<Admission> {
+  const peer = verifyPeer(socket, trust, 'clientAuth');
   if (peer === undefined) {
     return {
       refusal:
@@ -90,7 +111,7 @@ export async function verifyCaller(socket: TLSSocket, identity: TlsIdentity): Pr
     };
   }
   if (peer.rejection !== undefined && !peer.isValidInOpenSsl) return { refusal: reasonOf(peer.rejection, peer.leaf) };
-  const admission = admissionOf(peer, identity);
+  const admission = admissionOf(peer, 'clientAuth', identity, trust);
   if (admission.refusal !== undefined || identity.config.checksOrigin !== true) return admission;
   // A Unix socket has no address at either end. A TCP socket keeps its local one even after a reset.
   if (socket.localAddress === undefined && !socket.destroyed) return admission;

@@ -1,287 +1,240 @@
-// A listener's certificate, key, trusted CAs and revocation list: the files of a TlsConfig, reloaded when they change.
+// A listener's certificate, key, trusted CAs and revocation list: the files of a TlsConfig, reloaded when they change
+// (docs/design/access.md).
 
-import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
-import { existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
 import type { TlsConfig } from '../../config.js';
 import { ConfigError } from '../../errors.js';
 import type { Logger } from '../../runtime/ports.js';
-import { readUserFile } from '../../runtime/user-file.js';
-import { Certificate } from '../../x509/certificate.js';
-import { isForHost, isForHostInNode } from '../../x509/hosts.js';
-import { chainIn, privateKeyIn } from '../../x509/pem.js';
 import { systemCasForOpenSsl, systemStore } from '../../x509/system-store.js';
-import { TrustStore } from '../../x509/trust-store.js';
+import type { TrustStore } from '../../x509/trust-store.js';
+import type { Purpose } from '../../x509/verify.js';
+import type { Audience, Judges } from './faults.js';
+import { FileChanges, POLL_MS } from './file-changes.js';
 import { OpenConnections } from './open-connections.js';
+import { OwnCertificate } from './own-certificate.js';
 import { Revocations } from './revocations.js';
+import { ensureSelfSigned } from './self-signed.js';
+import {
+  changedTrustIn,
+  type Pair,
+  type PairFiles,
+  pairIn,
+  revocationsIn,
+  type TrustFile,
+  trustIn,
+} from './tls-files.js';
 
-const DAY_MS = 86_400_000;
-/** Loading a certificate that expires within this time logs a warning. */
-const EXPIRES_SOON_MS = 14 * DAY_MS;
+/** Names a part of the configuration. It is empty for the listener's certificate. */
+export type Suffix = '' | '-outgoing' | '-ca' | '-crl';
 
-interface Pair {
-  readonly cert: string;
-  readonly key: string;
+/** Why an earlier version of a file stays in use. A restart would load a file that `isUsable`, and fail otherwise. */
+interface Refusal {
+  readonly reason: string;
+  readonly isUsable: boolean;
 }
 
-/** The parsed contents of the files. */
-interface Contents {
-  readonly server: Pair;
-  /** The certificate and key for outgoing connections. */
-  readonly client: Pair;
-  /** Undefined if the system's trust store applies. */
-  readonly trust: TrustStore | undefined;
-  readonly revoked: Revocations;
-  readonly warnings: readonly string[];
-}
-
-const read = (path: string, what: string): Buffer => readUserFile(what, path).bytes;
-
-function noCertificate(what: string, path: string, file: Buffer): ConfigError {
-  const instead = privateKeyIn(file) === 'missing' ? '' : ', but a private key';
-  return new ConfigError(`${what} ${path}: it holds no certificate in PEM${instead}`);
-}
-
-function certificateIn(path: string): { readonly pem: string; readonly certificate: X509Certificate } {
-  const file = read(path, 'certificate');
-  const pem = chainIn(file) ?? '';
-  try {
-    return { pem, certificate: new X509Certificate(pem) };
-  } catch {
-    throw noCertificate('certificate', path, file);
-  }
-}
-
-function keyIn(path: string): { readonly pem: string; readonly key: KeyObject } {
-  const found = privateKeyIn(read(path, 'key'));
-  if (found === 'encrypted') {
-    throw new ConfigError(
-      `key ${path}: password-protected keys are not supported: remove the password (openssl pkey -in ${path} -out NEW)`,
-    );
-  }
-  const pem = found === 'missing' ? '' : found.pem;
-  try {
-    return { pem, key: createPrivateKey(pem) };
-  } catch {
-    throw new ConfigError(`key ${path}: it holds no private key in PEM`);
-  }
-}
-
-function trustIn(path: string, warnings: string[]): TrustStore {
-  const file = read(path, 'trusted CA');
-  const trust = TrustStore.fromPem(file);
-  if (trust.isEmpty) throw noCertificate('trusted CA', path, file);
-  if (trust.skipped > 0)
-    warnings.push(`trusted CA ${path}: ignoring ${trust.skipped} damaged or distrusted certificates`);
-  return trust;
-}
-
-function revocationsIn(path: string): Revocations {
-  const file = read(path, 'revocation list');
-  try {
-    return Revocations.parse(file);
-  } catch {
-    throw new ConfigError(`revocation list ${path}: the file is not a valid revocation list in PEM or DER`);
-  }
-}
-
-function pairIn(certFile: string, keyFile: string, warnings: string[]): Pair {
-  const { pem: cert, certificate } = certificateIn(certFile);
-  const { pem, key } = keyIn(keyFile);
-  const pair = { cert, key: pem };
-  if (!certificate.checkPrivateKey(key)) {
-    throw new ConfigError(`key ${keyFile}: it does not belong to the certificate in ${certFile}`);
-  }
-  const leftMs = Date.parse(certificate.validTo) - Date.now();
-  if (leftMs < EXPIRES_SOON_MS) {
-    const { validTo } = certificate;
-    const when = leftMs < 0 ? `expired on ${validTo}:` : `expires on ${validTo}: after that`;
-    warnings.push(`certificate ${certFile} ${when} clients and peers reject it`);
-  }
-  if (Date.parse(certificate.validFrom) > Date.now()) {
-    warnings.push(
-      `certificate ${certFile} is not valid before ${certificate.validFrom}: until then clients and peers reject it`,
-    );
-  }
-  return pair;
-}
-
-function contentsOf(config: TlsConfig): Contents {
-  const { certFile, keyFile, ownHosts = [], clientCertFile, clientKeyFile, trustedCaFile, crlFile } = config;
-  const warnings: string[] = [];
-  const server = pairIn(certFile, keyFile, warnings);
-  const certificate = Certificate.parse(new X509Certificate(server.cert).raw);
-  const isFor = (host: string): boolean =>
-    certificate !== undefined && (isForHost(certificate, host) || isForHostInNode(certificate, host, 'counts'));
-  for (const host of ownHosts.filter((own) => !isFor(own)))
-    warnings.push(
-      `certificate ${certFile} is not for ${host}, which this member advertises: clients and peers will reject it`,
-    );
-  const hasOther = clientCertFile !== undefined && clientKeyFile !== undefined;
-  const trust = trustedCaFile === undefined ? undefined : trustIn(trustedCaFile, warnings);
-  const revoked = crlFile === undefined ? new Revocations() : revocationsIn(crlFile);
-  return {
-    server,
-    client: hasOther ? pairIn(clientCertFile, clientKeyFile, warnings) : server,
-    trust,
-    revoked,
-    warnings,
-  };
-}
-
-/** Generates a self-signed certificate, unless an unexpired one exists. */
-async function ensureSelfSigned(
-  { certFile, keyFile }: TlsConfig,
-  { hosts, years }: NonNullable<TlsConfig['selfMade']>,
-) {
-  const now = new Date();
-  if (existsSync(certFile) && existsSync(keyFile)) {
-    if (Date.parse(certificateIn(certFile).certificate.validTo) > now.getTime()) return;
-  }
-  const notAfter = new Date(now.getTime() + years * 365 * DAY_MS);
-  const { issue } = await import('./issue.js');
-  const { cert, key } = issue({
-    commonName: '',
-    organization: 'hexkeep',
-    hosts,
-    notBefore: now,
-    notAfter,
-    usages: ['server', 'client'],
-  });
-  try {
-    mkdirSync(dirname(certFile), { recursive: true, mode: 0o700 });
-    writeFileSync(keyFile, key, { mode: 0o600 });
-    writeFileSync(certFile, cert);
-  } catch (error) {
-    throw new ConfigError(`certificate ${certFile}: it cannot be written: ${(error as Error).message}`);
-  }
+export interface FileState {
+  readonly suffix: Suffix;
+  readonly file: string;
+  readonly refusal: Refusal | undefined;
 }
 
 /**
- * Holds the current contents of the TLS files. If the files change and become invalid, the previous contents stay in
- * use.
+ * Holds the contents of the TLS files that are in use. Each part is reloaded by itself, so that a bad certificate cannot delay
+ * a revocation. What a CA file or a revocation list adds applies at once. What it drops applies once the files have settled.
  */
-export class TlsIdentity {
+export class TlsIdentity implements Judges {
   readonly config: TlsConfig;
-  readonly connections = new OpenConnections(this);
-  readonly #files: readonly string[];
-  /** Inode, size and modification time of the files when they were last read. */
-  #stamp: string;
-  #contents: Contents;
+  readonly audience: Audience;
+  readonly connections: OpenConnections = new OpenConnections(this);
+  readonly sourceAddresses = new Set<string>();
+  readonly #changes: FileChanges;
+  readonly #own = new Map<Suffix, OwnCertificate>();
+  readonly #refusals = new Map<Suffix, Refusal>();
+  /** Undefined if the system's trust store applies. */
+  #trusted: TrustFile | undefined;
+  #revoked: Revocations;
   #server: SecureContextOptions | undefined;
   #client: SecureContext | undefined;
+  #renewedMs = 0;
   #isWarned = false;
 
-  private constructor(config: TlsConfig) {
+  private constructor(config: TlsConfig, audience: Audience) {
     this.config = config;
+    this.audience = audience;
     const { certFile, keyFile, clientCertFile, clientKeyFile, trustedCaFile, crlFile } = config;
     const files = [certFile, keyFile, clientCertFile, clientKeyFile, trustedCaFile, crlFile];
-    this.#files = files.filter((file) => file !== undefined);
-    this.#stamp = this.#stampNow();
-    this.#contents = this.#read();
+    this.#changes = new FileChanges(files.filter((file) => file !== undefined));
+    const add = (suffix: Suffix, pair: PairFiles, purposes: readonly Purpose[]): void =>
+      void this.#own.set(suffix, new OwnCertificate(pair, this.#usablePairIn(pair), purposes, this));
+    const isAskedFor = audience === 'peers' && (config.clientCertAuth === true || trustedCaFile !== undefined);
+    const outgoing: Purpose[] = isAskedFor ? ['clientAuth'] : [];
+    const hasOther = clientCertFile !== undefined && clientKeyFile !== undefined;
+    add('', { certFile, keyFile }, hasOther ? ['serverAuth'] : ['serverAuth', ...outgoing]);
+    this.#trusted = trustedCaFile === undefined ? undefined : trustIn(trustedCaFile);
+    this.#revoked = crlFile === undefined ? new Revocations() : revocationsIn(crlFile);
+    if (hasOther) add('-outgoing', { certFile: clientCertFile, keyFile: clientKeyFile }, outgoing);
   }
 
   /** Rejects with ConfigError, which names the file and what is wrong with it. */
-  static async open(config: TlsConfig): Promise<TlsIdentity> {
+  static async open(config: TlsConfig, audience: Audience = 'clients'): Promise<TlsIdentity> {
     if (config.selfMade !== undefined) await ensureSelfSigned(config, config.selfMade);
-    return new TlsIdentity(config);
+    return new TlsIdentity(config, audience);
   }
 
-  /** The trust anchors for client and peer certificates, as of the last call of `server` or `client`. */
+  /** The trust anchors for client and peer certificates, as of the last `refresh`. */
   get trust(): TrustStore {
-    return this.#contents.trust ?? systemStore('member');
+    return this.#trusted?.trust ?? systemStore('member');
   }
 
-  /** The TLS options for incoming connections. Returns the same object until a file changes. */
+  get revoked(): Revocations {
+    return this.#revoked;
+  }
+
+  /** The certificates in use. */
+  get own(): ReadonlyMap<Suffix, Readonly<Pick<OwnCertificate, 'files' | 'inUse'>>> {
+    return this.#own;
+  }
+
+  /** The files that the operator provides. A key counts as a part of its certificate. */
+  get files(): FileState[] {
+    const { certFile, clientCertFile, trustedCaFile, crlFile, selfMade } = this.config;
+    const files = [
+      ['', certFile],
+      ['-outgoing', clientCertFile],
+      ['-ca', trustedCaFile],
+      ['-crl', crlFile],
+    ] as const;
+    return files.flatMap(([suffix, file]) =>
+      file === undefined || selfMade !== undefined ? [] : { suffix, file, refusal: this.#refusals.get(suffix) },
+    );
+  }
+
+  /** The TLS options for incoming connections. Returns the same object until the certificate or the CAs change. */
   server(logger: Logger): SecureContextOptions {
-    this.#refresh(logger);
-    this.#server ??= this.#options(this.#contents.server);
+    this.refresh(logger);
+    this.#server ??= this.#optionsWithCas('');
     return this.#server;
   }
 
-  /** The secure context for outgoing connections. Returns the same object until a file changes. */
+  /** The secure context for outgoing connections. Returns the same object until the certificate or the CAs change. */
   client(logger: Logger): SecureContext {
-    this.#refresh(logger);
-    this.#client ??= createSecureContext(this.#options(this.#contents.client));
+    this.refresh(logger);
+    this.#client ??= createSecureContext(this.#optionsWithCas(this.#own.has('-outgoing') ? '-outgoing' : ''));
     return this.#client;
   }
 
-  /**
-   * The revocation list. If a logger is given, changed files are reloaded first. Returns the same object until a file
-   * changes.
-   */
-  revoked(logger?: Logger): Revocations {
-    if (logger !== undefined) this.#refresh(logger);
-    return this.#contents.revoked;
-  }
-
-  /** Reads and validates all files. Throws ConfigError if any is unusable. */
-  #read(): Contents {
-    const contents = contentsOf(this.config);
-    for (const pair of new Set([contents.server, contents.client])) this.#options(pair, contents);
-    return contents;
-  }
-
-  /** Throws ConfigError if OpenSSL rejects the options, for example because the key is too short. */
-  #options({ cert, key }: Pair, { trust } = this.#contents): SecureContextOptions {
-    const { minVersion = 'TLSv1.2', maxVersion = 'TLSv1.3', ciphers } = this.config;
-    const options: SecureContextOptions = {
-      cert,
-      key,
-      minVersion,
-      maxVersion,
-      ca: trust?.forOpenSsl() ?? systemCasForOpenSsl('member'),
-      ...(ciphers !== undefined && { ciphers: ciphers.join(':') }),
-    };
-    try {
-      createSecureContext(options);
-    } catch (error) {
-      throw new ConfigError(`certificate ${this.config.certFile}: it cannot be used: ${(error as Error).message}`);
-    }
-    return options;
-  }
-
-  #refresh(logger: Logger): void {
-    const stamp = this.#stampNow();
-    if (stamp !== this.#stamp) {
-      this.#stamp = stamp;
-      const before = this.#contents;
-      try {
-        this.#contents = this.#read();
-        this.#server = undefined;
-        this.#client = undefined;
-        this.#isWarned = false;
-        const { subject, validTo } = new X509Certificate(this.#contents.server.cert);
-        logger.info(
-          { files: this.#files, subject, validTo },
-          'certificates have changed: new connections use the reloaded certificates',
-        );
-      } catch (error) {
-        this.#contents = before;
-        const reason = (error as Error).message;
-        logger.error({ reason }, 'failed to reload certificates: the previous ones stay in use');
-      }
-    }
+  /** Applies changed files, and closes the connections that they refuse. */
+  refresh(logger: Logger): void {
+    const change = this.#changes.poll();
+    if (change !== undefined) this.#reload(change === 'settled', logger);
+    // Time can make a refused certificate valid, or the previous one expire.
+    if (change !== undefined || Math.abs(Date.now() - this.#renewedMs) >= POLL_MS) this.#renew(logger);
     if (this.#isWarned) return;
     this.#isWarned = true;
-    for (const warning of this.#contents.warnings) logger.warn({}, warning);
+    for (const warning of this.#own.values().flatMap((own) => own.warnings)) logger.warn({}, warning);
+    const skipped = this.#trusted?.trust.skipped ?? 0;
+    if (skipped > 0)
+      logger.warn(
+        {},
+        `trusted CA ${this.config.trustedCaFile}: ignoring ${skipped} damaged or distrusted certificates`,
+      );
   }
 
-  /**
-   * A fingerprint of the files' metadata. Follows symlinks, because Kubernetes updates mounted files by swapping a
-   * symlink.
-   */
-  #stampNow(): string {
-    const stamps = this.#files.map((file) => {
-      try {
-        const { ino, size, mtimeMs } = statSync(file);
-        return `${ino} ${size} ${mtimeMs}`;
-      } catch (error) {
-        // The error is reported when the file is read.
-        return String((error as NodeJS.ErrnoException).code);
+  #reloadTrust(isSettled: boolean, logger: Logger): void {
+    const [file, before] = [this.config.trustedCaFile, this.#trusted];
+    if (file === undefined || before === undefined) return;
+    const found = this.#read('-ca', () => changedTrustIn(file, before), logger);
+    if (found === undefined) return;
+    const trust = isSettled ? found.trust : before.trust.with(found.trust);
+    const isSame = trust.includes(before.trust) && before.trust.includes(trust);
+    this.#trusted = { ...found, trust: isSame ? before.trust : trust };
+    if (isSame) return;
+    this.#contextsChanged();
+    logger.info({ file, count: trust.anchors.length }, 'the trusted CAs have changed');
+  }
+
+  #reloadRevocations(isSettled: boolean, logger: Logger): void {
+    const file = this.config.crlFile;
+    const found = file === undefined ? undefined : this.#read('-crl', () => revocationsIn(file), logger);
+    if (found !== undefined) this.#revoked = isSettled ? found : this.#revoked.with(found);
+  }
+
+  #reload(isSettled: boolean, logger: Logger): void {
+    this.#reloadTrust(isSettled, logger);
+    this.#reloadRevocations(isSettled, logger);
+    this.connections.recheck();
+    for (const [suffix, own] of this.#own) {
+      const pair = this.#read(suffix, () => this.#usablePairIn(own.files), logger);
+      own.offer(pair, isSettled);
+      if (pair !== undefined && !own.isOffered) this.#refusals.delete(suffix);
+    }
+  }
+
+  #renew(logger: Logger): void {
+    this.#renewedMs = Date.now();
+    for (const [suffix, own] of this.#own) {
+      if (!own.isOffered) continue;
+      const file = own.files.certFile;
+      const reason = own.renew();
+      if (reason === undefined) {
+        this.#refusals.delete(suffix);
+        this.#contextsChanged();
+        const { subject, validTo } = own.inUse.chain[0]?.x509 ?? {};
+        logger.info(
+          { file, subject, validTo },
+          'certificates have changed: new connections use the reloaded certificates',
+        );
+      } else if (this.#isNewRefusal(suffix, { reason, isUsable: true })) {
+        logger.error({ file, reason }, 'failed to reload certificates: the previous ones stay in use until a restart');
       }
-    });
-    return stamps.join();
+    }
+  }
+
+  #contextsChanged(): void {
+    this.#server = undefined;
+    this.#client = undefined;
+    this.#isWarned = false;
+  }
+
+  /** Returns undefined if the file is unusable, and records why. */
+  #read<T>(suffix: Suffix, read: () => T, logger: Logger): T | undefined {
+    try {
+      const contents = read();
+      if (this.#refusals.get(suffix)?.isUsable === false) this.#refusals.delete(suffix);
+      return contents;
+    } catch (error) {
+      const reason = (error as Error).message;
+      if (this.#isNewRefusal(suffix, { reason, isUsable: false }))
+        logger.error({ reason }, 'failed to reload certificates: the previous ones stay in use');
+      return undefined;
+    }
+  }
+
+  #isNewRefusal(suffix: Suffix, refusal: Refusal): boolean {
+    const isNew = this.#refusals.get(suffix)?.reason !== refusal.reason;
+    this.#refusals.set(suffix, refusal);
+    return isNew;
+  }
+
+  /** Also throws ConfigError if OpenSSL rejects the pair, for example because the key is too short. */
+  #usablePairIn(files: PairFiles): Pair {
+    const pair = pairIn(files);
+    try {
+      createSecureContext(this.#options(pair));
+    } catch (error) {
+      throw new ConfigError(`certificate ${files.certFile}: it cannot be used: ${(error as Error).message}`);
+    }
+    return pair;
+  }
+
+  #options({ cert, key }: Pair): SecureContextOptions {
+    const { minVersion = 'TLSv1.2', maxVersion = 'TLSv1.3', ciphers } = this.config;
+    return { cert, key, minVersion, maxVersion, ...(ciphers !== undefined && { ciphers: ciphers.join(':') }) };
+  }
+
+  #optionsWithCas(suffix: Suffix): SecureContextOptions {
+    const { inUse } = this.#own.get(suffix) as OwnCertificate;
+    return { ...this.#options(inUse), ca: this.#trusted?.trust.forOpenSsl() ?? systemCasForOpenSsl('member') };
   }
 }

@@ -2,6 +2,7 @@
 
 import type { Socket } from 'node:net';
 import { createSecureContext, type TLSSocket } from 'node:tls';
+import { plainAddress } from '../../config.js';
 import type { Logger } from '../../runtime/ports.js';
 import { connectVerified } from '../../x509/connect.js';
 import { systemCasForOpenSsl, systemStore } from '../../x509/system-store.js';
@@ -15,7 +16,7 @@ export interface DialOptions {
   readonly tls: { readonly identity: TlsIdentity; readonly logger: Logger } | undefined;
   /** Called once the peer is verified and the socket may be used. */
   onVerified(socket: TLSSocket): void;
-  /** Called before the connection is closed because a certificate of the other member was revoked. */
+  /** Called before the connection is closed because the other member's certificate is revoked or its CA is removed. */
   onRevoked(reason: string): void;
 }
 
@@ -35,11 +36,12 @@ export function secureToPeer(socket: Socket, { host, tls, onVerified, onRevoked 
   // This call reloads changed files, so it must come before `identity.trust` is read.
   const secureContext = identity.client(logger);
   const trust = identity.config.selfMade === undefined ? identity.trust : 'anyone';
+  if (socket.localAddress !== undefined) identity.sourceAddresses.add(plainAddress(socket.localAddress));
   return connectVerified({ ...common, secureContext, trust }, (secured, peer) => {
-    if (peer !== undefined) {
-      const admission = admissionOf(peer, identity);
-      if (admission.refusal !== undefined) throw new Error(admission.refusal);
-      identity.connections.add(secured, admission.revocables, logger, onRevoked);
+    if (peer !== undefined && trust !== 'anyone') {
+      const admission = admissionOf(peer, 'serverAuth', identity, trust);
+      const refusal = identity.connections.add(secured, admission, logger, onRevoked);
+      if (refusal !== undefined) throw new Error(refusal);
     }
     onVerified(secured);
   });

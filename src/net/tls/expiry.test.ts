@@ -1,31 +1,33 @@
 import { afterAll, expect, it } from 'vitest';
 import { day, TestAuthority } from '../../../test/support/fakes/certificates.js';
 import type { TlsConfig } from '../../config.js';
-import { followExpiry } from './expiry.js';
+import type { Logger } from '../../runtime/ports.js';
+import { TlsIdentity } from './credentials.js';
+import { expiriesOf } from './expiry.js';
 import { issue } from './issue.js';
 
 const authority = new TestAuthority();
 afterAll(() => authority.remove());
 
-function daysLeft(config: Partial<TlsConfig>): () => Promise<Record<string, number>> {
-  const expiries = followExpiry(config as TlsConfig);
-  return async () =>
-    Object.fromEntries(
-      (await expiries()).map(({ suffix, expiresMs }) => [
-        `own${suffix}`,
-        Math.round((expiresMs - Date.now()) / 86_400_000),
-      ]),
-    );
+const logger: Logger = { debug() {}, info() {}, warn() {}, error() {}, child: () => logger };
+
+async function daysLeft(config: TlsConfig): Promise<() => Record<string, number>> {
+  const identity = await TlsIdentity.open(config);
+  return () => {
+    identity.refresh(logger);
+    const days = (ms: number): number => Math.round((ms - Date.now()) / 86_400_000);
+    return Object.fromEntries(expiriesOf(identity).map(({ suffix, expiresMs }) => [`own${suffix}`, days(expiresMs)]));
+  };
 }
 
 it('follows a renewal, but keeps the certificate in use if the new files are unusable', async () => {
   const { certFile, keyFile } = authority.issue('renewed', { notAfter: day(3) });
-  const left = daysLeft({ certFile, keyFile });
-  expect(await left()).toEqual({ own: 3 });
+  const left = await daysLeft({ certFile, keyFile });
+  expect(left()).toEqual({ own: 3 });
   authority.write('renewed.pem', authority.issue('other', { notAfter: day(10) }).cert);
-  expect(await left()).toEqual({ own: 3 });
+  expect(left()).toEqual({ own: 3 });
   authority.issue('renewed', { notAfter: day(20) });
-  expect(await left()).toEqual({ own: 20 });
+  expect(left()).toEqual({ own: 20 });
 });
 
 it('reports the outgoing certificate, and the issuing CA among others', async () => {
@@ -35,18 +37,12 @@ it('reports the outgoing certificate, and the issuing CA among others', async ()
     issue({ commonName: `CA ${n}`, notBefore: day(-1), notAfter: day(n), usages: ['ca'] }),
   );
   const trustedCaFile = authority.write('all.pem', [authority.ca, ...others].map(({ cert }) => cert).join('\n'));
-  const left = daysLeft({
+  const left = await daysLeft({
     certFile,
     keyFile,
     trustedCaFile,
     clientCertFile: outgoing.certFile,
     clientKeyFile: outgoing.keyFile,
   });
-  expect(await left()).toEqual({ own: 5, 'own-ca': 30, 'own-outgoing': 7 });
-});
-
-it('reports nothing for missing files', async () => {
-  expect(
-    await daysLeft({ certFile: `${authority.folder}/none.pem`, keyFile: `${authority.folder}/none.key` })(),
-  ).toEqual({});
+  expect(left()).toEqual({ own: 5, 'own-ca': 30, 'own-outgoing': 7 });
 });

@@ -1,67 +1,85 @@
-// Closes open connections when their certificate is revoked.
+// Closes open connections when their certificate is revoked, or its CA is removed.
 
 import type { TLSSocket } from 'node:tls';
 import { every } from '../../runtime/intervals.js';
 import type { Logger, Timer } from '../../runtime/ports.js';
-import type { Revocable, Revocations } from './revocations.js';
+import { realTimers } from '../../runtime/real.js';
+import { type Admitted, Verdicts } from './admitted.js';
+import type { Admission, Verifier } from './client-certificates.js';
+import { POLL_MS } from './file-changes.js';
 
-const CHECK_INTERVAL_MS = 1_000;
+/** Verifying thousands of different chains takes seconds, so it is spread over ticks of the event loop. */
+const SLICE_MS = 10;
 
-interface RevocationSource {
-  /** The current revocation list. If a logger is given, a changed file is reloaded first. */
-  revoked(logger?: Logger): Revocations;
+interface TrustSource extends Verifier {
+  /** Reloads changed files, and calls `recheck` if there are any. */
+  refresh(logger: Logger): void;
 }
 
 interface Open {
-  readonly certificates: readonly Revocable[];
-  readonly onRevoked: (reason: string) => void;
+  readonly admitted: Admitted;
+  readonly onRefused: (reason: string) => void;
 }
 
-/** The incoming and outgoing connections that use one TLS configuration. */
+/**
+ * The incoming and outgoing connections that use one TLS configuration. Invariant: each has been judged by the current
+ * CAs and revocation list, or `#unchecked` has yet to reach it.
+ */
 export class OpenConnections {
-  readonly #source: RevocationSource;
+  readonly #source: TrustSource;
   readonly #open = new Map<TLSSocket, Open>();
-  /** The revocation list that all connections were last checked against. */
-  #revoked: Revocations | undefined;
+  #unchecked: Iterator<[TLSSocket, Open]> | undefined;
   #timer: Timer | undefined;
 
-  constructor(source: RevocationSource) {
+  constructor(source: TrustSource) {
     this.#source = source;
   }
 
-  /** Tracks a newly verified connection. `onRevoked` receives the reason before the connection is closed. */
-  add(
-    socket: TLSSocket,
-    certificates: readonly Revocable[],
-    logger: Logger,
-    onRevoked: (reason: string) => void,
-  ): void {
-    if (certificates.length === 0 || socket.destroyed) return;
-    this.#open.set(socket, { certificates, onRevoked });
-    this.#timer ??= every(CHECK_INTERVAL_MS, () => this.#checkAll(logger));
+  /**
+   * Returns why a new connection is refused, or tracks it. `onRefused` receives the reason before a tracked connection is
+   * closed.
+   */
+  add(socket: TLSSocket, admission: Admission, logger: Logger, onRefused: Open['onRefused']): string | undefined {
+    if (admission.refusal !== undefined) return admission.refusal;
+    const { admitted } = admission;
+    if (admitted === undefined) return undefined;
+    // The files may have changed during the handshake.
+    const refusal = this.#verdicts().refusalOf(admitted);
+    if (refusal !== undefined || socket.destroyed) return refusal;
+    this.#open.set(socket, { admitted, onRefused });
+    this.#timer ??= every(POLL_MS, () => this.#source.refresh(logger));
     socket.once('close', () => {
       this.#open.delete(socket);
       if (this.#open.size > 0) return;
       this.#timer?.cancel();
       this.#timer = undefined;
     });
-    // The list may have changed since this certificate was verified, and the periodic check may already have run for
-    // that change.
-    this.#check(socket, this.#source.revoked());
+    return undefined;
   }
 
-  #checkAll(logger: Logger): void {
-    const revoked = this.#source.revoked(logger);
-    if (revoked === this.#revoked) return;
-    this.#revoked = revoked;
-    for (const socket of this.#open.keys()) this.#check(socket, revoked);
+  /** Call it when the CAs or the revocation list have changed. */
+  recheck(): void {
+    if (this.#open.size === 0) return;
+    this.#unchecked = this.#open.entries();
+    this.#checkSome(this.#unchecked, this.#verdicts());
   }
 
-  #check(socket: TLSSocket, revoked: Revocations): void {
-    const { certificates = [], onRevoked } = this.#open.get(socket) ?? {};
-    const reason = revoked.refusalOf(certificates);
-    if (reason === undefined) return;
-    onRevoked?.(reason);
-    socket.destroy();
+  #verdicts(): Verdicts {
+    return new Verdicts(this.#source.trust, this.#source.revoked);
+  }
+
+  #checkSome(unchecked: Iterator<[TLSSocket, Open]>, verdicts: Verdicts): void {
+    // A later change has begun anew.
+    if (unchecked !== this.#unchecked) return;
+    for (const endMs = performance.now() + SLICE_MS; performance.now() < endMs;) {
+      const next = unchecked.next();
+      if (next.done === true) return;
+      const [socket, { admitted, onRefused }] = next.value;
+      const reason = socket.destroyed ? undefined : verdicts.refusalOf(admitted);
+      if (reason === undefined) continue;
+      onRefused(reason);
+      socket.destroy();
+    }
+    realTimers.defer(() => this.#checkSome(unchecked, verdicts));
   }
 }

@@ -24,6 +24,8 @@ function setReading(socket: Socket, isReading: boolean): void {
   else handle.readStop?.();
 }
 
+export const plainSocketOf = (socket: TLSSocket): Socket => (socket as SocketInternals)._parent ?? socket;
+
 /** The handshakes in progress at one listener. Their number is not limited, so silent clients cannot block others. */
 export class OpenHandshakes {
   readonly #sockets = new Set<Socket>();
@@ -39,7 +41,7 @@ export class OpenHandshakes {
 
   /** Call this when a handshake has succeeded or failed. */
   ended(socket: TLSSocket): void {
-    this.#sockets.delete((socket as SocketInternals)._parent ?? socket);
+    this.#sockets.delete(plainSocketOf(socket));
     if (this.#endedInTick++ === 0) realTimers.defer(this.#endTick);
     if (this.#endedInTick !== limits.tickHandshakeEndsMax) return;
     this.#stopped = [...this.#sockets];

@@ -37,8 +37,14 @@ export const revocableOf = ({ issuer, serialNumber, title }: Certificate): Revoc
   title,
 });
 
+type Chain = Pick<Peer, 'leaf' | 'intermediates'>;
+
 /** Returns the leaf and the sent or trusted CAs above it, following only CAs for which `counts` returns true. */
-function signersOf({ leaf, intermediates }: Peer, trust: TrustStore, counts = (_: Certificate) => true): Certificate[] {
+export function signersOf(
+  { leaf, intermediates }: Chain,
+  trust: TrustStore,
+  counts = (_: Certificate) => true,
+): Certificate[] {
   const reached = new Set([leaf]);
   for (const at of reached) {
     for (const issuer of [...trust.issuersOf(at), ...intermediates]) {
@@ -50,7 +56,7 @@ function signersOf({ leaf, intermediates }: Peer, trust: TrustStore, counts = (_
 }
 
 /** The leaf and every CA above it, also above the anchor: revoking any of them revokes the leaf. */
-export const revocablesOf = (peer: Peer, trust: TrustStore): Revocable[] => signersOf(peer, trust).map(revocableOf);
+export const revocablesOf = (peer: Chain, trust: TrustStore): Revocable[] => signersOf(peer, trust).map(revocableOf);
 
 /**
  * Whether we can link the leaf to a trust anchor ourselves. OpenSSL does not report the path that it verified, so
@@ -77,6 +83,14 @@ export class Revocations {
 
   get serialNumbers(): readonly string[] {
     return [...this.#issuers.keys()];
+  }
+
+  /** A list with the entries of both. */
+  with(other: Revocations): Revocations {
+    const both = new Revocations();
+    for (const [serialNumber, issuers] of [...this.#issuers, ...other.#issuers])
+      both.#issuers.set(serialNumber, [...new Set([...(both.#issuers.get(serialNumber) ?? []), ...issuers])]);
+    return both;
   }
 
   /** Why these certificates are refused; undefined if none of them is revoked. */

@@ -5,9 +5,10 @@ import type { Socket } from 'node:net';
 import { createServer, type TLSSocket } from 'node:tls';
 import { hostOf } from '../../config.js';
 import type { Logger } from '../../runtime/ports.js';
+import type { TrustStore } from '../../x509/trust-store.js';
 import { type Admission, verifyCaller } from './client-certificates.js';
 import type { TlsIdentity } from './credentials.js';
-import { OpenHandshakes } from './open-handshakes.js';
+import { OpenHandshakes, plainSocketOf } from './open-handshakes.js';
 
 /** A connection whose handshake takes longer than this is closed. */
 export const HANDSHAKE_TIMEOUT_MS = 10_000;
@@ -77,7 +78,7 @@ export interface TlsAcceptor {
   close(): void;
 }
 
-const ANONYMOUS: Admission = { commonName: undefined, revocables: [] };
+const ANONYMOUS: Admission = { commonName: undefined, admitted: undefined };
 const unreadable = (): Admission => ({ refusal: 'its certificate cannot be parsed: get a new one' });
 const nameOf = ({ remoteAddress, remotePort = 0 }: Socket): string =>
   // A socket that is already disconnected has no remote address.
@@ -97,6 +98,8 @@ export function createTlsAcceptor({
   const { trustedCaFile, clientCertAuth = false, selfMade } = identity.config;
   const requestCert = selfMade === undefined && (clientCertAuth || trustedCaFile !== undefined);
   const handshakes = new OpenHandshakes();
+  /** OpenSSL's verdict rests on the CAs with which a handshake began. */
+  const trustOf = new WeakMap<Socket, TrustStore>();
   // Resuming a session would skip verification, and renegotiating could replace the verified certificate.
   const secureOptions = requestCert
     ? { secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION }
@@ -116,11 +119,12 @@ export function createTlsAcceptor({
     handshakes.ended(socket);
     socket.on('error', () => socket.destroy());
     // Invariant: nothing reads from the socket until the verdict is known.
-    const admission = requestCert ? await verifyCaller(socket, identity).catch(unreadable) : ANONYMOUS;
-    const { refusal } = admission;
+    const trust = trustOf.get(plainSocketOf(socket));
+    const admission = requestCert ? await verifyCaller(socket, identity, trust).catch(unreadable) : ANONYMOUS;
+    const refusal = identity.connections.add(socket, admission, logger, (reason) => refused.add(from, reason));
     if (refusal !== undefined) refused.add(from, refusal);
-    else identity.connections.add(socket, admission.revocables, logger, (reason) => refused.add(from, reason));
-    const commonName = clientCertAuth && refusal === undefined ? admission.commonName : undefined;
+    const isNamed = clientCertAuth && refusal === undefined && admission.refusal === undefined;
+    const commonName = isNamed ? admission.commonName : undefined;
     if (!socket.destroyed) onConnection(socket, { commonName, refusal });
   };
   server.on('secureConnection', (socket) => void admit(socket));
@@ -139,6 +143,7 @@ export function createTlsAcceptor({
         context = latest;
         server.setSecureContext({ ...latest, ...secureOptions });
       }
+      if (requestCert) trustOf.set(socket, identity.trust);
       handshakes.add(socket);
       server.emit('connection', socket);
     },

@@ -96,7 +96,11 @@ export class Reporter {
     const { machine } = this.#sources.figures;
     const read = async <T>(list: Promise<readonly T[]> | undefined): Promise<readonly T[]> =>
       list === undefined ? [] : within(list, FILE_SYSTEM_TIMEOUT_MS, runtime.timers).catch(() => []);
-    const [certificates, disks] = await Promise.all([read(machine?.certificates()), read(machine?.disks())]);
+    const [certificates, tlsFiles, disks] = await Promise.all([
+      read(machine?.certificates()),
+      read(machine?.tlsFiles()),
+      read(machine?.disks()),
+    ]);
     const timeMs = Math.round(runtime.clock.wallMs());
     const recent = this.sampler.recent();
     const { sizeBytes, inUseBytes, quotaBytes, keys, revision } = recent;
@@ -134,6 +138,7 @@ export class Reporter {
       standby: this.#sources.standby?.health,
       backup: this.#backupReport(),
       certificates: [...certificates],
+      refusedFiles: tlsFiles.flatMap(({ use, file, refusal }) => (refusal ? [{ use, file, ...refusal }] : [])),
       slowRequests: this.slowRequests().filter((request) => request.timeMs > timeMs - SLOW_REQUESTS_WINDOW_MS),
       readers: this.readers.recent(),
       elections: this.timeline.elections,

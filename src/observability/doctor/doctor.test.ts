@@ -403,6 +403,14 @@ const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
     ['warning certificate n2'],
     'peer certificate of n2 expires in 20 days',
   ],
+  [
+    'a renewed certificate that is not loaded',
+    {
+      report: { 2: { refusedFiles: [{ use: 'peer', file: 'p.pem', reason: 'it lacks clientAuth', isUsable: true }] } },
+    },
+    ['warning certificate n2'],
+    'n2 has not loaded the changed file p.pem',
+  ],
   ['an expired certificate', expiring(-3 * HOUR_MS), ['critical certificate n2'], 'expired 3 hours ago'],
   [
     'two versions',

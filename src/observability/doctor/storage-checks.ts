@@ -275,7 +275,7 @@ export const backupDiverged: Check = ({ reports }) =>
     };
   });
 
-export const certificates: Check = ({ reports }) =>
+const expiringCertificates: Check = ({ reports }) =>
   reports.flatMap((report) =>
     report.certificates.flatMap(({ use, file, expiresMs }) => {
       const leftMs = expiresMs - report.timeMs;
@@ -290,6 +290,19 @@ export const certificates: Check = ({ reports }) =>
       };
     }),
   );
+
+const refusedFiles: Check = ({ reports }) =>
+  reports.flatMap((report) =>
+    report.refusedFiles.map(({ file, reason, isUsable }) => ({
+      severity: Severity.WARNING,
+      summary: `${report.name} has not loaded the changed file ${file}.`,
+      cause: `The previous version stays in use: ${reason}.`,
+      action: `Correct the file before the member restarts, because ${isUsable ? 'a restart would load it' : 'it would not start'}. The member loads it as soon as it is acceptable.`,
+      members: [report],
+    })),
+  );
+
+export const certificates: Check = (evidence) => [...expiringCertificates(evidence), ...refusedFiles(evidence)];
 
 export const noFsync: Check = ({ reports }) => {
   const members = reports.filter((report) => settingOf(report, 'unsafe-no-fsync') === 'true');

@@ -25,6 +25,13 @@ export interface CertificateExpiry {
   readonly expiresMs: number;
 }
 
+export interface TlsFileState {
+  readonly use: CertificateExpiry['use'] | `${'client' | 'peer'}-crl`;
+  readonly file: string;
+  /** Why the member goes on with an earlier version of the file. A restart loads one that is `isUsable`, and fails otherwise. */
+  readonly refusal: { readonly reason: string; readonly isUsable: boolean } | undefined;
+}
+
 export interface DiskSpace {
   readonly directory: 'data' | 'log';
   readonly path: string;
@@ -32,9 +39,10 @@ export interface DiskSpace {
   readonly sizeBytes: number;
 }
 
-/** Facts about the machine, which a simulated member does not have. Both methods omit what they cannot read. */
+/** Facts about the machine, which a simulated member does not have. The methods omit what they cannot read. */
 export interface Machine {
   certificates(): Promise<readonly CertificateExpiry[]>;
+  tlsFiles(): Promise<readonly TlsFileState[]>;
   disks(): Promise<readonly DiskSpace[]>;
 }
 

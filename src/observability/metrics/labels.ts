@@ -17,8 +17,8 @@ export const LABELS = {
   cell: { meaning: 'One of the ten worst unhealthy cells of a service, in `kvctl recipe export`.', valuesMax: 2_000 },
   certificate: {
     meaning:
-      "`client` or `peer` for a listener's certificate; with `-outgoing` for a separate certificate for outgoing connections, and with `-ca` for the trusted CA.",
-    valuesMax: 6,
+      "`client` or `peer` for a listener's certificate; with `-outgoing` for a separate certificate for outgoing connections, with `-ca` for the trusted CA, and with `-crl` for the revocation list.",
+    valuesMax: 8,
   },
   client_api_version: { meaning: "The release of etcd's Go client, such as `3.6`, or `unknown`.", valuesMax: 13 },
   cluster_version: { meaning: 'The minor version of etcd that the cluster reports.', valuesMax: 1 },
