@@ -49,6 +49,9 @@ export class EtcdUsers {
     if (this.#table !== undefined && fingerprint === this.#fingerprint && nowMs < this.#refreshAtMs) return this.#table;
     const isUnused = (listed.revision ?? 1) <= 1 && listed.users.length + listed.roles.length === 0;
     const table = isUnused && (this.#table ?? NO_USERS) === NO_USERS ? NO_USERS : await this.#download(signal);
+    // The snapshot of a member that lags must not open the copy.
+    if (listed.enabled && !table.enabled && (await this.#isStillEnabled(listed, signal)))
+      throw errors.standbyRejected('etcd has a login, but the snapshot that it has sent has none');
     const isMatch = fingerprintOf({ ...table, revision: listed.revision && table.revision }) === fingerprint;
     const validMs = listed.revision === undefined ? UNVERSIONED_REFRESH_MS : Number.POSITIVE_INFINITY;
     this.#refreshAtMs = nowMs + (isMatch ? validMs : MISMATCH_REFRESH_MS);
@@ -82,15 +85,18 @@ export class EtcdUsers {
       const found = await client.read(AuthService.roleGet, { role }, signal).catch(unless(errors.roleNotFound));
       return { name: role, permissions: found?.perm ?? [] };
     });
-    return { enabled: users.length > 0 && (await this.#isEnabled(signal)), revision: undefined, users, roles };
+    // etcd logs a failed login, so none is tried while authentication is known to be enabled: the next download shows
+    // whether it still is.
+    const enabled = users.length > 0 && (this.#table?.enabled === true || (await this.#asksForLogin(signal)));
+    return { enabled, revision: undefined, users, roles };
   }
 
-  /**
-   * etcd 3.4 reveals this only in the error of a login. It logs a failed login, so none is tried while authentication is
-   * known to be enabled: the next download shows whether it still is.
-   */
-  async #isEnabled(signal: AbortSignal): Promise<boolean> {
-    if (this.#table?.enabled === true) return true;
+  async #isStillEnabled({ revision }: Listed, signal: AbortSignal): Promise<boolean> {
+    return revision === undefined ? this.#asksForLogin(signal) : (await this.#list(signal)).enabled;
+  }
+
+  /** etcd 3.4 reveals this only in the error of a login. */
+  async #asksForLogin(signal: AbortSignal): Promise<boolean> {
     try {
       await this.#client.read(AuthService.authenticate, {}, signal).catch(unless(errors.authFailed));
       return true;

@@ -1,5 +1,6 @@
 // Checks the leases of a standby's source, and fences it. Except for a switchover, the source may be etcd.
 
+import { AuthService } from '../../proto/gen/auth.js';
 import { ChangesService } from '../../proto/gen/changes.js';
 import { type DescribeResponse, ServerService } from '../../proto/gen/hexkeep.js';
 import {
@@ -104,6 +105,10 @@ export function sourceControl(options: ConnectionOptions, clusterId: bigint): So
         .catch((error: unknown) => (errors.switchedOver.is(error) ? undefined : unlessUnimplemented(error)));
     },
     describe: (signal) => describe({ signal, timeoutMs: limits.counterpartWaitMsMax }),
+    hasLogin: (signal) =>
+      connection
+        .unary(AuthService.authStatus, {}, 'read', { signal })
+        .then(({ enabled }) => enabled, unlessUnimplemented),
     range: (request, signal) => client.read(KVService.range, request, signal),
     close: () => connection.close(),
   };

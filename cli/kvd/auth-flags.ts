@@ -5,6 +5,6 @@ export const AUTH_FLAGS = [
     'auth-root-password-file',
     'string',
     '',
-    'If authentication is disabled at startup, enable it before serving clients. If there is no user root, create it with the first line of this file as its password. A standby has a login only if its source has one.',
+    'If authentication is disabled at startup, enable it before serving clients. If there is no user root, create it with the first line of this file as its password. A standby refuses clients while its source has no login.',
   ],
 ] as const;

@@ -5,7 +5,7 @@
 import type { Caller, UserChangeInit } from '../../proto/gen/users.js';
 import { EMPTY } from '../../proto/wire.js';
 import type { NodeConfig } from '../config.js';
-import { errors } from '../errors.js';
+import { errors, type RpcError } from '../errors.js';
 import type { GroupHandle } from '../multiraft/group-handle.js';
 import { type Requester, SERVER } from '../multiraft/requester.js';
 import { withCaller } from '../mvcc/apply/authorization.js';
@@ -68,7 +68,10 @@ export interface Reauthorizable {
 export class Auth {
   /** Whether authentication is enabled. Callers are identified and checked only if it is. */
   enabled = false;
-  /** Whether the member was started with --auth-root-password-file. */
+  /**
+   * Whether the member must refuse clients while authentication is disabled. With --auth-root-password-file, that holds
+   * until it has seen authentication enabled in a cluster that is no standby.
+   */
   isRequired = false;
   /** Counts the permitted leases that streams have dropped from their full caches. */
   evictedLeaseChecks = 0;
@@ -111,11 +114,19 @@ export class Auth {
     return this.#tokens.evictions;
   }
 
-  /** Authentication is required, but this is a new standby that cannot check a login before it has its source's users. */
-  get awaitsUsers(): boolean {
-    if (!this.isRequired || this.enabled) return false;
-    const { phase, failover } = this.#options.system.store.standby;
-    return phase === StandbyPhase.loading && !failover.reloads;
+  /** Why the member serves only public requests, although authentication is disabled. Undefined if it serves all. */
+  get lockout(): RpcError | undefined {
+    if (!this.isRequired || this.enabled) return undefined;
+    const { phase } = this.#options.system.store.standby;
+    if (phase === StandbyPhase.loading) return errors.standbyLoading();
+    // A promoted cluster is about to enable it.
+    return phase === StandbyPhase.following ? errors.standbyWithoutLogin() : errors.noLeader();
+  }
+
+  /** Sets `isRequired`, and ends the open streams if there is no login. */
+  require(): void {
+    this.isRequired = true;
+    if (!this.enabled) void this.#open?.recheck();
   }
 
   /** Registers the RPCs in flight on this node. A second call replaces the first. */

@@ -1,11 +1,14 @@
 // Enables authentication before a member serves its first client (--auth-root-password-file).
 
 import { errors, messageOf, RpcError } from '../errors.js';
-import type { StandbyView } from '../mvcc/tables/standby-table.js';
-import { ROOT, UserAction } from '../mvcc/tables/user-table.js';
-import type { Logger, Runtime } from '../runtime/ports.js';
+import { StandbyPhase, type StandbyView } from '../mvcc/tables/standby-table.js';
+import { ROOT, UserAction, type UserTableView } from '../mvcc/tables/user-table.js';
+import type { Runtime } from '../runtime/ports.js';
 import { retry, retryPauses } from '../runtime/retry.js';
 import type { Auth } from './auth.js';
+
+const OPEN_SOURCE =
+  '--auth-root-password-file: this standby refuses clients, because its source has no login; enable it at the source';
 
 type Users = Pick<Auth, 'enabled' | 'read' | 'change' | 'enable' | 'hashOf'>;
 
@@ -47,19 +50,35 @@ export async function ensureAuthentication(
   await retry(runtime, { pauseMs: retryPauses.unreachableMs, retries, onRetry }, attempt, { until: isStopping });
 }
 
-/** Warns once if this is a standby whose source turns out to have no login, so that the flag does not protect it. */
-export function warnOfOpenStandby(auth: Auth, standby: StandbyView, logger: Logger): void {
-  let isKnown = false;
-  const check = (): void => {
-    if (isKnown || auth.awaitsUsers) return;
-    isKnown = true;
-    if (!auth.enabled)
-      logger.warn(
-        {},
-        "--auth-root-password-file: authentication is disabled, because a standby copies its source's users; " +
-          'enable it at the source',
-      );
+/**
+ * Invariant: from this call on, the member serves no client without a login, unless root disables authentication in a cluster
+ * that is no standby. A standby has its source's users and cannot change them, so it refuses clients while those have no
+ * login, and enables authentication when it is promoted. Resolves when the member may start to serve.
+ */
+export function requireAuthentication(
+  password: string,
+  auth: Auth,
+  { standby, users }: { readonly standby: StandbyView; readonly users: UserTableView },
+  runtime: Pick<Runtime, 'clock' | 'logger' | 'timers'>,
+  isStopping: () => boolean,
+): Promise<void> {
+  const { logger } = runtime;
+  let wasOpenStandby = false;
+  let wasReadOnly = standby.isReadOnly;
+  const enable = (): Promise<void> =>
+    ensureAuthentication(password, auth, runtime, () => isStopping() || standby.isReadOnly);
+  const follow = (): void => {
+    if (standby.isReadOnly) auth.require();
+    else if (auth.enabled) auth.isRequired = false;
+    else if (wasReadOnly)
+      enable().catch((error) => logger.error({ reason: messageOf(error) }, 'failed to enable authentication'));
+    wasReadOnly = standby.isReadOnly;
+    const isOpenStandby = standby.phase === StandbyPhase.following && !auth.enabled;
+    if (isOpenStandby && !wasOpenStandby) logger.error({}, OPEN_SOURCE);
+    wasOpenStandby = isOpenStandby;
   };
-  standby.onChange(check);
-  check();
+  auth.require();
+  standby.onChange(follow);
+  users.onChange(follow);
+  return enable().then(follow);
 }

@@ -34,7 +34,7 @@ import { type Beginning, endOf, type RevisionOptions, SnapshotLoader } from './r
 import { type DataSizes, measure } from './restoring/measure.js';
 import { fullestOf, type MemberOptions, type RestorePlan, RestorePlanner } from './restoring/plan.js';
 import { checkDisk, checkQuota, type SpaceCheckOptions } from './restoring/space-check.js';
-import { checkHasRoot, hashForRestore, withRootHash } from './root-password.js';
+import { checkHasRoot, checkRootIsKnown, hashForRestore, withRootHash } from './root-password.js';
 import { type SnapshotSource, withHead } from './snapshot-source.js';
 import { restoredState } from './standby/pairs.js';
 
@@ -88,6 +88,7 @@ export async function restore(file: SnapshotSource, given: RestoreOptions, on: R
   // Read the head before creating any folder: most invalid files are detected by their first bytes.
   return withHead(file, async (head, blocks) => {
     if (given.rootPassword !== undefined) checkHasRoot(head.users);
+    else checkRootIsKnown(head.users);
     // Check before locking too, so that no lock folder is created in a directory that is then rejected.
     await refuseMember(given, on.disk);
     const options = resolved(given, head);

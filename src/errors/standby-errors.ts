@@ -17,6 +17,11 @@ export const standbyErrors = {
     'hexkeep: this cluster is a standby and has not loaded its source yet',
     true,
   ),
+  /** The request had no effect. */
+  standbyWithoutLogin: define(
+    Code.failedPrecondition,
+    'hexkeep: this standby has --auth-root-password-file, but its source has no login; enable authentication at the source, or restart this member without the flag',
+  ),
   /** Unavailable, so that the holder keeps trying: its lease survives the promotion. */
   standbyKeepAlive: define(Code.unavailable, 'hexkeep: this cluster is a standby and does not renew leases', true),
   /** The request had no effect. */

@@ -2,7 +2,7 @@
 
 import type { MemberAnswerInit, MemberQuery, PeerLineage } from '../../proto/gen/peer.js';
 import { FIRST_PARTITION, SYSTEM_GROUP } from '../../proto/slots.js';
-import { ensureAuthentication, warnOfOpenStandby } from '../auth/initial-root.js';
+import { requireAuthentication } from '../auth/initial-root.js';
 import { MemberBackup, type MemberBackupSettings } from '../backup/continuous/member-backup.js';
 import { forceIfRequested } from '../backup/offline/force-new-cluster.js';
 import { applyPasswordReset } from '../backup/offline/password-reset.js';
@@ -412,13 +412,8 @@ class RunningNode implements Node {
     await Promise.all(groups.filter(isAwaited).map((group) => group.readIndex().catch(() => 0)));
     if (this.#standby?.mayBeSuperseded === true) await this.#standby.awaitCounterparts();
     await checks.start(services.jobs);
-    // A standby has its source's users and refuses changes to them, whichever flags it has.
-    const isDone = (): boolean => isStopping() || system.store.standby.isReadOnly;
-    if (this.#deps.rootPassword !== undefined) {
-      services.auth.isRequired = true;
-      await ensureAuthentication(this.#deps.rootPassword, services.auth, runtime, isDone);
-      if (!isStopping()) warnOfOpenStandby(services.auth, system.store.standby, runtime.logger);
-    }
+    if (this.#deps.rootPassword !== undefined)
+      await requireAuthentication(this.#deps.rootPassword, services.auth, system.store, runtime, isStopping);
     if (this.#data.passwordReset !== undefined) await applyPasswordReset(this.#data.passwordReset, services);
     if (this.#stopping !== undefined || this.#server === undefined) return;
     health.joined();

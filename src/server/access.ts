@@ -93,11 +93,11 @@ export class Access implements OpenCalls {
 
   /**
    * Returns the authenticated caller, or undefined if the request needs no authentication. Throws an access error,
-   * noLeader if this member's authorization lease has expired, or standbyLoading if there are no users to check yet.
+   * noLeader if this member's authorization lease has expired, or `Auth.lockout`.
    */
   authorize<Req>(method: MethodInfo<Req>, request: Req, caller: Caller, known?: Principal): Principal | undefined {
     const auth = this.#auth;
-    if (auth.awaitsUsers && !this.#isServedWithoutUsers(method, request)) throw errors.standbyLoading();
+    if (auth.isRequired && !auth.enabled && !this.#isServedWithoutUsers(method, request)) throw auth.lockout;
     if (!auth.enabled || method.callersOf(request, this.#protectsStatus) === 'everybody') return undefined;
     auth.checkPermit();
     const who = known === undefined ? this.#identify(caller) : auth.now(known);
@@ -290,6 +290,8 @@ export class Access implements OpenCalls {
   // ---- open calls and streams when permissions change ----
 
   async recheck(): Promise<void> {
+    const { lockout } = this.#auth;
+    if (lockout !== undefined) for (const stream of [...this.#streams]) if (!stream.isPublic) stream.cut(lockout);
     if (!this.#auth.enabled) this.renewed();
     for (const stream of [...this.#streams]) {
       if (stream.isPublic || !this.#auth.enabled) continue;

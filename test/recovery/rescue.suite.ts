@@ -219,7 +219,9 @@ it.each<Kind>([
             done,
           ).toEqual([]);
         const options = { ...founding, dataDir: `${dataDir}/restored`, bumpRevision: 0, markCompacted: false };
-        const { keys } = await restore({ blocks: () => rescue.blocks() }, options, runtime());
+        const lacksLogin = losses.some((one) => one.kind === 'other' && one.note.includes('--root-password-file'));
+        const rootPassword = lacksLogin ? 'new' : undefined;
+        const { keys } = await restore({ blocks: () => rescue.blocks() }, { ...options, rootPassword }, runtime());
         expect(keys, done).toBe(saved.size);
       },
     );
@@ -285,7 +287,10 @@ it('kvctl rescues a damaged state, also after a repair has replaced it, and chan
 
   const replaced = snapshot('save b --data-dir=stopped/member/state/damaged --accept-data-loss');
   expect(replaced).toMatch(/^0 .*may lose all users and roles/s);
-  expect(snapshot('restore b.unconfirmed --data-dir=rb')).toContain(
+  for (const file of ['b', 'b.unconfirmed'])
+    expect(snapshot(`restore ${file} --data-dir=rb`)).toMatch(/^1 .*rescued without its login.*--root-password-file/s);
+  writeFileSync(`${cwd}/password`, 'new');
+  expect(snapshot('restore b.unconfirmed --data-dir=rb --root-password-file=password')).toContain(
     `keys ${replaced.match(/unconfirmed key "/g)?.length}`,
   );
   expect(content()).toEqual(before);

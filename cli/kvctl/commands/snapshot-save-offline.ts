@@ -7,7 +7,7 @@ import type { SnapshotBlock } from '../../../proto/gen/snapshot.js';
 import { type MemberCopy, withStoppedMembers } from '../../../src/backup/offline/stopped-members.js';
 import type { GroupReport, SurvivingData } from '../../../src/backup/offline/surviving-data.js';
 import type { Rescue } from '../../../src/backup/rescue/rescue.js';
-import { encodeSnapshot, SnapshotFormat } from '../../../src/backup/snapshot-file.js';
+import { encodeSnapshot } from '../../../src/backup/snapshot-file.js';
 import { identityFileIn } from '../../../src/data-directory/member-identity.js';
 import { sealFile } from '../../../src/disk/encryption/sealed-file.js';
 import { copyStoppedFolder, replaceCopiedStore } from '../../../src/disk/os/member-copy.js';
@@ -159,7 +159,7 @@ async function save(context: Context, path: string, signal: AbortSignal, isDamag
     const part = join(scratch, 'snapshot');
     const runtime = createRealRuntime({ logLevel: 'error', logDestination: 'stderr', unsafeNoFsync: true });
     const write = async (data: SurvivingData, rescue: Rescue | undefined): Promise<void> => {
-      const { revision, format } = data;
+      const [{ revision }, { format }] = [data, rescue ?? data];
       const [report, losses] = [reportOf(data.report()), rescue?.losses];
       // Otherwise the report waits until all data has been read: damage would lead to a second one.
       if (!flags.acceptDataLoss) printer.report(report);
@@ -172,7 +172,7 @@ async function save(context: Context, path: string, signal: AbortSignal, isDamag
       if (rescue !== undefined && losses?.some(({ kind }) => kind === 'unconfirmed')) {
         const unconfirmed = {
           revision: losses.length + 1,
-          format: SnapshotFormat.plain,
+          format: rescue.unconfirmedFormat,
           blocks: () => rescue.unconfirmedBlocks(),
         };
         await writeSnapshot(unconfirmed, `${part}.unconfirmed`, key, signal);

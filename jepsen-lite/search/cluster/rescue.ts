@@ -14,6 +14,8 @@ import { restoreInPlace } from '../../sim/restore-in-place.js';
 import type { Dice } from '../model/profile.js';
 import type { Scene } from './scene.js';
 
+const NEW_ROOT = { username: 'root', password: 'rescued' };
+
 interface Damage {
   /** The runs of adjacent records that each member loses, as with a bad block of a LevelDB table. */
   readonly runs: number;
@@ -86,14 +88,16 @@ export async function rescue(scene: Scene): Promise<void> {
   });
   scene.trace?.(`rescue: ${losses.length} losses of ${scene.keysAt().length} keys after ${JSON.stringify(damage)}`);
   if (damage.runs === 0 && damage.blockChance === 0) scene.expect('the losses without damage', losses, []);
-  if (losses.some((loss) => loss.kind === 'other' && loss.note.includes('authentication disabled')))
-    cluster.credentials = undefined;
+  const lacksLogin = losses.some((loss) => loss.kind === 'other' && loss.note.includes('--root-password-file'));
+  if (cluster.credentials !== undefined)
+    scene.expect('the login after the rescue', saved[0]?.head?.users?.enabled, true);
+  if (lacksLogin) cluster.credentials = NEW_ROOT;
 
   async function* blocks(): AsyncGenerator<SnapshotBlock, void, void> {
     yield* saved;
   }
   cluster.reconfigure({ initialCluster: names.map((name) => ({ name, peerUrls: [peerUrlOf(name)] })) });
-  await restoreInPlace(cluster, () => ({ blocks }));
+  await restoreInPlace(cluster, () => ({ blocks }), lacksLogin ? { rootPassword: NEW_ROOT.password } : {});
   await scene.until('the members are ready after the rescue', () => names.every((name) => cluster.isReady(name)));
   const client = scene.client();
   const restored = await scene.read(client);

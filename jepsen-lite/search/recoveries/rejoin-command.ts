@@ -26,8 +26,12 @@ async function rejoinAt({ keys }: Pair, site: Site, options: Partial<RejoinOptio
   await rejoin(connection, { ...saving, ...options }).finally(() => connection.close());
 }
 
+/** The operator accepts that a recovery or a later change has disabled the login. */
 export const runRejoin = (pair: Pair, options: Partial<RejoinOptions>, listed?: Set<string>): Promise<void> =>
-  rejoinAt(pair, pair.other, options, listed);
+  rejoinAt(pair, pair.other, options, listed).catch((error: unknown) => {
+    if (!String(error).includes('has no login')) throw error;
+    return rejoinAt(pair, pair.other, { ...options, force: true }, listed);
+  });
 
 /** Names the cluster in charge as the one that gives up its data. */
 export async function swapAddresses(pair: Pair): Promise<void> {

@@ -26,6 +26,7 @@ export interface Effects {
   readonly revokes?: boolean;
   /** Whether it may write any key. */
   readonly isUnknown?: boolean;
+  readonly changesUsers?: boolean;
 }
 
 const writeOfPut = ({ key, value, ignoreValue }: PutRequest): Write => (ignoreValue ? { key } : { key, value });
@@ -60,6 +61,8 @@ export function effectsOf({ kind, payload }: Pick<Command, 'kind' | 'payload'>):
       );
       return { writes, revokes: leases.length > 0 };
     }
+    case CommandKind.changeUsers:
+      return { writes: [], changesUsers: true };
     case CommandKind.standbyBegin:
     case CommandKind.standbyChanges:
     case CommandKind.standbyLoaded:
@@ -85,8 +88,10 @@ export class SkippedWrites {
   readonly #deletedRanges: Interval[] = [];
   #revokes = false;
   isUnknown = false;
+  mayChangeUsers = false;
 
-  add({ writes, revokes = false, isUnknown = false }: Effects): void {
+  add({ writes, revokes = false, isUnknown = false, changesUsers = false }: Effects): void {
+    this.mayChangeUsers ||= changesUsers || isUnknown;
     this.#revokes ||= revokes;
     this.isUnknown ||= isUnknown;
     for (const write of writes) {

@@ -36,6 +36,8 @@ export interface ReplicaLoss extends Omit<FoundKeys, 'current'> {
   readonly lastIndex: number;
   readonly skipped: SkippedWrites;
   readonly mayLackLeases: boolean;
+  /** Whether the change that has enabled authentication may be lost. */
+  readonly mayLackLogin: boolean;
   /** What else may be lost, for the operator. */
   readonly notes: readonly string[];
   read(version: Version): Promise<Current>;
@@ -43,7 +45,7 @@ export interface ReplicaLoss extends Omit<FoundKeys, 'current'> {
 
 const TABLES = [leaseRange, only(metaKey('')[0] as number), stubRange, txnRange, idempotencyRecordRange];
 const SYSTEM_TABLES = {
-  users: 'all users and roles; the restored cluster has authentication disabled',
+  users: 'all users and roles',
   limits: 'all rate limits and quotas',
   routing: 'the routing rules',
   placement: 'the placement rules',
@@ -145,5 +147,6 @@ export async function rebuild(
   }
   if (found.current.length > 0 && group.lacks(metaKey('deletions')))
     notes.push('the rest of a deletion of many keys, if one was running when the member stopped');
-  return { damaged, unconfirmed, ranges, lastIndex, skipped, mayLackLeases, notes, read };
+  const mayLackLogin = isOutdated || group.mayBeOutdated(metaKey('users')) || skipped.mayChangeUsers;
+  return { damaged, unconfirmed, ranges, lastIndex, skipped, mayLackLeases, mayLackLogin, notes, read };
 }

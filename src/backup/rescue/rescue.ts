@@ -5,6 +5,7 @@
 
 import { EventType } from '../../../proto/gen/kv.js';
 import { type SnapshotBlock, SnapshotHead } from '../../../proto/gen/snapshot.js';
+import type { UserTable } from '../../../proto/gen/users.js';
 import { EMPTY } from '../../../proto/wire.js';
 import { fromName, toName } from '../../bytes.js';
 import { batches } from '../../mvcc/format/feed.js';
@@ -18,8 +19,11 @@ import {
 } from '../../mvcc/format/state-records.js';
 import { isBefore } from '../../mvcc/history/history-types.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
+import { usersForSnapshot } from '../../mvcc/tables/user-table.js';
 import { VERSION } from '../../version.js';
 import type { SurvivingData } from '../offline/surviving-data.js';
+import { withLostRoot } from '../root-password.js';
+import { SnapshotFormat } from '../snapshot-file.js';
 import { EVERY_KEY } from './find-keys.js';
 import type { ReplicaLoss } from './rebuild.js';
 
@@ -48,9 +52,13 @@ export class Rescue {
   /** The keys that are left out of the snapshot, each with its last known value if there is one. */
   readonly #omitted = new Map<string, { readonly group: number; readonly read: ReadValue | undefined }>();
   readonly #others: Loss[] = [];
+  /** The users of both snapshots. Invariant: they require a login if the cluster may have had one. */
+  #users: UserTable | undefined;
 
   private constructor(data: SurvivingData) {
     this.#data = data;
+    const { users } = data.system;
+    this.#users = users.revision > 1 ? usersForSnapshot(users) : undefined;
   }
 
   /** `losses` has those of the replicas that `data` consists of, by group. */
@@ -73,6 +81,7 @@ export class Rescue {
       }
       await view.close();
       if (loss !== undefined) rescue.#add(group, loss);
+      if (store === data.system && loss?.mayLackLogin === true && !store.users.enabled) rescue.#lock(group);
     }
     return rescue;
   }
@@ -90,6 +99,19 @@ export class Rescue {
     for (const note of notes) this.#others.push({ group, kind: 'other', note });
   }
 
+  #lock(group: number): void {
+    this.#users = withLostRoot(this.#users);
+    this.#others.push({ group, kind: 'other', note: 'its login, so a restore requires --root-password-file' });
+  }
+
+  get format(): SnapshotFormat {
+    return Math.max(this.#data.format, this.unconfirmedFormat) as SnapshotFormat;
+  }
+
+  get unconfirmedFormat(): SnapshotFormat {
+    return this.#users === undefined ? SnapshotFormat.plain : SnapshotFormat.withUsers;
+  }
+
   get losses(): Loss[] {
     const keys = [...this.#omitted].sort(([a], [b]) => (a < b ? -1 : 1));
     return [
@@ -103,7 +125,7 @@ export class Rescue {
     for await (const { head, leases, events } of this.#data.blocks()) {
       const kept = events.filter(({ kv }) => !this.#omitted.has(toName(kv?.key ?? EMPTY)));
       if (head === undefined && leases.length + kept.length === 0) continue;
-      yield { head: head && { ...head, compactRevision: head.revision }, leases, events: kept };
+      yield { head: head && { ...head, compactRevision: head.revision, users: this.#users }, leases, events: kept };
     }
   }
 
@@ -117,6 +139,7 @@ export class Rescue {
       partitions: 1,
       serverVersion: VERSION,
       unconfirmed: true,
+      users: this.#users,
     };
     yield { head, leases: [], events: [] };
     let modRevision = 1;

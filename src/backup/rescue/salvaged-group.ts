@@ -65,9 +65,14 @@ export class SalvagedGroup {
     return below(this.#lost, toName(prefix));
   }
 
+  /** Whether a newer version of a record, or its only one, may be lost. */
+  mayBeOutdated(key: Uint8Array): boolean {
+    return this.lostBelow(key)[0]?.start === '';
+  }
+
   /** Whether a record is missing, but may have existed. */
   lacks(key: Uint8Array): boolean {
-    return this.lostBelow(key)[0]?.start === '' && this.getSync(key) === undefined;
+    return this.mayBeOutdated(key) && this.getSync(key) === undefined;
   }
 
   async files(): Promise<string[]> {

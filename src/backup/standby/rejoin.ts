@@ -149,6 +149,7 @@ export class Rejoin {
     checkSource({ own: { ...failover.role, revision }, hasKeys, source: other, hasEpochs: role !== undefined }, force);
     const { standby } = this.#store;
     const isBound = !isPrimary(failover.role) && standby.source === clusterId && standby.incarnation === incarnationId;
+    if (!isBound && !force) await this.#checkKeepsLogin(urls, clusterId);
     if (isBound) {
       await this.#change(step, () => failover.record({ counterpart: other.cluster }));
       if (failover.state.superseded) return;
@@ -168,6 +169,19 @@ export class Rejoin {
       };
       return follower.copier.roles.demote({ source: other.cluster, failover: state });
     });
+  }
+
+  /** A rejoin replaces this cluster's users with those of its new source. */
+  async #checkKeepsLogin(urls: string[], clusterId: bigint): Promise<void> {
+    if (!this.#services.auth.enabled) return;
+    const hasLogin = await this.#timed(async (signal) => {
+      const control = await this.#access.counterpartAt?.(urls).control?.(clusterId);
+      return Promise.resolve(control?.hasLogin?.(signal)).finally(() => control?.close());
+    });
+    if (hasLogin === false)
+      throw refusal(
+        'the cluster at --source has no login, so this one would lose its own. Enable authentication there, or add --force',
+      );
   }
 
   /** Resolves to whether the cluster has a key. Rejects if a partition does not respond, because no snapshot could be saved. */
