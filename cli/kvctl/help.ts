@@ -1,44 +1,14 @@
 // Formats help texts in etcdctl's layout.
 
-import { HELP } from './cobra.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { COMMANDS } from './commands.js';
-import { Flag, GLOBAL_FLAGS } from './flag.js';
+import { GLOBAL_FLAGS } from './flag.js';
+import { columns, flagLines, globalOptions, indent, section } from './help-layout.js';
 import { HELP_SECTIONS, standsFor } from './help-sections.js';
 import { fromUtf8 } from './text.js';
 import { API_VERSION, VERSION } from './version.js';
 
-const TAB = 8;
-
-/** Aligns two columns with tabs. The first is as wide as its longest entry, or as `leastWidth`. */
-function columns(rows: readonly (readonly [string, string])[], leastWidth = 0): string {
-  const width = Math.ceil((Math.max(leastWidth, ...rows.map(([left]) => left.length)) + 1) / TAB) * TAB;
-  return rows
-    .map(([left, right]) => `${left}${'\t'.repeat(Math.ceil((width - left.length) / TAB))}${right}\n`)
-    .join('');
-}
-
-const indent = (text: string): string => text.replace(/^/gm, '\t');
-
-function flagLine(flag: Flag): readonly [string, string] {
-  const short = flag.letter === undefined ? '    ' : `-${flag.letter}, `;
-  const value = flag.kind === 'bool' ? `[=${flag.shown}]` : `=${flag.shown}`;
-  return [`  ${short}--${flag.title}${value}`, flag.description];
-}
-
-function flagLines(flags: readonly Flag[]): string {
-  const help = new Flag(HELP.title, 'bool', 'false', 'print this text', HELP.letter);
-  return columns([...flags, help].sort(byTitle).map(flagLine));
-}
-
-const section = (title: string, body: string): string => `${title}:\n${body}\n`;
-const byTitle = (a: Flag, b: Flag): number => (a.title < b.title ? -1 : 1);
-/** A group's flags are listed among the global options of its commands. */
-const globalOptions = (inherited: readonly Flag[]): string =>
-  section('GLOBAL OPTIONS', columns([...GLOBAL_FLAGS, ...inherited].sort(byTitle).map(flagLine)));
 const lastWord = (path: string): string => path.slice(path.lastIndexOf(' ') + 1);
-
-export const optionsHelp = (): string => fromUtf8(globalOptions([]));
 
 export function commandHelp(spec: CommandSpec, group: GroupSpec | undefined): string {
   const parts = [

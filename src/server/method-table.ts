@@ -6,6 +6,7 @@ import type { RPCS } from '../../proto/gen/rpcs.js';
 import type { User } from '../../proto/gen/users.js';
 import { EMPTY } from '../../proto/wire.js';
 import type { Access } from '../auth/permissions.js';
+import { isReadOnly } from '../kv/evaluate-read-txn.js';
 import { effectsOfDeletion, effectsOfGrant, effectsOfSession, effectsOfTxn } from './audit/effects.js';
 import type { Effects } from './audit/record.js';
 import { type Put, putOfCandidate, putOfProclaim } from './quotas/additions.js';
@@ -46,6 +47,8 @@ export interface Traits<Req> {
   readonly mayDelete: boolean;
   /** The series of all but `rare` methods start at zero. Diagnostics report the latency of `reads` and `writes`. */
   readonly metrics: 'reads' | 'writes' | 'common' | 'rare';
+  /** etcd's metrics give such a request a type of its own. */
+  readonly isReadOnlyTxn: (request: Req) => boolean;
   /** A stream that is timed like a unary call. Other streams last as long as their clients want. */
   readonly isFiniteStream: boolean;
   /** A stream of events. As in etcd, it stays open on an isolated member, unless its client requires a leader. */
@@ -78,7 +81,8 @@ const PLAIN: Traits<unknown> = {
   acceptsStaleData: never, isServedWithoutData: false, standby: 'serves',
   verb: undefined, waits: false, isBulk: false, memory: 'response', adds: nothing, opensWatch: never,
   effects: nothing, releases: nothing, mayDelete: false,
-  metrics: 'rare', isFiniteStream: false, isSubscription: false, isStatus: false, asksAllMembers: false,
+  metrics: 'rare', isReadOnlyTxn: never,
+  isFiniteStream: false, isSubscription: false, isStatus: false, asksAllMembers: false,
 };
 const COMMON: Traits<unknown> = { ...PLAIN, metrics: 'common' };
 const BULK: Traits<unknown> = { ...PLAIN, isBulk: true, metrics: 'writes' };
@@ -111,7 +115,7 @@ export const ROWS: { readonly [Name in keyof Rpcs]: Row<ReturnType<Rpcs[Name]['r
   'KV.deleteRange': ['users', 'write', writeOf, none, 'kv/deleterange',
     { ...DELETING, memory: 'deletion', effects: effectsOfDeletion }],
   'KV.txn': ['users', 'read', keysOfTxn, leasesOfTxn, 'kv/txn',
-    { ...DELETING, memory: 'txn', effects: effectsOfTxn, adds: (txn) => txn }],
+    { ...DELETING, memory: 'txn', effects: effectsOfTxn, adds: (txn) => txn, isReadOnlyTxn: isReadOnly }],
   'KV.compact': ['root', 'write', none, none, 'kv/compaction', WAITS],
   'Watch.watch': ['users', 'read', keysOfWatch, none, 'watch',
     { ...COMMON, isSubscription: true, opensWatch: ({ createRequest }) => createRequest !== undefined }],

@@ -1,9 +1,7 @@
 // Starts a node's client listeners (gRPC, the JSON gateway and plain HTTP) on the configured addresses.
 
-import { KVService, type TxnRequest } from '../../proto/gen/rpc.js';
 import { addressOf } from '../config.js';
 import { acknowledgedWritesOf } from '../kv/acknowledged-writes.js';
-import { isReadOnly } from '../kv/evaluate-read-txn.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { limits } from '../limits.js';
 import type { CallObserver, HttpRoutes, RpcListener, RpcListenerOptions, RpcMethod } from '../rpc/handlers.js';
@@ -77,11 +75,10 @@ export async function startServer(
   });
   api.interceptor.observe({
     opened: (caller) => observer.requested?.('stream', clientVersionOf(caller)),
-    completed(call, { isStream, path }) {
-      const { request } = call;
-      const isReadOnlyTxn = path === KVService.txn.path && request !== undefined && isReadOnly(request as TxnRequest);
+    completed(call, { isStream, isReadOnlyTxn }) {
+      const onlyReads = call.request !== undefined && isReadOnlyTxn(call.request);
       // A transport puts its own entry of the method table in the record.
-      observer.timed?.(call.method as RpcMethod, call.durationMs, call.responseBytes, call.code, isReadOnlyTxn);
+      observer.timed?.(call.method as RpcMethod, call.durationMs, call.responseBytes, call.code, onlyReads);
       if (!isStream) observer.requested?.('unary', clientVersionOf(call.caller));
     },
   });

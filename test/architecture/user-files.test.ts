@@ -26,7 +26,6 @@ const READERS: Readonly<Record<string, readonly string[]>> = {
     'src/runtime/event-loop.ts',
     'src/x509/system-store.ts',
     'cli/kvctl/family.ts',
-    'cli/kvctl/input.ts',
     'cli/kvctl/text.ts',
   ],
 };

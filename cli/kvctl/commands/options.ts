@@ -1,5 +1,5 @@
 import type { Run } from '../command-spec.js';
-import { optionsHelp } from '../help.js';
-import { write } from '../text.js';
+import { globalOptions } from '../help-layout.js';
+import { fromUtf8, write } from '../text.js';
 
-export const options: Run = async () => write(optionsHelp());
+export const options: Run = async () => write(fromUtf8(globalOptions([])));
