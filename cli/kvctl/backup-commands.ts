@@ -99,7 +99,7 @@ export const BACKUP_COMMANDS: readonly CommandSpec[] = [
     usage: 'backup verify <target> [flags]',
     args: exactly(1, 'backup verify expects one argument: a directory or s3://BUCKET/FOLDER'),
     summary: 'Reads a whole backup, and fails if it has a gap, a damaged object or a mix of two timelines',
-    description: TARGET,
+    description: `It names every range of revisions that cannot be restored, or that lacks a partition.\n${TARGET}`,
     examples: ['kvctl backup verify /mnt/backup --encryption-key-file=backup.key'],
     flags: BACKUP_SOURCE_FLAGS,
     load: async () => (await import('./commands/backup-inspect.js')).verify,

@@ -2,11 +2,14 @@
 
 import { missingText } from '../../../src/backup/changes/missing.js';
 import type { Catalog, Gap, Point } from '../../../src/backup/repository/catalog.js';
+import { Damage } from '../../../src/backup/repository/damage.js';
 import { type Missing, missingIn } from '../../../src/backup/repository/missing-markers.js';
 import { fullId } from '../../../src/backup/repository/names.js';
 import type { Repository } from '../../../src/backup/repository/repository.js';
 import { chooseHistory, GAP_CAUSES } from '../../../src/backup/repository/restore-point.js';
 import { verifyHistory } from '../../../src/backup/repository/verify.js';
+import { realTimers } from '../../../src/runtime/real.js';
+import { sleep } from '../../../src/runtime/sleep.js';
 import { escapeControlCharacters } from '../../../src/terminal-text.js';
 import { asBackupExit, type BackupSourceFlags, openRepository } from '../backup-target.js';
 import type { Run } from '../command-spec.js';
@@ -20,25 +23,20 @@ import { fromUtf8, write } from '../text.js';
 /** These commands write nothing, so a signal may simply end the process. */
 const { signal: NEVER } = new AbortController();
 
+const SETTLE_ATTEMPTS = 5;
+const SETTLE_PAUSE_MS = 1_000;
+
 const pointText = ({ revision, timeMs }: Point): string => `${formatTime(timeMs)} (revision ${revision})`;
 const pointJson = ({ revision, timeMs }: Point) => ({ revision, time: formatTime(timeMs) });
-const gapText = ({ from, to, cause }: Gap): string => `${pointText(from)} to ${pointText(to)}: ${GAP_CAUSES[cause]}`;
+const revisionsText = ({ firstRevision: first, lastRevision: last }: Gap): string =>
+  first > last ? 'the times in between' : first === last ? `revision ${first}` : `revisions ${first} to ${last}`;
+const gapText = (gap: Gap): string =>
+  `${pointText(gap.from)} to ${pointText(gap.to)}: ${GAP_CAUSES[gap.cause]}, so ${revisionsText(gap)} cannot be restored`;
+const gapJson = (gap: Gap) => ({ ...gap, from: pointJson(gap.from), to: pointJson(gap.to) });
 const sizeText = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(1)} MiB`;
 const bytesOf = (objects: readonly { readonly bytes: number }[]): number => objects.reduce((n, o) => n + o.bytes, 0);
 const writeLines = (lines: readonly string[]): void =>
   write(fromUtf8(lines.map((line) => `${escapeControlCharacters(line)}\n`).join('')));
-
-/** Joins the ranges that overlap. */
-function restorable({ ranges }: Catalog): { from: Point; to: Point }[] {
-  const spans: { from: Point; to: Point }[] = [];
-  for (const { full, end } of ranges) {
-    const last = spans.at(-1);
-    const overlaps = last !== undefined && full.revision <= last.to.revision && full.timeMs <= last.to.timeMs;
-    if (!overlaps) spans.push({ from: full, to: end });
-    else if (end.timeMs >= last.to.timeMs) last.to = end;
-  }
-  return spans;
-}
 
 type Incomplete = Missing & { readonly until: Point | undefined };
 
@@ -70,8 +68,8 @@ const inspecting =
 const catalogJson = (catalog: Catalog) => ({
   history: catalog.history,
   ...(catalog.hasDiverged && { diverged: true }),
-  restorable: restorable(catalog).map(({ from, to }) => ({ from: pointJson(from), to: pointJson(to) })),
-  gaps: catalog.gaps.map(({ from, to, cause }) => ({ from: pointJson(from), to: pointJson(to), cause })),
+  restorable: catalog.restorable.map(({ from, to }) => ({ from: pointJson(from), to: pointJson(to) })),
+  gaps: catalog.gaps.map(gapJson),
   ...(incomplete(catalog).length > 0 && {
     incomplete: incomplete(catalog).map(({ until, ...one }) => ({ ...one, until: until && pointJson(until) })),
   }),
@@ -83,7 +81,7 @@ const catalogLines = (catalog: Catalog): string[] => [
   `History ${catalog.history}`,
   ...(catalog.hasDiverged ? ['  ended       the cluster was rolled back or rejoined, and a new history began'] : []),
   ...(catalog.ranges.length === 0 ? ['  restorable  nothing: no full snapshot has been completed'] : []),
-  ...restorable(catalog).map(({ from, to }) => `  restorable  ${pointText(from)} to ${pointText(to)}`),
+  ...catalog.restorable.map(({ from, to }) => `  restorable  ${pointText(from)} to ${pointText(to)}`),
   ...incomplete(catalog).map((one) => `  INCOMPLETE  ${incompleteText(one)}`),
   ...catalog.gaps.map((gap) => `  GAP         ${gapText(gap)}`),
   ...catalog.ranges.map(({ full }) => `  snapshot    ${pointText(full)}, ${sizeText(full.bytes)}, ID ${fullId(full)}`),
@@ -94,10 +92,22 @@ export const list = inspecting(async (_, catalogs, isJson) => {
   writeLines(isJson ? [JSON.stringify({ histories: catalogs.map(catalogJson) })] : catalogs.flatMap(catalogLines));
 });
 
-export const verify = inspecting(async (repository, catalogs, isJson) => {
+/** A running writer may store a snapshot shortly before the log that leads to it, so such a gap gets time to close. */
+async function settled(repository: Repository, listed: Catalog): Promise<Catalog> {
+  let catalog = listed;
+  for (let i = 0; i < SETTLE_ATTEMPTS && catalog.gaps.some(({ cause }) => cause === 'behind'); i++) {
+    await sleep(realTimers, SETTLE_PAUSE_MS);
+    catalog = await repository.catalog(catalog.history, NEVER);
+  }
+  return catalog;
+}
+
+export const verify = inspecting(async (repository, listed, isJson) => {
+  const catalogs = await Promise.all(listed.map((catalog) => settled(repository, catalog)));
   const objects = catalogs.flatMap(({ ranges, log }) => [...ranges.map((r) => r.full), ...log.map((s) => s.object)]);
   const bytes = bytesOf(objects);
   const problems: string[] = [];
+  const gaps: object[] = [];
   await withProgress('Verifying', 'bytes', async ({ update }) => {
     let done = 0;
     const onRead = (size: number): void => {
@@ -105,15 +115,17 @@ export const verify = inspecting(async (repository, catalogs, isJson) => {
       update(done, bytes);
     };
     for (const catalog of catalogs) {
-      const { history, ranges, gaps } = catalog;
+      const { history, ranges } = catalog;
       if (ranges.length === 0) problems.push(`${history} has no full snapshot, so nothing can be restored`);
-      problems.push(...gaps.map((gap) => `${history} has a gap from ${gapText(gap)}`));
-      for (const one of incomplete(catalog))
-        if (one.until === undefined) problems.push(`${history} ${incompleteText(one)}`);
-      problems.push(...(await verifyHistory(repository, catalog, onRead, NEVER)));
+      const damage = new Damage();
+      problems.push(...(await verifyHistory(repository, catalog, onRead, NEVER, damage)));
+      const found = [...catalog.gaps, ...damage.gapsIn(catalog)].sort((a, b) => a.firstRevision - b.firstRevision);
+      problems.push(...found.map((gap) => `${history} has a gap from ${gapText(gap)}`));
+      problems.push(...incomplete(catalog).map((one) => `${history} ${incompleteText(one)}`));
+      gaps.push(...found.map((gap) => ({ history, ...gapJson(gap) })));
     }
   });
-  if (isJson) writeLines([JSON.stringify({ objects: objects.length, bytes, problems })]);
+  if (isJson) writeLines([JSON.stringify({ objects: objects.length, bytes, problems, gaps })]);
   else if (problems.length > 0) writeLines(problems);
   else writeLines([`The backup is intact: ${objects.length} objects, ${sizeText(bytes)}`]);
   if (problems.length === 0) return;

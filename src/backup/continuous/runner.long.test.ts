@@ -364,7 +364,8 @@ describe('a backup to a slow target', () => {
     for (let i = 0; i < 80; i++) {
       await world.advance(random.below(20_000));
       const objects = [...store.objects].map(([key, { length }]) => ({ key, bytes: length }));
-      expect(catalogOf('v1-1-1', objects).gaps).toEqual([]);
+      // A slow target may get a snapshot before the log that leads to it.
+      expect(catalogOf('v1-1-1', objects).gaps.filter(({ cause }) => cause !== 'behind')).toEqual([]);
       expectTimely(nowMs() - stats.lastFullMs, latencyMs);
       expect(objects.length < 600 || warnings.length > 0).toBe(true);
     }

@@ -49,6 +49,17 @@ describe('the catalog', () => {
     expect(catalog.gaps).toMatchObject([{ cause: 'compacted', from: { revision: 30 }, to: { revision: 70 } }]);
   });
 
+  it('finds the gap before a snapshot that no log object follows yet', () => {
+    const gap = { cause: 'compacted', firstRevision: 31, lastRevision: 69 };
+    expect(listed([...start, full(B, 2, 70)]).gaps).toMatchObject([gap]);
+    expect(listed([...start, full(A, 5, 70)]).gaps).toMatchObject([{ ...gap, cause: 'behind' }]);
+  });
+
+  it('extends a gap to the next snapshot, because the log before that cannot be restored', () => {
+    const { gaps } = listed([...start, object(A, 3, 4, 40, 60), full(A, 4, 55)]);
+    expect(gaps).toMatchObject([{ cause: 'missing', firstRevision: 31, lastRevision: 54 }]);
+  });
+
   it('joins nothing to a history that the cluster has left, if an earlier release appends to it', () => {
     const catalog = listed([
       ...start,

@@ -28,15 +28,27 @@ export interface Range {
   readonly missing: readonly Missing[];
 }
 
-export interface Gap {
-  /**
-   * The cluster compacted the changes before they were copied, objects have disappeared from the target, or a release
-   * before 0.2.0 has appended to a history that the cluster had left. [compat:data] For `restarted`, see `gapBeforeLog`.
-   */
-  readonly cause: 'compacted' | 'missing' | 'diverged' | 'restarted';
-  /** The last point before the gap, and the first one after it. */
+/** Every revision from `from` to `to` can be restored. */
+export interface Span {
   readonly from: Point;
   readonly to: Point;
+}
+
+export interface Gap {
+  readonly from: Point;
+  readonly to: Point;
+  /**
+   * - `compacted`: the cluster compacted the changes before they were copied.
+   * - `missing`: objects have disappeared from the target.
+   * - `behind`: the log ends before a full snapshot. A running writer closes this gap.
+   * - `diverged`: a release before 0.2.0 has appended to a history that the cluster had left. [compat:data]
+   * - `restarted`: see `causeBeforeLog`.
+   * - `damaged`: objects cannot be read, which no listing shows (damage.ts).
+   */
+  readonly cause: 'compacted' | 'missing' | 'behind' | 'diverged' | 'restarted' | 'damaged';
+  /** The revisions between `from` and `to` that cannot be restored, both inclusive. There are none if only times are lost. */
+  readonly firstRevision: number;
+  readonly lastRevision: number;
 }
 
 export interface Catalog {
@@ -45,6 +57,9 @@ export interface Catalog {
   readonly ranges: readonly Range[];
   /** In order of sequence numbers, without overlap. */
   readonly log: readonly Slice[];
+  /** The ranges, joined where they overlap. */
+  readonly restorable: readonly Span[];
+  /** Invariant: every revision from the backup's beginning to its newest one is in `restorable` or in a gap. */
   readonly gaps: readonly Gap[];
   /** All log objects, including those that are not part of `log`. */
   readonly logObjects: readonly LogObject[];
@@ -74,7 +89,6 @@ export function catalogOf(history: string, objects: readonly StoredObject[]): Ca
   const log = logOf(runs);
   const lastEpoch = Math.min(...objects.flatMap((object) => parseDiverged(object) ?? []));
   const areApart: AreApart = (a, b) => epochOf(a) > lastEpoch !== epochOf(b) > lastEpoch;
-  const gaps = log.flatMap((slice, i) => gapBetween(log[i - 1], slice, areApart) ?? []);
   const fulls = objects.flatMap((object) => parseFull(object) ?? []);
   fulls.sort(
     (a, b) => a.revision - b.revision || a.seq - b.seq || a.timeMs - b.timeMs || compareRuns(a.runId, b.runId),
@@ -84,8 +98,13 @@ export function catalogOf(history: string, objects: readonly StoredObject[]): Ca
     const range = rangeOf(full, log, areApart);
     return { ...range, missing: missingIn(full, log[range.to - 1]?.to ?? -1, markers) };
   });
-  gaps.unshift(...gapBeforeLog(ranges, log[0]));
-  return { history, ranges, log, gaps, logObjects, merged, markers, hasDiverged: Number.isFinite(lastEpoch) };
+  const chains = chainsOf(ranges);
+  const restorable = chains.map(({ first, furthest }) => ({ from: first.full, to: furthest.end }));
+  const gaps = chains.flatMap(
+    ({ furthest }, i) => gapAfter(furthest, chains[i + 1]?.first.full, { log, ranges, areApart }) ?? [],
+  );
+  const hasDiverged = Number.isFinite(lastEpoch);
+  return { history, ranges, log, restorable, gaps, logObjects, merged, markers, hasDiverged };
 }
 
 /**
@@ -118,31 +137,81 @@ function logOf(runs: ReadonlyMap<string, readonly LogObject[]>): Slice[] {
   return parts.reverse().flat();
 }
 
-/**
- * The gap directly after the oldest snapshot, which no slice precedes.
- *
- * Writers that find the target empty at the same time each begin with their own snapshot, in the same epoch, and only one
- * of their runs becomes the log. An older snapshot of another is then one more point that can be restored. Nothing is lost,
- * provided that some snapshot leads into the log.
- */
-function gapBeforeLog(ranges: readonly Range[], first: Slice | undefined): Gap[] {
-  const [oldest] = ranges;
-  if (oldest?.to !== 0 || first === undefined) return [];
-  const { run, after, fromMs } = first.object;
-  const bounds = { from: oldest.end, to: { revision: after, timeMs: fromMs } };
-  if (first.from > oldest.full.seq) return [{ cause: 'missing', ...bounds }];
-  const starts = [run.id, ...ranges.filter(({ full }) => full.revision === after).map(({ full }) => full.runId)];
-  if (starts.every((id) => epochOf(id) > epochOf(oldest.full.runId))) return [{ cause: 'compacted', ...bounds }];
-  return ranges.some(({ from, to }) => to > from) ? [] : [{ cause: 'restarted', ...bounds }];
+/** Ranges that overlap. */
+interface Chain {
+  readonly first: Range;
+  furthest: Range;
 }
 
-function gapBetween(before: Slice | undefined, { object, from }: Slice, areApart: AreApart): Gap | undefined {
-  if (before === undefined) return undefined;
-  const isMissing = from !== before.to + 1;
-  const to = { revision: object.after, timeMs: object.fromMs };
-  if (areApart(before.object.run.id, object.run.id)) return { cause: 'diverged', from: endOf(before), to };
-  if (!isMissing && object.after <= before.object.revision) return undefined;
-  return { cause: isMissing ? 'missing' : 'compacted', from: endOf(before), to };
+function chainsOf(ranges: readonly Range[]): Chain[] {
+  const chains: Chain[] = [];
+  for (const range of ranges) {
+    const chain = chains.at(-1);
+    if (chain === undefined || !overlaps(chain.furthest, range)) chains.push({ first: range, furthest: range });
+    else if ((range.end.revision - chain.furthest.end.revision || range.to - chain.furthest.to) >= 0)
+      chain.furthest = range;
+  }
+  return chains;
+}
+
+/** The times decide only where the log is interrupted between the two, because a clock may have stepped. */
+function overlaps(before: Range, next: Range): boolean {
+  const isInterrupted = next.from >= before.to && next.to > before.to;
+  return next.full.revision <= before.end.revision && (!isInterrupted || next.full.timeMs <= before.end.timeMs);
+}
+
+interface Listing {
+  readonly log: readonly Slice[];
+  readonly ranges: readonly Range[];
+  readonly areApart: AreApart;
+}
+
+/** What cannot be restored between the end of a chain and the `next` snapshot, or else the end of the log. */
+function gapAfter(before: Range, next: Full | undefined, listing: Listing): Gap | undefined {
+  const { log } = listing;
+  const { end: from } = before;
+  const cause = causeAfter(before, next, listing);
+  const firstRevision = from.revision + 1;
+  // After `restarted`, the backup begins with the next snapshot, and nothing is lost.
+  if (next !== undefined)
+    return cause === 'restarted'
+      ? undefined
+      : { cause, from, to: next, firstRevision, lastRevision: next.revision - 1 };
+  if (before.to === log.length) return undefined;
+  const to = endOf(log.at(-1) as Slice);
+  const isLater = (to.revision - from.revision || to.timeMs - from.timeMs) > 0;
+  return isLater ? { cause, from, to, firstRevision, lastRevision: to.revision } : undefined;
+}
+
+function causeAfter({ full, to }: Range, next: Full | undefined, listing: Listing): Gap['cause'] {
+  const { log, areApart } = listing;
+  const [last, following] = [log[to - 1], log[to]];
+  if (last === undefined) return causeBeforeLog(full, next, listing);
+  if (following === undefined) {
+    // A run begins with a snapshot only if it cannot continue the log.
+    const beginsRun = next?.seq === last.to + 1 && epochOf(next.runId) > epochOf(last.object.run.id);
+    return beginsRun ? 'compacted' : 'behind';
+  }
+  if (areApart(full.runId, following.object.run.id)) return 'diverged';
+  return following.from === last.to + 1 ? 'compacted' : 'missing';
+}
+
+/**
+ * Why a snapshot that no slice precedes does not lead into the log.
+ *
+ * Writers that find the target empty at the same time each begin with their own snapshot, in the same epoch, and only one
+ * of their runs becomes the log. An older snapshot of another is then one more point that can be restored.
+ */
+function causeBeforeLog(full: Full, next: Full | undefined, { log: [first], ranges }: Listing): Gap['cause'] {
+  const isLater = (runId: string): boolean => epochOf(runId) > epochOf(full.runId);
+  if (first === undefined) {
+    if (next === undefined || next.seq > 0) return 'behind';
+    return isLater(next.runId) ? 'compacted' : 'restarted';
+  }
+  if (first.from > full.seq) return 'missing';
+  const { run, after } = first.object;
+  const starts = [run.id, ...ranges.filter((one) => one.full.revision === after).map((one) => one.full.runId)];
+  return starts.every(isLater) ? 'compacted' : 'restarted';
 }
 
 /**

@@ -31,6 +31,8 @@ export interface OpenedBackup {
 export const GAP_CAUSES = {
   compacted: 'history was compacted before it was copied',
   missing: 'objects are missing',
+  behind: 'the newest objects of the change log are missing, or were not written',
+  damaged: 'objects cannot be read',
   diverged: 'the cluster was rolled back, and the later changes belong to another timeline',
   restarted: 'another writer began the backup at the same time, from its own full snapshot',
 } as const;

@@ -3,7 +3,8 @@
 import { ChangeBatch } from '../../../proto/gen/changes.js';
 import { CorruptionError } from '../../errors.js';
 import { MissingObjectError } from '../../runtime/object-store.js';
-import type { Catalog, Slice } from './catalog.js';
+import type { Catalog, Point, Slice } from './catalog.js';
+import { Damage } from './damage.js';
 import { KeyVersions } from './key-versions.js';
 import { DAMAGE_ADVICE } from './log-object.js';
 import { isPartial } from './missing-markers.js';
@@ -12,16 +13,18 @@ import type { Repository } from './repository.js';
 import { readLog } from './restore-point.js';
 
 /**
- * Resolves to a message for each damaged or missing object, and for each mix of two timelines; gaps are in the catalog.
- * `onRead` gets the size of each object when it is done. Rejects for a wrong key, a newer format or a failing target.
+ * Resolves to a message for each damaged or missing object, and for each mix of two timelines. The gaps are in the
+ * catalog and in `damage`, to which it adds those objects. `onRead` gets the size of each object when it is done.
+ * Rejects for a wrong key, a newer format or a failing target.
  */
 export function verifyHistory(
   repository: Repository,
   catalog: Catalog,
   onRead: (bytes: number) => void,
   signal: AbortSignal,
+  damage: Damage = new Damage(),
 ): Promise<string[]> {
-  return new Verification(repository, catalog, onRead, signal).run();
+  return new Verification(repository, catalog, onRead, signal, damage).run();
 }
 
 /** Replays the log in order, and reads each full snapshot when the log reaches its revision. */
@@ -30,13 +33,21 @@ class Verification {
   readonly #catalog: Catalog;
   readonly #onRead: (bytes: number) => void;
   readonly #signal: AbortSignal;
+  readonly #damage: Damage;
   readonly #problems: string[] = [];
   /** The snapshots that have not been read yet, oldest first. */
   readonly #fulls: Full[];
   /** The last snapshot with the log up to `revision`. Undefined after a gap or a problem, until the next snapshot. */
   #state: { readonly base: Full; readonly keys: KeyVersions; revision: number } | undefined;
 
-  constructor(repository: Repository, catalog: Catalog, onRead: (bytes: number) => void, signal: AbortSignal) {
+  constructor(
+    repository: Repository,
+    catalog: Catalog,
+    onRead: (bytes: number) => void,
+    signal: AbortSignal,
+    damage: Damage,
+  ) {
+    this.#damage = damage;
     this.#repository = repository;
     this.#catalog = catalog;
     this.#onRead = onRead;
@@ -46,29 +57,34 @@ class Verification {
 
   async run(): Promise<string[]> {
     for (const slice of this.#catalog.log) {
-      await this.#check(this.#readSlice(slice), (now) => (now.log[0]?.from ?? 0) > slice.to);
+      let lastRead: Point | undefined;
+      const reading = this.#readSlice(slice, (point) => {
+        lastRead = point;
+      });
+      const outcome = await this.#check(reading, (now) => (now.log[0]?.from ?? 0) > slice.to);
+      if (outcome === 'damaged') this.#damage.slices.set(slice, lastRead);
       this.#onRead(slice.object.bytes);
     }
     await this.#readFullsUpTo(Number.POSITIVE_INFINITY);
     return this.#problems;
   }
 
-  /** Resolves to whether the object was read. */
-  async #check(reading: Promise<void>, hasExpired: (now: Catalog) => boolean): Promise<boolean> {
+  async #check(reading: Promise<void>, hasExpired: (now: Catalog) => boolean): Promise<'read' | 'expired' | 'damaged'> {
     try {
       await reading;
-      return true;
+      return 'read';
     } catch (error) {
       const isMissing = error instanceof MissingObjectError;
       if (!isMissing && !(error instanceof CorruptionError)) throw error;
       // Retention may have removed the object since the listing.
-      if (!isMissing || !hasExpired(await this.#repository.catalog(this.#catalog.history, this.#signal)))
-        this.#problems.push(error.message);
-      return false;
+      if (isMissing && hasExpired(await this.#repository.catalog(this.#catalog.history, this.#signal)))
+        return 'expired';
+      this.#problems.push(error.message);
+      return 'damaged';
     }
   }
 
-  async #readSlice(slice: Slice): Promise<void> {
+  async #readSlice(slice: Slice, onBatch: (end: Point) => void): Promise<void> {
     const { object, from } = slice;
     let revision = from === object.first ? object.after : undefined;
     for await (const encoded of readLog(this.#repository, this.#catalog.history, [slice], this.#signal)) {
@@ -83,6 +99,7 @@ class Verification {
         );
       }
       revision = batch.revision;
+      onBatch({ revision, timeMs: batch.timeMs });
       await this.#replay(batch);
     }
   }
@@ -119,9 +136,10 @@ class Verification {
   async #readFull(full: Full): Promise<void> {
     const keys = new KeyVersions();
     const reading = keys.load(this.#repository.readFull(full, this.#signal).blocks());
-    const isRead = await this.#check(reading, (now) => (now.ranges[0]?.full.seq ?? 0) > full.seq);
+    const outcome = await this.#check(reading, (now) => (now.ranges[0]?.full.seq ?? 0) > full.seq);
     this.#onRead(full.bytes);
-    if (!isRead) return;
+    if (outcome === 'damaged') this.#damage.fulls.add(full);
+    if (outcome !== 'read') return;
     if (this.#catalog.ranges.some((one) => one.full === full && isPartial(one))) {
       this.#state = undefined;
       return;
