@@ -2,7 +2,7 @@
 
 import { ChangeBatch, type ChangesFragment, type ChangesRequestInit, ChangesService } from '../../proto/gen/changes.js';
 import { SnapshotBlock } from '../../proto/gen/snapshot.js';
-import type { ChangeSource, SourceOptions, SourceStatus } from '../../src/backup/changes/source.js';
+import type { ChangeSource, Copied, SourceOptions, SourceStatus } from '../../src/backup/changes/source.js';
 import { whenAborted } from '../../src/client/base/cancellation.js';
 import { pause } from '../../src/client/base/timing.js';
 import { type Connection, EndpointsConnection } from '../../src/client/connection/connection.js';
@@ -58,6 +58,10 @@ class RemoteSource implements ChangeSource {
     const { clusterId, incarnationId, ...revisions } = status;
     this.#identity = { clusterId, incarnationId };
     return { clusterId, incarnation: incarnationId, ...revisions };
+  }
+
+  async noteCopied(copied: Copied, signal: AbortSignal): Promise<void> {
+    await this.#connection.unary(ChangesService.status, { ...this.#identity, copied }, 'read', { signal });
   }
 
   /** A snapshot cannot continue on another member, so the caller must start again after a failure. */

@@ -278,6 +278,7 @@ export interface ChangesRequest {
   after: number;
   skipsUnreachable: boolean;
   skips: number;
+  copied: CopyPosition | undefined;
 }
 
 /** ChangesRequest as input to the encoder: omitted fields have their zero value. */
@@ -287,13 +288,14 @@ export interface ChangesRequestInit {
   after?: number | undefined;
   skipsUnreachable?: boolean | undefined;
   skips?: number | undefined;
+  copied?: CopyPositionInit | undefined;
 }
 
 export const ChangesRequest: Codec<ChangesRequest, ChangesRequestInit> = {
   name: 'hexkeep.changes.v1.ChangesRequest',
-  fields: { clusterId: 'bigint', incarnationId: 'bigint', after: 'number', skipsUnreachable: 'bool', skips: 'number' },
+  fields: { clusterId: 'bigint', incarnationId: 'bigint', after: 'number', skipsUnreachable: 'bool', skips: 'number', copied: () => CopyPosition },
   empty(): ChangesRequest {
-    return { clusterId: 0n, incarnationId: 0n, after: 0, skipsUnreachable: false, skips: 0 };
+    return { clusterId: 0n, incarnationId: 0n, after: 0, skipsUnreachable: false, skips: 0, copied: undefined };
   },
   encodeTo(m: ChangesRequestInit, w: Writer): Writer {
     if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(8).uint64(fromUnsigned(m.clusterId));
@@ -301,6 +303,7 @@ export const ChangesRequest: Codec<ChangesRequest, ChangesRequestInit> = {
     if (m.after !== undefined && m.after !== 0) writeNumber(w.uint32(24), m.after);
     if (m.skipsUnreachable === true) w.uint32(32).bool(m.skipsUnreachable);
     if (m.skips !== undefined && m.skips !== 0) w.uint32(40).uint32(m.skips);
+    if (m.copied !== undefined) CopyPosition.encodeTo(m.copied, w.uint32(50).fork()).ldelim();
     return w;
   },
   encode(m: ChangesRequestInit): Uint8Array {
@@ -330,11 +333,124 @@ export const ChangesRequest: Codec<ChangesRequest, ChangesRequestInit> = {
         case 40:
           m.skips = r.uint32();
           break;
+        case 50:
+          m.copied = CopyPosition.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5]);
+          skipField(r, tag, [1,2,3,4,5,6]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.changes.v1.ChangesRequest');
+    return m;
+  },
+};
+
+export interface CopyPosition {
+  name: string;
+  isStandby: boolean;
+  revision: number;
+  timeMs: number;
+}
+
+/** CopyPosition as input to the encoder: omitted fields have their zero value. */
+export interface CopyPositionInit {
+  name?: string | undefined;
+  isStandby?: boolean | undefined;
+  revision?: number | undefined;
+  timeMs?: number | undefined;
+}
+
+export const CopyPosition: Codec<CopyPosition, CopyPositionInit> = {
+  name: 'hexkeep.changes.v1.CopyPosition',
+  fields: { name: 'string', isStandby: 'bool', revision: 'number', timeMs: 'number' },
+  empty(): CopyPosition {
+    return { name: '', isStandby: false, revision: 0, timeMs: 0 };
+  },
+  encodeTo(m: CopyPositionInit, w: Writer): Writer {
+    if (m.name !== undefined && m.name.length > 0) w.uint32(10).string(m.name);
+    if (m.isStandby === true) w.uint32(16).bool(m.isStandby);
+    if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(24), m.revision);
+    if (m.timeMs !== undefined && m.timeMs !== 0) writeNumber(w.uint32(32), m.timeMs);
+    return w;
+  },
+  encode(m: CopyPositionInit): Uint8Array {
+    return encodeMessage(m, CopyPosition.encodeTo);
+  },
+  decode(bytes: Uint8Array): CopyPosition {
+    return CopyPosition.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): CopyPosition {
+    if (end > r.len) throw new RangeError('truncated hexkeep.changes.v1.CopyPosition');
+    const m = CopyPosition.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.name = r.string();
+          break;
+        case 16:
+          m.isStandby = r.bool();
+          break;
+        case 24:
+          m.revision = readUint64(r);
+          break;
+        case 32:
+          m.timeMs = readUint64(r);
+          break;
+        default:
+          skipField(r, tag, [1,2,3,4]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.changes.v1.CopyPosition');
+    return m;
+  },
+};
+
+export interface HoldTable {
+  positions: CopyPosition[];
+  overdueRevision: number;
+}
+
+/** HoldTable as input to the encoder: omitted fields have their zero value. */
+export interface HoldTableInit {
+  positions?: readonly CopyPositionInit[] | undefined;
+  overdueRevision?: number | undefined;
+}
+
+export const HoldTable: Codec<HoldTable, HoldTableInit> = {
+  name: 'hexkeep.changes.v1.HoldTable',
+  fields: { positions: [() => CopyPosition], overdueRevision: 'number' },
+  empty(): HoldTable {
+    return { positions: [], overdueRevision: 0 };
+  },
+  encodeTo(m: HoldTableInit, w: Writer): Writer {
+    if (m.positions !== undefined) for (const v of m.positions) CopyPosition.encodeTo(v, w.uint32(10).fork()).ldelim();
+    if (m.overdueRevision !== undefined && m.overdueRevision !== 0) writeNumber(w.uint32(16), m.overdueRevision);
+    return w;
+  },
+  encode(m: HoldTableInit): Uint8Array {
+    return encodeMessage(m, HoldTable.encodeTo);
+  },
+  decode(bytes: Uint8Array): HoldTable {
+    return HoldTable.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): HoldTable {
+    if (end > r.len) throw new RangeError('truncated hexkeep.changes.v1.HoldTable');
+    const m = HoldTable.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.positions.push(CopyPosition.decodeFrom(r, r.uint32() + r.pos));
+          break;
+        case 16:
+          m.overdueRevision = readUint64(r);
+          break;
+        default:
+          skipField(r, tag, [1,2]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.changes.v1.HoldTable');
     return m;
   },
 };

@@ -1251,6 +1251,7 @@ export interface StoreReport {
   movedBytes: number;
   earlyCompactions: number;
   earlyCompactionAgeMs: number;
+  holds: CompactionHold[];
 }
 
 /** StoreReport as input to the encoder: omitted fields have their zero value. */
@@ -1267,13 +1268,14 @@ export interface StoreReportInit {
   movedBytes?: number | undefined;
   earlyCompactions?: number | undefined;
   earlyCompactionAgeMs?: number | undefined;
+  holds?: readonly CompactionHoldInit[] | undefined;
 }
 
 export const StoreReport: Codec<StoreReport, StoreReportInit> = {
   name: 'hexkeep.diagnostics.v1.StoreReport',
-  fields: { sizeBytes: 'number', inUseBytes: 'number', quotaBytes: 'number', keys: 'number', revision: 'number', compactRevision: 'number', hasAutoCompaction: 'bool', growthBytes: 'number', growthMs: 'number', movedBytes: 'number', earlyCompactions: 'number', earlyCompactionAgeMs: 'number' },
+  fields: { sizeBytes: 'number', inUseBytes: 'number', quotaBytes: 'number', keys: 'number', revision: 'number', compactRevision: 'number', hasAutoCompaction: 'bool', growthBytes: 'number', growthMs: 'number', movedBytes: 'number', earlyCompactions: 'number', earlyCompactionAgeMs: 'number', holds: [() => CompactionHold] },
   empty(): StoreReport {
-    return { sizeBytes: 0, inUseBytes: 0, quotaBytes: 0, keys: 0, revision: 0, compactRevision: 0, hasAutoCompaction: false, growthBytes: 0, growthMs: 0, movedBytes: 0, earlyCompactions: 0, earlyCompactionAgeMs: 0 };
+    return { sizeBytes: 0, inUseBytes: 0, quotaBytes: 0, keys: 0, revision: 0, compactRevision: 0, hasAutoCompaction: false, growthBytes: 0, growthMs: 0, movedBytes: 0, earlyCompactions: 0, earlyCompactionAgeMs: 0, holds: [] };
   },
   encodeTo(m: StoreReportInit, w: Writer): Writer {
     if (m.sizeBytes !== undefined && m.sizeBytes !== 0) writeNumber(w.uint32(8), m.sizeBytes);
@@ -1288,6 +1290,7 @@ export const StoreReport: Codec<StoreReport, StoreReportInit> = {
     if (m.movedBytes !== undefined && m.movedBytes !== 0) writeNumber(w.uint32(80), m.movedBytes);
     if (m.earlyCompactions !== undefined && m.earlyCompactions !== 0) writeNumber(w.uint32(88), m.earlyCompactions);
     if (m.earlyCompactionAgeMs !== undefined && m.earlyCompactionAgeMs !== 0) writeNumber(w.uint32(96), m.earlyCompactionAgeMs);
+    if (m.holds !== undefined) for (const v of m.holds) CompactionHold.encodeTo(v, w.uint32(106).fork()).ldelim();
     return w;
   },
   encode(m: StoreReportInit): Uint8Array {
@@ -1338,11 +1341,69 @@ export const StoreReport: Codec<StoreReport, StoreReportInit> = {
         case 96:
           m.earlyCompactionAgeMs = readUint64(r);
           break;
+        case 106:
+          m.holds.push(CompactionHold.decodeFrom(r, r.uint32() + r.pos));
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.StoreReport');
+    return m;
+  },
+};
+
+export interface CompactionHold {
+  holder: string;
+  revision: number;
+  ageMs: number;
+}
+
+/** CompactionHold as input to the encoder: omitted fields have their zero value. */
+export interface CompactionHoldInit {
+  holder?: string | undefined;
+  revision?: number | undefined;
+  ageMs?: number | undefined;
+}
+
+export const CompactionHold: Codec<CompactionHold, CompactionHoldInit> = {
+  name: 'hexkeep.diagnostics.v1.CompactionHold',
+  fields: { holder: 'string', revision: 'number', ageMs: 'number' },
+  empty(): CompactionHold {
+    return { holder: '', revision: 0, ageMs: 0 };
+  },
+  encodeTo(m: CompactionHoldInit, w: Writer): Writer {
+    if (m.holder !== undefined && m.holder.length > 0) w.uint32(10).string(m.holder);
+    if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(16), m.revision);
+    if (m.ageMs !== undefined && m.ageMs !== 0) writeNumber(w.uint32(24), m.ageMs);
+    return w;
+  },
+  encode(m: CompactionHoldInit): Uint8Array {
+    return encodeMessage(m, CompactionHold.encodeTo);
+  },
+  decode(bytes: Uint8Array): CompactionHold {
+    return CompactionHold.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): CompactionHold {
+    if (end > r.len) throw new RangeError('truncated hexkeep.diagnostics.v1.CompactionHold');
+    const m = CompactionHold.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.holder = r.string();
+          break;
+        case 16:
+          m.revision = readUint64(r);
+          break;
+        case 24:
+          m.ageMs = readUint64(r);
+          break;
+        default:
+          skipField(r, tag, [1,2,3]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.CompactionHold');
     return m;
   },
 };

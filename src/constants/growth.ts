@@ -32,6 +32,13 @@ export const growthLimits = {
   /** How long a write waits for a compaction to free the quota before it is refused, and how often it looks. */
   historyWaitMs: fixed(5_000, TIMEOUT),
   historyPollMs: fixed(5, NO_BRANCH),
+  /** How often a backup or a standby reports its position, and for how long after that timed compactions wait for it. */
+  holdReportMs: fixed(10_000, NO_BRANCH),
+  holdMsMax: fixed(7 * 24 * 3_600_000, POLICY),
+  holdExchangeTimeoutMs: fixed(2_000, TIMEOUT),
+  /** A member keeps the positions of this many backups and standbys, under names of at most this length. */
+  holdersMax: fixed(64, POLICY),
+  holderNameLengthMax: fixed(512, NO_BRANCH),
   /** How long the keys of an operator's move are measured, if they might not fit. */
   moveMeasureMs: fixed(3_000, POLICY),
   /** The consecutive samples in which the data must fit before NOSPACE is disarmed. */

@@ -84,7 +84,7 @@ export async function completeCompaction(
   return behind.length > 0;
 }
 
-type WithRuntime = Services & Pick<NodeServices, 'config' | 'runtime' | 'jobs' | 'historyBound'>;
+type WithRuntime = Services & Pick<NodeServices, 'config' | 'runtime' | 'jobs' | 'historyBound' | 'holds'>;
 
 const FOLLOW_MS = 1_000;
 
@@ -112,10 +112,23 @@ const REVISION_CHECK_MS = 5 * 60_000;
  */
 const SAMPLES_PER_INTERVAL = 10;
 
+/** Compacts up to `due`, but not past what a backup or a standby has copied. */
+async function compactCopied(services: WithRuntime, due: number): Promise<void> {
+  const { holds, router, runtime } = services;
+  const revision = (await holds?.allowedRevision(due)) ?? due;
+  for (const { holder, revision: copiedRevision, ageMs } of holds?.waitedFor ?? []) {
+    const fields = { holder, copiedRevision, secondsSinceProgress: Math.round(ageMs / 1_000), dueRevision: due };
+    runtime.logger.info(fields, 'auto-compaction: waiting for a backup or a standby');
+  }
+  if (revision <= Math.max(0, router.system.store.compactRevision)) return;
+  await compactUnlessDone(services, revision);
+  runtime.logger.info({ revision }, 'auto-compaction: compacted');
+}
+
 /** Auto-compaction by age or by number of revisions (etcd's two modes). Only the system group's leader compacts. */
 function startAutoCompaction(services: WithRuntime): void {
   const { config, router, revisions, runtime, jobs } = services;
-  const { clock, logger } = runtime;
+  const { clock } = runtime;
   const { store } = router.system;
   const mode = config.autoCompaction;
   if (mode.mode === 'off') return;
@@ -131,8 +144,7 @@ function startAutoCompaction(services: WithRuntime): void {
       },
       async run(_, revision) {
         const beganMs = clock.monotonicMs();
-        await compactUnlessDone(services, revision);
-        logger.info({ revision }, 'auto-compaction: compacted');
+        await compactCopied(services, revision);
         lastMs = beganMs;
       },
     });

@@ -1,5 +1,6 @@
 // Auto-compaction by size: a member compacts the oldest history before it fills the member's space quota
-// (docs/design/limits.md).
+// (docs/design/limits.md). Without --compact-before-quota, that applies only to the history that a timed compaction has
+// left for a backup or a standby.
 
 import { AlarmType } from '../../proto/gen/rpc.js';
 import { getOrAdd } from '../collections.js';
@@ -16,7 +17,7 @@ import { compactUnlessDone } from './compaction.js';
 import { canMakeRoom, excessHistory, historyBytesOf, type QuotaUse, revisionAfter } from './history-budget.js';
 import type { NodeServices, SizeCompaction } from './node-services.js';
 
-type Services = Pick<NodeServices, 'memberId' | 'router' | 'revisions' | 'runtime' | 'jobs' | 'peer'>;
+type Services = Pick<NodeServices, 'memberId' | 'router' | 'revisions' | 'runtime' | 'jobs' | 'peer' | 'holds'>;
 
 type Store = GroupHandle['store'];
 
@@ -32,6 +33,7 @@ export class HistoryBound implements SizeCompaction {
   compactions = 0;
   /** When it made the last one, on the monotonic clock. */
   lastMs: number | undefined;
+  readonly boundsAllHistory: boolean;
   readonly #services: Services;
   /** Starts a check unless one is running. */
   #check: () => void = () => {};
@@ -44,7 +46,8 @@ export class HistoryBound implements SizeCompaction {
   /** The most that the current keys have taken since this member last compacted, as far as the store still holds it. */
   #peakKeysBytes = 0;
 
-  constructor(services: Services) {
+  constructor(services: Services, boundsAllHistory: boolean) {
+    this.boundsAllHistory = boundsAllHistory;
     this.#services = services;
     const serve = async (body: Uint8Array): Promise<Uint8Array> => {
       const [bytes = 0] = unpackNumbers(body, 1);
@@ -61,7 +64,7 @@ export class HistoryBound implements SizeCompaction {
 
   /** The part of the used quota that compactions can free. */
   get historyBytes(): number {
-    return this.#mayCompact ? this.#use().historyBytes : 0;
+    return this.boundsAllHistory && this.#mayCompact ? this.#use().historyBytes : 0;
   }
 
   /**
@@ -98,6 +101,7 @@ export class HistoryBound implements SizeCompaction {
 
   /** Like `makeRoom`, at any member. The caller must check again after true, because the request is shared or has failed. */
   makeRoomAt(id: NodeId, bytes: number): Promise<boolean> {
+    if (this.#revisionMax === 0) return Promise.resolve(false);
     if (id === this.#services.memberId) return this.makeRoom(bytes);
     return getOrAdd(this.#requests, id, () => this.#request(id, bytes).finally(() => this.#requests.delete(id)));
   }
@@ -164,9 +168,10 @@ export class HistoryBound implements SizeCompaction {
     const stores = this.#stores;
     const compacted = Math.max(0, store.compactRevision, ...stores.map((one) => one.compactRevision));
     const newest = Math.max(...stores.map((one) => one.revision));
-    if (newest <= compacted) return false;
+    if (Math.min(newest, this.#revisionMax) <= compacted) return false;
     const bytesAfter = (revision: number): number => stores.reduce((sum, one) => sum + one.bytesAfter(revision), 0);
-    const revision = store.abandoned.next(revisionAfter({ compacted, newest, bytesAfter }, bytes));
+    const wanted = revisionAfter({ compacted, newest, bytesAfter }, bytes);
+    const revision = store.abandoned.next(Math.min(wanted, this.#revisionMax));
     const use = this.#use();
     if (await compactUnlessDone(this.#services, revision)) {
       this.compactions++;
@@ -180,10 +185,18 @@ export class HistoryBound implements SizeCompaction {
     return true;
   }
 
+  /** How far this member may compact. */
+  get #revisionMax(): number {
+    return this.boundsAllHistory ? Number.POSITIVE_INFINITY : (this.#services.holds?.overdueRevision ?? 0);
+  }
+
   /** A standby follows the compactions of its source, and a learner's quota refuses no write. */
   get #mayCompact(): boolean {
     const { memberId, router } = this.#services;
     const { quotaBytes, standby, memberTable } = router.system.store;
+    const revisionMax = this.#revisionMax;
+    const canFree = (one: Store): boolean => one.compactRevision < revisionMax || one.historyRemoval !== undefined;
+    if (!this.boundsAllHistory && (revisionMax === 0 || !this.#stores.some(canFree))) return false;
     return quotaBytes > 0 && !standby.isReadOnly && memberTable.members.get(memberId)?.isLearner !== true;
   }
 

@@ -31,11 +31,33 @@ type LinkFigures = Pick<
 
 /** See history-bound.ts. */
 export interface SizeCompaction {
+  /** Whether it compacts history of any age, and not only what has been held for a backup or a standby. */
+  readonly boundsAllHistory: boolean;
   readonly compactions: number;
   readonly lastMs: number | undefined;
   readonly historyBytes: number;
   start(): void;
   makeRoomAt(member: bigint, bytes: number): Promise<boolean>;
+}
+
+/** A backup or a standby, which has copied the changes up to `revision` and said so `ageMs` ago. */
+export interface Hold {
+  readonly holder: string;
+  readonly isStandby: boolean;
+  readonly revision: number;
+  readonly ageMs: number;
+}
+
+/** See compaction-holds.ts. */
+export interface Holds {
+  /** The revision of the newest timed compaction that has had to wait; 0 if none has. Invariant: it never decreases. */
+  readonly overdueRevision: number;
+  readonly all: readonly Hold[];
+  /** Those that are behind `overdueRevision`. */
+  readonly waitedFor: readonly Hold[];
+  note(position: { readonly name: string; readonly isStandby: boolean; readonly revision: number }): void;
+  /** How far a timed compaction that is due up to this revision may go. */
+  allowedRevision(due: number): Promise<number>;
 }
 
 export interface NodeServices {
@@ -59,8 +81,11 @@ export interface NodeServices {
   /** Undefined with a single partition. */
   readonly driver?: Pick<PlacementDriver, 'view' | 'waiting'> | undefined;
   readonly space: ClusterSpace;
-  /** Undefined unless the member compacts before its quota is full. */
+  /** Undefined if the member never compacts by itself. */
   readonly historyBound?: SizeCompaction | undefined;
+  /** These two are undefined without timed compactions. For the second, see held-history.ts. */
+  readonly holds?: Holds | undefined;
+  readonly heldHistory?: { release(shortage: string): void } | undefined;
   readonly watch: WatchHub;
   readonly lessor: Lessor;
   readonly auth: Auth;

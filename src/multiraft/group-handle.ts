@@ -129,6 +129,8 @@ export const PeerMethod = {
   memberSpace: 122,
   /** To any member: compact until a write fits into its quota; see kv/history-bound.ts. */
   makeRoom: 123,
+  /** To any member: merge a HoldTable (proto/changes.proto), and return the result; see kv/compaction-holds.ts. */
+  compactionHolds: 127,
 } as const;
 /** Open-ended, because each release may add methods. @internal */
 export type PeerMethod = (typeof PeerMethod)[keyof typeof PeerMethod];

@@ -3,6 +3,8 @@
 import { Auth } from '../auth/auth.js';
 import { minTtlSeconds, type NodeConfig, upgradeFinishAfterMs } from '../config.js';
 import type { DataDirectory } from '../data-directory/data-directory.js';
+import { CompactionHolds } from '../kv/compaction-holds.js';
+import { HeldHistory } from '../kv/held-history.js';
 import { HistoryBound } from '../kv/history-bound.js';
 import type { NodeServices } from '../kv/node-services.js';
 import { CheckedClock } from '../kv/time/checked-clock.js';
@@ -77,9 +79,17 @@ export function createServices(options: ServicesOptions): {
   const upgrade = createUpgrade(options, jobs);
   const isSound = (id: bigint): boolean => (id === self || host.peer(id)?.up === true) && !host.disks.isStalled(id);
   const peer: NodeServices['peer'] = (id) => host.peer(id);
-  const historyBound = config.compactsBeforeQuota
-    ? new HistoryBound({ memberId: self, router, revisions, runtime, jobs, peer })
-    : undefined;
+  const checkedClock = new CheckedClock(runtime, {
+    self,
+    voters: () => system.store.confState.voters,
+    reportOf: (id) => host.peer(id)?.wall,
+  });
+  const forCompaction = { memberId: self, router, revisions, runtime, jobs, peer };
+  const isTimed = config.autoCompaction.mode !== 'off';
+  const holds = isTimed ? new CompactionHolds({ ...forCompaction, checkedClock, clusterId, config }) : undefined;
+  const heldHistory = holds && new HeldHistory({ ...forCompaction, disks: host.disks, space }, holds);
+  const isBySize = config.compactsBeforeQuota === true;
+  const historyBound = isTimed || isBySize ? new HistoryBound({ ...forCompaction, holds }, isBySize) : undefined;
   host.historyBound = historyBound;
   let crossPartitionWrites = 0;
   const services: NodeServices = {
@@ -87,11 +97,7 @@ export function createServices(options: ServicesOptions): {
     memberId: self,
     config,
     runtime,
-    checkedClock: new CheckedClock(runtime, {
-      self,
-      voters: () => system.store.confState.voters,
-      reportOf: (id) => host.peer(id)?.wall,
-    }),
+    checkedClock,
     router,
     jobs,
     rerouting: new Rerouting(router, runtime),
@@ -107,6 +113,8 @@ export function createServices(options: ServicesOptions): {
     driver: placement.driver,
     space,
     historyBound,
+    holds,
+    heldHistory,
     watch,
     lessor,
     auth,

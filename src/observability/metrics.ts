@@ -52,6 +52,7 @@ type Services = Pick<
   | 'driver'
   | 'failuresTolerated'
   | 'historyBound'
+  | 'holds'
   | 'jobs'
   | 'lessor'
   | 'links'
@@ -240,6 +241,19 @@ function addMvcc(sources: Sources, services: Services): void {
     'hexkeep_early_compactions_total',
     'Compactions that this member has made because history would have filled its quota.',
     () => services.historyBound?.compactions ?? 0,
+  );
+  const heldSeconds = (isStandby: boolean): number => {
+    const holds = services.holds?.waitedFor.filter((hold) => hold.isStandby === isStandby) ?? [];
+    return Math.max(0, ...holds.map(({ ageMs }) => ageMs / 1_000));
+  };
+  sources.gauges(
+    'hexkeep_compaction_held_seconds',
+    'Time since the last progress of a `backup` or a `standby` for which a timed compaction waits; 0 if it waits for none.',
+    'kind',
+    () => [
+      ['backup', heldSeconds(false)],
+      ['standby', heldSeconds(true)],
+    ],
   );
   sources.gauge('etcd_debugging_mvcc_keys_total', 'Total number of keys.', () =>
     sum(services, (group) => group.store.keyCount),

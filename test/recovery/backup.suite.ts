@@ -1,7 +1,7 @@
 // Continuous backups in a directory, by kvd and by kvctl, and restores from them, with real processes.
 
 import { once } from 'node:events';
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { expect, it, onTestFinished } from 'vitest';
@@ -126,4 +126,40 @@ it('kvctl backs up with TLS and authentication, across a restart and a forced ne
   expect(await running.ended).toMatchObject({ code: 0, stderr: expect.stringContaining('restored or replaced') });
   const { histories } = JSON.parse(await kvctl(['backup', 'list', target, '-w', 'json']));
   expect(histories).toMatchObject(Array(2).fill({ gaps: [], restorable: [{ to: { revision: 2 } }] }));
+});
+
+it('a timed compaction waits for a stopped backup, and verify reports the gap that a client has cut', async () => {
+  const target = temporaryFolder('backup');
+  onTestFinished(() => removeFolder(target));
+  await using cluster = await Cluster.start({ kind: 'hexkeep', size: 1, flags: ['--auto-compaction-retention=1s'] });
+  const { endpoint } = cluster.members[0] as Member;
+  const at = `--endpoints=${endpoint}`;
+  const caller = cluster.caller(await cluster.leader());
+  const write = async (): Promise<void> => {
+    for (let i = 0; i < 3; i++) await caller.unary(KVService.put, { key: Buffer.from('key') });
+  };
+  const names = (): string[] => readdirSync(target, { recursive: true, encoding: 'utf8' });
+  const backUp = async (revision: number, snapshots: number): Promise<void> => {
+    const { child, ended } = startKvctl(['backup', 'run', target, at]);
+    const hasLog = (): boolean =>
+      names().some((name) => name.endsWith('.log') && name.split('-').at(-3) === `${revision}`);
+    await until('the backup', () => hasLog() && names().filter((name) => name.endsWith('.db')).length >= snapshots);
+    child.kill('SIGTERM');
+    await ended;
+  };
+  await backUp(1, 1);
+  await write();
+  const held = 'hexkeep_compaction_held_seconds{kind="backup"}';
+  await until('the compaction to wait', async () => (await metricAt(endpoint, held)) > 2);
+  expect((await startKvctl(['doctor', at]).ended).stdout).toContain('Automatic compaction waits for the backup');
+  await backUp(4, 1);
+  expect(await kvctl(['backup', 'verify', target])).toContain('intact');
+
+  const before = names();
+  await write();
+  await kvctl(['compaction', '7', at]);
+  await backUp(7, 2);
+  // The writer is lost between its snapshot and its first log object.
+  for (const name of names()) if (name.endsWith('.log') && !before.includes(name)) rmSync(join(target, name));
+  expect(await failingKvctl(['backup', 'verify', target])).toContain('so revisions 5 to 6 cannot be restored');
 });

@@ -33,7 +33,7 @@ resources:
     memory: 1Gi
 
 # How long history is kept before it is compacted. '' keeps it until a client compacts, as Kubernetes' API server does.
-# A backup or a standby that is interrupted for longer needs a new full copy. Compaction settings in extraArgs or
+# Compaction waits for an interrupted backup or standby while the quota has room. Compaction settings in extraArgs or
 # extraEnv replace this.
 historyRetention: 1h
 

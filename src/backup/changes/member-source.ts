@@ -26,7 +26,7 @@ import type { ChangeSource, SourceOptions, SourceStatus } from './source.js';
 
 type Services = Pick<
   NodeServices,
-  'clusterId' | 'memberId' | 'router' | 'revisions' | 'runtime' | 'checkedClock' | 'config' | 'watch'
+  'clusterId' | 'memberId' | 'router' | 'revisions' | 'runtime' | 'checkedClock' | 'config' | 'watch' | 'holds'
 >;
 
 type Tables = Pick<ChangeBatch, 'users' | 'usersAhead' | 'limits' | 'routing' | 'epoch'>;
@@ -46,6 +46,7 @@ export function memberSource(services: Services, { skipsUnreachable }: SourceOpt
     follow: (after, given) =>
       untilAborted([given, closing.signal], (signal) => follow(services, reachability, after, signal)),
     status: (_, skips) => status(services, skips),
+    noteCopied: async (position) => services.holds?.note(position),
     close: async () => closing.abort(),
   };
 }

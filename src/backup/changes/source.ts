@@ -15,6 +15,13 @@ export interface SourceStatus {
   readonly recoveredRevision?: number;
 }
 
+/** As CopyPosition in proto/changes.proto. */
+export interface Copied {
+  readonly name: string;
+  readonly isStandby: boolean;
+  readonly revision: number;
+}
+
 export interface SourceOptions {
   /** Continue without partitions that are unreachable, instead of failing. */
   readonly skipsUnreachable?: boolean;
@@ -43,5 +50,7 @@ export interface ChangeSource {
   ): AsyncGenerator<ChangeBatch, void, void>;
   /** A source with several partitions first leaves `skips` revisions unused, at which a standby can move keys. */
   status(signal: AbortSignal, skips?: number): Promise<SourceStatus>;
+  /** Asks the source's timed compactions to keep the changes after this position. Absent for etcd. */
+  noteCopied?(position: Copied, signal: AbortSignal): Promise<void>;
   close(): Promise<void>;
 }

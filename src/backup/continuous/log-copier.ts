@@ -4,6 +4,7 @@ import type { MissingPartition } from '../../../proto/gen/snapshot.js';
 import { errors } from '../../errors.js';
 import { AGAIN, type Attempt, retry } from '../../runtime/retry.js';
 import { partitionsIn } from '../changes/missing.js';
+import { PositionReports } from '../changes/position-reports.js';
 import { DivergenceError, Trail, wentBack } from '../changes/trail.js';
 import type { Catalog } from '../repository/catalog.js';
 import { epochOf, type LogObject, NO_RUN, type Run } from '../repository/names.js';
@@ -18,6 +19,7 @@ export class LogCopier {
   readonly #options: HistoryOptions;
   readonly #timeline: Timeline;
   readonly #snapshots: Snapshots;
+  readonly #positions: PositionReports;
   #writer: LogWriter | undefined;
   /** Kept until it is recorded in the target, because the evidence may be compacted while the target fails. */
   #divergence: DivergenceError | undefined;
@@ -28,6 +30,8 @@ export class LogCopier {
     this.#options = options;
     this.#timeline = timeline;
     this.#snapshots = snapshots;
+    const { repository, runtime } = options;
+    this.#positions = new PositionReports(runtime.clock, { name: repository.store.location, isStandby: false });
   }
 
   /** Of the current run, or of the last one if the log has failed. */
@@ -100,7 +104,9 @@ export class LogCopier {
     const canResume = stored !== undefined && stored.revision !== this.#compactedAfter;
     const after = canResume ? stored.revision : await snapshots.startBefore(run);
     if (!canResume || tail === undefined) timeline.trail = new Trail(after);
-    const log = new LogWriter(this.#options, run, after, scope);
+    const report = (position: number): void => this.#positions.report(source, position, signal);
+    if (!canResume) report(after);
+    const log = new LogWriter(this.#options, run, after, scope, report);
     this.#writer = log;
     let revision = after;
     try {

@@ -26,6 +26,7 @@ export class LogWriter {
   readonly #target: LogTarget;
   /** Aborted with the error of a failed upload. After that nothing is written, so a run never has a hole. */
   readonly #scope: AbortController;
+  readonly #onStored: (revision: number) => void;
   #nextSeq: number;
   #revision: number;
   #pending: { name: LogObjectName; readonly batches: Uint8Array[]; bytes: number } | undefined;
@@ -39,7 +40,14 @@ export class LogWriter {
   /** When the last upload began, on the monotonic clock. */
   #flushedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(target: LogTarget, run: Run, after: number, scope: AbortController) {
+  constructor(
+    target: LogTarget,
+    run: Run,
+    after: number,
+    scope: AbortController,
+    onStored: (revision: number) => void,
+  ) {
+    this.#onStored = onStored;
     this.#target = target;
     this.run = run;
     this.#scope = scope;
@@ -114,5 +122,6 @@ export class LogWriter {
     stats.revision = name.revision;
     stats.coveredAtMs = caughtUpAtMs ?? stats.coveredAtMs;
     stats.lastWriteMs = runtime.clock.wallMs();
+    this.#onStored(name.revision);
   }
 }

@@ -14,7 +14,7 @@ import { type BackupSchedule, type BackupStats, backupLimits } from './settings.
 
 type Services = Pick<
   NodeServices,
-  'checkedClock' | 'clusterId' | 'config' | 'jobs' | 'memberId' | 'revisions' | 'router' | 'runtime' | 'watch'
+  'checkedClock' | 'clusterId' | 'config' | 'holds' | 'jobs' | 'memberId' | 'revisions' | 'router' | 'runtime' | 'watch'
 >;
 
 export interface MemberBackupSettings extends BackupSchedule {

@@ -30,7 +30,7 @@ import { ownTrail } from './own-trail.js';
 import { Roles } from './roles.js';
 
 export type StandbyServices = LayoutServices &
-  Pick<NodeServices, 'auth' | 'checkedClock' | 'clusterId' | 'memberId' | 'revisions'>;
+  Pick<NodeServices, 'auth' | 'checkedClock' | 'clusterId' | 'holds' | 'memberId' | 'revisions'>;
 
 type LoadEnd = Pick<SnapshotHead, 'removedRevision' | 'compactRevision' | 'abandoned'>;
 

@@ -5,9 +5,10 @@ import { Code, errors, messageOf, RpcError } from '../../errors.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { AGAIN, type Attempt, retry } from '../../runtime/retry.js';
+import { PositionReports } from '../changes/position-reports.js';
 import type { ChangeSource } from '../changes/source.js';
 import { checkTrail, DivergenceError, type Trail, wentBack } from '../changes/trail.js';
-import type { Copier } from './copier.js';
+import type { Copier, StandbyServices } from './copier.js';
 import { firstLoad } from './first-load.js';
 import type { SourceControl } from './source-control.js';
 
@@ -47,6 +48,8 @@ export class Follower {
   readonly copier: Copier;
   readonly #finder: SourceFinder;
   readonly #runtime: Runtime;
+  readonly #holds: StandbyServices['holds'];
+  readonly #positions: PositionReports;
   readonly #reload: (signal: AbortSignal) => Promise<void>;
   #running: AbortController | undefined;
   /** The monotonic time at which the standby last had everything; undefined if it has not in this term. */
@@ -61,7 +64,15 @@ export class Follower {
   /** Why copying cannot continue until an operator acts. Empty otherwise. */
   obstacle = '';
 
-  constructor(copier: Copier, finder: SourceFinder, runtime: Runtime, reload: (signal: AbortSignal) => Promise<void>) {
+  constructor(
+    copier: Copier,
+    finder: SourceFinder,
+    services: StandbyServices,
+    reload: (signal: AbortSignal) => Promise<void>,
+  ) {
+    const { clusterId, holds, runtime } = services;
+    this.#holds = holds;
+    this.#positions = new PositionReports(runtime.clock, { name: clusterId.toString(16), isStandby: true });
     this.#reload = reload;
     this.copier = copier;
     this.#finder = finder;
@@ -123,6 +134,7 @@ export class Follower {
             this.problem = '';
             const { reloads } = standby.failover;
             logger.info({ revision: this.sourceRevision, reloads }, 'standby: loading a snapshot of the source');
+            this.#positions.report(source, this.sourceRevision, signal);
             await (reloads ? this.#reload(signal) : firstLoad(copier, source, signal));
             logger.info({ revision: copier.partition.store.revision, reloads }, 'standby: the first load is complete');
           }
@@ -130,6 +142,7 @@ export class Follower {
           for await (const batch of this.changes(source, signal)) {
             await this.copy(hasUsers ? batch : await withUsersAhead(batch, source, signal), source, signal);
             hasUsers = true;
+            this.#positions.report(source, this.#neededAfter, signal);
             pause.ms = RETRY_MS_MIN;
           }
         });
@@ -149,6 +162,12 @@ export class Follower {
       return AGAIN;
     };
     await retry(this.#runtime, { pauseMs: RETRY_MS_MIN, pauseMsMax: RETRY_MS_MAX }, attempt, { signal });
+  }
+
+  /** The standby repeats its source's compactions, so the source must also wait for the standby's own backups. */
+  get #neededAfter(): number {
+    const backups = this.#holds?.all.filter(({ isStandby }) => !isStandby) ?? [];
+    return Math.min(this.copier.partition.store.revision, ...backups.map(({ revision }) => revision));
   }
 
   /** Like `withSource`, for a promotion. */

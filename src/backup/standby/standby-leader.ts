@@ -85,7 +85,7 @@ export class StandbyLeader {
     this.termEnd = ending.signal;
     this.failover = new Failover(services, copier);
     this.counterparts = new Counterparts(this.failover, access, services.runtime);
-    this.follower = new Follower(copier, this.counterparts, services.runtime, (signal) => this.rejoin.reload(signal));
+    this.follower = new Follower(copier, this.counterparts, services, (signal) => this.rejoin.reload(signal));
     this.rejoin = new Rejoin(services, access, this);
     term.onEnd(() => {
       ending.abort();

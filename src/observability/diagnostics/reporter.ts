@@ -31,6 +31,7 @@ export type ReporterServices = Pick<
   NodeServices,
   | 'config'
   | 'historyBound'
+  | 'holds'
   | 'crossPartitionWrites'
   | 'disks'
   | 'driver'
@@ -92,7 +93,7 @@ export class Reporter {
   }
 
   async report(): Promise<MemberReport> {
-    const { memberId, config, router, runtime, historyBound } = this.#services;
+    const { memberId, config, router, runtime, historyBound, holds } = this.#services;
     const { machine } = this.#sources.figures;
     const read = async <T>(list: Promise<readonly T[]> | undefined): Promise<readonly T[]> =>
       list === undefined ? [] : within(list, FILE_SYSTEM_TIMEOUT_MS, runtime.timers).catch(() => []);
@@ -131,6 +132,7 @@ export class Reporter {
         movedBytes: movedBytesOf(router.groups),
         earlyCompactions: historyBound?.compactions ?? 0,
         earlyCompactionAgeMs: Math.round(runtime.clock.monotonicMs() - (historyBound?.lastMs ?? this.#startedMs)),
+        holds: holds?.waitedFor.map(({ holder, revision, ageMs }) => ({ holder, revision, ageMs })) ?? [],
         ...this.sampler.growth(),
       },
       alarms: alarms.map(({ memberID, alarm }) => ({ memberId: memberID, alarm: alarmName(alarm) })),

@@ -322,6 +322,12 @@ const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
     '30 minutes ago',
   ],
   [
+    'a compaction that waits for a backup',
+    { store: { hasAutoCompaction: true, holds: [{ holder: 'backup /mnt/b', revision: 7, ageMs: 3 * HOUR_MS }] } },
+    ['warning compaction'],
+    'up to revision 7, and last made progress 3 hours ago',
+  ],
+  [
     'an old early compaction',
     { store: { hasAutoCompaction: true, earlyCompactions: 3, earlyCompactionAgeMs: DAY_MS } },
     [],

@@ -122,8 +122,26 @@ function earlyCompactions(reports: readonly MemberReport[]): Problem[] {
   ];
 }
 
+function heldCompactions(reports: readonly MemberReport[]): Problem[] {
+  const holds = reports.flatMap(({ store }) => store?.holds ?? []);
+  return [...Map.groupBy(holds, ({ holder }) => holder).values()].flatMap((all): Problem[] => {
+    const newest = highest(all, ({ ageMs }) => -ageMs);
+    if (newest === undefined) return [];
+    const { holder, revision, ageMs } = newest;
+    return [
+      {
+        severity: ageMs > BACKUP_LAG_MS_WARNING ? Severity.WARNING : Severity.NOTE,
+        summary: `Automatic compaction waits for the ${holder}.`,
+        cause: `It has copied the changes up to revision ${revision}, and last made progress ${durationText(ageMs)} ago. The later history stays while there is room for it, and for at most a week after that.`,
+        action: `Make it copy again. If it was removed for good, run "kvctl compaction <revision>" with the current revision.`,
+      },
+    ];
+  });
+}
+
 export const compaction: Check = ({ reports, stored }) => {
-  if (reports.some((report) => report.store?.hasAutoCompaction)) return earlyCompactions(reports);
+  if (reports.some((report) => report.store?.hasAutoCompaction))
+    return [...heldCompactions(reports), ...earlyCompactions(reports)];
   const store = fullestStore(reports);
   if (store === undefined || stored === undefined) return [];
   const { liveBytes, historyBytes } = stored.total;

@@ -54,7 +54,7 @@ function ruleOf({ name, limit }: NamedLimit): Rule {
   };
 }
 
-type Services = Pick<NodeServices, 'config' | 'historyBound' | 'router' | 'runtime' | 'watch'>;
+type Services = Pick<NodeServices, 'config' | 'heldHistory' | 'historyBound' | 'router' | 'runtime' | 'watch'>;
 
 export class CallLimits {
   /** Whether any limit is set. If not, requests skip all limit checks. */

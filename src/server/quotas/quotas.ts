@@ -23,6 +23,8 @@ const WATCHES_FRESH_MS = 1_000;
  * free space. It can thus use three quarters of the space available to it.
  */
 const HISTORY_PER_FREE_BYTE = 3;
+/** A timed compaction stops waiting for a backup or a standby when a prefix has used this part of its history. */
+const HELD_HISTORY_SHARE = 0.75;
 
 const countsHistory = ({ bytes, historyBytes }: Limit): boolean => bytes + historyBytes > 0;
 export const limitsWrites = (limit: Limit): boolean => limit.keys + limit.leasesMax > 0 || countsHistory(limit);
@@ -48,11 +50,13 @@ interface Quota {
 
 const HISTORY = 'bytes of history';
 
+type Services = Pick<NodeServices, 'heldHistory' | 'historyBound' | 'router' | 'runtime' | 'watch'>;
+
 /** The reservations against one limit, with and without the guesses. */
 type Reservations = Readonly<Record<'all' | 'certain', Reserved>>;
 
 export class Quotas {
-  readonly #services: Pick<NodeServices, 'historyBound' | 'router' | 'runtime' | 'watch'>;
+  readonly #services: Services;
   readonly #usage: Usage;
   readonly #candidates: CandidateReservations;
   readonly #reserved = new WeakMap<Limit, Reservations>();
@@ -61,7 +65,7 @@ export class Quotas {
   /** Cached number of watches by prefix and of all watches. Both include the prefix's watches opened since the count. */
   readonly #watches = new Map<string, { countedMs: number; count: number; total: number }>();
 
-  constructor(services: Pick<NodeServices, 'historyBound' | 'router' | 'runtime' | 'watch'>) {
+  constructor(services: Services) {
     this.#services = services;
     this.#candidates = new CandidateReservations(services.runtime.timers);
     this.#usage = new Usage(services, this.#candidates.follow);
@@ -196,6 +200,7 @@ export class Quotas {
     for (const [used, allowed] of this.#historyQuotas(limit, usage.historyBytes)) {
       const quota = { allowed, what: HISTORY, reserveMin: limits.quotaReserveBytesMin };
       const all = inFlight.historyBytes + added.historyBytes;
+      if (used + all > HELD_HISTORY_SHARE * allowed) this.#services.heldHistory?.release(`the limit ${name}`);
       check(quota, used, added.historyBytes, all, added.largestHistoryBytes - 1);
     }
     if (contended === undefined) return;
@@ -206,7 +211,7 @@ export class Quotas {
   #historyQuotas({ prefix, bytes, historyBytes }: Limit, totalBytes: number): [used: number, allowed: number][] {
     if (historyBytes > 0) return [[totalBytes, historyBytes]];
     // A member that compacts by size cannot be filled with history.
-    if (bytes === 0 || this.#services.historyBound !== undefined) return [];
+    if (bytes === 0 || this.#services.historyBound?.boundsAllHistory === true) return [];
     return this.#usage.historySpaces(prefix).map(({ usedBytes, freeBytes }) => {
       const shareBytes = ((usedBytes + freeBytes) * HISTORY_PER_FREE_BYTE) / (HISTORY_PER_FREE_BYTE + 1);
       return [usedBytes, Math.max(bytes, Math.floor(shareBytes))];

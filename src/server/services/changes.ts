@@ -57,6 +57,7 @@ export function createChangeMethods({ interceptor, services }: Api): RpcMethod[]
     interceptor.unary(ChangesService.status, async (request) => {
       const { incarnation, ...status } = await source.status(new AbortController().signal, request.skips);
       checkIdentity(request);
+      if (request.copied !== undefined) services.holds?.note(request.copied);
       return { ...status, incarnationId: incarnation ?? 0n };
     }),
     interceptor.unary(ChangesService.records, async (request) => {

@@ -1,0 +1,244 @@
+// Timed compactions wait for backups and standbys, but only while their history is in nobody's way.
+
+import { describe, expect, it } from 'vitest';
+import { remoteSource } from '../../../cli/changes/remote-source.js';
+import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
+import { ChangesService } from '../../../proto/gen/changes.js';
+import { DiagnosticsService } from '../../../proto/gen/diagnostics.js';
+import { LimitsService } from '../../../proto/gen/hexkeep.js';
+import { AlarmType } from '../../../proto/gen/rpc.js';
+import { BackupRunner } from '../../../src/backup/continuous/runner.js';
+import { MemoryStore } from '../../../src/backup/repository/memory-store.js';
+import { Repository } from '../../../src/backup/repository/repository.js';
+import type { NodeConfig } from '../../../src/config.js';
+import { errors } from '../../../src/errors.js';
+import type { NodeServices } from '../../../src/kv/node-services.js';
+import { limits } from '../../../src/limits.js';
+import { PeerMethod } from '../../../src/multiraft/group-handle.js';
+import { StoreError } from '../../../src/runtime/object-store.js';
+import { seeds } from '../../support/seeds.js';
+import { StandbyScene } from './standby-scene.js';
+
+const WAIT_MS = 120_000;
+const QUOTA_BYTES = 1_000_000;
+const TIMED = { autoCompaction: { mode: 'periodic', retentionMs: 2_000 } } satisfies Partial<NodeConfig>;
+const NEVER = new AbortController().signal;
+
+class Site {
+  readonly cluster: SimCluster;
+  readonly client;
+  readonly store = new MemoryStore();
+  readonly repository: Repository;
+  isTargetDown = false;
+  revision = 0;
+
+  constructor(cluster: SimCluster) {
+    this.cluster = cluster;
+    this.client = cluster.client('writer', { retryWrites: true, callTimeoutMs: 60_000 });
+    this.repository = new Repository(this.store, { random: cluster.world.randomOf('backup') });
+    this.store.before = () => {
+      if (this.isTargetDown) throw new StoreError('unreachable');
+    };
+  }
+
+  static async started(size: number, config: Partial<NodeConfig> = {}): Promise<Site> {
+    const site = new Site(new SimCluster(1, size, { ...TIMED, ...config }));
+    await site.cluster.startAll();
+    return site;
+  }
+
+  get members(): NodeServices[] {
+    return this.cluster.names.flatMap((name) => this.cluster.node(name)?.services ?? []);
+  }
+
+  get compactRevision(): number {
+    return Math.max(...this.members.map(({ router }) => router.system.store.compactRevision));
+  }
+
+  wait<T>(promise: Promise<T>): Promise<T> {
+    return this.cluster.world.wait(promise, WAIT_MS);
+  }
+
+  async write(count: number, { pauseMs = 1_000, bytes = 1 } = {}): Promise<void> {
+    for (let i = 0; i < count; i++) {
+      ({ revision: this.revision } = await this.wait(this.client.kv.put(`app${i % 4}/x`, Buffer.alloc(bytes))));
+      await this.cluster.world.advance(pauseMs);
+    }
+  }
+
+  /** Reports once, as a backup that is then lost. */
+  async hold(client = this.client): Promise<number> {
+    await this.write(1, { pauseMs: 0 });
+    await this.wait(client.call(ChangesService.status, { copied: { name: '/b', revision: this.revision } }, 'read'));
+    return this.revision;
+  }
+
+  /** Starts `kvctl backup run`, and returns what kills it. */
+  runBackup(endpoints?: string[]): () => void {
+    const source = remoteSource(this.cluster.connectionOptions('backup', endpoints && { endpoints }));
+    const runtime = this.cluster.machine('backup').runtime();
+    const stop = new AbortController();
+    void new BackupRunner({ source, repository: this.repository, runtime }).run(stop.signal);
+    return () => {
+      stop.abort();
+      void source.close();
+    };
+  }
+
+  async untilBackedUp(): Promise<void> {
+    const hasAll = (key: string): boolean => key.includes('/log/') && Number(key.split('-').at(-3)) >= this.revision;
+    await this.cluster.world.until('the backup is current', WAIT_MS, () => this.store.objects.keys().some(hasAll));
+  }
+
+  untilCompacted(): Promise<void> {
+    return this.cluster.world.until('all is compacted', WAIT_MS, () => this.compactRevision >= this.revision);
+  }
+}
+
+it('no outage causes a gap in a backup or stops a standby, while the quota has room', async () => {
+  for (const seed of seeds(6)) {
+    const partitions = seed % 2 === 0 ? 1 : 2;
+    const scene = new StandbyScene(seed, { partitions: partitions === 1 ? 1 : 0 }, { ...TIMED, partitions });
+    const { source: cluster } = scene;
+    const site = new Site(cluster);
+    const random = cluster.world.randomOf('outages');
+    const isByMembers = seed % 3 !== 0;
+    const { startNode } = cluster;
+    const backup = { repository: site.repository };
+    if (isByMembers) cluster.startNode = (config, runtime, deps) => startNode(config, runtime, { ...deps, backup });
+    await cluster.startAll();
+    await scene.startAll();
+    let killBackup = isByMembers ? undefined : site.runBackup();
+    await site.write(2);
+    await site.untilBackedUp();
+    await scene.reaches(site.revision);
+    for (let round = 0; round < 2; round++) {
+      const outage = random.below(3);
+      if (outage !== 0) scene.crash(...scene.nodes.keys());
+      if (outage !== 1) site.isTargetDown = true;
+      if (outage === 2) killBackup?.();
+      for (let step = 0; step < 3; step++) {
+        await site.write(4);
+        const crashed = [[], [cluster.leader ?? 'n1'], cluster.names][random.below(3)] ?? [];
+        for (const name of crashed) cluster.crash(name);
+        await cluster.world.advance(random.below(3_000));
+        await cluster.startAll(WAIT_MS);
+      }
+      await site.write(6);
+      site.isTargetDown = false;
+      if (outage === 2 && !isByMembers) killBackup = site.runBackup();
+      if (outage !== 0) await scene.startAll();
+      await site.untilBackedUp();
+      await scene.reaches(site.revision);
+    }
+    await site.untilCompacted();
+    expect(await site.wait(site.repository.catalogs(NEVER))).toMatchObject([{ gaps: [] }]);
+    expect([...cluster.failures, ...scene.failures]).toEqual([]);
+    killBackup?.();
+  }
+});
+
+it("the source waits for a standby's own backup, and a forced promotion leaves no gap in that", async () => {
+  const scene = new StandbyScene(1, { ...TIMED, partitions: 1 }, { ...TIMED, partitions: 1 });
+  const site = new Site(scene.source);
+  await site.cluster.startAll();
+  await scene.startAll();
+  await site.write(1);
+  await scene.reaches(site.revision);
+  const endpoints = [...scene.nodes.keys()].map((name) => `${name}:2379`);
+  site.runBackup(endpoints);
+  await site.untilBackedUp();
+  site.isTargetDown = true;
+  await site.write(25);
+  site.isTargetDown = false;
+  await site.untilBackedUp();
+  await site.untilCompacted();
+  await scene.promote({ force: true, quietMs: 0, bumpRevision: 1_000_000_000, markCompacted: true });
+  site.revision = await scene.put('promoted', 0n, scene.reader);
+  await site.untilBackedUp();
+  expect(await site.wait(site.repository.catalogs(NEVER))).toMatchObject([{ gaps: [] }]);
+});
+
+describe('a backup that never returns', () => {
+  it('is named by the doctor, and does not delay a compaction by a client', async () => {
+    const site = await Site.started(1);
+    const held = await site.hold();
+    await site.write(7, { pauseMs: 10_000 });
+    expect(site.compactRevision).toBe(held);
+    const { findings } = await site.wait(site.client.call(DiagnosticsService.doctor, {}, 'read'));
+    expect(findings).toContainEqual(
+      expect.objectContaining({ summary: 'Automatic compaction waits for the backup /b.' }),
+    );
+    await site.wait(site.client.kv.compact(held + 2));
+    await site.untilCompacted();
+    expect(site.members[0]?.holds?.all).toEqual([]);
+  });
+
+  it('also holds a compaction by revision', async () => {
+    const site = await Site.started(1, { autoCompaction: { mode: 'revision', retention: 1 } });
+    const held = await site.hold();
+    await site.write(6, { pauseMs: 55_000 });
+    expect(site.compactRevision).toBe(held);
+  });
+
+  it('is forgotten after a week', async () => {
+    const site = await Site.started(1);
+    const held = await site.hold();
+    await site.write(6);
+    const { checkedClock } = site.members[0] ?? expect.unreachable();
+    const wallMs = checkedClock.wallMs.bind(checkedClock);
+    checkedClock.wallMs = () => wallMs() + limits.holdMsMax - 20_000;
+    await site.write(6);
+    expect(site.compactRevision).toBe(held);
+    await site.untilCompacted();
+  });
+
+  it.each([1, 3])('gives way to a burst of writes, without NOSPACE (%i partitions)', async (partitions) => {
+    const site = await Site.started(3, { partitions, quotaBytes: QUOTA_BYTES });
+    const held = await site.hold();
+    await site.write(14, { bytes: QUOTA_BYTES / 20 });
+    await site.cluster.world.advance(5_000);
+    expect(site.compactRevision).toBe(held);
+    await site.write(12, { pauseMs: 0, bytes: QUOTA_BYTES / 20 });
+    expect(site.members.some(({ router }) => router.system.store.hasAlarm(AlarmType.NOSPACE))).toBe(false);
+    // The burst itself is younger than the retention.
+    expect(site.compactRevision).toBeLessThan(site.revision - 11);
+    await site.untilCompacted();
+  });
+
+  it('gives way before the history of a prefix reaches its limit', async () => {
+    const site = await Site.started(1);
+    const limit = { name: 'app', prefix: Buffer.from('app'), historyBytes: 20_000 };
+    await site.wait(site.client.call(LimitsService.set, { limit }, 'write'));
+    const held = await site.hold();
+    await site.write(10, { bytes: 1_000 });
+    expect(site.compactRevision).toBe(held);
+    await site.write(30, { bytes: 1_000 });
+  });
+
+  it('is waited for although other members know nothing of that, like those of 0.6.0', async () => {
+    const site = await Site.started(3);
+    const leader = site.cluster.leader ?? expect.unreachable();
+    const refuse = (): never => {
+      throw errors.notLeaderOfTerm();
+    };
+    for (const { config, router } of site.members)
+      if (config.name !== leader) router.system.setLeaderHandler(PeerMethod.compactionHolds, refuse, () => true);
+    const held = await site.hold(site.cluster.client('backup', { endpoints: [`${leader}:2379`] }));
+    await site.write(8);
+    expect([site.compactRevision, site.cluster.failures]).toEqual([held, []]);
+  });
+});
+
+it('a user who may not read the change stream holds nothing', async () => {
+  const site = await Site.started(1);
+  const { users } = site.client;
+  await site.write(3, { pauseMs: 0 });
+  for (const name of ['root', 'eve']) await site.wait(users.add(name, 'secret'));
+  await site.wait(users.grantRole('root', 'root'));
+  await site.wait(users.enable());
+  const eve = site.cluster.client('eve', { credentials: { username: 'eve', password: 'secret' } });
+  const request = eve.call(ChangesService.status, { copied: { name: '/b', revision: 2 } }, 'read');
+  await expect(site.wait(request)).rejects.toSatisfy(errors.permissionDenied.is);
+  await site.untilCompacted();
+});
