@@ -315,7 +315,7 @@ const refusedFiles: Check = ({ reports }) =>
       severity: Severity.WARNING,
       summary: `${report.name} has not loaded the changed file ${file}.`,
       cause: `The previous version stays in use: ${reason}.`,
-      action: `Correct the file before the member restarts, because ${isUsable ? 'a restart would load it' : 'it would not start'}. The member loads it as soon as it is acceptable.`,
+      action: `Correct the file before the member restarts, because ${isUsable ? 'a restart would load it' : 'it may not start with it'}. The member loads it as soon as it is acceptable.`,
       members: [report],
     })),
   );
