@@ -3,7 +3,8 @@
 import { readUserFile } from '../../src/runtime/user-file.js';
 import { expandPath, expandPaths } from './home-paths.js';
 import { IMAGE_VOLUME, withImageDefaults } from './image-defaults.js';
-import { checkProtections, type Start } from './protections/check.js';
+import { checkProtections } from './protections/check.js';
+import type { Start } from './protections/start.js';
 import { type CommandLine, mentionsInEnvironment, parseEnvironment, type Settings, type Warn } from './settings.js';
 
 type Sources = Pick<Start, 'settings' | 'mentions' | 'file'>;

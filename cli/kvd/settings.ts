@@ -19,6 +19,7 @@ export const noWarnings: Warn = () => {};
 const INT_MAX = 999_999_999_999_999n;
 /** Go's integer syntax: an optional sign, a base prefix, and underscores. */
 const INT = /^([+-]?)(\d[\d_]*|0x[\da-f][\da-f_]*|0o[0-7][0-7_]*|0b[01][01_]*)$/i;
+const ARGUMENT = /^--?([A-Za-z0-9][^=]*)(?:=([\s\S]*))?$/;
 /** The flags whose values are paths or commands. */
 const FOR_SYSTEM = /-(?:dir|file|log|outputs|target|command)$/;
 /** The booleans that YAML 1.1 has beyond true and false. */
@@ -37,6 +38,8 @@ export interface Mention {
   readonly flag: Flag | undefined;
   /** The flag names that an unknown name would stand for, the likeliest first. */
   readonly guesses?: readonly string[];
+  /** The flag that has become this flag's value, as in `--name $UNSET --client-cert-auth`. */
+  readonly swallowed?: Flag | undefined;
 }
 
 /** What the command line asks for: the help, the version, or starting the server. */
@@ -125,13 +128,21 @@ export function parseArguments(args: readonly string[], warn = noWarnings): Comm
   });
   for (let i = 0; i < args.length; i++) {
     const arg = args[i] ?? '';
-    const match = /^--?([A-Za-z0-9][^=]*)(?:=([\s\S]*))?$/.exec(arg);
+    const match = ARGUMENT.exec(arg);
     if (match === null) throw new ConfigError(`'${arg}' is not a valid flag. See 'kvd --help'`);
     const name = match[1] ?? '';
     if (name === 'help' || name === 'h') return asking('help');
     if (name === 'version') return asking('version');
     if (OBSOLETE.has(name)) {
       warn(`--${name} is obsolete and ignored`);
+      if (name === 'config')
+        mentions.push({
+          source: 'flag',
+          where: '--config',
+          value: match[2] ?? '',
+          flag: undefined,
+          guesses: ['config-file'],
+        });
       continue;
     }
     const flag = findFlag(name);
@@ -144,7 +155,8 @@ export function parseArguments(args: readonly string[], warn = noWarnings): Comm
       if (value === undefined) throw new ConfigError(`--${flag.name} needs a value`);
     }
     put(settings, flag, value, `--${name}`, warn);
-    mentions.push({ source: 'flag', where: `--${name}`, value, flag });
+    const swallowed = match[2] === undefined ? findFlag(ARGUMENT.exec(value)?.[1] ?? '') : undefined;
+    mentions.push({ source: 'flag', where: `--${name}`, value, flag, swallowed });
   }
   return asking('start');
 }

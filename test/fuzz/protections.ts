@@ -65,6 +65,7 @@ function withMistake(random: Random, victim: Entry): Written {
     { file: `${file}---\n${own}` },
     { file: `${own}${file}${name}:\n` },
     { ...written('flags', others), env: { [envName(name).replace('ETCD', pick(random, ['HEXKEEP', 'KVD']))]: value } },
+    { args: [...(written('flags', others).args ?? []), '--name', `--${name}=${value}`] },
   ];
   if (NEVER_EMPTY.test(name)) mistakes.push(written(source, [...others, [name, '']]));
   if (value.startsWith('/'))
@@ -87,8 +88,11 @@ export async function mistakeProtection(random: Random): Promise<void> {
   const [name, value] = victim;
   const given = withMistake(random, victim);
   const outcome = await outcomeOf(given);
-  if (!(outcome instanceof ConfigError)) expect(outcome.settings.get(name), JSON.stringify(given)).toBe(value);
-  else if (!outcome.message.startsWith('unknown flag'))
+  if (!(outcome instanceof ConfigError)) {
+    // The peers' CA alone requires their certificates.
+    const isImplied = name === 'peer-client-cert-auth' && outcome.config.peerTls?.trustedCaFile === '/pca';
+    if (!isImplied) expect(outcome.settings.get(name), JSON.stringify(given)).toBe(value);
+  } else if (!outcome.message.startsWith('unknown flag'))
     expect(outcome.message.toLowerCase().replaceAll('_', '-'), JSON.stringify(given)).toContain(name);
 }
 

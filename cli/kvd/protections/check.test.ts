@@ -2,7 +2,7 @@ import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { ConfigError } from '../../../src/errors.js';
-import { BITNAMI, DEPLOYMENTS, type Written } from '../../../test/support/fakes/deployments.js';
+import { DEPLOYMENTS, type Written } from '../../../test/support/fakes/deployments.js';
 import { removeFolder, temporaryFolder } from '../../../test/support/harness/cleanup.js';
 import { loadWritten } from '../../../test/support/harness/written-settings.js';
 import { toNodeConfig } from '../config.js';
@@ -17,6 +17,8 @@ const TLS = `${clientsAt('https://10.0.0.1:1')} ${CERT}`;
 const PEER_TLS = `--listen-peer-urls=https://10.0.0.1:2 ${PEER_CERT}`;
 const MIXED_PEERS = `--listen-peer-urls=https://10.0.0.1:2,http://10.0.0.1:3 ${PEER_CERT} --peer-trusted-ca-file=ca`;
 const TLS_FILE = 'listen-client-urls: https://10.0.0.1:1\ncert-file: c\nkey-file: k\n';
+const PEER_SECTION = `listen-peer-urls: https://10.0.0.1:2
+peer-transport-security: {cert-file: c, key-file: k, peer-client-cert-auth: true, trusted-ca-file: ca}`;
 
 async function expectRefusal(written: Written, message: string | RegExp): Promise<void> {
   const loading = loadWritten(written);
@@ -56,6 +58,12 @@ describe('a member does not start with a protection', () => {
       },
       'client-transport-security.trusted-ca-file would be ignored',
     ],
+    [{ file: 'name: a', env: { ETCD_DATA_DIR: '/var/lib/etcd/default' } }, 'ETCD_DATA_DIR would be ignored'],
+    [{ file: 'name: a', args: ['--config-file=security.yml'] }, '--config-file: security.yml would be ignored'],
+    [{ file: 'config-file: security.yml' }, 'reads only one configuration file'],
+    [line('--name --client-cert-auth'), '--name needs a value, but is followed by --client-cert-auth'],
+    [line('--zone -encryption-key-file=k'), 'is followed by --encryption-key-file:'],
+    [line('--data-dir --name=a'), '--data-dir needs a value'],
     [{ args: ['--wal-dir='], env: { ETCD_WAL_DIR: 'w' } }, 'an empty --wal-dir overrides it'],
   ])('that is ignored: %j', expectRefusal);
 
@@ -71,10 +79,7 @@ describe('a member does not start with a protection', () => {
     [line('--config-file='), '--config-file is empty'],
     [line(`${TLS} --trusted-ca-file=`), '--trusted-ca-file is empty'],
     [line(`${TLS} --trusted-ca-file=ca --client-cert-allowed-cn=,`), '--client-cert-allowed-cn is empty'],
-    [
-      { ...line(`${PEER_TLS} --peer-trusted-ca-file=ca`), env: { ETCD_PEER_CRL_FILE: '' } },
-      'ETCD_PEER_CRL_FILE is empty',
-    ],
+    [line(`${PEER_TLS} --peer-trusted-ca-file=ca --peer-crl-file=`), '--peer-crl-file is empty'],
   ])('that is empty: %j', expectRefusal);
 
   it.each<Refusal>([
@@ -97,6 +102,10 @@ describe('a member does not start with a protection', () => {
     [{ env: { HEXKEEP_DATA_DIR: 'd' } }, 'write ETCD_DATA_DIR'],
     [{ env: { KVD_AUDIT_LOG: 'a' } }, 'write ETCD_AUDIT_LOG'],
     [{ env: { etcd_backup_target: 'b' } }, 'write ETCD_BACKUP_TARGET'],
+    [line('--config=kvd.yml'), /^--config is unknown.* write --config-file/],
+    [{ env: { ETCD_JOIN_TOKEN: 'sesame' } }, /^(?!.*sesame).*write ETCD_JOIN_TOKEN_FILE with the path/],
+    [{ file: PEER_SECTION.replace(', trusted-ca-file: ca', '') }, 'write "peer-client-cert-auth"'],
+    [{ file: PEER_SECTION.replace(':2', ':2,http://10.0.0.1:3') }, 'write "peer-client-cert-auth"'],
     [{ env: { ETCD_CONFG_FILE: 'f' } }, 'write ETCD_CONFIG_FILE'],
     [{ ...line(TLS), env: { ETCD_CA_FILE: 'ca' } }, 'write ETCD_TRUSTED_CA_FILE'],
     [{ env: { ETCD_ROOT_PASSWORD_FILE: 'p' } }, 'write ETCD_AUTH_ROOT_PASSWORD_FILE'],
@@ -138,8 +147,8 @@ describe('a member does not start with a protection', () => {
   ])('whose path ends in an invisible character: %j', expectRefusal);
 });
 
-it("refuses Bitnami's root password without quoting it, unless the member has a login", async () => {
-  const env = { ...BITNAMI, ETCD_ROOT_PASSWORD: 'sesame' };
+it("refuses Bitnami's root password outside its scripts without quoting it, unless the member has a login", async () => {
+  const env = { ETCD_ROOT_PASSWORD: 'sesame' };
   await expectRefusal(
     { env },
     /^ETCD_ROOT_PASSWORD is unknown(?!.*sesame).*ETCD_AUTH_ROOT_PASSWORD_FILE with the path/,
@@ -151,6 +160,13 @@ it('says where the data is, so that a corrected directory does not start empty',
   await expect(loadWritten({ file: 'name: a\ndata_dir: d' }, (dataDir) => dataDir === 'a.etcd')).rejects.toThrow(
     `The member's data is in ${resolve('a.etcd')}`,
   );
+});
+
+it("lets a file replace a package's directory, unless only that directory has the data", async () => {
+  const packaged = '/var/lib/etcd/default';
+  const written = { env: { ETCD_DATA_DIR: packaged }, file: 'data-dir: /srv/etcd' };
+  await expect(loadWritten(written, (dataDir) => dataDir === packaged)).rejects.toThrow('ETCD_DATA_DIR would be');
+  expect((await loadWritten(written, () => true)).get('data-dir')).toBe('/srv/etcd');
 });
 
 it('keeps using an existing directory whose name ends in an invisible character', async () => {
@@ -178,6 +194,10 @@ describe('a member starts', () => {
     line(MIXED_PEERS),
     line(`--initial-advertise-peer-urls=https://proxy:1 ${PEER_CERT} --peer-trusted-ca-file=ca`),
     line('--data-dir=a --data-dir=b'),
+    line('--initial-cluster-token --name --data-dir -d'),
+    { file: PEER_SECTION },
+    { file: 'name: a', args: ['--peer-skip-client-san-verification'] },
+    { file: 'name: a', env: { ETCD_CONFIG_FILE: '/etc/default.yml', HEXKEEP_JOIN_TOKEN: 'for Compose' } },
     line('--encryption-key-file= --encryption-key-command=true'),
     { args: ['--data-dir=a'], env: { ETCD_DATA_DIR: 'b' } },
     { args: ['--audit-log=a'], env: { ETCD_AUDIT_LOG: '' } },

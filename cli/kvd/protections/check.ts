@@ -10,21 +10,9 @@ import { expandPath, isPathFlag } from '../home-paths.js';
 import { type Mention, normalized, noWarnings, type Settings, type Warn } from '../settings.js';
 import { nearMissOf } from './near-miss.js';
 import { isEmpty, isOn } from './needs.js';
+import { belongsToOtherProgram } from './other-programs.js';
+import type { Start } from './start.js';
 import { PROTECTIONS, type Protection } from './table.js';
-
-export interface Start {
-  /** The settings that the member would use. */
-  readonly settings: Settings;
-  /** Everything that the operator has written, whether it is used or not. */
-  readonly mentions: readonly Mention[];
-  /** The configuration file that replaces the flags and variables. */
-  readonly file: string | undefined;
-  readonly home: string | undefined;
-  readonly hasData: (dataDir: string) => boolean;
-}
-
-/** The variables of other programs that resemble a protection: Bitnami's scripts and common backup jobs. */
-const FOREIGN_VARIABLES = new Set(['ETCD_CONF_FILE', 'ETCD_BACKUP_DIR', 'ETCD_BACKUP_PATH', 'ETCD_BACKUP_URL']);
 
 const isPath = (name: string): boolean => isPathFlag(name) || name === 'backup-target';
 
@@ -34,27 +22,34 @@ function isSame(flag: Flag, written: string, used: string, home: string | undefi
   return absolute(written) === absolute(used);
 }
 
+const unmetNeed = ({ needs = [] }: Protection, settings: Settings): string | undefined =>
+  needs.map((need) => need(settings)).find((problem) => problem !== undefined);
+
 /** Whether the member has all the protection that the value asks for. */
-function isHonoured(flag: Flag, { relaxes }: Protection, value: string, { settings, home }: Start): boolean {
+function isHonoured(flag: Flag, protection: Protection, value: string, { settings, home }: Start): boolean {
+  const { impliedBy, relaxes } = protection;
   if (isSame(flag, value, settings.get(flag.name) ?? flag.default, home)) return true;
+  if (impliedBy !== undefined && isOn(settings, impliedBy) && unmetNeed(protection, settings) === undefined)
+    return true;
   // Scripts export defaults such as ETCD_CLIENT_CERT_AUTH=false, whatever the configuration file says.
-  return relaxes !== true && normalized(flag, value) === flag.default;
+  const isDefault = normalized(flag, value) === flag.default;
+  return relaxes ? !isDefault : isDefault;
 }
 
-const hasAlternative = ({ alternative }: Protection, settings: Settings): boolean =>
-  alternative !== undefined && isOn(settings, alternative);
+const isProvided = ({ name }: Flag, { alternative }: Protection, settings: Settings): boolean =>
+  isOn(settings, name) || (alternative !== undefined && isOn(settings, alternative));
 
 function problemOfEmpty(flag: Flag, protection: Protection, mention: Mention, start: Start): string | undefined {
-  const { refusesEmpty, needs = [], kind } = protection;
+  const { refusesEmpty, kind } = protection;
   const { settings } = start;
   if (refusesEmpty === undefined || (refusesEmpty === 'as a flag' && mention.source !== 'flag')) return undefined;
-  if (isOn(settings, flag.name) || hasAlternative(protection, settings)) return undefined;
-  if (needs.some((need) => need(settings) !== undefined)) return undefined;
+  if (isProvided(flag, protection, settings) || unmetNeed(protection, settings) !== undefined) return undefined;
   return `${mention.where} is empty, so the member would start without this ${kind} setting: give it a value, or remove it`;
 }
 
 function problemOfUnknown({ source, where }: Mention, flag: Flag, { kind }: Protection, { file }: Start): string {
-  const spelling = source === 'variable' && file === undefined ? envName(flag.name) : `"${flag.name}"`;
+  const spellings = { flag: `--${flag.name}`, variable: envName(flag.name), file: `"${flag.name}"` };
+  const spelling = spellings[file === undefined ? source : 'file'];
   const place = file === undefined ? '' : ` at the top level of ${file}`;
   const value = flag.name.endsWith('-file') ? ' with the path of a file' : '';
   return `${where} is unknown, so the member would start without this ${kind} setting: write ${spelling}${value}${place}, or remove it`;
@@ -76,6 +71,13 @@ function problemOfReplaced(mention: Mention, flag: Flag, { kind }: Protection, s
   return ignored(`an empty --${flag.name} overrides it`, 'remove one of them');
 }
 
+/** Configuration files are neither merged nor included. A variable may be a default, which the flag overrides. */
+function problemOfSecondFile({ source, where, value }: Mention, file: string, { home }: Start): string | undefined {
+  if (source === 'variable' || isEmpty(value)) return undefined;
+  if (resolve(expandPath('config-file', value, home, noWarnings)) === resolve(file)) return undefined;
+  return `${where}: ${value} would be ignored, because a member reads only one configuration file: move its settings to ${file}`;
+}
+
 /** An operator who corrects the setting must not restart the member in an empty directory. */
 function withAdvice(problem: string | undefined, { name }: Flag, { settings, hasData }: Start): string | undefined {
   if (problem === undefined || name !== 'data-dir') return problem;
@@ -86,20 +88,24 @@ function withAdvice(problem: string | undefined, { name }: Flag, { settings, has
 
 /** Returns why the member must not start with what the operator has written here. */
 function problemOf(mention: Mention, start: Start): string | undefined {
-  if (FOREIGN_VARIABLES.has(mention.where)) return undefined;
+  if (belongsToOtherProgram(mention, start)) return undefined;
   const miss = mention.flag === undefined ? nearMissOf(mention.guesses ?? []) : undefined;
   const flag = mention.flag ?? flagByName.get(miss?.flag ?? '');
   const protection = PROTECTIONS.get(flag?.name ?? '');
   if (flag === undefined || protection === undefined) return undefined;
-  const { settings } = start;
   // Another program may use a synonym for its own purposes, as Bitnami's probes do with the root password.
-  const isProvided = isOn(settings, flag.name) || hasAlternative(protection, settings);
-  if (miss?.isSynonym && (isProvided || isEmpty(mention.value))) return undefined;
-  if (flag.name === 'config-file' && start.file !== undefined) return undefined;
+  if (miss?.isSynonym && (isProvided(flag, protection, start.settings) || isEmpty(mention.value))) return undefined;
+  if (flag.name === 'config-file' && start.file !== undefined) return problemOfSecondFile(mention, start.file, start);
   if (isEmpty(mention.value)) return withAdvice(problemOfEmpty(flag, protection, mention, start), flag, start);
   if (isHonoured(flag, protection, mention.value, start)) return undefined;
   const explain = miss === undefined ? problemOfReplaced : problemOfUnknown;
   return withAdvice(explain(mention, flag, protection, start), flag, start);
+}
+
+function problemOfSwallowing({ where, flag, swallowed }: Mention): string | undefined {
+  if (swallowed === undefined || !(PROTECTIONS.has(swallowed.name) || PROTECTIONS.has(flag?.name ?? '')))
+    return undefined;
+  return `${where} needs a value, but is followed by --${swallowed.name}: give it a value, or remove it`;
 }
 
 /** A file with Windows line endings, or a copy from a web page, leaves such a character. It would name a new directory. */
@@ -115,12 +121,9 @@ function checkPaths(settings: Settings, warn: Warn): void {
 }
 
 function checkEffects(settings: Settings): void {
-  for (const [name, { needs = [] }] of PROTECTIONS) {
-    if (!isOn(settings, name)) continue;
-    for (const need of needs) {
-      const problem = need(settings);
-      if (problem !== undefined) throw new ConfigError(`--${name} has no effect ${problem}, or remove --${name}`);
-    }
+  for (const [name, protection] of PROTECTIONS) {
+    const problem = isOn(settings, name) ? unmetNeed(protection, settings) : undefined;
+    if (problem !== undefined) throw new ConfigError(`--${name} has no effect ${problem}, or remove --${name}`);
   }
 }
 
@@ -128,7 +131,7 @@ function checkEffects(settings: Settings): void {
 export function checkProtections(start: Start, warn: Warn): void {
   checkPaths(start.settings, warn);
   for (const mention of start.mentions) {
-    const problem = problemOf(mention, start);
+    const problem = problemOfSwallowing(mention) ?? problemOf(mention, start);
     if (problem !== undefined) throw new ConfigError(problem);
   }
   checkEffects(start.settings);

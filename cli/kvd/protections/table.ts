@@ -27,6 +27,8 @@ export interface Protection {
   readonly synonyms?: readonly string[];
   /** Another setting that gives the same protection. */
   readonly alternative?: string;
+  /** Another setting that enforces this one too, so that nothing is lost if this one is ignored. */
+  readonly impliedBy?: string;
   /** Whether the setting turns a protection off, so that its default value is the stricter one. */
   readonly relaxes?: true;
 }
@@ -50,7 +52,7 @@ const TABLE: Readonly<Record<string, Rows>> = {
       refusesEmpty: 'everywhere',
       synonyms: ['root-password', 'root-password-file', 'auth-root-password', 'auth-password-file'],
     },
-    'join-token-file': { refusesEmpty: 'everywhere' },
+    'join-token-file': { refusesEmpty: 'everywhere', synonyms: ['join-token'] },
     'standby-user': { refusesEmpty: 'everywhere' },
     'standby-password-file': { refusesEmpty: 'everywhere' },
   },
@@ -64,7 +66,7 @@ const TABLE: Readonly<Record<string, Rows>> = {
       synonyms: ['ca-file', 'trusted-ca', 'client-ca-file', 'client-trusted-ca-file'],
     },
     'client-cert-auth': { needs: CLIENT_CHECK },
-    'client-crl-file': { needs: CLIENT_CHECK, refusesEmpty: 'everywhere', synonyms: ['crl-file'] },
+    'client-crl-file': { needs: CLIENT_CHECK, refusesEmpty: 'as a flag', synonyms: ['crl-file'] },
     'client-cert-allowed-cn': { needs: CLIENT_CHECK, refusesEmpty: 'as a flag', synonyms: ['allowed-cn'] },
     'client-cert-allowed-hostname': { needs: CLIENT_CHECK, refusesEmpty: 'as a flag', synonyms: ['allowed-hostname'] },
   },
@@ -80,8 +82,9 @@ const TABLE: Readonly<Record<string, Rows>> = {
       refusesEmpty: 'as a flag',
       synonyms: ['peer-ca-file', 'peer-trusted-ca'],
     },
-    'peer-client-cert-auth': { needs: PEER_CHECK, synonyms: ['peer-cert-auth'] },
-    'peer-crl-file': { needs: PEER_CHECK, refusesEmpty: 'everywhere' },
+    // Many published configuration files have this name inside peer-transport-security, where etcd ignores it too.
+    'peer-client-cert-auth': { needs: PEER_CHECK, synonyms: ['peer-cert-auth'], impliedBy: 'peer-trusted-ca-file' },
+    'peer-crl-file': { needs: PEER_CHECK, refusesEmpty: 'as a flag' },
     'peer-cert-allowed-cn': { needs: PEER_CHECK, refusesEmpty: 'as a flag', synonyms: ['peer-allowed-cn'] },
     'peer-cert-allowed-hostname': { needs: PEER_CHECK, refusesEmpty: 'as a flag', synonyms: ['peer-allowed-hostname'] },
     'peer-skip-client-san-verification': { relaxes: true },

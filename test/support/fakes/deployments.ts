@@ -23,7 +23,7 @@ const DEFAULTS_FILE = variables(`WAL_DIR= SNAPSHOT_COUNT=100000 CORS= MAX_SNAPSH
   PEER_CLIENT_CERT_AUTH=false PEER_TRUSTED_CA_FILE= PEER_CRL_FILE= PEER_AUTO_TLS=false PEER_CERT_ALLOWED_CN=
   CIPHER_SUITES= DEBUG=false LOG_PACKAGE_LEVELS= FORCE_NEW_CLUSTER=false AUTH_TOKEN=simple CONFIG_FILE= UNSUPPORTED_ARCH=arm64`);
 
-export const BITNAMI: Readonly<Record<string, string>> = variables(`BASE_DIR=/opt/bitnami/etcd VOLUME_DIR=/bitnami/etcd
+const BITNAMI: Readonly<Record<string, string>> = variables(`BASE_DIR=/opt/bitnami/etcd VOLUME_DIR=/bitnami/etcd
   BIN_DIR=/opt/bitnami/etcd/bin DATA_DIR=/bitnami/etcd/data CONF_DIR=/opt/bitnami/etcd/conf TMP_DIR=/opt/bitnami/etcd/tmp
   DEFAULT_CONF_DIR=/opt/bitnami/etcd/conf.default CONF_FILE=/opt/bitnami/etcd/conf/etcd.yaml SNAPSHOTS_DIR=/snapshots
   SNAPSHOT_HISTORY_LIMIT=1 INIT_SNAPSHOTS_DIR=/init-snapshot NEW_MEMBERS_ENV_FILE=/bitnami/etcd/data/new_member_envs
@@ -46,6 +46,29 @@ const KUBEADM = flags(`name=cp1 data-dir=/var/lib/etcd advertise-client-urls=htt
   initial-advertise-peer-urls=https://10.0.0.1:2380 listen-client-urls=https://127.0.0.1:2379,https://10.0.0.1:2379
   listen-metrics-urls=http://0.0.0.0:2381 listen-peer-urls=https://10.0.0.1:2380 peer-cert-file=/pki/peer.crt
   peer-client-cert-auth=true peer-key-file=/pki/peer.key peer-trusted-ca-file=/pki/ca.crt snapshot-count=10000`);
+
+const K3S = `name: cp1
+data-dir: /var/lib/rancher/k3s/server/db/etcd
+advertise-client-urls: https://10.0.0.1:2379
+listen-client-urls: https://127.0.0.1:2379,https://10.0.0.1:2379
+listen-client-http-urls: https://127.0.0.1:2382
+listen-metrics-urls: http://127.0.0.1:2381
+listen-peer-urls: https://127.0.0.1:2380,https://10.0.0.1:2380
+initial-advertise-peer-urls: https://10.0.0.1:2380
+client-transport-security: {cert-file: s.crt, key-file: s.key, client-cert-auth: true, trusted-ca-file: ca.crt}
+peer-transport-security: {cert-file: p.crt, key-file: p.key, client-cert-auth: true, trusted-ca-file: peer-ca.crt}
+socket-options: {reuse-address: true, reuse-port: true}
+experimental-initial-corrupt-check: true`;
+
+const OPENSHIFT = {
+  args: [
+    ...KUBEADM,
+    ...flags('listen-client-urls=https://0.0.0.0:2379,unixs://10.0.0.1:0 listen-metrics-urls=https://0.0.0.0:9978'),
+  ],
+  env: variables(
+    'DATA_DIR=/var/lib/etcd IMAGE=etcd STATIC_POD_VERSION=7 TLS_MIN_VERSION=TLS1.2 SOCKET_REUSE_ADDRESS=true',
+  ),
+};
 
 const KUBESPRAY = {
   ...variables(`DATA_DIR=/var/lib/etcd NAME=etcd1 METRICS=basic PROXY=off ADVERTISE_CLIENT_URLS=https://10.0.0.1:2379
@@ -72,9 +95,14 @@ export const DEPLOYMENTS: Readonly<Record<string, Written>> = {
   "etcd's sample file with certificates but no CA": { file: SAMPLE_WITH_TLS },
   "Debian's unit": { env: { ...DEBIAN_UNIT, ...DEFAULTS_FILE } },
   "Debian's unit with a file": { env: DEBIAN_UNIT, file: 'data-dir: /var/lib/etcd/default/' },
+  "Debian's unit with a file that names another directory": { env: DEBIAN_UNIT, file: 'data-dir: /var/lib/etcd' },
+  'a template of all variables with TLS': { env: { ...DEFAULTS_FILE, ...KUBESPRAY } },
   kubeadm: { args: KUBEADM },
+  k3s: { file: K3S },
+  OpenShift: OPENSHIFT,
   Kubespray: { env: KUBESPRAY },
   Bitnami: { env: BITNAMI },
+  "Bitnami's first start, which creates root": { env: { ...BITNAMI, ETCD_ROOT_PASSWORD: 'sesame' } },
   'Bitnami with a file': { env: BITNAMI, file: SAMPLE_WITH_TLS.replace('data-dir:', 'data-dir: /bitnami/etcd/data') },
   "Kubernetes' service links": { env: SERVICE_LINKS },
   'a template for Patroni': { env: FOR_PATRONI },
