@@ -164,6 +164,11 @@ describe('a member without settings', () => {
     expect([response.status, response.headers['access-control-allow-origin']]).toEqual([status, undefined]);
   });
 
+  it('refuses a rebound page whose proxy forwards it over TLS or HTTP/2', async () => {
+    expect((await send(pageAt('other.example:2379'), false)).status).toBe(403);
+    expect((await send(pageAt('member.example:2379'), false)).status).toBe(200);
+  });
+
   it('serves the dashboard at a name that --cors lists', async () => {
     const listing = serverWith({ corsOrigins: ['http://store.example:2379'] });
     expect((await listing.send({ ...BROWSER, host: 'store.example:2379' }, true, 'GET')).status).toBe(200);

@@ -52,23 +52,25 @@ function allowsOrigin(origin: string, allowed: readonly string[]): boolean {
  * Whether no other site can have pointed the request's host at this server, which is DNS rebinding. A private name is not
  * enough, because the local network resolves it.
  */
-function hasOwnHost({ isPlaintextHttp1, headers }: HttpRequest, { ownNames }: Policy): boolean {
-  if (isPlaintextHttp1 !== true) return true;
+function hasOwnName({ headers }: HttpRequest, { ownNames }: Policy): boolean {
   const name = hostnameOf(headers['host'] ?? '');
   return isAddress(name) || isLoopback(name) || ownNames.has(name);
 }
 
 /**
- * Whether a proxy has ended the page's TLS connection, whose certificate prevents rebinding. A page cannot set
- * Sec-Fetch-Site, and it can send X-Forwarded-Proto to another origin only after a preflight, which is refused.
+ * Whether the browser has used TLS, whose certificate prevents rebinding. A proxy may end TLS, and may also forward a
+ * request without TLS over TLS or HTTP/2. A page cannot set Sec-Fetch-Site, and it can send X-Forwarded-Proto to another
+ * origin only after a preflight, which is refused.
  */
-const isBehindTlsProxy = ({ headers }: HttpRequest, origin: string): boolean =>
-  origin.startsWith('https://') &&
-  (headers['sec-fetch-site'] !== undefined || headers['x-forwarded-proto'] === 'https');
+function hasUsedTls({ isPlaintextHttp1, headers }: HttpRequest, origin: string): boolean {
+  if (origin.startsWith('http://')) return false;
+  if (isPlaintextHttp1 !== true) return true;
+  return headers['sec-fetch-site'] !== undefined || headers['x-forwarded-proto'] === 'https';
+}
 
 /** Whether this server has served the page, as it does the dashboard. */
 const isOwnPage = (request: HttpRequest, origin: string, policy: Policy): boolean =>
-  isSameOrigin(request) && (hasOwnHost(request, policy) || isBehindTlsProxy(request, origin));
+  isSameOrigin(request) && (hasOwnName(request, policy) || hasUsedTls(request, origin));
 
 const isRead = ({ method }: HttpRequest): boolean => method === 'GET' || method === 'HEAD';
 
@@ -76,7 +78,8 @@ const isRead = ({ method }: HttpRequest): boolean => method === 'GET' || method 
  * Whether a browser has sent the request without TLS. It sends Sec-Fetch-Site whenever it uses TLS. Every browser has
  * "Gecko" in its name and asks for a language; the `fetch` of Node.js and Deno asks for `*`.
  */
-const isPlaintextBrowser = ({ headers }: HttpRequest): boolean =>
+const isPlaintextBrowser = ({ isPlaintextHttp1, headers }: HttpRequest): boolean =>
+  isPlaintextHttp1 === true &&
   headers['sec-fetch-site'] === undefined &&
   ((headers['user-agent'] ?? '').includes('Gecko') || (headers['accept-language'] ?? '*') !== '*');
 
@@ -90,7 +93,7 @@ function strangerIn(request: HttpRequest, policy: Policy): string | undefined {
   const { origin, host } = request.headers;
   if (origin !== undefined)
     return allowsOrigin(origin, policy.origins) || isOwnPage(request, origin, policy) ? undefined : origin;
-  if (!isRead(request) || !isPlaintextBrowser(request) || hasOwnHost(request, policy)) return undefined;
+  if (!isPlaintextBrowser(request) || hasOwnName(request, policy)) return undefined;
   return allowsOrigin(`http://${host}`, policy.origins) ? undefined : `http://${host}`;
 }
 
