@@ -9,7 +9,7 @@ import { freePorts } from '../../src/net/free-ports.js';
 import { removeFolder, temporaryFolder } from '../support/harness/cleanup.js';
 import { type Kind, Member, type MemberOptions } from '../support/harness/member.js';
 import { KVD } from '../support/harness/paths.js';
-import { Caller } from '../support/harness/rpc.js';
+import { Caller, type Identity } from '../support/harness/rpc.js';
 import { Volume } from '../support/harness/volume.js';
 import { COMMAND_MS, COPY_MS, retry } from './retry.js';
 import { flagsOf, type Shape } from './shapes/shape.js';
@@ -50,6 +50,8 @@ export class Deployment {
   shape: Shape | undefined;
   /** Sent with every call, as for a login. */
   readonly metadata: Record<string, string> = {};
+  /** The CA and certificate of the clients, if new members serve them with mutual TLS. */
+  clientTls: (Identity & { readonly ca: string }) | undefined;
   readonly folder: string;
   readonly #volumes = new Map<Member, Volume>();
   /** The client connection to each member, including removed members. */
@@ -68,6 +70,11 @@ export class Deployment {
 
   caller(member: Member): Caller {
     return this.#callers.get(member) as Caller;
+  }
+
+  /** Opens another connection to a member, which the caller must close. */
+  connect({ endpoint }: Member, metadata = this.metadata): Caller {
+    return new Caller(endpoint, this.clientTls?.ca, metadata, this.clientTls);
   }
 
   volumeOf(member: Member): Volume {
@@ -240,7 +247,7 @@ export class Deployment {
     const bytes = this.shape?.volumeBytes;
     if (bytes !== undefined) this.#volumes.set(member, new Volume(dataDir, String(bytes), LEAN_FILE_SYSTEM));
     else if (this.usesVolumes) this.#volumes.set(member, new Volume(dataDir));
-    this.#callers.set(member, new Caller(member.endpoint, undefined, this.metadata));
+    this.#callers.set(member, this.connect(member));
     return member;
   }
 

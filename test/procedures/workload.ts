@@ -1,5 +1,9 @@
 // Writes keys throughout a scenario, each key once, and reads them back from every member.
 
+import { once } from 'node:events';
+import http, { type IncomingMessage } from 'node:http';
+import https from 'node:https';
+import { text } from 'node:stream/consumers';
 import { KVService } from '../../proto/gen/rpc.js';
 import type { Member } from '../support/harness/member.js';
 import { sleep } from '../support/harness/wait.js';
@@ -89,10 +93,19 @@ export class Workload {
   awaitService(member: Member): Promise<View> {
     return retry(`using ${member.name}`, async () => {
       await this.put(member);
-      const response = await fetch(`http://${member.endpoint}/health`, { signal: AbortSignal.timeout(REQUEST_MS) });
-      const body = await response.text();
-      if (!response.ok) throw new Error(`/health returned ${body}`);
+      await this.#checkHealth(member);
       return this.read(member);
     });
+  }
+
+  async #checkHealth({ host, options }: Member): Promise<void> {
+    const { clientTls } = this.#deployment;
+    const target = { host, port: options.clientPort, path: '/health', signal: AbortSignal.timeout(REQUEST_MS) };
+    const request = clientTls === undefined ? http.get(target) : https.get({ ...target, ...clientTls });
+    // An error after the response has begun also fails the read of its body.
+    request.on('error', () => {});
+    const [response] = (await once(request, 'response')) as [IncomingMessage];
+    const body = await text(response);
+    if (response.statusCode !== 200) throw new Error(`/health returned ${body}`);
   }
 }

@@ -2,9 +2,9 @@
 // fixed schedule, so both products get the same number, however fast they respond or fail.
 
 import { KVService, LeaseService } from '../../../proto/gen/rpc.js';
-import type { Member } from '../../support/harness/member.js';
-import { Caller } from '../../support/harness/rpc.js';
+import type { Caller } from '../../support/harness/rpc.js';
 import { sleep } from '../../support/harness/wait.js';
+import type { Deployment } from '../deployment.js';
 
 /** etcdctl's default timeout. */
 const REQUEST_MS = 5_000;
@@ -30,11 +30,11 @@ export class Clients {
     await request.catch(({ message }: Error) => this.failures.push(`${what}: ${message.replace(/ after .*/s, '')}`));
   }
 
-  /** Opens sessions at `members`, starts `fault`, and uses the members for `seconds`. Also waits for `fault` to end. */
-  async run(members: readonly Member[], seconds: number, fault: () => Promise<unknown>): Promise<void> {
-    const clients = members.map(({ name, endpoint }) => ({
-      name,
-      caller: new Caller(endpoint, undefined, this.requiresLeader ? { hasleader: 'true' } : {}),
+  /** Opens sessions at the running members, starts `fault`, and uses them for `seconds`. Also waits for `fault` to end. */
+  async run(cluster: Deployment, seconds: number, fault: () => Promise<unknown>): Promise<void> {
+    const clients = cluster.running.map((member) => ({
+      name: member.name,
+      caller: cluster.connect(member, this.requiresLeader ? { hasleader: 'true' } : {}),
     }));
     try {
       const grants = clients.flatMap(({ name, caller }) =>

@@ -1,7 +1,7 @@
 // Partial failures, through which a quorum can always talk. No scenario changes a timeout or a limit of either product.
 
 import { randomBytes } from 'node:crypto';
-import { rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Connection } from '../../../bench/load/connection.js';
 import { output } from '../../../jepsen-lite/real/network/command.js';
@@ -203,25 +203,29 @@ const slowDisk: Fault = {
 };
 
 const tlsStorm: Fault = {
-  name: `${TLS_CLIENTS} TLS handshakes at the leader`,
+  name: `${TLS_CLIENTS} mutual TLS handshakes at the leader`,
   runsAlone: true,
   async run(trial) {
     const { hosts, clients } = trial;
     const [cert, key] = [join(hosts.folder, 'cert.pem'), join(hosts.folder, 'key.pem')];
     // RSA is the common key type that costs a server the most.
     const names = hosts.addresses.map(({ host }) => `IP:${host}`);
-    const request = `req -x509 -newkey rsa:2048 -nodes -subj /CN=storm -addext subjectAltName=${names}`;
+    const request = `req -x509 -newkey rsa:2048 -nodes -subj /CN=storm -addext subjectAltName=DNS:localhost,${names}`;
     await output('openssl', [...request.split(' '), '-out', cert, '-keyout', key]);
-    // The measured clients use the plain URL, beside which a member cannot require certificates.
+    const pem = readFileSync(cert, 'utf8');
+    trial.cluster.clientTls = { ca: pem, cert: pem, key: readFileSync(key, 'utf8') };
     const [leader] = await trial.start(({ host, clientPort }) => ({
       flags: [
-        `--listen-client-urls=http://${host}:${clientPort},https://${host}:${TLS_PORT}`,
+        `--advertise-client-urls=https://${host}:${clientPort}`,
+        `--listen-client-urls=https://${host}:${clientPort},https://${host}:${TLS_PORT}`,
         `--cert-file=${cert}`,
         `--key-file=${key}`,
+        `--trusted-ca-file=${cert}`,
+        '--client-cert-auth',
       ],
     }));
     const storm = async (): Promise<void> => {
-      const args = [join(SOURCES, 'storm.mjs'), leader.host, TLS_PORT, cert, TLS_CLIENTS];
+      const args = [join(SOURCES, 'storm.mjs'), leader.host, TLS_PORT, cert, key, TLS_CLIENTS];
       const unserved = Number(await output(process.execPath, args.map(String)));
       if (unserved === TLS_CLIENTS) throw new Error('no TLS client was served');
       clients.requests += TLS_CLIENTS;

@@ -1,5 +1,5 @@
-// Usage: node storm.mjs HOST PORT CERTIFICATE CLIENTS
-// Starts that many TLS handshakes at once, and prints how many clients got no HTTP/2 frame in time. It is a
+// Usage: node storm.mjs HOST PORT CERTIFICATE KEY CLIENTS
+// Starts that many mutual TLS handshakes at once, and prints how many clients got no HTTP/2 frame in time. It is a
 // process of its own, so that the handshakes do not delay the test's keep-alives.
 
 import { readFileSync } from 'node:fs';
@@ -12,8 +12,9 @@ const BACKOFF_MS = 1_000;
 /** The client's preface and an empty SETTINGS frame. */
 const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0';
 
-const [host, port, certFile, clients] = process.argv.slice(2);
-const secureContext = tls.createSecureContext({ ca: readFileSync(certFile) });
+const [host, port, certFile, keyFile, clients] = process.argv.slice(2);
+const cert = readFileSync(certFile);
+const secureContext = tls.createSecureContext({ ca: cert, cert, key: readFileSync(keyFile) });
 let unserved = Number(clients);
 
 /** Resolves to whether the server has responded. */

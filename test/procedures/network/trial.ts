@@ -72,7 +72,7 @@ export class Trial {
     const { cluster, clients } = this;
     const before = await termsOf(cluster);
     try {
-      await clients.run(cluster.running, seconds, fault);
+      await clients.run(cluster, seconds, fault);
     } finally {
       this.changes = leaderChanges(before, await termsOf(cluster), cluster.logs(Infinity));
     }

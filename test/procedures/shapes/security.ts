@@ -146,13 +146,12 @@ export const peerTls: GuideProcedure = {
       `--peer-cert-file=${certFile}`,
       `--peer-key-file=${keyFile}`,
       `--peer-trusted-ca-file=${authority.caFile}`,
-      '--peer-client-cert-auth',
       `--listen-peer-urls=${peerUrlOf(options)},${secureUrlOf(name)}`,
     ]);
     for (const { name, ID } of (await site.caller.unary(ClusterService.memberList, {})).members) {
       await site.kvctl(`member update ${ID.toString(16)} --peer-urls=${secureUrlOf(name)}`);
     }
-    await site.restartAll(({ name }) => [`--listen-peer-urls=${secureUrlOf(name)}`]);
+    await site.restartAll(({ name }) => [`--listen-peer-urls=${secureUrlOf(name)}`, '--peer-client-cert-auth']);
     for (const { logOfLastRun } of members) {
       expect(logOfLastRun).not.toMatch(/refused a peer|TLS connection to a peer failed|can read and change everything/);
     }
