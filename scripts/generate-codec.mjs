@@ -204,6 +204,8 @@ const ADDED_FIELDS = new Set([
   'Answer.bytesInPartition',
   'HashKVRequest.withHistory',
   'Recovery.count',
+  'SnapshotRequest.plaintext',
+  'SnapshotResponse.unconfirmed',
   'TxnPart.selection',
 ]);
 

@@ -231,6 +231,8 @@ export interface NodeConfig {
   readonly auditFilter?: string;
   /** Encryption at rest. Default: off, and the node refuses to start if its data is encrypted. */
   readonly encryption?: EncryptionConfig | undefined;
+  /** Lets snapshots, backups and standbys hold encrypted data as plaintext. Default false: they are encrypted too. */
+  readonly plaintextCopies?: boolean;
   /** Makes this member a cluster of its own, with the data that it has (docs/design/recovery.md). */
   readonly forceNewCluster?: boolean;
   /** With `forceNewCluster`: skips this many revisions, which then count as compacted. Default 0. */

@@ -12,6 +12,11 @@ import { untilAborted } from '../../src/runtime/until-aborted.js';
 
 export type SourceIdentity = Pick<SourceStatus, 'clusterId' | 'incarnation'>;
 
+export interface RemoteOptions extends SourceOptions {
+  /** Called with the name of the member's key before encrypted data is read. It throws to refuse the copy. */
+  readonly onEncrypted?: ((keyName: string) => void) | undefined;
+}
+
 /** An idle member sends a batch every second. After this long without one, another endpoint is tried. */
 const SILENCE_MS_MAX = 10_000;
 /** Consecutive failures after which `follow` gives up, so that its caller can report the outage. */
@@ -22,19 +27,24 @@ const RETRY_PAUSE_MS = 200;
  * Opens its own connection. Every request is rejected with changesOfOtherCluster unless it reaches the `expected`
  * cluster, by default the first one that responds. Throws TypeError for an invalid option.
  */
-export function remoteSource(options: ConnectionOptions, expected?: SourceIdentity): ChangeSource {
+export function remoteSource(
+  options: ConnectionOptions,
+  expected?: SourceIdentity,
+  reading?: RemoteOptions,
+): ChangeSource {
   const connection = new EndpointsConnection(options);
-  return new RemoteSource(connection, expected, () => connection.close());
+  return new RemoteSource(connection, expected, () => connection.close(), reading);
 }
 
 /** Like `remoteSource`, over a connection that the caller closes. */
-export const sourceOver = (connection: Connection, expected?: SourceIdentity, options?: SourceOptions): ChangeSource =>
+export const sourceOver = (connection: Connection, expected?: SourceIdentity, options?: RemoteOptions): ChangeSource =>
   new RemoteSource(connection, expected, () => {}, options);
 
 class RemoteSource implements ChangeSource {
   readonly #connection: Connection;
   readonly #disconnect: () => void;
   readonly #options: SourceOptions;
+  readonly #onEncrypted: RemoteOptions['onEncrypted'];
   readonly #closing = new AbortController();
   /** 0 means not known yet. */
   #identity: { readonly clusterId: bigint; readonly incarnationId: bigint };
@@ -43,8 +53,9 @@ class RemoteSource implements ChangeSource {
     connection: Connection,
     expected: SourceIdentity | undefined,
     disconnect: () => void,
-    options: SourceOptions = {},
+    { onEncrypted, ...options }: RemoteOptions = {},
   ) {
+    this.#onEncrypted = onEncrypted;
     this.#options = options;
     this.#connection = connection;
     this.#disconnect = disconnect;
@@ -52,6 +63,16 @@ class RemoteSource implements ChangeSource {
   }
 
   async status(signal: AbortSignal, skips = 0): Promise<SourceStatus> {
+    const { encryptionKey: _, ...status } = await this.#status(signal, skips);
+    return status;
+  }
+
+  async #checkBeforeReading(signal: AbortSignal): Promise<void> {
+    const { encryptionKey } = await this.#status(signal, 0);
+    if (encryptionKey !== '') this.#onEncrypted?.(encryptionKey);
+  }
+
+  async #status(signal: AbortSignal, skips: number): Promise<SourceStatus & { readonly encryptionKey: string }> {
     const status = await this.#connection.unary(ChangesService.status, { ...this.#identity, skips }, 'read', {
       signal,
     });
@@ -78,7 +99,7 @@ class RemoteSource implements ChangeSource {
   }
 
   async *#base(signal: AbortSignal): AsyncGenerator<SnapshotBlock, void, void> {
-    await this.status(signal);
+    await this.#checkBeforeReading(signal);
     // The member may first have to fetch partitions from others, so there is no limit on silence.
     for await (const bytes of this.#messages(ChangesService.base, { ...this.#identity, ...this.#options }, signal)) {
       yield SnapshotBlock.decode(bytes);
@@ -95,7 +116,7 @@ class RemoteSource implements ChangeSource {
       try {
         if (failures > 0) await pause(this.#connection.environment, RETRY_PAUSE_MS, signal);
         // This request has a deadline, so it fails if no endpoint is reachable. It also renews an expired token.
-        await this.status(signal);
+        await this.#checkBeforeReading(signal);
         if (failures > 0) await beforeResume?.();
         const request = { ...this.#identity, ...this.#options, after };
         for await (const bytes of this.#messages(ChangesService.follow, request, signal, SILENCE_MS_MAX)) {

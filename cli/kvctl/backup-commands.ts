@@ -2,7 +2,7 @@
 
 import { exactly } from './arguments.js';
 import type { CommandSpec, GroupSpec } from './command-spec.js';
-import { Flag } from './flag.js';
+import { Flag, switchFlag } from './flag.js';
 import { RESTORE_FLAGS } from './restore-flags.js';
 
 const TARGET =
@@ -31,7 +31,7 @@ export const BACKUP_COMMANDS: readonly CommandSpec[] = [
     usage: 'backup list <target> [flags]',
     args: exactly(1, 'backup list expects one argument: a directory or s3://BUCKET/FOLDER'),
     summary: 'Shows the times and revisions that a backup can restore, its gaps and its full snapshots',
-    description: `It reads only the names of the objects, so it needs no key.\n${TARGET}`,
+    description: `It needs no encryption key, and names the keys that restores need.\n${TARGET}`,
     examples: ['kvctl backup list /mnt/backup', 'kvctl backup list s3://backups/prod -w json'],
     flags: BACKUP_SOURCE_FLAGS,
     load: async () => (await import('./commands/backup-inspect.js')).list,
@@ -89,6 +89,7 @@ export const BACKUP_COMMANDS: readonly CommandSpec[] = [
       new Flag('encryption-key-file', 'string', '', 'encrypt the backup with the first key in this file'),
       new Flag('full-interval', 'duration', '6h', 'time between full snapshots'),
       new Flag('listen-metrics-url', 'string', '', 'serve /metrics at this URL, such as http://127.0.0.1:2382'),
+      switchFlag('plaintext', 'back up an encrypted cluster without a key'),
       new Flag('retention', 'duration', '168h', 'keep every moment of this period restorable; 0s keeps everything'),
       S3_ENDPOINT,
     ],

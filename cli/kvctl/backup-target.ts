@@ -7,7 +7,7 @@ import { escapeControlCharacters } from '../../src/terminal-text.js';
 import { openTarget } from '../kvd/backup-target.js';
 import type { Context } from './context.js';
 import { Exit, ExitError } from './exit.js';
-import { asExit } from './snapshot-file.js';
+import { asExit, keysOf } from './snapshot-file.js';
 import { fromUtf8, toUtf8 } from './text.js';
 
 export interface BackupSourceFlags {
@@ -17,10 +17,10 @@ export interface BackupSourceFlags {
 }
 
 /** `location` is a byte string. Rejects with ConfigError. */
-export function openRepository(context: Context, location: string): Promise<Repository> {
-  const { encryptionKeyFile, s3Endpoint } = context.options<BackupSourceFlags>();
-  const texts = { location: toUtf8(location), keyFile: toUtf8(encryptionKeyFile), s3Endpoint: toUtf8(s3Endpoint) };
-  return openTarget({ ...texts, endpointFlag: '--s3-endpoint' }, context.env);
+export async function openRepository(context: Context, location: string): Promise<Repository> {
+  const flags = context.options<BackupSourceFlags>();
+  const texts = { location: toUtf8(location), s3Endpoint: toUtf8(flags.s3Endpoint) };
+  return openTarget({ ...texts, keys: await keysOf(flags), endpointFlag: '--s3-endpoint' }, context.env);
 }
 
 /** Converts an error of a backup to an ExitError. Other errors are returned unchanged. */

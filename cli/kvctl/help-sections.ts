@@ -21,7 +21,7 @@ export const HELP_SECTIONS: readonly HelpSection[] = [
   { title: 'MONITORING AND DIAGNOSIS', names: ['doctor', 'top', 'du', 'dashboard', 'profile'] },
   {
     title: 'BACKUP AND RECOVERY',
-    names: ['backup', 'standby', 'partition recover', 'snapshot export', 'reset-root-password'],
+    names: ['backup', 'standby', 'partition recover', 'snapshot export', 'decrypt', 'reset-root-password'],
   },
   { title: 'UPGRADES', names: ['upgrade', 'downgrade-data'] },
   { title: 'CERTIFICATES AND LIMITS', names: ['certs', 'limit'] },

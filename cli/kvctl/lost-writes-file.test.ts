@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { EventType, KeyValue } from '../../proto/gen/kv.js';
@@ -23,6 +23,12 @@ it('writes a complete file or none, accepts a repetition, and never overwrites',
   expect(await saveLostWrites(path, changes('x'))).toBe(2);
   expect(await saveLostWrites(path, changes('x'))).toBe(2);
   await expect(saveLostWrites(path, changes('y'))).rejects.toThrow('name a new file');
+  const key = Buffer.alloc(32, 1);
+  await expect(saveLostWrites(path, changes('x'), key)).rejects.toThrow('name a new file');
+  const sealed = `${path}.sealed`;
+  for (const _ of ['first', 'repeated']) expect(await saveLostWrites(sealed, changes('x'), key)).toBe(2);
+  await expect(saveLostWrites(sealed, changes('x'))).rejects.toThrow('name a new file');
+  rmSync(sealed);
   expect(readFileSync(path, 'utf8').split('\n')).toEqual([
     '{"revision":5,"type":"delete","key":"a","compacted":true}',
     '{"revision":6,"type":"put","key":"a","value":"x","create_revision":6,"version":1,"resume":7}',

@@ -21,16 +21,21 @@ export class PartFile {
     return new PartFile(path, await open(`${path}.part`, 'wx', 0o600));
   }
 
+  /** Where the file can be read until it is complete. */
+  get partPath(): string {
+    return this.#part;
+  }
+
   async append(piece: Uint8Array): Promise<void> {
     await this.#file.writeFile(piece);
   }
 
-  /** Gives the file its name. Rejects if another command has replaced the part. */
-  async complete(): Promise<void> {
+  /** Gives the file its name, or another one in the same folder. Rejects if another command has replaced the part. */
+  async complete(path = this.#path): Promise<void> {
     await this.#file.sync();
     if (!(await this.#isOwn()))
       throw new Error(`another command is writing ${this.#path}, so this one has saved nothing`);
-    await rename(this.#part, this.#path);
+    await rename(this.#part, path);
     await syncFolder(dirname(this.#path));
   }
 

@@ -5,7 +5,12 @@ import { Flag, switchFlag } from './flag.js';
 export const RESTORE_FLAGS: readonly Flag[] = [
   new Flag('bump-revision', 'int', '0', "add this to the snapshot's revision; needs --mark-compacted"),
   new Flag('data-dir', 'string', '', 'an empty or new directory for the member; the default is <name>.etcd'),
-  new Flag('data-encryption-key-file', 'string', '', 'encrypt the data directory with the key in this file'),
+  new Flag(
+    'data-encryption-key-file',
+    'string',
+    '',
+    'encrypt the directory with this key, not that of --encryption-key-file',
+  ),
   switchFlag('drop-placement-rules', 'do not restore the placement rules, so that any member may store their keys'),
   new Flag('initial-advertise-peer-urls', 'string', 'http://localhost:2380', 'URLs at which other members reach it'),
   new Flag('initial-cluster', 'string', 'default=http://localhost:2380', 'all members, as name=URL,name=URL'),
@@ -25,6 +30,7 @@ export const RESTORE_FLAGS: readonly Flag[] = [
     '0',
     'number of partitions; 0 keeps the old ones; auto splits them as the data grows',
   ),
+  switchFlag('plaintext', 'do not encrypt the directory, although --encryption-key-file is given'),
   new Flag('quota-backend-bytes', 'int', '0', "the members' quota, which the data must fit; 0 assumes the source's"),
   new Flag('replication-factor', 'count', '0', "the number of members that hold each partition; 0 keeps the source's"),
   new Flag('root-password-file', 'string', '', "reset root's password to the first line of this file"),

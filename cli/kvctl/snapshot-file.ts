@@ -22,22 +22,44 @@ export interface KeyFlag {
   readonly encryptionKeyFile: string;
 }
 
+/** A key file may be a pipe from a secret manager, which can be read only once. */
+const keysByFlags = new WeakMap<KeyFlag, Promise<readonly Uint8Array[]>>();
+
 /** Returns the keys in --encryption-key-file, or undefined if the flag is not set. Rejects with ConfigError. */
-export async function keysOf({ encryptionKeyFile }: KeyFlag): Promise<readonly Uint8Array[] | undefined> {
-  return encryptionKeyFile === '' ? undefined : keysInFile(toUtf8(encryptionKeyFile));
+export async function keysOf(flags: KeyFlag): Promise<readonly Uint8Array[] | undefined> {
+  if (flags.encryptionKeyFile === '') return undefined;
+  const keys = keysByFlags.get(flags) ?? keysInFile(toUtf8(flags.encryptionKeyFile));
+  keysByFlags.set(flags, keys);
+  return keys;
 }
+
+/** Gets the name of a file's key, or undefined if the file is not encrypted. */
+export type OnOpened = (keyName: string | undefined) => void;
+
+/** Yields the plaintext of a file. Throws ConfigError without its key. */
+export async function* decrypted(path: string, flag: KeyFlag, onOpened?: OnOpened): AsyncGenerator<Uint8Array> {
+  const keys = await keysOf(flag);
+  // kvctl 0.6.0 adds its own encryption to that of a member. [compat:data]
+  yield* openFile(path, openFile(path, piecesOf(path), keys, realRandom, onOpened), keys, realRandom);
+}
+
+/** Reports a key that is given but not needed. */
+export const noteIfPlain =
+  (argument: string, { encryptionKeyFile }: KeyFlag): OnOpened =>
+  (keyName) => {
+    if (keyName === undefined && encryptionKeyFile !== '') writeError(`${argument} is not encrypted\n`);
+  };
 
 /** A file in Hexkeep's format, or in etcd's. The caller must close the latter. */
 export type OpenedSnapshot = SnapshotReader | RandomAccessFile;
 
 /** Opens the file that an argument names, and detects its format. */
-export async function openEitherFormat(argument: string, flag: KeyFlag, note = writeError): Promise<OpenedSnapshot> {
+export async function openEitherFormat(argument: string, flag: KeyFlag, onOpened: OnOpened): Promise<OpenedSnapshot> {
   const path = toUtf8(argument);
-  const keys = await keysOf(flag);
   let isPlain = false;
-  const pieces = openFile(path, piecesOf(path), keys, realRandom, () => {
-    isPlain = true;
-    if (keys !== undefined) note(`${argument} is not encrypted: --encryption-key-file has no effect\n`);
+  const pieces = decrypted(path, flag, (keyName) => {
+    isPlain = keyName === undefined;
+    onOpened(keyName);
   });
   let start = Buffer.alloc(0);
   while (start.length < MetaAt.end) {
@@ -77,10 +99,11 @@ async function canReadTwice(argument: string): Promise<boolean> {
 export async function openSnapshot(
   argument: string,
   flags: KeyFlag & { readonly skipHashCheck?: boolean },
+  onOpened: OnOpened = noteIfPlain(argument, flags),
 ): Promise<SnapshotSource> {
   const skipHashCheck = flags.skipHashCheck === true;
   const isRepeatable = await canReadTwice(argument);
-  const source = sourceOf(await openEitherFormat(argument, flags), { skipHashCheck, warn });
+  const source = sourceOf(await openEitherFormat(argument, flags, onOpened), { skipHashCheck, warn });
   // The first reading has printed the warnings.
   const again = async () => sourceOf(await openEitherFormat(argument, flags, () => {}), { skipHashCheck });
   return repeatable(source, isRepeatable ? again : undefined);

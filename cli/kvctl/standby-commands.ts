@@ -59,11 +59,12 @@ export const STANDBY_COMMANDS: readonly CommandSpec[] = [
       'kvctl standby rejoin --source=http://new-1:2379 --endpoints=old-1:2379',
     ],
     flags: [
-      new Flag('encryption-key-file', 'string', '', 'encrypt the snapshot with the key in this file'),
+      new Flag('encryption-key-file', 'string', '', 'encrypt the snapshot and <file> with the key in this file'),
       switchFlag(
         'force',
         'with --source: accept a source that looks like a mistake, such as an empty, unrelated, restored, detached or outdated one',
       ),
+      switchFlag('plaintext', 'save the data of an encrypted cluster without a key'),
       new Flag(
         'snapshot-dir',
         'string',

@@ -13,7 +13,12 @@ export const BACKUP_FLAGS = [
     '',
     'URL of the S3 server. Default: AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, or endpoint_url in the AWS profile.',
   ],
-  ['backup-encryption-key-file', 'string', '', 'Encrypt the backup with the first key in this file.'],
+  [
+    'backup-encryption-key-file',
+    'string',
+    '',
+    'Encrypt the backup with the first key in this file. Default: the key that encrypts the data on disk, if any.',
+  ],
   ['backup-full-interval', 'duration', '6h', 'Interval between the full snapshots of the backup.'],
   ['backup-retention', 'duration', '168h', 'Keep every moment of this period restorable; 0s keeps everything.'],
 ] as const;

@@ -7,13 +7,14 @@ import type { NodeConfig } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
 import { BACKUP_FLAGS } from './backup-flags.js';
 import { durationFlagMs } from './duration.js';
+import { keysInFile } from './encryption-key.js';
 import { expandPath } from './home-paths.js';
 import type { Settings, Warn } from './settings.js';
 
 /** Resolves to undefined without --backup-target. Rejects with ConfigError, but not for an unreachable target. */
 export async function backupOf(
   settings: Settings,
-  { dataDir, encryption }: Pick<NodeConfig, 'dataDir' | 'encryption'>,
+  { dataDir }: Pick<NodeConfig, 'dataDir'>,
   env: NodeJS.ProcessEnv,
   warn: Warn,
 ): Promise<MemberBackupSettings | undefined> {
@@ -26,11 +27,9 @@ export async function backupOf(
     throw new ConfigError('--backup-full-interval: write 1m or more');
   const retentionMs = durationFlagMs('backup-retention', text('backup-retention'));
   const keyFile = text('backup-encryption-key-file');
-  if (keyFile === '' && encryption !== undefined && encryption.isOff !== true) {
-    warn('the data directory is encrypted, but the backup is NOT: set --backup-encryption-key-file');
-  }
+  const keys = keyFile === '' ? undefined : await keysInFile(keyFile);
   const { openTarget } = await import('./backup-target.js');
-  const target = { location, keyFile, s3Endpoint: text('backup-s3-endpoint'), endpointFlag: '--backup-s3-endpoint' };
+  const target = { location, keys, s3Endpoint: text('backup-s3-endpoint'), endpointFlag: '--backup-s3-endpoint' };
   const repository = await openTarget(target, env);
   const path = repository.store.location;
   if (isAbsolute(path) && relative(dataDir, path).split(sep)[0] !== '..') {

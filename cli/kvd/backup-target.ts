@@ -9,22 +9,20 @@ import { proxyOf, Transport } from '../../src/net/s3/transport.js';
 import type { ObjectStore } from '../../src/runtime/object-store.js';
 import { realRandom, realTimers } from '../../src/runtime/real.js';
 import type { Environment } from '../../src/x509/system-store.js';
-import { keysInFile } from './encryption-key.js';
 
 export interface TargetSettings {
   /** A directory, or s3://BUCKET/FOLDER. */
   readonly location: string;
   /** Empty if not given. */
   readonly s3Endpoint: string;
-  readonly keyFile: string;
+  readonly keys: readonly Uint8Array[] | undefined;
   /** The flag that sets `s3Endpoint`, for messages. */
   readonly endpointFlag: string;
 }
 
 /** Rejects with ConfigError. It contacts neither the target nor a token service, so a member starts without them. */
 export async function openTarget(settings: TargetSettings, env: Environment): Promise<Repository> {
-  const keys = settings.keyFile === '' ? undefined : await keysInFile(settings.keyFile);
-  return new Repository(await openStore(settings, env), { keys, random: realRandom });
+  return new Repository(await openStore(settings, env), { keys: settings.keys, random: realRandom });
 }
 
 /** Messages quote neither URL, because users put credentials into URLs. */

@@ -189,6 +189,7 @@ export function toNodeConfig(
     leaseCheckpoints: flagOrGate(settings, 'experimental-enable-lease-checkpoint', 'LeaseCheckpoint'),
     auditFilter: auditFilter(read),
     encryption: encryptionOf(read),
+    ...(read.bool('plaintext-copies') && { plaintextCopies: true }),
     forceNewCluster: read.bool('force-new-cluster'),
     ...forceBumpOf(read),
     unsafeNoFsync: read.bool('unsafe-no-fsync'),

@@ -5,7 +5,7 @@ export const ENCRYPTION_FLAGS = [
     'encryption-key-file',
     'string',
     '',
-    'Encrypt data on disk with the key in this file: 32 bytes, raw, in hex or in base64. Existing data is encrypted at startup.',
+    'Encrypt data on disk with the key in this file: 32 bytes, raw, in hex or in base64. Existing data is encrypted at startup. The key also encrypts snapshots and the continuous backup.',
   ],
   [
     'encryption-key-command',
@@ -18,5 +18,11 @@ export const ENCRYPTION_FLAGS = [
     'bool',
     'false',
     'Decrypt the data on disk at startup and stop encrypting. The key is still needed for this start.',
+  ],
+  [
+    'plaintext-copies',
+    'bool',
+    'false',
+    "Let encrypted data be copied as plaintext: to this member's snapshots, backup and standbys, or from the source of this standby.",
   ],
 ] as const;

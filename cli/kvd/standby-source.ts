@@ -5,7 +5,7 @@ import type { StandbySource } from '../../src/backup/standby/follower.js';
 import type { ConnectionOptions } from '../../src/client/connection/options.js';
 import { isSecure, type NodeConfig } from '../../src/config.js';
 import { spoolIn } from '../../src/data-directory/spool-folder.js';
-import { ConfigError } from '../../src/errors.js';
+import { ConfigError, errors } from '../../src/errors.js';
 import { POLL_MS } from '../../src/net/tls/file-changes.js';
 import { TrustWatch } from '../../src/net/tls/trust-watch.js';
 import { every } from '../../src/runtime/intervals.js';
@@ -41,6 +41,13 @@ export function standbySourceOf(settings: Settings, config: NodeConfig): Standby
 
 /** Reaches another cluster with the credentials of the --standby-* flags. */
 export function clusterAt(settings: Settings, config: NodeConfig, urls: readonly string[]): StandbySource {
+  const onEncrypted = (): void => {
+    if (config.plaintextCopies === true || (config.encryption !== undefined && config.encryption.isOff !== true))
+      return;
+    throw errors.standbyRejected(
+      `the source encrypts its data, but ${config.name} would store it as plaintext: start this cluster's members with --encryption-key-file, or with --plaintext-copies`,
+    );
+  };
   return {
     urls,
     open: async (signal) => {
@@ -51,7 +58,7 @@ export function clusterAt(settings: Settings, config: NodeConfig, urls: readonly
       const source =
         (await detectServer(options, signal)) === 'etcd'
           ? etcdSource(options, spoolIn(config.dataDir))
-          : (await import('../changes/remote-source.js')).remoteSource(options);
+          : (await import('../changes/remote-source.js')).remoteSource(options, undefined, { onEncrypted });
       const ca = typeof options.tls === 'object' ? options.tls.ca : undefined;
       return trusted === undefined || ca === undefined ? source : untilDistrusted(source, trusted, ca);
     },

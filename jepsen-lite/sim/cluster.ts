@@ -154,6 +154,8 @@ export class SimCluster {
       unsafeNoFsync: false,
       region: this.regions.get(name) ?? '',
       zone: this.zones.get(name) ?? '',
+      // Workloads and checkers read snapshots and backups without the members' keys.
+      ...(encryption !== undefined && { plaintextCopies: true }),
       ...this.#config,
       encryption,
     };

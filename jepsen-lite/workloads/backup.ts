@@ -70,7 +70,7 @@ function asRead({ f, type, value }: { f: string; type: string; value: Json }): {
 function save(world: World, { maintenance }: Client, prefix: string): Promise<Saved> {
   const late = new AbortController();
   void world.sleep(SNAPSHOT_MS).then(() => late.abort());
-  return keysOfSnapshot(maintenance.snapshot({ signal: late.signal }), prefix);
+  return keysOfSnapshot(maintenance.snapshot({ signal: late.signal, plaintext: true }), prefix);
 }
 
 export async function keysOfSnapshot(pieces: AsyncIterable<Uint8Array>, prefix: string): Promise<Saved> {

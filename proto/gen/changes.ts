@@ -663,6 +663,7 @@ export interface ChangesStatus {
   revision: number;
   reloadedRevision: number;
   recoveredRevision: number;
+  encryptionKey: string;
 }
 
 /** ChangesStatus as input to the encoder: omitted fields have their zero value. */
@@ -672,13 +673,14 @@ export interface ChangesStatusInit {
   revision?: number | undefined;
   reloadedRevision?: number | undefined;
   recoveredRevision?: number | undefined;
+  encryptionKey?: string | undefined;
 }
 
 export const ChangesStatus: Codec<ChangesStatus, ChangesStatusInit> = {
   name: 'hexkeep.changes.v1.ChangesStatus',
-  fields: { clusterId: 'bigint', incarnationId: 'bigint', revision: 'number', reloadedRevision: 'number', recoveredRevision: 'number' },
+  fields: { clusterId: 'bigint', incarnationId: 'bigint', revision: 'number', reloadedRevision: 'number', recoveredRevision: 'number', encryptionKey: 'string' },
   empty(): ChangesStatus {
-    return { clusterId: 0n, incarnationId: 0n, revision: 0, reloadedRevision: 0, recoveredRevision: 0 };
+    return { clusterId: 0n, incarnationId: 0n, revision: 0, reloadedRevision: 0, recoveredRevision: 0, encryptionKey: '' };
   },
   encodeTo(m: ChangesStatusInit, w: Writer): Writer {
     if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(8).uint64(fromUnsigned(m.clusterId));
@@ -686,6 +688,7 @@ export const ChangesStatus: Codec<ChangesStatus, ChangesStatusInit> = {
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(24), m.revision);
     if (m.reloadedRevision !== undefined && m.reloadedRevision !== 0) writeNumber(w.uint32(32), m.reloadedRevision);
     if (m.recoveredRevision !== undefined && m.recoveredRevision !== 0) writeNumber(w.uint32(40), m.recoveredRevision);
+    if (m.encryptionKey !== undefined && m.encryptionKey.length > 0) w.uint32(162).string(m.encryptionKey);
     return w;
   },
   encode(m: ChangesStatusInit): Uint8Array {
@@ -715,8 +718,11 @@ export const ChangesStatus: Codec<ChangesStatus, ChangesStatusInit> = {
         case 40:
           m.recoveredRevision = readUint64(r);
           break;
+        case 162:
+          m.encryptionKey = r.string();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5]);
+          skipField(r, tag, [1,2,3,4,5,20]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.changes.v1.ChangesStatus');

@@ -1598,6 +1598,9 @@ export interface BackupReport {
   failures: number;
   fullIntervalMs: number;
   lastDivergenceMs: number;
+  key: string;
+  neededKeys: string[];
+  lackedKeys: string[];
 }
 
 /** BackupReport as input to the encoder: omitted fields have their zero value. */
@@ -1608,13 +1611,16 @@ export interface BackupReportInit {
   failures?: number | undefined;
   fullIntervalMs?: number | undefined;
   lastDivergenceMs?: number | undefined;
+  key?: string | undefined;
+  neededKeys?: readonly string[] | undefined;
+  lackedKeys?: readonly string[] | undefined;
 }
 
 export const BackupReport: Codec<BackupReport, BackupReportInit> = {
   name: 'hexkeep.diagnostics.v1.BackupReport',
-  fields: { isActive: 'bool', lagMs: 'number', lastFullMs: 'number', failures: 'number', fullIntervalMs: 'number', lastDivergenceMs: 'number' },
+  fields: { isActive: 'bool', lagMs: 'number', lastFullMs: 'number', failures: 'number', fullIntervalMs: 'number', lastDivergenceMs: 'number', key: 'string', neededKeys: ['string'], lackedKeys: ['string'] },
   empty(): BackupReport {
-    return { isActive: false, lagMs: 0, lastFullMs: 0, failures: 0, fullIntervalMs: 0, lastDivergenceMs: 0 };
+    return { isActive: false, lagMs: 0, lastFullMs: 0, failures: 0, fullIntervalMs: 0, lastDivergenceMs: 0, key: '', neededKeys: [], lackedKeys: [] };
   },
   encodeTo(m: BackupReportInit, w: Writer): Writer {
     if (m.isActive === true) w.uint32(8).bool(m.isActive);
@@ -1623,6 +1629,9 @@ export const BackupReport: Codec<BackupReport, BackupReportInit> = {
     if (m.failures !== undefined && m.failures !== 0) writeNumber(w.uint32(32), m.failures);
     if (m.fullIntervalMs !== undefined && m.fullIntervalMs !== 0) writeNumber(w.uint32(40), m.fullIntervalMs);
     if (m.lastDivergenceMs !== undefined && m.lastDivergenceMs !== 0) writeNumber(w.uint32(48), m.lastDivergenceMs);
+    if (m.key !== undefined && m.key.length > 0) w.uint32(162).string(m.key);
+    if (m.neededKeys !== undefined) for (const v of m.neededKeys) w.uint32(170).string(v);
+    if (m.lackedKeys !== undefined) for (const v of m.lackedKeys) w.uint32(178).string(v);
     return w;
   },
   encode(m: BackupReportInit): Uint8Array {
@@ -1655,8 +1664,17 @@ export const BackupReport: Codec<BackupReport, BackupReportInit> = {
         case 48:
           m.lastDivergenceMs = readUint64(r);
           break;
+        case 162:
+          m.key = r.string();
+          break;
+        case 170:
+          m.neededKeys.push(r.string());
+          break;
+        case 178:
+          m.lackedKeys.push(r.string());
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6]);
+          skipField(r, tag, [1,2,3,4,5,6,20,21,22]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.BackupReport');

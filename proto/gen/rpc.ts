@@ -1373,19 +1373,22 @@ export const HashKVResponse: Codec<HashKVResponse, HashKVResponseInit> = {
 };
 
 export interface SnapshotRequest {
+  plaintext?: boolean;
 }
 
 /** SnapshotRequest as input to the encoder: omitted fields have their zero value. */
 export interface SnapshotRequestInit {
+  plaintext?: boolean | undefined;
 }
 
 export const SnapshotRequest: Codec<SnapshotRequest, SnapshotRequestInit> = {
   name: 'etcdserverpb.SnapshotRequest',
-  fields: {  },
+  fields: { plaintext: 'bool' },
   empty(): SnapshotRequest {
-    return {  };
+    return { plaintext: false };
   },
-  encodeTo(_m: SnapshotRequestInit, w: Writer): Writer {
+  encodeTo(m: SnapshotRequestInit, w: Writer): Writer {
+    if (m.plaintext === true) w.uint32(8000).bool(m.plaintext);
     return w;
   },
   encode(m: SnapshotRequestInit): Uint8Array {
@@ -1400,8 +1403,11 @@ export const SnapshotRequest: Codec<SnapshotRequest, SnapshotRequestInit> = {
     while (r.pos < end) {
       const tag = r.uint32();
       switch (tag) {
+        case 8000:
+          m.plaintext = r.bool();
+          break;
         default:
-          skipField(r, tag, []);
+          skipField(r, tag, [1000]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed etcdserverpb.SnapshotRequest');
@@ -1414,6 +1420,7 @@ export interface SnapshotResponse {
   remainingBytes: number;
   blob: Uint8Array;
   version: string;
+  unconfirmed?: boolean;
 }
 
 /** SnapshotResponse as input to the encoder: omitted fields have their zero value. */
@@ -1422,19 +1429,21 @@ export interface SnapshotResponseInit {
   remainingBytes?: number | undefined;
   blob?: Uint8Array | undefined;
   version?: string | undefined;
+  unconfirmed?: boolean | undefined;
 }
 
 export const SnapshotResponse: Codec<SnapshotResponse, SnapshotResponseInit> = {
   name: 'etcdserverpb.SnapshotResponse',
-  fields: { header: () => ResponseHeader, remainingBytes: 'number', blob: 'bytes', version: 'string' },
+  fields: { header: () => ResponseHeader, remainingBytes: 'number', blob: 'bytes', version: 'string', unconfirmed: 'bool' },
   empty(): SnapshotResponse {
-    return { header: undefined, remainingBytes: 0, blob: EMPTY, version: '' };
+    return { header: undefined, remainingBytes: 0, blob: EMPTY, version: '', unconfirmed: false };
   },
   encodeTo(m: SnapshotResponseInit, w: Writer): Writer {
     if (m.header !== undefined) ResponseHeader.encodeTo(m.header, w.uint32(10).fork()).ldelim();
     if (m.remainingBytes !== undefined && m.remainingBytes !== 0) writeNumber(w.uint32(16), m.remainingBytes);
     if (m.blob !== undefined && m.blob.length > 0) w.uint32(26).bytes(m.blob);
     if (m.version !== undefined && m.version.length > 0) w.uint32(34).string(m.version);
+    if (m.unconfirmed === true) w.uint32(8000).bool(m.unconfirmed);
     return w;
   },
   encode(m: SnapshotResponseInit): Uint8Array {
@@ -1461,8 +1470,11 @@ export const SnapshotResponse: Codec<SnapshotResponse, SnapshotResponseInit> = {
         case 34:
           m.version = r.string();
           break;
+        case 8000:
+          m.unconfirmed = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,1000]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed etcdserverpb.SnapshotResponse');

@@ -22,12 +22,12 @@ export const SnapshotFormat = { plain: 2, withUsers: 3, withMovedKeys: 4 } as co
 export type SnapshotFormat = (typeof SnapshotFormat)[keyof typeof SnapshotFormat];
 const PADDED_BYTES = 512;
 export const FRAME_BYTES = 12;
-const SHA256_BYTES = 32;
+export const SHA256_BYTES = 32;
 /** Offset of the magic number in an etcd (bbolt) snapshot. */
 const BBOLT_MAGIC_AT = 16;
 const BBOLT_MAGIC = 0xed0cdaed;
 
-const paddingAfter = (bytes: number): number => (PADDED_BYTES - (bytes % PADDED_BYTES)) % PADDED_BYTES;
+export const paddingAfter = (bytes: number): number => (PADDED_BYTES - (bytes % PADDED_BYTES)) % PADDED_BYTES;
 
 function u32(value: number): Buffer {
   const out = Buffer.allocUnsafe(4);

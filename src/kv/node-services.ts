@@ -2,6 +2,7 @@
 
 import type { Auth } from '../auth/auth.js';
 import type { NodeConfig } from '../config.js';
+import type { KeysInUse } from '../disk/encryption/open-disk.js';
 import type { Lessor } from '../lease/lessor.js';
 import type { Membership } from '../membership/membership.js';
 import type { Upgrade } from '../membership/upgrade.js';
@@ -65,6 +66,8 @@ export interface NodeServices {
   readonly memberId: bigint;
   readonly config: NodeConfig;
   readonly runtime: Runtime;
+  /** Undefined unless the data on disk is encrypted. */
+  readonly keys?: KeysInUse | undefined;
   /** The wall clock for times that are stored. */
   readonly checkedClock: CheckedClock;
   readonly router: Router;

@@ -97,6 +97,7 @@ export function createServices(options: ServicesOptions): {
     memberId: self,
     config,
     runtime,
+    keys: data.keys,
     checkedClock,
     router,
     jobs,

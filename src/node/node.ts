@@ -371,7 +371,7 @@ class RunningNode implements Node {
       usage,
       slowRequests: requests.slow,
       log: this.#data.stores.log,
-      backup: this.#backup && { stats: this.#backup.stats, schedule: this.#deps.backup },
+      backup: this.#backup && { stats: this.#backup.stats, schedule: this.#deps.backup, keys: this.#backup.repository },
       repairs: { ...this.#data.repairs, oldStatePath: this.#data.damagedState },
       inspector: this.#deps.inspector,
       standby: this.#standby,

@@ -27,8 +27,8 @@ export interface ObjectStore {
    * After any other failure the object is either complete or absent.
    */
   put(key: string, chunks: Chunks, signal: AbortSignal): Promise<void>;
-  /** Throws MissingObjectError if there is no such object. */
-  get(key: string, signal: AbortSignal): AsyncGenerator<Uint8Array, void, void>;
+  /** Throws MissingObjectError if there is no such object. With `pieceBytes`, a store need not fetch more at a time. */
+  get(key: string, signal: AbortSignal, pieceBytes?: number): AsyncGenerator<Uint8Array, void, void>;
   /** Lists the complete objects below `folder`, which is empty or ends with `/`, in no particular order. */
   list(folder: string, signal: AbortSignal): Promise<StoredObject[]>;
   /** Removing an absent object is not an error. */

@@ -47,7 +47,9 @@ it('saves an encrypted member with a WAL directory without changing it', { timeo
   expect(snapshot(`save second ${member}`)).toMatch(
     /^0 .*partition 2: from m\/data; may lose writes after revision 2/s,
   );
-  expect(snapshot('restore second --data-dir=other --wal-dir=other/wal')).toMatch(/^0 .*revision 2, keys 1/);
+  expect(snapshot('restore second --data-dir=other --wal-dir=other/wal --encryption-key-file=key')).toMatch(
+    /^0 .*revision 2, keys 1/,
+  );
   expect(snapshot(`save third ${member} --data-dir=other --wal-dir=other/wal`)).toMatch(/^1 .*different clusters/);
   expect(filesIn(join(cwd, 'm'))).toEqual(before);
   const running = await LockedDirectory.lock({ dataDir: join(cwd, 'other') }, new RealDisk());

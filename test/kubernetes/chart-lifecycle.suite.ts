@@ -249,7 +249,7 @@ describe('a release with TLS, authentication, encryption and a backup, under loa
     tls: { client: { enabled: true }, peer: { enabled: true } },
     auth: { enabled: true, existingSecret: 'root' },
     encryption: { existingSecret: 'key' },
-    backup: { enabled: true, existingClaim: 'backup', encryptionSecret: 'key' },
+    backup: { enabled: true, existingClaim: 'backup' },
     zone: { from: 'podLabel' },
   };
 
@@ -325,8 +325,7 @@ describe('a release with TLS, authentication, encryption and a backup, under loa
     await pod(0).exec(
       ...['kvctl', 'backup', 'restore', '/backup', '--data-dir=/data/store'],
       ...['--name=hexkeep-0', `--initial-cluster=hexkeep-0=${url}`, `--initial-advertise-peer-urls=${url}`],
-      '--encryption-key-file=/etc/hexkeep/backup-encryption/key',
-      '--data-encryption-key-file=/etc/hexkeep/encryption/key',
+      '--encryption-key-file=/etc/hexkeep/encryption/key',
     );
     await helm.upgrade(namespace, values);
     await restartAll();

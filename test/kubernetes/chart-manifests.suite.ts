@@ -64,6 +64,11 @@ const VALUE_SETS: readonly ValueSet[] = [
     ],
   },
   {
+    name: 'plaintext-copies',
+    values: { encryption: { existingSecret: 'key', plaintextCopies: true } },
+    flags: ['--plaintext-copies'],
+  },
+  {
     name: 'backup-s3',
     values: {
       backup: { enabled: true, s3: { url: 's3://bucket/a', endpoint: 'https://s3.example.com', existingSecret: 's3' } },

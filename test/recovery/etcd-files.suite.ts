@@ -129,9 +129,10 @@ it('keeps keys, revisions, leases and logins from etcd to Hexkeep and back', asy
   writeFileSync(join(folder, 'key'), randomBytes(32).toString('base64'), { mode: 0o600 });
   const key = '--encryption-key-file=key';
   run('kvctl', `--endpoints=${hexkeep.endpoints[0]}`, AS_ROOT, 'snapshot', 'save', 'hexkeep.db', key);
-  expect(JSON.parse(run('kvctl', 'snapshot', 'export', 'hexkeep.db', 'back.db', key, '-w', 'json').out).losses).toEqual(
-    [],
-  );
+  expect(
+    JSON.parse(run('kvctl', 'snapshot', 'export', 'hexkeep.db', 'back.db', key, '--plaintext', '-w', 'json').out)
+      .losses,
+  ).toEqual([]);
   expectSameStatus('back.db');
   const back = await start('etcd', [], 'back.db');
   expect(stateOf(back, compacted)).toEqual(state);

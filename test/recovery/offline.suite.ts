@@ -131,7 +131,7 @@ describe('an encrypted cluster with authentication', () => {
     await Promise.all(cluster.members.map((member) => member.kill()));
     expect(await kvctl(`snapshot save ${file} ${dataDir}`)).toMatch(/^1 .*--data-encryption-key-file/);
     expect(await kvctl(`snapshot save ${cluster.folder} ${dataDir} ${keyFlag}`)).toMatch(/^1 .*is a directory/);
-    await ok(`snapshot save ${file} ${dataDir} --data-dir=${n2.options.dataDir} ${keyFlag}`);
+    await ok(`snapshot save ${file} ${dataDir} --data-dir=${n2.options.dataDir} ${keyFlag} --plaintext`);
 
     const restoredDir = join(cluster.folder, 'restored');
     const peer = `http://127.0.0.1:${n2.options.peerPort}`;

@@ -5,6 +5,7 @@ import type { Catalog, Gap, Point } from '../../../src/backup/repository/catalog
 import { Damage } from '../../../src/backup/repository/damage.js';
 import { type Missing, missingIn } from '../../../src/backup/repository/missing-markers.js';
 import { fullId } from '../../../src/backup/repository/names.js';
+import { NeededKeys } from '../../../src/backup/repository/needed-keys.js';
 import type { Repository } from '../../../src/backup/repository/repository.js';
 import { chooseHistory, GAP_CAUSES } from '../../../src/backup/repository/restore-point.js';
 import { verifyHistory } from '../../../src/backup/repository/verify.js';
@@ -18,7 +19,7 @@ import { Exit, ExitError } from '../exit.js';
 import { printsJson } from '../plain-output.js';
 import { formatTime } from '../point-in-time.js';
 import { withProgress } from '../progress.js';
-import { fromUtf8, write } from '../text.js';
+import { escapeBytes, fromUtf8, write, writeError } from '../text.js';
 
 /** These commands write nothing, so a signal may simply end the process. */
 const { signal: NEVER } = new AbortController();
@@ -65,8 +66,16 @@ const inspecting =
     }
   };
 
-const catalogJson = (catalog: Catalog) => ({
+/** The empty name stands for plaintext. */
+const keysNeededBy = (repository: Repository, catalog: Catalog): Promise<string[]> =>
+  new NeededKeys(repository).ofHistory(catalog, NEVER);
+
+const keysText = (names: readonly string[]): string =>
+  names.map((name) => (name === '' ? 'plaintext' : `key ${name}`)).join(', then ');
+
+const catalogJson = (catalog: Catalog, keys: readonly string[]) => ({
   history: catalog.history,
+  ...(keys.some(Boolean) && { encryption_keys: keys.filter(Boolean), has_plaintext: keys.includes('') }),
   ...(catalog.hasDiverged && { diverged: true }),
   restorable: catalog.restorable.map(({ from, to }) => ({ from: pointJson(from), to: pointJson(to) })),
   gaps: catalog.gaps.map(gapJson),
@@ -77,8 +86,9 @@ const catalogJson = (catalog: Catalog) => ({
   log: { objects: catalog.logObjects.length, bytes: bytesOf(catalog.logObjects) },
 });
 
-const catalogLines = (catalog: Catalog): string[] => [
+const catalogLines = (catalog: Catalog, keys: readonly string[]): string[] => [
   `History ${catalog.history}`,
+  ...(keys.some(Boolean) ? [`  encryption  ${keysText(keys)}`] : []),
   ...(catalog.hasDiverged ? ['  ended       the cluster was rolled back or rejoined, and a new history began'] : []),
   ...(catalog.ranges.length === 0 ? ['  restorable  nothing: no full snapshot has been completed'] : []),
   ...catalog.restorable.map(({ from, to }) => `  restorable  ${pointText(from)} to ${pointText(to)}`),
@@ -88,8 +98,10 @@ const catalogLines = (catalog: Catalog): string[] => [
   `  change log  ${catalog.logObjects.length} objects, ${sizeText(bytesOf(catalog.logObjects))}`,
 ];
 
-export const list = inspecting(async (_, catalogs, isJson) => {
-  writeLines(isJson ? [JSON.stringify({ histories: catalogs.map(catalogJson) })] : catalogs.flatMap(catalogLines));
+export const list = inspecting(async (repository, catalogs, isJson) => {
+  const histories = await Promise.all(catalogs.map(async (one) => [one, await keysNeededBy(repository, one)] as const));
+  if (isJson) writeLines([JSON.stringify({ histories: histories.map((history) => catalogJson(...history)) })]);
+  else writeLines(histories.flatMap((history) => catalogLines(...history)));
 });
 
 /** A running writer may store a snapshot shortly before the log that leads to it, so such a gap gets time to close. */
@@ -106,6 +118,10 @@ export const verify = inspecting(async (repository, listed, isJson) => {
   const catalogs = await Promise.all(listed.map((catalog) => settled(repository, catalog)));
   const objects = catalogs.flatMap(({ ranges, log }) => [...ranges.map((r) => r.full), ...log.map((s) => s.object)]);
   const bytes = bytesOf(objects);
+  for (const catalog of catalogs) {
+    const keys = await keysNeededBy(repository, catalog);
+    if (keys.some(Boolean)) writeError(`Encryption of ${catalog.history}: ${escapeBytes(keysText(keys))}\n`);
+  }
   const problems: string[] = [];
   const gaps: object[] = [];
   await withProgress('Verifying', 'bytes', async ({ update }) => {

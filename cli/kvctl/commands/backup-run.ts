@@ -14,13 +14,14 @@ import type { Run } from '../command-spec.js';
 import { Exit, ExitError, refuse } from '../exit.js';
 import { type MetricsServer, serveMetrics } from '../metrics-server.js';
 import { printsJson } from '../plain-output.js';
+import { type CopyFlags, hasChosen, plaintextRefusal, sealingKeyOf } from '../plaintext.js';
 import { anyAbort, untilInterrupted } from '../signals.js';
 import { warn, write } from '../text.js';
 
 /** How long a stop waits to learn the cluster's revision. */
 const STATUS_MS_MAX = 2_000;
 
-interface Flags {
+interface Flags extends CopyFlags {
   readonly fullInterval: number;
   readonly retention: number;
   readonly listenMetricsUrl: string;
@@ -37,14 +38,19 @@ async function serveBackupMetrics(url: string, stats: BackupStats): Promise<Metr
 
 export const run: Run = async (context, [location = '']) => {
   const isJson = printsJson(context);
-  const { fullInterval: fullIntervalMs, retention: retentionMs, listenMetricsUrl } = context.options<Flags>();
+  const flags = context.options<Flags>();
+  const { fullInterval: fullIntervalMs, retention: retentionMs, listenMetricsUrl } = flags;
   if (fullIntervalMs < backupLimits.fullIntervalMsMin) refuse('--full-interval: write 1m or more');
   if (retentionMs < 0) refuse('--retention: write 0s or more');
   let metrics: MetricsServer | undefined;
   try {
+    await sealingKeyOf(flags);
     const repository = await openRepository(context, location);
     const connection = await context.connection();
-    const nextSource = (): ChangeSource => sourceOver(connection, undefined, { skipsUnreachable: true });
+    const onEncrypted = (keyName: string): void => {
+      if (!hasChosen(flags)) throw plaintextRefusal(keyName, 'the backup');
+    };
+    const nextSource = (): ChangeSource => sourceOver(connection, undefined, { skipsUnreachable: true, onEncrypted });
     const logger = createLogger('info', process.stderr.fd, isJson ? 'json' : 'console');
     const runtime = { clock: realClock, timers: realTimers, random: realRandom, logger };
     const failed = new AbortController();

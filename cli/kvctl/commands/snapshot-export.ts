@@ -27,6 +27,7 @@ import { fromUtf8, toUtf8, warn, write } from '../text.js';
 interface ExportFlags extends KeyFlag {
   readonly rootPasswordFile: string;
   readonly disableAuth: boolean;
+  readonly plaintext: boolean;
 }
 
 export const exportSnapshot: Run = async (context, [input = '', output = '']) => {
@@ -42,7 +43,6 @@ export const exportSnapshot: Run = async (context, [input = '', output = '']) =>
   const printable = (text: string): string => fromUtf8(escapeControlCharacters(text));
   if (writeOut === 'json') return write(`${printable(JSON.stringify(summary))}\n`);
   for (const loss of summary.losses) warn(printable(loss));
-  if (flags.encryptionKeyFile !== '') warn('the exported file is not encrypted');
   write(
     `Snapshot exported to ${output}: revision ${summary.revision}, changes ${summary.changes}, leases ${summary.leases}\n`,
   );
@@ -51,7 +51,12 @@ export const exportSnapshot: Run = async (context, [input = '', output = '']) =>
 async function convert(input: string, path: string, flags: ExportFlags, signal: AbortSignal): Promise<ExportSummary> {
   if (existsSync(path)) throw new ConfigError(`${path} already exists: choose another name, or move it away`);
   const rootHash = flags.rootPasswordFile === '' ? undefined : await hashOfFile(toUtf8(flags.rootPasswordFile));
-  const source = await openSnapshot(input, flags);
+  const source = await openSnapshot(input, flags, (keyName) => {
+    if (keyName === undefined || flags.plaintext) return;
+    throw new ConfigError(
+      `${toUtf8(input)} is encrypted, but etcd reads only plaintext: pass --plaintext to export it`,
+    );
+  });
   let summary: ExportSummary | undefined;
   const onSummary = (given: ExportSummary): void => {
     summary = given;

@@ -12,17 +12,17 @@ import { readUserFile } from '../../../src/runtime/user-file.js';
 import { toNodeConfig } from '../../kvd/config.js';
 import { flagByName } from '../../kvd/flags.js';
 import type { Run } from '../command-spec.js';
+import { type DirectoryKeyFlags, directoryKeysOf, reportDirectoryKey } from '../directory-key.js';
 import { Exit, ExitError, refuse } from '../exit.js';
 import { warnOfMissing } from '../missing-partitions.js';
 import { withProgress } from '../progress.js';
 import { automaticRestorePoint, RestoreRecord } from '../restore-record.js';
 import { untilInterrupted } from '../signals.js';
-import { asExit, type KeyFlag, keysOf, openSnapshot } from '../snapshot-file.js';
+import { asExit, type KeyFlag, openSnapshot } from '../snapshot-file.js';
 import { fromUtf8, toUtf8, warn, writeError } from '../text.js';
 
 /** The values of RESTORE_FLAGS. */
-export interface RestoreFlags {
-  readonly dataEncryptionKeyFile: string;
+export interface RestoreFlags extends DirectoryKeyFlags {
   readonly dataDir: string;
   readonly dropPlacementRules: boolean;
   readonly walDir: string;
@@ -140,7 +140,7 @@ export async function restoreFrom(flags: RestoreFlags, open: (dataDir: string) =
     const config = bootstrapConfigOf(flags);
     const { bumpRevision, markCompacted } = flags;
     const grows = flags.partitions === 'auto' ? { grows: true } : {};
-    const keys = await keysOf({ encryptionKeyFile: flags.dataEncryptionKeyFile });
+    const keys = await directoryKeysOf(flags);
     const encryption = keys && { keys: () => Promise.resolve(keys) };
     const rules = flags.routingRules === NO_RULES ? { routingRules: [] } : {};
     const rootPassword = flags.rootPasswordFile === '' ? undefined : await passwordIn(toUtf8(flags.rootPasswordFile));
@@ -172,6 +172,7 @@ export async function restoreFrom(flags: RestoreFlags, open: (dataDir: string) =
     const what = `revision ${revision}, keys ${restored.keys}, leases ${leases}, partitions ${identity.grows ? 'auto' : identity.partitions}`;
     const who = `member ${identity.memberId.toString(16)} of the new cluster ${identity.clusterId.toString(16)}`;
     writeError(fromUtf8(`restored ${config.dataDir}: ${what}; ${who}\n`));
+    if (keys !== undefined) reportDirectoryKey(keys);
     reportPartitions(restored);
     if (restored.placement.length > 0) reportPlacement(restored, flags);
     warnOfMissing('the restored cluster', restored.missing);

@@ -4,6 +4,7 @@ import { existsSync, statSync } from 'node:fs';
 import { rename, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import type { SnapshotBlock } from '../../../proto/gen/snapshot.js';
+import { keyNameOf } from '../../../src/backup/copy-key.js';
 import { type MemberCopy, withStoppedMembers } from '../../../src/backup/offline/stopped-members.js';
 import type { GroupReport, SurvivingData } from '../../../src/backup/offline/surviving-data.js';
 import type { Rescue } from '../../../src/backup/rescue/rescue.js';
@@ -19,14 +20,16 @@ import { realRandom } from '../../../src/runtime/real.js';
 import type { Context } from '../context.js';
 import { withDataKeyFlag } from '../data-key-flag.js';
 import { Exit, ExitError, refuse } from '../exit.js';
+import { type CopyFlags, reportKey, sealingKeyOf } from '../plaintext.js';
 import type { Report } from '../printers/report.js';
 import { withProgress } from '../progress.js';
 import { withLosses } from '../rescue-report.js';
+import { destinationOfStale } from '../saved-snapshot.js';
 import { untilInterrupted } from '../signals.js';
-import { asExit, type KeyFlag, keysOf } from '../snapshot-file.js';
+import { asExit, keysOf } from '../snapshot-file.js';
 import { fromUtf8, toUtf8, warn, writeError } from '../text.js';
 
-export interface OfflineFlags extends KeyFlag {
+export interface OfflineFlags extends CopyFlags {
   readonly dataDir: readonly string[];
   readonly walDir: readonly string[];
   readonly dataEncryptionKeyFile: string;
@@ -137,8 +140,9 @@ async function save(context: Context, path: string, signal: AbortSignal, isDamag
   const originals = new Map<string, string>();
   let folder: ScratchFolder | undefined;
   try {
-    const [key] = (await keysOf(flags)) ?? [];
-    const keys = await keysOf({ encryptionKeyFile: flags.dataEncryptionKeyFile });
+    const dataKeyFlag = { encryptionKeyFile: flags.dataEncryptionKeyFile };
+    const keys = await keysOf(dataKeyFlag);
+    const key = (await sealingKeyOf(flags)) ?? (flags.plaintext ? undefined : keys?.[0]);
     const wrong = dataDirs.find((dataDir) => !existsSync(identityFileIn(replacedStateIn(dataDir)[0] ?? dataDir)));
     if (wrong !== undefined) throw new ConfigError(`${wrong} is not the data directory of a member`);
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true)
@@ -169,6 +173,8 @@ async function save(context: Context, path: string, signal: AbortSignal, isDamag
       else await writeSnapshot({ revision, format, blocks }, part, key, signal);
       if (flags.acceptDataLoss) printer.report(losses ? withLosses(report, losses) : report);
       if (flags.dryRun) return;
+      const keyFlag = flags.encryptionKeyFile === '' ? dataKeyFlag : flags;
+      const { path: saved, failure } = await destinationOfStale(path, revision, keyFlag);
       if (rescue !== undefined && losses?.some(({ kind }) => kind === 'unconfirmed')) {
         const unconfirmed = {
           revision: losses.length + 1,
@@ -176,12 +182,14 @@ async function save(context: Context, path: string, signal: AbortSignal, isDamag
           blocks: () => rescue.unconfirmedBlocks(),
         };
         await writeSnapshot(unconfirmed, `${part}.unconfirmed`, key, signal);
-        await rename(`${part}.unconfirmed`, `${path}.unconfirmed`);
-        writeError(fromUtf8(`Last known values of the unconfirmed keys saved at ${path}.unconfirmed\n`));
+        await rename(`${part}.unconfirmed`, `${saved}.unconfirmed`);
+        writeError(fromUtf8(`Last known values of the unconfirmed keys saved at ${saved}.unconfirmed\n`));
       }
-      await rename(part, path);
+      await rename(part, saved);
       await syncFolder(dirname(path));
-      writeError(fromUtf8(`Snapshot of revision ${revision} saved at ${path}\n`));
+      writeError(fromUtf8(`Snapshot of revision ${revision} saved at ${saved}\n`));
+      if (key !== undefined) reportKey('The snapshot', keyNameOf(key));
+      if (failure !== undefined) throw failure;
     };
     await withStoppedMembers(copies, keys && { keys: async () => keys }, runtime, write);
   } catch (error) {

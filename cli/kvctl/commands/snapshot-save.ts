@@ -1,16 +1,20 @@
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
-import type { SnapshotHead } from '../../../proto/gen/snapshot.js';
+import { MaintenanceService } from '../../../proto/gen/rpc.js';
+import { responsesOf } from '../../../src/client/connection/responses.js';
 import { sealFile } from '../../../src/disk/encryption/sealed-file.js';
+import { clientErrors } from '../../../src/errors.js';
 import { realRandom } from '../../../src/runtime/real.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
 import { Exit, ExitError, refuse } from '../exit.js';
 import { warnOfMissing } from '../missing-partitions.js';
 import { PartFile } from '../part-file.js';
+import { type CopyFlags, checkMayCopy, hasChosen, reportKey, sealingKeyOf } from '../plaintext.js';
 import { withProgress } from '../progress.js';
+import { type Destination, destinationOfStale, inspectSnapshot, type SavedSnapshot } from '../saved-snapshot.js';
 import { untilInterrupted } from '../signals.js';
-import { asExit, type KeyFlag, keysOf, openSnapshot } from '../snapshot-file.js';
+import { asExit } from '../snapshot-file.js';
 import { fromUtf8, toUtf8, write, writeError } from '../text.js';
 import type { OfflineFlags } from './snapshot-save-offline.js';
 
@@ -67,11 +71,8 @@ export const save: Run = async (context, [name = '']) => {
       Exit.interrupted,
       `snapshot must be requested to one selected node, not multiple [${endpoints.join(' ')}]`,
     );
-  const flag = context.options<KeyFlag>();
-  const [key] =
-    (await keysOf(flag).catch((error) => {
-      throw asExit(error);
-    })) ?? [];
+  const flags = context.options<CopyFlags>();
+  const key = await sealingKeyOf(flags).catch((error: unknown) => Promise.reject(asExit(error)));
   const path = toUtf8(name);
   if (isDirectory(path))
     throw new ExitError(Exit.interrupted, `${name} is a directory: name the snapshot file to write`);
@@ -80,23 +81,42 @@ export const save: Run = async (context, [name = '']) => {
     throw new ExitError(Exit.interrupted, `could not open ${path}.part (open ${path}.part: ${goReason(error)})`);
   });
   const checksum = new ChecksumVerifier();
+  let isStale = false;
+  async function* download(): AsyncGenerator<Uint8Array> {
+    const request = { plaintext: hasChosen(flags) };
+    const waiting = { signal, interrupted: clientErrors.snapshotCanceled };
+    for await (const response of responsesOf(
+      await context.connection(),
+      MaintenanceService.snapshot,
+      request,
+      waiting,
+    )) {
+      isStale ||= response.unconfirmed === true;
+      yield response.blob;
+    }
+  }
+  let saved: SavedSnapshot;
+  let destination: Destination = { path };
   try {
-    const pieces = checksum.watch(
-      acceptDataLoss ? await ofReachablePartitions(context, signal) : client.maintenance.snapshot({ signal }),
-    );
+    const pieces = checksum.watch(acceptDataLoss ? await ofReachablePartitions(context, signal) : download());
     await withProgress('Saving', 'bytes', async (progress) => {
       // The database size only estimates the file's size. Without it the bar still shows the bytes saved.
       const status = process.stderr.isTTY ? await client.maintenance.status().catch(() => undefined) : undefined;
-      let saved = 0;
+      let bytes = 0;
       for await (const piece of key === undefined ? pieces : sealFile(pieces, key, realRandom)) {
         await file.append(piece);
-        saved += piece.length;
-        progress.update(saved, status?.dbSize);
+        bytes += piece.length;
+        progress.update(bytes, status?.dbSize);
       }
     });
     if (!checksum.isWhole()) throw new Error('the snapshot is incomplete: its checksum does not match; save it again');
-    await file.complete();
+    saved = await inspectSnapshot(file.partPath, flags);
+    // Members of 0.6.0 say it only in the file. [compat:peer]
+    isStale ||= saved.head?.unconfirmed === true;
+    if (isStale) destination = await destinationOfStale(path, saved.revision ?? 0, flags);
+    await file.complete(destination.path);
   } catch (error) {
+    if (error instanceof ExitError) throw error;
     if (signal.aborted) throw new ExitError(Exit.interrupted, 'the save was interrupted, and its file was removed');
     const failure = error as NodeJS.ErrnoException;
     if (failure.syscall === undefined) throw new ExitError(Exit.interrupted, await context.reason(error));
@@ -104,12 +124,13 @@ export const save: Run = async (context, [name = '']) => {
   } finally {
     await file.close();
   }
-  write(`Snapshot saved at ${fromUtf8(path)}\n`);
-  const head = await headOf(name, flag);
-  warnOfMissing('the snapshot', head?.missing ?? []);
-  if (head?.unconfirmed === true) {
+  write(`Snapshot saved at ${fromUtf8(destination.path)}\n`);
+  if (saved.keyName !== undefined) reportKey('The snapshot', saved.keyName);
+  warnOfMissing('the snapshot', saved.head?.missing ?? []);
+  if (destination.failure !== undefined) throw destination.failure;
+  if (isStale) {
     writeError(
-      `Warning: the member has no quorum: the snapshot is of revision ${head.revision}, and lacks any later writes, even acknowledged ones\n`,
+      `Warning: the member has no quorum: the snapshot is of revision ${saved.revision}, and lacks any later writes, even acknowledged ones\n`,
     );
   }
 };
@@ -118,7 +139,9 @@ export const save: Run = async (context, [name = '']) => {
 async function ofReachablePartitions(context: Context, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
   const { sourceOver } = await import('../../changes/remote-source.js');
   const { encodeSnapshot, SnapshotFormat } = await import('../../../src/backup/snapshot-file.js');
-  const source = sourceOver(await context.connection(), undefined, { skipsUnreachable: true });
+  const connection = await context.connection();
+  await checkMayCopy(connection, context.options<CopyFlags>(), 'a snapshot with --accept-data-loss', signal);
+  const source = sourceOver(connection, undefined, { skipsUnreachable: true });
   return encodeSnapshot(source.base(signal), SnapshotFormat.withMovedKeys);
 }
 
@@ -129,12 +152,4 @@ function isDirectory(path: string): boolean {
   } catch {
     return false;
   }
-}
-
-/** Returns the header of a saved snapshot. It serves only a warning, so an unreadable one is not an error here. */
-async function headOf(name: string, flag: KeyFlag): Promise<SnapshotHead | undefined> {
-  try {
-    for await (const { head } of (await openSnapshot(name, flag)).blocks()) return head;
-  } catch {}
-  return undefined;
 }

@@ -8,8 +8,9 @@ import { Bucket, decodeRevision } from '../../../src/backup/etcd/schema.js';
 import { SnapshotReader } from '../../../src/backup/snapshot-file.js';
 import type { Run } from '../command-spec.js';
 import { warnOfMissing } from '../missing-partitions.js';
+import { reportKey } from '../plaintext.js';
 import type { SnapshotSummary } from '../printers/printer.js';
-import { asExit, type KeyFlag, openEitherFormat } from '../snapshot-file.js';
+import { asExit, type KeyFlag, noteIfPlain, openEitherFormat } from '../snapshot-file.js';
 import { warn } from '../text.js';
 
 export const status: Run = async (context, [name = '']) => {
@@ -22,7 +23,9 @@ export const status: Run = async (context, [name = '']) => {
 
 /** Reads the whole file. As in etcd, `totalKeys` counts every version of a key. */
 async function summarize(name: string, flag: KeyFlag): Promise<SnapshotSummary> {
-  const file = await openEitherFormat(name, flag);
+  const file = await openEitherFormat(name, flag, (keyName) =>
+    keyName === undefined ? noteIfPlain(name, flag)(keyName) : reportKey(name, keyName),
+  );
   if (!(file instanceof SnapshotReader)) return summarizeEtcd(file).finally(() => file.close());
   let revision = 0;
   let totalKeys = 0;

@@ -1,6 +1,7 @@
 import { lstatSync } from 'node:fs';
 import { access, constants } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { keyNameOf } from '../../../src/backup/copy-key.js';
 import { mayStop } from '../../../src/backup/standby/rejoin-checks.js';
 import type { Connection } from '../../../src/client/connection/connection.js';
 import { sealFile } from '../../../src/disk/encryption/sealed-file.js';
@@ -14,13 +15,14 @@ import { Exit, ExitError, refuse } from '../exit.js';
 import { saveLostWrites } from '../lost-writes-file.js';
 import { PartFile } from '../part-file.js';
 import { printsJson, writeLine } from '../plain-output.js';
+import { type CopyFlags, checkMayCopy, reportKey, sealingKeyOf } from '../plaintext.js';
 import { untilInterrupted } from '../signals.js';
-import { asExit, type KeyFlag, keysOf } from '../snapshot-file.js';
+import { asExit } from '../snapshot-file.js';
 import { type Shortage, shortageIn } from '../snapshot-space.js';
 import { fromUtf8, toUtf8, warn, writeError } from '../text.js';
 import { stateText, withFlagNames } from './standby.js';
 
-interface Flags extends KeyFlag {
+interface Flags extends CopyFlags {
   readonly force: boolean;
   readonly snapshotDir: string;
   readonly source: readonly string[];
@@ -66,26 +68,30 @@ export const standbyRejoin: Run = async (context, [given = '']) => {
   if (force && source.length === 0) refuse('--force needs --source');
   const bad = source.find((url) => !/^https?:\/\/[^/]+\/?$/.test(url));
   if (bad !== undefined) refuse(`--source takes URLs such as http://10.0.0.1:2379, not "${bad}"`);
-  const [key] = (await keysOf(flags).catch((error: unknown) => Promise.reject(asExit(error)))) ?? [];
+  const key = await sealingKeyOf(flags).catch((error: unknown) => Promise.reject(asExit(error)));
   const connection = await context.connection();
   const signal = untilInterrupted();
   let saved: object | undefined;
   let snapshot: string | undefined;
   let isSpaceChecked = false;
+  const checkEncryption = (): Promise<void> => checkMayCopy(connection, flags, 'the files of the rejoin', signal);
   const saveSnapshot: RejoinOptions['saveSnapshot'] = async (pieces) => {
+    await checkEncryption();
     // A cluster that has already stopped may be loading, so only this call shows that it needs a snapshot.
     if (!isSpaceChecked) await checkSpace(connection, folder, true, signal);
     snapshot = await saveSnapshotIn(folder, key === undefined ? pieces : sealFile(pieces, key, realRandom));
     if (!isJson) writeLine(`Saved a complete snapshot to ${snapshot}`);
+    if (key !== undefined) reportKey(fromUtf8(snapshot), keyNameOf(key));
   };
   const save: RejoinOptions['save'] = async (changes, { after, compactRevision }) => {
     if (file === '') return;
-    const count = await saveLostWrites(file, changes);
+    const count = await saveLostWrites(file, changes, key);
     saved = { file, changes: count, after_revision: after, compact_revision: compactRevision };
     const plural = count === 1 ? '' : 's';
     const what =
       after > 0 ? `change${plural} after revision ${after}` : `key${plural} that the source lacks or has changed`;
     if (!isJson) writeLine(`Saved ${count} ${what} to ${file}`);
+    if (key !== undefined) writeError(`${given} is encrypted too: read it with "kvctl decrypt"\n`);
     if (after > 0 && compactRevision > 0)
       warn(
         `the history up to revision ${compactRevision} is compacted, so the file has only each key's last change of that period`,
@@ -96,6 +102,8 @@ export const standbyRejoin: Run = async (context, [given = '']) => {
     if (file !== '' && lstatSync(file, { throwIfNoEntry: false }) !== undefined)
       throw new ExitError(Exit.error, `${given} exists: name a new file. Nothing was changed`);
     if (!mayStop(status, source)) return;
+    // Whatever keeps the member from answering is reported by the rejoin, which asks again before it saves.
+    await checkEncryption().catch((error: unknown) => (error instanceof RpcError ? undefined : Promise.reject(error)));
     // A standby that has not stopped may turn out to follow this source already, and then saves nothing.
     const isNeeded = stateText(status) !== 'following';
     await checkSpace(connection, folder, isNeeded, signal);

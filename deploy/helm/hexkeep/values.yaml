@@ -99,8 +99,10 @@ auth:
   existingSecret: ''
 
 encryption:
-  # A Secret with the key "key". It enables encryption at rest.
+  # A Secret with the key "key". It encrypts the volumes, the backup and snapshots. Keep a copy outside of Kubernetes.
   existingSecret: ''
+  # Leaves the backup and snapshots unencrypted.
+  plaintextCopies: false
 
 backup:
   enabled: false
@@ -114,7 +116,7 @@ backup:
     existingSecret: ''
   # A PersistentVolumeClaim that all pods can mount (ReadWriteMany).
   existingClaim: ''
-  # A Secret with the key "key". It encrypts the backup.
+  # A Secret with the key "key". It encrypts the backup in place of encryption.existingSecret.
   encryptionSecret: ''
   fullInterval: 6h
   retention: 168h

@@ -5,6 +5,7 @@ import { sleep } from '../../runtime/sleep.js';
 import type { Catalog } from '../repository/catalog.js';
 import { compareRuns, type Run } from '../repository/names.js';
 import type { HistoryOptions } from './full-schedule.js';
+import type { KeyWatch } from './key-watch.js';
 import { LogCopier } from './log-copier.js';
 import { hasGrown, type Progress, progressOf } from './progress.js';
 import { Retention } from './retention.js';
@@ -21,6 +22,7 @@ export class BackupWriter {
   readonly #log: LogCopier;
   readonly #snapshots: Snapshots;
   readonly #retention: Retention;
+  readonly #keys: KeyWatch;
   #ending: Ending = 'stopped';
   #rivalProgress: { readonly own: Run; readonly rivals: Progress } | undefined;
 
@@ -29,6 +31,7 @@ export class BackupWriter {
     this.#options = options;
     this.#scope = scope;
     const timeline = new Timeline(options, () => this.#end('other history'));
+    this.#keys = timeline.keys;
     this.#snapshots = new Snapshots(options, timeline, scope.signal);
     this.#log = new LogCopier(options, timeline, this.#snapshots);
     this.#retention = new Retention(options, timeline, scope.signal);
@@ -57,7 +60,7 @@ export class BackupWriter {
     }
   }
 
-  /** Lists the target and starts what is due. It waits for nothing but the listing. */
+  /** Lists the target and starts what is due. It waits for neither a snapshot nor retention. */
   async #round(signal: AbortSignal): Promise<void> {
     const { repository, history } = this.#options;
     const fullsWritten = this.#snapshots.written;
@@ -70,6 +73,7 @@ export class BackupWriter {
     if (this.#isSuperseded(catalog, log.run)) return this.#end('superseded');
     this.#snapshots.startIfDue(catalog, fullsWritten, log);
     if (isCurrent) this.#retention.start(catalog, log.timeMs);
+    await this.#keys.checkAll(catalog, signal);
   }
 
   /** Whether a newer run has grown between two rounds of the run `own`. One that has stopped is no reason to pause. */

@@ -1,6 +1,7 @@
 // Copies the change stream to the log of one history. After every failure it lists the target and starts a new run.
 
 import type { MissingPartition } from '../../../proto/gen/snapshot.js';
+import { MissingKeyError } from '../../disk/encryption/sealed-file.js';
 import { errors } from '../../errors.js';
 import { AGAIN, type Attempt, retry } from '../../runtime/retry.js';
 import { partitionsIn } from '../changes/missing.js';
@@ -96,6 +97,7 @@ export class LogCopier {
       if (this.#writer === undefined) stats.coveredAtMs = Math.min(stats.coveredAtMs, coveredAtMs);
     }
     await timeline.checkStored(catalog, signal);
+    await timeline.keys.checkEnd(catalog, signal);
     const id = `${lastEpochOf(catalog) + 1}.${runtime.random.uint64().toString(16)}`;
     const run: Run = { id, start: tail === undefined ? 0 : tail.last + 1, parent: tail?.run.id ?? NO_RUN };
     // The first writer may have stored its snapshot and no log. A new snapshot would leave a gap after that one.
@@ -157,10 +159,16 @@ export class LogCopier {
     throw new Error('the change stream was interrupted');
   }
 
-  /** Refuses to append to a log that the given keys cannot read, because no key could then restore it. */
+  /**
+   * Refuses to append to a log that the given keys cannot read, because they are probably the wrong ones. Members may have
+   * different keys for their data, so a writer with such a key continues, and takes a full snapshot.
+   */
   async #checkKey(tail: LogObject, signal: AbortSignal): Promise<void> {
-    const batches = this.#options.repository.readLogObject(tail, tail.first, tail.last, signal);
-    await batches.next().catch((error: unknown) => this.#timeline.noteDamage(error));
+    const { repository } = this.#options;
+    const batches = repository.readLogObject(tail, tail.first, tail.last, signal);
+    await batches.next().catch((error: unknown) => {
+      if (!(error instanceof MissingKeyError && repository.followsMember)) this.#timeline.noteDamage(error);
+    });
     await batches.return(undefined);
   }
 }

@@ -7,6 +7,7 @@ import type { NodeServices } from '../../kv/node-services.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import { isQuorum } from '../../raft/quorum.js';
 import { memberSource } from '../changes/member-source.js';
+import { copyKeyOf } from '../copy-key.js';
 import type { Repository } from '../repository/repository.js';
 import { completeBackup } from './completion.js';
 import { BackupRunner } from './runner.js';
@@ -14,7 +15,17 @@ import { type BackupSchedule, type BackupStats, backupLimits } from './settings.
 
 type Services = Pick<
   NodeServices,
-  'checkedClock' | 'clusterId' | 'config' | 'holds' | 'jobs' | 'memberId' | 'revisions' | 'router' | 'runtime' | 'watch'
+  | 'checkedClock'
+  | 'clusterId'
+  | 'config'
+  | 'holds'
+  | 'jobs'
+  | 'keys'
+  | 'memberId'
+  | 'revisions'
+  | 'router'
+  | 'runtime'
+  | 'watch'
 >;
 
 export interface MemberBackupSettings extends BackupSchedule {
@@ -23,9 +34,9 @@ export interface MemberBackupSettings extends BackupSchedule {
 
 export class MemberBackup {
   readonly stats: BackupStats;
+  readonly repository: Repository;
   readonly #services: Services;
   readonly #isConnected: (id: bigint) => boolean;
-  readonly #repository: Repository;
   readonly #runner: BackupRunner;
   #isClosed = false;
   #role: { readonly isWriter: boolean; readonly stop: AbortController; readonly ended: Promise<void> } | undefined;
@@ -33,11 +44,14 @@ export class MemberBackup {
   constructor(services: Services, settings: MemberBackupSettings, isConnected: (id: bigint) => boolean) {
     this.#services = services;
     this.#isConnected = isConnected;
-    this.#repository = settings.repository;
+    const keys = { current: () => copyKeyOf(services), all: () => services.keys?.operatorKeys() ?? [] };
+    const { repository } = settings;
+    this.repository = services.config.encryption === undefined ? repository : repository.withMemberKeys(keys);
     const { timers, random, logger } = services.runtime;
     const runtime = { clock: services.checkedClock, timers, random, logger };
     this.#runner = new BackupRunner({
       ...settings,
+      repository: this.repository,
       source: memberSource(services, { skipsUnreachable: true }),
       runtime,
     });
@@ -65,7 +79,7 @@ export class MemberBackup {
     const othersGoOn = (): boolean =>
       standby.isReadOnly || formQuorum((id) => id !== self && this.#isConnected(id) && !isLeaving(id));
     await completeBackup({
-      repository: this.#repository,
+      repository: this.repository,
       runtime,
       stats: this.stats,
       wanted: () => ({ clusterId, incarnation: memberTable.incarnation, revision: othersGoOn() ? atStop : known() }),

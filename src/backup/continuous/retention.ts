@@ -1,5 +1,6 @@
 // Keeps the target small: removes the objects that have been merged or have expired, and merges small log objects.
 
+import { MissingKeyError } from '../../disk/encryption/sealed-file.js';
 import { limits } from '../../limits.js';
 import { sleep } from '../../runtime/sleep.js';
 import { type Catalog, expired, type Slice } from '../repository/catalog.js';
@@ -12,6 +13,8 @@ export class Retention {
   readonly #options: HistoryOptions;
   readonly #timeline: Timeline;
   readonly #signal: AbortSignal;
+  /** The objects of groups that need a key which this writer lacks. They stay unmerged until they expire. */
+  readonly #locked = new Set<string>();
   #pass: Promise<void> | undefined;
   #nextSweepMs = 0;
   /** Until this time, the objects that the last pass has merged must stay. */
@@ -47,7 +50,10 @@ export class Retention {
     this.#signal.throwIfAborted();
     const unremoved = await this.#remove(merged, old);
     const gone = new Set(old);
-    const groups = mergeGroups(catalog, (key) => !gone.has(key) && !this.#timeline.isDamaged(key));
+    const groups = mergeGroups(
+      catalog,
+      (key) => !gone.has(key) && !this.#locked.has(key) && !this.#timeline.isDamaged(key),
+    );
     const unmerged = await this.#step(groups, 1, (group) => this.#merge(group));
     stats.backlogObjects = unmerged.reduce((sum, { length }) => sum + length, unremoved);
     if (stats.backlogObjects > 0) {
@@ -64,7 +70,8 @@ export class Retention {
     try {
       await merge(repository, history, group, this.#signal);
     } catch (error) {
-      this.#timeline.noteDamage(error);
+      if (error instanceof MissingKeyError) for (const { object } of group) this.#locked.add(object.key);
+      else this.#timeline.noteDamage(error);
     } finally {
       // A write that has failed may still have taken effect.
       this.#keptUntilMs = runtime.clock.monotonicMs() + backupLimits.mergedKeptMs;

@@ -62,6 +62,8 @@ export class BackupStats {
   divergences = 0;
   /** On the wall clock; 0 means never. */
   lastDivergenceMs = 0;
+  /** The names of the keys that restores need, oldest first. The empty name stands for plaintext. */
+  neededKeys: readonly string[] = [];
   readonly failures: Record<BackupTask, number> = { log: 0, full: 0, maintenance: 0 };
 
   /** 0 while another writer does the work. It includes the lag of a partition that is left out. */

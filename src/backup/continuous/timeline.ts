@@ -1,12 +1,14 @@
 // What a writer knows about the timeline of its history, and the checks that keep other changes out of that history.
 
 import type { MissingPartition } from '../../../proto/gen/snapshot.js';
+import { MissingKeyError } from '../../disk/encryption/sealed-file.js';
 import { CorruptionError } from '../../errors.js';
 import { checkTrail, DivergenceError, Trail } from '../changes/trail.js';
 import type { Catalog } from '../repository/catalog.js';
 import { timelineOf } from '../repository/names.js';
 import { readTrails } from '../repository/stored-trails.js';
 import type { HistoryOptions } from './full-schedule.js';
+import { KeyWatch } from './key-watch.js';
 
 /** An operator has replaced the cluster's history, and no revision is issued again. */
 export class RejoinedError extends DivergenceError {}
@@ -17,6 +19,7 @@ export class Timeline {
   readonly #damaged = new Set<string>();
   /** Stops the writer, because its source no longer belongs to this history. */
   readonly leave: () => void;
+  readonly keys: KeyWatch;
   /** Called when later restores should not depend on the log so far. */
   onDoubt = (): void => {};
   /** The end of the timeline that the log has copied. */
@@ -27,6 +30,7 @@ export class Timeline {
   constructor(options: HistoryOptions, leave: () => void) {
     this.#options = options;
     this.leave = leave;
+    this.keys = new KeyWatch(options, () => this.onDoubt());
   }
 
   /** Throws unless the source is still this cluster and incarnation. */
@@ -40,7 +44,9 @@ export class Timeline {
   /** Throws DivergenceError unless the source still has the timeline that the target holds. */
   async checkStored(catalog: Catalog, signal: AbortSignal): Promise<void> {
     const { source, repository } = this.#options;
-    const { log, full } = await readTrails(repository, catalog, (error) => this.noteDamage(error), signal);
+    // Older objects may need a key that has been retired. The comparison does without them.
+    const onError = (error: unknown): void => (error instanceof MissingKeyError ? undefined : this.noteDamage(error));
+    const { log, full } = await readTrails(repository, catalog, onError, signal);
     this.trail = log;
     await this.checkNotReloaded(Math.max(log.revision, full?.revision ?? 0), signal);
     const hasLog = await checkTrail(source, log, signal);

@@ -1,11 +1,12 @@
 // Reads and writes the objects of a backup, with optional encryption (docs/design/backup.md).
 
 import type { SnapshotBlock } from '../../../proto/gen/snapshot.js';
-import { openFile, sealFile } from '../../disk/encryption/sealed-file.js';
+import { HEAD_BYTES, keyNameOfFile, openFile, sealFile } from '../../disk/encryption/sealed-file.js';
 import { ConfigError, CorruptionError } from '../../errors.js';
 import type { Chunks, ObjectStore } from '../../runtime/object-store.js';
 import type { Random } from '../../runtime/ports.js';
 import type { SourceStatus } from '../changes/source.js';
+import { keyNameOf } from '../copy-key.js';
 import { encodeSnapshot, SnapshotFormat, SnapshotReader } from '../snapshot-file.js';
 import type { SnapshotSource } from '../snapshot-source.js';
 import { type Catalog, catalogOf } from './catalog.js';
@@ -28,6 +29,15 @@ export interface RepositoryOptions {
   /** The first key encrypts new objects, and each may decrypt old ones. Without keys, objects are not encrypted. */
   readonly keys?: readonly Uint8Array[] | undefined;
   readonly random: Random;
+  /** Of a writer in a member that has a key for encryption at rest. */
+  readonly member?: MemberKeys | undefined;
+}
+
+/** They change while the member runs. */
+export interface MemberKeys {
+  /** Encrypts new objects unless the backup has keys of its own. Undefined if the operator has asked for plaintext. */
+  current(): Uint8Array | undefined;
+  all(): readonly Uint8Array[];
 }
 
 export class Repository {
@@ -37,6 +47,45 @@ export class Repository {
   constructor(store: ObjectStore, options: RepositoryOptions) {
     this.store = store;
     this.#options = options;
+  }
+
+  withMemberKeys(member: MemberKeys): Repository {
+    return new Repository(this.store, { ...this.#options, member });
+  }
+
+  /** Whether encryption concerns this writer at all. */
+  get usesKeys(): boolean {
+    return this.#options.keys !== undefined || this.#options.member !== undefined;
+  }
+
+  /** Whether the key is the member's. It was not chosen for the backup, so another key in the target is no mistake. */
+  get followsMember(): boolean {
+    return this.#options.keys === undefined && this.#options.member !== undefined;
+  }
+
+  /** The name of the key for new objects. The empty name stands for plaintext, here and below. */
+  get keyName(): string {
+    return keyNameOf(this.#secret);
+  }
+
+  canRead(keyName: string): boolean {
+    return keyName === '' || (this.#secrets ?? []).some((secret) => keyNameOf(secret) === keyName);
+  }
+
+  /** The name of the key that an object needs. It reads only the object's start, and needs no key. */
+  async keyNameOf(key: string, signal: AbortSignal): Promise<string> {
+    const chunks = this.store.get(key, signal, HEAD_BYTES);
+    return (await keyNameOfFile(chunks).finally(() => chunks.return())) ?? '';
+  }
+
+  get #secret(): Uint8Array | undefined {
+    return this.#options.keys?.[0] ?? this.#options.member?.current();
+  }
+
+  get #secrets(): readonly Uint8Array[] | undefined {
+    const { keys = [], member } = this.#options;
+    const secrets = [...keys, ...(member?.all() ?? [])];
+    return secrets.length === 0 ? undefined : secrets;
   }
 
   /** One catalog for each history. Rejects with ConfigError if a newer version wrote one of them. */
@@ -120,14 +169,14 @@ export class Repository {
   }
 
   #put(key: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
-    const { keys: [secret] = [], random } = this.#options;
+    const [secret, { random }] = [this.#secret, this.#options];
     return this.store.put(key, secret === undefined ? chunks : sealFile(chunks, secret, random), signal);
   }
 
   async *#get(key: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
     const chunks = this.store.get(key, signal);
     try {
-      yield* openFile(this.#path(key), chunks, this.#options.keys, this.#options.random);
+      yield* openFile(this.#path(key), chunks, this.#secrets, this.#options.random);
     } finally {
       await chunks.return();
     }

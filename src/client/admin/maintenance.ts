@@ -64,10 +64,17 @@ export class Maintenance {
     await this.#connection.unary(MaintenanceService.moveLeader, { targetID: to }, 'write', options);
   }
 
-  /** Streams a snapshot of the member in chunks. The last 32 bytes are the SHA-256 hash of the preceding bytes. */
-  async *snapshot(options: { readonly signal?: AbortSignal } = {}): AsyncGenerator<Uint8Array> {
-    checkOptions(options, { signal: abortSignal });
+  /**
+   * Streams a snapshot of the member in chunks. The last 32 bytes are the SHA-256 hash of the preceding bytes. A member with
+   * encryption at rest encrypts the snapshot with its key, unless `plaintext` is set.
+   */
+  async *snapshot(
+    options: { readonly signal?: AbortSignal; readonly plaintext?: boolean } = {},
+  ): AsyncGenerator<Uint8Array> {
+    checkOptions(options, { signal: abortSignal, plaintext: flag });
+    const request = { plaintext: options.plaintext === true };
     const waiting = { signal: options.signal, interrupted: clientErrors.snapshotCanceled };
-    for await (const { blob } of responsesOf(this.#connection, MaintenanceService.snapshot, {}, waiting)) yield blob;
+    for await (const { blob } of responsesOf(this.#connection, MaintenanceService.snapshot, request, waiting))
+      yield blob;
   }
 }

@@ -81,6 +81,8 @@ export class KeyRing implements DataKeys {
   #dataKeys: readonly DataKey[];
   #phase: Phase;
   #operatorKey: Uint8Array;
+  /** The keys that the operator gave last. The earlier ones among them still open older backups. */
+  #givenKeys: readonly Uint8Array[] = [];
   /** Serializes changes of the key file: two concurrent rotations would give the same ID to two keys. */
   readonly #changes = new SerialQueue();
 
@@ -134,6 +136,15 @@ export class KeyRing implements DataKeys {
   /** The fingerprint of the operator's key. */
   get name(): string {
     return nameOfKey(this.#operatorKey);
+  }
+
+  /** The operator's key, which also encrypts copies of the data, and then the earlier ones. */
+  operatorKeys(): readonly Uint8Array[] {
+    return [this.#operatorKey, ...this.#givenKeys.filter((key) => Buffer.compare(key, this.#operatorKey) !== 0)];
+  }
+
+  remember(givenKeys: readonly Uint8Array[]): void {
+    this.#givenKeys = givenKeys;
   }
 
   get current(): DataKey {

@@ -32,6 +32,7 @@ export interface KeysInUse {
   /** Name of the operator's key. */
   readonly name: string;
   readonly current: { readonly id: number };
+  operatorKeys(): readonly Uint8Array[];
 }
 
 export interface OpenedDisk {
@@ -69,7 +70,8 @@ export async function openDisk(runtime: Dependencies, options: EncryptionOptions
     if (keys === undefined || keys.phase === 'encrypted') await checkSpace(source, options, !isEncrypted);
   }
   if (keys === undefined) keys = await KeyRing.create(files, 'encrypting', operatorKey);
-  else if (keys.name !== nameOfKey(operatorKey)) await keys.renew(operatorKey);
+  else if (keys.name !== nameOfKey(operatorKey)) await renew(keys, operatorKey, runtime.logger);
+  keys.remember(operatorKeys ?? []);
   const encrypted = encryptedWith(keys);
   const converter = new Converter(runtime, options, keys, encrypted);
   if (isOff) {
@@ -207,6 +209,16 @@ class Converter {
   }
 }
 
+async function renew(keys: KeyRing, operatorKey: Uint8Array, logger: Logger): Promise<void> {
+  const previousKey = keys.name;
+  await keys.renew(operatorKey);
+  if (keys.name === previousKey) return;
+  logger.warn(
+    { previousKey },
+    'keep the previous encryption key for as long as you keep snapshots or backups that need it',
+  );
+}
+
 /** Applies key changes while the member runs. */
 function watchKeyChanges(
   encryption: EncryptionConfig,
@@ -216,10 +228,12 @@ function watchKeyChanges(
 ): void {
   let pending = Promise.resolve();
   const take = async (renews: boolean): Promise<void> => {
-    const [key] = await encryption.keys();
+    const given = await encryption.keys();
+    const [key] = given;
     if (key === undefined) throw new ConfigError('the source of the encryption keys returned no key');
+    keys.remember(given);
     if (!renews && nameOfKey(key) === keys.name) return;
-    await keys.renew(key);
+    await renew(keys, key, logger);
     await resealFiles().catch((error: Error) => {
       logger.warn({ reason: error.message }, 'failed to re-encrypt the identity file; the next start retries');
     });

@@ -3,6 +3,7 @@
 //   name      fingerprint of the key, 16 characters
 //   pieces    length u32, then the piece, encrypted with its number as associated data
 //   end       an empty piece whose associated data marks the end and holds the number of pieces
+// A reader ignores what follows the end.
 
 import { ConfigError, CorruptionError } from '../../errors.js';
 import type { Random } from '../../runtime/ports.js';
@@ -11,9 +12,20 @@ import { Sealer } from './sealer.js';
 
 const MAGIC = Buffer.from('HEXKEEP SEALED 1', 'latin1');
 const NAME_BYTES = 16;
-const HEAD_BYTES = MAGIC.length + NAME_BYTES;
+export const HEAD_BYTES = MAGIC.length + NAME_BYTES;
 const PIECE_BYTES_MAX = 1024 * 1024;
 const REMEDY = 'Copy the file again from where it was saved, or use another one.';
+
+/** None of the given keys opens a file. */
+export class MissingKeyError extends ConfigError {}
+
+/** The name of the key that a file needs, from its first HEAD_BYTES. Undefined if the file is not encrypted. */
+export const keyNameIn = (start: Buffer): string | undefined =>
+  start.subarray(0, MAGIC.length).equals(MAGIC) ? start.toString('latin1', MAGIC.length, HEAD_BYTES) : undefined;
+
+/** Like `keyNameIn`. It consumes the first pieces. */
+export const keyNameOfFile = async (pieces: AsyncIterable<Uint8Array>): Promise<string | undefined> =>
+  keyNameIn(await new Reader(pieces).take(HEAD_BYTES));
 
 const sealerOf = (secret: Uint8Array, random: Random, path: string): Sealer => {
   const key = { id: 0, secret };
@@ -45,33 +57,34 @@ export async function* sealFile(
 }
 
 /**
- * Decrypts a file. An unencrypted file passes through unchanged, and `onPlain` is called. Throws ConfigError without
- * the right key, and CorruptionError if the file is damaged.
+ * Decrypts a file. An unencrypted file passes through unchanged. `onOpened` gets the name of its key, if it has one. Throws
+ * MissingKeyError without the right key, and CorruptionError if the file is damaged.
  */
 export async function* openFile(
   path: string,
   pieces: AsyncIterable<Uint8Array>,
   keys: readonly Uint8Array[] | undefined,
   random: Random,
-  onPlain: () => void = () => {},
+  onOpened: (keyName: string | undefined) => void = () => {},
 ): AsyncGenerator<Uint8Array> {
   const file = new Reader(pieces);
   const head = await file.take(HEAD_BYTES);
-  if (!head.subarray(0, MAGIC.length).equals(MAGIC)) {
-    onPlain();
+  const name = keyNameIn(head);
+  if (name === undefined) {
+    onOpened(undefined);
     yield head;
     yield* file.rest();
     return;
   }
-  const name = head.toString('latin1', MAGIC.length);
   if (keys === undefined)
-    throw new ConfigError(`${path} is encrypted with the key ${name}: give --encryption-key-file`);
+    throw new MissingKeyError(`${path} is encrypted with the key ${name}: give --encryption-key-file`);
   const key = keys.find((given) => nameOfKey(given) === name);
   if (key === undefined) {
-    throw new ConfigError(
+    throw new MissingKeyError(
       `wrong encryption key: ${path} is encrypted with ${name}, but the provided key is ${keys.map(nameOfKey).join(', ')}`,
     );
   }
+  onOpened(name);
   const sealer = sealerOf(key, random, path);
   for (let number = 0; ; number++) {
     const length = await file.take(4);

@@ -96,10 +96,10 @@ export class S3Store implements ObjectStore {
     await this.#client.send({ method: 'DELETE', key, query: { uploadId } }, signal);
   }
 
-  async *get(name: string, signal: AbortSignal): AsyncGenerator<Uint8Array, void, void> {
+  async *get(name: string, signal: AbortSignal, pieceBytes = RANGE_BYTES): AsyncGenerator<Uint8Array, void, void> {
     const key = this.#prefix + name;
     for (let at = 0; ;) {
-      const range = `bytes=${at}-${at + RANGE_BYTES - 1}`;
+      const range = `bytes=${at}-${at + pieceBytes - 1}`;
       const { headers, body } = await this.#client.send({ method: 'GET', key, headers: { range } }, signal);
       yield body;
       at += body.length;

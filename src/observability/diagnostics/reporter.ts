@@ -9,6 +9,7 @@ import type {
   SlowRequest,
 } from '../../../proto/gen/diagnostics.js';
 import { type BackupSchedule, type BackupStats, backupLimits } from '../../backup/continuous/settings.js';
+import type { Repository } from '../../backup/repository/repository.js';
 import { CODE_NAMES } from '../../errors.js';
 import { NEWEST_CLUSTER_VERSION } from '../../features.js';
 import type { NodeServices } from '../../kv/node-services.js';
@@ -52,7 +53,13 @@ export interface ReporterSources {
   readonly figures: Figures;
   readonly slowRequests: Pick<SlowRequests, 'recent'>;
   readonly log: { readonly writePendingMs: number };
-  readonly backup?: { readonly stats: BackupStats; readonly schedule: BackupSchedule | undefined } | undefined;
+  readonly backup?:
+    | {
+        readonly stats: BackupStats;
+        readonly schedule: BackupSchedule | undefined;
+        readonly keys: Pick<Repository, 'keyName' | 'canRead'>;
+      }
+    | undefined;
   readonly repairs?: (Omit<RepairReport, 'cause'> & { readonly cause?: string }) | undefined;
   readonly standby?: { readonly health: MemberReport['standby'] } | undefined;
   readonly inspector?: ProcessInspector | undefined;
@@ -225,7 +232,7 @@ export class Reporter {
 
   #backupReport(): BackupReport | undefined {
     if (this.#sources.backup === undefined) return undefined;
-    const { stats, schedule } = this.#sources.backup;
+    const { stats, schedule, keys } = this.#sources.backup;
     const { isActive, lastFullMs } = stats;
     return {
       isActive,
@@ -234,6 +241,9 @@ export class Reporter {
       failures: Object.values(stats.failures).reduce((sum, count) => sum + count, 0),
       fullIntervalMs: Math.round(schedule?.fullIntervalMs ?? backupLimits.fullIntervalMsDefault),
       lastDivergenceMs: Math.round(stats.lastDivergenceMs),
+      key: keys.keyName,
+      neededKeys: [...stats.neededKeys],
+      lackedKeys: stats.neededKeys.filter((name) => !keys.canRead(name)),
     };
   }
 

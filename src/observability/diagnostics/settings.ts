@@ -49,6 +49,7 @@ export function settingsOf(config: NodeConfig): Setting[] {
     'compact-before-quota': config.compactsBeforeQuota === true,
     'auth-token-type': config.authToken?.jwt === undefined ? 'simple' : `jwt, ${config.authToken.jwt.algorithm}`,
     'encryption-at-rest': config.encryption !== undefined && config.encryption.isOff !== true,
+    'plaintext-copies': config.plaintextCopies,
     'snapshot-format': config.snapshotFormat,
     'enable-pprof': config.allowsAnonymousProfiles,
     'force-new-cluster': config.forceNewCluster,

@@ -390,6 +390,24 @@ const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
     ['warning backup-diverged n1'],
     '30 minutes ago',
   ],
+  [
+    'a backup that has become encrypted',
+    { report: { 2: { backup: { ...backup, key: 'a1', neededKeys: ['', 'a1'] } } } },
+    ['note backup-key'],
+    'encrypted with the key a1',
+  ],
+  [
+    'a backup that needs a retired key',
+    { report: { 2: { backup: { ...backup, key: 'b2', neededKeys: ['a1', 'b2'], lackedKeys: ['a1'] } } } },
+    ['warning backup-key n2'],
+    'need the key a1',
+  ],
+  [
+    'backup writers with different keys',
+    { report: { 1: { backup: { key: 'a1' } }, 2: { backup: { ...backup, key: 'b2' } } } },
+    ['warning backup-key n1 n2'],
+    'n1 with a1; n2 with b2',
+  ],
   ['a cut-off standby', { report: { 2: { standby: { problem: 'no route' } } } }, ['warning standby'], 'no route'],
   ['a full standby', { report: { 2: { standby: { obstacle: 'n1 is full' } } } }, ['critical standby'], 'n1 is full'],
   [

@@ -2,6 +2,7 @@
 
 import type { DoctorResponse, Finding } from '../../../proto/gen/diagnostics.js';
 import type { Check, Evidence } from './evidence.js';
+import { backupKey } from './key-checks.js';
 import { busyMember, largeRanges, slowDisk, slowRequests, slowWatchers } from './latency-checks.js';
 import { brokenLink, oneWayLink, slowLink, unstableLink } from './link-checks.js';
 import {
@@ -61,6 +62,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
   'slow-requests': slowRequests,
   'backup-diverged': backupDiverged,
   backup,
+  'backup-key': backupKey,
   standby,
   certificate: certificates,
   'version-skew': versionSkew,

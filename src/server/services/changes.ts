@@ -5,6 +5,7 @@ import { SnapshotBlock } from '../../../proto/gen/snapshot.js';
 import { serveLeaseChanges } from '../../backup/changes/lease-journal.js';
 import { memberSource } from '../../backup/changes/member-source.js';
 import { readRecordPages, serveRecordPages } from '../../backup/changes/record-pages.js';
+import { copyKeyOf, keyNameOf } from '../../backup/copy-key.js';
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { RpcMethod } from '../../rpc/handlers.js';
@@ -58,7 +59,7 @@ export function createChangeMethods({ interceptor, services }: Api): RpcMethod[]
       const { incarnation, ...status } = await source.status(new AbortController().signal, request.skips);
       checkIdentity(request);
       if (request.copied !== undefined) services.holds?.note(request.copied);
-      return { ...status, incarnationId: incarnation ?? 0n };
+      return { ...status, incarnationId: incarnation ?? 0n, encryptionKey: keyNameOf(copyKeyOf(services)) };
     }),
     interceptor.unary(ChangesService.records, async (request) => {
       checkIdentity({ ...request, incarnationId: 0n });

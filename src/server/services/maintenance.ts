@@ -225,9 +225,9 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
       const header = request.revision > 0 ? answers.headerNow() : answers.header(hashRevision);
       return { header, hash, compactRevision, hashRevision };
     }),
-    interceptor.serverStream(MaintenanceService.snapshot, (_request, out, context) =>
+    interceptor.serverStream(MaintenanceService.snapshot, ({ plaintext }, out, context) =>
       snapshotSlots.serve(out, context, (send, signal) =>
-        snapshots.serve({ header: () => answers.headerNow(), send, cancelled: () => signal.aborted }),
+        snapshots.serve({ header: () => answers.headerNow(), send, cancelled: () => signal.aborted, plaintext }),
       ),
     ),
     interceptor.unary(MaintenanceService.downgrade, ({ action, version }) => {

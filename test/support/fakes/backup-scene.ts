@@ -11,7 +11,7 @@ import type { ChangeSource } from '../../../src/backup/changes/source.js';
 import { BackupRunner } from '../../../src/backup/continuous/runner.js';
 import type { BackupSchedule } from '../../../src/backup/continuous/settings.js';
 import { MemoryStore } from '../../../src/backup/repository/memory-store.js';
-import { Repository } from '../../../src/backup/repository/repository.js';
+import { type MemberKeys, Repository } from '../../../src/backup/repository/repository.js';
 import { type BackupTarget, openBackup } from '../../../src/backup/repository/restore-point.js';
 import { errors } from '../../../src/errors.js';
 import { StoreError } from '../../../src/runtime/object-store.js';
@@ -69,10 +69,10 @@ export function scene(writeMs = 200, seed = 1) {
   };
   const store = new MemoryStore();
   const repository = new Repository(store, { random: runtime.random });
-  const start = (schedule: BackupSchedule = {}, keys?: Uint8Array[]) => {
+  const start = (schedule: BackupSchedule = {}, keys?: Uint8Array[], member?: MemberKeys) => {
     const stop = new AbortController();
     const failures: string[] = [];
-    const own = new Repository(store, { keys, random: runtime.random });
+    const own = new Repository(store, { keys, member, random: runtime.random });
     const onFailure = (error: unknown): void => void failures.push(String(error));
     const warnings: string[] = [];
     const warn = (_: unknown, message?: string): void => void warnings.push(String(message));
@@ -83,9 +83,10 @@ export function scene(writeMs = 200, seed = 1) {
   };
   const catalog = () => repository.catalog('v1-1-1', NEVER);
   /** Checks that the restored history has no hole, and returns its head. */
-  const restore = async (target: BackupTarget): Promise<SnapshotHead> => {
+  const restore = async (target: BackupTarget, keys?: Uint8Array[]): Promise<SnapshotHead> => {
+    const reader = new Repository(store, { keys, random: runtime.random });
     const blocks: SnapshotBlock[] = [];
-    for await (const block of (await openBackup(repository, target, NEVER)).source.blocks()) blocks.push(block);
+    for await (const block of (await openBackup(reader, target, NEVER)).source.blocks()) blocks.push(block);
     const head = blocks[0]?.head as SnapshotHead;
     expect(blocks.flatMap(({ events }) => events.map(({ kv }) => kv?.modRevision))).toEqual(between(0, head.revision));
     if (target.revision !== undefined) expect(head.revision).toBe(target.revision);

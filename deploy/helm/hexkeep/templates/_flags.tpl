@@ -45,6 +45,9 @@
 {{- if .Values.encryption.existingSecret }}
 - --encryption-key-file=/etc/hexkeep/encryption/key
 {{- end }}
+{{- if .Values.encryption.plaintextCopies }}
+- --plaintext-copies
+{{- end }}
 {{- with .Values.backup }}
 {{- if .enabled }}
 - {{ printf "--backup-target=%s" (.s3.url | default "/backup") | quote }}
