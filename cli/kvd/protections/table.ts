@@ -110,6 +110,7 @@ const TABLE: Readonly<Record<string, Rows>> = {
       alternative: 'encryption-key-file',
     },
     'encryption-off': { relaxes: true },
+    'plaintext-copies': { relaxes: true },
   },
   backup: {
     ...family('backup-', { needs: [BACKUP] }),
