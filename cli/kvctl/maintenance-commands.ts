@@ -69,7 +69,8 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
     path: 'defrag',
     usage: 'defrag [flags]',
     args: usingOnly(0),
-    summary: 'Frees the disk space of compacted history, one endpoint after another',
+    summary: 'Erases compacted history and frees its disk space, one endpoint after another',
+    description: 'Members keep serving. If a member cannot erase everything, the command fails and names the cause.',
     examples: ['kvctl defrag --cluster --command-timeout=5m'],
     flags: [
       CLUSTER,
@@ -175,7 +176,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
     usage: 'move-leader <member> [flags]',
     args: exactly(1, 'move-leader command needs 1 argument'),
     summary: 'Makes another member the leader',
-    description: `${MEMBER}\n--endpoints must include the current leader.\nIf <member> does not vote in a partition, another voter takes over that partition.`,
+    description: `$MEMBER\n--endpoints must include the current leader.\nIf <member> does not vote in a partition, another voter takes over that partition.`,
     examples: ['kvctl move-leader node3'],
     flags: [],
     load: async () => (await import('./commands/move-leader.js')).moveLeader,

@@ -22,6 +22,7 @@ export const IDLE_NODE = {
   pauses: { checkArrival: (): void => {} },
   links: { partitionsWithoutSequencer: (): number[] => [], cuts: (): number => 0 },
   crossPartitionWrites: (): number => 0,
+  defragment: async (): Promise<void> => {},
 } satisfies Partial<NodeServices>;
 
 export const IDLE_GROUP: Pick<GroupHandle, 'raftLog' | 'isLeased'> = {

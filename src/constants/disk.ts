@@ -1,6 +1,6 @@
 // Limits for slow, hung and full disks (docs/design/operation.md). Use them through src/limits.ts.
 
-import { fixed, POLICY, REAL_IO, TIMEOUT } from './declare.js';
+import { fixed, NO_BRANCH, POLICY, REAL_IO, TIMEOUT } from './declare.js';
 import { KiB, MiB } from './units.js';
 
 export const diskLimits = {
@@ -59,6 +59,15 @@ export const diskLimits = {
    * before it opens, and a larger one in scrub rounds of this size.
    */
   unverifiedReadBytes: fixed(64 * MiB, REAL_IO),
+  /** A defragmentation waits for each obstacle for half of its caller's deadline, within these bounds. */
+  defragmentWaitMsMin: fixed(1_000, TIMEOUT),
+  defragmentWaitMsMax: fixed(30_000, TIMEOUT),
+  /** How often it looks whether an obstacle is gone. */
+  defragmentCheckMs: fixed(10, NO_BRANCH),
+  /** The same for the readers of LevelDB. Each attempt flushes, and briefly holds scans back. */
+  defragmentPurgeRetryMs: fixed(100, NO_BRANCH),
+  /** The idempotency records whose responses one log entry drops. */
+  defragmentRecordsPerEntry: fixed(1_000, NO_BRANCH),
   /** LevelDB is reopened when its manifest is this much longer than twice its length at the last opening. */
   manifestGrowthBytes: fixed(512 * KiB, REAL_IO),
   /** How long new writes, and then new scans, wait for the running ones to end before that is postponed. */

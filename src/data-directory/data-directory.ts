@@ -33,6 +33,7 @@ export interface DataDirectory extends DiskSpace {
   readonly repairs: RepairRecord;
   /** The folder to which a repair moves the old state. */
   readonly damagedState: string;
+  readonly removeDamagedState: () => Promise<void>;
   /** The hash that `kvctl reset-root-password` has left for this start, if any. */
   readonly passwordReset: string | undefined;
   /** Closes everything, also after a failure; each failure is passed to `onError`. */
@@ -97,6 +98,7 @@ export async function openDataDirectory(
     await stores.log.establish();
     await stamps.renew(identity, isEncrypted, given.random);
     await warnOfUnusedFolders(directory, isEncrypted, given.logger);
+    const damagedState = `${statePlaceOf(directory, isEncrypted)}/${DAMAGED_FOLDER}`;
     return {
       runtime,
       keys,
@@ -104,7 +106,15 @@ export async function openDataDirectory(
       stores,
       reserve,
       repairs,
-      damagedState: `${statePlaceOf(directory, isEncrypted)}/${DAMAGED_FOLDER}`,
+      damagedState,
+      async removeDamagedState() {
+        if (!(await given.disk.hasStore(damagedState))) return;
+        given.logger.info(
+          { folder: damagedState },
+          'removing the old state of a repair, which may hold compacted data',
+        );
+        await given.disk.clear(damagedState);
+      },
       passwordReset: await readPasswordReset(dataDir, runtime, isEncrypted ? given.disk : undefined),
       ...space,
       async close(onError) {

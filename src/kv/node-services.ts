@@ -106,6 +106,8 @@ export interface NodeServices {
   readonly membership: Pick<Membership, 'add' | 'update' | 'promote' | 'remove'>;
   /** Bytes that the data directory occupies on disk. */
   diskBytes(): Promise<number>;
+  /** See defragmentation/defragmenter.ts. */
+  defragment(deadlineMs?: number): Promise<void>;
   readonly disks: DiskStatus;
   readonly pauses: Pick<Pauses, 'checkArrival'>;
   readonly links: Pick<Connectivity, 'partitionsWithoutSequencer' | 'cuts'>;

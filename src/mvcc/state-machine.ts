@@ -293,9 +293,25 @@ export class MvccStore extends MvccReads {
     for (const listener of this.#resetListeners) listener();
   }
 
-  async defragment(): Promise<void> {
+  /** Frees the space of removed history in the segments. It needs no flush unless a segment changes, so it works on a full disk. */
+  defragment(): Promise<void> {
+    return this.#background.defragment();
+  }
+
+  /**
+   * Like `defragment`, and also removes every other trace of compacted history from the records and segments in use, and
+   * flushes. It stops early if the state is replaced or closed.
+   */
+  async erase(): Promise<void> {
+    await this.#background.completeRemoval();
     await this.#background.defragment();
-    await this.state.compact();
+    await this.#keyWork.removeStaleBounds();
+    await this.writes.flushed();
+  }
+
+  /** Resolves once the present readers of replaced segments have closed, to whether the files of those are gone. */
+  segmentsPurged(): Promise<boolean> {
+    return this.memory.history.purged();
   }
 
   async close(): Promise<void> {

@@ -4,6 +4,7 @@ import { Auth } from '../auth/auth.js';
 import { minTtlSeconds, type NodeConfig, upgradeFinishAfterMs } from '../config.js';
 import type { DataDirectory } from '../data-directory/data-directory.js';
 import { CompactionHolds } from '../kv/compaction-holds.js';
+import { Defragmenter } from '../kv/defragmentation/defragmenter.js';
 import { HeldHistory } from '../kv/held-history.js';
 import { HistoryBound } from '../kv/history-bound.js';
 import type { NodeServices } from '../kv/node-services.js';
@@ -91,6 +92,10 @@ export function createServices(options: ServicesOptions): {
   const isBySize = config.compactsBeforeQuota === true;
   const historyBound = isTimed || isBySize ? new HistoryBound({ ...forCompaction, holds }, isBySize) : undefined;
   host.historyBound = historyBound;
+  const { stores, removeDamagedState } = data;
+  const { defragment } = register(
+    new Defragmenter({ router, revisions, runtime, disks: host.disks, system, groups, stores, removeDamagedState }),
+  );
   let crossPartitionWrites = 0;
   const services: NodeServices = {
     clusterId,
@@ -128,6 +133,7 @@ export function createServices(options: ServicesOptions): {
     runsSinceMs: host.transport.runsSinceMs,
     peer,
     diskBytes: () => data.usedBytes(),
+    defragment,
     disks: host.disks,
     links: host.links,
     pauses: host.pauses,

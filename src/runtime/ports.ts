@@ -167,6 +167,12 @@ export interface OrderedStore {
    * meanwhile.
    */
   compactRange(gte: Uint8Array, lt: Uint8Array): Promise<void>;
+  /**
+   * Removes what the last compaction has left of removed records: files that readers were using, and keys in the store's
+   * own metadata. Resolves to false if readers or writers prevent that for now. A store that leaves nothing lacks this method.
+   * @internal
+   */
+  purge?(): Promise<boolean>;
   approximateBytes(gte: Uint8Array, lt: Uint8Array): Promise<number>;
   close(): Promise<void>;
 }

@@ -480,7 +480,7 @@ it.each<[string, object]>([
   const { auth } = node.services;
   await auth.change(UserAction.disable, {});
   const never = new Promise<never>(() => {});
-  vi.spyOn(node.store, 'defragment').mockReturnValue(never);
+  vi.spyOn(node.services, 'defragment').mockReturnValue(never);
   const { propose } = node.group;
   vi.spyOn(node.group, 'propose').mockImplementation(async (kind, ...rest) =>
     kind === CommandKind.compact

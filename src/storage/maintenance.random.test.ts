@@ -193,10 +193,10 @@ class Run {
     }
   }
 
-  async #defragment({ state }: Replica): Promise<void> {
+  async #defragment(): Promise<void> {
     const keyId = this.#keys?.current.id ?? 0;
     try {
-      await state.compact();
+      await this.#store.compactAll();
     } catch (error) {
       if (this.#isClosing && errors.stopped.is(error)) return;
       throw error;
@@ -220,7 +220,7 @@ class Run {
     };
     for (let times = 1 + random.below(2); times > 0; times--) {
       if (kind < 83) this.#running.push(watched(start()));
-      else this.#compactions.push(watched(this.#defragment(replica)));
+      else this.#compactions.push(watched(this.#defragment()));
     }
   }
 
@@ -228,7 +228,7 @@ class Run {
     await Promise.all(this.#running);
     for (const [group, replica] of this.#replicas.entries()) {
       // The defragmentation may complete, or be interrupted at any point.
-      this.#compactions.push(this.#defragment(replica).catch((error) => this.#failures.push(error)));
+      this.#compactions.push(this.#defragment().catch((error) => this.#failures.push(error)));
       await replica.sync();
       expect(await contents(replica.state)).toEqual(this.#expected[group]?.at(replica.state.appliedIndex));
     }

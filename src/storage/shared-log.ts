@@ -77,7 +77,7 @@ export class LogStore implements WriteProgress {
    * first key.
    */
   #oldestKeyId = 1;
-  /** Rejects the running re-encryption. Called when a write fails. */
+  /** Rejects the running rewrite. Called when a write fails. */
   #interrupt: ((error: Error) => void) | undefined;
 
   constructor(log: DiskLog, groups: StoredGroups, { clock, timers }: Time, cache: EntryCache) {
@@ -124,13 +124,17 @@ export class LogStore implements WriteProgress {
     });
   }
 
+  /** Like `rewrite`, but only if the data key has changed. */
+  async reencrypt(): Promise<void> {
+    if ((this.#log.keyId ?? 1) !== this.#oldestKeyId) await this.rewrite();
+  }
+
   /**
-   * Rewrites the log if the data key has changed, and removes its previous files. When it resolves, no file holds a
-   * batch encrypted with a key older than the one that was current at the call. Writes continue meanwhile.
+   * Copies the live records to new files, and removes all previous ones. When it resolves, no file holds an entry that was
+   * truncated or replaced before the call, or a batch under a data key that was old by then. Writes continue meanwhile.
    */
-  readonly reencrypt = coalesced(async (): Promise<void> => {
+  readonly rewrite = coalesced(async (): Promise<void> => {
     const { keyId = 1 } = this.#log;
-    if (keyId === this.#oldestKeyId) return;
     if (this.#isClosing || this.#failure !== undefined) throw errors.stopped();
     await new Promise<void>((resolve, reject) => {
       this.#interrupt = reject;

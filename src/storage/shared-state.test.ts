@@ -167,10 +167,10 @@ describe('the state of a group', () => {
     await m.run(m.state.replace().finish({ index: 5, term: 1 }));
     await other.close();
     // A compaction waits for queued removals.
-    await m.run(m.state.compact());
+    await m.run(m.store.compactAll());
     expect(Buffer.from(view.getLatest(b('a')) as Uint8Array).toString()).toBe('1');
     await view.close();
-    await m.run(m.state.compact());
+    await m.run(m.store.compactAll());
     expect(view.getLatest(b('a'))).toBeUndefined();
   });
 
@@ -181,10 +181,10 @@ describe('the state of a group', () => {
     await m.run(m.state.replace().finish({ index: 5, term: 1 }));
     const view = old.snapshot();
     old.release();
-    await m.run(m.state.compact());
+    await m.run(m.store.compactAll());
     expect(view.getLatest(b('a'))).toBeDefined();
     await view.close();
-    await m.run(m.state.compact());
+    await m.run(m.store.compactAll());
     expect(view.getLatest(b('a'))).toBeUndefined();
   });
 
@@ -290,7 +290,7 @@ describe('the block files of a group', () => {
     await expect(files.remove(['1'])).rejects.toThrow('EPERM');
     release();
     await m.run(state.replace().finish({ index: 5, term: 1 }));
-    await m.run(state.compact());
+    await m.run(store.compactAll());
     const line = [{ reason: 'Error: EPERM' }, 'failed to remove an unused segment file; it still takes disk space'];
     expect([warn.mock.calls, other.mock.calls]).toEqual([[line, line], []]);
   });
@@ -303,10 +303,10 @@ describe('the block files of a group', () => {
     await m.run(replacement.append('1', START, [b('new')]));
     await m.run(replacement.finish({ index: 5, term: 1 }));
     // A compaction waits for queued removals.
-    await m.run(m.state.compact());
+    await m.run(m.store.compactAll());
     expect([old, m.state.hold()].map(({ files }) => String(files.readSync(RUN)))).toEqual(['old', 'new']);
     old.release();
-    await m.run(m.state.compact());
+    await m.run(m.store.compactAll());
     expect(filesOn(m)).toEqual(['1-1-1']);
   });
 
@@ -317,7 +317,7 @@ describe('the block files of a group', () => {
     await m.run(replacement.append('2', START, [b('new')]));
     expect(filesOn(m)).toEqual(['1-0-1', '1-1-2']);
     await (how === 'is aborted' ? m.run(replacement.abort()) : m.reopen());
-    await m.run(m.state.compact());
+    await m.run(m.store.compactAll());
     expect(filesOn(m)).toEqual(['1-0-1']);
   });
 

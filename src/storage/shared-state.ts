@@ -67,7 +67,6 @@ export class StateStore implements WriteProgress {
   readonly spareCache = new SpareMemory(limits.spareCacheFactor * limits.mvccCacheBytesMax);
   readonly rewrites = new SerialQueue();
   #onFailure: ((error: Error) => void) | undefined;
-  #onCompact: (() => Promise<void>) | undefined;
   #onWrite: ((written: Promise<void>) => void) | undefined;
 
   constructor(store: OrderedStore, logger?: Logger) {
@@ -92,29 +91,40 @@ export class StateStore implements WriteProgress {
     return this.#writesInFlight > 0;
   }
 
-  /** `fn` runs as a part of every group's `compact`. */
-  onCompact(fn: () => Promise<void>): void {
-    this.#onCompact = fn;
-  }
-
   /** `fn` receives each batch write when it starts, for metrics. */
   onWrite(fn: (written: Promise<void>) => void): void {
     this.#onWrite = fn;
   }
 
-  /** Compacts a key range, and then runs the `onCompact` listener. For use by group states. */
-  async compact(gte: Uint8Array, lt: Uint8Array): Promise<void> {
-    await this.#store.compactRange(gte, lt).catch((error: unknown) => {
-      // The store has failed if the disk was full. The operator gets the error at once.
-      void this.#hold?.(error);
-      this.readFailed(error);
-    });
-    await this.#onCompact?.();
+  /**
+   * Reclaims the space of the removed records of all groups. Safe to run concurrently with any other call. Rejects if the store
+   * is closed meanwhile.
+   */
+  async compactAll(): Promise<void> {
+    // Wait for queued removals of generations, so that the compaction reclaims their space too.
+    await Promise.all(this.#open.map((state) => state.queued()));
+    await this.#store.compactRange(prefixOf(0, 0), prefixOf(GROUP_MAX, POINTER_GENERATION)).catch(this.#rewriteFailed);
   }
 
-  /** Like `compact`, for all groups at once. */
-  compactAll(): Promise<void> {
-    return this.compact(prefixOf(0, 0), prefixOf(GROUP_MAX, POINTER_GENERATION));
+  /** See `OrderedStore.purge`. */
+  async purge(): Promise<boolean> {
+    return (await this.#store.purge?.().catch(this.#rewriteFailed)) ?? true;
+  }
+
+  readonly #rewriteFailed = (error: unknown): never => {
+    // The store has failed if the disk was full. The operator gets the error at once.
+    void this.#hold?.(error);
+    return this.readFailed(error);
+  };
+
+  /**
+   * Removes all generations but the active ones. Resolves to false if one is still being read or filled. Rejects if a file
+   * cannot be removed.
+   */
+  async removeInactive(): Promise<boolean> {
+    if (this.#open.some((state) => state.usesInactive)) return false;
+    await Promise.all(this.#open.map((state) => state.removeInactive()));
+    return true;
   }
 
   /** `firstIndex` is the first entry of the group's log, if it has a log. */
@@ -202,7 +212,7 @@ export class StateStore implements WriteProgress {
 
 type Owner = Pick<
   StateStore,
-  'write' | 'written' | 'removed' | 'fail' | 'clear' | 'compact' | 'readFailed' | 'spareCache' | 'rewrites'
+  'write' | 'written' | 'removed' | 'fail' | 'clear' | 'readFailed' | 'spareCache' | 'rewrites'
 >;
 
 const GROUP_MAX = 0xffffffff;
@@ -230,6 +240,8 @@ class StoredGroupState implements GroupState {
   readonly #staging = new SerialQueue();
   /** Identifies the only state replacement (snapshot installation) that may still write. Undefined if there is none. */
   #replacement: symbol | undefined;
+  /** The replaced generations whose removal has not been queued yet. */
+  #replacedInUse = 0;
 
   constructor(group: number, store: OrderedStore, writer: Owner) {
     this.group = group;
@@ -421,8 +433,12 @@ class StoredGroupState implements GroupState {
           const [old, oldViews] = [this.#generation, this.#views];
           this.#use(generation);
           this.#applied = applied;
+          this.#replacedInUse++;
           await this.#persistGeneration();
-          oldViews.whenNone(() => this.#clear(old, generation));
+          oldViews.whenNone(() => {
+            this.#replacedInUse--;
+            this.#clear(old, generation);
+          });
         }),
       abort: async () => {
         if (this.#replacement !== token) return;
@@ -437,10 +453,24 @@ class StoredGroupState implements GroupState {
     return this.#store.approximateBytes(this.#space.prefix, prefixOf(this.group, this.#generation + 1));
   }
 
-  async compact(): Promise<void> {
-    // Wait for queued removals of generations, so that the compaction reclaims their space too.
-    await this.#staging.run(async () => {});
-    await this.#writer.compact(prefixOf(this.group, 0), prefixOf(this.group, POINTER_GENERATION));
+  /** Whether a replacement is being filled, or a replaced generation still has readers. */
+  get usesInactive(): boolean {
+    return this.#replacement !== undefined || this.#replacedInUse > 0;
+  }
+
+  /** Repeats the removals, because one may have failed. */
+  async removeInactive(): Promise<void> {
+    invariant(!this.usesInactive, 'a generation is removed while it is in use');
+    const generation = this.#generation;
+    await Promise.all([
+      generation > 0 && this.#queueClear(0, generation),
+      this.#queueClear(generation + 1, POINTER_GENERATION),
+    ]);
+  }
+
+  /** Resolves when the removals and steps of a replacement that are queued now have ended. */
+  queued(): Promise<void> {
+    return this.#staging.run(async () => {});
   }
 
   /** Resolves when no removal or step of a replacement is running or queued. */

@@ -137,11 +137,6 @@ export interface GroupState {
    */
   replace(generation?: number): StateReplacement;
   approximateBytes(): Promise<number>;
-  /**
-   * Reclaims the space of removed keys (Defragment). Safe to run concurrently with any other call. Rejects if the store
-   * is closed meanwhile.
-   */
-  compact(): Promise<void>;
 }
 
 /**

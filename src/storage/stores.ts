@@ -30,8 +30,6 @@ export async function openStores(
   try {
     await onLocked?.();
     const log = await openLogStore(runtime, `${folder}/log`);
-    // Defragment completes a key rotation, so it re-encrypts the log too.
-    state.onCompact(log.reencrypt);
     return { state, log };
   } catch (error) {
     await state.close();

@@ -1,9 +1,11 @@
 // Crashes a member just before and just after each write of an operation that takes several. For key moves, see
 // key-moves.suite.ts.
 
+import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { CrashBench, type CrashPoint } from '../../jepsen-lite/sim/crash-points.js';
 import { op } from '../../src/client/index.js';
+import { occurrences, placesOn } from '../support/disk-search.js';
 
 const CRASHES = 20;
 const WAIT_MS = 20_000;
@@ -56,6 +58,25 @@ const OPERATIONS: Record<string, Prepare> = {
     const { header } = await bench.world.wait(bench.client.kv.prefix('k'), WAIT_MS);
     const work = () => bench.client.kv.compact(header?.revision ?? 0).catch(() => {});
     return { victim: bench.holder(1, whose), work };
+  },
+
+  'erasing compacted data': async (bench, turn, whose) => {
+    const { cluster, world, client } = bench;
+    const keys = bench.keys(1, 5);
+    const secret = createHash('sha256').update(turn).digest('base64url');
+    for (const value of [secret, turn]) await world.wait(bench.put(keys, value), WAIT_MS);
+    const { header } = await world.wait(client.kv.prefix('k'), WAIT_MS);
+    await world.wait(client.kv.compact(header?.revision ?? 0), WAIT_MS);
+    const victim = bench.holder(1, whose);
+    const defragment = async (): Promise<void> => {
+      using operator = cluster.client('operator', { endpoints: [`${victim}:2379`] });
+      await operator.maintenance.defragment();
+    };
+    const check = async (): Promise<void> => {
+      await world.wait(defragment(), WAIT_MS);
+      expect(occurrences(placesOn(cluster.machine(victim).disk), [secret])).toEqual([]);
+    };
+    return { victim, work: () => defragment().catch(() => {}), check };
   },
 
   'installing a snapshot': async (bench, turn) => {

@@ -192,7 +192,7 @@ export class ReplicaPair implements Target {
     snapshot: (follower) =>
       follower.installSnapshot(this.#leader, this.#dice.scale(0, 200)).finally(() => this.#noteLag(follower)),
     upgrade: async () => this.#raiseVersion(NEWEST_CLUSTER_VERSION),
-    defragment: ({ store }) => store.defragment(),
+    defragment: ({ store }) => store.erase(),
     confChange: async () => this.#log.appendConfChange(),
     hash: (follower) => this.#compareHashes(follower),
     check: (replica) => this.#check(replica),

@@ -19,6 +19,7 @@ import type { LeaderTerm } from '../../multiraft/leadership/leader-term.js';
 import { encodePieces, encodeSource } from '../../mvcc/format/standby-commands.js';
 import { CommandKind } from '../../mvcc/state-machine-types.js';
 import { DIVERGED, StandbyPhase } from '../../mvcc/tables/standby-table.js';
+import { NO_TRANSACTION } from '../../mvcc/tables/txn-table.js';
 import { SerialQueue } from '../../runtime/serial.js';
 import { withoutPlacedValues } from '../../txn/placed-values.js';
 import { snapshotAt } from '../../txn/read-snapshots.js';
@@ -35,8 +36,6 @@ export type StandbyServices = LayoutServices &
 type LoadEnd = Pick<SnapshotHead, 'removedRevision' | 'compactRevision' | 'abandoned'>;
 
 const SAMPLE_INTERVAL_MS = 1_000;
-/** No coordinator has the term 0. */
-const NO_TRANSACTION: TxnName = { term: 0, number: 1 };
 
 /** Belongs to one term of the first partition's leader. Its operations run one at a time. */
 export class Copier {

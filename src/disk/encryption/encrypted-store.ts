@@ -13,11 +13,12 @@ import { ChangeList, offsetsIn } from './changes.js';
 import { EncryptedFiles } from './encrypted-files.js';
 import { EMPTY_LEAF, referredBy, referTo } from './leaf.js';
 import { MemtableChange, Table } from './memtable.js';
-import { loadFor, type Merged, merge } from './merge.js';
+import { loadFor, type Merged, type Merging, merge } from './merge.js';
 import { MergedIterator } from './merged-iterator.js';
 import { keyOf, numberIn, PAGE, Pages, RECENT, VALUE } from './page-cache.js';
 import { reseal } from './reseal.js';
 import type { Sealer } from './sealer.js';
+import { renewSeparators } from './separators.js';
 import { Inner, Ref } from './tree.js';
 import { TreeIterator } from './tree-iterator.js';
 
@@ -106,6 +107,8 @@ export class EncryptedStore implements OrderedStore {
   #isClosing = false;
   /** The last write and the data key at the time of the last completed compaction. */
   #compacted = { version: 0, keyId: 0 };
+  /** The tree of the last compaction, while the inner store still has pages of earlier trees that readers were using. */
+  #unpurgedTree: number | undefined;
 
   private constructor(store: OrderedStore, sealer: Sealer, options: EncryptedStoreOptions) {
     this.path = store.path;
@@ -383,20 +386,24 @@ export class EncryptedStore implements OrderedStore {
     this.#view = { ...this.#view, tables: [new Table(), full] };
     this.#tableBytes = 0;
     try {
-      const merged = await merge(root, EMPTY, full.all(), {
-        pages: this.#pages,
-        store: this.#store,
-        sealer: this.#sealer,
-        pageBytes: this.#options.pageBytes,
-        takePage: () => this.#nextPage++,
-        isOver: () => this.#isClosing,
-      });
+      const merged = await merge(root, EMPTY, full.all(), this.#forMerge);
       if (!this.#isClosing)
         await this.#switchTree({ ...merged, values: [...merged.values, ...full.replacedValues()] }, version);
     } catch (error) {
       this.#failure ??= error;
       throw error;
     }
+  }
+
+  get #forMerge(): Merging {
+    return {
+      pages: this.#pages,
+      store: this.#store,
+      sealer: this.#sealer,
+      pageBytes: this.#options.pageBytes,
+      takePage: () => this.#nextPage++,
+      isOver: () => this.#isClosing,
+    };
   }
 
   /** Switches to a new tree that contains the writes up to `version`. */
@@ -467,6 +474,11 @@ export class EncryptedStore implements OrderedStore {
     const { version } = this.#view;
     if (this.#compacted.version === version && this.#compacted.keyId === keyId && this.#old.length === 0) return;
     await this.#exclusively(() => this.#merge());
+    await this.#renewSeparators();
+    const unpurgedTree = await this.#exclusively(async () => {
+      await this.#removeOld();
+      return this.#old.at(-1)?.tree;
+    });
     if (keyId > 1 && this.#compacted.keyId !== keyId) {
       await this.#reseal(PAGE, this.#nextPage);
       await this.#reseal(VALUE, this.#nextValue);
@@ -474,6 +486,32 @@ export class EncryptedStore implements OrderedStore {
     if (this.#isClosing) throw errors.stopped();
     await this.#store.compactRange(keyOf(PAGE, 0), keyOf(VALUE + 1, 0));
     this.#compacted = { version, keyId };
+    this.#unpurgedTree = unpurgedTree;
+  }
+
+  /** Works in short tasks, like `#reseal`. */
+  async #renewSeparators(): Promise<void> {
+    const scan = { cachedBytes: 0 };
+    const step = async (from: Buffer): Promise<Buffer | undefined> => {
+      const { merged, next } = await renewSeparators(this.#view.root, from, this.#forMerge, scan);
+      if (merged !== undefined) await this.#switchTree(merged, this.#merged);
+      return next;
+    };
+    for (let next: Buffer | undefined = Buffer.alloc(0); next !== undefined;) {
+      const from: Buffer = next;
+      next = await this.#exclusively(() => step(from));
+    }
+  }
+
+  async purge(): Promise<boolean> {
+    const unpurged = this.#unpurgedTree;
+    if (unpurged !== undefined) {
+      if (this.#readers.values().some(({ tree }) => tree < unpurged)) return false;
+      await this.#exclusively(() => this.#removeOld());
+      await this.#store.compactRange(keyOf(PAGE, 0), keyOf(VALUE + 1, 0));
+      if (this.#unpurgedTree === unpurged) this.#unpurgedTree = undefined;
+    }
+    return (await this.#store.purge?.()) ?? true;
   }
 
   /**

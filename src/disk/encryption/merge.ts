@@ -75,7 +75,7 @@ function* newIn(ref: Ref): Generator<Ref> {
   yield ref;
 }
 
-async function writePages(root: Ref, { store, sealer, pages, takePage }: Merging): Promise<void> {
+export async function writePages(root: Ref, { store, sealer, pages, takePage }: Merging): Promise<void> {
   const batch = store.batch();
   const written = [...newIn(root)];
   for (const ref of written) {

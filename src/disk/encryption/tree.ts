@@ -23,7 +23,7 @@ export class Ref {
   }
 }
 
-interface Child {
+export interface Child {
   /**
    * Separator: <= every key in this child, and > every key in the previous children. The first child may hold lower
    * keys.
@@ -90,7 +90,7 @@ export const memoryOf = (node: Node): number =>
   node instanceof Leaf ? node.bytes.length + 200 : 300 * node.children.length;
 
 /** The shortest key that is > `left` and <= `right`. */
-function between(left: Buffer, right: Buffer): Buffer {
+export function between(left: Buffer, right: Buffer): Buffer {
   let same = 0;
   while (same < left.length && left[same] === right[same]) same++;
   return Buffer.from(right.subarray(0, same + 1));

@@ -351,6 +351,12 @@ class LevelStore implements OrderedStore {
     await longWork.run(() => this.#compact(NO_KEY, NO_KEY, []));
   }
 
+  /** Only a store with a scrub can be reopened, and a member's state has one. */
+  async purge(): Promise<boolean> {
+    this.#refuseIfClosing();
+    return (await this.#reopening?.purge()) ?? true;
+  }
+
   /** `old`: the numbers of the tables to rewrite. */
   async #compactSlice(from: Buffer, to: Buffer, old: ReadonlySet<number>): Promise<void> {
     for (let pass = 0; pass < PASSES_MAX; pass++) {

@@ -2,7 +2,8 @@
 
 import { crc32c } from '@node-rs/crc32';
 import { expect, it } from 'vitest';
-import { masked, readRecords } from './log-format.js';
+import { encodeRecord, masked, readRecords } from './log-format.js';
+import { records } from './manifest.js';
 
 const ENDS = Array.from({ length: 41 }, (_, i) => 492 + i);
 
@@ -40,5 +41,14 @@ it('a few zeros at the end of a record are damage, if the rest of their sector w
     const damaged = record(end).fill(0, end - 1);
     expect(readRecords(damaged).fault, `${end} bytes`).toBe('damage');
     expect(readRecords(Buffer.concat([damaged, record(600)])).fault, `${end} bytes`).toBe('damage');
+  }
+});
+
+it('appends a record at any distance from the end of a block', () => {
+  const edit = Buffer.alloc(77, 5);
+  for (let left = 0; left < 100; left++) {
+    const first = encodeRecord(Buffer.alloc(32_768 - 7 - left, 1), 0);
+    const file = Buffer.concat([first, encodeRecord(edit, first.length)]);
+    expect([readRecords(file).end, [...records(file)][1]?.[0]]).toEqual([file.length, edit]);
   }
 });

@@ -14,9 +14,32 @@ const BLANK_BYTES = 16;
 
 const FULL = 1;
 const FIRST = 2;
+const MIDDLE = 3;
 const LAST = 4;
 
 export const masked = (crc: number): number => (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0;
+
+/** The bytes that append `record` to a log or a manifest of `fileBytes`. */
+export function encodeRecord(record: Buffer, fileBytes: number): Buffer {
+  let out = Buffer.alloc(0);
+  for (let rest = record, isFirst = true; isFirst || rest.length > 0;) {
+    const left = BLOCK_BYTES - ((fileBytes + out.length) % BLOCK_BYTES);
+    if (left < HEADER_BYTES) {
+      out = Buffer.concat([out, Buffer.alloc(left)]);
+      continue;
+    }
+    const part = rest.subarray(0, left - HEADER_BYTES);
+    rest = rest.subarray(part.length);
+    const fragment = Buffer.concat([Buffer.alloc(HEADER_BYTES), part]);
+    fragment.writeUInt16LE(part.length, 4);
+    if (rest.length === 0) fragment[6] = isFirst ? FULL : LAST;
+    else fragment[6] = isFirst ? FIRST : MIDDLE;
+    fragment.writeUInt32LE(masked(crc32c(fragment.subarray(6))));
+    out = Buffer.concat([out, fragment]);
+    isFirst = false;
+  }
+  return out;
+}
 
 /**
  * An unused key whose deletion ends every synced batch. LevelDB appends nothing until a synced batch is on disk, so any

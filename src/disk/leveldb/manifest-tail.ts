@@ -11,7 +11,7 @@ import { damaged } from './table-format.js';
 const PROBE = Buffer.alloc(1);
 
 const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? -1;
-const currentIn = (folder: string): string => join(folder, readFileSync(join(folder, 'CURRENT'), 'utf8').trim());
+export const currentIn = (folder: string): string => join(folder, readFileSync(join(folder, 'CURRENT'), 'utf8').trim());
 
 export class ManifestTail {
   readonly #file: string;

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { ClassicLevel } from 'classic-level';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { SimRandom } from '../../../jepsen-lite/runtime/random.js';
+import { occurrences, placesIn } from '../../../test/support/disk-search.js';
 import { LONG_WAIT } from '../../../test/support/harness/wait.js';
 import { seeds } from '../../../test/support/seeds.js';
 import { isFailedRead } from '../../errors/failed-reads.js';
@@ -132,6 +133,34 @@ it('waits for an open view without holding writes back for long', async () => {
   expect(await contentOf(view.iterate(ALL))).toEqual(frozen);
   await view.close();
   while (manifest() === first) await write();
+});
+
+it('a purge leaves no deleted key in any file, and waits for the readers of old tables', async () => {
+  vi.spyOn(limits, 'reopenWaitMs', 'get').mockReturnValue(20);
+  const { folder, store, model, write, failures } = await opened();
+  vi.spyOn(limits, 'manifestGrowthBytes', 'get').mockReturnValue(2 ** 30);
+  // As the last key, it becomes a table's bound and a compaction pointer.
+  const secret = 'zq7Rk2VwX9pLm4Tb';
+  const change = async (value: string | undefined): Promise<void> => {
+    await write();
+    const batch = store.batch();
+    if (value === undefined) batch.del(Buffer.from(secret));
+    else batch.put(Buffer.from(secret), Buffer.from(value));
+    await batch.write({ sync: false });
+    await store.compactRange(Buffer.from('a'), Buffer.from('~'));
+  };
+  await change('value');
+  const view = store.snapshot();
+  await change(undefined);
+  expect(await store.purge?.()).toBe(false);
+  await view.close();
+  await vi.waitUntil(() => store.purge?.(), LONG_WAIT);
+  expect(occurrences(placesIn(folder), [secret])).toEqual([]);
+  await write();
+  await store.close();
+  const restarted = await new RealDisk(false).openStore(folder);
+  expect(await contentOf(restarted.iterate(ALL)).finally(() => restarted.close())).toEqual(model);
+  expect(failures).toEqual([]);
 });
 
 it('does not let LevelDB read a manifest with zeroed records', async () => {

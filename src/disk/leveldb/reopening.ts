@@ -1,15 +1,19 @@
 // Bounds a LevelDB's manifest and its info log. Both grow with every flush and compaction, and LevelDB starts new ones only
-// when it is opened. So a store reopens its LevelDB while it serves.
+// when it is opened. So a store reopens its LevelDB while it serves. Both files also name keys, which a purge removes in
+// the same way.
 //
 // Invariant: no write takes effect from the last flush until every deferred read has its iterator. So the tables have all
 // records for a synchronous read, which cannot wait, and a deferred read sees the state at the moment of its call.
 
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { CorruptionError } from '../../errors.js';
 import { limits } from '../../limits.js';
 import { explainOpenFailure, failedRead } from '../../runtime/io-errors.js';
 import { startTimer } from '../../timer.js';
 import { syncFolder } from '../os/sync.js';
 import { longWork } from '../os/thread-pool.js';
+import { resetCompactionPointers } from './compaction-pointers.js';
 import type { Gate } from './gate.js';
 import type { Db } from './pinned.js';
 import type { ReadCheck } from './read-check.js';
@@ -68,8 +72,23 @@ export class Reopening {
       });
   }
 
+  /**
+   * Reopens LevelDB, so that it names only the keys of its present tables, and deletes all other tables. Resolves to false if
+   * the attempt was given up.
+   */
+  purge(): Promise<boolean> {
+    return longWork.run(async () => {
+      if (!(await this.#attempt(true))) return false;
+      this.#dueBytes = undefined;
+      const { db, sync } = this.#options;
+      await rm(join(db.location, 'LOG.old'), { force: true });
+      if (sync) await syncFolder(db.location);
+      return true;
+    });
+  }
+
   /** Gives up if a write, a compaction or a read lasts long, such as the view of a snapshot. */
-  async #attempt(): Promise<boolean> {
+  async #attempt(resetsPointers = false): Promise<boolean> {
     const { check, reads, writes, flush, isClosing } = this.#options;
     // This leaves little for the flush during which writes wait.
     await flush();
@@ -83,8 +102,7 @@ export class Reopening {
       if (check.logBytes !== FLUSHED_LOG_BYTES) return false;
       // Only here may reads be deferred, because no write can pass them.
       if (!(await reads.shut(limits.reopenWaitMs)) || isClosing()) return false;
-      await this.#reopen();
-      return true;
+      return await this.#reopen(resetsPointers);
     } finally {
       reads.open();
       writes.open();
@@ -92,19 +110,22 @@ export class Reopening {
   }
 
   /** LevelDB's log has no record that matters, so this needs none of the protection of log-replay.ts. */
-  async #reopen(): Promise<void> {
+  async #reopen(resetsPointers: boolean): Promise<boolean> {
     const { db, sync, check, reads, writes, isClosing, onFailure } = this.#options;
     try {
       check.expectNewManifest();
       await db.close();
-      if (isClosing()) return;
+      if (isClosing()) return false;
+      const isComplete = !resetsPointers || (await resetCompactionPointers(db.location));
+      if (isClosing()) return false;
       await db.open({ createIfMissing: false });
       check.reopened();
       reads.open();
       // LevelDB does not sync the rename of CURRENT.
       if (sync) await syncFolder(db.location);
+      return isComplete;
     } catch (error) {
-      if (isClosing()) return;
+      if (isClosing()) return false;
       const cause = error instanceof CorruptionError ? error : explainOpenFailure(db.location, error);
       // After a failed read the node opens its stores as at a start, which also waits for space.
       const failure =
@@ -114,6 +135,7 @@ export class Reopening {
       onFailure(failure);
       reads.open(failure);
       writes.open(failure);
+      return false;
     }
   }
 }

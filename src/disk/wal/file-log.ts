@@ -261,7 +261,9 @@ class FileLog implements DiskLog {
   /** Returns a free log file that is large enough, or creates one. */
   async #take(bytes: number): Promise<LogFile> {
     const { lengthMin, lengthMax } = this.#folder;
-    const used = this.segments.reduce((sum, { file }) => sum + file.length, 0);
+    // A batch waits for the first file after a retirement, so that one is small.
+    const kept = this.segments.filter(({ file }) => this.#retiring?.files?.has(file) !== true);
+    const used = kept.reduce((sum, { file }) => sum + file.length, 0);
     const length = Math.max(bytes, Math.min(lengthMax, Math.max(lengthMin, used)));
     const at = this.#free.findIndex((file) => file.length >= Math.max(bytes, length / 2));
     return at < 0 ? this.#folder.create(length, this.#isAwaited, bytes) : (this.#free.splice(at, 1)[0] as LogFile);

@@ -87,6 +87,7 @@ export class Group implements GroupHandle {
   readonly isLeased = (): boolean => this.reads.isLeased();
   readonly confirmLeadership: GroupHandle['confirmLeadership'] = (fn) => this.reads.confirmLeadership(fn);
   readonly limitLog: ReadyHandler['limitLog'] = (shareOf) => this.#ready.limitLog(shareOf);
+  readonly truncateLog: ReadyHandler['truncateLog'] = (index) => this.#ready.truncateLog(index);
   readonly confirmState: GroupHandle['confirmState'] = () => this.reads.confirmState();
   readonly whenApplied = (index: number): Promise<void> => this.reads.whenApplied(index);
 
@@ -220,6 +221,16 @@ export class Group implements GroupHandle {
 
   get isStagingSnapshot(): boolean {
     return this.#ready.installer.isStaging;
+  }
+
+  /** Changes whenever the state is replaced by a snapshot, or discarded. */
+  get stateGeneration(): number {
+    return this.#parts.state.generation;
+  }
+
+  /** Whether this replica leads, and a follower that responds still needs an entry up to `index`. */
+  isLogNeededUpTo(index: number): boolean {
+    return (this.#raft.needs?.neededAfter ?? index) < index;
   }
 
   get leadership(): Leadership {

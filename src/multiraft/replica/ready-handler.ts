@@ -1,6 +1,7 @@
 // Carries out the output of a replica's Raft core: it sends messages, appends and applies entries, and installs snapshots.
 
 import { errors } from '../../errors.js';
+import { limits } from '../../limits.js';
 import type { MvccStore } from '../../mvcc/state-machine.js';
 import {
   type Message,
@@ -11,6 +12,7 @@ import {
   type Ready,
   type SnapshotMeta,
 } from '../../raft/raft-types.js';
+import { poll } from '../../runtime/poll.js';
 import type { LogShare } from '../../storage/log-budget.js';
 import type { GroupHandle } from '../group-handle.js';
 import type { ReplicaTiming } from '../timing/replica-timing.js';
@@ -35,6 +37,7 @@ export class ReadyHandler {
   readonly #id: number;
   readonly #raft: RaftCore;
   readonly #store: MvccStore;
+  readonly #log: GroupParts['log'];
   readonly #host: Host;
   readonly #replica: Replica;
   readonly #applier: Applier;
@@ -48,6 +51,7 @@ export class ReadyHandler {
     this.#id = parts.id;
     this.#raft = parts.raft;
     this.#store = parts.store;
+    this.#log = parts.log;
     this.#host = host;
     this.#replica = replica;
     this.#appliedTerm = parts.store.appliedTerm;
@@ -96,6 +100,19 @@ export class ReadyHandler {
   limitLog(shareOf: (bytes: number) => LogShare): void {
     // While a snapshot is installed or the replica is discarded, the log does not continue from the state.
     if (!this.installer.busy && !this.#replica.isClosed()) this.#appender.cutToShare(shareOf);
+  }
+
+  /** Resolves when the log has no entry up to `index`, which must be flushed, and the record of that is queued. */
+  async truncateLog(index: number): Promise<void> {
+    const isDone = (): boolean => {
+      if (this.#replica.isClosed()) throw errors.stopped();
+      if (this.installer.busy) return false;
+      // The log of a discarded replica ends before `index`.
+      if (this.#log.firstIndex > Math.min(index, this.#log.lastIndex)) return true;
+      this.#appender.cutTo(index);
+      return false;
+    };
+    await poll(this.#host.runtime, isDone, limits.defragmentCheckMs);
   }
 
   /** Ends appending and installing. */

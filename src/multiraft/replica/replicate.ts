@@ -135,6 +135,11 @@ export class Appender {
     this.#truncate(log.indexLeaving(bytes), log.indexLeaving(neededBytes));
   }
 
+  /** Starts to drop the entries up to `index`, even if a follower needs them. It does nothing while another truncation runs. */
+  cutTo(index: number): void {
+    this.#truncate(index, index);
+  }
+
   /** Syncs the state, and drops the entries up to `wanted`. Those that a follower needs go only up to `forced`. */
   #truncate(wanted: number, forced: number): void {
     if (this.#isCutting) return;

@@ -110,8 +110,15 @@ export interface History {
   open(view?: StateSnapshot): HistoryReader;
   /** Estimates the `changeBytes` of the changes after `revision`, removed or not. It never rises with `revision`. */
   bytesAfter(revision: number): number;
-  /** Removes what no read at or above revision `to` can see. */
-  remove(to: number, work: Maintenance): Promise<void>;
+  /**
+   * Removes what no read at or above revision `to` can see, and no watch from revision `watched` on. That is `to` by default,
+   * and never lower.
+   */
+  remove(to: number, work: Maintenance, watched?: number): Promise<void>;
+  /** Whether a segment in use has removed changes. */
+  readonly hasGarbage: boolean;
+  /** Resolves once the readers of the segments that were dropped so far have closed, to whether all their files are gone. */
+  purged(): Promise<boolean>;
   /** Frees the disk space of removed changes: of all of them with `isThorough`. It may end early once `mustYield`. */
   reclaim(work: Maintenance, isThorough: boolean, mustYield: () => boolean): Promise<void>;
   /** Ends its use, and resolves when its readers and its maintenance have ended too. */

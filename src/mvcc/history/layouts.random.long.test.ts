@@ -196,7 +196,7 @@ class Trial {
       else if (dice < 0.35) await compare((one) => one.range({ ...RangeRequest.empty(), key, revision: past }));
       else if (dice < 0.45)
         await compare((one) => one.history(past + 1, revision, 1e9, past > one.compactRevision + 9));
-      else if (dice < 0.46) checks.push(store.defragment());
+      else if (dice < 0.46) checks.push(dice < 0.455 ? store.defragment() : store.erase());
       for (let ticks = random.float() < 0.3 ? random.below(12) : 0; ticks > 0; ticks--) await turn();
     }
     await Promise.all([...checks, store.massDeletion]);

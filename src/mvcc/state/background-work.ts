@@ -131,10 +131,31 @@ export class BackgroundWork {
     return removed;
   }
 
+  /** Rewrites the segments that have removed changes, or an old encryption key. */
   defragment(): Promise<void> {
+    const memory = this.#memory;
     return this.#change('defragmentation', async (work) => {
-      await this.#memory.deletions.swept;
-      if (!work.isCancelled()) await this.#memory.history.reclaim(work, true, () => false);
+      // A mass deletion that begins meanwhile keeps the newest segments from being rewritten in this pass.
+      do {
+        await memory.deletions.swept;
+        if (!work.isCancelled()) await memory.history.reclaim(work, true, () => false);
+      } while (!work.isCancelled() && memory.history.hasGarbage);
+    });
+  }
+
+  /**
+   * Removes what `removeHistory` leaves in a partition that is behind the compaction revision: writes that have arrived late,
+   * and the deletions of its last revision.
+   */
+  completeRemoval(): Promise<void> {
+    const memory = this.#memory;
+    return this.#change('removing compacted history', async (work) => {
+      const { compactRevision, revision } = work.counters;
+      const to = Math.min(revision, compactRevision);
+      const watched = Math.min(revision + 1, compactRevision);
+      await memory.deletions.sweptUpTo(to);
+      await Promise.all([work.flushed(), memory.pins.released(watched)]);
+      if (!work.isCancelled()) await memory.history.remove(to, work, watched);
     });
   }
 }

@@ -1,6 +1,9 @@
 // The background work on a group's keys: scanning buckets of the key index, and sweeping the keys of mass deletions.
 
+import { fromName, toName } from '../../bytes.js';
 import type { Logger } from '../../runtime/ports.js';
+import { firstOf } from '../format/feed.js';
+import { currentRange, keyOfCurrent, Tag } from '../format/state-records.js';
 import type { RevisionEvents } from '../state-machine-types.js';
 import { sweep } from './deletion-sweep.js';
 import type { Memory } from './memory.js';
@@ -62,6 +65,29 @@ export class KeyWork {
       memory.bucketsSplit();
       writes.flushEventually();
     }
+  }
+
+  /**
+   * A bound of the key index is a prefix of a key, or the whole key. This removes the bounds that no flushed key starts with
+   * any more.
+   */
+  async removeStaleBounds(): Promise<void> {
+    const { memory, writes } = this.#host;
+    const keys = memory.versions.storedKeys;
+    const isInUse = (): boolean => keys === this.#keys && !writes.isStopped;
+    // A running scan may take its bounds from keys that have been deleted since it began.
+    await this.#scan?.catch(() => {});
+    for (const { start } of keys.buckets.all.slice(1)) {
+      if (!isInUse() || (await this.#hasKeyWith(start))) continue;
+      while (isInUse() && !keys.removeBound(start)) await this.#scan?.catch(() => {});
+      if (isInUse()) memory.bucketsSplit();
+    }
+  }
+
+  async #hasKeyWith(prefix: string): Promise<boolean> {
+    const range = { ...currentRange(Tag.current, fromName(prefix), undefined), keysOnly: true };
+    const first = await firstOf(this.#host.memory.disk, range);
+    return first !== undefined && toName(keyOfCurrent(first[0])).startsWith(prefix);
   }
 
   /** Sweeps run one after another, in revision order. */

@@ -193,6 +193,26 @@ export class StoredKeys {
     const isCached = this.#cached.has(bucket.count > 0 ? bucket : next);
     const areSmall = bucket.count + next.count <= limits.bucketKeysMax / 2 && isCached === this.#cached.has(next);
     if (!areSmall && bucket.count > 0 && next.count > 0) return false;
+    this.#join(bucket, next, isCached);
+    return true;
+  }
+
+  /**
+   * Merges the bucket that starts at `bound`, if there still is one, with the one before it. A later split finds a new bound.
+   * Returns false, and changes nothing, while one of them is being scanned.
+   */
+  removeBound(bound: string): boolean {
+    const at = this.buckets.indexOf(bound);
+    const [bucket, next] = [this.buckets.all[at - 1], this.buckets.all[at] as Bucket];
+    if (bucket === undefined || next.start !== bound) return true;
+    if (bucket === this.#scanning?.bucket || next === this.#scanning?.bucket) return false;
+    const isCached = this.#cached.has(bucket) && this.#cached.has(next);
+    if (!isCached) for (const part of [bucket, next]) this.#evict(part);
+    this.#join(bucket, next, isCached);
+    return true;
+  }
+
+  #join(bucket: Bucket, next: Bucket, isCached: boolean): void {
     this.buckets.merge(bucket, next);
     for (const part of [bucket, next]) {
       this.#cached.delete(part);
@@ -201,7 +221,6 @@ export class StoredKeys {
     }
     if (isCached) this.#cached.add(bucket);
     this.#splitIfLarge(bucket);
-    return true;
   }
 
   // ---- scans ----

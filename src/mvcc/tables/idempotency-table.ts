@@ -38,7 +38,15 @@ export { belongsToOther, fingerprintOf };
 /** The part of the table that code outside the state machine may use. */
 export type IdempotencyTableView = Pick<
   IdempotencyTable,
-  'find' | 'known' | 'since' | 'withoutUserConflicts' | 'hasIdleSince' | 'checkCapacityFor' | 'callers' | 'exemptWith'
+  | 'find'
+  | 'known'
+  | 'since'
+  | 'withoutUserConflicts'
+  | 'hasIdleSince'
+  | 'checkCapacityFor'
+  | 'callers'
+  | 'exemptWith'
+  | 'withResponses'
 >;
 
 /** Estimated overhead per caller, including that of its first record. */
@@ -155,6 +163,15 @@ export class IdempotencyTable {
       if (answer !== undefined) return { id: idIn(caller, id.number, id.settled), answer };
     }
     return undefined;
+  }
+
+  /** The records that store a response. */
+  withResponses(): { readonly id: WriteId; readonly answer: Answer }[] {
+    return [...this.#all()].flatMap((caller) =>
+      [...caller.answers.values()]
+        .filter(({ response }) => response.length > 0)
+        .map((answer) => ({ id: idIn(caller, answer.number, caller.settled), answer })),
+    );
   }
 
   exemptWith(exemption: Exemption): void {

@@ -8,6 +8,9 @@ import type { GroupState, StateBatch } from '../../storage/storage-types.js';
 import { txnKey } from '../format/state-records.js';
 import { type Command, CommandKind } from '../state-machine-types.js';
 
+/** The name of a decision without participants, which only stores idempotency records. No coordinator has the term 0. */
+export const NO_TRANSACTION: TxnName = { term: 0, number: 1 };
+
 /** A transaction's name as a string, for map and record keys. */
 export const txnId = ({ term, number }: TxnName): string => `${term}.${number}`;
 

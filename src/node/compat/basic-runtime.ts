@@ -206,7 +206,10 @@ function completeLog(log: BasicLog, logger: Logger): DiskLog {
     read: (batch) => log.read(batch),
     release: (batch) => log.release(batch),
     retire(done) {
-      logger.warn({ path: log.path }, 'this disk cannot remove log files; they may hold data under an earlier key');
+      logger.warn(
+        { path: log.path },
+        'this disk cannot remove log files; they may hold compacted data, or data under an earlier key',
+      );
       done(undefined);
     },
     close: () => log.close(),

@@ -29,7 +29,6 @@ import { CommandKind, type HashResult } from '../../mvcc/state-machine-types.js'
 import { queryStanding } from '../../placement/replicas/partition-status.js';
 import { withGroupsInUse } from '../../placement/routing/router.js';
 import type { CallContext, RpcMethod } from '../../rpc/handlers.js';
-import { coalesced } from '../../runtime/serial.js';
 import { clusterVersionOf, reportedBy, VERSION } from '../../version.js';
 import type { Api } from '../api.js';
 import { StreamSlots } from '../stream-slots.js';
@@ -156,25 +155,6 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
     return result.response.kind === 'alarm' ? result.response.alarms : [];
   }
 
-  // A request that times out leaves its work running, so retries share one run and do not pile up.
-  const defragment = coalesced(async (): Promise<void> => {
-    const { clock, logger } = services.runtime;
-    const startedMs = clock.monotonicMs();
-    logger.info({}, 'starting defragmentation');
-    // Defragment all groups concurrently: an encrypted store is compacted as a whole, and concurrent calls share one
-    // compaction. A partition that is no longer in use may still have segments with an old encryption key.
-    const wasUsed = router.groups.filter(({ store }) => store.appliedIndex > 0);
-    const groups = [...new Set([system, ...router.inUse, ...wasUsed])];
-    const outcomes = await Promise.allSettled(groups.map((group) => group.store.defragment()));
-    const durationMs = Math.round(clock.monotonicMs() - startedMs);
-    const failure = outcomes.find((outcome) => outcome.status === 'rejected');
-    if (failure !== undefined) {
-      logger.warn({ err: failure.reason, durationMs }, 'defragmentation failed');
-      throw failure.reason;
-    }
-    logger.info({ durationMs }, 'finished defragmentation');
-  });
-
   return [
     interceptor.unary(MaintenanceService.alarm, async (request, context) => {
       const alarms = await alarm(request, context);
@@ -208,7 +188,7 @@ export function createMaintenanceMethods(api: Api): RpcMethod[] {
       };
     }),
     interceptor.unary(MaintenanceService.defragment, async (_request, context) => {
-      await untilCancelled(defragment(), context);
+      await untilCancelled(services.defragment(context.deadlineMs), context);
       // etcd sends this response without a header.
       return { header: undefined };
     }),

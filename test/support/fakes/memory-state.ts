@@ -196,7 +196,6 @@ export class MemoryState implements GroupState {
   async approximateBytes(): Promise<number> {
     return 0;
   }
-  async compact(): Promise<void> {}
 }
 
 /** Reads complete a few event-loop ticks later, as they would from a disk. */

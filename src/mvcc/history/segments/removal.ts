@@ -19,7 +19,13 @@ import { scanSegment } from './segment-reader.js';
 /** Drops the rest of a change, which would keep its block in memory. */
 const positionOf = ({ revision, sub }: Position): Position => ({ revision, sub });
 
-export async function removeFromSegments(list: SegmentList, to: number, work: Maintenance): Promise<void> {
+/** See `History.remove`. */
+export async function removeFromSegments(
+  list: SegmentList,
+  to: number,
+  work: Maintenance,
+  watched: number,
+): Promise<void> {
   const { counters } = work;
   let { replaced, own } = list.progress;
   const marks = new Map<Segment, ChangeRef[]>();
@@ -40,7 +46,7 @@ export async function removeFromSegments(list: SegmentList, to: number, work: Ma
       if (previous !== undefined && previous.revision < revision) mark(previous, isMovedOut);
       replaced = change;
     }
-    if (revision === to || !isBefore(own, change)) return;
+    if (revision === watched || !isBefore(own, change)) return;
     // A link to a deletion has no size. The deletion removes itself.
     if (previous?.revision === revision && previous.bytes > 0) mark(previous);
     if (change.type === 'delete') mark(refOf(change), isMovedOut);

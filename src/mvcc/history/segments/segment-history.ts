@@ -180,10 +180,18 @@ export class SegmentHistory implements History {
     return new SegmentReader(view === undefined ? all : flushed, disk, view, this.list.addReader());
   }
 
-  remove(to: number, work: Maintenance): Promise<void> {
+  remove(to: number, work: Maintenance, watched = to): Promise<void> {
     if (work.unfinishedRevision === Number.POSITIVE_INFINITY) this.#filler?.close();
-    this.#maintenance = removeFromSegments(this.list, to, work);
+    this.#maintenance = removeFromSegments(this.list, to, work, watched);
     return this.#maintenance;
+  }
+
+  get hasGarbage(): boolean {
+    return this.list.all.some(({ removedBytes }) => removedBytes > 0);
+  }
+
+  purged(): Promise<boolean> {
+    return this.list.allPurged();
   }
 
   reclaim(work: Maintenance, isThorough: boolean, mustYield: () => boolean): Promise<void> {

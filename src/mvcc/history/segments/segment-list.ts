@@ -35,6 +35,7 @@ export class SegmentList {
   dropped: Segment[] = [];
   /** Files without records: those of flushes that a crash interrupted, and those that a purge could not remove. */
   #orphans: string[] = [];
+  #failedRemovals = 0;
   readonly #changed = new Set<Segment>();
   #isChanged = false;
   /** False while a conversion or a restore fills the segments. */
@@ -45,6 +46,7 @@ export class SegmentList {
   isClosed = false;
   /** Resolves when the purges have ended that did not have to wait for a reader. */
   purged: Promise<void> = Promise.resolve();
+  readonly #purges = new Set<Promise<void>>();
 
   constructor(disk: StateGeneration) {
     this.disk = disk;
@@ -180,7 +182,16 @@ export class SegmentList {
     for (const [readers, segments] of byReaders) {
       const purged = this.#purge(segments, this.#orphans.splice(0)).catch(() => {});
       if (readers === 0) this.purged = this.purged.then(() => purged);
+      this.#purges.add(purged);
+      void purged.then(() => this.#purges.delete(purged));
     }
+  }
+
+  /** Waits for the purges that have begun, also for their readers. Resolves to false if a file could not be removed. */
+  async allPurged(): Promise<boolean> {
+    const failures = this.#failedRemovals;
+    await Promise.all(this.#purges);
+    return this.#orphans.length === 0 && this.#failedRemovals === failures;
   }
 
   /** The same readers can see all of `segments`. */
@@ -194,6 +205,7 @@ export class SegmentList {
       await disk.files.remove(files);
     } catch {
       // The store has logged the error.
+      this.#failedRemovals++;
       const left = new Set(await disk.files.list());
       this.#orphans.push(...files.filter((file) => left.has(file)));
     }
