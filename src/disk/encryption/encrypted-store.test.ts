@@ -64,7 +64,14 @@ async function opened({ pageBytes = 8_192, cacheBytes = 1e6 } = {}) {
     open.mockRestore();
     return length;
   };
-  return { store, wait, put, merge, scan, decrypted };
+  /** All stored pages, decrypted. */
+  const pages = async (): Promise<Buffer[]> => {
+    const iterator = inner.iterate({ gte: Buffer.of(PAGE), lt: Buffer.of(PAGE + 1) });
+    const all: [Uint8Array, Uint8Array][] = [];
+    for (let more = true; more;) more = all.length < all.push(...(await wait(iterator.nextMany(1_000))));
+    return all.map(([key, sealed]) => sealer.open(key, sealed, 'a page'));
+  };
+  return { wait, pages, store, put, merge, scan, decrypted };
 }
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
@@ -107,6 +114,21 @@ it.each([
   expect(steps).toHaveLength(KEYS / every / 50);
   const changed = (await scan()).filter(([, value]) => value[0] === 1);
   expect(changed.map(([name]) => String(name))).toEqual(keysOf(KEYS / every, every));
+});
+
+it('a compaction leaves no separator of a deleted key, in a tree of several levels', async () => {
+  const { store, put, merge, scan, wait, pages } = await opened({ pageBytes: 200 });
+  // Each of these follows its own prefix, so a separator in front of it is the whole key.
+  const deleted = keysOf(500).map((name) => `${name}!`);
+  await put([...keysOf(500), ...deleted], Buffer.alloc(10));
+  await merge();
+  const batch = store.batch();
+  for (const name of deleted) batch.del(Buffer.from(name));
+  await wait(batch.write({ sync: false }));
+  await merge();
+  expect((await pages()).filter((page) => /k\d{6}!/.test(page.toString('latin1')))).toEqual([]);
+  expect((await scan()).map(([key]) => String(key))).toEqual(keysOf(500));
+  expect(keysOf(500).filter((name) => store.getSync(Buffer.from(name)) === undefined)).toEqual([]);
 });
 
 it('a long scan does not evict the pages that are in use', async () => {

@@ -491,9 +491,8 @@ export class EncryptedStore implements OrderedStore {
 
   /** Works in short tasks, like `#reseal`. */
   async #renewSeparators(): Promise<void> {
-    const scan = { cachedBytes: 0 };
     const step = async (from: Buffer): Promise<Buffer | undefined> => {
-      const { merged, next } = await renewSeparators(this.#view.root, from, this.#forMerge, scan);
+      const { merged, next } = await renewSeparators(this.#view.root, from, this.#forMerge);
       if (merged !== undefined) await this.#switchTree(merged, this.#merged);
       return next;
     };

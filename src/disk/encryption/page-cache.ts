@@ -34,6 +34,8 @@ const SCAN_SHARE = 1 / 8;
 export interface Scan {
   /** Memory of the leaves that it has added to the cache. */
   cachedBytes: number;
+  /** It adds no leaves to the cache at all. */
+  readonly isOneOff?: boolean;
 }
 
 interface Cached {
@@ -121,6 +123,7 @@ export class Pages {
   #decode(page: number, sealed: Uint8Array | undefined, scan?: Scan): Node {
     const node = decode(this.#open(PAGE, page, sealed, `page ${page}`));
     if (scan !== undefined && node instanceof Leaf) {
+      if (scan.isOneOff === true) return node;
       // A snapshot or a hash reads all leaves once, and must not evict those that are in regular use.
       const hasRoom = this.#bytes + memoryOf(node) <= this.#bytesAfterEviction;
       if (!hasRoom && scan.cachedBytes >= this.#bytesMax * SCAN_SHARE) return node;

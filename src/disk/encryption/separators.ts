@@ -15,16 +15,16 @@ interface Renewed {
 }
 
 const NO_KEY = Buffer.alloc(0);
+const SCAN: Scan = { cachedBytes: 0, isOneOff: true };
 
 /**
  * One step: renews the separators on the path to `from`, and those of its leaf's siblings. `merged` is the new tree, whose
- * pages are written, or undefined if nothing has changed. The steps of one pass share `scan`.
+ * pages are written, or undefined if nothing has changed.
  */
 export async function renewSeparators(
   root: Ref,
   from: Buffer,
   merging: Merging,
-  scan: Scan,
 ): Promise<{ readonly merged: Merged | undefined; readonly next: Buffer | undefined }> {
   const replaced: number[] = [];
   const loaded = new Map<number, Node>();
@@ -35,10 +35,10 @@ export async function renewSeparators(
     if (node instanceof Leaf) return { ref, first: node.count > 0 ? node.key(0) : undefined, next: undefined };
     const at = node.search(from);
     const onPath = (node.children[at] as Child).ref;
-    await merging.pages.load([onPath], loaded, scan);
+    await merging.pages.load([onPath], loaded, SCAN);
     const hasLeaves = nodeOf(onPath) instanceof Leaf;
     const refs = node.children.map((child) => child.ref);
-    if (hasLeaves) await merging.pages.load(refs, loaded, scan);
+    if (hasLeaves) await merging.pages.load(refs, loaded, SCAN);
     const children = [...node.children];
     let first: Buffer | undefined;
     let next = hasLeaves ? undefined : node.children[at + 1]?.key;
