@@ -31,7 +31,8 @@ async function allOf(work: readonly Promise<unknown>[]): Promise<void> {
   await Promise.all(work);
 }
 
-const hasState = ({ store }: Group): boolean => store.appliedIndex > 0;
+/** A founder of a group may have log entries before it has applied any. */
+const hasState = ({ store }: Group): boolean => store.appliedIndex > 0 || store.confState.voters.length > 0;
 
 export class Defragmenter {
   readonly #parts: DefragmenterParts;
@@ -82,11 +83,10 @@ export class Defragmenter {
     const isFull = disks.isFull;
     if (isFull) await this.#freeSpace();
     await obstacles.ask(system.id, () => system.readIndex(obstacles.waitMs));
-    // A standby's first partition learns of a compaction before its system group does.
-    const compacted = Math.max(...this.#groups.map(({ store }) => store.compactRevision));
-    if (compacted > 0) {
+    // A recovered partition may be ahead of the cluster's compaction.
+    if (this.#groups.some(({ store }) => store.compactRevision > 0)) {
       await obstacles.waitOut('its disk is full', () => !disks.isExhausted);
-      const checkUnchanged = await this.#catchUp(compacted, obstacles);
+      const checkUnchanged = await this.#catchUp(system.store.compactRevision, obstacles);
       if (obstacles.cause === undefined) return this.#erase(obstacles).then(checkUnchanged);
     }
     if (!isFull) await this.#freeSpace();
@@ -138,9 +138,12 @@ export class Defragmenter {
     );
     if (!hasState(group)) return group.stateGeneration;
     await obstacles.ask(id, () => group.readIndex(obstacles.waitMs));
+    const { router, system } = this.#parts;
+    // A standby does not compact a partition again once its history is gone.
+    const isExempt = group !== system && system.store.standby.isReadOnly && !router.inUse.includes(group);
     await obstacles.waitOut(
       `its replica of group ${id} has not applied the compaction at revision ${compacted}`,
-      () => store.compactRevision >= compacted,
+      () => isExempt || store.compactRevision >= compacted,
     );
     const { prepared } = store.txns;
     if (prepared !== undefined)
