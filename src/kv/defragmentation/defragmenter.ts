@@ -6,6 +6,7 @@
 import { errors } from '../../errors.js';
 import { limits } from '../../limits.js';
 import type { Group } from '../../multiraft/replica/group.js';
+import { rankOf } from '../../mvcc/tables/routing-record.js';
 import { NO_TRANSACTION, nameIn, sameName } from '../../mvcc/tables/txn-table.js';
 import { coalesced } from '../../runtime/serial.js';
 import type { Stores } from '../../storage/stores.js';
@@ -107,7 +108,7 @@ export class Defragmenter {
     const { system, revisions, router } = this.#parts;
     const groups = this.#groups;
     await obstacles.waitOut(MOVING_KEYS, () => !groups.some(({ store }) => store.routing.table.moving));
-    const { version } = system.store.routing.table;
+    const rank = rankOf(system.store.routing.table);
     // The decision of a transaction is stored until all its partitions have applied it.
     const decided = [...system.store.txns.decisions()].map(nameIn).filter((name) => !sameName(name, NO_TRANSACTION));
     await obstacles.waitOut('a transaction has not reached all its partitions', () =>
@@ -123,7 +124,7 @@ export class Defragmenter {
     }
     return () => {
       const { table } = system.store.routing;
-      if (table.version !== version || table.moving) obstacles.add(MOVING_KEYS);
+      if (rankOf(table) !== rank || table.moving) obstacles.add(MOVING_KEYS);
       const changed = groups.find((group, i) => group.stateGeneration !== generations[i] || group.isStagingSnapshot);
       if (changed !== undefined) obstacles.add(`its replica of group ${changed.id} is being replaced or removed`);
     };
