@@ -157,14 +157,14 @@ export class Defragmenter {
 
   async #erase(obstacles: Obstacles): Promise<void> {
     const groups = this.#groups.filter(hasState);
-    // `erase` flushes these entries.
+    // `erase` begins with a flush of these entries, which the truncation of the log waits for.
     const applied = new Map(groups.map((group) => [group, group.store.appliedIndex]));
-    await allOf(groups.map(({ store }) => store.erase()));
     await allOf([this.#purgeState(groups, obstacles), this.#purgeLog(applied, obstacles)]);
   }
 
   async #purgeState(groups: readonly Group[], obstacles: Obstacles): Promise<void> {
     const { state } = this.#parts.stores;
+    await allOf(groups.map(({ store }) => store.erase()));
     let arePurged: boolean[] | undefined;
     void Promise.all(groups.map(({ store }) => store.segmentsPurged())).then((results) => {
       arePurged = results;

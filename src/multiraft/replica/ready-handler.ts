@@ -102,7 +102,7 @@ export class ReadyHandler {
     if (!this.installer.busy && !this.#replica.isClosed()) this.#appender.cutToShare(shareOf);
   }
 
-  /** Resolves when the log has no entry up to `index`, which must be flushed, and the record of that is queued. */
+  /** Resolves when the log has no entry up to `index`, and the record of that is queued. It waits for their flush. */
   async truncateLog(index: number): Promise<void> {
     const isDone = (): boolean => {
       if (this.#replica.isClosed()) throw errors.stopped();
