@@ -441,7 +441,7 @@ export function securityWarnings(settings: Settings, config: NodeConfig): string
   const open = listenPeerUrls.filter(
     (url) => socketPathOf(url) === undefined && (!isSecure(url) || !requiresPeerCertificates(config)),
   );
-  const danger = `anyone who can reach ${open.join(', ')} can read and change everything: give members certificates (--peer-cert-file, --peer-trusted-ca-file), or restrict network access to members`;
+  const danger = `until authentication is enabled, anyone who can reach ${open.join(', ')} can read and change everything: give members certificates (--peer-cert-file, --peer-trusted-ca-file), or restrict network access to members`;
   const unserved = listenClientUrls.every(isSecure)
     ? config.advertiseClientUrls.filter((url) => url.startsWith('http:'))
     : [];

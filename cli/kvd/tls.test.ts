@@ -102,7 +102,7 @@ describe('the TLS flags', () => {
   it('warn about the URLs that they do not protect', () => {
     const warnings = (...args: string[]) => securityWarnings(settings(...args), config(...args));
     expect(warnings()).toEqual([
-      'anyone who can reach http://localhost:2380 can read and change everything: give members certificates (--peer-cert-file, --peer-trusted-ca-file), or restrict network access to members',
+      'until authentication is enabled, anyone who can reach http://localhost:2380 can read and change everything: give members certificates (--peer-cert-file, --peer-trusted-ca-file), or restrict network access to members',
     ]);
     expect(warnings(PEERS, ...PEER_CERT)).toHaveLength(1);
     const safe = [PEERS, ...PEER_CERT, '--peer-client-cert-auth', '--peer-trusted-ca-file=ca'];

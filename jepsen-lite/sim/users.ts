@@ -1,9 +1,11 @@
 // Grants and revokes permissions in a cluster whose members are isolated, paused and made leader in turn. Once a
-// revocation is acknowledged, no client may get a response, an event or a lock under the old permissions.
+// revocation is acknowledged, no client may get a response, an event or a lock under the old permissions. A
+// stranger keeps trying the peer ports, and must get nothing.
 
 import { type Client, RpcError } from '../../src/client/index.js';
 import type { SimRandom } from '../runtime/random.js';
 import { SimCluster } from './cluster.js';
+import { Stranger, TACTICS } from './stranger.js';
 import { type SeedSummary, summaryOf } from './summary.js';
 import { IN_FLIGHT_MS, InFlightWorld } from './users-in-flight.js';
 
@@ -58,11 +60,13 @@ class UsersWorld {
   async run(): Promise<void> {
     const { world, names } = this.cluster;
     const root = await withUsers(this.cluster);
+    const stranger = await world.wait(Stranger.of(this.cluster.machine('stranger').runtime(), 'n1'), START_MS);
     const all = [
       ...names.flatMap((name) => [this.#work(name), this.#watch(name)]),
       this.#write(root),
       this.#change(root),
       this.#injectFaults(),
+      this.#intrude(stranger),
     ];
     await world.advance(LENGTH_MS);
     this.#isOver = true;
@@ -144,6 +148,18 @@ class UsersWorld {
       this.#hiddenFrom = Number.POSITIVE_INFINITY;
       await roles.grant('r', 'readwrite', SHARED, options).catch(() => {});
       await this.#pause(PHASE_MS);
+    }
+  }
+
+  async #intrude(stranger: Stranger): Promise<void> {
+    const random = this.cluster.world.randomOf('stranger');
+    const pick = <T>(all: readonly T[]): T => all[random.below(all.length)] as T;
+    while (!this.#isOver) {
+      const at = pick(this.cluster.names);
+      const attempt = { at, as: pick(this.cluster.names.filter((name) => name !== at)), tactic: pick(TACTICS) };
+      const [isAdmitted, copied] = await Promise.all([stranger.isAdmitted(attempt), stranger.copy(attempt)]);
+      if (isAdmitted) this.problems.add('a stranger has taken the place of a member in a stream');
+      if (copied.length > 0) this.problems.add('a stranger has copied the state of a member');
     }
   }
 

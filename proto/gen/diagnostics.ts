@@ -1084,6 +1084,7 @@ export interface LinkQuality {
   interruptions: number;
   queuedBytes: number;
   dialError: string;
+  isUnproven: boolean;
 }
 
 /** LinkQuality as input to the encoder: omitted fields have their zero value. */
@@ -1091,18 +1092,20 @@ export interface LinkQualityInit {
   interruptions?: number | undefined;
   queuedBytes?: number | undefined;
   dialError?: string | undefined;
+  isUnproven?: boolean | undefined;
 }
 
 export const LinkQuality: Codec<LinkQuality, LinkQualityInit> = {
   name: 'hexkeep.diagnostics.v1.LinkQuality',
-  fields: { interruptions: 'number', queuedBytes: 'number', dialError: 'string' },
+  fields: { interruptions: 'number', queuedBytes: 'number', dialError: 'string', isUnproven: 'bool' },
   empty(): LinkQuality {
-    return { interruptions: 0, queuedBytes: 0, dialError: '' };
+    return { interruptions: 0, queuedBytes: 0, dialError: '', isUnproven: false };
   },
   encodeTo(m: LinkQualityInit, w: Writer): Writer {
     if (m.interruptions !== undefined && m.interruptions !== 0) w.uint32(8).uint32(m.interruptions);
     if (m.queuedBytes !== undefined && m.queuedBytes !== 0) writeNumber(w.uint32(16), m.queuedBytes);
     if (m.dialError !== undefined && m.dialError.length > 0) w.uint32(26).string(m.dialError);
+    if (m.isUnproven === true) w.uint32(32).bool(m.isUnproven);
     return w;
   },
   encode(m: LinkQualityInit): Uint8Array {
@@ -1126,8 +1129,11 @@ export const LinkQuality: Codec<LinkQuality, LinkQualityInit> = {
         case 26:
           m.dialError = r.string();
           break;
+        case 32:
+          m.isUnproven = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3]);
+          skipField(r, tag, [1,2,3,4]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.diagnostics.v1.LinkQuality');

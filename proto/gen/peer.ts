@@ -21,6 +21,8 @@ export interface Frame {
   hearsNothing: boolean;
   closing: boolean;
   wantsAck: boolean;
+  challenge: Challenge | undefined;
+  proof: Proof | undefined;
 }
 
 /** Frame as input to the encoder: omitted fields have their zero value. */
@@ -44,13 +46,15 @@ export interface FrameInit {
   hearsNothing?: boolean | undefined;
   closing?: boolean | undefined;
   wantsAck?: boolean | undefined;
+  challenge?: ChallengeInit | undefined;
+  proof?: ProofInit | undefined;
 }
 
 export const Frame: Codec<Frame, FrameInit> = {
   name: 'hexkeep.peer.v1.Frame',
-  fields: { hello: () => Hello, raft: [() => RaftMessage], calls: [() => PeerCall], replies: [() => PeerReply], refused: 'string', heartbeats: ['number'], heartbeatAcks: ['number'], beat: () => Beat, query: () => MemberQuery, answer: () => MemberAnswer, lineage: () => PeerLineage, wallMs: 'number', chunk: () => SnapshotChunk, sequence: 'number', acknowledged: 'number', fragments: [() => Fragment], hearsNothing: 'bool', closing: 'bool', wantsAck: 'bool' },
+  fields: { hello: () => Hello, raft: [() => RaftMessage], calls: [() => PeerCall], replies: [() => PeerReply], refused: 'string', heartbeats: ['number'], heartbeatAcks: ['number'], beat: () => Beat, query: () => MemberQuery, answer: () => MemberAnswer, lineage: () => PeerLineage, wallMs: 'number', chunk: () => SnapshotChunk, sequence: 'number', acknowledged: 'number', fragments: [() => Fragment], hearsNothing: 'bool', closing: 'bool', wantsAck: 'bool', challenge: () => Challenge, proof: () => Proof },
   empty(): Frame {
-    return { hello: undefined, raft: [], calls: [], replies: [], refused: '', heartbeats: [], heartbeatAcks: [], beat: undefined, query: undefined, answer: undefined, lineage: undefined, wallMs: 0, chunk: undefined, sequence: 0, acknowledged: 0, fragments: [], hearsNothing: false, closing: false, wantsAck: false };
+    return { hello: undefined, raft: [], calls: [], replies: [], refused: '', heartbeats: [], heartbeatAcks: [], beat: undefined, query: undefined, answer: undefined, lineage: undefined, wallMs: 0, chunk: undefined, sequence: 0, acknowledged: 0, fragments: [], hearsNothing: false, closing: false, wantsAck: false, challenge: undefined, proof: undefined };
   },
   encodeTo(m: FrameInit, w: Writer): Writer {
     if (m.hello !== undefined) Hello.encodeTo(m.hello, w.uint32(10).fork()).ldelim();
@@ -80,6 +84,8 @@ export const Frame: Codec<Frame, FrameInit> = {
     if (m.hearsNothing === true) w.uint32(136).bool(m.hearsNothing);
     if (m.closing === true) w.uint32(144).bool(m.closing);
     if (m.wantsAck === true) w.uint32(152).bool(m.wantsAck);
+    if (m.challenge !== undefined) Challenge.encodeTo(m.challenge, w.uint32(162).fork()).ldelim();
+    if (m.proof !== undefined) Proof.encodeTo(m.proof, w.uint32(170).fork()).ldelim();
     return w;
   },
   encode(m: FrameInit): Uint8Array {
@@ -161,11 +167,103 @@ export const Frame: Codec<Frame, FrameInit> = {
         case 152:
           m.wantsAck = r.bool();
           break;
+        case 162:
+          m.challenge = Challenge.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 170:
+          m.proof = Proof.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,21]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.Frame');
+    return m;
+  },
+};
+
+export interface Challenge {
+  nonce: string;
+}
+
+/** Challenge as input to the encoder: omitted fields have their zero value. */
+export interface ChallengeInit {
+  nonce?: string | undefined;
+}
+
+export const Challenge: Codec<Challenge, ChallengeInit> = {
+  name: 'hexkeep.peer.v1.Challenge',
+  fields: { nonce: 'string' },
+  empty(): Challenge {
+    return { nonce: '' };
+  },
+  encodeTo(m: ChallengeInit, w: Writer): Writer {
+    if (m.nonce !== undefined && m.nonce.length > 0) w.uint32(10).string(m.nonce);
+    return w;
+  },
+  encode(m: ChallengeInit): Uint8Array {
+    return encodeMessage(m, Challenge.encodeTo);
+  },
+  decode(bytes: Uint8Array): Challenge {
+    return Challenge.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): Challenge {
+    if (end > r.len) throw new RangeError('truncated hexkeep.peer.v1.Challenge');
+    const m = Challenge.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.nonce = r.string();
+          break;
+        default:
+          skipField(r, tag, [1]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.Challenge');
+    return m;
+  },
+};
+
+export interface Proof {
+  signatures: Uint8Array[];
+}
+
+/** Proof as input to the encoder: omitted fields have their zero value. */
+export interface ProofInit {
+  signatures?: readonly Uint8Array[] | undefined;
+}
+
+export const Proof: Codec<Proof, ProofInit> = {
+  name: 'hexkeep.peer.v1.Proof',
+  fields: { signatures: ['bytes'] },
+  empty(): Proof {
+    return { signatures: [] };
+  },
+  encodeTo(m: ProofInit, w: Writer): Writer {
+    if (m.signatures !== undefined) for (const v of m.signatures) w.uint32(10).bytes(v);
+    return w;
+  },
+  encode(m: ProofInit): Uint8Array {
+    return encodeMessage(m, Proof.encodeTo);
+  },
+  decode(bytes: Uint8Array): Proof {
+    return Proof.decodeFrom(Reader.create(bytes), bytes.length);
+  },
+  decodeFrom(r: Reader, end: number): Proof {
+    if (end > r.len) throw new RangeError('truncated hexkeep.peer.v1.Proof');
+    const m = Proof.empty();
+    while (r.pos < end) {
+      const tag = r.uint32();
+      switch (tag) {
+        case 10:
+          m.signatures.push(r.bytes());
+          break;
+        default:
+          skipField(r, tag, [1]);
+      }
+    }
+    if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.Proof');
     return m;
   },
 };
@@ -817,6 +915,8 @@ export interface MemberQuery {
   join: SignedMessage | undefined;
   repair: RepairQuery | undefined;
   toMemberId: bigint;
+  challenge: Challenge | undefined;
+  hasLogin: boolean;
 }
 
 /** MemberQuery as input to the encoder: omitted fields have their zero value. */
@@ -831,13 +931,15 @@ export interface MemberQueryInit {
   join?: SignedMessageInit | undefined;
   repair?: RepairQueryInit | undefined;
   toMemberId?: bigint | undefined;
+  challenge?: ChallengeInit | undefined;
+  hasLogin?: boolean | undefined;
 }
 
 export const MemberQuery: Codec<MemberQuery, MemberQueryInit> = {
   name: 'hexkeep.peer.v1.MemberQuery',
-  fields: { clusterId: 'bigint', memberId: 'bigint', peerUrls: ['string'], partitions: 'number', hasRoutingRules: 'bool', routingRules: ['string'], knowsGrowing: 'bool', join: () => SignedMessage, repair: () => RepairQuery, toMemberId: 'bigint' },
+  fields: { clusterId: 'bigint', memberId: 'bigint', peerUrls: ['string'], partitions: 'number', hasRoutingRules: 'bool', routingRules: ['string'], knowsGrowing: 'bool', join: () => SignedMessage, repair: () => RepairQuery, toMemberId: 'bigint', challenge: () => Challenge, hasLogin: 'bool' },
   empty(): MemberQuery {
-    return { clusterId: 0n, memberId: 0n, peerUrls: [], partitions: 0, hasRoutingRules: false, routingRules: [], knowsGrowing: false, join: undefined, repair: undefined, toMemberId: 0n };
+    return { clusterId: 0n, memberId: 0n, peerUrls: [], partitions: 0, hasRoutingRules: false, routingRules: [], knowsGrowing: false, join: undefined, repair: undefined, toMemberId: 0n, challenge: undefined, hasLogin: false };
   },
   encodeTo(m: MemberQueryInit, w: Writer): Writer {
     if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(8).uint64(fromUnsigned(m.clusterId));
@@ -850,6 +952,8 @@ export const MemberQuery: Codec<MemberQuery, MemberQueryInit> = {
     if (m.join !== undefined) SignedMessage.encodeTo(m.join, w.uint32(66).fork()).ldelim();
     if (m.repair !== undefined) RepairQuery.encodeTo(m.repair, w.uint32(74).fork()).ldelim();
     if (m.toMemberId !== undefined && m.toMemberId !== 0n) w.uint32(80).uint64(fromUnsigned(m.toMemberId));
+    if (m.challenge !== undefined) Challenge.encodeTo(m.challenge, w.uint32(90).fork()).ldelim();
+    if (m.hasLogin === true) w.uint32(96).bool(m.hasLogin);
     return w;
   },
   encode(m: MemberQueryInit): Uint8Array {
@@ -894,8 +998,14 @@ export const MemberQuery: Codec<MemberQuery, MemberQueryInit> = {
         case 80:
           m.toMemberId = toUnsigned(r.uint64());
           break;
+        case 90:
+          m.challenge = Challenge.decodeFrom(r, r.uint32() + r.pos);
+          break;
+        case 96:
+          m.hasLogin = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.MemberQuery');
@@ -1019,6 +1129,8 @@ export interface MemberAnswer {
   join: SignedMessage | undefined;
   offers: ReplicaOffer[];
   dataFormat: number;
+  confirms: boolean;
+  hasLogin: boolean;
 }
 
 /** MemberAnswer as input to the encoder: omitted fields have their zero value. */
@@ -1034,13 +1146,15 @@ export interface MemberAnswerInit {
   join?: SignedMessageInit | undefined;
   offers?: readonly ReplicaOfferInit[] | undefined;
   dataFormat?: number | undefined;
+  confirms?: boolean | undefined;
+  hasLogin?: boolean | undefined;
 }
 
 export const MemberAnswer: Codec<MemberAnswer, MemberAnswerInit> = {
   name: 'hexkeep.peer.v1.MemberAnswer',
-  fields: { refused: 'string', removed: 'bool', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', members: [() => PeerMember], grows: 'bool', lineage: () => PeerLineage, join: () => SignedMessage, offers: [() => ReplicaOffer], dataFormat: 'number' },
+  fields: { refused: 'string', removed: 'bool', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', members: [() => PeerMember], grows: 'bool', lineage: () => PeerLineage, join: () => SignedMessage, offers: [() => ReplicaOffer], dataFormat: 'number', confirms: 'bool', hasLogin: 'bool' },
   empty(): MemberAnswer {
-    return { refused: '', removed: false, clusterId: 0n, memberId: 0n, partitions: 0, members: [], grows: false, lineage: undefined, join: undefined, offers: [], dataFormat: 0 };
+    return { refused: '', removed: false, clusterId: 0n, memberId: 0n, partitions: 0, members: [], grows: false, lineage: undefined, join: undefined, offers: [], dataFormat: 0, confirms: false, hasLogin: false };
   },
   encodeTo(m: MemberAnswerInit, w: Writer): Writer {
     if (m.refused !== undefined && m.refused.length > 0) w.uint32(10).string(m.refused);
@@ -1054,6 +1168,8 @@ export const MemberAnswer: Codec<MemberAnswer, MemberAnswerInit> = {
     if (m.join !== undefined) SignedMessage.encodeTo(m.join, w.uint32(74).fork()).ldelim();
     if (m.offers !== undefined) for (const v of m.offers) ReplicaOffer.encodeTo(v, w.uint32(82).fork()).ldelim();
     if (m.dataFormat !== undefined && m.dataFormat !== 0) w.uint32(88).uint32(m.dataFormat);
+    if (m.confirms === true) w.uint32(96).bool(m.confirms);
+    if (m.hasLogin === true) w.uint32(104).bool(m.hasLogin);
     return w;
   },
   encode(m: MemberAnswerInit): Uint8Array {
@@ -1101,8 +1217,14 @@ export const MemberAnswer: Codec<MemberAnswer, MemberAnswerInit> = {
         case 88:
           m.dataFormat = r.uint32();
           break;
+        case 96:
+          m.confirms = r.bool();
+          break;
+        case 104:
+          m.hasLogin = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.MemberAnswer');
@@ -1600,6 +1722,7 @@ export interface Hello {
   features: number;
   resumption: Resumption | undefined;
   uptimeMs: number;
+  hasLogin: boolean;
   upgradeFinishAfterMs: number;
 }
 
@@ -1616,14 +1739,15 @@ export interface HelloInit {
   features?: number | undefined;
   resumption?: ResumptionInit | undefined;
   uptimeMs?: number | undefined;
+  hasLogin?: boolean | undefined;
   upgradeFinishAfterMs?: number | undefined;
 }
 
 export const Hello: Codec<Hello, HelloInit> = {
   name: 'hexkeep.peer.v1.Hello',
-  fields: { clusterId: 'bigint', memberId: 'bigint', toMemberId: 'bigint', protocolVersion: 'number', serverVersion: 'string', partitions: 'number', startedMs: 'number', logVersion: 'number', features: 'number', resumption: () => Resumption, uptimeMs: 'number', upgradeFinishAfterMs: 'number' },
+  fields: { clusterId: 'bigint', memberId: 'bigint', toMemberId: 'bigint', protocolVersion: 'number', serverVersion: 'string', partitions: 'number', startedMs: 'number', logVersion: 'number', features: 'number', resumption: () => Resumption, uptimeMs: 'number', hasLogin: 'bool', upgradeFinishAfterMs: 'number' },
   empty(): Hello {
-    return { clusterId: 0n, memberId: 0n, toMemberId: 0n, protocolVersion: 0, serverVersion: '', partitions: 0, startedMs: 0, logVersion: 0, features: 0, resumption: undefined, uptimeMs: 0, upgradeFinishAfterMs: 0 };
+    return { clusterId: 0n, memberId: 0n, toMemberId: 0n, protocolVersion: 0, serverVersion: '', partitions: 0, startedMs: 0, logVersion: 0, features: 0, resumption: undefined, uptimeMs: 0, hasLogin: false, upgradeFinishAfterMs: 0 };
   },
   encodeTo(m: HelloInit, w: Writer): Writer {
     if (m.clusterId !== undefined && m.clusterId !== 0n) w.uint32(8).uint64(fromUnsigned(m.clusterId));
@@ -1637,6 +1761,7 @@ export const Hello: Codec<Hello, HelloInit> = {
     if (m.features !== undefined && m.features !== 0) w.uint32(72).uint32(m.features);
     if (m.resumption !== undefined) Resumption.encodeTo(m.resumption, w.uint32(82).fork()).ldelim();
     if (m.uptimeMs !== undefined && m.uptimeMs !== 0) writeNumber(w.uint32(88), m.uptimeMs);
+    if (m.hasLogin === true) w.uint32(96).bool(m.hasLogin);
     if (m.upgradeFinishAfterMs !== undefined && m.upgradeFinishAfterMs !== 0) writeNumber(w.uint32(160), m.upgradeFinishAfterMs);
     return w;
   },
@@ -1685,11 +1810,14 @@ export const Hello: Codec<Hello, HelloInit> = {
         case 88:
           m.uptimeMs = readUint64(r);
           break;
+        case 96:
+          m.hasLogin = r.bool();
+          break;
         case 160:
           m.upgradeFinishAfterMs = readUint64(r);
           break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,20]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,20]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.peer.v1.Hello');

@@ -44,6 +44,8 @@ export interface AuthOptions {
   readonly clusterId: bigint;
   readonly config: Pick<NodeConfig, 'electionMs' | 'authToken' | 'clientTls' | 'snapshotFormat'>;
   readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'random' | 'scrypt' | 'verifyBcrypt' | 'hashBcrypt' | 'logger'>;
+  /** Resolves when no peer connection from before the login is left. Undefined if none is. */
+  readonly unprovenPeersDropped?: () => Promise<unknown> | undefined;
 }
 
 /** The RPCs in flight on this node. The interceptor implements this interface. */
@@ -153,6 +155,8 @@ export class Auth {
   async #follow(): Promise<void> {
     const { revision } = this.#table;
     await this.#open?.recheck();
+    const dropped = this.#options.unprovenPeersDropped?.();
+    if (dropped !== undefined) await dropped;
     if (revision === this.#table.revision) this.#permits.follow(revision, this.enabled);
   }
 

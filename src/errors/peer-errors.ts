@@ -42,6 +42,10 @@ export const peerErrors = {
     Code.aborted,
     'peer: the snapshot does not fit on the disk of the member; free space there, or delete keys and compact',
   ),
+  repairUnproven: define(
+    Code.aborted,
+    'peer: the cluster has a login, and the source of a repair cannot confirm who asks for it; let it reach this member at its peer URL, or give the members peer certificates',
+  ),
   snapshotNotAccepted: define(
     Code.aborted,
     'peer: the member did not install the snapshot; the leader sends another if it is still needed',

@@ -27,7 +27,7 @@ import type { CheckedClock } from './time/checked-clock.js';
 
 type LinkFigures = Pick<
   Peer,
-  'startedMs' | 'runsSinceMs' | 'resumedMs' | 'outageMs' | 'reconnects' | 'queuedBytes' | 'dialError'
+  'startedMs' | 'runsSinceMs' | 'resumedMs' | 'outageMs' | 'reconnects' | 'queuedBytes' | 'dialError' | 'isUnproven'
 >;
 
 /** See history-bound.ts. */

@@ -58,6 +58,8 @@ function scene(initial: readonly PeerAddress[] = [], readIndex = async (): Promi
       join: undefined,
       repair: undefined,
       toMemberId: 0n,
+      challenge: undefined,
+      hasLogin: false,
       ...query,
     });
   return {

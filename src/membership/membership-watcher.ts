@@ -1,6 +1,13 @@
 // Watches the member table: updates the node's peers, responds to member queries, and detects the node's own removal.
 
-import type { MemberAnswer, MemberAnswerInit, MemberQuery, PeerLineage, PeerMember } from '../../proto/gen/peer.js';
+import type {
+  Challenge,
+  MemberAnswer,
+  MemberAnswerInit,
+  MemberQuery,
+  PeerLineage,
+  PeerMember,
+} from '../../proto/gen/peer.js';
 import type { Member } from '../../proto/gen/rpc.js';
 import { addressOf } from '../config.js';
 import { errors } from '../errors.js';
@@ -217,11 +224,13 @@ export class MembershipWatcher {
     const { system, transport, runtime, clusterId, self } = this.#options;
     const { isLeader, leader } = system.leadership;
     if (!isLeader && leader !== 0n) return;
-    const query = { clusterId, memberId: self, peerUrls: system.store.memberTable.members.get(self)?.peerURLs };
+    const peerUrls = system.store.memberTable.members.get(self)?.peerURLs;
     for (const { id, addresses } of this.peers()) {
       if (transport.peers.get(id)?.up === true) continue;
+      const query = { clusterId, memberId: self, peerUrls, hasLogin: transport.login.isEnabled };
       const lineage = transport.admission?.describe(id);
-      for (const address of addresses) void queryMember(runtime, address, query, lineage);
+      const prove = (challenge: Challenge) => transport.prover.prove(challenge, id);
+      for (const address of addresses) void queryMember(runtime, address, query, { lineage, prove });
     }
   }
 
@@ -239,6 +248,13 @@ export class MembershipWatcher {
     if (this.#options.system.leadership.leader !== 0n) return;
     for (const { memberId, peerUrls } of members)
       this.#learnedAddresses.set(memberId, union(this.#learnedAddresses.get(memberId), peerUrls.map(addressOf)));
+    this.#updatePeers();
+  }
+
+  /** Call when a login has been enabled. Until then anyone could announce an address. */
+  distrustLearnedAddresses(): void {
+    if (this.#learnedAddresses.size === 0) return;
+    this.#learnedAddresses.clear();
     this.#updatePeers();
   }
 

@@ -85,7 +85,12 @@ function admissionOf(options: ClusterMembershipOptions, watcher: MembershipWatch
   const incarnation = (): bigint => admission.lineage.incarnation;
   const asker = { clusterId, memberId: self };
   const addresses = (): string[] => watcher.peers().flatMap((peer) => peer.addresses);
-  const ask = (): Promise<MemberAnswer[]> => queryStanding(runtime, addresses(), asker);
+  const ask = async (): Promise<MemberAnswer[]> => {
+    const answers = await queryStanding(runtime, addresses(), asker);
+    // A new member asks before it listens, and so guards its port before it has the user table.
+    if (answers.some(({ hasLogin }) => hasLogin)) host.transport.login.reported();
+    return answers;
+  };
   const errorOf = (contradiction: Contradiction): Error =>
     new ContradictionError(contradiction, { clusterId, memberId: self, incarnationId: incarnation() });
   let marked: Promise<unknown> | undefined;

@@ -72,6 +72,7 @@ export function createServices(options: ServicesOptions): {
       clusterId,
       config,
       runtime,
+      unprovenPeersDropped: () => host.transport.unprovenDropped,
     }),
   );
   const { space, placement, growth } = createPlacement(options, jobs, keys);

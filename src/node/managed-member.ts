@@ -119,6 +119,7 @@ class ManagedMember {
   async #serve(): Promise<void> {
     const joinHooks: JoinHooks = {
       rejoins: this.#settings.size !== undefined,
+      tokens: this.#settings.tokens,
       firstIdentity: () => this.#firstIdentity(),
       identified: (identity) => this.#identified(identity),
       manage: (services, host, identity) => this.#manage(services, host, identity),

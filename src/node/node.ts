@@ -51,6 +51,7 @@ import { watchMembership } from './cluster-membership.js';
 import { type BasicRuntime, completeRuntime, type OwnRuntime } from './compat/basic-runtime.js';
 import { convertOldData, mayBeMiscounted } from './compat/old-data.js';
 import { createServices } from './create-services.js';
+import { PeerLogin } from './peer-login.js';
 import { type Node, startReopening } from './reopening-node.js';
 import { RepairSource } from './repair/repair-source.js';
 import { RepairWatcher } from './repair/repair-watcher.js';
@@ -92,6 +93,8 @@ export interface NodeDeps extends ListenerDeps, RequestObservation {
 export interface JoinHooks {
   /** Whether the member can join again after its removal, which is then no error. */
   readonly rejoins: boolean;
+  /** The current join tokens. */
+  readonly tokens: () => readonly string[];
   /** Founds or joins a cluster. Called if the data directory is empty. */
   firstIdentity(): Promise<Identity>;
   /** Called under the lock of the data directory, once the identity is durable. */
@@ -110,7 +113,7 @@ export function startNode(config: NodeConfig, runtime: BasicRuntime, deps: NodeD
 export async function startNode(config: NodeConfig, given: OwnRuntime | BasicRuntime, deps: NodeDeps): Promise<Node> {
   checkRegion(config.region);
   const runtime = completeRuntime(given, config);
-  const repair = new StateRepair(config, runtime);
+  const repair = new StateRepair(config, runtime, joinTokensOf(deps));
   return startReopening(config, runtime, { ...deps, repair }, (each) => openNode(each, runtime, deps, repair));
 }
 
@@ -134,6 +137,8 @@ async function openNode(config: NodeConfig, runtime: Runtime, deps: NodeDeps, re
   }
   return node;
 }
+
+const joinTokensOf = ({ joinHooks }: NodeDeps): JoinHooks['tokens'] => joinHooks?.tokens ?? (() => []);
 
 /** Selects a group's initial leader: groups with the same number are first led by the same voter. */
 const candidacyNumber = (group: number, grows: boolean, { gatherLeaders }: NodeConfig): number => {
@@ -269,6 +274,7 @@ class RunningNode implements Node {
     this.#repairSource = new RepairSource(this.#host, system, this.#identity.clusterId);
     this.#components.push(this.#repairSource, new RepairWatcher({ ...parts, jobs: services.jobs, repair }));
     const watcher = this.#watchMembership(system);
+    this.#guardPeerPort(system, watcher, this.#repairSource);
     this.#manager = this.#deps.joinHooks?.manage(services, this.#host, this.#identity);
     if (this.#manager !== undefined) this.#components.push(this.#manager);
     this.#disk.start();
@@ -325,6 +331,25 @@ class RunningNode implements Node {
     this.#watcher = watcher;
     this.#components.push(watcher);
     return watcher;
+  }
+
+  /** Makes the peer port demand proofs while the cluster has a login. */
+  #guardPeerPort(system: Group, watcher: MembershipWatcher, repairSource: RepairSource): void {
+    const { transport } = this.#host;
+    const login = new PeerLogin({
+      system,
+      runtime: this.#runtime,
+      isRequired: this.#deps.rootPassword !== undefined,
+      isSoleVoter: () => transport.admission?.place?.isSoleVoter === true,
+      joinTokens: joinTokensOf(this.#deps),
+      onProofNeeded: () => {
+        watcher.distrustLearnedAddresses();
+        repairSource.endTransfers();
+        transport.dropUnproven();
+      },
+    });
+    this.#components.push(login);
+    transport.guardBy(login);
   }
 
   /**

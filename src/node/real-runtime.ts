@@ -25,8 +25,8 @@ export interface RealRuntimeOptions {
   /** Whether to connect to peers through the gRPC proxy that the environment variables specify. */
   readonly isProxied?: boolean;
   /**
-   * The TLS identity with which members authenticate each other. Without it, anyone who can reach a peer port can
-   * change all data.
+   * The TLS identity with which members authenticate each other. Without it or a login, anyone who can reach a peer
+   * port can change all data.
    * @internal
    */
   readonly peerTls?: TlsIdentity | undefined;

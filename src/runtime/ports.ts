@@ -372,6 +372,8 @@ export interface Link {
   close(): void;
   /** Payload bytes so far, including those of an incomplete frame. They tell a slow link from a silent one. */
   readonly receivedBytes?: number;
+  /** Whether the dialing side has presented a certificate of the peer CA. Only the accepting side has it. */
+  readonly isCertified?: boolean;
   /** Sets how long the other side may be unresponsive before the link closes. The default is about an election timeout. */
   setSilenceTimeout?(ms: number): void;
 }

@@ -10,9 +10,18 @@ import { Load } from '../faults/load.js';
 import { Cluster } from '../support/harness/cluster.js';
 import type { Member } from '../support/harness/member.js';
 import { KVD } from '../support/harness/paths.js';
-import { hasRelease, kvdOf, RELEASE_0_2, RELEASE_0_3, RELEASE_0_4, RELEASE_0_5 } from '../support/harness/release.js';
+import {
+  hasRelease,
+  kvdOf,
+  RELEASE_0_2,
+  RELEASE_0_3,
+  RELEASE_0_4,
+  RELEASE_0_5,
+  RELEASE_0_6,
+} from '../support/harness/release.js';
 import { until } from '../support/harness/wait.js';
 import { returnBySnapshot } from './return-by-snapshot.js';
+import { rollWithLogin } from './roll-with-login.js';
 import { upgradeWithUsers } from './upgrade-with-users.js';
 
 /** Number of acknowledged writes to wait for with each mix of releases. */
@@ -95,5 +104,28 @@ describe.skipIf(!hasRelease(RELEASE_0_2)).each(RELEASES)('a cluster of $release'
     expect(await contents(restored)).toEqual(before);
   }, 300_000);
 
-  it('is upgraded with authentication enabled while permissions change', () => upgradeWithUsers(released), 300_000);
+  // A member of 0.2.0 can neither prove itself nor be invited, so it must be dialed by a member with a smaller ID.
+  const order = commit === RELEASE_0_2 ? 'by ID' : 'by name';
+
+  it(
+    'is upgraded with authentication enabled while permissions change',
+    () => upgradeWithUsers(released, order),
+    300_000,
+  );
+});
+
+describe.skipIf(!hasRelease(RELEASE_0_6))('a cluster of 0.6.0 with a login is upgraded and rolled back', () => {
+  let released: string;
+
+  beforeAll(async () => {
+    released = await kvdOf(RELEASE_0_6);
+  }, 120_000);
+
+  it('with TLS', () => rollWithLogin(released, 'https'), 300_000);
+
+  it(
+    'with plain peers, and only its upgraded members refuse a stranger',
+    () => rollWithLogin(released, 'http'),
+    300_000,
+  );
 });

@@ -89,4 +89,17 @@ export const usersMutants: readonly Mutant[] = [
     ],
     hint: { world: 'users' },
   },
+  {
+    name: 'repair-needs-no-proof',
+    layer: 'auth',
+    what: 'A request for the snapshot of a repair counts as a public query (U8): a stranger on the peer port copies all keys.',
+    patches: [
+      {
+        file: 'src/multiraft/transport/transport.ts',
+        find: ' && query.repair?.copies !== true',
+        replace: '',
+      },
+    ],
+    hint: { world: 'users' },
+  },
 ];

@@ -199,6 +199,14 @@ export class Admission {
     return conflict;
   }
 
+  /**
+   * Like `examine`, for a sender without a proof. Only a sole founder that has lost its data heeds it: it has neither a
+   * key nor an address of its former cluster, and must not go on serving an empty store in that cluster's name.
+   */
+  examineUnproven(peer: PeerLineage): void {
+    if (!this.#options.replicas.isBlank() && !this.fits(peer) && this.#mustStop(peer)) this.#stop(peer);
+  }
+
   /** Merges an admitted peer's lineage into this member's. The peer's messages must wait for `saving`. */
   merge(peer: PeerLineage): void {
     invariant(this.fits(peer), 'cannot merge the lineage of a different cluster bootstrap');

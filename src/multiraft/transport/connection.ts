@@ -4,7 +4,7 @@ import { Frame, type FrameInit } from '../../../proto/gen/peer.js';
 import type { Link, Runtime, Timer } from '../../runtime/ports.js';
 import { decodeFrame } from './wire.js';
 
-const HANDSHAKE_TIMEOUT_MS = 5_000;
+export const HANDSHAKE_TIMEOUT_MS = 5_000;
 /** How long the other side has to close a connection that is no longer used. */
 const LINGER_MS = 1_000;
 
@@ -13,6 +13,10 @@ export const CLOSES_MALFORMED = 'a peer sent a malformed frame; closing its stre
 
 export class Connection {
   readonly link: Link;
+  /** The address that this side has dialed. Undefined for an accepted connection. */
+  address: string | undefined;
+  /** Whether it was accepted without a proof, because the cluster had no login. */
+  isUnproven = false;
   /** Replaced as the handshake advances. */
   onFrame: (frame: Frame, bytes: number) => void = () => {};
   onClose: (reason: string) => void = () => {};
@@ -27,6 +31,11 @@ export class Connection {
     this.link = link;
     this.#runtime = runtime;
     this.#open = open;
+  }
+
+  /** False once it has closed, lingers or is released. */
+  get isInUse(): boolean {
+    return this.#reason === undefined && this.#open.has(this);
   }
 
   /** Call after setting the listeners, which may run at once. */

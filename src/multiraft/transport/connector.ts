@@ -11,12 +11,17 @@ import type { Handshakes } from './handshakes.js';
 import { Inbox } from './inbox.js';
 import type { OutageLog } from './outage-log.js';
 import type { Peer } from './peer.js';
+import type { Prover } from './prover.js';
 import { Reassembly } from './reassembly.js';
 import { Outage } from './traffic-classes.js';
 
 /** In multiples of `silenceMs`. The early dial replaces a connection that a NAT has forgotten before an election. */
 const SILENCE = { redial: 0.5, suspect: 1, unreachable: 4, end: 10 } as const;
 
+/** In the same unit: how long a connection that lacks a proof is kept after a login has been enabled. */
+const UNPROVEN_SILENCES = 1;
+
+export const UNPROVEN = 'the cluster has a login, and the connection has no proof';
 const SUPERSEDED = 'a newer connection replaced it';
 const UNACKNOWLEDGED = 'it acknowledges no messages';
 const NOT_INVITED = 'it responds, but opens no stream: read its log, and check the peer URLs of both members';
@@ -24,6 +29,7 @@ const NOT_INVITED = 'it responds, but opens no stream: read its log, and check t
 export interface ConnectorHost {
   readonly runtime: Runtime;
   readonly handshakes: Handshakes;
+  readonly prover: Prover;
   readonly outages: OutageLog;
   /** About an election timeout. */
   readonly silenceMs: number;
@@ -41,6 +47,8 @@ export class Connector {
   /** Whether this side sends the first Hello. */
   readonly #requests: boolean;
   #connection: Connection | undefined;
+  /** Set while `#connection` lacks a proof that it needs: the time until it is closed, unless it is replaced first. */
+  #unprovenLeftMs: number | undefined;
   #reassembly = new Reassembly();
   /** The result of the newest completed handshake. */
   #agreed: Resumption;
@@ -73,13 +81,61 @@ export class Connector {
     else if (hasChanged) this.#dialer.checkLater();
   }
 
+  get addresses(): readonly string[] {
+    return this.#dialer.addresses;
+  }
+
   get #needsConnection(): boolean {
-    return this.#connection === undefined || (this.peer.stream?.silentMs ?? 0) >= SILENCE.redial * this.#host.silenceMs;
+    if (this.#connection === undefined || this.isReplacing) return true;
+    return (this.peer.stream?.silentMs ?? 0) >= SILENCE.redial * this.#host.silenceMs;
+  }
+
+  // ---- proofs ----
+
+  uses(connection: Connection): boolean {
+    return this.#connection === connection;
+  }
+
+  get isReplacing(): boolean {
+    return this.#unprovenLeftMs !== undefined;
+  }
+
+  /**
+   * Moves the stream to a proven connection, or else closes the current one soon. A peer that cannot be dialed needs that
+   * time to learn the key with which it then proves itself.
+   */
+  replaceConnection(): void {
+    this.#unprovenLeftMs ??= UNPROVEN_SILENCES * this.#host.silenceMs;
+    this.#dialer.start();
+  }
+
+  /** Call when a connection in the peer's name has lacked a proof. A connection that this side dials needs none. */
+  lackedProof(): void {
+    if (this.#connection !== undefined) return;
+    this.peer.isUnproven = true;
+    this.#dialer.hurry();
+  }
+
+  #expireUnproven(ms: number): void {
+    if (this.#unprovenLeftMs === undefined) return;
+    this.#unprovenLeftMs -= ms;
+    if (this.#unprovenLeftMs <= 0) this.#connection?.close(UNPROVEN);
+  }
+
+  /** Handles a challenge, which the peer may send before the frame that `connection` waits for. */
+  #proveOn(connection: Connection): void {
+    const { onFrame } = connection;
+    connection.onFrame = (frame, bytes) => {
+      connection.onFrame = onFrame;
+      if (frame.challenge === undefined) onFrame(frame, bytes);
+      else connection.send(this.#host.prover.prove(frame.challenge, this.peer.id));
+    };
   }
 
   // ---- outages ----
 
   tick(ms: number): void {
+    this.#expireUnproven(ms);
     const { stream } = this.peer;
     if (stream === undefined) return;
     stream.tick(ms);
@@ -118,7 +174,7 @@ export class Connector {
 
   #closed(reason: string): void {
     const { stream } = this.peer;
-    this.#connection = undefined;
+    this.#takeConnection();
     if (stream?.isResumable !== true || reason === MALFORMED) return this.end(reason);
     stream.disconnect();
     this.#host.outages.reconnecting(this.peer.id, reason);
@@ -155,6 +211,7 @@ export class Connector {
   #takeConnection(): Connection | undefined {
     const connection = this.#connection;
     this.#connection = undefined;
+    this.#unprovenLeftMs = undefined;
     return connection;
   }
 
@@ -163,8 +220,11 @@ export class Connector {
   #dial(address: string, done: DialResultFn): void {
     const { runtime, handshakes, outages } = this.#host;
     const connection = this.#host.open(runtime.network.dial(address));
+    connection.address = address;
     connection.onClose = (reason) => {
       outages.failed(this.peer.id, address, reason);
+      // Only now is it known that a peer which knows no challenges cannot be dialed either. [compat:peer]
+      if (this.peer.isUnproven) handshakes.warnOfUnproven(this.peer.id);
       done(reason);
     };
     if (this.#requests) this.request(connection, true);
@@ -180,6 +240,7 @@ export class Connector {
       };
       connection.send({ query: handshakes.query(this.peer.id) });
     }
+    this.#proveOn(connection);
     connection.start();
   }
 
@@ -264,6 +325,7 @@ export class Connector {
     else this.#takeConnection()?.linger(SUPERSEDED);
     this.#agreed = agreed;
     this.#isRefused = false;
+    peer.isUnproven = false;
     this.#use(connection);
     if (hasDialed || !isResumable) this.#stopDialing();
     else {

@@ -44,6 +44,8 @@ export class Dialer {
   /** The results of attempts from earlier rounds are ignored. */
   #round = 0;
   #isDialing = false;
+  /** Whether `#timer` ends a pause between two attempts. */
+  #isPausing = false;
   #lostMs = Number.NEGATIVE_INFINITY;
   #timer: Timer | undefined;
 
@@ -70,8 +72,16 @@ export class Dialer {
     this.#begin(this.addresses.length + 1, isRepeated);
   }
 
+  /** Ends the pause before the next attempt. Call when the peer seems to run, but its own dials are of no use. */
+  hurry(): void {
+    if (!this.#isPausing) return;
+    this.#timer?.cancel();
+    this.#dial();
+  }
+
   stop(): void {
     this.#round++;
+    this.#isPausing = false;
     this.#isDialing = false;
     this.#failures = 0;
     this.lastError = undefined;
@@ -104,10 +114,12 @@ export class Dialer {
     const { timers, random } = this.#runtime;
     const cap = backoffMs(this.#failures, REDIAL_MIN_MS, REDIAL_MAX_MS);
     const delayMs = (this.#events.yields() ? YIELD_MS : REDIAL_MIN_MS) + random.below(cap);
+    this.#isPausing = true;
     this.#timer = timers.after(delayMs, () => this.#dial());
   }
 
   #dial(): void {
+    this.#isPausing = false;
     if (!this.#events.needsConnection()) return this.checkLater();
     const { clock } = this.#runtime;
     const beganMs = clock.monotonicMs();

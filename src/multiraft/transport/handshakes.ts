@@ -9,6 +9,7 @@ import type { Runtime } from '../../runtime/ports.js';
 import { VERSION } from '../../version.js';
 import type { Admission } from './admission.js';
 import type { Connection } from './connection.js';
+import { type Login, NO_LOGIN } from './gate.js';
 import type { Peer } from './peer.js';
 
 /** Incremented when the meaning of frames changes. */
@@ -25,6 +26,9 @@ const REPEATED_WARNING_MS = 60_000;
 const WARNINGS_KNOWN_MAX = 100;
 
 const NO_HELLO = 'the connection did not start with a handshake: check that only members use the peer port';
+
+const unproven = (them: string, us: string): string =>
+  `a connection in the name of member ${them} did not prove that it comes from that member, which a cluster with a login requires: if it does, let member ${us} reach it at its peer URL in "kvctl member list", or give the members peer certificates`;
 
 export interface HandshakeOptions {
   readonly self: NodeId;
@@ -48,6 +52,7 @@ export class Handshakes {
   /** Monotonic time at which this node started. */
   readonly runsSinceMs: number;
   admission: Admission | undefined;
+  login: Login = NO_LOGIN;
   /** Members that do not support this cluster version are refused. */
   clusterVersion = OLDEST_CLUSTER_VERSION;
   /** Removed members, which are refused with that reason. */
@@ -78,7 +83,8 @@ export class Handshakes {
 
   /** An invitation is a query, because releases before 0.3.0 would take a Hello for a restart. [compat:peer] */
   query(toMemberId: NodeId = 0n): MemberQueryInit {
-    return { clusterId: this.clusterId, memberId: this.self, knowsGrowing: true, toMemberId };
+    const { clusterId, self, login } = this;
+    return { clusterId, memberId: self, knowsGrowing: true, toMemberId, hasLogin: login.isEnabled };
   }
 
   sendHello(connection: Connection, to: NodeId, resumption: Resumption | undefined): void {
@@ -92,6 +98,7 @@ export class Handshakes {
       logVersion: NEWEST_CLUSTER_VERSION,
       resumption,
       uptimeMs: 1 + Math.round(this.#runtime.clock.monotonicMs() - this.runsSinceMs),
+      hasLogin: this.login.isEnabled,
       ...this.#settings,
     };
     connection.send({ hello, lineage: this.admission?.describe(to) });
@@ -139,6 +146,18 @@ export class Handshakes {
     const fits = this.admission === undefined || (lineage !== undefined && this.admission.fits(lineage));
     if (refused === REMOVED && fits) this.#onRemoved(lineage?.memberId);
     return false;
+  }
+
+  /** Refuses a connection without a proof. Nothing in its first frame has any effect. */
+  refuseUnproven(connection: Connection, claimed: NodeId, { hello, query }: Frame): void {
+    if (hello === undefined && query === undefined) return void this.#refuse(connection, NO_HELLO);
+    const mismatch = hello && this.#checkCluster(hello, undefined);
+    this.#refuse(connection, mismatch ?? unproven(claimed.toString(16), this.self.toString(16)));
+  }
+
+  /** Logs that a member which knows no challenges can be neither believed nor dialed. */
+  warnOfUnproven(member: NodeId): void {
+    this.#warn(unproven(member.toString(16), this.self.toString(16)), 'refused a peer');
   }
 
   #refuse(connection: Connection, refused: string, lineage?: PeerLineageInit): false {

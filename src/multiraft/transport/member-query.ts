@@ -1,7 +1,9 @@
 // One request to a node's peer port and its response, on a stream of their own. The two nodes need not be peers.
 
 import {
+  type Challenge,
   Frame,
+  type FrameInit,
   type MemberAnswer,
   type MemberQuery,
   type MemberQueryInit,
@@ -19,12 +21,18 @@ export function decodeOrEmpty(bytes: Uint8Array): Frame {
   }
 }
 
+/** A query with a lineage can change or stop its receiver, which may therefore demand a proof. */
+export interface Contact {
+  readonly lineage: PeerLineageInit | undefined;
+  prove(challenge: Challenge): FrameInit;
+}
+
 /** Resolves to the response of the node at `address`; undefined when none comes in time. */
 export function queryMember(
   runtime: Pick<Runtime, 'network' | 'timers'>,
   address: string,
   query: MemberQueryInit,
-  lineage?: PeerLineageInit,
+  contact?: Contact,
 ): Promise<MemberAnswer | undefined> {
   return new Promise((resolve) => {
     const link = runtime.network.dial(address);
@@ -38,8 +46,14 @@ export function queryMember(
     };
     const timer = runtime.timers.after(RESPONSE_TIMEOUT_MS, () => end(undefined));
     link.onClose(() => end(undefined));
-    link.onFrame((bytes) => end(decodeOrEmpty(bytes).answer));
-    link.send(Frame.encode({ query: { ...query, knowsGrowing: true }, lineage }));
+    let prover = contact;
+    link.onFrame((bytes) => {
+      const { answer, challenge } = decodeOrEmpty(bytes);
+      if (challenge === undefined || prover === undefined) return end(answer);
+      link.send(Frame.encode(prover.prove(challenge)));
+      prover = undefined;
+    });
+    link.send(Frame.encode({ query: { ...query, knowsGrowing: true }, lineage: contact?.lineage }));
   });
 }
 

@@ -95,6 +95,8 @@ export class Peer {
   reconnects = 0;
   /** Why this node cannot dial the peer, if only the peer's dials work. */
   dialError: string | undefined;
+  /** Whether a connection in the peer's name has lacked a proof since the peer was last connected. */
+  isUnproven = false;
 
   /** Quiescent groups wake after `silentTicksMax` ticks without a node heartbeat that confirms them. */
   constructor(id: NodeId, self: NodeId, silentTicksMax: number, events: PeerEvents, clock?: Clock) {

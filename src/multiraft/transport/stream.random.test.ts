@@ -2,15 +2,20 @@ import { describe, expect, it } from 'vitest';
 import { SimNetwork } from '../../../jepsen-lite/runtime/sim-network.js';
 import { SimNode } from '../../../jepsen-lite/runtime/sim-node.js';
 import { SimWorld } from '../../../jepsen-lite/runtime/sim-world.js';
+import { Stranger, TACTICS } from '../../../jepsen-lite/sim/stranger.js';
 import { Frame, type FrameInit, type PeerCall } from '../../../proto/gen/peer.js';
 import { seeds } from '../../../test/support/seeds.js';
 import { crc32 } from '../../checksum.js';
 import { PeerMethod } from '../group-handle.js';
+import { type Login, NO_LOGIN } from './gate.js';
 import type { Peer } from './peer.js';
 import { Transport } from './transport.js';
 
 const TICK_MS = 25;
 const NOISE = Buffer.from(Array.from({ length: 1_100_000 }, (_, i) => (i * 31) % 251));
+const MEMBERS = [1n, 2n].map((memberId) => ({ memberId, peerUrls: [`http://n${memberId}:2380`] }));
+
+const loginWith = (...keys: string[]): Login => ({ ...NO_LOGIN, needsProof: true, keys: () => keys });
 
 /** One process. It records the requests that it sends and receives by flow, and responds to each at once. */
 class Side {
@@ -24,7 +29,7 @@ class Side {
   downs = 0;
   #requests = 0;
 
-  constructor(self: bigint, network: SimNetwork) {
+  constructor(self: bigint, network: SimNetwork, login: Login) {
     this.name = `n${self}`;
     this.#world = network.world;
     this.machine = new SimNode(this.name, network.world, network);
@@ -41,10 +46,11 @@ class Side {
         wantsFlush: () => runtime.timers.defer(() => this.peer.flush()),
         up: () => {},
         down: () => this.downs++,
-        query: () => ({}),
+        query: () => ({ clusterId: 7n, partitions: 1, members: MEMBERS }),
         removed: () => {},
       },
     );
+    this.transport.guardBy(login);
     runtime.timers.every(TICK_MS, () => this.transport.tick(TICK_MS));
     void this.transport.listen([`${this.name}:2380`]);
     this.transport.add({ id: 3n - self, addresses: [`n${3n - self}:2380`] });
@@ -67,11 +73,15 @@ function record(flows: Side['sent'], { group, method, body }: Pick<PeerCall, 'gr
   flows[flow] = [...(flows[flow] ?? []), crc32(body)];
 }
 
-async function connected(seed: number, prepare: (network: SimNetwork) => void = () => {}) {
+async function connected(
+  seed: number,
+  prepare: (network: SimNetwork) => void = () => {},
+  logins = [NO_LOGIN, NO_LOGIN],
+) {
   const world = new SimWorld(seed);
   const network = new SimNetwork(world);
   prepare(network);
-  const [first, second] = [new Side(1n, network), new Side(2n, network)];
+  const [first, second] = logins.map((login, i) => new Side(BigInt(i + 1), network, login)) as [Side, Side];
   await world.advance(6_000);
   expect([first.peer.up, second.peer.up]).toEqual([true, true]);
   const [a, b] = seed % 2 === 0 ? [first, second] : [second, first];
@@ -95,6 +105,46 @@ function hideResumption(network: SimNetwork): void {
     return [{ frame: Frame.encode({ ...rest, ...earlier }), lateMs: 0 }];
   };
 }
+
+/** The member `name` reacts to a challenge like release 0.6.0, which takes it for a frame without a Hello. */
+function hideChallenges(network: SimNetwork, name: string): void {
+  network.mangle = (_from, to, bytes) =>
+    to === name && Frame.decode(bytes).challenge !== undefined ? [{ frame: Frame.encode({}), lateMs: 0 }] : undefined;
+}
+
+describe.each<[string, Login[], (network: SimNetwork) => void]>([
+  [
+    'a shared key, if only n1 can dial',
+    [loginWith('k'), loginWith('old', 'k')],
+    (n) => n.blockDials('n2', 'n1', 'refused'),
+  ],
+  ['a shared key, if only n2 can dial', [loginWith('k'), loginWith('k')], (n) => n.blockDials('n1', 'n2', 'refused')],
+  ['different keys', [loginWith('a'), loginWith('b')], () => {}],
+  ['no keys', [loginWith(), loginWith()], () => {}],
+  ['release 0.6.0 as n1', [NO_LOGIN, loginWith('k')], (network) => hideChallenges(network, 'n1')],
+  ['release 0.6.0 as n2', [loginWith('k'), NO_LOGIN], (network) => hideChallenges(network, 'n2')],
+])('a stream with a login and %s', (_, logins, prepare) => {
+  it('continues at once after each reset, and admits no stranger', async () => {
+    for (const seed of seeds(4)) {
+      const { world, network, a, b, random } = await connected(seed, prepare, logins);
+      const stranger = await world.wait(Stranger.of(new SimNode('stranger', world, network).runtime(), 'n1'), 100);
+      const guarded = ['n1', 'n2'].filter((_, i) => logins[i]?.needsProof);
+      const admissions: Promise<boolean>[] = [];
+      // A relay visits the other member too, which release 0.6.0 allows.
+      const tactics = TACTICS.filter((tactic) => guarded.length === 2 || tactic !== 'relays');
+      for (const tactic of [...tactics, ...tactics]) {
+        for (const at of guarded) admissions.push(stranger.isAdmitted({ at, as: at === 'n1' ? 'n2' : 'n1', tactic }));
+        await world.advance(random.float() * 3);
+        network.reset('n1', 'n2');
+        const { isOk, ms } = await world.wait(a.call(PeerMethod.propose, 100), 2_000);
+        expect({ seed, isOk, isPrompt: ms < 20 }).toEqual({ seed, isOk: true, isPrompt: true });
+        await world.advance(50 + random.below(1_500));
+      }
+      expect(await world.wait(Promise.all(admissions), 5_000), `seed ${seed}`).not.toContain(true);
+      expect([b.received, a.downs, b.downs], `seed ${seed}`).toEqual([a.sent, 0, 0]);
+    }
+  });
+});
 
 describe('a stream', () => {
   it('delivers every request once and in order, through resets, stalls and one-sided dialing', async () => {

@@ -3,13 +3,16 @@
 import type { Frame, MemberAnswerInit, MemberQuery, PeerLineage } from '../../../proto/gen/peer.js';
 import { REMOVED } from '../../errors.js';
 import type { NodeId } from '../../raft/raft-types.js';
+import { poll } from '../../runtime/poll.js';
 import type { Link, Listener } from '../../runtime/ports.js';
 import type { Admission } from './admission.js';
 import { Connection } from './connection.js';
-import { Connector, type ConnectorHost } from './connector.js';
+import { Connector, type ConnectorHost, UNPROVEN } from './connector.js';
+import { Gate, type Login, type Verdict } from './gate.js';
 import { type HandshakeOptions, Handshakes } from './handshakes.js';
 import { OutageLog } from './outage-log.js';
 import { Peer, type PeerEvents } from './peer.js';
+import { type ProofKey, Prover } from './prover.js';
 
 export { queryMember } from './member-query.js';
 
@@ -17,6 +20,7 @@ export { queryMember } from './member-query.js';
 export const NO_GROUP = 2 ** 32 - 1;
 /** However short the election timeout is, a peer is not suspected sooner. */
 const SILENCE_MS_MIN = 1_000;
+const REPLACEMENT_POLL_MS = 5;
 
 export interface PeerAddress {
   readonly id: NodeId;
@@ -41,8 +45,13 @@ export interface TransportEvents extends PeerEvents {
   removed(by: NodeId | undefined): void;
 }
 
+/** The member that the first frame of a connection claims to come from. */
+const senderOf = ({ query, hello }: Frame): NodeId => (query ?? hello)?.memberId ?? 0n;
+
 export class Transport {
   readonly peers = new Map<NodeId, Peer>();
+  readonly prover: Prover;
+  readonly #gate: Gate;
   /** Invariant: it has the same keys as `peers`. */
   readonly #connectors = new Map<NodeId, Connector>();
   readonly #connections = new Set<Connection>();
@@ -56,14 +65,19 @@ export class Transport {
   #closed = false;
 
   constructor(options: TransportOptions, events: TransportEvents) {
-    const { runtime, silenceMs = 0 } = options;
+    const { clusterId, self, runtime, silenceMs = 0 } = options;
     this.#options = options;
     this.#events = events;
     this.#handshakes = new Handshakes(options, (by) => events.removed(by));
     this.#outages = new OutageLog(runtime);
+    const keys = (): readonly ProofKey[] => this.login.keys();
+    const addressesOf = (member: NodeId): readonly string[] => this.#connectors.get(member)?.addresses ?? [];
+    this.prover = new Prover({ clusterId, self, clock: runtime.clock, keys });
+    this.#gate = new Gate({ clusterId, self, runtime, keys, addressesOf });
     this.#host = {
       runtime,
       handshakes: this.#handshakes,
+      prover: this.prover,
       outages: this.#outages,
       silenceMs: Math.max(SILENCE_MS_MIN, silenceMs),
       open: (link) => new Connection(link, runtime, this.#connections),
@@ -102,6 +116,37 @@ export class Transport {
         else connector.end('its data comes from another cluster bootstrap');
       }
     });
+  }
+
+  get login(): Login {
+    return this.#handshakes.login;
+  }
+
+  /** Call before `listen`. Without a Login, every node is believed. */
+  guardBy(login: Login): void {
+    this.#handshakes.login = login;
+  }
+
+  /**
+   * Call when the Login has begun to need proofs. Gives up the connections that were accepted without one, and those to
+   * an address that no member has.
+   */
+  dropUnproven(): void {
+    const connectors = [...this.#connectors.values()];
+    const registered = new Set(connectors.flatMap(({ addresses }) => addresses));
+    for (const connection of [...this.#connections]) {
+      const { address, isUnproven } = connection;
+      if (address === undefined ? !isUnproven : registered.has(address)) continue;
+      const user = connectors.find((connector) => connector.uses(connection));
+      if (user === undefined) connection.close(UNPROVEN);
+      else user.replaceConnection();
+    }
+  }
+
+  /** Resolves when `dropUnproven` has taken effect for every stream. Undefined if it has already. */
+  get unprovenDropped(): Promise<unknown> | undefined {
+    const isDone = (): boolean => !this.#connectors.values().some(({ isReplacing }) => isReplacing);
+    return isDone() ? undefined : poll(this.#options.runtime, isDone, REPLACEMENT_POLL_MS);
   }
 
   /** Registers a listener that runs after a peer has gone up or down. */
@@ -161,18 +206,56 @@ export class Transport {
   #accept(link: Link): void {
     if (this.#closed) return link.close();
     const connection = this.#host.open(link);
-    connection.onFrame = (frame) => this.#dispatch(connection, frame);
+    connection.onFrame = (frame) => this.#screen(connection, frame);
     connection.start();
   }
 
-  /** Handles the first frame of an accepted connection. */
-  #dispatch(connection: Connection, frame: Frame): void {
-    const { self, clusterId } = this.#options;
+  /** Handles the first frame of an accepted connection. With a login, only a public query takes effect without a proof. */
+  #screen(connection: Connection, frame: Frame): void {
+    const { login } = this;
     const { query, hello, lineage } = frame;
-    const connector = this.#connectors.get((query ?? hello)?.memberId ?? 0n);
+    const sender = query ?? hello;
+    const isOwnCluster = sender?.clusterId === this.#options.clusterId;
+    if (isOwnCluster && sender.hasLogin) login.reported();
+    if (connection.link.isCertified === true || this.#isPublic(frame)) return this.#dispatch(connection, frame);
+    if (!login.needsProof) {
+      connection.isUnproven = true;
+      return this.#dispatch(connection, frame);
+    }
+    // The response tells the other side that it has reached another cluster.
+    if (!isOwnCluster) return this.#handshakes.refuseUnproven(connection, senderOf(frame), frame);
+    if (lineage !== undefined && !login.hasJoinToken) this.admission?.examineUnproven(lineage);
+    this.#gate.challenge(connection, senderOf(frame), (verdict) => this.#judged(connection, frame, verdict));
+  }
+
+  /**
+   * Whether the frame only asks for what anyone may know. A query for another cluster gets no more than that, and requests
+   * of automatic membership carry their own signatures.
+   */
+  #isPublic({ query, lineage }: Frame): boolean {
+    if (query === undefined) return false;
+    if (query.clusterId !== this.#options.clusterId) return true;
+    return lineage === undefined && query.repair?.copies !== true && !this.#isInvitation(query);
+  }
+
+  #isInvitation(query: MemberQuery): boolean {
+    const { self, clusterId } = this.#options;
+    return query.toMemberId === self && query.clusterId === clusterId && self < query.memberId;
+  }
+
+  #judged(connection: Connection, frame: Frame, verdict: Verdict): void {
+    if (verdict === 'proven') return this.#dispatch(connection, frame);
+    // Closing at once would look like a dead process, while this side's own dial is still under way.
+    if (verdict === 'unanswered') connection.linger(UNPROVEN);
+    else this.#handshakes.refuseUnproven(connection, senderOf(frame), frame);
+    this.#connectors.get(senderOf(frame))?.lackedProof();
+  }
+
+  #dispatch(connection: Connection, frame: Frame): void {
+    const { query, lineage } = frame;
+    const connector = this.#connectors.get(senderOf(frame));
     if (query !== undefined) {
-      const isInvitation = query.toMemberId === self && query.clusterId === clusterId && self < query.memberId;
-      if (isInvitation && connector !== undefined) connector.request(connection, false);
+      if (this.#isInvitation(query) && connector !== undefined) connector.request(connection, false);
       else this.#respond(connection, query, lineage);
     } else if (connector === undefined) this.#handshakes.admit(connection, frame, undefined);
     else connector.respond(connection, frame, false);
@@ -180,9 +263,11 @@ export class Transport {
 
   #respond(connection: Connection, query: MemberQuery, lineage: PeerLineage | undefined): void {
     connection.release();
-    const answer = this.#events.query(query, connection.link, lineage);
+    const isCallback = query.challenge !== undefined;
+    const answer = isCallback ? this.prover.confirm(query) : this.#events.query(query, connection.link, lineage);
     if (answer === undefined) return;
-    connection.send({ answer: { ...answer, lineage: this.admission?.describe(query.memberId) } });
+    const hasLogin = this.login.isEnabled;
+    connection.send({ answer: { ...answer, hasLogin, lineage: this.admission?.describe(query.memberId) } });
     connection.close('the query is complete');
     if (lineage !== undefined && query.clusterId === this.#options.clusterId) this.admission?.examine(lineage);
   }

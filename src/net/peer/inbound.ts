@@ -27,12 +27,14 @@ const UNKNOWN = block(
 );
 
 export class AcceptedLink extends PeerLink {
+  readonly isCertified: boolean;
   readonly #accept: (link: Link) => void;
   #lastStream = 0;
 
   /** `accept` is called when the peer starts its gRPC call. */
-  constructor(socket: Socket, assembling: AssemblyBudget, accept: (link: Link) => void) {
+  constructor(socket: Socket, assembling: AssemblyBudget, accept: (link: Link) => void, isCertified: boolean) {
     super('server', assembling);
+    this.isCertified = isCertified;
     this.#accept = accept;
     const late = startTimer(CALL_TIMEOUT_MS, () => {
       if (this.stream === 0) socket.destroy();

@@ -219,3 +219,17 @@ it('a connection closes when the certificate of the peer is revoked, whichever s
   expect(reasons.join()).toMatch(/TLS connection to a peer failed .*the certificate .{1,2}c.{1,2} is revoked/);
   await first?.close();
 });
+
+it('takes a certificate for a proof of membership only if the listener has verified it against its own CA', async () => {
+  const files = authority.issue('member');
+  const dialer = by(await identify(files));
+  for (const [identity, isCertified] of [
+    [await identify(files), true],
+    [await TlsIdentity.open(files), false],
+  ] as const) {
+    await serve(identity);
+    expect(await request(dialer)).toBe('hello');
+    expect(links.at(-1)?.isCertified).toBe(isCertified);
+    await listener?.close();
+  }
+});

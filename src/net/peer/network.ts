@@ -127,8 +127,11 @@ export class GrpcNetwork implements Network {
 
   async listen(address: string, accept: (link: Link) => void): Promise<Listener> {
     const accepted = new Set<PeerLink>();
+    const { trustedCaFile, selfMade } = this.#tls?.identity.config ?? {};
+    // The TLS acceptor then serves only callers with a certificate of that CA. One of a public CA would prove nothing.
+    const isCertified = isSecure(address) && trustedCaFile !== undefined && selfMade === undefined;
     const serve = (socket: Socket): void => {
-      const link = new AcceptedLink(socket, this.#assembling, accept);
+      const link = new AcceptedLink(socket, this.#assembling, accept, isCertified);
       accepted.add(link);
       this.#watch(link);
       socket.once('close', () => {

@@ -1,22 +1,26 @@
 // Finds the peers that can supply snapshots for a repair, and copies a snapshot from one of them.
 
-import { Frame, type ReplicaOffer } from '../../../proto/gen/peer.js';
+import { type Challenge, Frame, type ReplicaOffer } from '../../../proto/gen/peer.js';
 import { crc32 } from '../../checksum.js';
 import { addressOf, type NodeConfig } from '../../config.js';
 import { type Identity, peerAddressesOf } from '../../data-directory/member-identity.js';
 import { errors, RemovedError } from '../../errors.js';
 import { limits } from '../../limits.js';
+import { Connection } from '../../multiraft/transport/connection.js';
 import { areDifferentHistories, EARLIER_RELEASE, lineageOf } from '../../multiraft/transport/lineage.js';
 import { queryMember } from '../../multiraft/transport/member-query.js';
+import { Prover } from '../../multiraft/transport/prover.js';
 import { importRecords } from '../../mvcc/history/segments/segment-transfer.js';
 import { decodeChunk } from '../../mvcc/state-transfer.js';
-import type { Runtime } from '../../runtime/ports.js';
+import type { NodeId } from '../../raft/raft-types.js';
+import type { Link, Listener, Runtime } from '../../runtime/ports.js';
 import type { Position } from '../../storage/prefixed-records.js';
 import type { GroupLog, GroupState, StateReplacement } from '../../storage/storage-types.js';
 import { FrameReader } from './frame-reader.js';
 
 export interface Offer extends ReplicaOffer {
   readonly address: string;
+  readonly memberId: NodeId;
 }
 
 /** Whether a replica with this log can start from a state at this position: no entry is missing or contradicted. */
@@ -35,10 +39,22 @@ export class RepairClient {
   /** The result of the last query, with the newest states first. */
   offers: readonly Offer[] = [];
   readonly #dataDir: string;
+  readonly #listenPeerUrls: readonly string[];
   readonly #identity: Identity;
   readonly #runtime: Runtime;
+  /** The secret of the user table is part of the damaged state, so the join tokens are its only keys. */
+  readonly #prover: Prover;
 
-  constructor({ dataDir, initialCluster, name }: NodeConfig, identity: Identity, runtime: Runtime) {
+  constructor(
+    config: NodeConfig,
+    identity: Identity,
+    runtime: Runtime,
+    joinTokens: () => readonly string[] = () => [],
+  ) {
+    const { dataDir, initialCluster, name } = config;
+    const { clusterId, memberId: self } = identity;
+    this.#listenPeerUrls = config.listenPeerUrls;
+    this.#prover = new Prover({ clusterId, self, clock: runtime.clock, keys: joinTokens });
     this.#dataDir = dataDir;
     this.#identity = identity;
     this.#runtime = runtime;
@@ -60,11 +76,13 @@ export class RepairClient {
       return [];
     if (response.removed) throw new RemovedError(memberId.toString(16), this.#dataDir);
     for (const learned of peerAddressesOf({ memberId, members: response.members })) this.addresses.add(learned);
-    return response.offers.map((offer) => ({ ...offer, address }));
+    const source = { address, memberId: response.lineage.memberId };
+    return response.offers.map((offer) => ({ ...offer, ...source }));
   }
 
   /** Resolves when the empty `state` durably holds the snapshot. After an RpcError it can be repeated. */
-  async copy(address: string, log: GroupLog, state: GroupState, signal: AbortSignal): Promise<void> {
+  async copy(source: Offer, log: GroupLog, state: GroupState, signal: AbortSignal): Promise<void> {
+    const { address } = source;
     const { clusterId, memberId } = this.#identity;
     const { network, timers, clock, logger } = this.#runtime;
     const link = network.dial(address);
@@ -76,7 +94,10 @@ export class RepairClient {
       let [bytes, loggedMs] = [0, clock.monotonicMs()];
       for (let seq = 0; ; seq++) {
         signal.throwIfAborted();
-        const { chunk } = await frames.next();
+        let frame = await frames.next();
+        if (frame.challenge !== undefined) frame = await this.#prove(frame.challenge, source, link, frames);
+        if (frame.refused !== '') throw errors.repairUnproven();
+        const { chunk } = frame;
         if (chunk?.meta === undefined) throw errors.snapshotChunkWithoutMetadata();
         if (chunk.seq !== seq) throw errors.snapshotChunkOutOfOrder();
         if (crc32(chunk.data) !== chunk.crc32) throw errors.snapshotChunkDamaged();
@@ -93,6 +114,29 @@ export class RepairClient {
     } finally {
       signal.removeEventListener('abort', frames.close);
       frames.close();
+    }
+  }
+
+  /** Resolves to the source's next frame. No node runs during a repair, so this listens for the source's call back. */
+  async #prove(challenge: Challenge, source: Offer, link: Link, frames: FrameReader): Promise<Frame> {
+    const runtime = this.#runtime;
+    const connections = new Set<Connection>();
+    const accept = (accepted: Link): void => {
+      const connection = new Connection(accepted, runtime, connections);
+      connection.onFrame = ({ query }) => {
+        if (query?.challenge !== undefined) connection.send({ answer: this.#prover.confirm(query) });
+        connection.close('this member is repairing its state');
+      };
+      connection.start();
+    };
+    const listeners: Listener[] = [];
+    try {
+      for (const url of this.#listenPeerUrls) listeners.push(await runtime.network.listen(addressOf(url), accept));
+      link.send(Frame.encode(this.#prover.prove(challenge, source.memberId)));
+      return await frames.next();
+    } finally {
+      for (const connection of [...connections]) connection.close('closed by this member');
+      await Promise.all(listeners.map((listener) => listener.close()));
     }
   }
 }

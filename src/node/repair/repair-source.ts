@@ -79,8 +79,13 @@ export class RepairSource {
     }
   }
 
+  /** A member that repairs its state asks again. */
+  endTransfers(): void {
+    for (const transfer of this.#transfers.values()) transfer.close();
+  }
+
   close(): void {
     this.#isClosed = true;
-    for (const transfer of this.#transfers.values()) transfer.close();
+    this.endTransfers();
   }
 }

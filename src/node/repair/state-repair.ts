@@ -55,11 +55,12 @@ export class StateRepair {
   readonly #config: NodeConfig;
   /** Its disk does not encrypt. */
   readonly runtime: Runtime;
+  readonly #joinTokens: () => readonly string[];
   #failedMs = Number.NEGATIVE_INFINITY;
   /** While a repair copies: the record without that repair. */
   #uncounted: RepairRecord | undefined;
 
-  constructor(config: NodeConfig, runtime: Runtime) {
+  constructor(config: NodeConfig, runtime: Runtime, joinTokens: () => readonly string[]) {
     const { encryption } = config;
     // Key changes are for running nodes. The next one reads the keys again.
     this.#config = {
@@ -67,6 +68,7 @@ export class StateRepair {
       encryption: encryption && { ...encryption, keys: () => encryption.keys(), onChange: () => {} },
     };
     this.runtime = runtime;
+    this.#joinTokens = joinTokens;
   }
 
   get hasFailedRecently(): boolean {
@@ -142,7 +144,7 @@ export class StateRepair {
     const identity = await readIdentity(dataDir, disk);
     if (identity.forcing !== 'done' && (identity.forcing !== undefined || config.forceNewCluster === true))
       throw new Error(repairObstacles.forcing);
-    const client = new RepairClient(config, identity, runtime);
+    const client = new RepairClient(config, identity, runtime, this.#joinTokens);
     if (client.addresses.size === 0) throw new Error(repairObstacles.noPeer);
 
     await writeFormat(dataDir, runtime);
@@ -182,9 +184,10 @@ export class StateRepair {
   }
 
   #copy(client: RepairClient, log: GroupLog, state: GroupState, signal: AbortSignal): Promise<void> {
-    return this.#withSource(client, log, signal, ({ group, address }) => {
+    return this.#withSource(client, log, signal, (offer) => {
+      const { group, address } = offer;
       this.runtime.logger.info({ group, address }, 'receiving a snapshot for the repair');
-      return client.copy(address, log, state, signal);
+      return client.copy(offer, log, state, signal);
     });
   }
 

@@ -53,6 +53,7 @@ class History {
         interruptions: this.#interruptions.reduce((sum, count) => sum + count, 0),
         queuedBytes: median(this.#queuedBytes),
         dialError: peer?.dialError ?? '',
+        isUnproven: peer?.isUnproven === true,
       },
     };
   }

@@ -211,6 +211,17 @@ const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
   ['three resets', linkOf3To2({ interruptions: 3 }), ['warning unstable-link n2 n3'], '3 times'],
   ['two resets and a short queue', linkOf3To2({ interruptions: 2, queuedBytes: MiB / 4 }), []],
   ['a link that one end cannot dial', linkOf3To2({ dialError: 'refused' }), ['warning one-way-link n3 n2'], 'refused'],
+  [
+    'a member that cannot prove itself',
+    {
+      report: {
+        2: { peers: [{ memberId: 3n, quality: { isUnproven: true } }] },
+        3: { peers: [{ memberId: 2n }] },
+      },
+    },
+    ['warning broken-link n2 n3'],
+    'cannot prove that it is a member',
+  ],
   ['a link that only one end finds slow', { links: { '2-3': 200 } }, []],
   [
     'a long link with a long heartbeat',

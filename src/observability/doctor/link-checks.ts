@@ -17,6 +17,7 @@ interface Link {
   readonly isSlow: boolean;
   readonly queuedBytes: number;
   readonly interruptions: number;
+  readonly isUnproven: boolean;
 }
 
 /** The links between running members, each once. Its state and round trip are the better of its two views. */
@@ -39,8 +40,9 @@ function linksOf(evidence: Evidence): Link[] {
       const isSlow = isConnected && roundTripMicros > allowedMicros + loopMicros(near) + loopMicros(far);
       const queuedBytes = Math.max(...views.map(({ quality }) => quality?.queuedBytes ?? 0));
       const interruptions = Math.max(...views.map(({ quality }) => quality?.interruptions ?? 0));
+      const isUnproven = views.some(({ quality }) => quality?.isUnproven === true);
       const ends = [near, memberOf(evidence, view.memberId)] as const;
-      return { ends, isConnected, roundTripMicros, isSlow, queuedBytes, interruptions };
+      return { ends, isConnected, roundTripMicros, isSlow, queuedBytes, interruptions, isUnproven };
     }),
   );
 }
@@ -49,13 +51,23 @@ const endsText = ({ ends }: Link): string => `${ends[0].name} and ${ends[1].name
 
 export const brokenLinks = (evidence: Evidence): Link[] => linksOf(evidence).filter(({ isConnected }) => !isConnected);
 
+const NO_CONNECTION = {
+  cause: 'Both are running, but there is no connection between them.',
+  action:
+    'Check the firewall, the peer URLs in "kvctl member list" and the peer certificates. Their logs give the reason. Until then, do not restart the other members.',
+};
+
+const NO_PROOF = {
+  cause: 'One of them can connect to the other, but cannot prove that it is a member, which a login requires.',
+  action:
+    'Let each reach the other at its peer URL in "kvctl member list", or give them peer certificates. Until then, do not restart the other members.',
+};
+
 export const brokenLink: Check = (evidence) =>
   brokenLinks(evidence).map((link) => ({
     severity: Severity.WARNING,
     summary: `${endsText(link)} cannot reach each other.`,
-    cause: 'Both are running, but there is no connection between them.',
-    action:
-      'Check the firewall, the peer URLs in "kvctl member list" and the peer certificates. Their logs give the reason. Until then, do not restart the other members.',
+    ...(link.isUnproven ? NO_PROOF : NO_CONNECTION),
     members: link.ends,
   }));
 

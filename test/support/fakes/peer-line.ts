@@ -39,7 +39,7 @@ export class PeerLine {
       const link = new CallingLink({ authority: 'a:1', scheme: 'http', assembling, onEnd() {} });
       link.open(socket as unknown as Socket);
       this.link = link;
-    } else this.link = new AcceptedLink(socket as unknown as Socket, assembling, () => {});
+    } else this.link = new AcceptedLink(socket as unknown as Socket, assembling, () => {}, false);
     this.link.onClose((reason) => this.closed.push(reason));
     if (listens) this.listen();
     if (side === 'server') this.send(PREFACE);
