@@ -235,9 +235,9 @@ export interface NodeConfig {
   readonly plaintextCopies?: boolean;
   /** Makes this member a cluster of its own, with the data that it has (docs/design/recovery.md). */
   readonly forceNewCluster?: boolean;
-  /** With `forceNewCluster`: skips this many revisions, which then count as compacted. Default 0. */
+  /** With `forceNewCluster`: skips this many revisions, which then count as compacted. 0 keeps the revisions. */
   readonly forceBumpRevision?: number | undefined;
-  /** With `forceBumpRevision`: skips all revisions that may have been issued instead, also by earlier recoveries. */
+  /** Skips all revisions that may have been issued instead, also by earlier recoveries. Default: without `forceBumpRevision`. */
   readonly forceBumpsByClock?: boolean | undefined;
   /** Acknowledges writes without fsync. Acknowledged writes can be lost if the machine crashes. */
   readonly unsafeNoFsync: boolean;

@@ -44,7 +44,7 @@ export const BACKUP_COMMANDS: readonly CommandSpec[] = [
     description: [
       'Without --to-time and --to-revision it restores the end of the backup, and fails if a gap precedes that.',
       'The result has all history since the full snapshot. It may need a higher --quota-backend-bytes until it is compacted.',
-      'The cluster continues at least 1,000,000,000 revisions above all that the target holds, so fencing tokens never repeat.',
+      'The cluster continues at a revision from the clock, above all that the target holds, so fencing tokens keep rising.',
       'The restore is recorded in the target, so that the next one continues above it. A read-only target causes a warning.',
       'The skipped revisions count as compacted, which makes running clients read their keys again.',
       'Run it for every member, as with "snapshot restore". The backup may still grow, so a cluster of several members',
@@ -58,12 +58,6 @@ export const BACKUP_COMMANDS: readonly CommandSpec[] = [
     flags: [
       ...RESTORE_FLAGS,
       ...BACKUP_SOURCE_FLAGS,
-      new Flag(
-        'continue-at',
-        'int or auto',
-        '0',
-        'continue at this revision; auto is also above restores that the target does not know',
-      ),
       new Flag('from-snapshot', 'string', '', 'start from the full snapshot with this ID instead of the nearest one'),
       new Flag('to-revision', 'int', '0', 'restore the state at this revision'),
       new Flag('to-time', 'string', '', 'restore the state at this time, such as 2026-03-01T14:05:00Z or "1 hour ago"'),

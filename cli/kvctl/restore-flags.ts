@@ -3,7 +3,18 @@
 import { Flag, switchFlag } from './flag.js';
 
 export const RESTORE_FLAGS: readonly Flag[] = [
-  new Flag('bump-revision', 'int', '0', "add this to the snapshot's revision; needs --mark-compacted"),
+  new Flag(
+    'bump-revision',
+    'int or auto',
+    'auto',
+    'skip this many revisions, with --mark-compacted; auto skips all that may have been used, and 0 keeps the exact revisions',
+  ),
+  new Flag(
+    'continue-at',
+    'int or auto',
+    '0',
+    'continue at this revision if the clock is wrong; 0 and auto use the clock',
+  ),
   new Flag('data-dir', 'string', '', 'an empty or new directory for the member; the default is <name>.etcd'),
   new Flag(
     'data-encryption-key-file',
@@ -15,7 +26,7 @@ export const RESTORE_FLAGS: readonly Flag[] = [
   new Flag('initial-advertise-peer-urls', 'string', 'http://localhost:2380', 'URLs at which other members reach it'),
   new Flag('initial-cluster', 'string', 'default=http://localhost:2380', 'all members, as name=URL,name=URL'),
   new Flag('initial-cluster-token', 'string', 'etcd-cluster', 'distinguishes clusters that have the same URLs'),
-  switchFlag('mark-compacted', 'make clients that resume from an old revision read everything again'),
+  switchFlag('mark-compacted', 'with --bump-revision: compact all history'),
   new Flag(
     'member-regions',
     'list',

@@ -2,7 +2,7 @@
 
 import { appendFile, readdir, readFile, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { automaticContinuation, type KnownHistory } from '../../src/backup/continuation.js';
+import type { KnownHistory } from '../../src/backup/continuation.js';
 import { identityFileIn } from '../../src/data-directory/member-identity.js';
 import { ConfigError, messageOf } from '../../src/errors.js';
 import { fromUtf8, warn } from './text.js';
@@ -19,33 +19,45 @@ async function highestBeside(dataDir: string): Promise<number> {
   return highest;
 }
 
-/** Resolves --continue-at=auto for a restore into `dataDir`. Rejects with ConfigError if the clock is implausible. */
-export async function automaticRestorePoint(known: KnownHistory, dataDir: string): Promise<number> {
-  const highest = { ...known, revision: Math.max(known.revision, await highestBeside(dataDir)) };
-  const { revision, warning } = automaticContinuation(highest, Date.now(), (at) => `--continue-at=${at}`);
-  if (warning !== undefined) warn(warning);
-  return revision;
+/** Adds what the neighbours of `dataDir` know, such as the old directory that was moved aside. */
+export async function withNeighbours(known: KnownHistory, dataDir: string): Promise<KnownHistory> {
+  return { ...known, revision: Math.max(known.revision, await highestBeside(dataDir)) };
 }
 
-/** The file `hexkeep-restores` in a snapshot's folder. It has a line `REVISION MEMBER` for each restored member. */
+/** It is hidden, because scripts take the newest file of a folder for the newest snapshot. */
+const RECORD = '.hexkeep-restores';
+/** Its name up to release 0.6.0. [compat:data] */
+const EARLIER_RECORD = 'hexkeep-restores';
+
+interface Entry {
+  readonly revision: number;
+  readonly member: string;
+}
+
+/** A file in a snapshot's folder. It has a line `REVISION MEMBER` for each restored member. */
 export class RestoreRecord {
   readonly #snapshot: string;
   readonly #path: string;
 
   constructor(snapshot: string) {
     this.#snapshot = snapshot;
-    this.#path = join(dirname(snapshot), 'hexkeep-restores');
+    this.#path = join(dirname(snapshot), RECORD);
   }
 
-  async #entries(): Promise<{ revision: number; member: string }[]> {
-    const text = await readFile(this.#path, 'utf8').catch((error: NodeJS.ErrnoException) => {
+  async #entries(): Promise<Entry[]> {
+    const earlier = await this.#entriesIn(join(dirname(this.#snapshot), EARLIER_RECORD));
+    return [...earlier, ...(await this.#entriesIn(this.#path))];
+  }
+
+  async #entriesIn(path: string): Promise<Entry[]> {
+    const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return '';
       throw new ConfigError(`the record of earlier restores is unreadable: ${error.message}`);
     });
     return (text.match(/[^\r\n]+/g) ?? []).map((line) => {
       const [, revision, member = ''] = /^(\d{1,16}) (.*)$/.exec(line) ?? [];
       if (revision !== undefined) return { revision: Number(revision), member };
-      throw new ConfigError(`${this.#path} has a line that is not "REVISION MEMBER": correct or delete it`);
+      throw new ConfigError(`${path} has a line that is not "REVISION MEMBER": correct or delete it`);
     });
   }
 
@@ -54,17 +66,17 @@ export class RestoreRecord {
     return (await this.#entries()).reduce((highest, { revision }) => Math.max(highest, revision), 0);
   }
 
-  /** Only warns if it fails, because the member has been restored. A pipe gets no record. */
-  async add(revision: number, member: string): Promise<void> {
+  /** Only warns if it fails, because the member has been restored. A pipe gets no record. `isGiven`: by the operator. */
+  async add(revision: number, member: string, isGiven: boolean): Promise<void> {
     try {
       if (!(await stat(this.#snapshot).catch(() => undefined))?.isFile()) return;
       // The members of one cluster share a revision, but no member may get it twice.
       const earlier = (await this.#entries()).findLast(
         (one) => one.revision > revision || (one.revision === revision && one.member === member),
       );
-      if (earlier !== undefined)
+      if (isGiven && earlier !== undefined)
         warn(
-          `an earlier restore has continued at revision ${earlier.revision}. If that cluster has served the same clients, fencing tokens repeat: restore all members again, starting with --continue-at=auto`,
+          `an earlier restore has continued at revision ${earlier.revision}. If that cluster has served the same clients, fencing tokens repeat: restore all members again without --continue-at`,
         );
       await appendFile(this.#path, `${revision} ${member}\n`, { flush: true });
     } catch (error) {

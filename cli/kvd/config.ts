@@ -1,7 +1,6 @@
 // Validates the settings and converts them to the configuration of a node.
 
 import { relative } from 'node:path';
-import { REVISION_MARGIN } from '../../src/backup/continuation.js';
 import { type AutoCompaction, type InitialMember, isSecure, type NodeConfig, socketPathOf } from '../../src/config.js';
 import { ConfigError } from '../../src/errors.js';
 import { limits } from '../../src/limits.js';
@@ -490,10 +489,9 @@ export function toLogSettings(settings: Settings, warn = noWarnings): LogSetting
   return { level: level as LogLevel, outputs, rotation, format };
 }
 
-function forceBumpOf(read: Reader): Pick<NodeConfig, 'forceBumpRevision' | 'forceBumpsByClock'> {
-  if (read.text('force-new-cluster-bump-revision').toLowerCase() === 'auto')
-    return { forceBumpRevision: REVISION_MARGIN, forceBumpsByClock: true };
+function forceBumpOf(read: Reader): Pick<NodeConfig, 'forceBumpRevision'> {
+  if (read.text('force-new-cluster-bump-revision').toLowerCase() === 'auto') return {};
   const bump = read.atLeast('force-new-cluster-bump-revision', 0);
   if (bump > 2 ** 50) throw new ConfigError('--force-new-cluster-bump-revision is too large: the maximum is 2^50');
-  return { forceBumpRevision: bump || undefined };
+  return { forceBumpRevision: bump };
 }

@@ -91,8 +91,8 @@ export const FLAGS: readonly Flag[] = [
     [
       'force-new-cluster-bump-revision',
       'int or auto',
-      '0',
-      'With --force-new-cluster, skip this many revisions; auto skips all that may have been used. Otherwise lost revisions and fencing tokens are issued again.',
+      'auto',
+      'With --force-new-cluster, skip this many revisions; auto skips all that may have been used. With 0, lost revisions and fencing tokens are issued again.',
     ],
     [
       'unsafe-no-fsync',

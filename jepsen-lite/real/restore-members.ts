@@ -6,14 +6,14 @@ import type { RealCluster } from './cluster.js';
 import { projectFolder } from './project.js';
 
 /**
- * Kills all members and replaces their data with `kvctl backup restore`. Does not start them. Resolves to the revision
- * at which the restored cluster continues.
+ * Kills all members and replaces their data with `kvctl backup restore`. Does not start them. Resolves to the lowest
+ * revision at which the restored cluster may continue.
  */
 export async function restoreMembers(cluster: RealCluster, backup: string, flags: readonly string[]): Promise<number> {
   const { names, network, scheme, security } = cluster;
   await Promise.all(names.map((name) => cluster.kill(name)));
   const peerUrl = (name: string): string => `${scheme}://${network.peerAddress(name)}`;
-  let continuesAt = 0;
+  const proposals: number[] = [];
   for (const name of names) {
     const dataDir = cluster.dataDir(name);
     rmSync(dataDir, { recursive: true, force: true });
@@ -24,7 +24,7 @@ export async function restoreMembers(cluster: RealCluster, backup: string, flags
       `--initial-cluster=${names.map((one) => `${one}=${peerUrl(one)}`).join()}`,
       ...(security === undefined ? [] : [`--data-encryption-key-file=${security.dataKeyFile}`]),
     ]);
-    ({ continuesAt } = JSON.parse(stdout) as { continuesAt: number });
+    proposals.push((JSON.parse(stdout) as { continuesAt: number }).continuesAt);
   }
-  return continuesAt;
+  return Math.min(...proposals);
 }

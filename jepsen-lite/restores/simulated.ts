@@ -1,10 +1,11 @@
 // The restore workload on a simulated cluster, with clock steps, volume rollbacks, crashes and frozen clients.
 
 import { remoteSource } from '../../cli/changes/remote-source.js';
-import { Continuation } from '../../src/backup/continuation.js';
+import { automaticContinuation } from '../../src/backup/continuation.js';
 import { BackupRunner } from '../../src/backup/continuous/runner.js';
 import { MemoryStore } from '../../src/backup/repository/memory-store.js';
 import { Repository } from '../../src/backup/repository/repository.js';
+import { highestRevisionUsed, markRestored } from '../../src/backup/repository/restore-marks.js';
 import { openBackup } from '../../src/backup/repository/restore-point.js';
 import type { ConnectionOptions } from '../../src/client/index.js';
 import { sleep } from '../../src/runtime/sleep.js';
@@ -94,11 +95,12 @@ class SimulatedStage implements Stage {
     const { signal } = new AbortController();
     for (const name of applications.filter(() => this.random.float() < 0.4)) this.#freeze(name, FREEZE_MS_MAX);
     if (this.random.float() < 0.5) this.#freeze('backup', BACKUP_OUTAGE_MS_MAX);
-    const continuation = await Continuation.read(this.repository, { plan: JSON.stringify(point), member: '' }, signal);
-    const continueAt = continuation.revision;
+    // The run is too short for the clock's revision, so only the backup and its marks keep the tokens rising.
+    const known = { revision: await highestRevisionUsed(this.repository, signal), timeMs: 0 };
+    const { revision: continueAt } = automaticContinuation(known, EPOCH_MS, String);
     const open = async () => (await openBackup(this.repository, point, signal)).source;
     await restoreInPlace(this.#cluster, open, { continueAt });
-    await continuation.record(continueAt, signal);
+    await markRestored(this.repository, continueAt, { clusterId: 0n, memberId: 0n }, signal);
     return continueAt;
   }
 }

@@ -15,8 +15,8 @@ export interface Stage extends Pick<World, 'random' | 'nowMs' | 'sleep' | 'recor
   /** Injects a fault while the applications work. Resolves to its kind when it is over, or to undefined for none. */
   disturb(): Promise<string | undefined>;
   /**
-   * Kills all members, and restores them at the same addresses as `kvctl backup restore` does by default. Resolves to
-   * the revision at which the cluster continues.
+   * Kills all members, and restores them at the same addresses as `kvctl backup restore` does. Resolves to a
+   * revision between those of the old cluster and those of the new one.
    */
   restore(point: RestorePoint, applications: readonly string[]): Promise<number>;
 }

@@ -5,6 +5,9 @@ import { repeatable, type SnapshotSource } from '../../src/backup/snapshot-sourc
 import { SimDisk } from '../runtime/sim-disk.js';
 import type { SimCluster } from './cluster.js';
 
+/** What `kvctl` passes without flags, and without a record of earlier restores. */
+export const BY_DEFAULT: Partial<RestoreOptions> = { continuesByClock: { revision: 0, timeMs: 0 } };
+
 /** Kills a member, and gives it an empty disk. */
 export function emptyVolume(cluster: SimCluster, name: string): void {
   cluster.crash(name);

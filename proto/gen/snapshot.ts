@@ -142,6 +142,7 @@ export interface SnapshotHead {
   primaryUrlHashes: number[];
   abandoned: AbandonedRange[];
   missing: MissingPartition[];
+  completeRevision: number;
 }
 
 /** SnapshotHead as input to the encoder: omitted fields have their zero value. */
@@ -166,13 +167,14 @@ export interface SnapshotHeadInit {
   primaryUrlHashes?: readonly number[] | undefined;
   abandoned?: readonly AbandonedRangeInit[] | undefined;
   missing?: readonly MissingPartitionInit[] | undefined;
+  completeRevision?: number | undefined;
 }
 
 export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
   name: 'hexkeep.snapshot.v1.SnapshotHead',
-  fields: { revision: 'number', compactRevision: 'number', removedRevision: 'number', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', serverVersion: 'string', unconfirmed: 'bool', users: () => UserTable, grows: 'bool', limits: () => LimitTable, routing: () => SnapshotRouting, timeMs: 'number', sizes: [() => PartitionSize], quotaBytes: 'number', epoch: 'number', pairClusterIds: ['bigint'], primaryUrlHashes: ['number'], abandoned: [() => AbandonedRange], missing: [() => MissingPartition] },
+  fields: { revision: 'number', compactRevision: 'number', removedRevision: 'number', clusterId: 'bigint', memberId: 'bigint', partitions: 'number', serverVersion: 'string', unconfirmed: 'bool', users: () => UserTable, grows: 'bool', limits: () => LimitTable, routing: () => SnapshotRouting, timeMs: 'number', sizes: [() => PartitionSize], quotaBytes: 'number', epoch: 'number', pairClusterIds: ['bigint'], primaryUrlHashes: ['number'], abandoned: [() => AbandonedRange], missing: [() => MissingPartition], completeRevision: 'number' },
   empty(): SnapshotHead {
-    return { revision: 0, compactRevision: 0, removedRevision: 0, clusterId: 0n, memberId: 0n, partitions: 0, serverVersion: '', unconfirmed: false, users: undefined, grows: false, limits: undefined, routing: undefined, timeMs: 0, sizes: [], quotaBytes: 0, epoch: 0, pairClusterIds: [], primaryUrlHashes: [], abandoned: [], missing: [] };
+    return { revision: 0, compactRevision: 0, removedRevision: 0, clusterId: 0n, memberId: 0n, partitions: 0, serverVersion: '', unconfirmed: false, users: undefined, grows: false, limits: undefined, routing: undefined, timeMs: 0, sizes: [], quotaBytes: 0, epoch: 0, pairClusterIds: [], primaryUrlHashes: [], abandoned: [], missing: [], completeRevision: 0 };
   },
   encodeTo(m: SnapshotHeadInit, w: Writer): Writer {
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(8), m.revision);
@@ -203,6 +205,7 @@ export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
     }
     if (m.abandoned !== undefined) for (const v of m.abandoned) AbandonedRange.encodeTo(v, w.uint32(162).fork()).ldelim();
     if (m.missing !== undefined) for (const v of m.missing) MissingPartition.encodeTo(v, w.uint32(170).fork()).ldelim();
+    if (m.completeRevision !== undefined && m.completeRevision !== 0) writeNumber(w.uint32(200), m.completeRevision);
     return w;
   },
   encode(m: SnapshotHeadInit): Uint8Array {
@@ -287,8 +290,11 @@ export const SnapshotHead: Codec<SnapshotHead, SnapshotHeadInit> = {
         case 170:
           m.missing.push(MissingPartition.decodeFrom(r, r.uint32() + r.pos));
           break;
+        case 200:
+          m.completeRevision = readUint64(r);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,20,21]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,20,21,25]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.snapshot.v1.SnapshotHead');

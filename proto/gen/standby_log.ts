@@ -1,6 +1,7 @@
 // Generated from proto/standby_log.proto by scripts/generate-codec.mjs. Do not edit.
 import { type Codec, EMPTY, encodeMessage, fromSigned, fromUnsigned, Reader, readUint64, skipField, toSigned, toUnsigned, type Writer, writeNumber } from '../wire.js';
 import { FailoverState, type FailoverStateInit } from './standby.js';
+import { AbandonedRange, type AbandonedRangeInit } from './snapshot.js';
 import { TxnName, type TxnNameInit } from './txn.js';
 import { RoutingTable, type RoutingTableInit } from './routing.js';
 import { PartitionRegions, type PartitionRegionsInit } from './placement.js';
@@ -19,6 +20,7 @@ export interface StandbyRole {
   isDraining: boolean;
   bound: number;
   delivery: StandbyDelivery | undefined;
+  abandoned: AbandonedRange | undefined;
 }
 
 /** StandbyRole as input to the encoder: omitted fields have their zero value. */
@@ -36,13 +38,14 @@ export interface StandbyRoleInit {
   isDraining?: boolean | undefined;
   bound?: number | undefined;
   delivery?: StandbyDeliveryInit | undefined;
+  abandoned?: AbandonedRangeInit | undefined;
 }
 
 export const StandbyRole: Codec<StandbyRole, StandbyRoleInit> = {
   name: 'hexkeep.standby_log.v1.StandbyRole',
-  fields: { number: 'number', since: 'number', phase: 'number', revision: 'number', compactRevision: 'number', removedRevision: 'number', sourceClusterId: 'bigint', sourceIncarnationId: 'bigint', succession: 'bytes', failover: () => FailoverState, isDraining: 'bool', bound: 'number', delivery: () => StandbyDelivery },
+  fields: { number: 'number', since: 'number', phase: 'number', revision: 'number', compactRevision: 'number', removedRevision: 'number', sourceClusterId: 'bigint', sourceIncarnationId: 'bigint', succession: 'bytes', failover: () => FailoverState, isDraining: 'bool', bound: 'number', delivery: () => StandbyDelivery, abandoned: () => AbandonedRange },
   empty(): StandbyRole {
-    return { number: 0, since: 0, phase: 0, revision: 0, compactRevision: 0, removedRevision: 0, sourceClusterId: 0n, sourceIncarnationId: 0n, succession: EMPTY, failover: undefined, isDraining: false, bound: 0, delivery: undefined };
+    return { number: 0, since: 0, phase: 0, revision: 0, compactRevision: 0, removedRevision: 0, sourceClusterId: 0n, sourceIncarnationId: 0n, succession: EMPTY, failover: undefined, isDraining: false, bound: 0, delivery: undefined, abandoned: undefined };
   },
   encodeTo(m: StandbyRoleInit, w: Writer): Writer {
     if (m.number !== undefined && m.number !== 0) writeNumber(w.uint32(8), m.number);
@@ -58,6 +61,7 @@ export const StandbyRole: Codec<StandbyRole, StandbyRoleInit> = {
     if (m.isDraining === true) w.uint32(88).bool(m.isDraining);
     if (m.bound !== undefined && m.bound !== 0) writeNumber(w.uint32(96), m.bound);
     if (m.delivery !== undefined) StandbyDelivery.encodeTo(m.delivery, w.uint32(106).fork()).ldelim();
+    if (m.abandoned !== undefined) AbandonedRange.encodeTo(m.abandoned, w.uint32(114).fork()).ldelim();
     return w;
   },
   encode(m: StandbyRoleInit): Uint8Array {
@@ -111,8 +115,11 @@ export const StandbyRole: Codec<StandbyRole, StandbyRoleInit> = {
         case 106:
           m.delivery = StandbyDelivery.decodeFrom(r, r.uint32() + r.pos);
           break;
+        case 114:
+          m.abandoned = AbandonedRange.decodeFrom(r, r.uint32() + r.pos);
+          break;
         default:
-          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13]);
+          skipField(r, tag, [1,2,3,4,5,6,7,8,9,10,11,12,13,14]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.standby_log.v1.StandbyRole');

@@ -6,7 +6,13 @@
 import { createHash } from 'node:crypto';
 import { FactorSource, MemberRecords, Placement } from '../../proto/gen/placement.js';
 import { RoutingTable } from '../../proto/gen/routing.js';
-import type { SnapshotBlock, SnapshotHead, SnapshotMember, SnapshotPlacement } from '../../proto/gen/snapshot.js';
+import type {
+  AbandonedRange,
+  SnapshotBlock,
+  SnapshotHead,
+  SnapshotMember,
+  SnapshotPlacement,
+} from '../../proto/gen/snapshot.js';
 import type { EncryptionConfig } from '../config.js';
 import { isEtcdDataDir } from '../data-directory/data-directory.js';
 import {
@@ -28,8 +34,10 @@ import { formsOf, LockedDirectory } from '../storage/locked-directory.js';
 import type { LogStore } from '../storage/shared-log.js';
 import { Stamps } from '../storage/stamps.js';
 import { openStores, type Stores } from '../storage/stores.js';
+import type { KnownHistory } from './continuation.js';
 import { failingWithLog } from './offline/stopped-members.js';
 import { ContentDigest } from './restoring/content-digest.js';
+import { continueByClock } from './restoring/continue-by-clock.js';
 import { type Beginning, endOf, type RevisionOptions, SnapshotLoader } from './restoring/loader.js';
 import { type DataSizes, measure } from './restoring/measure.js';
 import { fullestOf, type MemberOptions, type RestorePlan, RestorePlanner } from './restoring/plan.js';
@@ -39,6 +47,11 @@ import { type SnapshotSource, withHead } from './snapshot-source.js';
 import { restoredState } from './standby/pairs.js';
 
 export interface RestoreOptions extends Founding, RevisionOptions, MemberOptions, SpaceCheckOptions {
+  /**
+   * Continues at the revision of the clock, in place of `bumpRevision` and `continueAt`. The value is what the records of
+   * earlier recoveries and the backup say.
+   */
+  readonly continuesByClock?: KnownHistory | undefined;
   /** Directory for the write-ahead log. Default: inside the data directory. */
   readonly walDir?: string | undefined;
   /** Encryption of the new data directory. */
@@ -59,7 +72,10 @@ export interface RestoreOptions extends Founding, RevisionOptions, MemberOptions
 
 export interface Restored {
   readonly identity: Identity;
+  /** The revision of the snapshot. */
   readonly revision: number;
+  /** The revision at which the cluster continues, unless it takes another member's proposal. */
+  readonly continuesAt: number;
   /** The partitions that have a group, and those of them that this member holds. */
   readonly partitions: readonly number[];
   readonly held: readonly number[];
@@ -91,7 +107,7 @@ export async function restore(file: SnapshotSource, given: RestoreOptions, on: R
     else checkRootIsKnown(head.users);
     // Check before locking too, so that no lock folder is created in a directory that is then rejected.
     await refuseMember(given, on.disk);
-    const options = resolved(given, head);
+    const options = { ...resolved(given, head), ...continuationOf(given, head, on) };
     const { compactRevision } = endOf(head, options).end;
     const planner = new RestorePlanner(head, options);
     const digest = new ContentDigest();
@@ -107,6 +123,20 @@ export async function restore(file: SnapshotSource, given: RestoreOptions, on: R
 }
 
 type Blocks = AsyncIterable<SnapshotBlock>;
+type PlannedOptions = RestoreOptions & { readonly proposedSkip?: AbandonedRange };
+
+/** Throws ConfigError if the clock is wrong. */
+function continuationOf(
+  given: RestoreOptions,
+  head: SnapshotHead,
+  { clock }: Runtime,
+): Pick<PlannedOptions, 'continueAt' | 'proposedSkip'> {
+  const { continuesByClock: recorded, initialCluster, warn } = given;
+  if (recorded === undefined) return {};
+  const { warning, ...continuation } = continueByClock(head, recorded, initialCluster.length === 1, clock.wallMs());
+  if (warning !== undefined) warn?.(warning);
+  return continuation;
+}
 
 interface PlannedSource {
   /** Complete once `blocks` have been read. */
@@ -173,7 +203,7 @@ async function missingFolders(paths: readonly string[], disk: Disk): Promise<str
   return [...missing].sort((a, b) => b.length - a.length);
 }
 
-async function restorePlanned(source: PlannedSource, given: RestoreOptions, on: Runtime): Promise<Restored> {
+async function restorePlanned(source: PlannedSource, given: PlannedOptions, on: Runtime): Promise<Restored> {
   const { disk } = on;
   const { dataDir, walDir } = given;
   const created = await missingFolders([...(walDir === undefined ? [] : [walDir]), `${dataDir}/member`], disk);
@@ -225,7 +255,7 @@ async function removeMember(directory: LockedDirectory): Promise<void> {
 
 async function fill(
   source: PlannedSource,
-  options: RestoreOptions,
+  options: PlannedOptions,
   on: Runtime,
   directory: LockedDirectory,
 ): Promise<Restored> {
@@ -247,23 +277,24 @@ async function fill(
 
 async function writeGroups(
   source: PlannedSource,
-  options: RestoreOptions,
+  options: PlannedOptions,
   { log, state }: Stores,
   on: Runtime,
 ): Promise<Restored> {
   const { digest, head, planner, plan } = source;
   const { layout, holders } = plan;
-  const { name, rootPassword, continueAt } = options;
+  const { name, rootPassword, continueAt, proposedSkip } = options;
   const held = layout.groups.filter((partition) => holders.get(partition)?.includes(name));
   const loader = new SnapshotLoader({ ...options, head, layout, held }, state);
   await loader.load(source.blocks);
   const rootHash = rootPassword === undefined ? undefined : await hashForRestore(rootPassword, digest.value, on);
   const users = head.users && rootHash !== undefined ? withRootHash(head.users, rootHash) : head.users;
   const origin = originOf(source, options, rootHash);
-  const continued = continueAt === undefined ? {} : { continuedAt: continueAt };
-  const identity = { ...foundingIdentity(options, origin), ...continued };
+  const continuedAt = proposedSkip?.until ?? continueAt;
+  const identity = { ...foundingIdentity(options, origin), continuedAt, proposedSkip };
   const { placement, members } = tablesOf(source, options, origin);
-  const { bytes, ...figures } = await loader.finish({ users, placement, members, failover: restoredState(head) });
+  const failover = restoredState(head);
+  const { bytes, revision, ...figures } = await loader.finish({ users, placement, members, failover });
   // The head of a source that was not measured may have no sizes.
   if (fullestOf(plan) <= planner.quotaBytes) checkQuota(bytes, planner.quotaBytes, false, options);
   await failingWithLog(log, async () => {
@@ -280,6 +311,8 @@ async function writeGroups(
   });
   return {
     ...figures,
+    revision: head.revision,
+    continuesAt: continuedAt ?? revision,
     identity,
     partitions: layout.groups,
     held,
@@ -328,7 +361,7 @@ async function withStores<T>(folder: string, runtime: Runtime, use: (stores: Sto
  * the original one, and from members restored from other contents or with other options, which would have different state
  * at the same log index.
  */
-function originOf(source: PlannedSource, options: RestoreOptions, rootHash: string | undefined): string {
+function originOf(source: PlannedSource, options: PlannedOptions, rootHash: string | undefined): string {
   const { digest, head, plan } = source;
   const { partitions, grows, bumpRevision, markCompacted, continueAt = head.revision } = options;
   const { placement, members } = tablesOf(source, options, '');
@@ -337,7 +370,12 @@ function originOf(source: PlannedSource, options: RestoreOptions, rootHash: stri
     Placement.encode(placement),
     MemberRecords.encode({ records: members }),
   ].map((table) => Buffer.from(table).toString('hex'));
-  const how = JSON.stringify([partitions, grows, bumpRevision, markCompacted, continueAt, rootHash, tables]);
+  const how = JSON.stringify([
+    ...[partitions, grows, bumpRevision, markCompacted, continueAt, rootHash, tables],
+    // A member without a proposal could serve before the cluster has skipped.
+    ...(options.proposedSkip === undefined ? [] : ['proposed']),
+    ...(head.completeRevision === 0 ? [] : endOf(head, options).abandoned),
+  ]);
   return createHash('sha256').update(digest.value).update(how).digest('hex').slice(0, 32);
 }
 

@@ -57,7 +57,9 @@ export const timelineLimits = {
   clockRevisionsPerMs: fixed(1_000, SAFETY),
   /** The clock reaches this in 2097. A later time is ignored, which bounds the loss if the data has no time. */
   clockRevisionMax: fixed(2 ** 51, SAFETY),
-  /** How far a recovery's clock may be behind the data's time, and ahead of it. A year is 0.35% of all revisions. */
+  /** How far a recovery's clock may be behind the data's time, and ahead of it. Twenty years are 7% of all revisions. */
   clockBehindMsMax: fixed(3_600_000, SAFETY),
-  clockAheadMsMax: fixed(366 * 86_400_000, SAFETY),
+  clockAheadMsMax: fixed(20 * 366 * 86_400_000, SAFETY),
+  /** Data that is older than this causes a warning, because the clock may be ahead. */
+  clockAheadWarningMs: fixed(366 * 86_400_000, SAFETY),
 } as const;

@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { Member } from '../../proto/gen/rpc.js';
+import type { AbandonedRange } from '../../proto/gen/snapshot.js';
 import { SLOTS } from '../../proto/slots.js';
 import { addressOf, type InitialMember, type NodeConfig } from '../config.js';
 import { ConfigError, CorruptionError, DAMAGE_REMEDY } from '../errors.js';
@@ -76,6 +77,8 @@ export interface Identity {
    * it. [compat:data]
    */
   readonly continuedAt?: number | undefined;
+  /** The revisions that a restored cluster skips at its first start, unless another member's proposal comes first. */
+  readonly proposedSkip?: AbandonedRange | undefined;
 }
 
 /** The settings that bootstrap a cluster. */
@@ -446,5 +449,6 @@ function parse(file: string, bytes: Uint8Array, config: InitialCluster): Identit
     ...(record.forcingBump === undefined ? {} : { forcingBump: record.forcingBump }),
     ...(record.forcingFloor === undefined ? {} : { forcingFloor: record.forcingFloor }),
     ...(record.continuedAt === undefined ? {} : { continuedAt: record.continuedAt }),
+    ...(record.proposedSkip === undefined ? {} : { proposedSkip: record.proposedSkip }),
   };
 }

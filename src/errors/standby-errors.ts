@@ -43,7 +43,7 @@ export const standbyErrors = {
   standbyDiverged: (reason: string): RpcError =>
     new RpcError(
       Code.dataLoss,
-      `hexkeep: standby: ${reason}, so copying cannot continue. This cluster may hold data that the source has lost. To keep the source's data, run "kvctl standby rejoin --source=URLS" here. To keep this cluster's, run "kvctl standby promote --force --mark-compacted" here`,
+      `hexkeep: standby: ${reason}, so copying cannot continue. This cluster may hold data that the source has lost. To keep the source's data, run "kvctl standby rejoin --source=URLS" here. To keep this cluster's, run "kvctl standby promote --force" here`,
     ),
   standbyBehind: (reason: string): RpcError =>
     new RpcError(

@@ -6,6 +6,7 @@ import { requireAuthentication } from '../auth/initial-root.js';
 import { MemberBackup, type MemberBackupSettings } from '../backup/continuous/member-backup.js';
 import { forceIfRequested } from '../backup/offline/force-new-cluster.js';
 import { applyPasswordReset } from '../backup/offline/password-reset.js';
+import { skipAtFirstStart } from '../backup/restoring/first-skip.js';
 import type { StandbySource } from '../backup/standby/follower.js';
 import { followPromotions } from '../backup/standby/roles.js';
 import { Standby } from '../backup/standby/standby.js';
@@ -412,15 +413,16 @@ class RunningNode implements Node {
 
   /** Serves clients once the node knows a leader and has published its name and client URLs. */
   async #join(system: Group, services: NodeServices, health: Health, checks: DivergenceChecker): Promise<void> {
-    const { clusterId, memberId, foundsRules: founds } = this.#identity;
+    const { clusterId, memberId, foundsRules: founds, proposedSkip } = this.#identity;
     const { name, routingRules, advertiseClientUrls } = this.#config;
     const runtime = this.#runtime;
+    const isStopping = (): boolean => this.#stopping !== undefined;
+    if (proposedSkip !== undefined) await skipAtFirstStart(services, proposedSkip, isStopping);
     if (this.#deps.standbyOf !== undefined) await this.#standby?.beginIfRestored(this.#deps.standbyOf.urls);
     await publishSelf(system, memberId, this.#config, runtime);
     // A member that serves has the cluster's incarnation and version on disk.
     await this.#host.transport.admission?.saving;
     await publishRegion(system, memberId, this.#config.region, runtime);
-    const isStopping = (): boolean => this.#stopping !== undefined;
     await waitUntilVoting(services.router, services.space, memberId, runtime, isStopping);
     if (this.#deps.standbyOf !== undefined) await this.#standby?.begin();
     if (routingRules !== undefined)

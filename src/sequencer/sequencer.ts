@@ -106,6 +106,16 @@ export class Sequencer {
     this.#leading = new WhileLeading(options.system, (term) => this.#begin(term)).restartWithRole(
       options.system.store.standby,
     );
+    options.system.store.standby.onChange(() => this.#followRole());
+  }
+
+  /** A restored cluster skips revisions with a role, whose entry also reserves them (A1). */
+  #followRole(): void {
+    const counter = this.#leading.now;
+    const { bound } = this.#options.system.store.standby.role;
+    if (counter?.isOpen !== true || counter.last >= bound) return;
+    counter.last = bound;
+    counter.bound = Math.max(counter.bound, bound);
   }
 
   /**
@@ -212,7 +222,7 @@ export class Sequencer {
   async #proposeBound(counter: Counter, bound: number): Promise<void> {
     await counter.term.log(CommandKind.raiseBound, packNumbers(bound));
     counter.term.check();
-    counter.bound = bound;
+    counter.bound = Math.max(counter.bound, bound);
   }
 }
 

@@ -98,6 +98,8 @@ export class Hub implements StreamHost, ReroutingHost {
   readonly #progressIntervalMs: number;
   readonly #progressTimer: Timer;
   readonly #rerouting: WatchRerouting;
+  /** The end of the last skip for which watches were cancelled. Later roles may repeat it. */
+  #cancelledUntil = 0;
 
   constructor(options: WatchHubOptions) {
     this.#router = options.router;
@@ -114,6 +116,7 @@ export class Hub implements StreamHost, ReroutingHost {
     options.router.system.store.onCompact((revision) => {
       for (const feed of this.#allFeeds) feed.advancePast(revision);
     });
+    options.router.system.store.standby.onChange(() => this.#cancelAbandoned());
     const checkIntervalMs = Math.max(1, this.#progressIntervalMs / PROGRESS_CHECKS);
     this.#progressTimer = options.runtime.timers.every(checkIntervalMs, () => this.#notifyProgress());
   }
@@ -182,6 +185,19 @@ export class Hub implements StreamHost, ReroutingHost {
       if (state === 'closed' || nextRevision >= revision || watcher.receiver.without?.includes(partition)) continue;
       feed.remove(watcher);
       watcher.receiver.compacted(watcher, revision);
+    }
+  }
+
+  /** Cancels the client watches that wait at a standby for a revision which its forced promotion has skipped. */
+  #cancelAbandoned(): void {
+    const { abandoned } = this.#router.system.store.standby.role;
+    if (abandoned === undefined || abandoned.until === this.#cancelledUntil) return;
+    this.#cancelledUntil = abandoned.until;
+    for (const watcher of [...this.#streams].flatMap(({ watchers }) => [...watchers])) {
+      const { feed, state, nextRevision } = watcher;
+      if (state === 'closed' || nextRevision <= abandoned.after || nextRevision >= abandoned.until) continue;
+      feed.remove(watcher);
+      watcher.receiver.compacted(watcher, abandoned.until);
     }
   }
 

@@ -36,7 +36,7 @@ export interface StreamHost {
   /** The open streams whose transport is full. Each stream adds and removes itself. */
   readonly blockedStreams: Set<Stream>;
   feedFor(key: Uint8Array, rangeEnd: Uint8Array, startRevision: number, without?: readonly number[]): Feed;
-  /** The first revision at or after this one that no restore has abandoned. */
+  /** The first revision at or after this one that no recovery has abandoned. */
   notAbandoned(revision: number): number;
   known(): number;
   revision(): number;

@@ -1,8 +1,10 @@
 // `backup restore`: creates a member's data directory from a continuous backup.
 
-import { Continuation, continuationAfter, type MemberRestore } from '../../../src/backup/continuation.js';
 import { fullId } from '../../../src/backup/repository/names.js';
+import type { Repository } from '../../../src/backup/repository/repository.js';
+import { highestRevisionUsed, markRestored } from '../../../src/backup/repository/restore-marks.js';
 import { type BackupTarget, type OpenedBackup, openBackup } from '../../../src/backup/repository/restore-point.js';
+import type { Restored } from '../../../src/backup/restore.js';
 import type { SnapshotSource } from '../../../src/backup/snapshot-source.js';
 import { messageOf } from '../../../src/errors.js';
 import { asBackupExit, type BackupSourceFlags, openRepository } from '../backup-target.js';
@@ -10,9 +12,15 @@ import type { Run } from '../command-spec.js';
 import { refuse } from '../exit.js';
 import { printsJson } from '../plain-output.js';
 import { formatTime, timeFlag } from '../point-in-time.js';
-import { automaticRestorePoint } from '../restore-record.js';
 import { warn, write, writeError } from '../text.js';
-import { hasSeveralMembers, type Opened, type RestoreFlags, restoreFrom } from './snapshot-restore.js';
+import {
+  bumpOf,
+  givenRevisionOf,
+  hasSeveralMembers,
+  type Opened,
+  type RestoreFlags,
+  restoreFrom,
+} from './snapshot-restore.js';
 
 interface Flags extends RestoreFlags, BackupSourceFlags {
   readonly fromSnapshot: string;
@@ -35,56 +43,36 @@ function targetOf({ history, fromSnapshot, toRevision, toTime }: Flags): BackupT
 }
 
 /** Members that are restored to different points would reject each other, so this refuses before any is written. */
-function checkRepeatable(
-  flags: Flags,
-  target: BackupTarget,
-  { range }: OpenedBackup,
-  continueAt: number | undefined,
-): void {
-  const isFixed = (target.revision !== undefined || FIXED_TIME.test(flags.toTime)) && flags.continueAt !== 'auto';
+function checkRepeatable(flags: Flags, target: BackupTarget, { range }: OpenedBackup): void {
+  const isFixed = target.revision !== undefined || FIXED_TIME.test(flags.toTime);
   if (!hasSeveralMembers(flags) || (isFixed && target.snapshot !== undefined)) return;
   const point =
     target.revision === undefined
       ? `--to-time=${formatTime(target.timeMs ?? range.end.timeMs)}`
       : `--to-revision=${target.revision}`;
-  const continuation = continueAt === undefined ? '' : ` --continue-at=${continueAt}`;
   refuse(
-    `all members must get the same state, and the backup may still grow: restore each of them with --from-snapshot=${fullId(range.full)} ${point}${continuation}`,
+    `all members must get the same state, and the backup may still grow: restore each of them with --from-snapshot=${fullId(range.full)} ${point}`,
   );
 }
 
-/** The revision at which the cluster continues. Undefined if --bump-revision decides it. */
-async function continuationOf(
-  { continueAt, bumpRevision }: Flags,
-  { revision, highest }: Continuation,
-  { range }: OpenedBackup,
-  dataDir: string,
-): Promise<number | undefined> {
-  if (continueAt === 'auto') return automaticRestorePoint({ revision: highest, timeMs: range.end.timeMs }, dataDir);
-  return bumpRevision > 0 ? undefined : continueAt || revision;
+/** The backup before the restore. */
+interface Backup {
+  readonly repository: Repository;
+  readonly highest: number;
 }
 
-function memberRestoreOf(flags: Flags, { snapshot, revision, timeMs }: BackupTarget, history: string): MemberRestore {
-  const cluster = [flags.initialClusterToken, ...flags.initialCluster.split(',').sort()];
-  return { plan: JSON.stringify([history, snapshot, revision, timeMs, cluster]), member: flags.name };
-}
-
-/** Records the restore in the target, and warns if its revisions may be issued twice. */
-async function record(flags: Flags, continuation: Continuation, continuesAt: number): Promise<void> {
-  const overlap = continuation.overlapAt(continuesAt);
-  const { repeated = continuesAt } = continuation;
-  if (overlap !== undefined) {
+/** Records the restore in the target, and warns if the revision that the operator has chosen was used before. */
+async function record(flags: Flags, { repository, highest }: Backup, restored: Restored): Promise<void> {
+  const { continuesAt, identity } = restored;
+  const isGiven = givenRevisionOf(flags) !== undefined || flags.bumpRevision !== 'auto';
+  if (isGiven && continuesAt < highest) {
     warn(
-      `the cluster continues at revision ${continuesAt}, but ${overlap}. Unless this member joins a cluster that was restored with the same flags, revisions and fencing tokens repeat: restart all clients, or restore without --continue-at and --bump-revision`,
-    );
-  } else if (repeated !== continuesAt && hasSeveralMembers(flags)) {
-    warn(
-      `this member has been restored to this point before, so this is a new cluster: restore the other members again too. To join the earlier cluster instead, restore this member with --continue-at=${repeated}`,
+      `the cluster continues at revision ${continuesAt}, but revision ${highest} has been used. Unless this member joins a cluster that was restored with the same flags, revisions and fencing tokens repeat: restart all clients, or restore without --continue-at and --bump-revision`,
     );
   }
-  await continuation.record(continuesAt, new AbortController().signal).catch((error: unknown) => {
+  await markRestored(repository, continuesAt, identity, new AbortController().signal).catch((error: unknown) => {
     warn(
-      `the member is restored, but that could not be recorded in the backup: ${messageOf(error)}. If you restore again before the backup has copied from this cluster, pass --continue-at=${continuationAfter(continuesAt)}`,
+      `the restore could not be recorded in the backup, so only the clock keeps the next one above it: ${messageOf(error)}`,
     );
   });
 }
@@ -94,14 +82,14 @@ export const restore: Run = async (context, [location = '']) => {
   const flags = context.options<Flags>();
   const target = targetOf(flags);
   const reached = { history: '', snapshot: '', time: '', revision: 0 };
-  let continuation: Continuation | undefined;
-  const open = async (dataDir: string): Promise<Opened> => {
+  let backup: Backup | undefined;
+  const open = async (): Promise<Opened> => {
     const { signal } = new AbortController();
     const repository = await openRepository(context, location);
     const opened = await openBackup(repository, target, signal);
-    continuation = await Continuation.read(repository, memberRestoreOf(flags, target, opened.history), signal);
-    const continueAt = await continuationOf(flags, continuation, opened, dataDir);
-    checkRepeatable(flags, target, opened, continueAt);
+    checkRepeatable(flags, target, opened);
+    const highest = await highestRevisionUsed(repository, signal);
+    backup = { repository, highest };
     const { history, range } = opened;
     const source: SnapshotSource = {
       async *blocks() {
@@ -114,18 +102,15 @@ export const restore: Run = async (context, [location = '']) => {
       },
       again: opened.source.again,
     };
-    return { source, continueAt };
+    return { source, recorded: async () => ({ revision: highest, timeMs: range.end.timeMs }) };
   };
   const restored = await restoreFrom(flags, open).catch((error: unknown) => {
     throw asBackupExit(error);
   });
-  const { revision: continuesAt, keys, leases, identity } = restored;
-  if (continuation !== undefined) await record(flags, continuation, continuesAt);
+  const { continuesAt, keys, leases, identity } = restored;
+  if (backup !== undefined) await record(flags, backup, restored);
   const clusterId = identity.clusterId.toString(16);
-  const revision = reached.revision + flags.bumpRevision;
+  const revision = reached.revision + bumpOf(flags);
   if (isJson) return write(`${JSON.stringify({ ...reached, revision, continuesAt, keys, leases, clusterId })}\n`);
   writeError(`it has every change that the backup had copied by ${reached.time}, up to revision ${reached.revision}\n`);
-  if (continuesAt > revision + 1) {
-    writeError(`revisions ${revision + 1} to ${continuesAt - 1} count as compacted (--continue-at=${continuesAt})\n`);
-  }
 };

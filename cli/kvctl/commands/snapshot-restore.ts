@@ -1,7 +1,6 @@
 // `snapshot restore`: creates the data directory for a member of a new cluster.
 
-import { stat } from 'node:fs/promises';
-import type { SnapshotBlock } from '../../../proto/gen/snapshot.js';
+import type { KnownHistory } from '../../../src/backup/continuation.js';
 import { placementText } from '../../../src/backup/first-layout.js';
 import { type Restored, restore as restoreInto } from '../../../src/backup/restore.js';
 import type { SnapshotSource } from '../../../src/backup/snapshot-source.js';
@@ -16,7 +15,7 @@ import { type DirectoryKeyFlags, directoryKeysOf, reportDirectoryKey } from '../
 import { Exit, ExitError, refuse } from '../exit.js';
 import { warnOfMissing } from '../missing-partitions.js';
 import { withProgress } from '../progress.js';
-import { automaticRestorePoint, RestoreRecord } from '../restore-record.js';
+import { RestoreRecord, withNeighbours } from '../restore-record.js';
 import { untilInterrupted } from '../signals.js';
 import { asExit, type KeyFlag, openSnapshot } from '../snapshot-file.js';
 import { fromUtf8, toUtf8, warn, writeError } from '../text.js';
@@ -32,7 +31,7 @@ export interface RestoreFlags extends DirectoryKeyFlags {
   readonly initialAdvertisePeerUrls: string;
   readonly partitions: number | 'auto';
   readonly routingRules: string;
-  readonly bumpRevision: number;
+  readonly bumpRevision: number | 'auto';
   readonly continueAt: number | 'auto';
   readonly markCompacted: boolean;
   readonly rootPasswordFile: string;
@@ -45,8 +44,8 @@ export interface RestoreFlags extends DirectoryKeyFlags {
 
 export interface Opened {
   readonly source: SnapshotSource;
-  /** See RestoreOptions. */
-  readonly continueAt?: number | undefined;
+  /** What the records of earlier restores and the backup say. Only a restore that uses the clock reads it. */
+  recorded(): Promise<KnownHistory>;
 }
 
 /** The value of --routing-rules that drops the snapshot's rules. */
@@ -55,9 +54,21 @@ const NO_RULES = 'none';
 export const hasSeveralMembers = ({ initialCluster }: RestoreFlags): boolean =>
   new Set(initialCluster.split(',').map((member) => member.split('=')[0])).size > 1;
 
+/** The revision of --continue-at, if it names one. */
+export const givenRevisionOf = ({ continueAt }: RestoreFlags): number | undefined =>
+  continueAt === 'auto' || continueAt === 0 ? undefined : continueAt;
+
+/** The number of --bump-revision, or 0 for `auto`. */
+export const bumpOf = ({ bumpRevision }: RestoreFlags): number => (bumpRevision === 'auto' ? 0 : bumpRevision);
+
+/** Scripts that pass every flag give --bump-revision=0 beside --continue-at, which then decides. */
+const usesClock = ({ bumpRevision, continueAt }: RestoreFlags): boolean =>
+  continueAt === 'auto' || (continueAt === 0 && bumpRevision === 'auto');
+
 /** Validates the command line before the snapshot is read. Throws ExitError. */
 function check(flags: RestoreFlags): void {
-  const { bumpRevision, markCompacted, continueAt } = flags;
+  const { markCompacted, continueAt } = flags;
+  const bumpRevision = bumpOf(flags);
   if (continueAt !== 'auto' && continueAt < 0) refuse(`--continue-at=${continueAt}: write 1 or more`);
   if (continueAt !== 0 && bumpRevision > 0)
     refuse('--continue-at and --bump-revision are mutually exclusive: give one');
@@ -110,6 +121,12 @@ const freeBytesIn = async (dataDir: string): Promise<number | undefined> => {
   return space?.sizeBytes ? space.availableBytes : undefined;
 };
 
+function reportRevisions({ revision, continuesAt, identity }: Restored): void {
+  if (continuesAt === revision) return;
+  const at = identity.proposedSkip === undefined ? continuesAt : `about ${continuesAt}, which its first start decides`;
+  writeError(`the cluster continues at revision ${at}; the skipped revisions count as compacted\n`);
+}
+
 function reportPartitions({ partitions, held, member: { zone, region } }: Restored): void {
   if (held.length === partitions.length) return;
   const flags = [zone && `--zone=${zone}`, region && `--region=${region}`].filter(Boolean).join(' ');
@@ -131,14 +148,13 @@ function reportPlacement({ placement, unmetPlacement }: Restored, { dropPlacemen
  * Restores any source as the flags say, with a progress bar, and reports the result on standard error. `open` is called
  * once the flags are known to be valid. Throws ExitError.
  */
-export async function restoreFrom(flags: RestoreFlags, open: (dataDir: string) => Promise<Opened>): Promise<Restored> {
+export async function restoreFrom(flags: RestoreFlags, open: () => Promise<Opened>): Promise<Restored> {
   check(flags);
   let signal: AbortSignal | undefined;
   try {
     const partitions = flags.partitions === 'auto' ? 0 : flags.partitions;
     if (partitions < 0) throw new ConfigError(`--partitions: ${partitions} is too small: write 1 or more`);
     const config = bootstrapConfigOf(flags);
-    const { bumpRevision, markCompacted } = flags;
     const grows = flags.partitions === 'auto' ? { grows: true } : {};
     const keys = await directoryKeysOf(flags);
     const encryption = keys && { keys: () => Promise.resolve(keys) };
@@ -150,8 +166,9 @@ export async function restoreFrom(flags: RestoreFlags, open: (dataDir: string) =
       partitions,
       ...grows,
       ...rules,
-      bumpRevision,
-      markCompacted,
+      bumpRevision: bumpOf(flags),
+      markCompacted: flags.markCompacted,
+      continueAt: givenRevisionOf(flags),
       rootPassword,
       dropsPlacement: flags.dropPlacementRules,
       memberZones: byMember('zone', flags.memberZones),
@@ -163,16 +180,18 @@ export async function restoreFrom(flags: RestoreFlags, open: (dataDir: string) =
       warn,
     };
     const runtime = createRealRuntime({ logLevel: 'error', logDestination: 'stderr' });
-    const { source, continueAt } = await open(config.dataDir);
+    const { source, recorded } = await open();
+    const continuesByClock = usesClock(flags) ? await withNeighbours(await recorded(), config.dataDir) : undefined;
     signal = untilInterrupted();
     const restored = await withProgress('Restoring', 'revisions', ({ update }) =>
-      restoreInto(source, { ...options, continueAt, signal, onProgress: update }, runtime),
+      restoreInto(source, { ...options, continuesByClock, signal, onProgress: update }, runtime),
     );
     const { identity, revision, leases } = restored;
-    const what = `revision ${revision}, keys ${restored.keys}, leases ${leases}, partitions ${identity.grows ? 'auto' : identity.partitions}`;
+    const what = `revision ${revision + bumpOf(flags)}, keys ${restored.keys}, leases ${leases}, partitions ${identity.grows ? 'auto' : identity.partitions}`;
     const who = `member ${identity.memberId.toString(16)} of the new cluster ${identity.clusterId.toString(16)}`;
     writeError(fromUtf8(`restored ${config.dataDir}: ${what}; ${who}\n`));
     if (keys !== undefined) reportDirectoryKey(keys);
+    reportRevisions(restored);
     reportPartitions(restored);
     if (restored.placement.length > 0) reportPlacement(restored, flags);
     warnOfMissing('the restored cluster', restored.missing);
@@ -185,51 +204,11 @@ export async function restoreFrom(flags: RestoreFlags, open: (dataDir: string) =
   }
 }
 
-/** A source whose first block has been read already. A pipe cannot be opened twice. */
-function resumed(
-  source: SnapshotSource,
-  first: SnapshotBlock | undefined,
-  rest: ReturnType<SnapshotSource['blocks']>,
-): SnapshotSource {
-  return {
-    async *blocks() {
-      try {
-        if (first) yield first;
-        yield* rest;
-      } finally {
-        await rest.return();
-      }
-    },
-    again: source.again,
-  };
-}
-
 export const restore: Run = async (context, [name = '']) => {
   const flags = context.options<RestoreFlags & KeyFlag & { readonly skipHashCheck: boolean }>();
   const record = new RestoreRecord(toUtf8(name));
-  const open = async (dataDir: string): Promise<Opened> => {
-    const source = await openSnapshot(name, flags);
-    if (flags.continueAt !== 'auto') return { source, continueAt: flags.continueAt || undefined };
-    const blocks = source.blocks();
-    const first = await blocks.next();
-    try {
-      const { revision = 0, timeMs = 0 } = first.value?.head ?? {};
-      // etcd's snapshots have no time.
-      const savedMs = timeMs || ((await stat(toUtf8(name)).catch(() => undefined))?.mtimeMs ?? 0);
-      const known = { revision: Math.max(revision, await record.highest()), timeMs: savedMs };
-      const continueAt = await automaticRestorePoint(known, dataDir);
-      if (hasSeveralMembers(flags))
-        refuse(`all members must continue at the same revision: restore each of them with --continue-at=${continueAt}`);
-      return { source: resumed(source, first.value ?? undefined, blocks), continueAt };
-    } catch (error) {
-      await blocks.return();
-      throw error;
-    }
-  };
-  const { revision } = await restoreFrom(flags, open);
-  if (flags.continueAt !== 0) return record.add(revision, toUtf8(flags.name));
-  if (flags.bumpRevision > 0) return;
-  warn(
-    `revisions after ${revision} and their fencing tokens will be issued again, and watches that saw them will miss changes. Restart all clients, or restore with --continue-at=auto`,
-  );
+  const recorded = async (): Promise<KnownHistory> => ({ revision: await record.highest(), timeMs: 0 });
+  const { continuesAt } = await restoreFrom(flags, async () => ({ source: await openSnapshot(name, flags), recorded }));
+  if (usesClock(flags) || flags.continueAt !== 0)
+    await record.add(continuesAt, toUtf8(flags.name), givenRevisionOf(flags) !== undefined);
 };

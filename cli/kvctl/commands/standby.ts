@@ -1,5 +1,5 @@
 import { type StandbyPromoteRequestInit, StandbyService, type StandbyStatus } from '../../../proto/gen/standby.js';
-import { REVISION_MARGIN } from '../../../src/backup/continuation.js';
+import { REVISION_MARGIN } from '../../../src/multiraft/clock-revision.js';
 import type { Run } from '../command-spec.js';
 import { Exit, ExitError, refuse } from '../exit.js';
 import { printsJson, writeLine } from '../plain-output.js';

@@ -7,6 +7,7 @@ import { consensusMutants } from './consensus.js';
 import { countersMutants } from './counters.js';
 import { disksMutants } from './disks.js';
 import { failoverMutants } from './failover.js';
+import { fencesMutants } from './fences.js';
 import { growthMutants } from './growth.js';
 import { joiningMutants } from './joining.js';
 import { linksMutants } from './links.js';
@@ -52,4 +53,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...failoverMutants,
   ...pairsMutants,
   ...probesMutants,
+  ...fencesMutants,
 ];

@@ -195,10 +195,13 @@ export async function runProcedure(scene: Scene): Promise<void> {
   scene.trace?.(`procedure: ${procedure.name}`);
   const what = `after ${procedure.name}`;
   const leases = await scene.leases(scene.client());
+  // A survivor cannot tell whether a partition has been idle since its last write, or has lost later ones.
+  const endsAt = (name: string): number[] => scene.router(name).inUse.map(({ store }) => store.revision);
+  const complete = procedure === forceNewCluster ? Math.min(...cluster.names.flatMap(endsAt)) : undefined;
   await procedure(scene);
   await scene.until(`the members are ready ${what}`, () => cluster.names.every((name) => cluster.isReady(name)));
   const client = scene.client();
-  await scene.expectHistory(what, client);
+  await scene.expectHistory(what, client, scene.history.revision, complete);
   scene.expect(`${what}: leases`, await scene.leases(client), leases);
   await scene.expectRevocations(what, client);
   if (procedure === downgrade) await client.call(UpgradeService.finish, {}, 'read');

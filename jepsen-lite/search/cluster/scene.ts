@@ -189,14 +189,18 @@ export class Scene {
     return new Timeline(this.#parts.workload.calls).mayBeCompactedAt(revision, { end: Infinity });
   }
 
-  /** Compares a cluster, which has the model's history up to `last`, with the model now and at earlier revisions. */
-  async expectHistory(what: string, client: Client, last = this.history.revision): Promise<void> {
+  /**
+   * Compares a cluster, which has the model's history up to `last`, with the model now and at earlier revisions. A
+   * recovery may have abandoned those after `complete`.
+   */
+  async expectHistory(what: string, client: Client, last = this.history.revision, complete = last): Promise<void> {
     this.expect(`${what}: keys`, await this.read(client), this.keysAt(last));
     const all = this.history.between(1, last);
     for (let i = 0; i < COMPARED_REVISIONS; i++) {
       const revision = all.at(-this.dice.scale(1, all.length + 1))?.revision ?? 1;
       const found = await this.read(client, revision).catch((error: unknown) => {
-        if (!errors.compacted.is(error) || !this.mayBeCompactedAt(revision + 1)) throw error;
+        const mayBeRefused = revision > complete || this.mayBeCompactedAt(revision + 1);
+        if (!errors.compacted.is(error) || !mayBeRefused) throw error;
       });
       if (found !== undefined) this.expect(`${what}: keys at revision ${revision}`, found, this.keysAt(revision));
     }

@@ -39,7 +39,7 @@ export function recoveryOfActive(pair: Pair, archive: Archive): Way {
     pair.disturb();
     pair.goBack(active, way.epoch);
     await way.run();
-    if (!active.isWritable) await promote(active, { ...FORCE, markCompacted: true });
+    if (!active.isWritable) await promote(active, FORCE);
     else if (needsPromotion) await promoteRestored(pair);
   };
   return { ...way, run };

@@ -5,7 +5,7 @@ import {
   type StandbyPromoteResponse,
   StandbyService,
 } from '../../../proto/gen/standby.js';
-import { REVISION_MARGIN } from '../../../src/backup/continuation.js';
+import { REVISION_MARGIN } from '../../../src/multiraft/clock-revision.js';
 import { differenceFromSource, haveSameLayout } from '../../sim/standby.js';
 import type { Scene } from '../library/scene.js';
 import { Dice } from '../model/profile.js';
@@ -17,6 +17,7 @@ import type { Site } from './site.js';
 /** Time for every client to reconnect to a cluster, and to ask for its role. */
 export const DISCOVERY_MS = 3_000;
 
+/** What `kvctl standby promote --force` sends. */
 export const FORCE: StandbyPromoteRequestInit = { force: true, bumpRevision: REVISION_MARGIN, bumpByClock: true };
 
 export const promote = (site: Site, request: StandbyPromoteRequestInit): Promise<StandbyPromoteResponse> =>

@@ -71,7 +71,7 @@ export function forcedPromotion(pair: Pair): Way {
     apps.traffic.burst();
     await scene.sleep(scene.random.below(scene.pick([30, 1_000])));
     if (scene.chance(0.6)) lost.switchOff();
-    const request = { ...FORCE, markCompacted: scene.chance(0.5) };
+    const request = { ...FORCE, markCompacted: scene.chance(0.15) };
     if (scene.chance(0.15))
       await Promise.all([pair.insist(() => promote(standby, request)), pair.crash(standby, scene.pick([5, 20]))]);
     else await checkReport(pair, await promote(standby, request));

@@ -1,11 +1,10 @@
 // The procedures of docs/guide/recovery.md that replace the data of one cluster.
 
 import { buffer } from 'node:stream/consumers';
-import { automaticContinuation, REVISION_MARGIN } from '../../../src/backup/continuation.js';
 import { withStoppedMembers } from '../../../src/backup/offline/stopped-members.js';
 import { encodeSnapshot } from '../../../src/backup/snapshot-file.js';
 import { combined } from '../../runtime/sim-disk.js';
-import { restoreInPlace } from '../../sim/restore-in-place.js';
+import { BY_DEFAULT, restoreInPlace } from '../../sim/restore-in-place.js';
 import { openFile } from '../../sim/saved-data.js';
 import type { Scene } from '../library/scene.js';
 import { difference } from '../model/difference.js';
@@ -15,16 +14,15 @@ import type { Site } from './site.js';
 
 /** `standbyOf`: the members start with that flag. */
 export async function restore(scene: Scene, site: Site, saved: SavedData, standbyOf?: Site): Promise<void> {
-  // The record of earlier restores is lost with the machines.
-  const { revision: continueAt } = automaticContinuation(saved, wallMsAt(site), String);
   site.standbyOf = standbyOf;
-  await restoreInPlace(site, saved.open, { continueAt });
+  // The record of earlier restores is lost with the machines.
+  await restoreInPlace(site, saved.open, BY_DEFAULT);
   await site.switchOn();
   scene.expect(standbyOf === undefined || !site.isWritable, `${site.names} serves after a restore with --standby-of`);
   scene.expect(site.epoch >= saved.epoch, `a restore has lowered the epoch from ${saved.epoch} to ${site.epoch}`);
   if (saved.rides === undefined) return;
   const { kvs } = await site.command(({ kv }) => kv.prefix(RIDES, { serializable: !site.isWritable }));
-  const restored = kvs.filter(({ modRevision }) => modRevision <= continueAt);
+  const restored = kvs.filter(({ modRevision }) => modRevision <= saved.revision);
   const found = difference(restored, saved.rides);
   scene.expect(found === undefined, `the restored rides${found}`);
 }
@@ -57,7 +55,7 @@ export async function forceNewCluster(scene: Scene, site: Site): Promise<void> {
   const lost = site.names.filter((name) => name !== survivor);
   site.switchOff();
   for (const name of lost) site.forget(name);
-  site.reconfigure({ forceNewCluster: true, forceBumpRevision: REVISION_MARGIN, forceBumpsByClock: true });
+  site.reconfigure({ forceNewCluster: true });
   if (scene.chance(0.2)) {
     void site.start(survivor);
     await scene.sleep(scene.random.float() * 30);

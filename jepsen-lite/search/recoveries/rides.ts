@@ -10,6 +10,8 @@ export class Rides {
   readonly failures: string[] = [];
   /** The acknowledged rides that were lost when the cluster last went back in time. */
   lost: readonly string[] = [];
+  /** The revision of each acknowledged ride, also of the lost ones, by key. */
+  readonly revisions = new Map<string, number>();
   readonly #scene: Scene;
   /** The scene's IDs of the acknowledged rides that must still exist, by key. */
   readonly #written = new Map<string, number>();
@@ -26,8 +28,15 @@ export class Rides {
   async attempt({ kv }: RegionalClient, options: CallOptions = {}): Promise<void> {
     const id = this.#scene.nextId();
     this.#scene.operations++;
-    await kv.put(RIDES + id, '', options);
+    const { revision } = await kv.put(RIDES + id, '', options);
+    this.revisions.set(RIDES + id, revision);
     this.#written.set(RIDES + id, id);
+  }
+
+  /** The revisions of the acknowledged rides that are missing from `stored`, in order. */
+  lostRevisions(stored: readonly string[]): number[] {
+    const kept = new Set(stored);
+    return [...this.revisions].flatMap(([key, revision]) => (kept.has(key) ? [] : [revision])).sort((a, b) => a - b);
   }
 
   /** Only rides that began before the scene's ID `lostBefore` may be missing from `stored`. */

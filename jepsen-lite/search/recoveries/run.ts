@@ -1,5 +1,5 @@
 // The `recoveries` search world: applications keep running while their cluster goes back in time, several times in a row.
-// What they held must end, tokens must rise, and every cell must be served again. A switchover must lose, repeat and end
+// What they held must end, tokens must rise, watches must fail, and every cell must be served again. A switchover must lose, repeat and end
 // nothing, and neither must anything that happens to the standby or to a copy.
 
 import { DIVERGED_RETRY_MS } from '../../../src/backup/standby/follower.js';
@@ -19,6 +19,7 @@ import { changeLayout } from './layout-changes.js';
 import { Pair } from './pair.js';
 import { PairChecks } from './pair-checks.js';
 import { PairWays } from './pair-ways.js';
+import { checkPlainWatchers } from './plain-watchers.js';
 import { Probes } from './probes.js';
 import { RIDES } from './rides.js';
 import { ABANDONED, saveData } from './saved.js';
@@ -208,11 +209,11 @@ class Run {
     rides.failures.length = 0;
     await this.#apps.rideWithEachClient();
     this.#scene.expect(rides.failures.length === 0, `rides fail after ${after}: ${rides.failures}`);
-    const { kvs } = await (this.#pair?.active ?? this.#clusters.cluster).command(({ kv }) => kv.prefix(RIDES));
-    rides.check(
-      after,
-      kvs.map(({ key }) => textOf(key)),
-    );
+    const active = this.#pair?.active ?? this.#clusters.cluster;
+    const { kvs } = await active.command(({ kv }) => kv.prefix(RIDES));
+    const stored = kvs.map(({ key }) => textOf(key));
+    rides.check(after, stored);
+    await checkPlainWatchers(this.#scene, active, rides.lostRevisions(stored), after);
   }
 
   /** A stall of the cluster in charge that outlasts a client's first query. */
@@ -250,6 +251,8 @@ class Run {
     };
     await this.#perform({ ...way, run: runAndNote });
     for (const fares of apps.fares) fares.forget();
+    // No procedure has told the watchers of these rides.
+    if (loses === 'tokens') apps.rides.revisions.clear();
     await scene.cluster.world.until(`what was held ends after ${name}`, NOTICE_MS, () => !held.some((one) => one.held));
     const stored = await this.#step(`the recovery from ${name}`, () =>
       apps.revoke(endedLeases).then(() => apps.settle()),

@@ -9,6 +9,7 @@ import { randomBytes } from '../../auth/passwords.js';
 import type { NodeConfig } from '../../config.js';
 import { formatOf, type Identity, writeIdentity } from '../../data-directory/member-identity.js';
 import { ConfigError, invariant } from '../../errors.js';
+import { REVISION_MARGIN } from '../../multiraft/clock-revision.js';
 import { giveUp } from '../../multiraft/replica/reconcile.js';
 import { EARLIER_RELEASE, LEGACY_DIRECTORY, versionWith } from '../../multiraft/transport/lineage.js';
 import { getCounters } from '../../mvcc/format/state-records.js';
@@ -136,9 +137,11 @@ class Forcing {
     const clusterVersion = versionWith(incarnation, formatOf(identity));
     const lineage = { ...known, incarnation, clusterVersion, formerIncarnation: 0n };
     const members = [{ memberId, peerUrls: this.#config.advertisePeerUrls }];
-    const forcingBump = this.#config.forceBumpRevision || undefined;
-    const forcingFloor = this.#config.forceBumpsByClock ? this.#automaticFloor(found) : undefined;
-    await this.#record({ forcing: 'applying', forcingBump, forcingFloor, lineage, members, changed: true });
+    const { forceBumpRevision, forceBumpsByClock = forceBumpRevision === undefined } = this.#config;
+    const forcingBump = forceBumpsByClock ? REVISION_MARGIN : forceBumpRevision || undefined;
+    const forcingFloor = forceBumpsByClock ? this.#automaticFloor(found) : undefined;
+    const skips = { forcingBump, forcingFloor, proposedSkip: undefined };
+    await this.#record({ forcing: 'applying', ...skips, lineage, members, changed: true });
   }
 
   /** Reads only the stored states, because applying the logs would change them before a refusal. */
@@ -147,7 +150,7 @@ class Forcing {
     times.load((found.get(systemGroupOf(this.#identity)) as StoppedReplica).state);
     const stored = Math.max(...[...found.values()].map(({ state }) => getCounters(state).revision));
     const { revision, warning } = automaticContinuation(
-      { revision: stored, timeMs: times.last?.latestMs ?? 0 },
+      { revision: Math.max(stored, this.#identity.continuedAt ?? 0), timeMs: times.last?.latestMs ?? 0 },
       this.#runtime.clock.wallMs(),
       (at) => `--force-new-cluster-bump-revision=${at - stored}`,
     );
@@ -186,7 +189,7 @@ class Forcing {
   }
 
   /** The revisions that the new cluster skips. A standby skips none, because its source's next changes need them. */
-  #skippedIn({ revision, system }: SurvivingData): AbandonedRange | undefined {
+  #skippedIn({ revision, completeRevision, system }: SurvivingData): AbandonedRange | undefined {
     if (system.standby.isReadOnly) return undefined;
     const { forcingBump = 0, forcingFloor = 0 } = this.#identity;
     // An interrupted attempt may have reached the floor. A bump on top would pass the revisions of the next recovery.
@@ -194,9 +197,9 @@ class Forcing {
     const skips = until > revision || until === forcingFloor;
     const message = skips
       ? 'the skipped revisions count as compacted, so running clients read their keys again'
-      : 'lost revisions and their fencing tokens will be issued again, and watches that saw them will miss changes; restart all clients. --force-new-cluster-bump-revision=auto prevents this';
+      : 'lost revisions and their fencing tokens will be issued again, and watches that saw them will miss changes; restart all clients';
     this.#runtime.logger.warn({ revision, continuesAt: until }, message);
-    return skips ? { after: revision, until } : undefined;
+    return skips ? { after: completeRevision, until } : undefined;
   }
 
   /** Whether the state can be used as it is. Replicas of several partitions may end at different moments. */

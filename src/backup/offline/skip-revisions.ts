@@ -20,7 +20,7 @@ export async function skipRevisions(
     if (state === system && range.until > range.after) {
       const abandoned = new AbandonedRevisions();
       abandoned.load(state);
-      abandoned.store(batch, [...abandoned.ranges, range]);
+      abandoned.add(batch, range);
     }
     await state.write(batch);
     await state.sync();

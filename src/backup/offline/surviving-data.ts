@@ -118,6 +118,12 @@ export class SurvivingData {
     return Math.max(...[...this.stores.values()].flatMap((store) => [store.revision, store.compactRevision]));
   }
 
+  /** The last revision up to which no partition has lost a change. Their logs may end at different moments. */
+  get completeRevision(): number {
+    const ends = partitionsInUse(this.#identity.partitions, this.table).map((group) => this.#logEnds.get(group) ?? 0);
+    return Math.max(1, Math.min(...ends));
+  }
+
   /** The partitions that are in use, but have no replica. */
   get missing(): number[] {
     return partitionsInUse(this.#identity.partitions, this.table).filter((partition) => !this.stores.has(partition));
@@ -159,7 +165,7 @@ export class SurvivingData {
   /** Yields everything that the replicas have, as a snapshot. */
   async *blocks(): Blocks {
     const { clusterId, memberId, partitions: count } = this.#identity;
-    const { revision, table, system } = this;
+    const { revision, completeRevision, table, system } = this;
     const view = new RoutingView(count, table);
     const partitions = [...this.stores.keys()].filter((group) => group !== SYSTEM_GROUP);
     invariant(partitions.length > 0, 'a snapshot needs at least one partition');
@@ -177,6 +183,7 @@ export class SurvivingData {
         grows: table.leaseHomes > 0,
         serverVersion: VERSION,
         unconfirmed: true,
+        completeRevision: completeRevision < revision ? completeRevision : 0,
         ...headTablesOf(system, count, table),
         timeMs: Math.floor(this.#runtime.clock.wallMs()),
       };

@@ -125,7 +125,8 @@ export class Rescue {
     for await (const { head, leases, events } of this.#data.blocks()) {
       const kept = events.filter(({ kv }) => !this.#omitted.has(toName(kv?.key ?? EMPTY)));
       if (head === undefined && leases.length + kept.length === 0) continue;
-      yield { head: head && { ...head, compactRevision: head.revision, users: this.#users }, leases, events: kept };
+      const rescued = head && { ...head, compactRevision: head.revision, completeRevision: 1, users: this.#users };
+      yield { head: rescued, leases, events: kept };
     }
   }
 

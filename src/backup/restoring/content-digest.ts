@@ -15,6 +15,8 @@ const OF_THE_SAVING: Partial<SnapshotHead> = {
   timeMs: 0,
   removedRevision: 0,
   unconfirmed: false,
+  // It is part of the IDs only if the restore skips revisions.
+  completeRevision: 0,
   sizes: [],
   quotaBytes: 0,
   // No log entry depends on these, and a member that kvctl 0.4.0 restores must get the same IDs. [compat:peer]

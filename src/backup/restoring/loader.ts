@@ -11,6 +11,7 @@ import { ttlSecondsOf } from '../../mvcc/format/snapshot-lease.js';
 import { changeBytes } from '../../mvcc/format/state-records.js';
 import { ownerOf } from '../../mvcc/state-machine-types.js';
 import { type HistoryEnd, HistoryWriter } from '../../mvcc/state-transfer.js';
+import { withRange } from '../../mvcc/tables/abandoned-revisions.js';
 import { leaseRangeOf } from '../../mvcc/tables/lease-ranges.js';
 import { CREATION_TERM } from '../../placement/replicas/partition-groups.js';
 import type { ConfState } from '../../raft/raft-types.js';
@@ -42,11 +43,15 @@ export interface RevisionOptions {
    */
   readonly markCompacted: boolean;
   /**
-   * The revision at which the cluster continues, instead of `bumpRevision`. The revisions between the snapshot's and
-   * this one count as compacted, and older history stays readable.
+   * The revision at which the cluster continues, instead of `bumpRevision`. The revisions between the snapshot's last
+   * complete one and this one count as compacted, and older history stays readable.
    */
   readonly continueAt?: number | undefined;
 }
+
+/** The last revision up to which the snapshot has the changes of all partitions. */
+export const completeRevisionOf = ({ revision, completeRevision, missing }: SnapshotHead): number =>
+  Math.max(1, Math.min(completeRevision || revision, ...missing.map(({ after }) => after)));
 
 /** The revisions of the new cluster. Throws ConfigError. */
 export function endOf(head: SnapshotHead, options: RevisionOptions): { end: HistoryEnd; abandoned: AbandonedRange[] } {
@@ -61,7 +66,8 @@ export function endOf(head: SnapshotHead, options: RevisionOptions): { end: Hist
     throw new ConfigError(`--continue-at=${revision} is below the restored revision, ${head.revision}`);
   }
   const compactRevision = markCompacted ? revision : head.compactRevision;
-  const ranges = [...head.abandoned, { after: head.revision, until: revision }];
+  const after = revision > head.revision ? completeRevisionOf(head) : revision;
+  const ranges = withRange(head.abandoned, { after, until: revision });
   return {
     end: { revision, compactRevision, removedRevision: head.removedRevision, revisionBound: revision },
     abandoned: ranges.filter(({ after, until }) => until > Math.max(after, compactRevision)),

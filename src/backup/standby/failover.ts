@@ -141,14 +141,18 @@ export class Failover {
     });
   }
 
-  /** Promotes a standby that may lack writes. Its next write gets a revision above `revision`. */
+  /** Promotes a standby that may lack writes. Its next write gets a revision above `revision`, and skipped ones count as compacted. */
   force(revision: number, compactRevision: number, detached: boolean): Promise<void> {
     return this.exclusively(async () => {
       const promoted = promotedState(this.role, true, this.#copier.hasDiverged);
       // A restored standby has refused clients only because its data was old.
       const hasServed = promoted.hasServed && !isRestoredStandby(this.state);
       const failover = detached ? { ...promoted, ...DETACHED, hasServed } : promoted;
-      await this.#copier.roles.promote({ revision, compactRevision, failover });
+      const { revision: own, state } = this.role;
+      // The clients of the other cluster have seen other changes at the revisions after the fork.
+      const after = state.superseded && state.forkRevision > 0 ? Math.min(own, state.forkRevision) : own;
+      const abandoned = revision > own ? { after, until: revision } : undefined;
+      await this.#copier.roles.promote({ revision, compactRevision, abandoned, failover });
     });
   }
 

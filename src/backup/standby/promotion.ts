@@ -98,10 +98,8 @@ export async function promoteByForce(
   if (detach) return { revision, warning: IS_DETACHED };
   const advice =
     bumpRevision === 0 && !bumpByClock
-      ? ' Later revisions and their fencing tokens may be issued again, and watches that saw them may miss changes, so restart those clients. Promoting with --bump-revision=auto --mark-compacted prevents this.'
-      : markCompacted
-        ? ''
-        : ` Watches of etcd clients that saw later revisions may miss changes: run "kvctl compact ${revision}", and restart those clients.`;
+      ? ' No revisions were skipped, so later ones and their fencing tokens may be issued again, and watches that saw them may miss changes. Restart those clients.'
+      : '';
   const note = warning === undefined ? '' : ` Note that ${warning}.`;
   return { revision, warning: `The forced promotion ${loss}${advice}${note}` };
 }
@@ -163,7 +161,7 @@ export async function promoteWhenCaughtUp(
   const run = (signal: AbortSignal) => follower.withControl(signal, (...connected) => check.run(...connected, signal));
   const activity = await runWithin(run, promotionTimeoutMs(request), runtime.timers).catch((error: unknown) => {
     throw errors.standbyRejected(
-      `not promoted: ${check.missing} (${messageOf(error)}). If the source is gone for good, use --force, which ${possibleLoss(follower)} Add --mark-compacted if its clients keep running${check.fenceNote}`,
+      `not promoted: ${check.missing} (${messageOf(error)}). If the source is gone for good, use --force, which ${possibleLoss(follower).replace(/\.$/, '')}${check.fenceNote}`,
     );
   });
   if (activity !== undefined)

@@ -1,6 +1,7 @@
 // Changes whether a cluster serves or follows (rules Y5 and Y6 of docs/design/rules.md). One entry of the first partition
 // decides a change, and the other groups then log the same entry.
 
+import type { AbandonedRange } from '../../../proto/gen/snapshot.js';
 import type { FailoverStateInit } from '../../../proto/gen/standby.js';
 import { StandbyRole, type StandbyRoleInit } from '../../../proto/gen/standby_log.js';
 import type { ClusterIdentity } from '../../../proto/identity.js';
@@ -22,6 +23,8 @@ export interface Promotion {
   /** The next write gets a revision above this one. */
   readonly revision: number;
   readonly compactRevision: number;
+  /** The revisions at which clients may have seen changes that this cluster lacks. */
+  readonly abandoned?: AbandonedRange | undefined;
   readonly succession?: Succession | undefined;
   /** It is stored only from cluster version 9 on. */
   readonly failover?: FailoverStateInit | undefined;
@@ -39,9 +42,12 @@ const bytesOf = (succession: Succession | undefined): Uint8Array =>
 /** Only the first partition and the system group take a role's revision. Another partition may have writes in flight. */
 const forPartition = (role: StandbyRole): Uint8Array => StandbyRole.encode({ ...role, revision: 0, bound: 0 });
 
-/** Demotes a cluster that has never had a role. Any member may propose it, and its leader then drains the other groups. */
-export function proposeFirstDemotion(partition: GroupHandle, failover: FailoverStateInit): Promise<void> {
-  const role = { number: 1, since: 1, phase: StandbyPhase.following, failover, isDraining: true };
+/**
+ * Demotes a cluster that has never served. Any member may propose it, and its leader then drains the other groups. The
+ * entry is ignored unless `last` is the number of the partition's role.
+ */
+export function proposeFirstDemotion(partition: GroupHandle, last: number, failover: FailoverStateInit): Promise<void> {
+  const role = { number: last + 1, since: last + 1, phase: StandbyPhase.following, failover, isDraining: true };
   return proposeTo(partition, CommandKind.standbyRole, StandbyRole.encode(role));
 }
 
@@ -69,7 +75,7 @@ export class Roles {
   }
 
   /** Makes the cluster writable. It also takes back a demotion. An unavailable partition does not prevent it. */
-  promote({ revision, compactRevision, succession, failover }: Promotion): Promise<void> {
+  promote({ revision, compactRevision, abandoned, succession, failover }: Promotion): Promise<void> {
     return this.#log.exclusively(async () => {
       const { phase, isReadOnly } = this.#standby;
       if (phase === StandbyPhase.loading) throw errors.standbyRejected('the first load is not complete');
@@ -82,7 +88,7 @@ export class Roles {
       const delivery = this.#standby.role.isDraining
         ? this.#standby.role.delivery
         : { ...deliveryOf(store), revision: 0 };
-      const change = { revision: at, compactRevision, succession: bytesOf(succession), failover, delivery };
+      const change = { revision: at, compactRevision, abandoned, succession: bytesOf(succession), failover, delivery };
       if (this.#hasRoles) await this.#enter(StandbyPhase.promoted, change);
       else await this.#logStep(CommandKind.standbyPromote, at, compactRevision, succession);
       await this.#align();

@@ -39,7 +39,7 @@ const DIVERGED =
 const SUPERSEDED =
   'the other cluster was promoted in place of this one, or a rejoin is unfinished. This cluster may have writes that the other lacks: run "kvctl standby rejoin" here';
 const RESTORED =
-  'this cluster was restored and started with --standby-of, so it is read-only. To follow the source, run "kvctl standby rejoin --source=URLS" here. To replace a lost source, run "kvctl standby promote --force --mark-compacted" here';
+  'this cluster was restored and started with --standby-of, so it is read-only. To follow the source, run "kvctl standby rejoin --source=URLS" here. To replace a lost source, run "kvctl standby promote --force" here';
 const ALREADY_SERVED =
   'This restored cluster already served, so its revisions and history are unchanged. The clients of its pair now move to it: keep the other cluster switched off, or rejoin it.';
 const SOURCE_SUPERSEDED =

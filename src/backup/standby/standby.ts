@@ -99,9 +99,11 @@ export class Standby {
       if (clusterVersion < OLDEST_CLUSTER_VERSION) return AGAIN;
       const mayHaveServed = [...memberTable.members.values()].some(({ clientURLs }) => clientURLs.length > 0);
       if (mayHaveServed || standingOf(system.store) !== Standing.RESTORED) return undefined;
+      const last = standby.role.number;
       // A snapshot has no secret for tokens. The first login would log one, but a standby refuses that entry.
       if (users.enabled && users.secret.length === 0) await auth.enable();
-      await proposeFirstDemotion(this.#partition, restoredStandbyState(standby.failover, sourceUrls));
+      const state = restoredStandbyState(standby.failover, sourceUrls);
+      await proposeFirstDemotion(this.#partition, last, state);
       // The partition's leader tells the system group, which then no longer counts as restored.
       return AGAIN;
     };

@@ -77,6 +77,7 @@ function takeRole(state: StandbyState, payload: Uint8Array): void {
   counters.revision = Math.max(counters.revision, role.revision);
   counters.removedRevision = Math.max(counters.removedRevision, role.removedRevision);
   compact(state, role.compactRevision);
+  if (role.abandoned !== undefined) registry.abandoned.add(batch, role.abandoned);
   // G5: another load discards writes.
   if (phase === StandbyPhase.loading) idempotency.forget(appliedIndex);
   // F8: the other cluster may have renewed the leases.

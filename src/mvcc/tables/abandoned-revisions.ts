@@ -1,5 +1,5 @@
-// The revisions that restores have skipped, stored in the system group's state (docs/design/backup.md). Clients may
-// have seen them in the cluster that was restored, so they count as compacted, while older history stays readable.
+// The revisions that recoveries have skipped, stored in the system group's state (docs/design/backup.md). Clients may
+// have seen them in the cluster that was lost, so they count as compacted, while older history stays readable.
 
 import { AbandonedRange } from '../../../proto/gen/snapshot.js';
 import { errors, invariant } from '../../errors.js';
@@ -8,14 +8,29 @@ import { metaKey, pack, unpack } from '../format/state-records.js';
 
 const ABANDONED = metaKey('abandoned');
 
-export type AbandonedView = Readonly<Omit<AbandonedRevisions, 'load' | 'store'>>;
+export type AbandonedView = Readonly<Omit<AbandonedRevisions, 'load' | 'store' | 'add'>>;
 
 /** The revision at which a store without ranges must be compacted to refuse all that this one refuses. */
 export const compactionCovering = (ranges: readonly AbandonedRange[], compactRevision: number): number =>
   Math.max(compactRevision, ranges.at(-1)?.until ?? compactRevision);
 
+/** Adds a range to sorted and disjoint ones, and joins it with those that it overlaps. */
+export function withRange(ranges: readonly AbandonedRange[], added: AbandonedRange): readonly AbandonedRange[] {
+  if (added.until <= added.after) return ranges;
+  const overlaps = ({ after, until }: AbandonedRange): boolean => after < added.until && added.after < until;
+  const parts = [added, ...ranges.filter(overlaps)];
+  const joined = {
+    after: Math.min(...parts.map(({ after }) => after)),
+    until: Math.max(...parts.map(({ until }) => until)),
+  };
+  return [...ranges.filter((range) => !overlaps(range)), joined].sort((a, b) => a.after - b.after);
+}
+
 export class AbandonedRevisions {
-  /** Invariant: sorted and disjoint, and no change has a revision in (`after`, `until`], except at the end of a reload. */
+  /**
+   * Invariant: sorted and disjoint. A range has changes only if they may differ from those that clients have seen at its
+   * revisions, such as the writes that one partition has kept while another has lost its own.
+   */
   ranges: readonly AbandonedRange[] = [];
 
   load(state: GroupState): void {
@@ -31,13 +46,17 @@ export class AbandonedRevisions {
     batch.put(ABANDONED, pack(ranges.map((range) => AbandonedRange.encode(range))));
   }
 
+  add(batch: StateBatch, range: AbandonedRange): void {
+    this.store(batch, withRange(this.ranges, range));
+  }
+
   /** A rejoin abandons all revisions before the one at which its reload ends. 0 if there has been none. */
   get reloadedRevision(): number {
     const [first] = this.ranges;
     return first?.after === 0 ? first.until : 0;
   }
 
-  /** The first revision at or after `revision` that is not abandoned. Both have the same keys. */
+  /** The first revision at or after `revision` that is not abandoned. */
   next(revision: number): number {
     for (const { after, until } of this.ranges) if (after < revision && revision < until) return until;
     return revision;

@@ -53,7 +53,7 @@ export function settingsOf(config: NodeConfig): Setting[] {
     'snapshot-format': config.snapshotFormat,
     'enable-pprof': config.allowsAnonymousProfiles,
     'force-new-cluster': config.forceNewCluster,
-    'force-new-cluster-bump-revision': config.forceBumpsByClock ? 'auto' : config.forceBumpRevision,
+    'force-new-cluster-bump-revision': config.forceBumpsByClock ? undefined : config.forceBumpRevision,
     'unsafe-no-fsync': config.unsafeNoFsync,
   };
   return Object.entries(values).flatMap(([name, value]) =>

@@ -23,6 +23,7 @@ import type { Caller } from '../../../proto/gen/users.js';
 import { Code, errors } from '../../errors.js';
 import { features, isEnabled } from '../../features.js';
 import { limits } from '../../limits.js';
+import { clockRevision, REVISION_MARGIN } from '../../multiraft/clock-revision.js';
 import { PeerMethod } from '../../multiraft/group-handle.js';
 import type { Jobs } from '../../multiraft/jobs.js';
 import { type LeaderTerm, WhileLeading } from '../../multiraft/leadership/leader-term.js';
@@ -46,9 +47,6 @@ export interface PartitionRecoveryOptions extends LocalRecoveryOptions {
   readonly watch: { cancelBelow(partition: number, revision: number): void };
   readonly jobs: Jobs;
 }
-
-/** The revisions that are skipped if the partition assigned its own, since no survivor knows the last one. */
-const REVISION_GAP = 1_000_000_000;
 
 const NO_SYSTEM_QUORUM =
   'the system group has no quorum, so no partition can be recovered online: use "kvctl snapshot save --data-dir" on the stopped members, or start one with --force-new-cluster';
@@ -296,7 +294,7 @@ export class PartitionRecovery {
 
   /** P2: once all survivors have frozen their replicas, logs which ones are kept and the revision to continue from. */
   async #choose(recovery: Recovery, term: LeaderTerm): Promise<void> {
-    const { system, revisions } = this.#options;
+    const { host, system, revisions } = this.#options;
     const survivors = await this.#callAll(recovery.survivors, { step: recovery.step });
     const partitions = recovery.partitions.map((one) =>
       one.founder === undefined ? { ...one, replicas: rankReplicas(survivors, one.partition) } : one,
@@ -308,7 +306,12 @@ export class PartitionRecovery {
       revision = (await revisions.take(2)) + 1;
     } else {
       const seen = survivors.map(({ report }) => report.revision);
-      revision = Math.max(system.store.revisionBound, ...seen) + REVISION_GAP;
+      const known = Math.max(system.store.revisionBound, ...seen);
+      // No survivor knows the last revision. Soon after another recovery, the whole margin would overtake the clock.
+      revision = Math.min(
+        known + REVISION_MARGIN,
+        clockRevision(known, host.runtime.clock.wallMs()) ?? Number.POSITIVE_INFINITY,
+      );
       // I11: a handover to the sequencer may be under way, with a revision that the partition reported earlier.
       await term.log(CommandKind.raiseBound, packNumbers(revision));
     }

@@ -348,7 +348,7 @@ it('does not resume after a source without an incarnation ID has gone back to an
   await scene.source.world.advance(5_000);
   expect(await scene.status()).toMatchObject({ revision, problem: expect.stringMatching(/restored/) });
   await expect(scene.promote()).rejects.toThrow(/restored/);
-  const warning = expect.stringMatching(/fencing tokens.*--bump-revision=auto --mark-compacted/);
+  const warning = expect.stringMatching(/No revisions were skipped.*fencing tokens/);
   expect(await scene.promote({ force: true })).toMatchObject({ revision, warning });
 });
 

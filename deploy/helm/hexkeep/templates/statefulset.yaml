@@ -95,7 +95,7 @@ spec:
           command:
             - sh
             - -c
-            - 'if [ "$POD_NAME" = {{ . }} ]; then set -- "$@" --force-new-cluster --force-new-cluster-bump-revision=auto; fi; exec kvd "$@"'
+            - 'if [ "$POD_NAME" = {{ . }} ]; then set -- "$@" --force-new-cluster; fi; exec kvd "$@"'
             - kvd
           {{- else }}
           command: [kvd]

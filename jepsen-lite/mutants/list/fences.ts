@@ -1,0 +1,34 @@
+// Bugs that let the clients of a lost cluster go on as if nothing had been lost.
+
+import type { Mutant } from '../types.js';
+
+const hint = { search: 'recoveries' };
+
+export const fencesMutants: readonly Mutant[] = [
+  {
+    name: 'restored-members-skip-nothing',
+    layer: 'backup',
+    what: 'Members that were restored separately serve without agreeing on a skip: fencing tokens go back.',
+    patches: [
+      {
+        file: 'src/node/node.ts',
+        find: 'if (proposedSkip !== undefined) await skipAtFirstStart(',
+        replace: 'if (proposedSkip !== undefined && proposedSkip.until < 0) await skipAtFirstStart(',
+      },
+    ],
+    hint,
+  },
+  {
+    name: 'promotion-hides-its-skip',
+    layer: 'backup',
+    what: 'A forced promotion does not count its skip as compacted: a watch of a stock client keeps a lost value.',
+    patches: [
+      {
+        file: 'src/backup/standby/failover.ts',
+        find: 'const abandoned = revision > own ?',
+        replace: 'const abandoned = revision < own ?',
+      },
+    ],
+    hint,
+  },
+];
