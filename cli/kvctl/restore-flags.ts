@@ -7,7 +7,7 @@ export const RESTORE_FLAGS: readonly Flag[] = [
     'bump-revision',
     'int or auto',
     'auto',
-    'skip this many revisions, with --mark-compacted; auto skips all that may have been used, and 0 keeps the exact revisions',
+    'skip this many revisions, with --mark-compacted; auto skips all that may have been used; 0 keeps them',
   ),
   new Flag(
     'continue-at',

@@ -42,7 +42,7 @@ it('saves an encrypted member with a WAL directory without changing it', { timeo
   writeFileSync(join(cwd, 'first'), Buffer.concat(pieces));
   writeFileSync(join(cwd, 'key'), randomBytes(32).toString('hex'), { mode: 0o600 });
   const member = '--data-dir=m/data --wal-dir=m/wal --data-encryption-key-file=key';
-  expect(snapshot(`restore first ${member}`)).toMatch(/^0 /);
+  expect(snapshot(`restore first --bump-revision=0 ${member}`)).toMatch(/^0 /);
   const before = filesIn(join(cwd, 'm'));
   expect(snapshot(`save second ${member}`)).toMatch(
     /^0 .*partition 2: from m\/data; may lose writes after revision 2/s,

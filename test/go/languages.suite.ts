@@ -254,7 +254,7 @@ it('runs the examples with TLS and a login through a rotation, a switchover, a f
 
   await startStandby(b, a);
   await a.close();
-  await takeOver(b, 'promote', '--force', '--mark-compacted');
+  await takeOver(b, 'promote', '--force');
   expect(Math.min(...(await working(atB, 'after the promotion')))).toBeGreaterThan(Math.max(...tokens));
 });
 

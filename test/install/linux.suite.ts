@@ -184,7 +184,7 @@ describe('the Debian package', () => {
     ['emptied', 'rm -r /var/lib/hexkeep/*', 'restored-3'],
   ])('starts after a restore of a snapshot, with the data directory %s', async (_, clear, token) => {
     await run(`kvctl snapshot save backup.db; kvctl put key later; systemctl stop hexkeep; ${clear}
-      kvctl snapshot restore backup.db --continue-at=auto ${member} --initial-cluster-token ${token}
+      kvctl snapshot restore backup.db ${member} --initial-cluster-token ${token}
       chown -R hexkeep: /var/lib/hexkeep; systemctl start hexkeep`);
     expect(await get('key')).toBe('first');
   });

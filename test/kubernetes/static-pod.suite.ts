@@ -93,7 +93,7 @@ const voter = ({ name, address }: Host): string =>
 async function restore(file: string): Promise<void> {
   const url = `https://${host.address}:2380`;
   await etcdutl(
-    `snapshot restore ${DATA}/${file} --data-dir ${DATA}/restored --name ${host.name} --initial-cluster ${host.name}=${url} --initial-advertise-peer-urls ${url} --bump-revision 1000000000 --mark-compacted`,
+    `snapshot restore ${DATA}/${file} --data-dir ${DATA}/restored --name ${host.name} --initial-cluster ${host.name}=${url} --initial-advertise-peer-urls ${url}`,
   );
   useRestored();
 }

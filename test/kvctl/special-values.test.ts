@@ -78,9 +78,8 @@ describe('a restore', () => {
 
   /** Returns the summary. It has the new cluster's ID, which is derived from the partitions and the routing rules. */
   async function restore(kind: string, ...flags: string[]): Promise<string | undefined> {
-    const fixed = kind === 'backup' ? ['--continue-at=1000000000'] : [];
     const dataDir = `--data-dir=${pathOf(`restored-${restores++}`)}`;
-    const { stderr } = await kvctl(`${kind} restore`, pathOf(kind), dataDir, ...fixed, ...flags);
+    const { stderr } = await kvctl(`${kind} restore`, pathOf(kind), dataDir, '--bump-revision=0', ...flags);
     return /partitions \w+; member .*/.exec(stderr)?.[0];
   }
 
@@ -94,16 +93,25 @@ describe('a restore', () => {
     expect(await restore(kind, '--replication-factor=1')).not.toBe(kept);
   });
 
-  test.each(['snapshot', 'backup'])('of a %s continues higher each time with --continue-at=auto', async (kind) => {
-    const continuation = async (): Promise<number> => {
-      const dataDir = `--data-dir=${pathOf(`restored-${restores++}`)}`;
-      const { stderr } = await kvctl(`${kind} restore --continue-at=auto`, pathOf(kind), dataDir);
-      return Number(/: revision (\d+)/.exec(stderr)?.[1]);
-    };
-    const first = await continuation();
-    expect(first).toBeGreaterThan(1_000_000_000);
-    expect(await continuation()).toBeGreaterThan(first);
-  });
+  /** 0 if the cluster skips no revision. */
+  const continuationIn = (stderr: string): number => Number(/continues at revision (\d+);/.exec(stderr)?.[1] ?? 0);
+
+  test.each(['snapshot', 'backup'])(
+    'of a %s continues higher each time, except with --bump-revision=0',
+    async (kind) => {
+      const continuation = async (...flags: string[]): Promise<number> => {
+        const dataDir = `--data-dir=${pathOf(`restored-${restores++}`)}`;
+        return continuationIn((await kvctl(`${kind} restore`, pathOf(kind), dataDir, ...flags)).stderr);
+      };
+      let last = 1_000_000_000;
+      for (const flags of [[], ['--continue-at=auto'], ['--continue-at=0']]) {
+        const next = await continuation(...flags);
+        expect(next).toBeGreaterThan(last);
+        last = next;
+      }
+      expect(await continuation('--bump-revision=0')).toBe(0);
+    },
+  );
 
   test('continues above an earlier one whose clock was ahead, if its record or its directory is left', async () => {
     const ahead = 2 ** 50;
@@ -118,7 +126,7 @@ describe('a restore', () => {
     expect(await restoreTo(file, 'b/same', ahead)).toContain('tokens repeat');
     for (const stderr of [await restoreTo(file, 'c/new', 'auto'), await restoreTo(copyIn('other'), 'a/new', 'auto')]) {
       expect(stderr).toContain(`no usable revision above ${ahead}`);
-      expect(Number(/: revision (\d+)/.exec(stderr)?.[1])).toBeGreaterThan(ahead + 1_000_000_000);
+      expect(continuationIn(stderr)).toBeGreaterThan(ahead + 1_000_000_000);
     }
   });
 });

@@ -49,9 +49,7 @@ it('survives the loss of its writer, and restores three members to a time before
   ];
   const first = restored.members[0] as Member;
   const advice = await failingKvctl([...restoreOf(first), `--to-time=${goodTime}`]);
-  const pinned =
-    /--from-snapshot=\S+ --to-time=\S+ --continue-at=2000000000/.exec(advice)?.[0].split(' ') ??
-    expect.unreachable(advice);
+  const pinned = /--from-snapshot=\S+ --to-time=\S+/.exec(advice)?.[0].split(' ') ?? expect.unreachable(advice);
   expect(await failingKvctl([...restoreOf(first), '--to-time=2 days ago'])).toContain('the backup begins at');
 
   const object = join(target, files().find((name) => /log\/1\.\w+-0-0\.0-0-/.test(name)) as string);
@@ -64,20 +62,21 @@ it('survives the loss of its writer, and restores three members to a time before
 
   for (const member of restored.members) await kvctl([...restoreOf(member), ...pinned]);
   await restored.startAll();
+  let continued = 0;
   for (const member of restored.members) {
     const { kvs, header } = await restored.caller(member).unary(KVService.range, { key });
-    expect(header?.revision).toBe(2_000_000_000);
+    continued = header?.revision ?? 0;
+    expect(continued).toBeGreaterThan(1e13);
     const abandoned = restored.caller(member).unary(KVService.range, { key, revision: revision + 1 });
     await expect(abandoned).rejects.toThrow('compacted');
     expect(kvs).toMatchObject([{ value: key, modRevision: revision, lease }]);
   }
 
-  // The restored cluster has no backup, so only the record of its restore keeps the next one above it.
+  // The restored cluster has no backup, so the target knows nothing of its writes.
   await first.kill();
   removeFolder(first.options.dataDir);
-  const { stdout, stderr } = await startKvctl([...restoreOf(first), ...pinned.slice(0, 2), '-w', 'json']).ended;
-  expect(JSON.parse(stdout)).toMatchObject({ continuesAt: 4_000_000_000 });
-  expect(stderr).toContain('restore this member with --continue-at=2000000000');
+  const { stdout } = await startKvctl([...restoreOf(first), ...pinned, '-w', 'json']).ended;
+  expect(JSON.parse(stdout).continuesAt).toBeGreaterThan(continued);
 });
 
 it('kvctl backs up with TLS and authentication, across a restart and a forced new cluster', async () => {
@@ -125,7 +124,11 @@ it('kvctl backs up with TLS and authentication, across a restart and a forced ne
   running.child.kill('SIGTERM');
   expect(await running.ended).toMatchObject({ code: 0, stderr: expect.stringContaining('restored or replaced') });
   const { histories } = JSON.parse(await kvctl(['backup', 'list', target, '-w', 'json']));
-  expect(histories).toMatchObject(Array(2).fill({ gaps: [], restorable: [{ to: { revision: 2 } }] }));
+  expect(histories).toMatchObject(Array(2).fill({ gaps: [], restorable: [{}] }));
+  const ends = histories.map(
+    ({ restorable }: { restorable: { to: { revision: number } }[] }) => restorable[0]?.to.revision,
+  );
+  expect([Math.min(...ends), Math.max(...ends) > 1e13]).toEqual([2, true]);
 });
 
 it('a timed compaction waits for a stopped backup, and verify reports the gap that a client has cut', async () => {

@@ -42,8 +42,8 @@ async function start(kind: Kind, flags: string[] = [], file?: string, ...restore
   clusters.push(cluster);
   const isShared = (flag: string): boolean => /^--(name|data-dir|initial-(adv|cluster=|cluster-token))/.test(flag);
   const shared = cluster.members[0]?.args().filter(isShared) ?? [];
-  if (file !== undefined)
-    run(kind === 'etcd' ? 'etcdctl' : 'kvctl', 'snapshot', 'restore', file, ...shared, ...restoreFlags);
+  const flagsOfRestore = [...shared, ...(kind === 'etcd' ? [] : ['--bump-revision=0']), ...restoreFlags];
+  if (file !== undefined) run(kind === 'etcd' ? 'etcdctl' : 'kvctl', 'snapshot', 'restore', file, ...flagsOfRestore);
   await cluster.startAll();
   return cluster;
 }

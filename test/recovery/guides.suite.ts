@@ -108,19 +108,17 @@ describe('Backup and recovery', () => {
     await shell.run(guide.take('snapshot save backup.db'));
     expect(await shell.run(guide.take('snapshot status'))).toContain('REVISION');
     await server.stop();
-    const first = guide.take('snapshot restore backup.db');
-    const refused = shell.start(first);
-    await refused.ended;
-    const [continueAt = ''] = /--continue-at=\d+/.exec(refused.output) ?? [];
-    const restore = first.replace('--continue-at=auto', continueAt);
+    const restore = guide.take('snapshot restore backup.db');
     const members = [1, 2, 3].map(async (n) => {
       const command = restore.replace(/ node1(?!=)/g, ` node${n}`).replace(/(peer-urls http:\S+\.)1:/, `$1${n}:`);
       await shell.run(command);
-      const flags = command.replace(/kvctl snapshot restore .*--continue-at=\d+/, '');
+      const flags = command.replace('kvctl snapshot restore backup.db', '');
       await shell.serve(`kvd ${addressesOf(n)} ${flags}`);
     });
     await Promise.all(members);
     expect(await shell.run(at(3, GET))).toBe('20');
+    const { header } = JSON.parse(await shell.run(at(2, 'kvctl put config/limit 30 -w json')));
+    expect(header.revision).toBeGreaterThan(1e13);
     expect(await shell.run(`${at(1, 'kvctl endpoint health --cluster')} 2>&1`)).toContain('is healthy');
   });
 

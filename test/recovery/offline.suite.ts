@@ -76,7 +76,7 @@ describe('--force-new-cluster', () => {
     if (kind === 'etcd') await json('del absent');
     await Promise.all(members.map((member) => member.kill()));
 
-    const flags = ['--force-new-cluster'];
+    const flags = ['--force-new-cluster', ...(kind === 'etcd' ? [] : ['--force-new-cluster-bump-revision=0'])];
     const forced = await startWith(n1, { flags });
     expect(await reads()).toEqual(before);
     const list = async (): Promise<unknown[]> => JSON.parse(await json('member list')).members;

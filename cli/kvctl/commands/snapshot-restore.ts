@@ -123,8 +123,11 @@ const freeBytesIn = async (dataDir: string): Promise<number | undefined> => {
 
 function reportRevisions({ revision, continuesAt, identity }: Restored): void {
   if (continuesAt === revision) return;
-  const at = identity.proposedSkip === undefined ? continuesAt : `about ${continuesAt}, which its first start decides`;
-  writeError(`the cluster continues at revision ${at}; the skipped revisions count as compacted\n`);
+  const at =
+    identity.proposedSkip === undefined
+      ? `revision ${continuesAt}`
+      : `about revision ${continuesAt}, which its first start decides`;
+  writeError(`the cluster continues at ${at}; the skipped revisions count as compacted\n`);
 }
 
 function reportPartitions({ partitions, held, member: { zone, region } }: Restored): void {

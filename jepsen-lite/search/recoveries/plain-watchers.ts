@@ -2,7 +2,6 @@
 // last revision that they have seen. If that was a lost write, only a compaction makes them drop it.
 
 import type { Client } from '../../../src/client/index.js';
-import { errors } from '../../../src/errors.js';
 import type { Scene } from '../library/scene.js';
 import { RIDES } from './rides.js';
 import type { Site } from './site.js';
@@ -13,7 +12,7 @@ export async function isToldOfCompaction({ watch }: Client, prefix: string, star
     for await (const { events } of watch.prefix(prefix, { startRevision })) if (events.length > 0) break;
     return false;
   } catch (error) {
-    if (errors.compacted.is(error)) return true;
+    if (error instanceof Error && 'compactRevision' in error && Number(error.compactRevision) > 0) return true;
     throw error;
   }
 }

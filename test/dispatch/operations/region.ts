@@ -118,7 +118,7 @@ export class Region {
 
   /** Resolves to the revision at which the standby continues. */
   async promoteByForce(): Promise<number> {
-    return (await this.#takeOver('promote', '--force', '--mark-compacted')).revision;
+    return (await this.#takeOver('promote', '--force')).revision;
   }
 
   async #takeOver(...args: string[]): Promise<{ revision: number; pause_ms: number }> {

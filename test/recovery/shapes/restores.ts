@@ -21,7 +21,7 @@ interface Restore {
   readonly isForeign?: boolean;
 }
 
-/** Stops the old cluster, and restores each member of a new one with the flags that the first attempt prints. */
+/** Stops the old cluster, and restores each member of a new one with the flags that a backup's first attempt prints. */
 export async function restore(old: Site, { command, writes, isForeign }: Restore): Promise<Site> {
   await old.cluster.kill(old.cluster.members);
   const site = old.successor();
@@ -35,9 +35,11 @@ export async function restore(old: Site, { command, writes, isForeign }: Restore
     ...(zonesOf(members) === zonesOf(old.cluster.members) ? [] : [`--member-zones=${zonesOf(members)}`]),
     ...(isForeign ? [`--quota-backend-bytes=${QUOTA_BYTES}`] : []),
   ];
-  const { stderr } = await site.run(...command, ...flags, ...identityOf(members[0] as Member), '--continue-at=auto');
-  const pinned = /(--from-snapshot=\S+ \S+ )?--continue-at=\d+/.exec(stderr)?.[0] ?? expect.unreachable(stderr);
-  for (const member of members) await site.kvctl(...command, ...flags, ...identityOf(member), ...pinned.split(' '));
+  if (command[0] === 'backup restore') {
+    const { stderr } = await site.run(...command, ...flags, ...identityOf(members[0] as Member));
+    flags.push(...(/--from-snapshot=\S+ \S+/.exec(stderr)?.[0] ?? expect.unreachable(stderr)).split(' '));
+  }
+  for (const member of members) await site.kvctl(...command, ...flags, ...identityOf(member));
   site.workload.require(writes);
   await site.step('start the restored members', () => site.cluster.start(members));
   await site.kvctl('endpoint health --cluster');
@@ -128,7 +130,7 @@ const fromSurvivors: GuideProcedure = {
   },
 };
 
-const FORCE = ['--force-new-cluster', '--force-new-cluster-bump-revision=auto'];
+const FORCE = ['--force-new-cluster'];
 
 const forced: GuideProcedure = {
   name: 'recovery: lose the quorum, and force a new cluster if one survivor has every partition',

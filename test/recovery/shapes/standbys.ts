@@ -53,7 +53,7 @@ export const standbyOfSite: GuideProcedure = {
     await catchUp(second, first);
 
     await first.cluster.kill(first.cluster.members);
-    await second.step('promote by force', () => second.kvctl('standby promote --force --mark-compacted'));
+    await second.step('promote by force', () => second.kvctl('standby promote --force'));
     expect(await second.revision()).toBeGreaterThan(1_000_000_000);
     await second.verify();
     await first.cluster.start(first.cluster.members);
