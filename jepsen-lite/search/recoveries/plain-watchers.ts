@@ -1,7 +1,7 @@
 // Watchers that know only etcd's protocol. They cannot tell one incarnation of a cluster from another, and resume after the
 // last revision that they have seen. If that was a lost write, only a compaction makes them drop it.
 
-import type { Client } from '../../../src/client/index.js';
+import { type Client, WatchCompactedError } from '../../../src/client/index.js';
 import type { Scene } from '../library/scene.js';
 import { RIDES } from './rides.js';
 import type { Site } from './site.js';
@@ -12,7 +12,7 @@ export async function isToldOfCompaction({ watch }: Client, prefix: string, star
     for await (const { events } of watch.prefix(prefix, { startRevision })) if (events.length > 0) break;
     return false;
   } catch (error) {
-    if (error instanceof Error && 'compactRevision' in error && Number(error.compactRevision) > 0) return true;
+    if (error instanceof WatchCompactedError) return true;
     throw error;
   }
 }
