@@ -56,5 +56,5 @@ it('saves an encrypted member with a WAL directory without changing it', { timeo
   const refused = snapshot('save third --data-dir=other');
   await running.release();
   expect(refused).toMatch(/^1 .*is in use: stop the member/);
-  expect(readdirSync(cwd).sort()).toEqual(['first', 'key', 'm', 'other', 'second']);
+  expect(readdirSync(cwd).sort()).toEqual(['.hexkeep-restores', 'first', 'key', 'm', 'other', 'second']);
 });
