@@ -8,12 +8,17 @@ export const fencesMutants: readonly Mutant[] = [
   {
     name: 'restored-members-skip-nothing',
     layer: 'backup',
-    what: 'Members that were restored separately serve without agreeing on a skip: fencing tokens go back.',
+    what: 'Members that were restored separately serve from the revision of their snapshot: fencing tokens go back.',
     patches: [
       {
         file: 'src/node/node.ts',
         find: 'if (proposedSkip !== undefined) await skipAtFirstStart(',
         replace: 'if (proposedSkip !== undefined && proposedSkip.until < 0) await skipAtFirstStart(',
+      },
+      {
+        file: 'src/backup/restoring/continue-by-clock.ts',
+        find: '(head.revision < BELOW_EVERY_CLOCK ? REVISION_MARGIN : 0)',
+        replace: '(head.revision < -BELOW_EVERY_CLOCK ? REVISION_MARGIN : 0)',
       },
     ],
     hint,
