@@ -23,7 +23,7 @@ export function checkRootPassword(password: string | undefined, hasData: boolean
 export function rootPasswordOf(settings: Settings): string | undefined {
   const path = settings.get(FLAG) ?? '';
   if (path === '') return undefined;
-  // A source without a login would leave the standby open.
+  // The flag makes a standby serve only while its source has a login.
   if (!settings.get('standby-of') || settings.get('standby-user')) return readUserFile(`--${FLAG}`, path).firstLine();
   throw new ConfigError(
     `--${FLAG} conflicts with --standby-of: a standby copies its source's users, so give it --standby-user`,

@@ -1,7 +1,7 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { toNodeConfig } from './config.js';
 import { parseArguments } from './settings.js';
-import { clusterAt, standbySourceOf } from './standby-source.js';
+import { clusterAt, standbySourceOf, untilDistrusted } from './standby-source.js';
 
 const OF = '--standby-of=http://127.0.0.1:1';
 
@@ -33,4 +33,12 @@ it('sends no password to a plaintext URL that a source with TLS names', async ()
   const { settings } = parseArguments(['--standby-of=https://127.0.0.1:1', ...login]);
   const other = clusterAt(settings, toNodeConfig(settings), ['http://127.0.0.1:2']);
   await expect(other.open(new AbortController().signal)).rejects.toThrow('requires https:// URLs');
+});
+
+it('a source whose CA file is watched still learns how far its standby has copied', async () => {
+  const inner = { status: vi.fn(), base: vi.fn(), follow: vi.fn(), noteCopied: vi.fn(), close: vi.fn() };
+  const source = untilDistrusted(inner, { hasLostCaOf: () => false }, '');
+  const [position, { signal }] = [{ name: 'standby', isStandby: true, revision: 7 }, new AbortController()];
+  await source.noteCopied(position, signal).finally(source.close);
+  expect(inner.noteCopied).toHaveBeenCalledWith(position, signal);
 });

@@ -6,8 +6,8 @@ import type { ConnectionOptions } from '../../src/client/connection/options.js';
 import { isSecure, type NodeConfig } from '../../src/config.js';
 import { spoolIn } from '../../src/data-directory/spool-folder.js';
 import { ConfigError, errors } from '../../src/errors.js';
-import { POLL_MS } from '../../src/net/tls/file-changes.js';
 import { TrustWatch } from '../../src/net/tls/trust-watch.js';
+import { POLL_MS } from '../../src/net/tls/watched-file.js';
 import { every } from '../../src/runtime/intervals.js';
 import { readUserFileAsync, type UserFile } from '../../src/runtime/user-file.js';
 import type { Settings } from './settings.js';
@@ -70,7 +70,11 @@ export function clusterAt(settings: Settings, config: NodeConfig, urls: readonly
 }
 
 /** Closes the source when a CA is removed. The standby then connects again, with the current files. */
-function untilDistrusted(source: ChangeSource, trusted: TrustWatch, ca: string | Uint8Array): ChangeSource {
+export function untilDistrusted(
+  source: ChangeSource,
+  trusted: Pick<TrustWatch, 'hasLostCaOf'>,
+  ca: string | Uint8Array,
+): Required<ChangeSource> {
   const watching = every(POLL_MS, () => {
     if (trusted.hasLostCaOf(ca)) void source.close();
   });
@@ -78,6 +82,7 @@ function untilDistrusted(source: ChangeSource, trusted: TrustWatch, ca: string |
     status: source.status.bind(source),
     base: source.base.bind(source),
     follow: source.follow.bind(source),
+    noteCopied: async (...args) => source.noteCopied?.(...args),
     close: () => {
       watching.cancel();
       return source.close();
