@@ -87,23 +87,23 @@ export class EtcdUsers {
     });
     // etcd logs a failed login, so none is tried while authentication is known to be enabled: the next download shows
     // whether it still is.
-    const enabled = users.length > 0 && (this.#table?.enabled === true || (await this.#asksForLogin(signal)));
+    const enabled = users.length > 0 && (this.#table?.enabled === true || (await asksForLogin(client, signal)));
     return { enabled, revision: undefined, users, roles };
   }
 
   async #isStillEnabled({ revision }: Listed, signal: AbortSignal): Promise<boolean> {
-    return revision === undefined ? this.#asksForLogin(signal) : (await this.#list(signal)).enabled;
+    return revision === undefined ? asksForLogin(this.#client, signal) : (await this.#list(signal)).enabled;
   }
+}
 
-  /** etcd 3.4 reveals this only in the error of a login. */
-  async #asksForLogin(signal: AbortSignal): Promise<boolean> {
-    try {
-      await this.#client.read(AuthService.authenticate, {}, signal).catch(unless(errors.authFailed));
-      return true;
-    } catch (error) {
-      if (errors.authNotEnabled.is(error)) return false;
-      throw error;
-    }
+/** Whether authentication is enabled. etcd 3.4 reveals this only in the error of a login. */
+export async function asksForLogin(client: EtcdClient, signal: AbortSignal): Promise<boolean> {
+  try {
+    await client.read(AuthService.authenticate, {}, signal).catch(unless(errors.authFailed));
+    return true;
+  } catch (error) {
+    if (errors.authNotEnabled.is(error)) return false;
+    throw error;
   }
 }
 

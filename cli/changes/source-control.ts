@@ -22,6 +22,7 @@ import { features, isEnabled } from '../../src/features.js';
 import { limits } from '../../src/limits.js';
 import { isSwitchoverMark, switchoverMarkOf, WHOLE_CLUSTER } from '../../src/mvcc/apply/corrupt-alarm.js';
 import { EtcdClient, mapConcurrently, ZERO } from './etcd-client.js';
+import { asksForLogin } from './etcd-users.js';
 
 /** The only alarm under which etcd refuses deletions too. */
 const FENCE = { action: AlarmAction.ACTIVATE, memberID: WHOLE_CLUSTER, alarm: AlarmType.CORRUPT };
@@ -105,10 +106,10 @@ export function sourceControl(options: ConnectionOptions, clusterId: bigint): So
         .catch((error: unknown) => (errors.switchedOver.is(error) ? undefined : unlessUnimplemented(error)));
     },
     describe: (signal) => describe({ signal, timeoutMs: limits.counterpartWaitMsMax }),
-    hasLogin: (signal) =>
-      connection
-        .unary(AuthService.authStatus, {}, 'read', { signal })
-        .then(({ enabled }) => enabled, unlessUnimplemented),
+    async hasLogin(signal) {
+      const status = await connection.unary(AuthService.authStatus, {}, 'read', { signal }).catch(unlessUnimplemented);
+      return status?.enabled ?? asksForLogin(client, signal);
+    },
     range: (request, signal) => client.read(KVService.range, request, signal),
     close: () => connection.close(),
   };

@@ -3,6 +3,7 @@
 import { readdirSync } from 'node:fs';
 import { afterEach, expect, it } from 'vitest';
 import { detectServer, etcdSource } from '../../cli/changes/etcd-source.js';
+import { sourceControl } from '../../cli/changes/source-control.js';
 import { AuthService } from '../../proto/gen/auth.js';
 import type { ChangeBatch } from '../../proto/gen/changes.js';
 import { KVService, LeaseService } from '../../proto/gen/rpc.js';
@@ -123,6 +124,17 @@ it('follows users with their passwords, and continues when authentication is ena
   await call(AuthService.userChangePassword, { name: 'app', password: 'new' });
   const { users } = await follow(source, 2).find('a refresh', (batch) => batch.hasAllLeases);
   expect(await realVerifyBcrypt('new', users?.users[0]?.password ?? '')).toBe(true);
+});
+
+it('tells a rejoin whether etcd has a login', async () => {
+  const { options, source, call } = await start();
+  const control = sourceControl(options, (await source.status(signal)).clusterId);
+  cleanups.push(() => control.close());
+  expect(await control.hasLogin?.(signal)).toBe(false);
+  await call(AuthService.userAdd, { name: 'root', password: 'secret' });
+  await call(AuthService.userGrantRole, { user: 'root', role: 'root' });
+  await call(AuthService.authEnable, {});
+  expect(await control.hasLogin?.(signal)).toBe(true);
 });
 
 it('continues without gaps or repeats while each member is killed in turn', async () => {

@@ -31,8 +31,8 @@ export interface SourceControl {
   exchange?(request: ExchangeRequestInit, signal: AbortSignal): Promise<ExchangeResponse | undefined>;
   /** Needs no login. Undefined for etcd. @internal */
   describe?(signal: AbortSignal): Promise<DescribeResponse | undefined>;
-  /** Whether authentication is enabled. Undefined for etcd 3.4, which does not tell. @internal */
-  hasLogin?(signal: AbortSignal): Promise<boolean | undefined>;
+  /** Whether authentication is enabled. @internal */
+  hasLogin?(signal: AbortSignal): Promise<boolean>;
   /** A linearizable read. @internal */
   range?(request: RangeRequest, signal: AbortSignal): Promise<RangeResponse>;
   close(): void;
