@@ -17,6 +17,8 @@ export interface VerifyOptions {
   readonly purpose: Purpose;
   /** Milliseconds since 1970. */
   readonly nowMs: number;
+  /** A certificate that has expired since this earlier time still counts. */
+  readonly sinceMs?: number;
 }
 
 /** Why there is no valid chain. */
@@ -42,14 +44,17 @@ export const isForPurpose = ({ extendedKeyUsages: usages }: Certificate, purpose
   usages.length === 0 || usages.includes(PURPOSES[purpose]) || usages.includes(ANY_PURPOSE);
 
 /** The rules for every certificate of a chain, the anchor included. The key usage of a leaf is not checked. */
-function checkAlone(certificate: Certificate, { purpose, nowMs }: VerifyOptions): Rejection | undefined {
+function checkAlone(
+  certificate: Certificate,
+  { purpose, nowMs, sinceMs = nowMs }: VerifyOptions,
+): Rejection | undefined {
   const { malformedExtension, unhandledExtension } = certificate;
   if (!certificate.hasSupportedKey) return unsupportedKey(certificate);
   if (malformedExtension !== undefined)
     return reject('invalid', certificate, `has the malformed extension ${malformedExtension}`);
   if (unhandledExtension !== undefined)
     return reject('invalid', certificate, `has the unsupported critical extension ${unhandledExtension}`);
-  if (nowMs > certificate.notAfterMs) return reject('expired', certificate, `expired on ${certificate.x509.validTo}`);
+  if (sinceMs > certificate.notAfterMs) return reject('expired', certificate, `expired on ${certificate.x509.validTo}`);
   if (nowMs < certificate.notBeforeMs)
     return reject('notYetValid', certificate, `is valid from ${certificate.x509.validFrom} on`);
   if (!isForPurpose(certificate, purpose))

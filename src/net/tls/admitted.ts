@@ -64,10 +64,9 @@ export class Verdicts {
     // Node completes a chain from the CA file, so the other side may never have sent these.
     const sent = intermediates.filter((each) => !before.has(each));
     // Expiry closes no connection: a cluster with expired certificates must survive the change that repairs it.
-    const isValid = [Date.now(), atMs].some(
-      (nowMs) => verifyChain(leaf, sent, { trust, purpose, nowMs }) === undefined,
-    );
-    if (isValid) return this.#revoked.refusalOf(revocablesOf({ leaf, intermediates }, trust));
+    const [sinceMs, nowMs] = [Math.min(atMs, Date.now()), Math.max(atMs, Date.now())];
+    if (verifyChain(leaf, sent, { trust, purpose, sinceMs, nowMs }) === undefined)
+      return this.#revoked.refusalOf(revocablesOf({ leaf, intermediates }, trust));
     // OpenSSL cannot be asked again, so its verdict lasts only while every anchor that it may have used is trusted.
     const anchors = isValidInOpenSsl ? signersOf({ leaf, intermediates }, before).filter((ca) => before.has(ca)) : [];
     if (anchors.length > 0 && anchors.every((ca) => trust.has(ca))) return undefined;

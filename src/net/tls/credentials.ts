@@ -9,7 +9,6 @@ import { systemCasForOpenSsl, systemStore } from '../../x509/system-store.js';
 import type { TrustStore } from '../../x509/trust-store.js';
 import type { Purpose } from '../../x509/verify.js';
 import type { Audience, Judges } from './faults.js';
-import { FileChanges, POLL_MS } from './file-changes.js';
 import { OpenConnections } from './open-connections.js';
 import { OwnCertificate } from './own-certificate.js';
 import { Revocations } from './revocations.js';
@@ -23,6 +22,7 @@ import {
   type TrustFile,
   trustIn,
 } from './tls-files.js';
+import { POLL_MS, WatchedFile } from './watched-file.js';
 
 /** Names a part of the configuration. It is empty for the listener's certificate. */
 export type Suffix = '' | '-outgoing' | '-ca' | '-crl';
@@ -41,14 +41,15 @@ export interface FileState {
 
 /**
  * Holds the contents of the TLS files that are in use. Each part is reloaded by itself, so that a bad certificate cannot delay
- * a revocation. What a CA file or a revocation list adds applies at once. What it drops applies once the files have settled.
+ * a revocation. What a CA file or a revocation list adds applies at once. What it drops applies once it has settled.
  */
 export class TlsIdentity implements Judges {
   readonly config: TlsConfig;
   readonly audience: Audience;
   readonly connections: OpenConnections = new OpenConnections(this);
   readonly sourceAddresses = new Set<string>();
-  readonly #changes: FileChanges;
+  readonly #caFile: WatchedFile | undefined;
+  readonly #crlFile: WatchedFile | undefined;
   readonly #own = new Map<Suffix, OwnCertificate>();
   readonly #refusals = new Map<Suffix, Refusal>();
   /** Undefined if the system's trust store applies. */
@@ -63,17 +64,19 @@ export class TlsIdentity implements Judges {
     this.config = config;
     this.audience = audience;
     const { certFile, keyFile, clientCertFile, clientKeyFile, trustedCaFile, crlFile } = config;
-    const files = [certFile, keyFile, clientCertFile, clientKeyFile, trustedCaFile, crlFile];
-    this.#changes = new FileChanges(files.filter((file) => file !== undefined));
-    const add = (suffix: Suffix, pair: PairFiles, purposes: readonly Purpose[]): void =>
-      void this.#own.set(suffix, new OwnCertificate(pair, this.#usablePairIn(pair), purposes, this));
+    const add = (suffix: Suffix, cert: string, key: string, purposes: readonly Purpose[]): void => {
+      const files = { cert: new WatchedFile('certificate', cert), key: new WatchedFile('key', key) };
+      this.#own.set(suffix, new OwnCertificate(files, this.#usablePairIn(files), purposes, this));
+    };
     const isAskedFor = audience === 'peers' && (config.clientCertAuth === true || trustedCaFile !== undefined);
     const outgoing: Purpose[] = isAskedFor ? ['clientAuth'] : [];
     const hasOther = clientCertFile !== undefined && clientKeyFile !== undefined;
-    add('', { certFile, keyFile }, hasOther ? ['serverAuth'] : ['serverAuth', ...outgoing]);
-    this.#trusted = trustedCaFile === undefined ? undefined : trustIn(trustedCaFile);
-    this.#revoked = crlFile === undefined ? new Revocations() : revocationsIn(crlFile);
-    if (hasOther) add('-outgoing', { certFile: clientCertFile, keyFile: clientKeyFile }, outgoing);
+    add('', certFile, keyFile, hasOther ? ['serverAuth'] : ['serverAuth', ...outgoing]);
+    this.#caFile = trustedCaFile === undefined ? undefined : new WatchedFile('trusted CA', trustedCaFile);
+    this.#crlFile = crlFile === undefined ? undefined : new WatchedFile('revocation list', crlFile);
+    this.#trusted = this.#caFile && trustIn(this.#caFile);
+    this.#revoked = this.#crlFile === undefined ? new Revocations() : revocationsIn(this.#crlFile);
+    if (hasOther) add('-outgoing', clientCertFile, clientKeyFile, outgoing);
   }
 
   /** Rejects with ConfigError, which names the file and what is wrong with it. */
@@ -126,10 +129,14 @@ export class TlsIdentity implements Judges {
 
   /** Applies changed files, and closes the connections that they refuse. */
   refresh(logger: Logger): void {
-    const change = this.#changes.poll();
-    if (change !== undefined) this.#reload(change === 'settled', logger);
+    const [trust, revoked] = [this.#trusted?.trust, this.#revoked];
+    if (this.#caFile?.poll()) this.#reloadTrust(this.#caFile, logger);
+    if (this.#crlFile?.poll()) this.#reloadRevocations(this.#crlFile, logger);
+    const hasTrustChanged = trust !== this.#trusted?.trust || revoked !== this.#revoked;
+    if (hasTrustChanged) this.connections.recheck();
+    const hasOwnChanged = this.#reloadOwn(logger);
     // Time can make a refused certificate valid, or the previous one expire.
-    if (change !== undefined || Math.abs(Date.now() - this.#renewedMs) >= POLL_MS) this.#renew(logger);
+    if (hasTrustChanged || hasOwnChanged || Math.abs(Date.now() - this.#renewedMs) >= POLL_MS) this.#renew(logger);
     if (this.#isWarned) return;
     this.#isWarned = true;
     for (const warning of this.#own.values().flatMap((own) => own.warnings)) logger.warn({}, warning);
@@ -141,41 +148,39 @@ export class TlsIdentity implements Judges {
       );
   }
 
-  #reloadTrust(isSettled: boolean, logger: Logger): void {
-    const [file, before] = [this.config.trustedCaFile, this.#trusted];
-    if (file === undefined || before === undefined) return;
+  #reloadTrust(file: WatchedFile, logger: Logger): void {
+    const before = this.#trusted as TrustFile;
     const found = this.#read('-ca', () => changedTrustIn(file, before), logger);
     if (found === undefined) return;
-    const trust = isSettled ? found.trust : before.trust.with(found.trust);
+    const trust = file.isSettled ? found.trust : before.trust.with(found.trust);
     const isSame = trust.includes(before.trust) && before.trust.includes(trust);
     this.#trusted = { ...found, trust: isSame ? before.trust : trust };
     if (isSame) return;
     this.#contextsChanged();
-    logger.info({ file, count: trust.anchors.length }, 'the trusted CAs have changed');
+    logger.info({ file: file.path, count: trust.anchors.length }, 'the trusted CAs have changed');
   }
 
-  #reloadRevocations(isSettled: boolean, logger: Logger): void {
-    const file = this.config.crlFile;
-    const found = file === undefined ? undefined : this.#read('-crl', () => revocationsIn(file), logger);
-    if (found !== undefined) this.#revoked = isSettled ? found : this.#revoked.with(found);
+  #reloadRevocations(file: WatchedFile, logger: Logger): void {
+    const found = this.#read('-crl', () => revocationsIn(file), logger);
+    if (found !== undefined) this.#revoked = file.isSettled ? found : this.#revoked.with(found);
   }
 
-  #reload(isSettled: boolean, logger: Logger): void {
-    this.#reloadTrust(isSettled, logger);
-    this.#reloadRevocations(isSettled, logger);
-    this.connections.recheck();
-    for (const [suffix, own] of this.#own) {
+  /** Returns whether a certificate or a key has changed. */
+  #reloadOwn(logger: Logger): boolean {
+    const changed = [...this.#own].filter(([, { files }]) => [files.cert.poll(), files.key.poll()].includes(true));
+    for (const [suffix, own] of changed) {
       const pair = this.#read(suffix, () => this.#usablePairIn(own.files), logger);
-      own.offer(pair, isSettled);
+      own.offer(pair);
       if (pair !== undefined && !own.isOffered) this.#refusals.delete(suffix);
     }
+    return changed.length > 0;
   }
 
   #renew(logger: Logger): void {
     this.#renewedMs = Date.now();
     for (const [suffix, own] of this.#own) {
       if (!own.isOffered) continue;
-      const file = own.files.certFile;
+      const file = own.files.cert.path;
       const reason = own.renew();
       if (reason === undefined) {
         this.#refusals.delete(suffix);
@@ -223,7 +228,7 @@ export class TlsIdentity implements Judges {
     try {
       createSecureContext(this.#options(pair));
     } catch (error) {
-      throw new ConfigError(`certificate ${files.certFile}: it cannot be used: ${(error as Error).message}`);
+      throw new ConfigError(`certificate ${files.cert.path}: it cannot be used: ${(error as Error).message}`);
     }
     return pair;
   }

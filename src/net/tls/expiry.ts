@@ -25,7 +25,7 @@ export function expiriesOf(identity: TlsIdentity): Expiry[] {
     if (own === undefined || own.inUse.chain.length === 0) continue;
     const { chain } = own.inUse;
     // A chain expires with the first of its certificates.
-    expiries.push({ suffix, file: own.files.certFile, expiresMs: Math.min(...ends(chain)) });
+    expiries.push({ suffix, file: own.files.cert.path, expiresMs: Math.min(...ends(chain)) });
     if (suffix === '' && trustedCaFile !== undefined)
       expiries.push({ suffix: '-ca', file: trustedCaFile, expiresMs: authorityEndMs(chain, identity.trust.anchors) });
   }

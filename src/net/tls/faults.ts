@@ -65,11 +65,13 @@ export function faultsOf(chain: readonly Certificate[], purposes: readonly Purpo
   return faults;
 }
 
-/**
- * The faults that a renewal would add. Empty if it also ends one, because the previous certificate then works no better.
- * A fault of both may be harmless, as when peers trust another CA than this member does.
- */
+/** No setting of the other side makes up for these. Any other fault may be harmless, as when peers trust another CA. */
+const FATAL = ['expired', 'notYetValid', 'serverAuth', 'clientAuth'];
+const isFatal = (faults: Faults): boolean => FATAL.some((key) => faults.has(key));
+
+/** The faults that a renewal would add. Empty if it also ends one and may work better than the previous certificate. */
 export function addedFaults(previous: Faults, renewed: Faults): string[] {
-  if (previous.keys().some((key) => !renewed.has(key))) return [];
+  const endsFault = previous.keys().some((key) => !renewed.has(key));
+  if (endsFault && (isFatal(previous) || !isFatal(renewed))) return [];
   return [...renewed].filter(([key]) => !previous.has(key)).map(([, sentence]) => sentence);
 }

@@ -16,9 +16,9 @@ import { seeds } from '../../../test/support/seeds.js';
 import type { Logger } from '../../runtime/ports.js';
 import { TlsIdentity } from './credentials.js';
 import { secureToPeer } from './dial.js';
-import { SETTLING_MS } from './file-changes.js';
 import { type Issued, revoke } from './issue.js';
 import { createTlsAcceptor } from './tls-acceptor.js';
+import { SETTLING_MS } from './watched-file.js';
 
 const logger: Logger = { debug() {}, info() {}, warn() {}, error() {}, child: () => logger };
 const files = new TestAuthority();
@@ -151,14 +151,14 @@ it.for(seeds(20))('exactly the connections that would be refused are closed; see
     if (random.below(3) === 0) at.swap(ca, crl);
     else {
       for (const [file, text] of [
-        [at.trustedCaFile, ca],
         [at.crlFile, crl],
+        [at.trustedCaFile, ca],
       ] as const) {
         const firstBlock = text.indexOf('-----\n', text.indexOf('-----END')) + '-----\n'.length;
         for (const length of [0, firstBlock, random.below(text.length), text.length]) {
           writeFileSync(file, text.slice(0, length));
           at.refresh(SETTLING_MS - 1);
-          if (file === at.trustedCaFile) await expectOpen(() => true);
+          if (file === at.trustedCaFile) await expectOpen((holder) => !revoked.includes(holder));
         }
       }
     }
@@ -192,6 +192,28 @@ it('a connection whose certificate has expired survives the removal of another C
   at.swap(caText([firstCa]), crlText([]));
   for (const ms of [2 * 86_400_000, SETTLING_MS]) at.refresh(ms);
   expect(socket?.destroyed).toBe(false);
+});
+
+it('a connection whose whole chain has expired survives the renewal of its CA with the same key', async () => {
+  const at = await member('renewed-ca');
+  const root = make({ name: 'root', extensions: [basic(true)] });
+  const leaf = make({ name: 'leaf', by: root, extensions: [] });
+  const renewed = make({ name: 'root', extensions: [basic(true)], key: root.key, valid: [2, 9] });
+  at.swap(root.pem, crlText([]));
+  const socket = await at.accept({ cert: leaf.pem, key: keyPem(leaf) });
+  at.swap(renewed.pem, crlText([]));
+  for (const ms of [3 * 86_400_000, SETTLING_MS]) at.refresh(ms);
+  expect(socket?.destroyed).toBe(false);
+});
+
+it('files that are rewritten all the time do not delay the removal of a CA', async () => {
+  const at = await member('rewritten');
+  const socket = await at.accept(files.issue('second', {}, secondCa));
+  for (let i = 0; i < 3; i++) {
+    at.swap(caText([firstCa]), crlText([]));
+    at.refresh(SETTLING_MS - 1);
+  }
+  await expect.poll(() => socket?.destroyed, LONG_WAIT).toBe(true);
 });
 
 it('a connection that only OpenSSL has accepted lasts as long as its CA', async () => {

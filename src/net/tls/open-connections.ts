@@ -6,13 +6,13 @@ import type { Logger, Timer } from '../../runtime/ports.js';
 import { realTimers } from '../../runtime/real.js';
 import { type Admitted, Verdicts } from './admitted.js';
 import type { Admission, Verifier } from './client-certificates.js';
-import { POLL_MS } from './file-changes.js';
+import { POLL_MS } from './watched-file.js';
 
 /** Verifying thousands of different chains takes seconds, so it is spread over ticks of the event loop. */
 const SLICE_MS = 10;
 
 interface TrustSource extends Verifier {
-  /** Reloads changed files, and calls `recheck` if there are any. */
+  /** Reloads changed files, and calls `recheck` if the CAs or the revocation list have changed. */
   refresh(logger: Logger): void;
 }
 

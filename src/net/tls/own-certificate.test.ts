@@ -4,9 +4,9 @@ import { day, TestAuthority } from '../../../test/support/fakes/certificates.js'
 import type { TlsConfig } from '../../config.js';
 import type { Logger } from '../../runtime/ports.js';
 import type { Audience } from './faults.js';
-import { SETTLING_MS } from './file-changes.js';
 import type { CertificateRequest, Issued } from './issue.js';
 import { sharedIdentity } from './shared-identity.js';
+import { SETTLING_MS } from './watched-file.js';
 
 const DAY_MS = 86_400_000;
 const [authority, stranger] = [new TestAuthority(), new TestAuthority('Other CA')];
@@ -109,6 +109,15 @@ it('a fault that both certificates have neither blocks a renewal nor hides anoth
     const renewed = renewal({ usages });
     install(renewed);
     expect(presents(renewed)).toBe(isLoaded);
+  }
+});
+
+it('a renewal that ends a harmless fault is not loaded with a fatal one', async () => {
+  const { first, presents, install } = await member('peers', { ownHosts: ['127.0.0.1', 'unused.example'] });
+  const hosts = ['127.0.0.1', 'unused.example'];
+  for (const fault of [{ usages: ['server'] as const }, { notBefore: day(1) }]) {
+    install(renewal({ hosts, ...fault }));
+    expect(presents(first)).toBe(true);
   }
 });
 

@@ -27,7 +27,8 @@ export class OwnCertificate {
   }
 
   /** Takes note of what the files have. `pair` is undefined if they are unusable. */
-  offer(pair: Pair | undefined, isSettled: boolean): void {
+  offer(pair: Pair | undefined): void {
+    const { isSettled } = this.files.cert;
     // A file that is being written may still lack its intermediates.
     const mayBeIncomplete = !isSettled && pair !== undefined && pair.chain.length < this.inUse.chain.length;
     this.#offered = mayBeIncomplete || pair?.cert === this.inUse.cert ? undefined : pair;
@@ -51,7 +52,7 @@ export class OwnCertificate {
     const [leaf] = this.inUse.chain;
     if (leaf === undefined) return [];
     const { audience, config } = this.#judges;
-    const start = `certificate ${this.files.certFile}`;
+    const start = `certificate ${this.files.cert.path}`;
     const faults = [...plainFaultsOf(leaf, this.#purposes, config).values()];
     const warnings = faults.map((fault) => `${fault.replace(leaf.title, () => start)}: ${audience} reject it`);
     const leftMs = leaf.notAfterMs - Date.now();

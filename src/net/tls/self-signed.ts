@@ -5,6 +5,7 @@ import { dirname } from 'node:path';
 import type { TlsConfig } from '../../config.js';
 import { ConfigError } from '../../errors.js';
 import { certificateIn } from './tls-files.js';
+import { WatchedFile } from './watched-file.js';
 
 const DAY_MS = 86_400_000;
 
@@ -15,7 +16,8 @@ export async function ensureSelfSigned(
 ): Promise<void> {
   const now = new Date();
   if (existsSync(certFile) && existsSync(keyFile)) {
-    if (Date.parse(certificateIn(certFile).certificate.validTo) > now.getTime()) return;
+    const { certificate } = certificateIn(new WatchedFile('certificate', certFile));
+    if (Date.parse(certificate.validTo) > now.getTime()) return;
   }
   const notAfter = new Date(now.getTime() + years * 365 * DAY_MS);
   const { issue } = await import('./issue.js');

@@ -1,16 +1,16 @@
-// Reads certificates, keys, trusted CAs and revocation lists. Every function throws ConfigError, which names the file.
+// Parses certificates, keys, trusted CAs and revocation lists. Every function throws ConfigError, which names the file.
 
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { ConfigError } from '../../errors.js';
-import { readUserFile } from '../../runtime/user-file.js';
 import { Certificate } from '../../x509/certificate.js';
 import { chainIn, endsInsideBlock, pemBlocks, privateKeyIn } from '../../x509/pem.js';
 import { TrustStore } from '../../x509/trust-store.js';
 import { Revocations } from './revocations.js';
+import type { WatchedFile } from './watched-file.js';
 
 export interface PairFiles {
-  readonly certFile: string;
-  readonly keyFile: string;
+  readonly cert: WatchedFile;
+  readonly key: WatchedFile;
 }
 
 /** A certificate with its intermediates and its key, in PEM. */
@@ -27,25 +27,25 @@ export interface TrustFile {
   readonly isCutOff: boolean;
 }
 
-const read = (path: string, what: string): Buffer => readUserFile(what, path).bytes;
-
 function noCertificate(what: string, path: string, file: Buffer): ConfigError {
   const instead = privateKeyIn(file) === 'missing' ? '' : ', but a private key';
   return new ConfigError(`${what} ${path}: it holds no certificate in PEM${instead}`);
 }
 
-export function certificateIn(path: string): { readonly pem: string; readonly certificate: X509Certificate } {
-  const file = read(path, 'certificate');
-  const pem = chainIn(file) ?? '';
+export function certificateIn({ path, bytes }: WatchedFile): {
+  readonly pem: string;
+  readonly certificate: X509Certificate;
+} {
+  const pem = chainIn(bytes) ?? '';
   try {
     return { pem, certificate: new X509Certificate(pem) };
   } catch {
-    throw noCertificate('certificate', path, file);
+    throw noCertificate('certificate', path, bytes);
   }
 }
 
-function keyIn(path: string): { readonly pem: string; readonly key: KeyObject } {
-  const found = privateKeyIn(read(path, 'key'));
+function keyIn({ path, bytes }: WatchedFile): { readonly pem: string; readonly key: KeyObject } {
+  const found = privateKeyIn(bytes);
   if (found === 'encrypted') {
     throw new ConfigError(
       `key ${path}: password-protected keys are not supported: remove the password (openssl pkey -in ${path} -out NEW)`,
@@ -64,34 +64,33 @@ export const trustFileOf = (content: string | Uint8Array): TrustFile => ({
   isCutOff: endsInsideBlock(content),
 });
 
-export function trustIn(path: string): TrustFile {
-  const file = read(path, 'trusted CA');
-  const found = trustFileOf(file);
-  if (found.trust.isEmpty) throw noCertificate('trusted CA', path, file);
+export function trustIn({ path, bytes }: WatchedFile): TrustFile {
+  const found = trustFileOf(bytes);
+  if (found.trust.isEmpty) throw noCertificate('trusted CA', path, bytes);
   return found;
 }
 
 /** Reads a CA file that has changed. One that has always been cut off is read as it was at the start. */
-export function changedTrustIn(path: string, before: TrustFile): TrustFile {
-  const found = trustIn(path);
-  if (found.isCutOff && !before.isCutOff) throw new ConfigError(`trusted CA ${path}: its last certificate is cut off`);
+export function changedTrustIn(file: WatchedFile, before: TrustFile): TrustFile {
+  const found = trustIn(file);
+  if (found.isCutOff && !before.isCutOff)
+    throw new ConfigError(`trusted CA ${file.path}: its last certificate is cut off`);
   return found;
 }
 
-export function revocationsIn(path: string): Revocations {
-  const file = read(path, 'revocation list');
+export function revocationsIn({ path, bytes }: WatchedFile): Revocations {
   try {
-    return Revocations.parse(file);
+    return Revocations.parse(bytes);
   } catch {
     throw new ConfigError(`revocation list ${path}: the file is not a valid revocation list in PEM or DER`);
   }
 }
 
-export function pairIn({ certFile, keyFile }: PairFiles): Pair {
-  const { pem: cert, certificate } = certificateIn(certFile);
-  const { pem, key } = keyIn(keyFile);
+export function pairIn(files: PairFiles): Pair {
+  const { pem: cert, certificate } = certificateIn(files.cert);
+  const { pem, key } = keyIn(files.key);
   if (!certificate.checkPrivateKey(key)) {
-    throw new ConfigError(`key ${keyFile}: it does not belong to the certificate in ${certFile}`);
+    throw new ConfigError(`key ${files.key.path}: it does not belong to the certificate in ${files.cert.path}`);
   }
   const parsed = pemBlocks(cert).map(({ der }) => der && Certificate.parse(der));
   return { cert, key: pem, chain: parsed[0] === undefined ? [] : parsed.filter((each) => each !== undefined) };

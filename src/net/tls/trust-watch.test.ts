@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { TestAuthority } from '../../../test/support/fakes/certificates.js';
-import { SETTLING_MS } from './file-changes.js';
 import { TrustWatch } from './trust-watch.js';
+import { SETTLING_MS } from './watched-file.js';
 
 it('reports the removal of a CA, but neither an addition nor a half-written file', () => {
   const authority = new TestAuthority();
