@@ -139,7 +139,7 @@ it('a purge leaves no deleted key in any file, and waits for the readers of old 
   vi.spyOn(limits, 'reopenWaitMs', 'get').mockReturnValue(20);
   const { folder, store, model, write, failures } = await opened();
   vi.spyOn(limits, 'manifestGrowthBytes', 'get').mockReturnValue(2 ** 30);
-  // As the last key, it becomes a table's bound and a compaction pointer.
+  // As the last key, it becomes a table's bound, which the manifest names.
   const secret = 'zq7Rk2VwX9pLm4Tb';
   const change = async (value: string | undefined): Promise<void> => {
     await write();

@@ -64,13 +64,20 @@ export class ErasureScene {
     return Buffer.from(Array.from({ length: 12 }, () => this.random.below(256))).toString('base64url');
   }
 
-  /** Stores a key, deletes it and compacts. Resolves to its name and value. */
-  async eraseOne(): Promise<string[]> {
-    const [key, value] = [this.secret(), this.secret()];
-    await this.wait(this.client.kv.put(key, value));
-    await this.wait(this.client.kv.delete(key));
+  /** Stores a key in each partition, deletes them and compacts. Resolves to their names and values. */
+  async erase(): Promise<string[]> {
+    const { router } = this.services(this.cluster.leader as string);
+    const secrets: string[] = [];
+    for (const group of router.inUse) {
+      let key = this.secret();
+      while (router.forKey(Buffer.from(key)) !== group) key = this.secret();
+      const value = this.secret();
+      await this.wait(this.client.kv.put(key, value));
+      await this.wait(this.client.kv.delete(key));
+      secrets.push(key, value);
+    }
     await this.wait(this.compact());
-    return [key, value];
+    return secrets;
   }
 
   /** Compacts at a new revision, and resolves to it. */

@@ -13,7 +13,7 @@ it.each([
   const scene = await ErasureScene.start(1, 3, { partitions: 3, ...config });
   const lines: string[] = [];
   scene.cluster.onLog = (message) => void lines.push(message);
-  const secrets = await scene.eraseOne();
+  const secrets = await scene.erase();
   for (const name of scene.cluster.names) {
     expect(scene.found(name, secrets)).not.toEqual([]);
     await scene.expectErased(name, secrets);
@@ -67,7 +67,7 @@ it('waits for a slow follower instead of sending it a snapshot, but not for one 
   const follower = cluster.names.find((name) => name !== leader) as string;
   const lines: string[] = [];
   cluster.onLog = (message) => void lines.push(message);
-  const secrets = await scene.eraseOne();
+  const secrets = await scene.erase();
   cluster.machine(follower).disk.syncDelayMs = 300;
   const { kv } = cluster.client('writer', { endpoints: [`${leader}:2379`] });
   for (let i = 0; i < 20; i++) await scene.wait(kv.put('a', `${i}`));
@@ -80,7 +80,7 @@ it('waits for a slow follower instead of sending it a snapshot, but not for one 
   expect(lines).not.toContain('sending a snapshot');
 
   cluster.crash(follower);
-  await scene.expectErased(leader, await scene.eraseOne());
+  await scene.expectErased(leader, await scene.erase());
 });
 
 it('drops a stored response only if it has compacted data, and never applies its retry', async () => {
@@ -105,6 +105,6 @@ it('removes the old state that a repair has set aside, but only after a compacti
   await scene.wait((await scene.wait(disk.openStore(folder))).close());
   await scene.wait(scene.defragment('n1'));
   expect(await disk.hasStore(folder)).toBe(true);
-  await scene.expectErased('n1', await scene.eraseOne());
+  await scene.expectErased('n1', await scene.erase());
   expect(await disk.hasStore(folder)).toBe(false);
 });
