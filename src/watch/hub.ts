@@ -193,7 +193,8 @@ export class Hub implements StreamHost, ReroutingHost {
     const { abandoned } = this.#router.system.store.standby.role;
     if (abandoned === undefined || abandoned.until === this.#cancelledUntil) return;
     this.#cancelledUntil = abandoned.until;
-    for (const watcher of [...this.#streams].flatMap(({ watchers }) => [...watchers])) {
+    const streams = [...this.#streams].filter(({ crossesSkips }) => !crossesSkips);
+    for (const watcher of streams.flatMap(({ watchers }) => [...watchers])) {
       const { feed, state, nextRevision } = watcher;
       if (state === 'closed' || nextRevision <= abandoned.after || nextRevision >= abandoned.until) continue;
       feed.remove(watcher);

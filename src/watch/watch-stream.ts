@@ -28,6 +28,8 @@ export interface WatchSink extends Sink {
   isShortagePassing?(): boolean;
   readonly client?: Receiver['client'];
   readonly without?: Receiver['without'];
+  /** @internal Whether its reader has only this cluster's own changes, and so has seen none that a recovery has abandoned. */
+  readonly crossesSkips?: boolean;
 }
 
 /** What a stream needs from the hub. */
@@ -158,6 +160,10 @@ export class Stream implements Receiver {
 
   get client(): Receiver['client'] {
     return this.#sink.client;
+  }
+
+  get crossesSkips(): boolean {
+    return this.#sink.crossesSkips === true;
   }
 
   get without(): Receiver['without'] {
@@ -336,7 +342,9 @@ export class Stream implements Receiver {
     created.created = true;
     this.#sendQueue.control(created);
     const resumesAt = this.#host.notAbandoned(startRevision);
-    if (resumesAt > startRevision) return this.compacted(watcher, Math.max(resumesAt, feed.source.compactRevision));
+    const beginsAtSkip = this.crossesSkips && this.#host.notAbandoned(startRevision - 1) < startRevision;
+    if (resumesAt > startRevision && !beginsAtSkip)
+      return this.compacted(watcher, Math.max(resumesAt, feed.source.compactRevision));
     feed.add(watcher);
     this.#host.added(watcher);
   }

@@ -58,6 +58,7 @@ export class EventQueue {
       send: (response) => this.#receive(response),
       fail: (error) => this.#fail(error),
       without,
+      crossesSkips: true,
     });
     const createRequest = {
       ...WatchCreateRequest.empty(),
