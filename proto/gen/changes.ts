@@ -350,6 +350,7 @@ export interface CopyPosition {
   isStandby: boolean;
   revision: number;
   timeMs: number;
+  isShortOfSpace: boolean;
 }
 
 /** CopyPosition as input to the encoder: omitted fields have their zero value. */
@@ -358,19 +359,21 @@ export interface CopyPositionInit {
   isStandby?: boolean | undefined;
   revision?: number | undefined;
   timeMs?: number | undefined;
+  isShortOfSpace?: boolean | undefined;
 }
 
 export const CopyPosition: Codec<CopyPosition, CopyPositionInit> = {
   name: 'hexkeep.changes.v1.CopyPosition',
-  fields: { name: 'string', isStandby: 'bool', revision: 'number', timeMs: 'number' },
+  fields: { name: 'string', isStandby: 'bool', revision: 'number', timeMs: 'number', isShortOfSpace: 'bool' },
   empty(): CopyPosition {
-    return { name: '', isStandby: false, revision: 0, timeMs: 0 };
+    return { name: '', isStandby: false, revision: 0, timeMs: 0, isShortOfSpace: false };
   },
   encodeTo(m: CopyPositionInit, w: Writer): Writer {
     if (m.name !== undefined && m.name.length > 0) w.uint32(10).string(m.name);
     if (m.isStandby === true) w.uint32(16).bool(m.isStandby);
     if (m.revision !== undefined && m.revision !== 0) writeNumber(w.uint32(24), m.revision);
     if (m.timeMs !== undefined && m.timeMs !== 0) writeNumber(w.uint32(32), m.timeMs);
+    if (m.isShortOfSpace === true) w.uint32(40).bool(m.isShortOfSpace);
     return w;
   },
   encode(m: CopyPositionInit): Uint8Array {
@@ -397,8 +400,11 @@ export const CopyPosition: Codec<CopyPosition, CopyPositionInit> = {
         case 32:
           m.timeMs = readUint64(r);
           break;
+        case 40:
+          m.isShortOfSpace = r.bool();
+          break;
         default:
-          skipField(r, tag, [1,2,3,4]);
+          skipField(r, tag, [1,2,3,4,5]);
       }
     }
     if (r.pos !== end) throw new RangeError('malformed hexkeep.changes.v1.CopyPosition');

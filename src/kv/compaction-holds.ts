@@ -23,6 +23,7 @@ const holderOf = ({ isStandby, name }: CopyPosition): string => (isStandby ? `st
 export class CompactionHolds implements Holds {
   readonly #services: Services;
   readonly #file: string;
+  readonly #incarnation: bigint;
   /** By holder. */
   readonly #positions = new Map<string, CopyPosition>();
   #overdueRevision = 0;
@@ -30,16 +31,19 @@ export class CompactionHolds implements Holds {
   readonly #loaded: Promise<void>;
   readonly #saveSoon: () => void;
 
-  constructor(services: Services) {
+  /** `incarnation` is that of the data directory, or 0 if the member has yet to learn it. */
+  constructor(services: Services, incarnation: bigint) {
     const { config, jobs, router, runtime } = services;
     this.#services = services;
+    this.#incarnation = incarnation;
     this.#file = `${config.dataDir}/member/holds.json`;
-    this.#loaded = this.#load().catch((error: unknown) =>
+    this.#loaded = this.#load().catch((error: unknown) => {
+      this.#isSaved = false;
       runtime.logger.warn(
         { error: messageOf(error) },
         'auto-compaction: cannot read how far backups and standbys have copied; the other members and the next reports replace that record',
-      ),
-    );
+      );
+    });
     const serve = async (body: Uint8Array): Promise<Uint8Array> => {
       await this.#loaded;
       this.#merge(HoldTable.decode(body));
@@ -68,7 +72,8 @@ export class CompactionHolds implements Holds {
     return this.all.filter(({ revision }) => revision < this.#overdueRevision);
   }
 
-  note({ name, isStandby, revision }: Omit<CopyPosition, 'timeMs'>): void {
+  note({ name, isStandby, revision: copied }: Pick<CopyPosition, 'name' | 'isStandby' | 'revision'>): void {
+    const revision = Math.max(copied, this.#services.router.system.store.compactRevision);
     const position = { ...CopyPosition.empty(), name: name.slice(0, limits.holderNameLengthMax), isStandby, revision };
     // The report must replace the last one, even if another member's clock has stamped that.
     const lastMs = this.#positions.get(holderOf(position))?.timeMs ?? 0;
@@ -101,7 +106,8 @@ export class CompactionHolds implements Holds {
   #isOfUse({ revision, timeMs }: CopyPosition): boolean {
     const { checkedClock, router } = this.#services;
     const canResume = revision + 1 >= router.system.store.compactRevision;
-    return canResume && checkedClock.wallMs() - timeMs < limits.holdMsMax;
+    // A clock that was far ahead must not prolong the wait by as much.
+    return canResume && Math.abs(checkedClock.wallMs() - timeMs) < limits.holdMsMax;
   }
 
   #merge({ overdueRevision, positions }: HoldTable): void {
@@ -138,21 +144,26 @@ export class CompactionHolds implements Holds {
     this.#merge(HoldTable.decode(await within(response, limits.holdExchangeTimeoutMs, runtime.timers)));
   }
 
+  /** A restored or forced cluster may keep its ID and its directories, but its revisions mean other changes. */
+  get #history(): string {
+    const { clusterId, router } = this.#services;
+    return `${clusterId}-${this.#incarnation || router.system.store.memberTable.incarnation}`;
+  }
+
   async #load(): Promise<void> {
-    const { clusterId, runtime } = this.#services;
+    const { runtime } = this.#services;
     const stored = await runtime.disk.readFile(this.#file);
     if (stored === undefined) return;
-    const table = JSON.parse(decodeJsonFile(this.#file, stored)) as HoldTable & { readonly clusterId: string };
-    // The directory may have been emptied for a member of another cluster.
-    if (table.clusterId === String(clusterId)) this.#merge(table);
+    const table = JSON.parse(decodeJsonFile(this.#file, stored)) as HoldTable & { readonly history: string };
+    if (table.history === this.#history) this.#merge(table);
   }
 
   async #save(): Promise<void> {
-    const { clusterId, runtime } = this.#services;
+    const { runtime } = this.#services;
     await this.#loaded;
     this.#forgetUseless();
     if (this.#isSaved) return;
-    const json = JSON.stringify({ clusterId: String(clusterId), ...this.#table });
+    const json = JSON.stringify({ history: this.#history, ...this.#table });
     this.#isSaved = true;
     await runtime.disk.writeFile(this.#file, encodeJsonFile(json)).catch((error: unknown) => {
       this.#isSaved = false;

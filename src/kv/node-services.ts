@@ -56,6 +56,7 @@ export interface Holds {
   readonly all: readonly Hold[];
   /** Those that are behind `overdueRevision`. */
   readonly waitedFor: readonly Hold[];
+  /** A revision that is compacted already stands for the oldest one that is not. */
   note(position: { readonly name: string; readonly isStandby: boolean; readonly revision: number }): void;
   /** How far a timed compaction that is due up to this revision may go. */
   allowedRevision(due: number): Promise<number>;
@@ -86,8 +87,9 @@ export interface NodeServices {
   readonly space: ClusterSpace;
   /** Undefined if the member never compacts by itself. */
   readonly historyBound?: SizeCompaction | undefined;
-  /** These two are undefined without timed compactions. For the second, see held-history.ts. */
+  /** Undefined unless the member makes timed compactions, or repeats those of a source. */
   readonly holds?: Holds | undefined;
+  /** Undefined without timed compactions; see held-history.ts. */
   readonly heldHistory?: { release(shortage: string): void } | undefined;
   readonly watch: WatchHub;
   readonly lessor: Lessor;

@@ -46,6 +46,8 @@ export interface ServicesOptions {
    * Requests revisions from the sequencer, which assigns them for all partitions. Undefined with a single partition.
    */
   readonly revisions: Revisions | undefined;
+  /** Whether the member was started as a standby. */
+  readonly hasSource: boolean;
   /** Called for each component that must be closed when the node stops, in order of creation. Returns its argument. */
   readonly register: <T extends { close(): void }>(component: T) => T;
 }
@@ -88,8 +90,10 @@ export function createServices(options: ServicesOptions): {
   });
   const forCompaction = { memberId: self, router, revisions, runtime, jobs, peer };
   const isTimed = config.autoCompaction.mode !== 'off';
-  const holds = isTimed ? new CompactionHolds({ ...forCompaction, checkedClock, clusterId, config }) : undefined;
-  const heldHistory = holds && new HeldHistory({ ...forCompaction, disks: host.disks, space }, holds);
+  const forHolds = { ...forCompaction, checkedClock, clusterId, config, disks: host.disks, space };
+  const incarnation = data.identity.lineage?.incarnation ?? 0n;
+  const holds = isTimed || options.hasSource ? new CompactionHolds(forHolds, incarnation) : undefined;
+  const heldHistory = isTimed && holds !== undefined ? new HeldHistory(forHolds, holds) : undefined;
   const isBySize = config.compactsBeforeQuota === true;
   const historyBound = isTimed || isBySize ? new HistoryBound({ ...forCompaction, holds }, isBySize) : undefined;
   host.historyBound = historyBound;

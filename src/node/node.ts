@@ -256,6 +256,7 @@ class RunningNode implements Node {
       ...parts,
       groups,
       revisions,
+      hasSource: this.#deps.standbyOf !== undefined,
       register: (component) => {
         this.#components.push(component);
         return component;

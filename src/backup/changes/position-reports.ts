@@ -6,21 +6,29 @@ import type { ChangeSource, Copied } from './source.js';
 
 export class PositionReports {
   readonly #clock: Clock;
-  readonly #consumer: Omit<Copied, 'revision'>;
   #nextMs = Number.NEGATIVE_INFINITY;
+  /** The newest position, if the source may lack it. */
+  #unsent: Copied | undefined;
 
-  constructor(clock: Clock, consumer: Omit<Copied, 'revision'>) {
+  constructor(clock: Clock) {
     this.#clock = clock;
-    this.#consumer = consumer;
   }
 
   /** Call it after every success, and never during an outage: the source counts that from the last report. */
-  report(source: ChangeSource, revision: number, signal: AbortSignal): void {
-    const nowMs = this.#clock.monotonicMs();
-    if (nowMs < this.#nextMs) return;
-    this.#nextMs = nowMs + limits.holdReportMs;
+  report(source: ChangeSource, position: Copied, signal: AbortSignal): void {
+    this.#unsent = position;
+    if (this.#clock.monotonicMs() >= this.#nextMs) this.flush(source, signal);
+  }
+
+  /** Call it when an outage begins. A client's compaction may have passed the last report, but not the newest position. */
+  flush(source: ChangeSource, signal: AbortSignal): void {
+    const position = this.#unsent;
+    if (position === undefined || signal.aborted) return;
+    this.#unsent = undefined;
+    this.#nextMs = this.#clock.monotonicMs() + limits.holdReportMs;
     // The source keeps the earlier position, so a failure only makes the next call report again.
-    source.noteCopied?.({ ...this.#consumer, revision }, signal).catch(() => {
+    source.noteCopied?.(position, signal).catch(() => {
+      this.#unsent ??= position;
       this.#nextMs = Number.NEGATIVE_INFINITY;
     });
   }

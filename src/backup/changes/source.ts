@@ -20,6 +20,7 @@ export interface Copied {
   readonly name: string;
   readonly isStandby: boolean;
   readonly revision: number;
+  readonly isShortOfSpace?: boolean;
 }
 
 export interface SourceOptions {

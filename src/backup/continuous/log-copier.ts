@@ -31,8 +31,7 @@ export class LogCopier {
     this.#options = options;
     this.#timeline = timeline;
     this.#snapshots = snapshots;
-    const { repository, runtime } = options;
-    this.#positions = new PositionReports(runtime.clock, { name: repository.store.location, isStandby: false });
+    this.#positions = new PositionReports(options.runtime.clock);
   }
 
   /** Of the current run, or of the last one if the log has failed. */
@@ -42,11 +41,12 @@ export class LogCopier {
 
   /** Resolves after `signal` has aborted. */
   async run(signal: AbortSignal): Promise<void> {
-    const { runtime, stats, onFailure } = this.#options;
+    const { source, runtime, stats, onFailure } = this.#options;
     const attempt: Attempt<never> = async (pause) => {
       const { lastWriteMs } = stats;
       await scoped(signal, (scope) => this.#continueHistory(scope)).finally(() => {
         if (stats.lastWriteMs !== lastWriteMs) pause.ms = BACKOFF.pauseMs;
+        this.#positions.flush(source, signal);
       });
       return AGAIN;
     };
@@ -106,8 +106,9 @@ export class LogCopier {
     const canResume = stored !== undefined && stored.revision !== this.#compactedAfter;
     const after = canResume ? stored.revision : await snapshots.startBefore(run);
     if (!canResume || tail === undefined) timeline.trail = new Trail(after);
-    const report = (position: number): void => this.#positions.report(source, position, signal);
-    if (!canResume) report(after);
+    const name = this.#options.repository.store.location;
+    const report = (revision: number): void =>
+      this.#positions.report(source, { name, isStandby: false, revision }, signal);
     const log = new LogWriter(this.#options, run, after, scope, report);
     this.#writer = log;
     let revision = after;

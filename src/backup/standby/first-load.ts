@@ -13,20 +13,22 @@ const isEmpty = ({ partition }: Copier): boolean => partition.store.revision <= 
 
 /**
  * Loads the source's snapshot. One that does not name its partitions' sizes is first read for these, because a standby must
- * know before its first key whether the data fits, and how to divide it.
+ * know before its first key whether the data fits, and how to divide it. `onProgress` is called whenever keys have been stored.
  */
 export async function firstLoad(
   copier: Copier,
   source: Pick<ChangeSource, 'base'>,
   signal: AbortSignal,
+  onProgress: () => void = () => {},
 ): Promise<void> {
   const snapshot = { blocks: () => source.base(signal) };
   const measured = await withHead(snapshot, async (head, blocks) => {
     if (head.sizes.length === 0 && isEmpty(copier)) return copier.layout.measure(head, blocks);
-    await load(copier, head, blocks, head, signal);
+    await load(copier, head, blocks, head, signal, onProgress);
     return undefined;
   });
-  if (measured !== undefined) await withHead(snapshot, (head, blocks) => load(copier, head, blocks, measured, signal));
+  if (measured !== undefined)
+    await withHead(snapshot, (head, blocks) => load(copier, head, blocks, measured, signal, onProgress));
 }
 
 /**
@@ -39,6 +41,7 @@ async function load(
   blocks: AsyncIterable<SnapshotBlock>,
   layout: SnapshotHead,
   signal: AbortSignal,
+  onProgress: () => void,
 ): Promise<void> {
   const { store } = copier.partition;
   const loaded = { revision: store.revision, checksum: store.standby.checksum };
@@ -50,6 +53,7 @@ async function load(
     signal.throwIfAborted();
     if (revision > after) checkSameStart();
     await copier.copy({ ...ChangeBatch.empty(), ...fields, after, revision });
+    if (revision > after) onProgress();
     after = revision;
   };
   const checkSameStart = (): void => {

@@ -2,11 +2,12 @@
 
 import type { ChangeBatch } from '../../../proto/gen/changes.js';
 import { Code, errors, messageOf, RpcError } from '../../errors.js';
+import { shortageAmong } from '../../kv/held-history.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import type { Runtime } from '../../runtime/ports.js';
 import { AGAIN, type Attempt, retry } from '../../runtime/retry.js';
 import { PositionReports } from '../changes/position-reports.js';
-import type { ChangeSource } from '../changes/source.js';
+import type { ChangeSource, Copied } from '../changes/source.js';
 import { checkTrail, DivergenceError, type Trail, wentBack } from '../changes/trail.js';
 import type { Copier, StandbyServices } from './copier.js';
 import { firstLoad } from './first-load.js';
@@ -48,10 +49,12 @@ export class Follower {
   readonly copier: Copier;
   readonly #finder: SourceFinder;
   readonly #runtime: Runtime;
-  readonly #holds: StandbyServices['holds'];
+  readonly #services: StandbyServices;
   readonly #positions: PositionReports;
   readonly #reload: (signal: AbortSignal) => Promise<void>;
   #running: AbortController | undefined;
+  /** Where the source was last reached. */
+  #reached: StandbySource | undefined;
   /** The monotonic time at which the standby last had everything; undefined if it has not in this term. */
   #currentAtMs: number | undefined;
   readonly #createdAtMs: number;
@@ -70,9 +73,9 @@ export class Follower {
     services: StandbyServices,
     reload: (signal: AbortSignal) => Promise<void>,
   ) {
-    const { clusterId, holds, runtime } = services;
-    this.#holds = holds;
-    this.#positions = new PositionReports(runtime.clock, { name: clusterId.toString(16), isStandby: true });
+    const { runtime } = services;
+    this.#services = services;
+    this.#positions = new PositionReports(runtime.clock);
     this.#reload = reload;
     this.copier = copier;
     this.#finder = finder;
@@ -130,19 +133,22 @@ export class Follower {
         await copier.roles.align();
         if (!standby.isReadOnly) return;
         await this.withSource(signal, async (source) => {
+          const report = (revision: number, isShortOfSpace = false): void =>
+            this.#positions.report(source, { ...this.#holder, revision, isShortOfSpace }, signal);
           if (standby.phase === StandbyPhase.loading) {
             this.problem = '';
             const { reloads } = standby.failover;
             logger.info({ revision: this.sourceRevision, reloads }, 'standby: loading a snapshot of the source');
-            this.#positions.report(source, this.sourceRevision, signal);
-            await (reloads ? this.#reload(signal) : firstLoad(copier, source, signal));
+            if (reloads) report(this.sourceRevision);
+            // An interrupted first load can continue only if the source has compacted nothing since.
+            await (reloads ? this.#reload(signal) : firstLoad(copier, source, signal, () => report(0)));
             logger.info({ revision: copier.partition.store.revision, reloads }, 'standby: the first load is complete');
           }
           let hasUsers = false;
           for await (const batch of this.changes(source, signal)) {
             await this.copy(hasUsers ? batch : await withUsersAhead(batch, source, signal), source, signal);
             hasUsers = true;
-            this.#positions.report(source, this.#neededAfter, signal);
+            report(this.#neededAfter, this.#isShortOfSpace);
             pause.ms = RETRY_MS_MIN;
           }
         });
@@ -164,9 +170,30 @@ export class Follower {
     await retry(this.#runtime, { pauseMs: RETRY_MS_MIN, pauseMsMax: RETRY_MS_MAX }, attempt, { signal });
   }
 
+  get #holder(): Pick<Copied, 'name' | 'isStandby'> {
+    return { name: this.#services.clusterId.toString(16), isStandby: true };
+  }
+
+  /** Tells the source that its compactions need not wait for this cluster any more. The follower must be stopped. */
+  async releaseSource(signal: AbortSignal): Promise<void> {
+    const source = await this.#reached?.open(signal);
+    try {
+      await source?.noteCopied?.({ ...this.#holder, revision: Number.MAX_SAFE_INTEGER }, signal);
+    } finally {
+      await source?.close();
+    }
+  }
+
+  /** Never while it catches up, because it then needs the held history itself. The leader keeps the reports current. */
+  get #isShortOfSpace(): boolean {
+    const { router, space } = this.#services;
+    const running = [...router.system.store.memberTable.members.keys()].filter((id) => space.reports.isUp(id));
+    return this.lag.revisions === 0 && shortageAmong(space, running) !== undefined;
+  }
+
   /** The standby repeats its source's compactions, so the source must also wait for the standby's own backups. */
   get #neededAfter(): number {
-    const backups = this.#holds?.all.filter(({ isStandby }) => !isStandby) ?? [];
+    const backups = this.#services.holds?.all.filter(({ isStandby }) => !isStandby) ?? [];
     return Math.min(this.copier.partition.store.revision, ...backups.map(({ revision }) => revision));
   }
 
@@ -193,6 +220,7 @@ export class Follower {
       const status = await source.status(signal);
       signal.throwIfAborted();
       await this.copier.bind(status);
+      this.#reached = found;
       await this.#finder.learnEpoch(found, signal);
       await this.copier.idle();
       this.sourceRevision = status.revision;

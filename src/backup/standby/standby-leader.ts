@@ -240,6 +240,8 @@ export class StandbyLeader {
       : request.switchover
         ? new Switchover(this, request, runtime).run()
         : promoteWhenCaughtUp(this, request, runtime));
+    // A copy of a standby's volumes has the name of that standby. A source that cannot be told forgets it after a week.
+    if (request.detach && !this.counterparts.isCopy) follower.releaseSource(this.termEnd).catch(() => {});
     const warning = hasDiverged ? `${DIVERGED}. ${done.warning}` : (done.warning ?? '');
     runtime.logger.warn({ revision: done.revision, warning }, 'standby: promoted; accepting writes');
     return request.force

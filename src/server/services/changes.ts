@@ -59,6 +59,7 @@ export function createChangeMethods({ interceptor, services }: Api): RpcMethod[]
       const { incarnation, ...status } = await source.status(new AbortController().signal, request.skips);
       checkIdentity(request);
       if (request.copied !== undefined) services.holds?.note(request.copied);
+      if (request.copied?.isShortOfSpace === true) services.heldHistory?.release('the space of a standby');
       return { ...status, incarnationId: incarnation ?? 0n, encryptionKey: keyNameOf(copyKeyOf(services)) };
     }),
     interceptor.unary(ChangesService.records, async (request) => {

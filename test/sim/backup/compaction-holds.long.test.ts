@@ -1,6 +1,6 @@
 // Timed compactions wait for backups and standbys, but only while their history is in nobody's way.
 
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { remoteSource } from '../../../cli/changes/remote-source.js';
 import { SimCluster } from '../../../jepsen-lite/sim/cluster.js';
 import { ChangesService } from '../../../proto/gen/changes.js';
@@ -17,7 +17,7 @@ import { limits } from '../../../src/limits.js';
 import { PeerMethod } from '../../../src/multiraft/group-handle.js';
 import { StoreError } from '../../../src/runtime/object-store.js';
 import { seeds } from '../../support/seeds.js';
-import { StandbyScene } from './standby-scene.js';
+import { STANDBYS, StandbyScene } from './standby-scene.js';
 
 const WAIT_MS = 120_000;
 const QUOTA_BYTES = 1_000_000;
@@ -95,6 +95,20 @@ class Site {
   }
 }
 
+/** The standby has no timed compaction, because it repeats those of its source. */
+async function startedPair(
+  config: Partial<NodeConfig> = {},
+  partitions = 1,
+): Promise<{ scene: StandbyScene; site: Site }> {
+  const scene = new StandbyScene(1, { partitions: 1, ...config }, { ...TIMED, partitions });
+  const site = new Site(scene.source);
+  await site.cluster.startAll();
+  await scene.startAll();
+  await site.write(1);
+  await scene.reaches(site.revision);
+  return { scene, site };
+}
+
 it('no outage causes a gap in a backup or stops a standby, while the quota has room', async () => {
   for (const seed of seeds(6)) {
     const partitions = seed % 2 === 0 ? 1 : 2;
@@ -139,12 +153,7 @@ it('no outage causes a gap in a backup or stops a standby, while the quota has r
 });
 
 it("the source waits for a standby's own backup, and a forced promotion leaves no gap in that", async () => {
-  const scene = new StandbyScene(1, { ...TIMED, partitions: 1 }, { ...TIMED, partitions: 1 });
-  const site = new Site(scene.source);
-  await site.cluster.startAll();
-  await scene.startAll();
-  await site.write(1);
-  await scene.reaches(site.revision);
+  const { scene, site } = await startedPair();
   const endpoints = [...scene.nodes.keys()].map((name) => `${name}:2379`);
   site.runBackup(endpoints);
   await site.untilBackedUp();
@@ -157,6 +166,84 @@ it("the source waits for a standby's own backup, and a forced promotion leaves n
   site.revision = await scene.put('promoted', 0n, scene.reader);
   await site.untilBackedUp();
   expect(await site.wait(site.repository.catalogs(NEVER))).toMatchObject([{ gaps: [] }]);
+});
+
+it.each([
+  [1, 'runs'],
+  [1, 'is stopped'],
+  [2, 'runs'],
+  [2, 'is stopped'],
+])('a forced promotion with %i partitions leaves no gap in a backup that %s', async (partitions, state) => {
+  const { scene, site } = await startedPair({ partitions: partitions === 1 ? 1 : 0 }, partitions);
+  const endpoints = STANDBYS.map((name) => `${name}:2379`);
+  const kill = site.runBackup(endpoints);
+  await site.untilBackedUp();
+  await site.cluster.world.advance(2_000);
+  if (state === 'is stopped') kill();
+  await scene.promote({ force: true, quietMs: 0, bumpRevision: 10 ** 13 });
+  for (const key of ['a', 'b']) site.revision = await scene.put(key, 0n, scene.reader);
+  if (state === 'is stopped') site.runBackup(endpoints);
+  await site.untilBackedUp();
+  await site.cluster.world.advance(2_000);
+  expect(await site.wait(site.repository.catalogs(NEVER))).toMatchObject([{ gaps: [], ranges: [{}] }]);
+});
+
+it('waits for a first load that was interrupted', async () => {
+  const scene = new StandbyScene(1, { partitions: 1 }, { ...TIMED, partitions: 1 });
+  const site = new Site(scene.source);
+  await site.cluster.startAll();
+  let isInterrupted = true;
+  scene.wrap = (source) => {
+    const base = source.base.bind(source);
+    source.base = async function* (signal) {
+      for await (const block of base(signal)) {
+        yield block;
+        if (!isInterrupted || block.events.length === 0) continue;
+        await new Promise<void>((resolve) => site.cluster.world.after(1_000, resolve));
+        throw errors.timeout();
+      }
+    };
+    return source;
+  };
+  await site.write(6, { pauseMs: 0 });
+  for (const name of STANDBYS) await scene.start(name);
+  await site.write(30);
+  expect(await scene.status()).toMatchObject({ state: 'loading' });
+  isInterrupted = false;
+  await scene.reaches(site.revision);
+  await site.untilCompacted();
+});
+
+it('stops waiting for a standby that was detached', async () => {
+  const { scene, site } = await startedPair();
+  await scene.promote({ force: true, detach: true, quietMs: 0 });
+  await site.write(3);
+  await site.untilCompacted();
+});
+
+it('waits for an outage that begins just after a compaction by a client', async () => {
+  const site = await Site.started(1);
+  site.runBackup();
+  await site.write(4, { pauseMs: 500 });
+  await site.untilBackedUp();
+  await site.wait(site.client.kv.compact(site.revision));
+  site.isTargetDown = true;
+  await site.write(10);
+  site.isTargetDown = false;
+  await site.untilBackedUp();
+  expect(await site.wait(site.repository.catalogs(NEVER))).toMatchObject([{ gaps: [] }]);
+});
+
+it('does not wait for a backup that has never stored anything', async () => {
+  const site = await Site.started(1);
+  site.store.before = (operation) => {
+    if (operation === 'put') throw new StoreError('permission denied');
+  };
+  const kill = site.runBackup();
+  await site.write(2);
+  kill();
+  await site.write(2);
+  await site.untilCompacted();
 });
 
 describe('a backup that never returns', () => {
@@ -203,6 +290,80 @@ describe('a backup that never returns', () => {
     expect(site.members.some(({ router }) => router.system.store.hasAlarm(AlarmType.NOSPACE))).toBe(false);
     // The burst itself is younger than the retention.
     expect(site.compactRevision).toBeLessThan(site.revision - 11);
+    await site.untilCompacted();
+  });
+
+  it('is forgotten although a clock was years ahead at its last report', async () => {
+    const site = await Site.started(1);
+    const { checkedClock } = site.members[0] ?? expect.unreachable();
+    const wallMs = checkedClock.wallMs.bind(checkedClock);
+    checkedClock.wallMs = () => wallMs() + 100 * limits.holdMsMax;
+    await site.hold();
+    checkedClock.wallMs = wallMs;
+    await site.write(3);
+    await site.untilCompacted();
+  });
+
+  it('is waited for after a restart, but not in a cluster that is forced from the same directory', async () => {
+    const site = await Site.started(1);
+    const held = await site.hold();
+    for (const forceNewCluster of [false, true]) {
+      await site.write(6);
+      expect(site.compactRevision).toBe(held);
+      site.cluster.crash('n1');
+      site.cluster.reconfigure({ forceNewCluster });
+      await site.cluster.startAll();
+    }
+    await site.cluster.world.advance(1_000);
+    expect(site.members[0]?.holds).toMatchObject({ all: [], overdueRevision: 0 });
+  });
+
+  it('is waited for by a member whose record is damaged', async () => {
+    const site = await Site.started(3);
+    const held = await site.hold();
+    await site.write(4);
+    const { config, runtime } = site.members[0] ?? expect.unreachable();
+    await site.cluster.world.advance(5_000);
+    await site.wait(runtime.disk.writeFile(`${config.dataDir}/member/holds.json`, Buffer.from('{"crc')));
+    site.cluster.crash(config.name);
+    await site.cluster.startAll();
+    await site.write(8);
+    expect(site.members.map(({ holds }) => holds?.all.length)).toEqual([1, 1, 1]);
+    expect([site.compactRevision, site.cluster.failures]).toEqual([held, []]);
+  });
+
+  it.each([1, 3])('gives way when the disk of one of %i members is half full', async (size) => {
+    const site = await Site.started(size);
+    const held = await site.hold();
+    await site.write(8, { bytes: 10_000 });
+    expect(site.compactRevision).toBe(held);
+    const isChosen = ({ config }: NodeServices): boolean => size === 1 || config.name !== site.cluster.leader;
+    const { config, jobs } = site.members.find(isChosen) ?? expect.unreachable();
+    // Like a member of 0.6.0, it leaves the decision to the others.
+    if (size > 1) jobs.close();
+    site.cluster.machine(config.name).disk.holdups.spareBytes = () => 50_000;
+    await site.untilCompacted();
+  });
+
+  it('gives way without a quota when its history reaches the default quota', async () => {
+    const site = await Site.started(1, { quotaBytes: -1 });
+    const held = await site.hold();
+    await site.write(12, { bytes: 10_000 });
+    expect(site.compactRevision).toBe(held);
+    const { quotaBytesDefault } = limits;
+    onTestFinished(() => void Object.assign(limits, { quotaBytesDefault }));
+    Object.assign(limits, { quotaBytesDefault: 50_000 });
+    await site.cluster.world.advance(2_000);
+    expect(site.compactRevision).toBeGreaterThan(held);
+  });
+
+  it('gives way before its history fills a standby that has less space than the source', async () => {
+    const { site } = await startedPair({ quotaBytes: QUOTA_BYTES });
+    const held = await site.hold();
+    await site.write(14, { bytes: QUOTA_BYTES / 20 });
+    await site.cluster.world.advance(15_000);
+    expect(site.compactRevision).toBe(held);
+    await site.write(3, { bytes: QUOTA_BYTES / 20 });
     await site.untilCompacted();
   });
 
