@@ -64,8 +64,8 @@ export const diskLimits = {
   defragmentWaitMsMax: fixed(30_000, TIMEOUT),
   /** How often it looks whether an obstacle is gone. */
   defragmentCheckMs: fixed(10, NO_BRANCH),
-  /** The same for the readers of LevelDB. Each attempt flushes, and briefly holds scans back. */
-  defragmentPurgeRetryMs: fixed(100, NO_BRANCH),
+  /** The pause before it repeats an attempt, which writes to the disk. */
+  defragmentRetryMs: fixed(100, NO_BRANCH),
   /** The idempotency records whose responses one log entry drops. */
   defragmentRecordsPerEntry: fixed(1_000, NO_BRANCH),
   /** LevelDB is reopened when its manifest is this much longer than twice its length at the last opening. */

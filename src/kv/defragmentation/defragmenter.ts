@@ -9,6 +9,7 @@ import type { Group } from '../../multiraft/replica/group.js';
 import { rankOf } from '../../mvcc/tables/routing-record.js';
 import { NO_TRANSACTION, nameIn, sameName } from '../../mvcc/tables/txn-table.js';
 import { coalesced } from '../../runtime/serial.js';
+import { sleep } from '../../runtime/sleep.js';
 import type { Stores } from '../../storage/stores.js';
 import type { NodeServices } from '../node-services.js';
 import { Obstacles } from './obstacles.js';
@@ -62,15 +63,21 @@ export class Defragmenter {
   readonly #runNext = coalesced(async (): Promise<void> => {
     const { runtime } = this.#parts;
     const { clock, logger } = runtime;
-    const obstacles = new Obstacles(runtime, this.#waitMs, this.#stopped.signal);
+    const waitMs = this.#waitMs;
     this.#waitMs = 0;
     const startedMs = clock.monotonicMs();
     const duration = (): { durationMs: number } => ({ durationMs: Math.round(clock.monotonicMs() - startedMs) });
     logger.info({}, 'starting defragmentation');
     try {
-      await this.#run(obstacles);
-      if (this.#stopped.signal.aborted) throw errors.stopped();
-      if (obstacles.cause !== undefined) throw errors.notErased(obstacles.cause);
+      // An obstacle that needs no wait, such as a replica that has moved meanwhile, leaves time for another attempt.
+      for (;;) {
+        const obstacles = new Obstacles(runtime, waitMs, this.#stopped.signal);
+        await this.#run(obstacles);
+        if (this.#stopped.signal.aborted) throw errors.stopped();
+        if (obstacles.cause === undefined) break;
+        if (duration().durationMs >= Math.floor(waitMs)) throw errors.notErased(obstacles.cause);
+        await sleep(runtime.timers, limits.defragmentRetryMs);
+      }
     } catch (error) {
       logger.warn({ err: error, ...duration() }, 'defragmentation failed');
       throw error;
@@ -144,7 +151,7 @@ export class Defragmenter {
     const isExempt = group !== system && system.store.standby.isReadOnly && !router.inUse.includes(group);
     await obstacles.waitOut(
       `its replica of group ${id} has not applied the compaction at revision ${compacted}`,
-      () => isExempt || store.compactRevision >= compacted,
+      () => isExempt || !hasState(group) || store.compactRevision >= compacted,
     );
     const { prepared } = store.txns;
     if (prepared !== undefined)
@@ -173,7 +180,7 @@ export class Defragmenter {
     await state.compactAll();
     await obstacles.waitOut(READERS, () => arePurged !== undefined);
     if (arePurged?.includes(false) === true) obstacles.add('a segment file cannot be removed, as its log explains');
-    await obstacles.waitOut(READERS, () => state.purge(), limits.defragmentPurgeRetryMs);
+    await obstacles.waitOut(READERS, () => state.purge(), limits.defragmentRetryMs);
     await this.#parts.removeDamagedState();
   }
 

@@ -4,7 +4,7 @@ import { expect, it, vi } from 'vitest';
 import { CompactionRequest } from '../../../proto/gen/rpc.js';
 import { errors } from '../../../src/errors.js';
 import { CommandKind } from '../../../src/mvcc/state-machine-types.js';
-import { ENCRYPTED, ErasureScene } from './erasure-scene.js';
+import { ENCRYPTED, ErasureScene, WAIT_MS } from './erasure-scene.js';
 
 it.each([
   ['plain', {}],
@@ -40,7 +40,7 @@ it('fails on a member without a quorum, which may have missed a compaction', asy
   for (const name of ['n2', 'n3']) scene.cluster.crash(name);
   const defragmented = vi.spyOn(scene.services('n1').router.system.store, 'defragment');
   await expect(scene.wait(scene.defragment('n1'))).rejects.toThrow('cannot catch up with the leader of group 1');
-  expect(defragmented).toHaveBeenCalledOnce();
+  expect(defragmented).toHaveBeenCalled();
 });
 
 it('fails while a reader keeps the old files, and logs that although the caller has given up', async () => {
@@ -81,6 +81,22 @@ it('waits for a slow follower instead of sending it a snapshot, but not for one 
 
   cluster.crash(follower);
   await scene.expectErased(leader, await scene.erase());
+});
+
+it('begins again if a replica is removed meanwhile', async () => {
+  const scene = await ErasureScene.start(1, 4, { partitions: 2, replicationFactor: 3 });
+  const { cluster, world } = scene;
+  await world.until('the replicas are in place', WAIT_MS, () => cluster.isPlaced);
+  const secrets = await scene.erase();
+  const holds = (name: string): boolean => scene.services(name).router.groups[0]?.isHere === true;
+  const [from, to] = [cluster.names.find(holds) as string, cluster.names.find((name) => !holds(name)) as string];
+  const { router, placement, memberId } = scene.services(from);
+  const erase = vi.spyOn(router.system.store, 'erase').mockImplementationOnce(async () => {
+    await placement.move({ partition: 1, fromMember: memberId, toMember: scene.services(to).memberId });
+    while (router.groups[0]?.store.appliedIndex !== 0) await scene.sleep(10);
+  });
+  await scene.wait(scene.defragment(from, 60_000));
+  expect([erase.mock.calls.length, scene.found(from, secrets)]).toEqual([2, []]);
 });
 
 it('drops a stored response only if it has compacted data, and never applies its retry', async () => {
