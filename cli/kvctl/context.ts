@@ -108,9 +108,9 @@ export class Context {
 
   /** What decides whether a connection to `endpoints` needs TLS. Throws ExitError. */
   async protection(endpoints: readonly string[]): Promise<Protection> {
-    const { user, authJwtToken } = this.global;
+    const { user, authJwtToken, insecureSkipTlsVerify: skipsVerification } = this.global;
     const sendsSecret = user !== '' || authJwtToken !== '' || this.#forbidsPlaintext;
-    return { tls: this.#tls(endpoints), configured: await this.endpoints(), sendsSecret };
+    return { tls: this.#tls(endpoints), skipsVerification, configured: await this.endpoints(), sendsSecret };
   }
 
   /** Whether the command line has this flag, with any value. */

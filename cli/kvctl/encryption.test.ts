@@ -28,6 +28,12 @@ it.each([tls, undefined])("sends no secret to a member's plaintext URL after an 
   expect(tlsFor([PLAIN], { ...protection, sendsSecret: false })).toBeUndefined();
 });
 
+it.each(['a:1', PLAIN, LOCAL])('sends no secret to %s if only the verification is turned off', (endpoint) => {
+  const protection = { tls: undefined, skipsVerification: true, configured: [endpoint] };
+  expect(() => tlsFor([endpoint], { ...protection, sendsSecret: true })).toThrow('is not encrypted');
+  expect(tlsFor([endpoint], { ...protection, sendsSecret: false })).toBeUndefined();
+});
+
 it('leaves a command without any TLS alone', () => {
   expect(tlsFor([PLAIN], { tls: undefined, configured: ['b:1'], sendsSecret: true })).toBeUndefined();
 });

@@ -6,6 +6,7 @@ import type { CommandSpec, GroupSpec } from './command-spec.js';
 import { refuse } from './exit.js';
 import { type Flag, GLOBAL_FLAGS } from './flag.js';
 import type { SyntaxProblem } from './go-format.js';
+import { shownValue } from './secrets.js';
 import { fromUtf8, writeError } from './text.js';
 
 /** Variables that are not flags but cause no warning: `watch` reads two of them, and API is ignored. */
@@ -60,10 +61,11 @@ export function withEnvironment(
       if (!given.has(flag)) given.set(flag, fromVariable(name, flag, value));
     }
   }
-  for (const [name, value] of Object.entries(env)) {
+  for (const [name, value = ''] of Object.entries(env)) {
     const [, prefix, rest = ''] = /^(KVCTL|ETCDCTL)_(.*)$/.exec(name) ?? [];
     if (prefix === undefined || known.has(name) || OTHERS.has(rest)) continue;
-    writeError(fromUtf8(`${timestamp()} W | pkg/flags: unrecognized environment variable ${name}=${value}\n`));
+    const shown = shownValue(rest.toLowerCase().replaceAll('_', '-'), value);
+    writeError(fromUtf8(`${timestamp()} W | pkg/flags: unrecognized environment variable ${name}=${shown}\n`));
   }
   return { ...parsed, given };
 }

@@ -90,6 +90,7 @@ describe('secrets', () => {
     `get a --user=root:secret ${CACERT}`,
     `get a --auth-jwt-token=secret ${CACERT}`,
     'watch a --user=root:secret --insecure-transport=false',
+    'get a --user=root:secret --insecure-skip-tls-verify',
     `endpoint status --cluster --user=root:secret ${CACERT}`,
     `user add anna:secret ${CACERT}`,
     `agent directory cells --user=root --password-file={folder}/secret ${CACERT}`,
@@ -105,6 +106,11 @@ describe('secrets', () => {
       expect((await kvctl(`${line} ${CACERT}`)).code).toBe(0);
     },
   );
+
+  test('the warning about an unknown variable does not print a password', async () => {
+    const { stderr } = await resident.run(['version'], { env: { ETCDCTL_ROOT_PASSWORD: 'secret' } });
+    expect(stderr).toContain('unrecognized environment variable ETCDCTL_ROOT_PASSWORD=***\n');
+  });
 
   test.runIf(process.platform === 'linux').each(['--user=root:secret', '--user root --password secret'])(
     'the process list does not keep the password of %s',

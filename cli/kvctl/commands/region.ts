@@ -1,12 +1,12 @@
 // `region link`: copies the mirrored prefixes and the counters of the other regions into the local region's cluster.
 
 import { messageOf } from '../../../src/client/base/callbacks.js';
-import { isLocalPlaintext } from '../../../src/client/connection/plaintext.js';
 import { type LinkedKeys, RegionalClient, type RegionalOptions } from '../../../src/client/index.js';
 import { ConfigError } from '../../../src/errors.js';
 import { readUserFile } from '../../../src/runtime/user-file.js';
 import type { Run } from '../command-spec.js';
 import type { Context } from '../context.js';
+import { tlsFor } from '../encryption.js';
 import { refuse } from '../exit.js';
 import { credentials, tlsOptions } from '../identity.js';
 import { anyAbort, untilInterrupted } from '../signals.js';
@@ -22,8 +22,13 @@ async function connect({ global }: Context, file: string): Promise<RegionalClien
     new RegionalClient(layout).close();
     const regions = Object.entries(layout.regions).map(([name, region]) => {
       const endpoints = [...region.endpoints, ...(region.standby ?? [])];
-      const needsNoTls = (who ?? region.credentials) === undefined && endpoints.every(isLocalPlaintext);
-      const tls = needsNoTls ? undefined : tlsOptions(global, endpoints);
+      const protection = {
+        tls: tlsOptions(global, endpoints),
+        skipsVerification: global.insecureSkipTlsVerify,
+        configured: endpoints,
+        sendsSecret: (who ?? region.credentials) !== undefined,
+      };
+      const tls = region.tls ?? tlsFor(endpoints, protection);
       return [name, { ...(who && { credentials: who }), ...(tls && { tls }), ...region }];
     });
     const isCopied = (home: string): boolean => home !== layout.local;

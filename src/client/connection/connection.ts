@@ -172,7 +172,7 @@ export class EndpointsConnection implements OwnConnection {
     if (typeof options.credentials === 'object') checkCredentials(options.credentials);
     if (options.tracer !== undefined) checkTracer(options.tracer);
     if (options.endpoints.length === 0) throw new TypeError('at least one endpoint is needed');
-    if (options.tls !== undefined) checkEncrypted(options.endpoints);
+    if (options.tls !== undefined) checkEncrypted(options.endpoints, options.tls);
     const addresses = options.endpoints.map((endpoint) => parseEndpoint(endpoint, options.tls));
     const environment = options.environment ?? testEnvironmentFor(addresses) ?? grpcEnvironment;
     this.environment = environment;

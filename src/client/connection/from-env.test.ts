@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { removeFolder, temporaryFolder } from '../../../test/support/harness/cleanup.js';
+import { Client } from '../index.js';
 import { optionsFromEnv } from './from-env.js';
 
 const read = (env: Record<string, string>) => optionsFromEnv({}, { KVCTL_ENDPOINTS: 'a:1', ...env });
@@ -24,17 +25,16 @@ it.each([
   [{ KVCTL_CACERT: 'missing.pem' }, 'KVCTL_CACERT missing.pem: there is no such file'],
   [{ KVCTL_CERT: 'client.pem' }, 'set both KVCTL_CERT and KVCTL_KEY'],
   [{ KVCTL_INSECURE_TRANSPORT: 'no' }, "KVCTL_INSECURE_TRANSPORT is 'no': give true or false"],
+  [{ KVCTL_INSECURE_SKIP_TLS_VERIFY: 'true', KVCTL_USER: 'a:b' }, 'endpoint "a:1" is not encrypted'],
   [{ KVCTL_DISCOVERY_SRV: 'example.invalid' }, 'does not support KVCTL_DISCOVERY_SRV'],
 ])('refuses %j', (env, message) => {
   expect(() => read(env)).toThrow(message);
 });
 
-it('drops TLS settings only for plaintext endpoints on this machine, without a login', () => {
-  const tlsOf = (env: Record<string, string>) => read({ KVCTL_INSECURE_TRANSPORT: 'false', ...env }).tls;
-  const local = { KVCTL_ENDPOINTS: 'http://127.0.0.1:1' };
-  expect(tlsOf(local)).toBeUndefined();
-  for (const env of [{ KVCTL_USER: 'a:b' }, { KVCTL_AUTH_JWT_TOKEN: 't' }, { KVCTL_ENDPOINTS: 'http://a:1' }])
-    expect(tlsOf({ ...local, ...env })).toBeDefined();
+// Even a client without a login can send a password, with `users.add`.
+it('keeps the TLS settings for a plaintext endpoint on this machine, so that the client refuses it', () => {
+  const options = read({ KVCTL_INSECURE_TRANSPORT: 'false', KVCTL_ENDPOINTS: 'http://127.0.0.1:1' });
+  expect(() => new Client(options)).toThrow('is not encrypted');
 });
 
 it('prefers the options that are given', () => {

@@ -6,7 +6,7 @@ import { checkOptions, flag, refusal } from '../base/arguments.js';
 import type { TlsOptions } from '../base/environment.js';
 import { boolOf, cleanEndpoints, credentialsOf, tlsOf, VARIABLE_PREFIXES, variableOf } from './flags.js';
 import { type ConnectionOptions, connectionOptions } from './options.js';
-import { isLocalPlaintext } from './plaintext.js';
+import { checkEncrypted } from './plaintext.js';
 
 class Variables {
   readonly #env: Environment;
@@ -40,12 +40,16 @@ class Variables {
     return endpoints;
   }
 
+  skipsVerification(): boolean {
+    return this.#bool('insecure-skip-tls-verify', false);
+  }
+
   tls(endpoints: readonly string[]): TlsOptions | undefined {
     const flags = {
       cacert: this.#text('cacert'),
       cert: this.#text('cert'),
       key: this.#text('key'),
-      insecureSkipTlsVerify: this.#bool('insecure-skip-tls-verify', false),
+      insecureSkipTlsVerify: this.skipsVerification(),
       insecureTransport: this.#bool('insecure-transport', true),
     };
     if ((flags.cert === '') !== (flags.key === ''))
@@ -76,8 +80,8 @@ export function optionsFromEnv(options: Partial<ConnectionOptions>, env: Environ
   checkOptions(options, connectionOptions);
   const variables = new Variables(env);
   const { endpoints = variables.endpoints() } = options;
-  const { credentials = variables.credentials() } = options;
-  const needsNoTls = credentials === undefined && endpoints.every(isLocalPlaintext);
-  const { tls = needsNoTls ? undefined : variables.tls(endpoints) } = options;
+  const { tls = variables.tls(endpoints), credentials = variables.credentials() } = options;
+  // That variable enables no TLS, but shows that TLS is expected.
+  if (tls === undefined && credentials !== undefined && variables.skipsVerification()) checkEncrypted(endpoints, tls);
   return { ...options, endpoints, ...(tls && { tls }), ...(credentials && { credentials }) };
 }
