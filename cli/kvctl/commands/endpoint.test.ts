@@ -6,7 +6,9 @@ import { health } from './endpoint.js';
 
 it.each([
   [new RpcError(Code.deadlineExceeded, 'late'), false],
+  [errors.noLeader(), false],
   [errors.permissionDenied(), true],
+  [errors.userEmpty(), true],
 ])('an endpoint whose alarms fail with "%s" is healthy: %s', async (error, healthy) => {
   const endpointHealth = vi.fn();
   const unary = async (method: unknown) => (method === MaintenanceService.alarm ? Promise.reject(error) : {});

@@ -5,9 +5,16 @@ import type { Context } from '../context.js';
 import { Exit, ExitError, SilentExit } from '../exit.js';
 import type { EndpointHash, EndpointHealth, EndpointStatus } from '../printers/printer.js';
 import { probeQuorum } from '../quorum-probe.js';
-import { isLate } from '../rpc-error.js';
 import { writeError } from '../text.js';
 import { endpointsOf } from './endpoints.js';
+
+/** A member may refuse the list of alarms, as to a user without the root role. That says nothing about its health. */
+const REFUSALS: ReadonlySet<number> = new Set([
+  Code.permissionDenied,
+  Code.invalidArgument,
+  Code.resourceExhausted,
+  Code.unimplemented,
+]);
 
 async function healthOf(context: Context, endpoint: string): Promise<EndpointHealth> {
   const startedMs = performance.now();
@@ -26,10 +33,9 @@ async function healthOf(context: Context, endpoint: string): Promise<EndpointHea
     if (!denied) return result(await context.reasonAt(endpoint, error), tookMs);
   }
   const took = result('');
-  // A member may refuse the list, as to a user without the root role. That says nothing about its health.
   const alarms = await connection.unary(MaintenanceService.alarm, { action: AlarmAction.GET }, 'read').then(
     (response) => response.alarms,
-    (error: unknown) => (isLate(error) ? undefined : []),
+    (error: unknown) => (error instanceof RpcError && REFUSALS.has(error.code) ? [] : undefined),
   );
   if (alarms === undefined) return { ...took, healthy: false, error: 'Unable to fetch the alarm list' };
   if (alarms.length === 0) return took;
