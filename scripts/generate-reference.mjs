@@ -103,12 +103,13 @@ ignore a part of its input, kvctl refuses the command before it sends anything:
 - an extra argument, such as the second word of an unquoted value;
 - in \`txn\`, text after a comparison or after the third empty line, and a quote that is never closed;
 - an empty new password, or one of several words with \`--interactive=false\`;
-- a flag of the command that is repeated with another value, although the last value of a global flag still wins;
+- a flag of the command that is repeated with other text, such as \`--peer-urls\`. The last value of a global flag, a switch, a number or a duration wins;
 - an empty flag that would turn a protection off or select something else, such as \`--min=\` or \`--encryption-key-file=\`;
 - a flag that has no effect beside the others, such as \`--password\` without \`--user\`.
 
-With \`--cacert\`, \`--cert\` or \`--insecure-transport=false\`, an \`http://\` or \`unix://\` endpoint is refused. Only
-endpoints on this machine and those that \`--cluster\` finds are exempt, and only if the command sends no password or token.
+With \`--cacert\`, \`--cert\` or \`--insecure-transport=false\`, an \`http://\` or \`unix://\` endpoint is refused. A command that
+sends no password or token is exempt if all its endpoints are such ones on this machine, and for those that \`--cluster\` finds.
+\`--insecure-skip-tls-verify\` enables no TLS, so with it a password or token needs \`https://\` or one of those flags.
 kvctl removes passwords and tokens from the process list once it has started. A variable such as \`KVCTL_USER\` never appears there.
 
 A command that could read only a part of its result prints that part, says what is missing, and exits with 1.

@@ -19,10 +19,10 @@ const check =
 const valuesOf = (kind: FlagKind): string[] =>
   kind === 'bool' ? ['true', 'false'] : kind === 'duration' ? ['7s', '8s'] : ['7', '8'];
 
-it.each([...OWN_FLAGS])('%s loses no repeated or empty flag', (command, flags) => {
+it.each([...OWN_FLAGS])('%s loses no repeated text and no empty flag', (command, flags) => {
   for (const { title, kind } of flags) {
     const twice = valuesOf(kind).map((value) => `--${title}=${value}`);
-    if (kind !== 'list') expect(check(command, ...twice), title).toThrow(`--${title} is repeated`);
+    if (kind === 'string') expect(check(command, ...twice), title).toThrow(`--${title} is repeated`);
     if (!MAY_BE_EMPTY.has(title)) expect(check(command, `--${title}=`), title).toThrow(/is empty|invalid argument/);
   }
 });
@@ -61,6 +61,8 @@ it.each(COMBINATIONS)('$command refuses $flags $when $others', ({ command = 'get
 it.each([
   ['get', '-w table -w json --command-timeout=1s --command-timeout=9s'],
   ['get', '--user= --password= --cacert= --order= --limit=2 --limit=0x2 --prefix --prefix'],
+  ['get', '--prefix --limit=10 --prefix=false --limit=0'],
+  ['lock', '--ttl=10 --ttl=60'],
   ['get', '--count-only --min-mod-rev=0'],
   ['snapshot save', '--data-dir=a --data-dir=b'],
   ['undo', '--prefix='],

@@ -48,22 +48,26 @@ export const COMBINATIONS: readonly Combination[] = [
   { command: 'watch', flags: ['prefix', 'prev-kv', 'progress-notify', 'rev'], when: 'with', others: ['interactive'] },
 ];
 
-const isSame = (flag: Flag, a: string, b: string): boolean => String(flag.parse(a)) === String(flag.parse(b));
-
-/** A wrapper may give the global flags, and its caller may override them, so only a command's own flags are checked. */
+/**
+ * An alias or a wrapper may give flags that its caller overrides, so the last value of a global flag, a switch, a number
+ * or a duration wins. Repeated text, such as two prefixes or two URLs, is more often meant as a list.
+ */
 function checkValues({ occurrences, given }: ParsedFlags): void {
   for (const [flag, value] of occurrences) {
     if (GLOBAL_FLAGS.includes(flag)) continue;
     if (value === '' && !MAY_BE_EMPTY.has(flag.title))
       refuse(`--${flag.title} is empty and would be ignored: give it a value, or leave it out`);
-    if (flag.kind !== 'list' && !isSame(flag, value, given.get(flag) ?? value))
+    if (flag.kind === 'string' && value !== given.get(flag))
       refuse(`--${flag.title} is repeated, and all values but the last would be ignored: give it once`);
   }
 }
 
+const isDefault = (flag: Flag, value: string): boolean =>
+  String(flag.parse(value)) === String(flag.parse(flag.fallback));
+
 /** Whether the flag has another value than its default. */
 const isSet = (given: ParsedFlags['given'], title: string): boolean =>
-  given.entries().some(([flag, value]) => flag.title === title && !isSame(flag, value, flag.fallback));
+  given.entries().some(([flag, value]) => flag.title === title && !isDefault(flag, value));
 
 /**
  * Throws ExitError. `complete` also has the flags from the environment. Those apply to every command of a shell, so they
