@@ -38,6 +38,8 @@ beforeAll(async () => {
   url = `http://${cluster.endpoints[0]}`;
   outputOf(await kvctl('certs ca --dir={folder}/certs'));
   writeFileSync(join(cluster.folder, 'secret'), 'secret\n');
+  const regions = { eu: { endpoints: [url], prefixes: ['eu/'] } };
+  writeFileSync(join(cluster.folder, 'regions.json'), JSON.stringify({ local: 'eu', regions }));
 }, 40_000);
 
 afterAll(async () => {
@@ -95,6 +97,8 @@ describe('secrets', () => {
     `user add anna:secret ${CACERT}`,
     `agent directory cells --user=root --password-file={folder}/secret ${CACERT}`,
     `backup run {folder}/backup --user=root:secret ${CACERT}`,
+    `region link {folder}/regions.json --user=root:secret ${CACERT}`,
+    'region link {folder}/regions.json --user=root:secret --insecure-skip-tls-verify',
     'make-mirror {url} --dest-user=root:secret --dest-cacert={folder}/certs/ca.pem',
   ])('%s refuses an http:// endpoint', async (line) => {
     expect(await kvctl(line)).toMatchObject({ code: 128, stderr: expect.stringContaining('is not encrypted') });
