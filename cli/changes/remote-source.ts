@@ -63,22 +63,17 @@ class RemoteSource implements ChangeSource {
   }
 
   async status(signal: AbortSignal, skips = 0): Promise<SourceStatus> {
-    const { encryptionKey: _, ...status } = await this.#status(signal, skips);
-    return status;
-  }
-
-  async #checkBeforeReading(signal: AbortSignal): Promise<void> {
-    const { encryptionKey } = await this.#status(signal, 0);
-    if (encryptionKey !== '') this.#onEncrypted?.(encryptionKey);
-  }
-
-  async #status(signal: AbortSignal, skips: number): Promise<SourceStatus & { readonly encryptionKey: string }> {
     const status = await this.#connection.unary(ChangesService.status, { ...this.#identity, skips }, 'read', {
       signal,
     });
-    const { clusterId, incarnationId, ...revisions } = status;
+    const { clusterId, incarnationId, ...rest } = status;
     this.#identity = { clusterId, incarnationId };
-    return { clusterId, incarnation: incarnationId, ...revisions };
+    return { clusterId, incarnation: incarnationId, ...rest };
+  }
+
+  async #checkBeforeReading(signal: AbortSignal): Promise<void> {
+    const { encryptionKey } = await this.status(signal);
+    if (encryptionKey) this.#onEncrypted?.(encryptionKey);
   }
 
   async noteCopied(copied: Copied, signal: AbortSignal): Promise<void> {

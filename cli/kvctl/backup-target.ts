@@ -7,7 +7,7 @@ import { escapeControlCharacters } from '../../src/terminal-text.js';
 import { openTarget } from '../kvd/backup-target.js';
 import type { Context } from './context.js';
 import { Exit, ExitError } from './exit.js';
-import { asExit, keysOf } from './snapshot-file.js';
+import { allKeysOf, asExit } from './snapshot-file.js';
 import { fromUtf8, toUtf8 } from './text.js';
 
 export interface BackupSourceFlags {
@@ -20,7 +20,7 @@ export interface BackupSourceFlags {
 export async function openRepository(context: Context, location: string): Promise<Repository> {
   const flags = context.options<BackupSourceFlags>();
   const texts = { location: toUtf8(location), s3Endpoint: toUtf8(flags.s3Endpoint) };
-  return openTarget({ ...texts, keys: await keysOf(flags), endpointFlag: '--s3-endpoint' }, context.env);
+  return openTarget({ ...texts, keys: await allKeysOf(flags), endpointFlag: '--s3-endpoint' }, context.env);
 }
 
 /** Converts an error of a backup to an ExitError. Other errors are returned unchanged. */

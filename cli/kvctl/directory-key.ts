@@ -15,7 +15,7 @@ export async function directoryKeysOf(flags: DirectoryKeyFlags): Promise<readonl
   const { dataEncryptionKeyFile, plaintext } = flags;
   if (dataEncryptionKeyFile === '') return plaintext ? undefined : keysOf(flags);
   if (plaintext) refuse('--plaintext and --data-encryption-key-file are mutually exclusive: give one');
-  return keysOf({ encryptionKeyFile: dataEncryptionKeyFile });
+  return keysOf(flags, dataEncryptionKeyFile);
 }
 
 export const reportDirectoryKey = ([key]: readonly Uint8Array[]): void =>

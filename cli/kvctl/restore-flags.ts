@@ -20,7 +20,7 @@ export const RESTORE_FLAGS: readonly Flag[] = [
     'data-encryption-key-file',
     'string',
     '',
-    'encrypt the directory with this key, not that of --encryption-key-file',
+    'encrypt the directory with this key, which may also open the source',
   ),
   switchFlag('drop-placement-rules', 'do not restore the placement rules, so that any member may store their keys'),
   new Flag('initial-advertise-peer-urls', 'string', 'http://localhost:2380', 'URLs at which other members reach it'),

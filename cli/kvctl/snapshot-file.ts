@@ -17,20 +17,32 @@ import { fromUtf8, toUtf8, warn, writeError } from './text.js';
 
 const READ_BYTES = 1024 * 1024;
 
-/** The key flag of the commands that read or write a snapshot. */
+/** The key flags of the commands that read or write a snapshot. */
 export interface KeyFlag {
   readonly encryptionKeyFile: string;
+  /** Only commands that read or create a data directory have it. */
+  readonly dataEncryptionKeyFile?: string;
 }
 
 /** A key file may be a pipe from a secret manager, which can be read only once. */
-const keysByFlags = new WeakMap<KeyFlag, Promise<readonly Uint8Array[]>>();
+const keyFilesByFlags = new WeakMap<KeyFlag, Map<string, Promise<readonly Uint8Array[]>>>();
 
-/** Returns the keys in --encryption-key-file, or undefined if the flag is not set. Rejects with ConfigError. */
-export async function keysOf(flags: KeyFlag): Promise<readonly Uint8Array[] | undefined> {
-  if (flags.encryptionKeyFile === '') return undefined;
-  const keys = keysByFlags.get(flags) ?? keysInFile(toUtf8(flags.encryptionKeyFile));
-  keysByFlags.set(flags, keys);
+/** Returns the keys in `file`, which one of the flags names, or undefined if it is empty. Rejects with ConfigError. */
+export async function keysOf(
+  flags: KeyFlag,
+  file = flags.encryptionKeyFile,
+): Promise<readonly Uint8Array[] | undefined> {
+  if (file === '') return undefined;
+  const files = keyFilesByFlags.get(flags) ?? new Map<string, Promise<readonly Uint8Array[]>>();
+  const keys = files.get(file) ?? keysInFile(toUtf8(file));
+  keyFilesByFlags.set(flags, files.set(file, keys));
   return keys;
+}
+
+/** The keys of both flags. A member's key also opens the snapshots and the backup that the member has encrypted. */
+export async function allKeysOf(flags: KeyFlag): Promise<readonly Uint8Array[] | undefined> {
+  const keys = [...((await keysOf(flags)) ?? []), ...((await keysOf(flags, flags.dataEncryptionKeyFile ?? '')) ?? [])];
+  return keys.length === 0 ? undefined : keys;
 }
 
 /** Gets the name of a file's key, or undefined if the file is not encrypted. */
@@ -38,7 +50,7 @@ export type OnOpened = (keyName: string | undefined) => void;
 
 /** Yields the plaintext of a file. Throws ConfigError without its key. */
 export async function* decrypted(path: string, flag: KeyFlag, onOpened?: OnOpened): AsyncGenerator<Uint8Array> {
-  const keys = await keysOf(flag);
+  const keys = await allKeysOf(flag);
   // kvctl 0.6.0 adds its own encryption to that of a member. [compat:data]
   yield* openFile(path, openFile(path, piecesOf(path), keys, realRandom, onOpened), keys, realRandom);
 }

@@ -1,11 +1,12 @@
 // Connects a standby to the cluster that --standby-of names, and a primary to its standby.
 
 import type { ChangeSource } from '../../src/backup/changes/source.js';
+import { checkMayStoreEncrypted } from '../../src/backup/copy-key.js';
 import type { StandbySource } from '../../src/backup/standby/follower.js';
 import type { ConnectionOptions } from '../../src/client/connection/options.js';
 import { isSecure, type NodeConfig } from '../../src/config.js';
 import { spoolIn } from '../../src/data-directory/spool-folder.js';
-import { ConfigError, errors } from '../../src/errors.js';
+import { ConfigError } from '../../src/errors.js';
 import { TrustWatch } from '../../src/net/tls/trust-watch.js';
 import { POLL_MS } from '../../src/net/tls/watched-file.js';
 import { every } from '../../src/runtime/intervals.js';
@@ -41,13 +42,7 @@ export function standbySourceOf(settings: Settings, config: NodeConfig): Standby
 
 /** Reaches another cluster with the credentials of the --standby-* flags. */
 export function clusterAt(settings: Settings, config: NodeConfig, urls: readonly string[]): StandbySource {
-  const onEncrypted = (): void => {
-    if (config.plaintextCopies === true || (config.encryption !== undefined && config.encryption.isOff !== true))
-      return;
-    throw errors.standbyRejected(
-      `the source encrypts its data, but ${config.name} would store it as plaintext: start this cluster's members with --encryption-key-file, or with --plaintext-copies`,
-    );
-  };
+  const onEncrypted = (): void => checkMayStoreEncrypted(config);
   return {
     urls,
     open: async (signal) => {

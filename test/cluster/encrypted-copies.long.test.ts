@@ -109,6 +109,9 @@ it('backups, snapshots, restores, rescues and the bundle', async () => {
   expect(sealed('backup list backup')).toContain(`encryption  key ${NAME}`);
   expect(sealed(`backup verify backup ${WITH_KEY}`)).toContain(NAME);
   expect(sealed(`backup restore backup --data-dir=b ${WITH_KEY}`)).toContain('keys 1');
+  // The members' key alone is enough, whichever flag gives it.
+  expect(sealed('backup restore backup --data-dir=e --data-encryption-key-file=key')).toContain('keys 1');
+  expect(sealed('snapshot restore a.db --data-dir=f --data-encryption-key-file=key')).toContain('keys 1');
   const rescue = `--data-dir=${member.options.dataDir} --data-encryption-key-file=key`;
   expect(sealed(`snapshot save rescue.db ${rescue}`)).toContain(`is encrypted with the key ${NAME}`);
   plain(`snapshot save c.db ${rescue} --plaintext`, 'c.db');
@@ -121,6 +124,30 @@ it('backups, snapshots, restores, rescues and the bundle', async () => {
   member.addedFlags.push('--plaintext-copies');
   await cluster.startAll(WAIT_MS);
   plain(`snapshot save c.db ${at}`, 'c.db');
+});
+
+it('a member that has been decrypted says how to continue its backup', async () => {
+  const { folder, keyFlag, kvctl, sealed, start } = site();
+  const { cluster, member, at } = await start([]);
+  const backup = `--backup-target=${join(folder, 'backup')}`;
+  const restart = async (...flags: string[]): Promise<void> => {
+    await member.kill();
+    member.addedFlags.splice(0, Number.POSITIVE_INFINITY, ...flags);
+    await cluster.startAll(WAIT_MS);
+  };
+  await restart(keyFlag, backup);
+  sealed(`put first 1 ${at}`);
+  await member.stop();
+  // Another member writes the backup, or this start is too short for it.
+  await restart(keyFlag, '--encryption-off');
+  await restart(backup);
+  await until('the remedy', () => member.log.includes('cannot continue the backup without its key'), WAIT_MS);
+  await restart(backup, '--plaintext-copies');
+  sealed(`put second 2 ${at}`);
+  const hasPlaintext = (): boolean => kvctl('backup list backup').includes(`key ${NAME}, then plaintext`);
+  await until('the plaintext part', hasPlaintext, WAIT_MS);
+  await member.stop();
+  expect(sealed(`backup restore backup --data-dir=a ${WITH_KEY}`)).toContain('keys 2');
 });
 
 it('a standby, and the files of a rejoin', async () => {

@@ -19,7 +19,7 @@ import { Exit, ExitError } from '../exit.js';
 import { printsJson } from '../plain-output.js';
 import { formatTime } from '../point-in-time.js';
 import { withProgress } from '../progress.js';
-import { escapeBytes, fromUtf8, write, writeError } from '../text.js';
+import { escapeBytes, fromUtf8, warn, write, writeError } from '../text.js';
 
 /** These commands write nothing, so a signal may simply end the process. */
 const { signal: NEVER } = new AbortController();
@@ -67,8 +67,14 @@ const inspecting =
   };
 
 /** The empty name stands for plaintext. */
-const keysNeededBy = (repository: Repository, catalog: Catalog): Promise<string[]> =>
-  new NeededKeys(repository).ofHistory(catalog, NEVER);
+async function keysNeededBy(repository: Repository, catalog: Catalog): Promise<string[]> {
+  const failures: Error[] = [];
+  const keys = await new NeededKeys(repository, (error) => failures.push(error)).ofHistory(catalog, NEVER);
+  const [first] = failures;
+  if (first !== undefined)
+    warn(escapeBytes(fromUtf8(`${catalog.history} may need an encryption key that is not shown: ${first.message}`)));
+  return keys;
+}
 
 const keysText = (names: readonly string[]): string =>
   names.map((name) => (name === '' ? 'plaintext' : `key ${name}`)).join(', then ');

@@ -140,8 +140,7 @@ async function save(context: Context, path: string, signal: AbortSignal, isDamag
   const originals = new Map<string, string>();
   let folder: ScratchFolder | undefined;
   try {
-    const dataKeyFlag = { encryptionKeyFile: flags.dataEncryptionKeyFile };
-    const keys = await keysOf(dataKeyFlag);
+    const keys = await keysOf(flags, flags.dataEncryptionKeyFile);
     const key = (await sealingKeyOf(flags)) ?? (flags.plaintext ? undefined : keys?.[0]);
     const wrong = dataDirs.find((dataDir) => !existsSync(identityFileIn(replacedStateIn(dataDir)[0] ?? dataDir)));
     if (wrong !== undefined) throw new ConfigError(`${wrong} is not the data directory of a member`);
@@ -173,8 +172,7 @@ async function save(context: Context, path: string, signal: AbortSignal, isDamag
       else await writeSnapshot({ revision, format, blocks }, part, key, signal);
       if (flags.acceptDataLoss) printer.report(losses ? withLosses(report, losses) : report);
       if (flags.dryRun) return;
-      const keyFlag = flags.encryptionKeyFile === '' ? dataKeyFlag : flags;
-      const { path: saved, failure } = await destinationOfStale(path, revision, keyFlag);
+      const { path: saved, failure } = await destinationOfStale(path, revision, flags);
       if (rescue !== undefined && losses?.some(({ kind }) => kind === 'unconfirmed')) {
         const unconfirmed = {
           revision: losses.length + 1,

@@ -13,6 +13,8 @@ export interface SourceStatus {
   readonly reloadedRevision?: number;
   /** A recovery of partitions may have lost writes before this revision. */
   readonly recoveredRevision?: number;
+  /** The name of the answering member's key, if copies of its data must be encrypted. Otherwise absent or empty. */
+  readonly encryptionKey?: string;
 }
 
 /** As CopyPosition in proto/changes.proto. */

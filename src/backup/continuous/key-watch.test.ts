@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { NEVER, scene } from '../../../test/support/fakes/backup-scene.js';
+import { StoreError } from '../../runtime/object-store.js';
 import { keyNameOf } from '../copy-key.js';
 import { NeededKeys } from '../repository/needed-keys.js';
 import type { MemberKeys } from '../repository/repository.js';
@@ -29,6 +30,28 @@ describe("a backup with the member's key", () => {
     expect([has('earlier secret'), upgraded.stats.neededKeys]).toEqual([false, [keyNameOf(A)]]);
     expect([upgraded.failures, (await catalog()).gaps]).toEqual([[], []]);
     await restore({}, [A]);
+  });
+
+  it('notices a plaintext backup also if the target fails at first', async () => {
+    const { world, start, store, repository, catalog } = scene(2_000);
+    const old = start();
+    await world.advance(10_000);
+    old.stop();
+    const get = store.get.bind(store);
+    let failures = 2;
+    store.get = (key, signal, pieceBytes?: number) => {
+      if (pieceBytes !== undefined && failures-- > 0) throw new StoreError('503 SlowDown');
+      return get(key, signal);
+    };
+    const upgraded = start({}, undefined, memberWith([A]));
+    await world.advance(MINUTE);
+    expect(upgraded.warnings).toContainEqual(NEEDS_KEY);
+    expect((await catalog()).ranges).toHaveLength(2);
+
+    failures = 1;
+    const unread: string[] = [];
+    const needed = new NeededKeys(repository, ({ message }) => unread.push(message));
+    expect([await needed.ofHistory(await catalog(), NEVER), unread]).toEqual([[keyNameOf(A)], ['503 SlowDown']]);
   });
 
   it('is taken over by a member with another key, which alone restores the later changes', async () => {

@@ -19,14 +19,16 @@ export class KeyWatch {
   constructor(options: HistoryOptions, onChange: () => void) {
     this.#options = options;
     this.#onChange = onChange;
-    this.#needed = new NeededKeys(options.repository);
+    this.#needed = new NeededKeys(options.repository, ({ message }) =>
+      options.runtime.logger.warn({ error: message }, 'backup: cannot tell which encryption key an object needs'),
+    );
   }
 
-  /** Call it before the writer appends. It reads no more than two objects. */
+  /** Call it before the writer appends. It reads no more than two objects, and rejects if the target fails. */
   async checkEnd({ ranges, log }: Catalog, signal: AbortSignal): Promise<void> {
     const { repository } = this.#options;
-    if (!repository.usesKeys) return;
-    const atEnd = await this.#needed.ofHistory({ ranges: ranges.slice(-1), log }, signal);
+    if (!repository.usesKeys || this.#key !== undefined) return;
+    const atEnd = await new NeededKeys(repository).ofHistory({ ranges: ranges.slice(-1), log }, signal);
     this.#compare(atEnd);
     this.#report(atEnd);
   }

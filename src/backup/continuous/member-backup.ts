@@ -3,6 +3,7 @@
 // The connected follower with the lowest ID writes, so that full snapshots do not slow the leader. Every other member
 // watches the target and writes if it stops growing. Members may disagree for a moment, which the format tolerates.
 
+import { MissingKeyError } from '../../disk/encryption/sealed-file.js';
 import type { NodeServices } from '../../kv/node-services.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import { isQuorum } from '../../raft/quorum.js';
@@ -28,6 +29,9 @@ type Services = Pick<
   | 'watch'
 >;
 
+const LACKS_KEY =
+  'backup: this member cannot continue the backup without its key: give it --backup-encryption-key-file, or --plaintext-copies in place of that flag to stop encrypting';
+
 export interface MemberBackupSettings extends BackupSchedule {
   readonly repository: Repository;
 }
@@ -46,7 +50,9 @@ export class MemberBackup {
     this.#isConnected = isConnected;
     const keys = { current: () => copyKeyOf(services), all: () => services.keys?.operatorKeys() ?? [] };
     const { repository } = settings;
-    this.repository = services.config.encryption === undefined ? repository : repository.withMemberKeys(keys);
+    const { encryption, plaintextCopies } = services.config;
+    const followsMember = encryption !== undefined || plaintextCopies === true;
+    this.repository = followsMember ? repository.withMemberKeys(keys) : repository;
     const { timers, random, logger } = services.runtime;
     const runtime = { clock: services.checkedClock, timers, random, logger };
     this.#runner = new BackupRunner({
@@ -54,6 +60,9 @@ export class MemberBackup {
       repository: this.repository,
       source: memberSource(services, { skipsUnreachable: true }),
       runtime,
+      onFailure: (error) => {
+        if (error instanceof MissingKeyError) logger.error({ error: error.message }, LACKS_KEY);
+      },
     });
     this.stats = this.#runner.stats;
   }

@@ -29,7 +29,7 @@ export interface RepositoryOptions {
   /** The first key encrypts new objects, and each may decrypt old ones. Without keys, objects are not encrypted. */
   readonly keys?: readonly Uint8Array[] | undefined;
   readonly random: Random;
-  /** Of a writer in a member that has a key for encryption at rest. */
+  /** Of a writer in a member that has a key for encryption at rest, or that is asked for plaintext copies. */
   readonly member?: MemberKeys | undefined;
 }
 

@@ -62,6 +62,8 @@ export class Follower {
   #trail: Trail | undefined;
   /** The newest revision that the source has reported in this term. */
   sourceRevision = 0;
+  /** As of the last connection to the source. */
+  isSourceEncrypted = false;
   /** Why copying has stopped. Empty while it works. */
   problem = '';
   /** Why copying cannot continue until an operator acts. Empty otherwise. */
@@ -224,6 +226,7 @@ export class Follower {
       await this.#finder.learnEpoch(found, signal);
       await this.copier.idle();
       this.sourceRevision = status.revision;
+      this.isSourceEncrypted = Boolean(status.encryptionKey);
       return await use(source, status.revision, found);
     } finally {
       await source.close();

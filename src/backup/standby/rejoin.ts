@@ -15,6 +15,7 @@ import type { MvccStore } from '../../mvcc/state-machine.js';
 import { StandbyPhase } from '../../mvcc/tables/standby-table.js';
 import { runWithin } from '../../runtime/within.js';
 import type { SourceStatus } from '../changes/source.js';
+import { checkMayStoreEncrypted } from '../copy-key.js';
 import type { StandbyServices } from './copier.js';
 import type { CounterpartAccess, Counterparts } from './counterparts.js';
 import { hasServedPair, isPrimary, reloadingState, roleOf, supersededState } from './epochs.js';
@@ -147,6 +148,7 @@ export class Rejoin {
     const other = { ...source, cluster, revision: status.revision };
     const hasKeys = await this.#readOwnKeys();
     checkSource({ own: { ...failover.role, revision }, hasKeys, source: other, hasEpochs: role !== undefined }, force);
+    if (status.encryptionKey) checkMayStoreEncrypted(this.#services.config);
     const { standby } = this.#store;
     const isBound = !isPrimary(failover.role) && standby.source === clusterId && standby.incarnation === incarnationId;
     if (!isBound && !force) await this.#checkKeepsLogin(urls, clusterId);
@@ -221,6 +223,7 @@ export class Rejoin {
     );
     if (probed?.role?.state?.superseded || probed?.role?.isLoading)
       throw refusal('the source has stopped too. Run "kvctl standby promote --force" at the cluster whose data stays');
+    if (follower.isSourceEncrypted) checkMayStoreEncrypted(this.#services.config);
     if (probed?.role !== undefined && saved !== undefined && !this.#isLoading && !isForced)
       checkCanReload(saved, roleOf(probed.role));
     await this.#change(step, async () => {

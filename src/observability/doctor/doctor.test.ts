@@ -408,6 +408,12 @@ const CASES: readonly (readonly [string, Scene, string[], string?])[] = [
     'encrypted with the key a1',
   ],
   [
+    'an encrypted backup beside a writer of the previous release',
+    { report: { 1: { backup }, 2: { backup: { ...backup, key: 'a1', neededKeys: ['a1'] } } } },
+    ['note backup-key'],
+    'encrypted with the key a1',
+  ],
+  [
     'a backup that needs a retired key',
     { report: { 2: { backup: { ...backup, key: 'b2', neededKeys: ['a1', 'b2'], lackedKeys: ['a1'] } } } },
     ['warning backup-key n2'],

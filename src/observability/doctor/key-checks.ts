@@ -19,7 +19,8 @@ export const backupKey: Check = ({ reports }) => {
       members: encrypting,
     });
   }
-  const writer = reports.find(({ backup }) => backup?.isActive);
+  // A member that lacks the key stays active, while another one writes in its place.
+  const writer = reports.find(({ backup }) => backup?.isActive && backup.neededKeys.length > 0);
   if (writer?.backup === undefined) return problems;
   const { neededKeys, lackedKeys } = writer.backup;
   const keys = neededKeys.filter((name) => name !== '');

@@ -112,6 +112,25 @@ it('lists every key that differs if the cluster is below the fork, as after a ro
   expect(scene.withSaved({})).toMatchObject({ fare: before['fare'] });
 });
 
+it('does not begin to load an encrypted source into an unencrypted cluster', async () => {
+  const scene = new RejoinScene(1, 1, { partitions: 1 });
+  const { cluster } = scene.other;
+  const { startNode } = cluster;
+  const encryption = { keys: async () => [Buffer.alloc(32, 1)] };
+  cluster.startNode = (config, ...rest) => startNode({ ...config, encryption }, ...rest);
+  await scene.start();
+  scene.crash(scene.serving);
+  await scene.promote({ force: true });
+  await scene.other.cluster.startAll();
+  await scene.world.advance(6_000);
+
+  await expect(scene.wait(scene.rejoin())).rejects.toThrow('would store it as plaintext');
+  expect(await scene.status()).toMatchObject({ state: 'superseded' });
+  // A named source is refused in the first step, which would stop a cluster that serves.
+  const named = scene.rejoin(scene.other, () => expect.fail('saved'), { source: urlsOf(scene.serving), force: true });
+  await expect(scene.wait(named)).rejects.toThrow('would store it as plaintext');
+});
+
 it('refuses a source that suggests a confusion of the clusters, and keeps serving', async () => {
   const scene = await started();
   const { serving: production, other: standby } = scene;
