@@ -176,7 +176,7 @@ export const MAINTENANCE_COMMANDS: readonly CommandSpec[] = [
     usage: 'move-leader <member> [flags]',
     args: exactly(1, 'move-leader command needs 1 argument'),
     summary: 'Makes another member the leader',
-    description: `$MEMBER\n--endpoints must include the current leader.\nIf <member> does not vote in a partition, another voter takes over that partition.`,
+    description: `${MEMBER}\n--endpoints must include the current leader.\nIf <member> does not vote in a partition, another voter takes over that partition.`,
     examples: ['kvctl move-leader node3'],
     flags: [],
     load: async () => (await import('./commands/move-leader.js')).moveLeader,
