@@ -1,5 +1,5 @@
 // A cluster of release 0.1.0, which is too old for a rolling upgrade. It takes either of the two routes that a refused member
-// names (docs/guide/upgrading.md).
+// names (docs/reference/pre-releases.md).
 
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Client, op } from '../../src/client/index.js';

@@ -1,4 +1,4 @@
-// The way back to an earlier release after an upgrade is finished (docs/guide/upgrading.md).
+// The way back to an earlier release after an upgrade is finished (docs/reference/pre-releases.md).
 
 import { execFile } from 'node:child_process';
 import { rmSync } from 'node:fs';
